@@ -41,6 +41,10 @@ const rules: Readonly<Record<Scope, Readonly<Record<string, Rule>>>> = {
   },
   services: {
     host: { expected: "a host such as git.example.org", accepts: (value) => value.split(",").every(isHost) },
+    check: {
+      expected: "a path such as /healthz, or off",
+      accepts: (value) => value === "off" || /^\/[!"$-~]{0,1023}$/.test(value),
+    },
     node: name,
     "one-shot": oneOf("true", "false"),
     "tls-secret": name,

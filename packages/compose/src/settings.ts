@@ -57,8 +57,13 @@ function* fileEntries(project: Project): Generator<Entry> {
   }
 }
 
-function* hostEntries({ report, services }: Project, texts: readonly string[]): Generator<Entry> {
-  const onlyService = services.size === 1 ? [...services.keys()][0] : undefined;
+function onlyServiceOf({ services }: Project): string | undefined {
+  return services.size === 1 ? [...services.keys()][0] : undefined;
+}
+
+function* hostEntries(project: Project, texts: readonly string[]): Generator<Entry> {
+  const { report } = project;
+  const onlyService = onlyServiceOf(project);
   const hosts = new Map<string, readonly string[]>();
   for (const text of texts) {
     const [, name = onlyService, port = "", host] = /^(?:([^:=]+)(:\d+)?=)?([^=,]+)$/.exec(text) ?? [];
@@ -70,12 +75,22 @@ function* hostEntries({ report, services }: Project, texts: readonly string[]): 
     yield { origin: "--host", scope: "services", name, key: "host", value: list.join(",") };
 }
 
+function* checkEntries(project: Project, texts: readonly string[]): Generator<Entry> {
+  for (const text of texts) {
+    // The query of a path may have = too.
+    const [, name = onlyServiceOf(project), value = text] = /^([^/=]+)=(.*)$/.exec(text) ?? [];
+    if (name === undefined) project.report.refuse("--check", `expected SERVICE=PATH or SERVICE=off, got "${text}"`);
+    else yield { origin: "--check", scope: "services", name, key: "check", value };
+  }
+}
+
 function* flagEntries(project: Project, flags: Flags): Generator<Entry> {
   const { size, maxLoss, storageClass, pullSecret, address } = flags;
   const plain = { size, "max-loss": maxLoss, "storage-class": storageClass, "pull-secret": pullSecret, address };
   for (const [key, value] of Object.entries(plain))
     if (value !== undefined) yield { origin: `--${key}`, scope: "project", name: "", key, value };
   yield* hostEntries(project, flags.host ?? []);
+  yield* checkEntries(project, flags.check ?? []);
   for (const text of flags.node ?? []) {
     const [, name = "", value = text] = /^(.+)=(.*)$/.exec(text) ?? [];
     yield { origin: "--node", scope: name === "" ? "project" : "services", name, key: "node", value };

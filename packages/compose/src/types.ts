@@ -44,6 +44,8 @@ export type LocalPath =
 export interface Flags {
   /** `SERVICE[:PORT]=HOST`. */
   readonly host?: readonly string[] | undefined;
+  /** `SERVICE=PATH` or `SERVICE=off`: what the checks of its hosts ask for. */
+  readonly check?: readonly string[] | undefined;
   readonly size?: string | undefined;
   readonly maxLoss?: string | undefined;
   readonly storageClass?: string | undefined;

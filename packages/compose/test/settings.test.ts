@@ -11,6 +11,23 @@ test("a later run without flags gives the same objects, and none removes a flag"
   expect(convert(app, { cluster: after(first), flags: { host: ["web=none"] } }).urls).toEqual([]);
 });
 
+test("the check of a service is an annotation of its Ingress, from the file or a kept flag", () => {
+  const checkOf = ({ objects }: ReturnType<typeof convert>) =>
+    objects.find(({ kind }) => kind === "Ingress")?.metadata.annotations?.["apps.revoada.dev/check"];
+  const host = ["web=a.org"];
+  const outline = { services: { web: { "x-revoada": { check: "off" } } } };
+  expect(checkOf(convert(app, { outline, flags: { host } }))).toBe("off");
+  for (const text of ["web=/health?full=1", "/health?full=1"]) {
+    const cluster = after(convert(app, { flags: { host, check: [text] } }));
+    expect(checkOf(convert(app, { cluster }))).toBe("/health?full=1");
+    expect(checkOf(convert(app, { cluster, flags: { check: ["web=none"] } }))).toBeUndefined();
+  }
+  for (const text of ["web=health", "web=/a b", "web=/a#b"])
+    expect(refusals(app, { flags: { host, check: [text] } })).toContain("--check: expected a path");
+  expect(refusals({ ...app, db: {} }, { flags: { check: ["/health"] } })).toContain("expected SERVICE=PATH");
+  expect(warningsOf(convert(app, { outline }))).toContain("has no effect without a host");
+});
+
 test("a kept flag wins over the file, and says so", () => {
   const outline = { services: { web: { "x-revoada": { host: "a.org" } } } };
   expect(convert(app, { outline }).urls).toEqual(["https://a.org"]);

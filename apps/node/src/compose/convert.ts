@@ -21,6 +21,7 @@ function flagsOf(invocation: Invocation): Flags {
   const list = (name: string) => (invocation.has(name) ? invocation.values(name) : undefined);
   return {
     host: list("host"),
+    check: list("check"),
     size: invocation.value("size"),
     maxLoss: invocation.value("max-loss"),
     storageClass: invocation.value("storage-class"),

@@ -1,10 +1,12 @@
 /** Whether a project's hosts answer. Without a health check a pod is ready before its program listens, and the ingress controller follows later still. */
+import { type Answer, answerOf, checkAnnotation, isPlainPath } from "@revoada/apps/unstable/visit";
 import { FabricError, isFabricError } from "@revoada/fabric";
 import { addressesOf, asksForCertificate, certificateOf, certificateProblem, type Exposed } from "./addresses.ts";
 import { Progress } from "./messages.ts";
 import type { HostGaps } from "./preflight.ts";
 import type { ProjectApi } from "./project-api.ts";
-import { notFoundPage, type Visit, whyNoAnswer } from "./visit.ts";
+import { visitHost } from "./visit.ts";
+import { serviceOf } from "./workloads.ts";
 
 const httpsPort = 443;
 /** For the controller and the certificate, once the app listens. Outlasts a failed order and the next. */
@@ -18,37 +20,55 @@ export interface HostCheck {
   readonly skipsVisit: boolean;
 }
 
+/** What is known of the hosts, none of which has failed. */
+export interface HostsChecked {
+  /** True if a host has answered, and none is in doubt. */
+  readonly isUp: boolean;
+  /** Each host that was not checked, and why. */
+  readonly unchecked: readonly string[];
+}
+
 interface Route {
   readonly ingress: string;
   readonly host: string;
+  /** Undefined if its check is off. */
+  readonly path: string | undefined;
+  /** The service's name in the Compose file. */
+  readonly program: string;
   readonly service: string;
   readonly port: number;
 }
 
 interface Fault {
   readonly text: string;
-  /** `app` if the app itself is silent, `final` if waiting cannot help. */
-  readonly type: "app" | "route" | "final";
+  /** `app` if the app itself is silent, `doubt` if it may be answering, `final` if waiting cannot help. */
+  readonly type: "app" | "route" | "doubt" | "final";
 }
 
-function routesOf({ metadata, spec }: Exposed): readonly Route[] {
+function routesOf(ingress: Exposed): readonly Route[] {
+  const { metadata, spec } = ingress;
+  const check = metadata.annotations?.[checkAnnotation] ?? "/";
+  const path = check === "off" ? undefined : isPlainPath(check) ? check : "/";
   return (spec?.rules ?? []).flatMap(({ host, http }) => {
     const service = http?.paths[0]?.backend.service;
     if (host === undefined || service === undefined) return [];
-    return { ingress: metadata.name, host, service: service.name, port: service.port.number };
+    const program = serviceOf(ingress);
+    return { ingress: metadata.name, host, path, program, service: service.name, port: service.port.number };
   });
 }
 
-/** Undefined if the app is silent. */
-async function askApp(api: ProjectApi, { service, port }: Route): Promise<Pick<Visit, "ownNotFound"> | undefined> {
+/** Undefined if the API does not let this user ask, or the app refuses alike. Then the visit decides. */
+async function askApp(api: ProjectApi, { service, port, path = "/" }: Route): Promise<Answer | "silent" | undefined> {
   const { signal } = api.io;
+  // Resolved first, so that no `..` leads out of the proxy's path.
+  const { pathname, searchParams } = new URL(`http://app${path}`);
+  const accepts = (status: number): boolean => status !== 403 && status < 502;
+  const call = { query: Object.fromEntries(searchParams), accepts, signal };
   try {
-    const path = `${api.pathOf("Service", service)}:${port}/proxy/`;
-    return { ownNotFound: await notFoundPage(await api.client.open(path, { accepted: 404, signal })) };
+    return await answerOf(await api.client.open(`${api.pathOf("Service", service)}:${port}/proxy${pathname}`, call));
   } catch (error) {
     signal.throwIfAborted();
-    // A redirect or a refusal is an answer too. For a user who may not use the proxy, the visit decides.
-    return isFabricError(error, "KUBERNETES_UNREACHABLE") ? undefined : { ownNotFound: undefined };
+    return isFabricError(error, "KUBERNETES_UNREACHABLE") ? "silent" : undefined;
   }
 }
 
@@ -56,7 +76,7 @@ async function visit(
   api: ProjectApi,
   route: Route,
   gaps: HostGaps,
-  ownNotFound: string | undefined,
+  own: Answer | undefined,
 ): Promise<Fault | undefined> {
   const ingress = await api.get<Exposed>("Ingress", route.ingress);
   if (ingress === undefined) return { type: "final", text: "its Ingress was removed by another command" };
@@ -68,15 +88,15 @@ async function visit(
     return { type: "route", text };
   }
   const needsCertificate = gaps.https === undefined || !asksForCertificate(ingress);
-  const host = route.host.replace("*", "any");
-  const faults = await Promise.all(
-    addresses.map((address) =>
-      whyNoAnswer({ address, port: httpsPort, host, needsCertificate, ownNotFound }, api.io.signal),
-    ),
-  );
+  const { program, path = "/" } = route;
+  const target = { port: httpsPort, host: route.host.replace("*", "any"), path, program, needsCertificate, own };
+  const visits = await Promise.all(addresses.map((address) => visitHost({ ...target, address }, api.io.signal)));
   // Without a floating address each master has its own, and one may be down.
-  const [fault] = faults;
-  if (fault === undefined || faults.includes(undefined)) return undefined;
+  const unanswered = visits.filter((one) => one.type !== "answers");
+  if (unanswered.length < visits.length) return undefined;
+  const doubt = unanswered.find(({ type }) => type === "unknown");
+  if (doubt !== undefined) return { type: "doubt", text: doubt.why };
+  const fault = unanswered[0]?.why ?? "";
   const problem = needsCertificate ? certificateProblem(ingress, route.host) : undefined;
   const isRefused = problem !== undefined && certificateOf(ingress, route.host)?.state === "refused";
   return { type: isRefused ? "final" : "route", text: problem === undefined ? fault : `${problem}; ${fault}` };
@@ -85,14 +105,14 @@ async function visit(
 async function faultOf(api: ProjectApi, route: Route, { gaps, skipsVisit }: HostCheck): Promise<Fault | undefined> {
   const app = await askApp(api, route);
   const silence = `no answer on port ${route.port}. If that is the app's port for plain HTTP, see why with: revoada compose logs`;
-  const ofApp: Fault | undefined = app === undefined ? { type: "app", text: silence } : undefined;
+  const ofApp: Fault | undefined = app === "silent" ? { type: "app", text: silence } : undefined;
   if (skipsVisit) return ofApp;
-  const ofVisit = await visit(api, route, gaps, app?.ownNotFound);
-  return ofVisit?.type === "route" ? (ofApp ?? ofVisit) : ofVisit;
+  const ofVisit = await visit(api, route, gaps, app === "silent" ? undefined : app);
+  return ofVisit === undefined || ofVisit.type === "final" ? ofVisit : (ofApp ?? ofVisit);
 }
 
 /** Resolves with why the host does not answer in the end, if so. */
-async function awaitRoute(api: ProjectApi, route: Route, check: HostCheck): Promise<string | undefined> {
+async function awaitRoute(api: ProjectApi, route: Route, check: HostCheck): Promise<Fault | undefined> {
   const progress = new Progress(api.io);
   let fault: Fault | undefined;
   let listensSinceMs = performance.now();
@@ -103,13 +123,20 @@ async function awaitRoute(api: ProjectApi, route: Route, check: HostCheck): Prom
     progress.show(route.host, `waiting: ${fault.text}`);
     return performance.now() - listensSinceMs > routeMs;
   });
-  return fault && `${route.host}: ${fault.text}`;
+  return fault && { ...fault, text: `${route.host}: ${fault.text}` };
 }
 
-/** Waits until each host answers. Rejects with `COMPOSE_NO_ANSWER`. */
-export async function awaitHosts(api: ProjectApi, check: HostCheck): Promise<void> {
+/** Waits until each host answers whose check is not off. Rejects with `COMPOSE_NO_ANSWER`. */
+export async function awaitHosts(api: ProjectApi, check: HostCheck): Promise<HostsChecked> {
   const routes = (await api.listOwn<Exposed>("Ingress")).flatMap(routesOf);
-  const faults = (await Promise.all(routes.map((route) => awaitRoute(api, route, check)))).filter(Boolean);
+  const asked = routes.filter(({ path }) => path !== undefined);
+  const found = await Promise.all(asked.map((route) => awaitRoute(api, route, check)));
+  const faults = found.flatMap((fault) => (fault === undefined || fault.type === "doubt" ? [] : fault.text));
   if (faults.length > 0)
     throw new FabricError("COMPOSE_NO_ANSWER", `the services run, but visitors cannot reach ${faults.join("; ")}`);
+  const doubts = check.skipsVisit
+    ? asked.map(({ host }) => `${host}: --skip-host-check was given`)
+    : found.flatMap((fault) => fault?.text ?? []);
+  const off = routes.flatMap(({ host, path }) => (path === undefined ? `${host}: its check is off` : []));
+  return { isUp: asked.length > 0 && doubts.length === 0, unchecked: [...doubts, ...off] };
 }

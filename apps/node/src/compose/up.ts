@@ -189,33 +189,27 @@ async function ownerlessPods(api: ProjectApi): Promise<readonly Pod[]> {
 }
 
 /** Warns of the services at whose published ports nothing listens. This does not fail the command: an app may open them later. */
-async function arePortsOpen(api: ProjectApi, { ports }: Translation, address: string): Promise<boolean> {
-  const silent = await silentServices(api, address, ports, listenMs);
-  for (const service of silent)
-    warn(
-      api.io,
-      `${service}: this machine cannot connect to its ports at ${address}. If it is not still starting, see why with: revoada compose logs ${service}`,
-    );
-  return silent.length === 0;
+async function warnOfSilence(api: ProjectApi, { ports }: Translation): Promise<void> {
+  for (const [service, why] of await silentServices(api, ports, listenMs))
+    warn(api.io, `${service}: ${why}. If it is not still starting, see why with: revoada compose logs ${service}`);
 }
 
 async function report(api: ProjectApi, { translation, nodes }: Survey, check: HostCheck): Promise<void> {
   const { io } = api;
-  let hasCrashed = false;
   for (const { workload, pods } of await readRunning(api)) {
     const crash = isJob(workload) ? undefined : recentCrash(pods, Date.now());
-    hasCrashed ||= crash !== undefined;
     for (const message of [pods[0]?.status?.message, crash])
       if (message) warn(io, `${serviceOf(workload)}: ${message}`);
   }
   const address = await awaitAddress(api, translation);
-  await awaitHosts(api, check);
-  const areListening = !check.skipsVisit && (address === undefined || (await arePortsOpen(api, translation, address)));
+  const { isUp, unchecked } = await awaitHosts(api, check);
+  await warnOfSilence(api, translation);
   const gaps = Object.values(check.gaps);
   if (gaps.length === 0) await describeHosts(api, nodes);
   for (const gap of gaps) warn(io, gap);
-  // A host that answers is proof enough.
-  const isUp = translation.urls.length > 0 ? !check.skipsVisit : areListening && !hasCrashed;
+  for (const what of unchecked) note(io, `not checked: ${what}`);
+  if (translation.urls.length === 0) note(io, "not checked: whether the app answers, because it has no host");
+  else if (address !== undefined) note(io, "not checked: whether the published ports answer");
   const ports = address === undefined ? [] : describePorts(translation, address);
   if (translation.conversions.length === 0 && translation.objects.some(({ kind }) => kind === "StorageClass"))
     note(io, "the data survives its machine only once it has a copy. To see that, run on a master: revoada volume ls");

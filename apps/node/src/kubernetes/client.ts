@@ -35,8 +35,8 @@ export interface Call {
   readonly query?: Readonly<Record<string, string>>;
   readonly body?: object;
   readonly onWarning?: (warning: string) => void;
-  /** A status that `open` takes for a success. */
-  readonly accepted?: number;
+  /** Further statuses that `open` takes for a success. */
+  readonly accepts?: (status: number) => boolean;
   readonly signal: AbortSignal;
 }
 
@@ -94,7 +94,7 @@ export class KubernetesClient implements Disposable {
   }
 
   /** One attempt. The answer fails after {@link answerTimeoutMs} of silence, unless the caller changes its timeout. */
-  async open(path: string, { method, query, body, onWarning, accepted, signal }: Call): Promise<IncomingMessage> {
+  async open(path: string, { method, query, body, onWarning, accepts, signal }: Call): Promise<IncomingMessage> {
     const { url, agent, headers } = this.targetOf(path, new URLSearchParams(query));
     const bytes = Buffer.from(body === undefined ? "" : JSON.stringify(body));
     const type = method === "PATCH" ? "application/apply-patch+yaml" : "application/json";
@@ -108,7 +108,8 @@ export class KubernetesClient implements Disposable {
     const response = await unlessAborted(answered, signal).catch((error: unknown) => {
       throw this.failure(error, signal);
     });
-    if ((response.statusCode ?? 0) >= 300 && response.statusCode !== accepted) throw await refusalOf(response);
+    const { statusCode = 0 } = response;
+    if (statusCode >= 300 && accepts?.(statusCode) !== true) throw await refusalOf(response);
     this.#hasAnswered = true;
     for (const warning of response.headersDistinct["warning"] ?? [])
       onWarning?.(warning.replace(/^299 \S+ "(.*)"$/, "$1").replaceAll(/\\(.)/g, "$1"));

@@ -139,7 +139,7 @@ describe.skipIf(obstacle !== undefined)("revoada compose", { concurrent: true },
       },
       { networks: { apart: {} } },
     );
-    expect(await sh("revoada compose up")).toContain("\nsites is up\n");
+    expect(await sh("revoada compose up")).toMatch(/not checked: whether the app answers.*\nsites has started\n/);
     const get = (service: string, urls: string) =>
       sh(`k exec deployment/${service} -- timeout 5 wget -qO- ${urls} 2>/dev/null || echo closed`);
     const published = "192.0.2.11:8101/own/name 192.0.2.11:8101/sub/page 192.0.2.11:8102/own/name my_back/own/name";
@@ -149,17 +149,20 @@ describe.skipIf(obstacle !== undefined)("revoada compose", { concurrent: true },
     expect(await get("guest", "192.0.2.11:8103/own/name")).toBe("closed\n");
   });
 
-  test("an app at whose published port nothing listens is not said to be up", async () => {
+  test("a published port at which nothing listens is named, and no connection is made to one that is open", async () => {
     const { sh, write } = project("mute");
-    write({ web: server(":", { ports: ["8111:80"] }) });
-    expect(await sh("revoada compose up")).toMatch(/web: this machine cannot connect[^]*\nmute has started\n/);
+    write({ web: server(":", { ports: ["8111:80"] }), shell: server("httpd -p 22", { ports: ["8112:22"] }) });
+    const output = await sh("revoada compose up");
+    expect(output).toMatch(/warning: web: nothing listens on port 80[^]*\nmute has started\n/);
+    expect(output).not.toContain("warning: shell");
+    // The sixth counter is PassiveOpens: the connections that the pod has accepted.
+    expect(await sh("revoada compose exec -T shell grep '^Tcp: [0-9]' /proc/net/snmp | cut -d' ' -f7")).toBe("0\n");
   });
 
-  test("an app without a host is not said to be up after a crash, or if the check is skipped", async () => {
+  test("an app without a host has only started, and its recent crash is named", async () => {
     const { sh, write } = project("shaky");
     write({ app: server("trap 'exit 3' USR1; touch /dev/shm/ready", { restart: "always" }) });
-    expect(await sh("revoada compose up")).toContain("\nshaky is up\n");
-    expect(await sh("revoada compose up --skip-host-check")).toContain("\nshaky has started\n");
+    expect(await sh("revoada compose up")).toContain("\nshaky has started\n");
     await eventually(() => sh("revoada compose exec -T app test -e /dev/shm/ready"));
     // The container can end before `exec` has its result.
     await sh("revoada compose exec -T app kill -USR1 1 || true");

@@ -38,8 +38,9 @@ export function routesOf({ services, settings, report }: Context): readonly Rout
   const routes = new Map<string, Route>();
   for (const service of services.values()) {
     const hosts = settings.get(`services.${service.name}.host`)?.toLowerCase();
-    if (hosts === undefined && settings.has(`services.${service.name}.tls-secret`))
-      service.fields.warn("x-revoada.tls-secret", "has no effect without a host");
+    for (const key of ["tls-secret", "check"])
+      if (hosts === undefined && settings.has(`services.${service.name}.${key}`))
+        service.fields.warn(`x-revoada.${key}`, "has no effect without a host");
     for (const text of new Set(hosts?.split(","))) {
       const [host = "", asked] = text.split(":");
       const port = httpPortOf(service, host, asked === undefined ? undefined : Number(asked));
@@ -65,10 +66,12 @@ function objectsOf(context: Context, service: Service, routes: readonly Route[])
     },
   };
   const ownSecret = context.settings.get(`services.${service.name}.tls-secret`);
+  const check = context.settings.get(`services.${service.name}.check`);
   const annotations = {
     // Plain HTTP is then redirected.
     "traefik.ingress.kubernetes.io/router.entrypoints": "websecure",
     ...(ownSecret === undefined && { "kubernetes.io/tls-acme": "true" }),
+    ...(check !== undefined && { "apps.revoada.dev/check": check }),
   };
   const ingress = {
     apiVersion: "networking.k8s.io/v1",
