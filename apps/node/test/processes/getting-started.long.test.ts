@@ -15,7 +15,7 @@ import { GuidePage } from "./guide-page.ts";
 import { Pebble, pebblePrograms } from "./pebble.ts";
 import { sharesCluster } from "./shared-cluster.ts";
 import { buildTraefikImage } from "./traefik-image.ts";
-import { eventually, until } from "./waiting.ts";
+import { until } from "./waiting.ts";
 
 const obstacle =
   whyNoGuideMachines("docker-compose", "traefik", ...pebblePrograms) ??
@@ -162,8 +162,9 @@ describe.skipIf(obstacle !== undefined)("the guides", () => {
   test("a restore brings back the records of the backup, and no later one", async () => {
     await type(machines.c, compose.next("on any machine"));
     const later = await visitor.write();
-    await type(machines.a, compose.next("on any machine"));
-    await eventually(() => visitor.read());
+    const output = await type(machines.a, compose.next("on any machine"));
+    await visitor.read();
+    expect(output).toMatch(/^restored namespace gitea [^]*^gitea +answering +https:/m);
     expect(await visitor.takeLost(), "lost write").toEqual([later]);
     await expectServed("1.25");
   });

@@ -1,5 +1,6 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { Incident } from "@revoada/fabric";
 import { testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
 import { beforeAll, describe, expect, test } from "vitest";
 import { addresses, ContainerCluster, routerAddress } from "./container-cluster.ts";
@@ -170,6 +171,29 @@ describe.skipIf(obstacle !== undefined)("Traefik behind a floating address", () 
     await sh("kubectl -n traefik rollout status daemonset traefik");
   });
 
+  test("an app runs on the holder that, on any other machine, listens only when it is told to", async () => {
+    const holder = (await cluster.a.run("ip", "address")).includes(address) ? "a" : "b";
+    const script = `until [ $NODE = ${holder} -o -e /tmp/go ]; do sleep 0.2; done; exec httpd -f -p 8080 -h /etc`;
+    const env = [{ name: "NODE", valueFrom: { fieldRef: { fieldPath: "spec.nodeName" } } }];
+    const preference = { matchExpressions: [{ key: "kubernetes.io/hostname", operator: "In", values: [holder] }] };
+    const nodeAffinity = { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, preference }] };
+    const containers = [{ name: "main", image: testImage, command: ["sh", "-c", script], env }];
+    const labels = { app: "moody" };
+    const template = { metadata: { labels }, spec: { containers, affinity: { nodeAffinity } } };
+    const spec = { selector: { matchLabels: labels }, template };
+    const deployment = { apiVersion: "apps/v1", kind: "Deployment", metadata: { name: "moody" }, spec };
+    writeFileSync(join(cluster.router.directory, "moody"), JSON.stringify(deployment));
+    await sh(`kubectl apply -f moody; kubectl expose deployment moody --port 80 --target-port 8080
+      kubectl create ingress moody --rule 'moody.example.org/*=moody:80'
+      kubectl annotate ingress moody apps.revoada.dev/check=/hosts`);
+    await eventually(async () => {
+      const report = await cluster.ask("c", ({ control }) => control.call("apps.report", { ask: ["default/moody"] }));
+      expect(report).toMatchObject({
+        apps: expect.arrayContaining([expect.objectContaining({ name: "moody", state: "up" })]),
+      });
+    });
+  });
+
   test("visitors and a loop of kubectl get --watch are served again after the holder is killed", async ({
     annotate,
   }) => {
@@ -190,6 +214,27 @@ describe.skipIf(obstacle !== undefined)("Traefik behind a floating address", () 
     await sh(`kubectl run later --image ${testImage}`);
     await eventually(() => expect(watched()).toContain("later"));
     await note("a new pod in the watch");
+  });
+
+  test("the incident calls an app behind a 502 ready, and answering only once it does", async () => {
+    const told = async () => {
+      const { incidents } = JSON.parse(await cluster.revoada("c", "incidents", "--json"));
+      const { summary, programs } = incidents.find(({ kind }: Incident) => kind === "node") as Incident & {
+        summary: string;
+      };
+      return { summary, ...programs.find(({ name }) => name === "moody") };
+    };
+    await expect.poll(() => statusOf("http://moody.example.org/hosts")).toBe("502 ");
+    await expect
+      .poll(told)
+      .toMatchObject({ state: "waiting", check: "failed", reason: expect.stringContaining("does not listen") });
+    const { summary, readyMs } = await told();
+    expect(summary).toMatch(/moody ready on \w after .* but its app does not answer/);
+
+    await sh("kubectl exec deployment/moody -- touch /tmp/go");
+    await expect.poll(told).toMatchObject({ state: "answering", check: "answered", answeringMs: readyMs });
+    expect(await statusOf("http://moody.example.org/hosts")).toBe("200 ");
+    expect((await told()).summary).toContain("moody answering on");
   });
 
   test("the remaining Traefik picks up a renewed certificate", async () => {

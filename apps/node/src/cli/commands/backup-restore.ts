@@ -1,17 +1,27 @@
-import type { RestoreOrder } from "@revoada/backup";
+import type { BackupReport, RestoreOrder } from "@revoada/backup";
+import type { App } from "@revoada/fabric";
 import { CliValueError } from "../../errors.ts";
 import { callBackups, repositoryFlags } from "../backup-client.ts";
-import { showReport } from "../backup-report.ts";
+import { renderReport, showReport } from "../backup-report.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
-import { clientFlags, defaultNamespace, namespaceFlag } from "./common.ts";
+import { checkApps, exitCodeAfter, renderOutcome, waitFlags, waitTimeoutOf } from "../restored-apps.ts";
+import { clientFlags, defaultNamespace, namespaceFlag, show } from "./common.ts";
 
-function scopeOf(invocation: Invocation): Pick<RestoreOrder, "claim" | "namespace"> {
+type Scope = Pick<RestoreOrder, "claim" | "namespace">;
+
+function scopeOf(invocation: Invocation): Scope {
   const claim = invocation.value("claim");
   const namespace = invocation.value("namespace");
   if (claim === undefined) return { namespace };
   if (!claim.includes("/")) return { claim: `${namespace ?? defaultNamespace}/${claim}` };
   if (namespace === undefined) return { claim };
   throw new CliValueError("give the namespace either in --claim or as --namespace");
+}
+
+/** The programs of other faces have no namespace, but their claims have. */
+function isAffected(app: App, { claim, namespace }: Scope, { volumes }: BackupReport): boolean {
+  if (claim === undefined && namespace === undefined) return true;
+  return app.namespace === namespace || volumes.some(({ name }) => app.claims.includes(name));
 }
 
 /** `revoada backup restore`. */
@@ -21,6 +31,7 @@ export const restoreCommand: CommandSpec = {
   details: [
     "BACKUP is an id or latest. On new machines, form a cluster first and give --repository.",
     "Nothing changes until all data has been read. An interrupted restore can be repeated.",
+    "Then waits for the apps, and exits with 1 if one has started and does not answer. The data is back in any case.",
   ],
   arguments: [{ name: "BACKUP", required: true }],
   flags: [
@@ -31,6 +42,7 @@ export const restoreCommand: CommandSpec = {
     { name: "replace", summary: "confirm that present resources or data are replaced" },
     { name: "allow-unsound", summary: "start pods also on files that were copied without a freeze" },
     { name: "dry-run", summary: "show what would go where" },
+    ...waitFlags,
     ...repositoryFlags,
     ...clientFlags,
   ],
@@ -49,6 +61,7 @@ export const restoreCommand: CommandSpec = {
       nodes[from] = to;
     }
     const scope = scopeOf(invocation);
+    const timeoutMs = waitTimeoutOf(invocation);
     const dryRun = invocation.has("dry-run");
     const report = await callBackups(invocation, "restore", {
       ...scope,
@@ -60,7 +73,16 @@ export const restoreCommand: CommandSpec = {
       allowUnsound: invocation.has("allow-unsound") || undefined,
     });
     const isPart = (scope.claim ?? scope.namespace) !== undefined;
-    const what = scope.namespace === undefined ? "" : ` namespace ${scope.namespace}`;
-    showReport(invocation, `${dryRun ? "would restore" : "restored"}${what}${isPart ? " from" : ""}`, report);
+    const what = `${scope.namespace === undefined ? "" : ` namespace ${scope.namespace}`}${isPart ? " from" : ""}`;
+    if (dryRun) return showReport(invocation, `would restore${what}`, report);
+    const checked = await checkApps(invocation, timeoutMs, (app) => isAffected(app, scope, report));
+    const whose = scope.namespace === undefined ? "" : ` of namespace ${scope.namespace}`;
+    const done = checked.outcome === "restored" ? `restored${what}` : `the data${whose} is back from`;
+    show(
+      invocation,
+      { ...report, ...checked },
+      (paint) => renderReport(done, report, paint) + renderOutcome(checked, paint),
+    );
+    return exitCodeAfter(invocation, checked);
   },
 };

@@ -8,6 +8,7 @@ import { CliUsageError } from "../../errors.ts";
 import type { CommandSpec } from "../command.ts";
 import { counted, formatSpan, oneLine, type Paint, renderTable } from "../output.ts";
 import { formatBytes } from "../progress.ts";
+import { checkApps, exitCodeAfter, renderOutcome, waitFlags, waitTimeoutOf } from "../restored-apps.ts";
 import { renderGaps, snapshotGaps } from "../snapshot-gaps.ts";
 import { clientFlags, daemonDirectoryOf, onNode, show } from "./common.ts";
 import { noteOnSecrets } from "./encryption.ts";
@@ -73,13 +74,15 @@ export const snapshotRestoreCommand: CommandSpec = {
   details: [
     "A corrupt file changes nothing. Watchers receive a reset. The cluster keeps its nodes and its address pool.",
     "Lists the volumes, images, files and keys that the snapshot refers to and does not hold, and whether this cluster has them.",
+    "Then waits for the apps, and exits with 1 if one has started and does not answer. The resources are back in any case.",
   ],
   arguments: [fileArgument],
-  flags: clientFlags,
+  flags: [...waitFlags, ...clientFlags],
   examples: [{ command: "revoada snapshot restore backup.rvds", meaning: "as one new revision" }],
   run: onNode(async (invocation, node) => {
     const { io } = invocation;
     const [file = ""] = invocation.arguments;
+    const timeoutMs = waitTimeoutOf(invocation);
     const chunks = createReadStream(resolve(io.workingDirectory, file)) as AsyncIterable<Uint8Array>;
     const revision = await node.face.restore(named(chunks, file), { signal: io.signal }).catch((error: unknown) => {
       if (!isFabricError(error, "CATALOG_SNAPSHOT_INVALID")) throw error;
@@ -91,14 +94,15 @@ export const snapshotRestoreCommand: CommandSpec = {
       .call("snapshot.notes", null, { signal: io.signal })
       .catch(ignore("the note is optional", []))) as readonly string[];
     const renderNotes = (paint: Paint): string => notes.map((note) => `${paint("yellow", oneLine(note))}\n`).join("");
-    show(
-      invocation,
-      { file, revision, notHeld, notes },
-      (paint) => `restored as revision ${revision}\n${renderNotes(paint)}${renderGaps(notHeld, paint)}`,
+    const checked = await checkApps(invocation, timeoutMs, () => true);
+    const done = `${checked.outcome === "restored" ? "restored" : "the resources are back"} as revision ${revision}\n`;
+    show(invocation, { file, revision, notHeld, notes, ...checked }, (paint) =>
+      [done, renderNotes(paint), renderGaps(notHeld, paint), renderOutcome(checked, paint)].join(""),
     );
     const missing = notHeld.filter(({ state }) => state === "missing").length;
     if (missing > 0)
       io.stderr.write(`warning: this cluster lacks ${counted(missing, "item")} that the resources refer to\n`);
+    return exitCodeAfter(invocation, checked);
   }),
 };
 
