@@ -147,7 +147,9 @@ describe.skipIf(!hasGnuTar)("a database on a worker", () => {
   test("gets its claim back, keeps the former data, and waits on files that were not frozen", async () => {
     expect(await backUp("first")).toContain("volume tools of Pod shop/db: the hostPath /usr");
     const former = await write("later");
-    expect(await restore("--claim shop/data --replace")).toContain(`stays in ${former.path} on garage`);
+    const output = await restore("--claim shop/data --replace");
+    expect(output).toContain(`stays in ${former.path} on garage`);
+    expect(output).toMatch(/^the data is back from backup [^]*^shop\/db +waiting .*copied under a running program/m);
     await shows("describe pod db -n shop", /copied under a running program/);
     rmSync(join((await volume()).path, ".revoada-unsound"));
     await startsOn("first");
@@ -182,7 +184,10 @@ describe.skipIf(!hasGnuTar)("a database on a worker", () => {
     await run("delete -n shop Pod/db PersistentVolumeClaim/data Secret/login Ledger/large ConfigMap/later");
     await run("delete namespace shop");
     await until("the deletion of the data", async () => !existsSync(path) || undefined);
-    await restore("-n shop --allow-unsound");
+    expect(JSON.parse(await restore("-n shop --allow-unsound -o json"))).toMatchObject({
+      outcome: "unconfirmed",
+      apps: [{ name: "shop/db", result: "ready", why: "it has no URL" }],
+    });
     await startsOn("third");
   });
 
@@ -190,14 +195,16 @@ describe.skipIf(!hasGnuTar)("a database on a worker", () => {
     await run("snapshot save unconfigured.rvds");
     await run(`backup configure ${repository} --schedule @yearly`);
     await run("snapshot save configured.rvds");
-    expect(await run("snapshot restore configured.rvds")).not.toContain("backups were");
-    expect(await run("snapshot restore unconfigured.rvds")).toMatch(/were "@yearly" to .*, and are now not configured/);
+    expect(await run("snapshot restore configured.rvds --no-wait")).not.toContain("backups were");
+    expect(await run("snapshot restore unconfigured.rvds --no-wait")).toMatch(
+      /were "@yearly" to .*, and are now not configured/,
+    );
   });
 
   test.for(["-n shop", "--replace"])("is restored in another cluster with %s", async (flags) => {
     await backUp("fourth");
     const other = await desk({ name: "other" });
-    expect(await restore(flags, other)).toContain("the hostPath /usr");
+    expect(await restore(`${flags} --no-wait`, other)).toMatch(/the hostPath \/usr[^]*not checked: --no-wait/);
     expect(rowsIn(await volume(other))).toBe("fourth");
     expect(await run("get secret login -n shop -o json", other)).toMatch(new RegExp(`sesame|${btoa("sesame")}`));
     expect((await run("get Ledger large -n shop -o json", other)).includes(large)).toBe(true);

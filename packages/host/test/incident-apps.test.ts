@@ -4,7 +4,7 @@ import { virtualClock } from "@revoada/fabric/memory";
 import { ifGone, type Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { AppChecks } from "../src/services/incidents/app-checks.ts";
-import { type Finding, findingOf, withAnswers } from "../src/services/incidents/core/answers.ts";
+import { downSinceMs, type Finding, findingOf, withAnswers } from "../src/services/incidents/core/answers.ts";
 import { type Entry, incidentOf } from "../src/services/incidents/core/entry.ts";
 import { withNeeds } from "../src/services/incidents/core/needs.ts";
 import { type SeenPod, withLostPods, withPods } from "../src/services/incidents/core/programs.ts";
@@ -154,12 +154,22 @@ test.for<[Partial<App>, Finding["check"]]>([
   expect(findingOf(reportOf(app), program, 0).check).toBe(check);
 });
 
+test.for<[App["state"][], number]>([
+  [["up", "failing", "down"], 2],
+  [["up", "down", "unknown", "down"], 1],
+  [["down", "up", "unknown", "down"], 3],
+])("an app that has been %j is down since change %i", ([states, atMs]) => {
+  const history = states.map((state, index) => ({ state, atMs: index }));
+  expect(downSinceMs({ history } as unknown as App)).toBe(atMs);
+});
+
 function asking(stateAt: (elapsedMs: number) => App["state"]) {
   const clock = virtualClock();
   const startMs = clock.monotonicMs();
   const seen = { asks: 0, wakes: 0, isRecorder: true };
   const checks = new AppChecks({ clock, signal: new AbortController().signal }, () => void (seen.wakes += 1));
-  const report = async ({ ask }: AppsQuestion = {}) => {
+  const report = async ({ ask, details }: AppsQuestion = {}) => {
+    if (details) return reportOf({ state: "down", sinceMs: 1, history: [{ state: "down", atMs: 7 }] });
     seen.asks += Number(ask !== undefined);
     // Without a question, the state is that from before the loss.
     return reportOf({ state: ask === undefined ? "up" : stateAt(clock.monotonicMs() - startMs) });
@@ -172,7 +182,7 @@ test("an app is asked until it answers, once for all its pods, and only a change
   const { clock, seen, checks, follow } = asking((elapsedMs) => (elapsedMs < 2500 ? "down" : "up"));
   follow(program, { ...program, pod: "web-other" });
   await clock.advanceAsync(0);
-  expect([seen.asks, checks.findings.get("photos/web-new")?.check]).toEqual([1, "failed"]);
+  expect([seen.asks, checks.findings.get("photos/web-new")]).toMatchObject([1, { check: "failed", sinceMs: 7 }]);
   await clock.advanceAsync(minute);
   expect([seen.wakes, checks.findings.get("photos/web-new")?.check, clock.pending()]).toEqual([4, "answered", 0]);
 });

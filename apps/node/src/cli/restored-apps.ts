@@ -79,7 +79,8 @@ export async function checkApps(
   const progress = invocation.has("output") && !io.stderr.isTerminal ? undefined : new Progress(io);
   const onProgress = ({ name, result, why }: AppResult): void => {
     progress?.show("waiting for the apps", "an interrupt ends only this wait");
-    progress?.show(name, why === undefined ? result : `${result}: ${why}`);
+    const isDone = ["answering", "ready", "stopped"].includes(result);
+    progress?.show(name, isDone ? result : `waiting: ${why ?? "it is being checked"}`);
   };
   const { awaitApps } = await import("../restore/await-apps.ts");
   const wait = { isAffected, timeoutMs, clock: systemClock(), signal, onProgress };

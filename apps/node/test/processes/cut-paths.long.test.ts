@@ -46,7 +46,7 @@ describe.skipIf(!(await canCutMachines()))("a machine that is cut from the leade
     await machines.untilSteady(0, 2_000);
     await machines.checkRecords();
     expect(voters).toContain((await machines.pod()).spec.nodeName);
-    await expect.poll(() => machines.revoada(leader, "incidents")).toMatch(/d lost its session.*shop answering on/);
+    await expect.poll(() => machines.revoada(leader, "incidents")).toMatch(/d lost its session.*shop ready on/);
     await machines.cut([]);
     await expect.poll(() => readinessOf("d")).toBe("NodeAlive");
     await expect.poll(() => machines.revoada(leader, "incidents")).toMatch(/d lost its session.*back after/);

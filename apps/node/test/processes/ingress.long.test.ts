@@ -224,10 +224,10 @@ describe.skipIf(obstacle !== undefined)("Traefik behind a floating address", () 
       };
       return { summary, ...programs.find(({ name }) => name === "moody") };
     };
-    await expect.poll(() => statusOf("http://moody.example.org/hosts")).toBe("502 ");
     await expect
       .poll(told)
       .toMatchObject({ state: "waiting", check: "failed", reason: expect.stringContaining("does not listen") });
+    expect(await statusOf("http://moody.example.org/hosts")).toBe("502 ");
     const { summary, readyMs } = await told();
     expect(summary).toMatch(/moody ready on \w after .* but its app does not answer/);
 

@@ -1,6 +1,6 @@
-import type { AppsReport, ClusterApps, IncidentProgram } from "@revoada/fabric";
+import type { AppsQuestion, AppsReport, ClusterApps, IncidentProgram } from "@revoada/fabric";
 import { onAbort, sleep } from "@revoada/fabric/util";
-import { appOf, type Finding, findingOf, readyPodOf } from "./core/answers.ts";
+import { appOf, downSinceMs, type Finding, findingOf, readyPodOf } from "./core/answers.ts";
 import type { IncidentContext } from "./observer.ts";
 
 /** The pause before an app is asked again is a tenth of the wait so far, within these bounds. */
@@ -13,8 +13,8 @@ export class AppChecks {
   readonly #wake: () => void;
   readonly #findings = new Map<string, Finding>();
   readonly #followed = new Map<string, AbortController>();
-  /** The reports under way, by the id of the app that they ask. Pods share them. */
-  readonly #reports = new Map<string | undefined, Promise<AppsReport>>();
+  /** The reports under way, by their questions. Pods share them. */
+  readonly #reports = new Map<string, Promise<AppsReport>>();
 
   /** `wake` is called when a finding has changed. */
   constructor(context: Pick<IncidentContext, "clock" | "signal">, wake: () => void) {
@@ -71,17 +71,21 @@ export class AppChecks {
 
   /** Only an app's id can be asked for, and a report without a question may be a minute old. */
   async #ask(apps: ClusterApps, program: IncidentProgram): Promise<Finding> {
-    const listed = await this.#report(apps, undefined);
+    const listed = await this.#report(apps, {});
     const app = appOf(listed, program);
-    const report = app === undefined || app.urls.length === 0 ? listed : await this.#report(apps, app.id);
-    return findingOf(report, program, Math.round(this.#context.clock.wallMs()));
+    const report = app === undefined || app.urls.length === 0 ? listed : await this.#report(apps, { ask: [app.id] });
+    const finding = findingOf(report, program, Math.round(this.#context.clock.wallMs()));
+    if (finding.check !== "failed") return finding;
+    const earlier = this.#findings.get(readyPodOf(program));
+    if (earlier?.check === "failed") return { ...finding, sinceMs: earlier.sinceMs };
+    const detailed = appOf(await this.#report(apps, { details: true }), program);
+    return detailed?.state === "down" ? { ...finding, sinceMs: downSinceMs(detailed) } : finding;
   }
 
-  #report(apps: ClusterApps, id: string | undefined): Promise<AppsReport> {
-    const report =
-      this.#reports.get(id) ??
-      apps.report(id === undefined ? {} : { ask: [id] }).finally(() => this.#reports.delete(id));
-    this.#reports.set(id, report);
+  #report(apps: ClusterApps, question: AppsQuestion): Promise<AppsReport> {
+    const key = JSON.stringify(question);
+    const report = this.#reports.get(key) ?? apps.report(question).finally(() => this.#reports.delete(key));
+    this.#reports.set(key, report);
     return report;
   }
 }

@@ -53,6 +53,12 @@ export function findingOf(report: AppsReport, program: IncidentProgram, wallMs: 
   };
 }
 
+/** An app's `sinceMs` also covers the time in which it only failed in part, and begins anew after a time without checks. Its history tells. */
+export function downSinceMs({ history = [], sinceMs }: App): number | undefined {
+  const outage = history.slice(history.findLastIndex(({ state }) => state !== "down" && state !== "unknown") + 1);
+  return outage.find(({ state }) => state === "down")?.atMs ?? sinceMs;
+}
+
 function wasDownBefore({ cause, lostMs, noticedMs, blocks }: Entry, sinceMs: number | undefined): boolean {
   const seenMs = lostMs ?? noticedMs ?? blocks[0]?.timeMs ?? 0;
   const marginMs = lostMs === undefined || cause === "stopped" ? unseenMs : skewMs;
