@@ -193,7 +193,7 @@ describe.skipIf(![chromiumPath, "/bin/systemctl"].every(existsSync))("five daemo
     await see(machine(page, heir!.name), "voter");
     await follow(page, "What happened");
     await see(page, new RegExp(`${victim!.name} lost at \\d\\d:\\d\\d:\\d\\d, noticed after`));
-    await see(page, /^web .* answering on node-\d/);
+    await see(page, /^web .* ready on node-\d/);
     await see(page, /blocks verified in this browser/);
   });
 
