@@ -21,6 +21,7 @@ const jobs = {
   test: [join("node_modules", "vitest", "vitest.mjs"), "run"],
   verify: ["--run", "tasks", "--"],
   checks: ["--run", "checks"],
+  torture: ["--conditions=@revoada/source", join("apps", "bench", "src", "torture", "main.ts")],
   add: [join("tools", "add.ts")],
   pack: [join("tools", "pack.ts")],
   package: [join("tools", "package", "main.ts")],

@@ -7,6 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { bundle } from "../packaged.ts";
 import { AppCluster, authorityUrl, whyNoApps } from "./cluster.ts";
 import { GiteaClient, giteaHost, giteaUser, type Upload } from "./gitea-client.ts";
+import { buildGiteaImages } from "./images.ts";
 
 const maxLossMs = 60_000;
 
@@ -167,10 +168,14 @@ async function restorePower(cluster: AppCluster): Promise<void> {
 
 /** Rejects if a step goes wrong. Times are reported, not judged. */
 export async function runGitea({ directory, powerCuts, signal, say }: GiteaOptions): Promise<void> {
-  const obstacle = whyNoApps();
+  const obstacle = whyNoApps({
+    git: "Debian's git",
+    gitea: "conda-forge's gitea",
+    "redis-server": "Debian's redis-server",
+  });
   if (obstacle !== undefined) throw new Error(obstacle);
   const main = await bundle(join(directory, "program"));
-  await using cluster = new AppCluster(directory, { main, signal });
+  await using cluster = new AppCluster(directory, { main, signal, buildImages: buildGiteaImages });
   await cluster.start();
   await cluster.installTraefik(giteaHost);
   await cluster.servers[0].revoada(

@@ -1,14 +1,11 @@
 import { execFileSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
-import { homedir } from "node:os";
 import { join } from "node:path";
 import { StandbyCluster, whyNoStandbys } from "../standby/cluster.ts";
 import type { ClusterOptions } from "../volumes/cluster.ts";
 import { hubAddress } from "../volumes/server.ts";
-import { buildImages, pathOf } from "./images.ts";
+import { pathOf } from "./images.ts";
 
-/** The images are kept here between runs. */
-const imageDirectory: string = join(process.env["XDG_CACHE_HOME"] ?? join(homedir(), ".cache"), "revoada-apps");
 /** The ACME directory of pebble. */
 export const authorityUrl: string = `https://${hubAddress}:14000/dir`;
 
@@ -17,19 +14,16 @@ const packageOfProgram = {
   arping: "Debian's iputils-arping",
   curl: "Debian's curl",
   "docker-compose": "conda-forge's docker-compose",
-  git: "Debian's git",
-  gitea: "conda-forge's gitea",
   lego: "Debian's lego",
   openssl: "Debian's openssl",
   pebble: "Debian's pebble",
-  "redis-server": "Debian's redis-server",
   restic: "Debian's restic",
   traefik: "conda-forge's traefik",
 };
 
-/** Why an {@link AppCluster} cannot run on this host; undefined if it can. */
-export function whyNoApps(): string | undefined {
-  const absent = Object.entries(packageOfProgram).filter(([program]) => pathOf(program) === "");
+/** Why an {@link AppCluster} cannot run on this host; undefined if it can. `further` has the package of each program that the caller needs. */
+export function whyNoApps(further: Readonly<Record<string, string>> = {}): string | undefined {
+  const absent = Object.entries({ ...packageOfProgram, ...further }).filter(([program]) => pathOf(program) === "");
   const names = absent.map(([program, source]) => `${program} (${source})`);
   return names.length > 0 ? `needs on the PATH: ${names.join(", ")}` : whyNoStandbys();
 }
@@ -43,20 +37,29 @@ function etcScript(directory: string): string {
     cat ${directory}/pebble.pem >>/etc/ssl/certs/ca-certificates.crt`;
 }
 
+/** The settings of an {@link AppCluster}. */
+export interface AppClusterOptions extends ClusterOptions {
+  /** Builds Traefik's image under that name, and those of the apps. Returns the directory for the registry. */
+  readonly buildImages: (traefikImage: string) => string;
+}
+
 /** Three machines with containers. Their hub is the workstation, and stands in for Docker Hub, DNS and Let's Encrypt. */
 export class AppCluster extends StandbyCluster {
   readonly #directory: string;
+  readonly #buildImages: AppClusterOptions["buildImages"];
+  #imageDirectory = "";
 
-  constructor(directory: string, options: ClusterOptions) {
+  constructor(directory: string, options: AppClusterOptions) {
     const bootScript = etcScript(directory);
     super(directory, { ...options, bootScript, hasContainers: true, faces: ["kubernetes?listen=0.0.0.0:6443", "ui"] });
     this.#directory = directory;
+    this.#buildImages = options.buildImages;
   }
 
   override async start(): Promise<void> {
     const [first] = this.servers;
     const manifest = execFileSync("env", [...first.program, "manifest", "traefik"], { encoding: "utf8" });
-    buildImages(imageDirectory, /image: (\S+)/.exec(manifest)?.[1] ?? "");
+    this.#imageDirectory = this.#buildImages(/image: (\S+)/.exec(manifest)?.[1] ?? "");
     for (const { hostsDirectory } of this.servers) {
       mkdirSync(join(hostsDirectory, "docker.io"), { recursive: true });
       // containerd 1.6 ignores a file without the table `host`.
@@ -84,7 +87,7 @@ export class AppCluster extends StandbyCluster {
     return this.hub.startService("registry", [
       process.execPath,
       main,
-      imageDirectory,
+      this.#imageDirectory,
       hubAddress,
       String(registryPort),
     ]);

@@ -11,9 +11,13 @@ import {
   statSync,
   writeFileSync,
 } from "node:fs";
+import { homedir } from "node:os";
 import { dirname, join } from "node:path";
 import { buildImage, type ImageRecipe } from "@revoada/runtime-cri/unstable/testing";
 import { postgresDirectory } from "../chaos/host.ts";
+
+/** Where `.ci/install` and the campaigns keep their files. */
+export const cacheDirectory: string = process.env["XDG_CACHE_HOME"] ?? join(homedir(), ".cache");
 
 const postgresBin = postgresDirectory ?? "";
 
@@ -44,12 +48,14 @@ export function pathOf(program: string): string {
   return spawnSync("sh", ["-c", `command -v ${program}`], { encoding: "utf8" }).stdout.trim();
 }
 
-function copy(root: string, source: string, target = source): void {
+/** Copies a file or directory of the host into an image. */
+export function copy(root: string, source: string, target: string = source): void {
   mkdirSync(dirname(join(root, target)), { recursive: true });
   execFileSync("cp", ["--recursive", "--dereference", source, join(root, target)]);
 }
 
-function copyLibraries(root: string, program: string): void {
+/** Copies the host's libraries that a program needs into an image. */
+export function copyLibraries(root: string, program: string): void {
   for (const library of spawnSync("ldd", [program], { encoding: "utf8" }).stdout.match(/\/\S+/g) ?? [])
     copy(root, library);
 }
@@ -95,7 +101,8 @@ function gitea(release: number): ImageRecipe {
   };
 }
 
-const postgres: ImageRecipe = {
+/** PostgreSQL, with its client. */
+export const postgres: ImageRecipe = {
   name: "library/postgres:latest",
   config: {
     Entrypoint: ["/start"],
@@ -134,7 +141,8 @@ const redis: ImageRecipe = {
   },
 };
 
-function traefik(name: string): ImageRecipe {
+/** Traefik, under the name that its manifest has. */
+export function traefik(name: string): ImageRecipe {
   return {
     name: `library/${name}`,
     config: { Entrypoint: ["traefik"] },
@@ -147,7 +155,7 @@ function traefik(name: string): ImageRecipe {
 }
 
 /** Writes an image where the registry looks for it. */
-function publishImage(directory: string, recipe: ImageRecipe): void {
+export function publishImage(directory: string, recipe: ImageRecipe): void {
   const layout = join(directory, recipe.name.replace(":", "/"));
   mkdirSync(layout, { recursive: true });
   buildImage(`${layout}.tar`, recipe);
@@ -155,13 +163,15 @@ function publishImage(directory: string, recipe: ImageRecipe): void {
   rmSync(`${layout}.tar`);
 }
 
-/** Fills `directory` for the registry, unless it has the images of these recipes and programs. */
-export function buildImages(directory: string, traefikImage: string): void {
+/** Returns the directory for the registry. It is kept between runs, while the recipes and programs stay the same. */
+export function buildGiteaImages(traefikImage: string): string {
+  const directory = join(cacheDirectory, "revoada-apps");
   const programs = [...["gitea", "redis-server", "traefik"].map(pathOf), join(postgresBin, "postgres")];
   const inputs = [readFileSync(import.meta.filename), traefikImage, ...programs.map((path) => statSync(path).mtimeMs)];
   const stamp = join(directory, createHash("sha256").update(inputs.join("\n")).digest("hex"));
-  if (existsSync(stamp)) return;
+  if (existsSync(stamp)) return directory;
   rmSync(directory, { recursive: true, force: true });
   for (const recipe of [gitea(1), gitea(2), postgres, redis, traefik(traefikImage)]) publishImage(directory, recipe);
   writeFileSync(stamp, "");
+  return directory;
 }

@@ -11,8 +11,11 @@ import { cutPower, releasePools } from "./pools.ts";
 
 /** A line of `revoada volume ls --json`. */
 export interface Claim {
+  readonly namespace: string;
   readonly name: string;
   readonly node?: string;
+  /** The directory of a local volume. */
+  readonly path?: string;
   readonly copies?: readonly { readonly node: string; readonly ageMs?: number }[];
   readonly damagedOn?: readonly string[];
   readonly setAside?: readonly { readonly node: string; readonly path: string }[];

@@ -4,6 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { runGitea } from "../apps/campaign.ts";
+import { runBreaks } from "../home/breaks-campaign.ts";
+import { runQuiet } from "../home/quiet-campaign.ts";
 import { say } from "../host.ts";
 import { runRewrites } from "../pools/rewrites.ts";
 import { upgradePools } from "../pools/upgrade.ts";
@@ -27,6 +29,8 @@ const kinds = [
   "pool-upgrade",
   "what-if",
   "apps",
+  "breaks",
+  "quiet",
 ] as const;
 
 const usage = `usage: pnpm torture kills [--kills N] [--all N] [--seed N]
@@ -38,6 +42,8 @@ const usage = `usage: pnpm torture kills [--kills N] [--all N] [--seed N]
        pnpm torture switch [--logs DIRECTORY]
        pnpm torture what-if [--clusters N] [--parallel N] [--logs DIRECTORY] [--seed N]
        pnpm torture apps [--kills N] [--logs DIRECTORY]
+       pnpm torture breaks [--only NAME,...] [--logs DIRECTORY]
+       pnpm torture quiet [--minutes N] [--logs DIRECTORY]
        pnpm torture disk [${diskFaults.join(" | ")}]...`;
 
 const options = {
@@ -61,6 +67,8 @@ const options = {
   rewrites: { type: "string", default: "20" },
   clusters: { type: "string", default: "20" },
   parallel: { type: "string", default: "2" },
+  only: { type: "string" },
+  minutes: { type: "string", default: "60" },
   from: { type: "string" },
   json: { type: "string" },
   keep: { type: "boolean", default: false },
@@ -284,6 +292,39 @@ async function apps(flags: Flags, signal: AbortSignal): Promise<boolean> {
   return true;
 }
 
+/** Runs a campaign that returns its findings. */
+async function atHome(
+  name: string,
+  flags: Flags,
+  run: (directory: string) => Promise<readonly string[]>,
+): Promise<boolean> {
+  const logs = flags.logs ?? (await mkdtemp(join(tmpdir(), `revoada-${name}-logs-`)));
+  say(`the logs will be kept in ${logs}`);
+  const findings = await inScratch(
+    name,
+    async (directory) => {
+      try {
+        return await run(directory);
+      } finally {
+        await copyLogs(directory, logs);
+      }
+    },
+    () => flags.keep,
+  );
+  for (const finding of findings) say(`WRONG: ${finding}`);
+  say(`verdict: ${findings.length} findings`);
+  return findings.length === 0;
+}
+
+function breaks(flags: Flags, signal: AbortSignal): Promise<boolean> {
+  return atHome("breaks", flags, (directory) => runBreaks({ directory, signal, say, only: flags.only?.split(",") }));
+}
+
+function quiet(flags: Flags, signal: AbortSignal): Promise<boolean> {
+  const minutes = wholeNumber("minutes", flags.minutes, { from: 1, to: 24 * 60 });
+  return atHome("quiet", flags, (directory) => runQuiet({ directory, signal, say, minutes }));
+}
+
 async function main(): Promise<void> {
   const { values, positionals } = parseArgs({ allowPositionals: true, options });
   if (values.help) return say(usage);
@@ -300,6 +341,8 @@ async function main(): Promise<void> {
     if (kind === "pool-upgrade") return poolUpgrade(values, signal);
     if (kind === "what-if") return whatIf(values, signal);
     if (kind === "apps") return apps(values, signal);
+    if (kind === "breaks") return breaks(values, signal);
+    if (kind === "quiet") return quiet(values, signal);
     if (kind === "burst") return bursts(values, signal);
     return kind === "kills" ? kills(values, signal) : disk(rest, values, signal);
   });
