@@ -49,9 +49,10 @@ export class Checker {
   #apps: readonly App[] | undefined;
   #isStale = true;
   #isWoken = true;
-  /** The monotonic start of the last round that has ended. */
-  #roundMs = -Infinity;
-  #sliceEndMs = 0;
+  /** The apps whose last round had the results of all requests that were asked for, and no verdict to confirm. */
+  #current: ReadonlySet<string> = new Set();
+  readonly #rounds = { begun: 0, ended: 0 };
+  #slices = { count: 0, endMs: 0 };
 
   constructor(host: AppsHost, options: CheckerOptions) {
     const visitor = new Visitor(host, options.dispatch);
@@ -83,28 +84,23 @@ export class Checker {
 
   /** Waits until each app has a state, also one that was created a moment ago. */
   async settle(waitMs: number): Promise<void> {
-    const isKnown = (): boolean => !this.#isStale && this.#apps?.every(({ state }) => state !== "unknown") === true;
-    await this.#until(isKnown, waitMs);
+    const round = this.#rounds.begun + Number(this.#isStale);
+    const isKnown = (): boolean => this.#apps?.every(({ state }) => state !== "unknown") === true;
+    await this.#until(() => this.#rounds.ended >= round && isKnown(), waitMs);
   }
 
   /** Asks these apps now. Resolves with the ids of those whose results are late. */
   async ask(ids: readonly string[] | "all", waitMs: number): Promise<ReadonlySet<string>> {
-    const { clock } = this.#host;
-    const startMs = clock.monotonicMs();
-    const chosen = (): readonly Surveyed[] =>
-      [...(this.#survey?.apps.values() ?? [])].filter(({ id }) => ids === "all" || ids.includes(id));
-    const isLate = ({ id, urls }: Surveyed): boolean =>
-      this.#roundMs < startMs ||
-      this.#trackers.get(id)?.isSettled !== true ||
-      !urls.every((url) => this.#urls.wasAskedSince(url, startMs));
-    this.#urls.askSoon(chosen().flatMap(({ urls }) => urls));
+    const isChosen = ({ id }: { readonly id: string }): boolean => ids === "all" || ids.includes(id);
+    this.#urls.askSoon([...(this.#survey?.apps.values() ?? [])].filter(isChosen).flatMap(({ urls }) => urls));
+    const round = this.#rounds.begun + 1;
+    const late = (): readonly string[] =>
+      (this.#apps ?? [])
+        .filter(isChosen)
+        .flatMap(({ id }) => (this.#rounds.ended >= round && this.#current.has(id) ? [] : id));
     this.#wake();
-    await this.#until(() => this.#roundMs >= startMs && !this.#isStale && !chosen().some(isLate), waitMs);
-    return new Set(
-      chosen()
-        .filter(isLate)
-        .map(({ id }) => id),
-    );
+    await this.#until(() => this.#rounds.ended >= round && late().length === 0, waitMs);
+    return new Set(late());
   }
 
   /** Rejects when the signal aborts. */
@@ -134,14 +130,15 @@ export class Checker {
     for (;;) {
       await this.#woken.until(() => this.#isWoken, signal);
       this.#isWoken = false;
-      const startMs = clock.monotonicMs();
+      this.#rounds.begun += 1;
+      this.#slices = { count: 1, endMs: clock.monotonicMs() + sliceMs };
       // A restore has replaced the stored histories.
       if (listedAt !== this.#cache.listedAt) recorder.refresh();
       listedAt = this.#cache.listedAt;
       let delayMs = gossipMs;
       try {
         delayMs = await this.#round(recorder);
-        this.#roundMs = startMs;
+        this.#rounds.ended = this.#rounds.begun;
         failures.clear();
       } catch (error) {
         this.#isStale = true;
@@ -150,7 +147,7 @@ export class Checker {
       this.#judged.notify();
       const cancel = Number.isFinite(delayMs) ? clock.schedule(delayMs, () => this.#wake()) : undefined;
       try {
-        await sleep(Math.max(pause.minMs, pause.factor * Math.min(clock.monotonicMs() - startMs, 1_000)), this.#host);
+        await sleep(Math.max(pause.minMs, pause.factor * this.#slices.count * sliceMs), this.#host);
         await this.#woken.until(() => this.#isWoken, signal);
       } finally {
         cancel?.();
@@ -193,12 +190,14 @@ export class Checker {
 
   async #judgeAll(apps: Survey["apps"], moment: Moment, recorder: Recorder): Promise<number> {
     const rows: App[] = [];
+    const current = new Set<string>();
     let dueMs = Infinity;
     for (const app of apps.values()) {
       const { id, namespace, isProject } = app;
       const tracker = this.#trackers.get(id) ?? this.#track(app, recorder, moment.nowMs);
       const wasFaulty = isFaulty(tracker.standing.state);
       tracker.observe(app, moment);
+      if (tracker.isSettled && app.urls.every((url) => !this.#urls.isAwaited(url))) current.add(id);
       // Others may be down for the same reason, and belong in the same message.
       if (!wasFaulty && isFaulty(tracker.standing.state)) this.#urls.askSoon();
       recorder.set({ id, namespace, isProject, changes: tracker.history });
@@ -207,6 +206,7 @@ export class Checker {
       await this.#pause();
     }
     for (const id of this.#trackers.keys()) if (!apps.has(id)) this.#trackers.delete(id);
+    this.#current = current;
     this.#apps = rows.toSorted(byName);
     return dueMs;
   }
@@ -233,10 +233,10 @@ export class Checker {
 
   #pause(): Promise<void> | undefined {
     const { clock } = this.#host;
-    if (clock.monotonicMs() < this.#sliceEndMs) return undefined;
+    if (clock.monotonicMs() < this.#slices.endMs) return undefined;
     return new Promise((resolve) =>
       clock.nextTurn(() => {
-        this.#sliceEndMs = clock.monotonicMs() + sliceMs;
+        this.#slices = { count: this.#slices.count + 1, endMs: clock.monotonicMs() + sliceMs };
         resolve();
       }),
     );

@@ -13,14 +13,18 @@ interface Entry {
   url: Url;
   /** Changes with everything that could change the answer. */
   signature: string;
-  /** Monotonic, as are the next two. */
+  /** Monotonic. */
   dueMs: number;
-  changedMs: number;
-  /** When the last visit that has ended began. */
-  askedMs: number;
-  isAsking: boolean;
+  /** The numbers of the last visit that has begun, and of the last that has ended. */
+  begun: number;
+  ended: number;
+  /** The numbers of the first visit after the last change, and after the last call of `askSoon`. */
+  changed: number;
+  wanted: number;
   readonly log: UrlLog;
 }
+
+const isAsking = ({ begun, ended }: Entry): boolean => begun > ended;
 
 export interface UrlChecksOptions {
   readonly clock: Clock;
@@ -41,16 +45,20 @@ export class UrlChecks {
   /** The monotonic time at which {@link askDue} has work. */
   get dueMs(): number {
     if (this.#asking >= concurrency) return Infinity;
-    return this.#entries.values().reduce((first, one) => (one.isAsking ? first : Math.min(first, one.dueMs)), Infinity);
+    return this.#entries
+      .values()
+      .reduce((first, one) => (isAsking(one) ? first : Math.min(first, one.dueMs)), Infinity);
   }
 
   resultOf({ key }: Url): UrlResult | undefined {
     const entry = this.#entries.get(key);
-    return entry?.log.resultOf(entry.askedMs >= entry.changedMs);
+    return entry?.log.resultOf(entry.ended >= entry.changed);
   }
 
-  wasAskedSince({ key }: Url, monotonicMs: number): boolean {
-    return (this.#entries.get(key)?.askedMs ?? Infinity) >= monotonicMs;
+  /** True until a visit has ended that began after the last change, and after the last call of {@link askSoon}. */
+  isAwaited({ key }: Url): boolean {
+    const entry = this.#entries.get(key);
+    return entry !== undefined && entry.ended < Math.max(entry.changed, entry.wanted);
   }
 
   update({ apps }: Survey): void {
@@ -70,18 +78,10 @@ export class UrlChecks {
           backend.fault,
           states,
         ]);
-        const fresh = {
-          url,
-          signature,
-          dueMs: nowMs,
-          changedMs: nowMs,
-          askedMs: -Infinity,
-          isAsking: false,
-          log: new UrlLog(),
-        };
+        const fresh = { url, signature, dueMs: nowMs, begun: 0, ended: 0, changed: 1, wanted: 1, log: new UrlLog() };
         const entry = this.#entries.get(key) ?? fresh;
         if (entry.signature !== signature)
-          Object.assign(entry, { signature, changedMs: nowMs, dueMs: Math.min(entry.dueMs, nowMs + settleMs) });
+          Object.assign(entry, { signature, changed: entry.begun + 1, dueMs: Math.min(entry.dueMs, nowMs + settleMs) });
         entry.url = url;
         entries.set(key, entry);
       }
@@ -92,12 +92,12 @@ export class UrlChecks {
   askSoon(urls?: readonly Url[]): void {
     const nowMs = this.#options.clock.monotonicMs();
     for (const entry of urls?.flatMap(({ key }) => this.#entries.get(key) ?? []) ?? this.#entries.values())
-      entry.dueMs = Math.min(entry.dueMs, Math.max(nowMs, entry.askedMs + settleMs));
+      Object.assign(entry, { wanted: entry.begun + 1, dueMs: Math.min(entry.dueMs, nowMs) });
   }
 
   askDue(): void {
     const nowMs = this.#options.clock.monotonicMs();
-    const due = [...this.#entries.values()].filter(({ dueMs, isAsking }) => !isAsking && dueMs <= nowMs);
+    const due = [...this.#entries.values()].filter((one) => !isAsking(one) && one.dueMs <= nowMs);
     for (const entry of due.toSorted((one, other) => one.dueMs - other.dueMs).slice(0, concurrency - this.#asking))
       void this.#ask(entry, nowMs);
   }
@@ -105,12 +105,11 @@ export class UrlChecks {
   async #ask(entry: Entry, startMs: number): Promise<void> {
     const { clock, visit, onResult } = this.#options;
     this.#asking += 1;
-    entry.isAsking = true;
+    entry.begun += 1;
     entry.dueMs = Infinity;
     entry.log.add(await visit(entry.url), clock.wallMs());
     this.#asking -= 1;
-    entry.isAsking = false;
-    entry.askedMs = startMs;
+    entry.ended = entry.begun;
     const { soonerMs } = entry.log;
     const nowMs = clock.monotonicMs();
     // All that are well share one round, so an idle node wakes once.

@@ -1,0 +1,126 @@
+import type { AppChange } from "@revoada/fabric";
+import { nodeProblemKeys, shuttingDown } from "@revoada/workload/objects";
+import { expect, test } from "vitest";
+import { withChange } from "../src/judge/history.ts";
+import { Store } from "../src/store.ts";
+import { crashing, World } from "./world.ts";
+
+const web = () => World.start((world) => world.webApp());
+const statesOf = async (world: World) =>
+  (await world.app("web", { details: true }))?.history?.map(({ state }) => state);
+
+test("an outage during an update is planned for less than three minutes", async () => {
+  const world = await web();
+  world.proxy = () => ({ status: 503 });
+  await world.podOf("web", { ready: false }, { metadata: { creationTimestamp: world.now } });
+  await world.pass(150);
+  expect(await world.app("web")).toMatchObject({ state: "down", planned: "an update" });
+  await world.pass(15);
+  expect(await world.app("web")).not.toHaveProperty("planned");
+});
+
+test("a crash without a change is not planned", async () => {
+  const world = await web();
+  world.proxy = () => ({ status: 503 });
+  await world.podOf("web", crashing(1));
+  await world.pass(10);
+  expect(await world.app("web")).toMatchObject({ state: "down" });
+  expect(await world.app("web")).not.toHaveProperty("planned");
+});
+
+test("a reboot is planned, also when the leader changes meanwhile", async () => {
+  const world = await web();
+  world.proxy = () => ({ status: 503 });
+  world.member("c").facts.set(nodeProblemKeys.notReady, shuttingDown);
+  await world.podOf("web", { ready: false });
+  await world.pass(20);
+  world.change(() => {
+    world.member("c").isAlive = false;
+    world.leader = "b";
+  });
+  await world.pass(100);
+  expect(await world.app("web")).toMatchObject({
+    state: "down",
+    planned: "a restart of c",
+    fault: { cause: "node/c" },
+  });
+});
+
+test("the loss of its machine is the cause, also once its replacement waits, and is not planned", async () => {
+  const world = await web();
+  world.proxy = () => ({ status: 503 });
+  world.change(() => (world.member("c").isAlive = false));
+  await world.pass(7);
+  expect(await world.says()).toBe("down, pod: web is on c, which does not answer");
+  await world.podOf("web", { ready: false }, { node: "", metadata: { creationTimestamp: world.now } });
+  await world.pass(100);
+  const app = await world.app("web");
+  expect(app).toMatchObject({ state: "down", fault: { cause: "node/c" }, nodes: ["c"] });
+  expect(app).not.toHaveProperty("planned");
+});
+
+test("a new leader continues an outage, and commits nothing while it lasts", async () => {
+  const world = await web();
+  world.proxy = () => ({ status: 500 });
+  await world.pass(90);
+  const [{ sinceMs } = {}, revision] = [await world.app("web"), world.catalog.revision()];
+  world.change(() => (world.leader = "c"));
+  await world.pass(300);
+  expect(await world.app("web")).toMatchObject({ state: "down", sinceMs });
+  expect([await statesOf(world), world.catalog.revision()]).toEqual([["up", "down"], revision]);
+});
+
+test("without a quorum every app is unknown, and that time stays unknown in its history", async () => {
+  const world = await web();
+  const lostMs = world.clock.wallMs();
+  world.change(() => (world.leader = undefined));
+  await world.pass(100);
+  expect(await world.report()).toMatchObject({
+    unknown: "there is no quorum",
+    apps: [{ name: "web", state: "unknown" }],
+  });
+  world.blindSinceMs = lostMs;
+  world.change(() => (world.leader = "a"));
+  await world.pass(10);
+  expect((await world.app("web", { details: true }))?.history).toMatchObject([
+    { state: "up" },
+    { state: "unknown", atMs: lostMs },
+    { state: "up" },
+  ]);
+});
+
+test("a deleted app leaves the list at once, and the catalog after an hour", async () => {
+  const world = await web();
+  for (const kind of ["Ingress", "Service", "Deployment"]) await world.delete({ kind, name: "web" });
+  await world.pass(10);
+  expect((await world.report()).apps).toEqual([]);
+  const stored = async () => [...(await new Store(world.catalog).records({})).keys()];
+  expect(await stored()).toEqual(["default/web"]);
+  await world.pass(3_700);
+  expect(await stored()).toEqual([]);
+});
+
+test("a mute holds on every node until its end, and an unknown name is refused", async () => {
+  const world = await web();
+  const mute = (name: string, untilMs: number) =>
+    world.settled(world.nodes.get("c")?.setMute(name, { untilMs }, new AbortController().signal) as Promise<unknown>);
+  await expect(mute("wep", 0)).rejects.toMatchObject({
+    code: "APPS_NOT_FOUND",
+    message: expect.stringContaining("did you mean web?"),
+  });
+  await mute("web", world.clock.wallMs() + 60_000);
+  expect(await world.app("web")).toMatchObject({ state: "up", isMuted: true });
+  await world.pass(61);
+  expect(await world.app("web")).toMatchObject({ isMuted: false });
+});
+
+test("an app that flaps for 40 days keeps 100 changes that cover 30 days, and no outage is shown as up", () => {
+  const hourMs = 3_600_000;
+  const outages = Array.from({ length: 960 }, (_, hour) => hour * hourMs + (hour % 7) * 60_000);
+  let history: readonly AppChange[] = [];
+  for (const atMs of outages)
+    history = withChange(withChange(history, { atMs, state: "down" }), { atMs: atMs + 60_000, state: "up" });
+  expect(history.length).toBeLessThanOrEqual(100);
+  for (const atMs of outages.slice(-720)) expect(history.findLast((one) => one.atMs <= atMs)?.state).toBe("down");
+  expect(history.at(-1)?.state).toBe("up");
+});

@@ -1,0 +1,279 @@
+/** Three nodes on a virtual clock. The service is real; the test writes the objects, and plays the proxy and the pods. */
+import {
+  type App,
+  type AppsQuestion,
+  type NodeId,
+  type ObjectValue,
+  type OverviewAddress,
+  overviewKey,
+  type ResourceRef,
+  silentLogger,
+} from "@revoada/fabric";
+import { jsonObjectCodec, memoryCatalog, virtualClock } from "@revoada/fabric/memory";
+import { objectCatalog } from "@revoada/fabric/objects";
+import { addressPoolRef } from "@revoada/workload/conventions";
+import { expect, onTestFinished, vi } from "vitest";
+import type { Errand } from "../src/ask/sender.ts";
+import type { AppsHost } from "../src/host.ts";
+import { NodeApps } from "../src/node-apps.ts";
+import { withWait } from "../src/protocol.ts";
+import type { Reply } from "../src/visit/request.ts";
+
+export const address = "192.0.2.100";
+export const goNotFound = { status: 404, digest: "go" };
+const groups: Record<string, string> = {
+  Deployment: "apps",
+  DaemonSet: "apps",
+  Job: "batch",
+  CronJob: "batch",
+  Ingress: "networking.k8s.io",
+  IngressClass: "networking.k8s.io",
+  EndpointSlice: "discovery.k8s.io",
+};
+
+export const crashing = (exitCode: number, more: object = {}) => ({
+  ready: false,
+  state: { waiting: { reason: "CrashLoopBackOff" } },
+  lastState: { terminated: { exitCode, reason: "Error", message: "a line of the log" } },
+  ...more,
+});
+
+interface Place {
+  readonly namespace?: string;
+  readonly labels?: Record<string, string>;
+}
+
+export class World {
+  readonly clock = virtualClock({ wallMs: Date.UTC(2027, 0, 1) });
+  readonly catalog = memoryCatalog();
+  readonly objects = objectCatalog(this.catalog, jsonObjectCodec());
+  readonly members = ["a", "b", "c"].map((name, index) => ({
+    id: name as NodeId,
+    name,
+    addresses: [`192.0.2.1${index}:7400`],
+    isAlive: true,
+    facts: new Map([["apps", "1"]]),
+    generation: 1,
+  }));
+  readonly errands: (Errand & { readonly from: string })[] = [];
+  readonly nodes = new Map<string, NodeApps>();
+  readonly #listeners = new Set<() => void>();
+  readonly #errors: unknown[] = [];
+  readonly #end = new AbortController();
+  /** An hour ago. */
+  readonly #created = new Date(this.clock.wallMs() - 3_600_000).toISOString();
+  leader: string | undefined = "a";
+  blindSinceMs: number | undefined;
+  floating: OverviewAddress = { address, users: ["traefik/traefik"], holder: "a" };
+  proxy: (errand: Errand, from: string) => Reply = () => ({ status: 200 });
+  pod: (errand: Errand) => Reply = () => ({ status: 200 });
+
+  static async start(prepare: (world: World) => Promise<unknown>): Promise<World> {
+    const world = new World();
+    await world.put(addressPoolRef, { spec: { addresses: [address] } });
+    await world.put({ kind: "IngressClass", name: "traefik" }, {});
+    await prepare(world);
+    for (const { name } of world.members) world.#boot(name);
+    onTestFinished(() => {
+      world.#end.abort();
+      expect(world.#errors).toEqual([]);
+    });
+    await world.pass(10);
+    return world;
+  }
+
+  get now(): string {
+    return new Date(this.clock.wallMs()).toISOString();
+  }
+
+  async pass(seconds: number): Promise<void> {
+    const stepMs = seconds > 600 ? 5_000 : 500;
+    for (let passedMs = 0; passedMs < 1000 * seconds; passedMs += stepMs) {
+      this.clock.advance(stepMs);
+      await new Promise(setImmediate);
+      // A new leader loads its code in real time.
+      if (this.leader !== undefined && this.nodes.get(this.leader)?.checked === undefined)
+        await vi.dynamicImportSettled();
+    }
+  }
+
+  /** Passes time until the answer is there. */
+  async settled<Result>(work: Promise<Result>): Promise<Result> {
+    const state = { isDone: false };
+    const watched = work.finally(() => (state.isDone = true));
+    watched.catch(() => undefined);
+    await new Promise(setImmediate);
+    for (await vi.dynamicImportSettled(); !state.isDone; await vi.dynamicImportSettled()) await this.pass(0.5);
+    return watched;
+  }
+
+  report(question: AppsQuestion = {}, node = "b") {
+    return this.settled((this.nodes.get(node) as NodeApps).report(withWait(question)));
+  }
+
+  async app(name: string, question?: AppsQuestion): Promise<App | undefined> {
+    return (await this.report(question)).apps.find((app) => app.name === name);
+  }
+
+  /** Such as `down, pod: web exits with 1`. */
+  async says(name = "web"): Promise<string> {
+    const app = await this.app(name);
+    return app?.fault === undefined ? String(app?.state) : `${app.state}, ${app.fault.link}: ${app.fault.message}`;
+  }
+
+  change(work: () => unknown): void {
+    work();
+    for (const listener of this.#listeners) listener();
+  }
+
+  member(name: string) {
+    return this.members.find((one) => one.name === name) as (typeof this.members)[number];
+  }
+
+  async put(given: ResourceRef, value: object): Promise<void> {
+    const ref = this.#refOf(given);
+    const metadata = { name: ref.name, namespace: ref.namespace, creationTimestamp: this.#created };
+    const whole = { ...value, metadata: { ...metadata, ...(value as { metadata?: object }).metadata } };
+    await this.objects.write({
+      writes: [{ type: "put", ref, value: JSON.parse(JSON.stringify(whole)) as ObjectValue }],
+    });
+  }
+
+  async delete(ref: ResourceRef): Promise<void> {
+    await this.objects.write({ writes: [{ type: "delete", ref: this.#refOf(ref) }] });
+  }
+
+  async deployment(
+    name: string,
+    { namespace, labels, ...more }: Place & { replicas?: number; metadata?: object } = {},
+  ) {
+    const template = { metadata: { labels: { app: name, ...labels } }, spec: { containers: [{ name }] } };
+    await this.put(
+      { kind: "Deployment", name, ...(namespace && { namespace }) },
+      { metadata: { labels, ...more.metadata }, spec: { replicas: more.replicas ?? 1, template } },
+    );
+  }
+
+  /** The pod of a Deployment. It is ready unless `container` says otherwise. */
+  async podOf(
+    name: string,
+    container: object = {},
+    more: Place & { node?: string; suffix?: string; metadata?: object } = {},
+  ) {
+    const { namespace, node = "c", suffix = "1" } = more;
+    const status = { name, image: "shop:2", ready: true, restartCount: 0, state: { running: {} }, ...container };
+    const ownerReferences = [{ kind: "ReplicaSet", name: `${name}-x`, controller: true }];
+    await this.put(
+      { kind: "Pod", name: `${name}-${suffix}`, ...(namespace && { namespace }) },
+      {
+        metadata: { labels: { app: name, "pod-template-hash": "x" }, ownerReferences, ...more.metadata },
+        spec: { nodeName: node, containers: [{ name }] },
+        status: {
+          phase: "Running",
+          podIP: "10.244.2.5",
+          conditions: [{ type: "Ready", status: status.ready ? "True" : "False" }],
+          containerStatuses: [status],
+        },
+      },
+    );
+  }
+
+  async service(name: string, spec: object = {}, { namespace }: Place = {}, status: object = {}) {
+    const place = { name, ...(namespace && { namespace }) };
+    await this.put(
+      { kind: "Service", ...place },
+      { spec: { selector: { app: name }, ports: [{ port: 80 }], ...spec }, status },
+    );
+    await this.put(
+      { kind: "EndpointSlice", ...place },
+      {
+        metadata: { labels: { "kubernetes.io/service-name": name } },
+        ports: [{ port: 8080 }],
+        endpoints: [{ targetRef: { name: `${name}-1` } }],
+      },
+    );
+  }
+
+  async ingress(
+    name: string,
+    more: Place & { annotations?: object; spec?: object; path?: string; ip?: string; service?: string } = {},
+  ) {
+    const { namespace, annotations, path = "/", ip = address, service = name } = more;
+    const paths = [{ path, backend: { service: { name: service, port: { number: 80 } } } }];
+    await this.put(
+      { kind: "Ingress", name, ...(namespace && { namespace }) },
+      {
+        metadata: { annotations },
+        spec: { rules: [{ host: `${name}.example.org`, http: { paths } }], ...more.spec },
+        status: { loadBalancer: { ingress: ip === "" ? [] : [{ ip }] } },
+      },
+    );
+  }
+
+  /** A Deployment with a ready pod, a Service and an Ingress. */
+  async webApp(name = "web", place: Place = {}): Promise<void> {
+    await this.deployment(name, place);
+    await this.podOf(name, {}, place);
+    await this.service(name, {}, place);
+    await this.ingress(name, place);
+  }
+
+  #refOf(ref: ResourceRef): ResourceRef {
+    const group = ref.group ?? groups[ref.kind];
+    const isGlobal = ref.group !== undefined || ref.kind === "IngressClass";
+    return { ...(!isGlobal && { namespace: "default" }), ...ref, ...(group && { group }) };
+  }
+
+  #boot(name: string): void {
+    const onChange = (listener: () => void) => {
+      this.#listeners.add(listener);
+      return () => this.#listeners.delete(listener);
+    };
+    const status = () => ({
+      role: this.leader === name ? "leader" : "follower",
+      quorum: this.leader !== undefined,
+      quorumSinceMs: 0,
+    });
+    const logged = (...line: unknown[]) => void this.#errors.push(line);
+    const host = {
+      node: { id: name, name },
+      clock: this.clock,
+      signal: this.#end.signal,
+      logger: { ...silentLogger, warn: logged, error: logged },
+      objects: this.objects,
+      service: (key: unknown) =>
+        key === overviewKey
+          ? { addresses: async () => [this.floating], backup: async () => undefined, volumes: async () => [] }
+          : undefined,
+      cluster: {
+        catalog: () => this.catalog,
+        origin: () => ({ founding: true }),
+        replica: () => ({ consensus: { status, onChange }, holdsReplica: () => true }),
+      },
+      nodes: {
+        list: () => this.members,
+        leader: () => this.leader,
+        formation: () => ({ nodes: new Map(this.members.map(({ id }) => [id, {}])) }),
+        membership: () => ({ members: new Map(this.members.map((one) => [one.id, one])) }),
+        onChange,
+      },
+      transport: {
+        request: async (to: string, _protocol: unknown, payload: Buffer) => {
+          const apps = await this.nodes.get(to)?.answer(JSON.parse(payload.toString()), name as NodeId);
+          return Buffer.from(JSON.stringify({ apps }));
+        },
+      },
+    };
+    const dispatch = async (from: string, errand: Errand) => {
+      this.errands.push({ ...errand, from });
+      const isUnrouted = errand.hostHeader !== undefined;
+      const asked = errand.to === "pod" ? this.pod(errand) : this.proxy(errand, from);
+      const reply = isUnrouted && !("failure" in asked && asked.failure !== "timeout") ? goNotFound : asked;
+      if ("failure" in reply && ["timeout", "unreachable"].includes(reply.failure))
+        await new Promise<void>((resolve) => this.clock.schedule(errand.timeoutMs, resolve));
+      return { reply, isFromOutside: from !== this.floating.holder };
+    };
+    const spells = { beganMs: async () => this.blindSinceMs };
+    this.nodes.set(name, new NodeApps(host as unknown as AppsHost, { spells, dispatch }));
+  }
+}
