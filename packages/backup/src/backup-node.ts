@@ -18,7 +18,7 @@ import type { Lock, Purpose } from "./lock.ts";
 import { isTrusted, mayRunRestic } from "./nodes.ts";
 import { run } from "./program.ts";
 import { Readiness } from "./readiness.ts";
-import { fingerprintOf } from "./repository-directory.ts";
+import { requireRepository, serverOfDirectory } from "./repository-directory.ts";
 import { Restic } from "./restic.ts";
 import { restore } from "./restore.ts";
 import { statusNow } from "./schedule.ts";
@@ -108,6 +108,8 @@ export class BackupNode implements AsyncDisposable {
     switch (verb) {
       case "probe":
         return this.#probe(order as Partial<BackupSettings>, call);
+      case "locate":
+        return this.#locate(order as Partial<BackupSettings>, call);
       case "check":
         return this.#readiness.obstacles(await this.#job({}, call), order === true);
       case "stop":
@@ -141,13 +143,18 @@ export class BackupNode implements AsyncDisposable {
   }
 
   /** Rejects unless this node can run restic on the repository. */
-  async #probe({ location = "", fingerprint }: Partial<BackupSettings>, { signal }: Call): Promise<void> {
+  async #probe(settings: Partial<BackupSettings>, { signal }: Call): Promise<void> {
     const { restic, clock, transport } = this.#host;
     if (!mayRunRestic(this.#host, transport.localId))
       throw new BackupError("BACKUP_REFUSED", "it is not a master; revoada status lists them");
-    if (fingerprint !== undefined && fingerprint !== (await unlessAborted(fingerprintOf(location), signal)))
-      throw new BackupError("BACKUP_NO_REPOSITORY", `the repository is not in its directory ${location}`);
+    await unlessAborted(requireRepository(settings), signal);
     await run([restic, "version"], { clock, signal });
+  }
+
+  /** Rejects unless this node has the directory. Resolves with its file server, if it has one. */
+  async #locate(settings: Partial<BackupSettings>, { signal }: Call): Promise<string | undefined> {
+    await unlessAborted(requireRepository(settings), signal);
+    return unlessAborted(serverOfDirectory(settings.location ?? ""), signal);
   }
 
   #create(order: RepositoryOrder, onlyIfDue: boolean, call: Call): Promise<unknown> {

@@ -1,4 +1,4 @@
-import { type Duplex, isFabricError, NodeRestrictedError } from "@revoada/fabric";
+import { type Duplex, isFabricError, NodeRestrictedError, type OverviewRepository } from "@revoada/fabric";
 import { ignore } from "@revoada/fabric/unstable/failures";
 import { messageOf, sleep, waitAtMost } from "@revoada/fabric/util";
 import { BackupNode } from "./backup-node.ts";
@@ -27,10 +27,12 @@ import type {
 import { BackupError, isUnknownVerb } from "./errors.ts";
 import type { BackupHost } from "./host.ts";
 import { isTrusted, mayRunRestic } from "./nodes.ts";
+import { isDirectory } from "./repository-directory.ts";
 import { Schedule, statusNow } from "./schedule.ts";
 import { maxErrorLength, readBackupState, updateState } from "./store.ts";
 
 const probeMs = 20_000;
+const locateMs = 3_000;
 const checkMs = 20_000;
 const recheckMs = 5_000;
 
@@ -71,6 +73,8 @@ export interface Backups {
 
 /** A node's part in the backups of its cluster. */
 export interface BackupService extends Backups, AsyncDisposable {
+  /** Where the configured repository is, without opening it. */
+  repository?(): Promise<OverviewRepository | undefined>;
   /** Answers a stream of {@link BackupHost.protocol}. */
   serve(stream: Duplex): Promise<void>;
   /** Runs the schedule and sets the metrics from now on. Call it once, on masters. Returns a function for the latest known status. */
@@ -103,6 +107,16 @@ class Service implements BackupService {
     const probes = Promise.all(this.#masters().map((node) => this.#probe(node, settings)));
     await waitAtMost(probeMs, check, { clock });
     return { masters: await probes, ...statusNow(this.#host, await readBackupState(catalog)) };
+  }
+
+  async repository(): Promise<OverviewRepository | undefined> {
+    this.#requireTrusted();
+    const { settings } = await readBackupState(this.#host.catalog);
+    if (settings === undefined) return undefined;
+    const { location } = settings;
+    if (!isDirectory(location)) return { location };
+    const holders = await Promise.all(this.#masters().map((node) => this.#locate(node, settings)));
+    return { location, holders: holders.filter((holder) => holder !== undefined) };
   }
 
   async configure(
@@ -240,6 +254,16 @@ class Service implements BackupService {
       problems.push(`on ${node}: ${problem}`);
     }
     throw new BackupError("BACKUP_NO_REPOSITORY", `cannot use the repository ${problems.join("; ")}`);
+  }
+
+  /** Undefined if the node lacks the directory. One of an earlier release does not say what it is mounted from. */
+  async #locate(node: string, order: BackupSettings): Promise<{ node: string; server?: string } | undefined> {
+    const call = { signal: AbortSignal.timeout(locateMs) };
+    const ask = (verb: string): Promise<unknown> => this.#node.ask(node, { verb, order }, call);
+    return ask("locate")
+      .catch((error: unknown) => (isUnknownVerb(error) ? ask("probe") : Promise.reject(error)))
+      .then((server) => ({ node, ...(typeof server === "string" && { server }) }))
+      .catch(ignore("backup status says why a master cannot use the repository"));
   }
 
   #probe(node: string, order: Partial<BackupSettings>): Promise<BackupOverview["masters"][number]> {

@@ -26,6 +26,7 @@ export type {
   RepositoryOrder,
   RestoreOrder,
 } from "./core/types.ts";
+export { readClaimBackups } from "./coverage.ts";
 export type { BackupContent, BackupHost, BackupKeys, BackupVolumes, ClaimName } from "./host.ts";
 export { readSnapshotNotes, restoreSnapshot } from "./restore-snapshot.ts";
 export { readBackupState } from "./store.ts";

@@ -8,7 +8,7 @@ import type { BackupHost, BackupVolumes } from "./host.ts";
 
 /** The valid objects of a kind. Read in small pages, because Raft shares this thread. */
 export async function listObjects<T extends KubernetesObject>(
-  { objects }: BackupHost,
+  { objects }: Pick<BackupHost, "objects">,
   kind: string,
   group = "",
 ): Promise<T[]> {

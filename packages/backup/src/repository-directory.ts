@@ -1,9 +1,11 @@
 /** The files of a repository in a directory, as "Repository Layout" in restic's references describes them. */
 import { hash } from "node:crypto";
-import { access, constants, cp, mkdir, readdir, readFile, rm, stat, statfs, symlink } from "node:fs/promises";
+import { access, constants, cp, mkdir, readdir, readFile, realpath, rm, stat, statfs, symlink } from "node:fs/promises";
 import { join } from "node:path";
 import { freeBytesAt } from "@revoada/fabric/node";
 import { ignore, unlessMissing } from "@revoada/fabric/unstable/failures";
+import { fileServerOf } from "./core/file-server.ts";
+import type { BackupSettings } from "./core/types.ts";
 import { BackupError } from "./errors.ts";
 import { shared } from "./shared.ts";
 
@@ -21,6 +23,19 @@ export async function fingerprintOf(location: string): Promise<string | undefine
     ignore("restic reports why the repository cannot be read"),
   );
   return config && hash("sha256", config);
+}
+
+export async function requireRepository({ location = "", fingerprint }: Partial<BackupSettings>): Promise<void> {
+  if (fingerprint !== undefined && fingerprint !== (await fingerprintOf(location)))
+    throw new BackupError("BACKUP_NO_REPOSITORY", `the repository is not in its directory ${location}`);
+}
+
+/** The host that a directory is mounted from. Undefined on a disk of this machine. */
+export function serverOfDirectory(location: string): Promise<string | undefined> {
+  return shared(`server of ${location}`, async () => {
+    const mounts = await readFile("/proc/self/mounts", "utf8").catch(unlessMissing);
+    return fileServerOf(await realpath(location), mounts ?? "");
+  });
 }
 
 /** Rejects unless files can be added. Returns the names of the keys, which change with the password. */

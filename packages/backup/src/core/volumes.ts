@@ -26,6 +26,8 @@ export const hookAnnotations = {
 /** `"false"` on a pod lets it run while its volumes are copied. */
 export const freezeAnnotation = "revoada.dev/backup-freeze";
 
+export const unusedVolume = "no pod has used it";
+
 export function mayFreeze({ metadata: { namespace, name, annotations } }: Pod): boolean {
   const value = annotations?.[freezeAnnotation] ?? "true";
   if (value === "true" || value === "false") return value === "true";
@@ -58,7 +60,7 @@ export function volumeEntries(
     // Users of the namespace can change the node that the claim names.
     const node = path && (primaryOf(one) ?? nodeOfVolume(one) ?? (claim && nodeOfClaim(claim)));
     const name = claim === undefined ? volume : `${claim.metadata.namespace}/${claim.metadata.name}`;
-    const excluded = whyExcluded(one, claim) ?? (node ? undefined : "no pod has used it");
+    const excluded = whyExcluded(one, claim) ?? (node ? undefined : unusedVolume);
     const provisioner = one.metadata.annotations?.["pv.kubernetes.io/provisioned-by"];
     const isProvisioned = provisioner === localProvisioner || provisioner === standbyProvisioner;
     return { volume, uid, name, node, path, excluded, isProvisioned };

@@ -1,4 +1,4 @@
-import { type ServiceHost, type ServiceKey, serviceKey } from "@revoada/fabric";
+import { type OverviewRepository, type ServiceHost, type ServiceKey, serviceKey } from "@revoada/fabric";
 import { privateKey } from "@revoada/fabric/objects";
 import type { Backups } from "../backups.ts";
 import type { BackupStatus } from "../core/types.ts";
@@ -10,6 +10,8 @@ export interface NodeBackups {
   open(): Promise<Backups>;
   /** Known on the voters of a cluster that uses backups. */
   status(): BackupStatus | undefined;
+  /** Where the configured repository is, without opening it. Loads the code. */
+  repository?(): Promise<OverviewRepository | undefined>;
 }
 
 /** Offered by `backups()`. */

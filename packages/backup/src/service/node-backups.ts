@@ -32,7 +32,9 @@ export function nodeBackups(restic: string): ServiceInstance<BackupNeeds> {
     return (service ??= import("./open.ts").then((module) => module.openOn(context, { restic, protocol })));
   };
   return {
-    offers: [backupsKey.offer({ open, status: () => status?.() })],
+    offers: [
+      backupsKey.offer({ open, status: () => status?.(), repository: async () => (await open()).repository?.() }),
+    ],
     methods: [
       {
         name: "backup",

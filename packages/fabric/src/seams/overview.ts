@@ -13,6 +13,8 @@ export interface OverviewHealth {
   readonly stale?: { readonly sinceMs?: number | undefined; readonly remedy: string } | undefined;
   /** While members run different releases: which ones are behind, and what waits for them. */
   readonly upgrade?: string | undefined;
+  /** For how long a silent node keeps its session, by the active strategy. */
+  readonly sessionTtlMs?: number | undefined;
 }
 
 /** The state of the cluster's backups. */
@@ -21,8 +23,6 @@ export interface OverviewBackup {
   readonly last?: { readonly id: string; readonly finishedMs: number; readonly bytes: number } | undefined;
   readonly schedule?: string | undefined;
   readonly problem?: string | undefined;
-  /** The claims that have a volume. */
-  readonly claims?: readonly OverviewClaimBackup[] | undefined;
 }
 
 /** Whether a backup holds the data of a PersistentVolumeClaim. */
@@ -33,6 +33,14 @@ export interface OverviewClaimBackup {
   readonly savedMs?: number | undefined;
   /** Why backups leave it out. */
   readonly excluded?: string | undefined;
+}
+
+/** Where the backups go. */
+export interface OverviewRepository {
+  /** Without credentials. */
+  readonly location: string;
+  /** For a directory: the masters that answer and have it, each with the host of the file server if it is a network mount there. */
+  readonly holders?: readonly { readonly node: string; readonly server?: string | undefined }[] | undefined;
 }
 
 /** A floating address that is in use. */
@@ -78,6 +86,10 @@ export interface ClusterOverview {
   evidence(incident: string): Promise<Uint8Array | undefined>;
   /** Undefined if the cluster does not use backups. */
   backup(): Promise<OverviewBackup | undefined>;
+  /** The claims that have data, whether or not the cluster uses backups. */
+  claimBackups?(): Promise<readonly OverviewClaimBackup[]>;
+  /** Undefined if none is configured. It asks the masters, and so needs a quorum. */
+  repository?(): Promise<OverviewRepository | undefined>;
   addresses(): Promise<readonly OverviewAddress[]>;
   /** Reads all pods, so do not call it every second. */
   volumes(): Promise<readonly OverviewVolume[]>;

@@ -12,6 +12,8 @@ export function forwardedOverview(call: OverviewCall): ClusterOverview {
     incidents: () => forward("incidents"),
     evidence: (incident) => forward("evidence", incident),
     backup: () => forward("backup"),
+    claimBackups: () => forward("claimBackups"),
+    repository: () => forward("repository"),
     addresses: () => forward("addresses"),
     volumes: () => forward("volumes"),
     risks: () => forward("risks"),

@@ -5,10 +5,13 @@ import {
   FabricError,
   NodeRestrictedError,
   type OverviewBackup,
+  type OverviewClaimBackup,
   type OverviewHealth,
+  type OverviewRepository,
   type PrivateCatalog,
   type ReadOptions,
   risksKey,
+  sessionTimings,
 } from "@revoada/fabric";
 import { objectCatalog } from "@revoada/fabric/objects";
 import { unlessAborted } from "@revoada/fabric/util";
@@ -59,6 +62,7 @@ function healthOf(context: CoreContext, observer: Observer): OverviewHealth {
     problems: [...new Set(problems.filter((problem) => problem !== undefined))],
     stale,
     upgrade: describeUpgrade(cluster)?.summary,
+    sessionTtlMs: sessionTimings(cluster.declaration.strategy.sessions).ttlMs,
   };
 }
 
@@ -70,6 +74,24 @@ async function backupOf({ cluster, service }: CoreContext, options: ReadOptions)
   const problem =
     service(backupsKey)?.status()?.problem ?? (attempt?.error && `the last backup failed: ${attempt.error}`);
   return { last: success, schedule: settings?.schedule, problem };
+}
+
+/** A cluster without claims does not load the code of backups. */
+async function claimBackupsOf(
+  { cluster, objects }: CoreContext,
+  options: ReadOptions,
+): Promise<readonly OverviewClaimBackup[]> {
+  const { items } = await objects.list({ group: "", kind: "PersistentVolumeClaim" }, { limit: 1, count: false });
+  if (items.length === 0) return [];
+  return (await import("@revoada/backup")).readClaimBackups({ catalog: reading(cluster.catalog(), options), objects });
+}
+
+async function repositoryOf(
+  { cluster, service }: CoreContext,
+  options: ReadOptions,
+): Promise<OverviewRepository | undefined> {
+  if ((await cluster.catalog().get(backupStateKey, options)) === undefined) return undefined;
+  return service(backupsKey)?.repository?.();
 }
 
 /** The overview of one node. */
@@ -97,6 +119,8 @@ export function openOverview(context: CoreContext, observer: Observer): ClusterO
     incidents: () => read("incidents", (options) => incidents.list(options)),
     evidence: (id) => read("incidents", (options) => incidents.evidence(id, options)),
     backup: () => read("backups", (options) => backupOf(context, options)),
+    claimBackups: () => read("backups", (options) => claimBackupsOf(over(options), options)),
+    repository: () => read("backups", (options) => repositoryOf(context, options)),
     risks: async () => context.service(risksKey)?.report({ waitMs: riskWaitMs }),
     apps: async (question) => context.service(appsKey)?.report({ details: question?.details }),
     async addresses() {

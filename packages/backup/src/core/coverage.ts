@@ -1,0 +1,30 @@
+import type { OverviewClaimBackup } from "@revoada/fabric";
+import { controllerOf, type PersistentVolume, type PersistentVolumeClaim, timeOf } from "@revoada/workload/objects";
+import type { BackupState } from "./types.ts";
+import { unusedVolume, volumeEntries } from "./volumes.ts";
+
+/** Earlier releases recorded no copies. A whole backup has all volumes that existed when it began. */
+function savedMsOf({ metadata }: PersistentVolume, { copies, success }: BackupState): number | undefined {
+  if (copies !== undefined) return copies[metadata.uid ?? metadata.name]?.startedMs;
+  const createdMs = timeOf(metadata.creationTimestamp) ?? Infinity;
+  return success !== undefined && createdMs < success.startedMs ? success.startedMs : undefined;
+}
+
+/** Leaves out the claims that have no data to keep: those that no pod has used, and those that end with their pod. */
+export function claimBackups(
+  volumes: readonly PersistentVolume[],
+  claims: readonly PersistentVolumeClaim[],
+  state: BackupState,
+): readonly OverviewClaimBackup[] {
+  const entries = new Map(volumeEntries(volumes, claims).map((entry) => [entry.name, entry]));
+  const byName = new Map(volumes.map((volume) => [volume.metadata.name, volume]));
+  return claims.flatMap((claim) => {
+    const { namespace = "default", name } = claim.metadata;
+    const { volume: volumeName = "", excluded } = entries.get(`${namespace}/${name}`) ?? {};
+    const volume = byName.get(volumeName);
+    if (volume === undefined || excluded === unusedVolume || controllerOf(claim)?.kind === "Pod") return [];
+    return excluded === undefined
+      ? { namespace, name, savedMs: savedMsOf(volume, state) }
+      : { namespace, name, excluded };
+  });
+}
