@@ -124,7 +124,7 @@ interface ApiOptions {
 }
 
 async function buildApi(context: ServedFaceContext, options: ApiOptions): Promise<Api> {
-  const { access, clock, random, node } = context;
+  const { access, clock, random, node, overview } = context;
   const cluster = await Cluster.open(context, options.serviceRange);
   const { store, registry, authorizer, definitions, streams, endpoints, apiServices, resolveService } = cluster;
   const nowMs = (): number => clock.wallMs();
@@ -132,7 +132,7 @@ async function buildApi(context: ServedFaceContext, options: ApiOptions): Promis
   const nodePorts = new NodePorts(cluster.services, store, random);
   const admission = clusterAdmission(cluster, context, { serviceRange: options.serviceRange, nodePorts });
   const quotas = new Quotas(cluster.quotas, store, clock);
-  const writer = new Writer({ store, admission, quotas, nodePorts, authorizer, clock, random });
+  const writer = new Writer({ store, admission, quotas, nodePorts, authorizer, clock, random, overview });
   serveDefinitions({ definitions, store, registry, writer, nowMs }, context);
   aggregateRoles(cluster.clusterRoles, writer, context);
   signClientCertificates({ requests: cluster.signingRequests, access, writer, nowMs }, context);

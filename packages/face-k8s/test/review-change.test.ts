@@ -129,3 +129,8 @@ test("a change of a custom resource's immutable field is refused", async () => {
   expect(await review(lamp("E27"), lamp("E27"), definition)).toEqual({ warnings: [] });
   expect((await review(lamp("E14"), lamp("E27"), definition))?.error).toContain("is fixed");
 });
+
+test("a standby class whose maxLoss rules out a failover after a power cut gets a warning", async () => {
+  expect(await review(standby("40s"))).toEqual({ warnings: [expect.stringContaining("power cut, which needs 50s")] });
+  expect(await review(standby("50s"))).toEqual({ warnings: [] });
+});

@@ -91,7 +91,9 @@ export {
 export {
   asStandbyVolume,
   isStandbyReclaimable,
+  leastMaxLossMs,
   lostWritesAnnotation,
+  maxLossWarning,
   nextStandbyId,
   nodesOfStandby,
   parseStandbySettings,
@@ -107,5 +109,6 @@ export {
   volumeWaitAnnotation,
 } from "./contract/standby-volume.ts";
 export { holdAnnotation, holdRef, type VolumeHold, volumeHoldKind, whyHeld } from "./contract/volume-hold.ts";
+export { type MachinePath, machinePathsOf } from "./contract/host-paths.ts";
 export { activeSelectors } from "./contract/active-kinds.ts";
 export { policyView, policyViewRanges, servedPolicyView } from "./node-rights/policy-view.ts";

@@ -4,6 +4,7 @@
  * @packageDocumentation
  */
 export type { StartDependency } from "./contract/docker-options.ts";
+export type { ScheduledRun, SchedulingModule } from "./contract/scheduled-run.ts";
 export { withCountedPods } from "./core/admission/face-pods.ts";
 export { startDependenciesOf } from "./core/agent/docker-options.ts";
 export type { ObjectIndex } from "./core/engine/object-index.ts";

@@ -1,4 +1,5 @@
 /** What `up` checks of the cluster before it writes. A check that the user has no rights for is left out. */
+import { ignore } from "@revoada/fabric/unstable/failures";
 import { recordName, type Translation } from "@revoada/compose";
 import { enableCommand, enabledRef } from "@revoada/https";
 import { dockerOptionsHandler } from "@revoada/workload/conventions";
@@ -77,9 +78,11 @@ export function checkNodes({ io, client }: ProjectApi, translation: Translation,
 }
 
 async function isMissing(api: ProjectApi, storageClass: KubernetesObject): Promise<boolean> {
-  if ((await api.get("StorageClass", storageClass.metadata.name)) !== undefined) return false;
-  await api.dryRun(storageClass);
-  return true;
+  const exists = (await api.get("StorageClass", storageClass.metadata.name)) !== undefined;
+  // The cluster knows how short a maxLoss its sessions allow.
+  const check = api.dryRun(storageClass, (text) => warn(api.io, `--max-loss: ${text}`));
+  await (exists ? check.catch(ignore("a class that exists is used as it is")) : check);
+  return !exists;
 }
 
 /** The StorageClasses to create. Projects share them, so none is changed or deleted. */

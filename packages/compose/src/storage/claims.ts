@@ -1,4 +1,6 @@
+import { sessionTimings } from "@revoada/fabric";
 import { parseQuantity } from "@revoada/fabric/util";
+import { maxLossWarning, parseStandbySettings } from "@revoada/workload/conventions";
 import type { KubernetesObject, PersistentVolumeClaim, StorageClass } from "@revoada/workload/objects";
 import { compact } from "../compact.ts";
 import type { Context } from "../context.ts";
@@ -40,6 +42,9 @@ function claimObjects(context: Context, name: string, settingsPrefix: string): C
   const namedClass = settings.get(`${settingsPrefix}storage-class`);
   if (maxLoss && namedClass) report.refuse(subject, "max-loss and storage-class exclude each other; set one to none");
   const standby = maxLoss === undefined ? undefined : standbyClass(maxLoss);
+  // A cluster warns by its own sessions.
+  const tooShort = standby && maxLossWarning(parseStandbySettings(standby.parameters), sessionTimings().ttlMs);
+  if (tooShort && options.cluster === undefined) report.warn(subject, `with the default sessions, ${tooShort}`);
   const wantedClass = standby?.metadata.name ?? namedClass;
   // The class of a claim is immutable, and another claim would be empty.
   const storageClassName = existing === undefined ? wantedClass : existing.spec?.storageClassName;

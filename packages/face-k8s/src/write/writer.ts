@@ -1,4 +1,4 @@
-import type { Clock, Random, ResourceRef, Revision } from "@revoada/fabric";
+import type { Clock, ClusterOverview, Random, ResourceRef, Revision } from "@revoada/fabric";
 import { timestamp } from "@revoada/workload/objects";
 import type { Authorizer } from "@revoada/workload/rbac";
 import { invalid } from "../api/field-error.ts";
@@ -14,6 +14,7 @@ import { behaviourOf } from "../kinds/behaviours.ts";
 import { type Kind, refOf, resourceName } from "../kinds/kind.ts";
 import type { Found, Store, StoreWrite } from "../store/store.ts";
 import type { FieldErrors } from "../validate/checks.ts";
+import { isStandbyClass, maxLossWarnings } from "../validate/max-loss.ts";
 import { changeErrors, objectErrors, warningsOf } from "../validate/rules.ts";
 import { ConflictRetries, type IsCurrent, maxAttempts } from "./conflict-retries.ts";
 import { completed, normalized, sameButTimes, schemaErrors, track, withDefaults } from "./kind-schemas.ts";
@@ -51,6 +52,7 @@ export class Writer {
   readonly #authorizer: Authorizer;
   readonly #clock: Clock;
   readonly #random: Random;
+  readonly #overview: ClusterOverview | undefined;
 
   constructor(parts: {
     readonly store: Store;
@@ -60,6 +62,7 @@ export class Writer {
     readonly authorizer: Authorizer;
     readonly clock: Clock;
     readonly random: Random;
+    readonly overview?: ClusterOverview | undefined;
   }) {
     this.#store = parts.store;
     this.#retries = new ConflictRetries(parts.store, parts.clock);
@@ -69,6 +72,12 @@ export class Writer {
     this.#authorizer = parts.authorizer;
     this.#clock = parts.clock;
     this.#random = parts.random;
+    this.#overview = parts.overview;
+  }
+
+  async #warnOfMaxLoss(target: WriteTarget, object: KubeObject): Promise<void> {
+    if (!isStandbyClass(target.kind, object)) return;
+    for (const text of maxLossWarnings(object, (await this.#overview?.health())?.sessionTtlMs)) target.warn(text);
   }
 
   /** Creates an object. Rejects with a 409 if it exists. */
@@ -235,6 +244,7 @@ export class Writer {
     const errors = metered(target, () => [...objectErrors(kind, next, stored), ...schemaErrors(kind, next, undefined)]);
     if (errors.length > 0) throw invalidObject(kind.group, kind.kind, next.metadata.name ?? "", errors);
     for (const text of metered(target, () => warningsOf(kind, next))) target.warn(text);
+    await this.#warnOfMaxLoss(target, next);
     await this.#admission.validate(withOptions(target, options), next, undefined, options);
     return normalized(kind, next);
   }
@@ -297,6 +307,7 @@ export class Writer {
     ]);
     if (errors.length > 0) throw invalidObject(kind.group, kind.kind, target.name, errors);
     if (subresource === "") for (const text of metered(target, () => warningsOf(kind, next))) target.warn(text);
+    await this.#warnOfMaxLoss(target, next);
     await this.#admission.validate(withOptions(target, options), next, previous, options);
     return normalized(kind, next);
   }

@@ -17,6 +17,7 @@ export interface TestFaceOptions {
   readonly logger?: Logger;
   readonly clock?: Clock;
   readonly audit?: ServedFaceContext["audit"];
+  readonly overview?: ServedFaceContext["overview"];
   /** The catalog of another face, to serve one cluster twice. */
   readonly catalog?: MemoryCatalog;
   /** Runs the cluster's controllers too. */
@@ -34,7 +35,7 @@ export interface TestFace extends AsyncDisposable {
 export async function startTestFace(options: TestFaceOptions = {}): Promise<TestFace> {
   const directory = await mkdtemp(join(tmpdir(), "face-k8s-"));
   const access = await TestAccess.create();
-  const { settings = {}, hasControllers = false, catalog = memoryCatalog(), ...given } = options;
+  const { settings = {}, overview, hasControllers = false, catalog = memoryCatalog(), ...given } = options;
   const stop = new AbortController();
   const base = memoryFaceContext({
     directory,
@@ -46,7 +47,7 @@ export async function startTestFace(options: TestFaceOptions = {}): Promise<Test
     formats: defaultFormats(),
     ...given,
   });
-  const context = { ...base, signal: stop.signal };
+  const context = { ...base, overview, signal: stop.signal };
   const started = await servedFace({ listen: "127.0.0.1:0", ...settings }).start(context);
   const controllers = hasControllers ? await startControllers(catalog, context) : undefined;
   const [endpoint] = started.endpoints;

@@ -4,6 +4,7 @@
  * Pods write only while a leader renews their session. That leader also checks the copies, and raises or withdraws a bound before the pods could
  * exceed it. So the last bound in the log holds whenever the power fails.
  */
+import { leastMaxLossMs } from "@revoada/workload/conventions";
 import { reportedAgeMs } from "./copies.ts";
 import type { Standby, VolumeRecord } from "./record.ts";
 import type { Situation } from "./situation.ts";
@@ -13,8 +14,6 @@ import { compareSnapshots, sinceOf } from "./snapshot-name.ts";
 export const checkIntervalMs = 10_000;
 /** For the reports and the commit of one check. */
 const checkMs = 5_000;
-/** How much older than its interval a copy gets while the next one is fetched. */
-const fetchMs = 5_000;
 /** Machines boot at different speeds, and a primary that returns loses nothing. */
 export const primaryWaitMs = 180_000;
 
@@ -26,7 +25,7 @@ function marginMs({ sessionTtlMs }: Situation): number {
 /** Doubles from the bound of a standby that keeps up, so that it rarely changes. Undefined if it would exceed `maxLoss`. */
 function boundForAge(ageMs: number, { settings }: VolumeRecord, situation: Situation): number | undefined {
   const neededMs = ageMs + marginMs(situation);
-  let boundMs = settings.intervalMs + fetchMs + marginMs(situation);
+  let boundMs = leastMaxLossMs(settings.intervalMs, situation.sessionTtlMs);
   if (Math.max(boundMs, neededMs) > settings.maxLossMs) return undefined;
   while (boundMs < neededMs) boundMs *= 2;
   return Math.min(boundMs, settings.maxLossMs);

@@ -25,6 +25,8 @@ export const volumeWaitAnnotation: string = "revoada.dev/waits";
 export const lostWritesAnnotation: string = "revoada.dev/lost-writes-ms";
 
 const maxCopies = 8;
+/** 5 s to fetch a copy, 10 s between two checks, and 5 s for a check. */
+const fetchAndCheckMs = 20_000;
 const placePrefix = "standby:";
 
 /** The parameters of a StorageClass with standby copies. */
@@ -64,6 +66,21 @@ export function parseStandbySettings(parameters: unknown): StandbySettings {
       `more than the interval of ${intervalMs / 1000}s`,
     );
   return { copies, intervalMs, maxLossMs };
+}
+
+/**
+ * The least `maxLoss` that lets a volume fail over by itself after a power cut of all machines. It is the age of a copy that keeps up, plus the
+ * time for which pods may write between two checks of the leader. See `loss-bound.ts` in `@revoada/standby`.
+ */
+export function leastMaxLossMs(intervalMs: number, sessionTtlMs: number): number {
+  return intervalMs + fetchAndCheckMs + 2 * sessionTtlMs;
+}
+
+/** Present if a class allows a failover, but not after a power cut. */
+export function maxLossWarning({ intervalMs, maxLossMs }: StandbySettings, sessionTtlMs: number): string | undefined {
+  const leastMs = leastMaxLossMs(intervalMs, sessionTtlMs);
+  if (maxLossMs === 0 || maxLossMs >= leastMs) return undefined;
+  return `a maxLoss of ${maxLossMs / 1000}s is too short for a failover after a power cut, which needs ${Math.ceil(leastMs / 1000)}s: it would wait for your consent`;
 }
 
 /** The name of a standby volume's data. It is safe as a file name. Undefined for other volumes. */
