@@ -10,6 +10,7 @@ import { type CatalogObject, isFabricError } from "@revoada/fabric";
 import { messageOf } from "@revoada/fabric/util";
 import { type FaceControllerContext, InvalidObjects, WorkQueue } from "@revoada/workload/controller";
 import { isPodFinished } from "@revoada/workload/objects";
+import type { ScheduledRun } from "@revoada/workload/unstable/dry-run";
 import { networkTaint } from "@revoada/workload/unstable/paths";
 import { isFields } from "./decode.ts";
 import { isSystem } from "./job/spec.ts";
@@ -21,6 +22,7 @@ import { drainNodes } from "./scheduler/drain.ts";
 import { redateJob, redateNodes } from "./scheduler/future-times.ts";
 import { collectGarbage } from "./scheduler/garbage.ts";
 import { applyManifest, launchIfDue } from "./scheduler/jobs.ts";
+import { nextLaunches } from "./scheduler/next-launches.ts";
 import { syncNodes } from "./scheduler/nodes.ts";
 import { observeAllocations } from "./scheduler/observe.ts";
 import { stopAnnotation } from "./scheduler/pods.ts";
@@ -35,6 +37,8 @@ import type { Transaction } from "./state/transaction.ts";
 
 /** One transaction, and the type of the events that it causes. */
 type Step = readonly [eventType: string, change: (tx: Transaction, key: string) => void];
+
+const controllerTables = tableNames.filter((table) => schemas[table].kind !== "Secret");
 
 const nodeSteps: readonly Step[] = [
   ["NodePoolUpserted", createDefaults],
@@ -73,10 +77,7 @@ class Controller {
 
   constructor(context: StoreContext) {
     this.#context = context;
-    this.#store = new Store(
-      context,
-      tableNames.filter((table) => schemas[table].kind !== "Secret"),
-    );
+    this.#store = new Store(context, controllerTables);
     this.#invalid = new InvalidObjects(context, "nomad-scheduler");
     this.#nodes = new WorkQueue(context, (key) => this.#run(nodeSteps, key));
     this.#manifests = new WorkQueue(context, (key) => this.#reconcileManifest(key));
@@ -203,4 +204,11 @@ class Controller {
 /** Runs the controller until the context's signal aborts. */
 export async function start(context: FaceControllerContext): Promise<void> {
   new Controller(context).start();
+}
+
+/** The next launch of each periodic job, for predictions. */
+export async function scheduledRuns(context: FaceControllerContext): Promise<readonly ScheduledRun[]> {
+  const store = new Store(context, controllerTables);
+  await store.synced();
+  return nextLaunches(store.state);
 }

@@ -1,4 +1,4 @@
-import { type FacePlugin, NodeRestrictedError, type ServiceHost } from "@revoada/fabric";
+import { type FacePlugin, NodeRestrictedError, overviewKey, type ServiceHost } from "@revoada/fabric";
 import { TaskThread } from "@revoada/fabric/node";
 import { unlessAborted } from "@revoada/fabric/util";
 import { reportsKey } from "@revoada/standby/unstable/reports";
@@ -27,12 +27,13 @@ export async function snapshotOf(host: ServiceHost, signal: AbortSignal): Promis
   const { cluster, objects, nodes, clock } = host;
   const { strategy, topology } = cluster.declaration;
   const source = { catalog: cluster.catalog(), objects, nodes, clock, signal, strategy, topology };
-  const [snapshot, unable, usage] = await Promise.all([
+  const [snapshot, unable, usage, repository] = await Promise.all([
     takeSnapshot({ ...source, standbyReports: host.service(reportsKey), logVoters: logVoters(cluster) }),
     unableVoters(host),
     measureMemory(host),
+    host.service(overviewKey)?.repository?.(),
   ]);
-  return { ...snapshot, unableVoters: unable, usage };
+  return { ...snapshot, unableVoters: unable, usage, repository };
 }
 
 /** The thread ends with the answer. */

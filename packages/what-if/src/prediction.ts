@@ -1,13 +1,14 @@
 /** The answer to "what if these machines died now?". Plain data: `revoada what-if -o json` prints it. */
+import type { RiskDoubt } from "@revoada/fabric";
 
 /** Something that would stay down until a person acts or the machine returns. */
 export interface Outage {
   /**
    * Names the thing, whichever machine is lost and whatever its pods are called today: `quorum`, `program/deployment/default/web`,
-   * `volume/default/data`, `address/192.0.2.10`.
+   * `volume/default/data`, `path/default/srv/photos`, `address/192.0.2.10`, `ingress/default/web`, `backup/repository`.
    */
   readonly id: string;
-  readonly kind: "quorum" | "program" | "address" | "volume";
+  readonly kind: "quorum" | "program" | "address" | "volume" | "ingress" | "backup";
   /** For people, such as `Deployment default/web`. */
   readonly subject: string;
   readonly reason: OutageReason;
@@ -17,7 +18,12 @@ export interface Outage {
   readonly remedy: string;
   /** The id of another outage of the same prediction that causes this one, such as a program's volume, or `quorum`. */
   readonly causedBy?: string | undefined;
+  /** The programs and pods that it takes down, as in `Risk.affects` of `@revoada/fabric`. */
+  readonly affects?: readonly string[] | undefined;
 }
+
+/** An assumption that the owner should check. */
+export type Doubt = Omit<RiskDoubt, "nodes">;
 
 /** The class of a cause. Unlike its text, it does not change with names and numbers. Later releases may add some. */
 export type OutageReason =
@@ -31,6 +37,10 @@ export type OutageReason =
   | "image"
   | "memory"
   | "local-volume"
+  | "host-path"
+  | "device"
+  | "only-machine"
+  | "only-repository"
   | "shared-volume"
   | "no-copy"
   | "needs-consent"
@@ -96,4 +106,6 @@ export interface Prediction {
   readonly outages: readonly Outage[];
   /** What the prediction had to assume, one sentence each. */
   readonly unknowns: readonly string[];
+  /** Those of them that an ordinary cluster does not have. Absent from an earlier release. */
+  readonly doubts?: readonly Doubt[] | undefined;
 }

@@ -10,6 +10,7 @@ import type {
   MembershipView,
   NodeId,
   ObjectCatalog,
+  OverviewRepository,
   RangeRequest,
   ResourceSelector,
   Revision,
@@ -19,7 +20,7 @@ import { privateKey, resourceRange } from "@revoada/fabric/objects";
 import { keyAfter } from "@revoada/fabric/util";
 import { type AskReports, readReports, type StandbyReports } from "@revoada/standby/unstable/reports";
 import { activeSelectors, standbyKind, workloadKeys } from "@revoada/workload/conventions";
-import { rehearsedFaces } from "./rehearsed-faces.ts";
+import { rehearsedFaces, unitSelectors } from "./rehearsed-faces.ts";
 import { readDataKeys } from "./sources.ts";
 
 /** The memory of one machine, as measured. */
@@ -41,6 +42,8 @@ export interface ClusterFacts {
   readonly logVoters?: readonly (readonly NodeId[])[] | undefined;
   /** By the node's name. */
   readonly usage?: ReadonlyMap<string, MemoryUsage> | undefined;
+  /** That of the backups. */
+  readonly repository?: OverviewRepository | undefined;
 }
 
 /** A cluster, as one of its nodes with full rights sees it. */
@@ -78,6 +81,7 @@ const selectors: readonly ResourceSelector[] = [
     ({ group, kind }) => kind !== "Event" && kind !== "Endpoints" && group !== "discovery.k8s.io",
   ),
   ...rehearsedFaces.values().map((group) => ({ group })),
+  ...unitSelectors,
   standbyKind,
 ];
 
@@ -107,7 +111,7 @@ async function readAll(
 
 /** Reads the catalog at one revision. Needs a quorum. */
 export async function takeSnapshot(source: SnapshotSource): Promise<Snapshot> {
-  const { catalog, nodes, clock, signal, strategy, topology, unableVoters, logVoters, usage } = source;
+  const { catalog, nodes, clock, signal, strategy, topology, unableVoters, logVoters, usage, repository } = source;
   const keys = { start: privateKey(workloadKeys, Uint8Array.of(0)), end: privateKey(workloadKeys, Uint8Array.of(255)) };
   const { revision } = await catalog.range(
     { ...keys, limit: 1, count: false },
@@ -116,7 +120,7 @@ export async function takeSnapshot(source: SnapshotSource): Promise<Snapshot> {
   const sources = ["ConfigMap", "Secret"].map((kind) => ({ ...resourceRange({ group: "", kind }), keysOnly: true }));
   const { self, members } = nodes.membership();
   return {
-    ...{ revision, strategy, unableVoters, logVoters, usage },
+    ...{ revision, strategy, unableVoters, logVoters, usage, repository },
     topology: topology && { name: topology.name, minNodes: topology.minNodes },
     wallMs: clock.wallMs(),
     formation: nodes.formation(),

@@ -1,6 +1,6 @@
 import type { SnapshotSource } from "@revoada/what-if/unstable/engine";
 import { asStandbyVolume, parseStandbySettings, standbyKind, standbyProvisioner } from "@revoada/workload/conventions";
-import type { PersistentVolume, VolumeAttachment } from "@revoada/workload/objects";
+import { type PersistentVolume, refOf, type VolumeAttachment } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { app, downIn, TestCluster } from "./cluster.ts";
 
@@ -184,4 +184,17 @@ test("a pod fails with the machine that serves its NFS volume, wherever it runs"
   await cluster.apply(app("web", { pod: { volumes: [{ name: "files", nfs: { server: "192.0.2.2", path: "/" } }] } }));
   expect(downIn(await cluster.lose("b"))).toEqual(["program/deployment/default/web shared-volume"]);
   expect(downIn(await cluster.lose("a"))).toEqual([]);
+});
+
+test("a standby volume that no pod uses now is judged as if one asked for it", async () => {
+  const downWith = async (maxLoss: string, facts: Partial<SnapshotSource>) => {
+    const cluster = await onStandby(maxLoss);
+    const unused = [db, ...(await cluster.list("Pod"))];
+    await cluster.objects.write({ writes: unused.map((one) => ({ type: "delete", ref: refOf(one) })) });
+    return downIn(await cluster.lose("a", facts));
+  };
+  expect(await downWith("1m", copyOfAge(5_000))).toEqual([]);
+  expect(await downWith("1m", {})).toEqual(["volume/default/data no-copy"]);
+  expect(await downWith("1m", copyOfAge(90_000))).toEqual(["volume/default/data needs-consent"]);
+  expect(await downWith("0s", copyOfAge(5_000))).toEqual(["volume/default/data needs-consent"]);
 });

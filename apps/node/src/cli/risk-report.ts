@@ -1,5 +1,5 @@
 /** The lines about risks that several commands print. */
-import { isFabricError, type Risk, type RiskReport } from "@revoada/fabric";
+import { isFabricError, type RiskDoubt, type RiskReport, type RiskWarning } from "@revoada/fabric";
 import type { NodeClient } from "../client.ts";
 import { type Cell, type Paint, renderFacts, type Style } from "./output.ts";
 
@@ -31,22 +31,32 @@ export async function askRisks(
   }
 }
 
-export function summaryFact({ state, summary }: RiskReport): Fact {
-  return ["next loss", { text: summary, style: styles[state] }];
+export function summaryFact({ state, summary, doubts = [] }: RiskReport): Fact {
+  return ["next loss", { text: summary, style: doubts.length > 0 ? "yellow" : styles[state] }];
 }
 
-function factsOf({ message, remedy }: Risk): readonly Fact[] {
-  return [
-    ["risk", { text: message, style: "yellow" }],
+export function doubtFacts(doubts: readonly RiskDoubt[]): readonly Fact[] {
+  return doubts.map(({ message }) => ["not known", message]);
+}
+
+function factsOf(label: string, all: readonly RiskWarning[]): readonly Fact[] {
+  const shown = all.filter(({ isAccepted }) => !isAccepted).slice(0, maxShown);
+  return shown.flatMap(({ message, remedy }): readonly Fact[] => [
+    [label, { text: message, style: "yellow" }],
     ["remedy", remedy],
-  ];
+  ]);
 }
 
-/** The summary, and the first risks that were not accepted. */
+/** The summary, and the first risks and warnings that were not accepted. Doubts matter once no risk is left. */
 export function riskFacts(report: RiskReport | undefined): readonly Fact[] {
   if (report === undefined) return [];
-  const open = report.risks.filter(({ isAccepted }) => !isAccepted);
-  return [summaryFact(report), ...open.slice(0, maxShown).flatMap(factsOf)];
+  const { state, risks, doubts = [], warnings = [] } = report;
+  return [
+    summaryFact(report),
+    ...factsOf("risk", risks),
+    ...doubtFacts(state === "survives" ? doubts.slice(0, maxShown) : []),
+    ...factsOf("warning", warnings),
+  ];
 }
 
 export function renderRisks(report: RiskReport | undefined, paint: Paint = (_style, text) => text): string {

@@ -1,3 +1,4 @@
+import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -83,4 +84,42 @@ test("a new risk shows at once, fails no health check, and is accepted for all n
   expect((await run(a, `risk unaccept ${id}`)).err).toContain("there is no accepted risk");
   expect((await run(c, "risk list")).code).toBe(1);
   expect((await run(worker, "leave --yes")).out).toContain("would not survive the loss of b ");
+});
+
+test("on one machine, an accepted quorum covers neither data without a backup nor a repository on its disk", async ({
+  skip,
+}) => {
+  skip(spawnSync("restic", ["version"]).status !== 0, "needs restic");
+  const folder = workspace();
+  const a = await start(folder, "a", "--bootstrap", "--strategy", "solo");
+  await outputOf(a, "risk accept quorum").toContain("accepted");
+  const claim = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Mi" } } };
+  const file = join(folder, "claim.json");
+  writeFileSync(
+    file,
+    JSON.stringify({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { name: "data" }, spec: claim }),
+  );
+  await outputOf(a, `apply -f ${file}`).toContain("data");
+  const volumes = [
+    { name: "data", persistentVolumeClaim: { claimName: "data" } },
+    { name: "photos", hostPath: { path: folder } },
+  ];
+  await deploy(a, "web", { volumes });
+  await expect
+    .poll(() => run(a, "health"))
+    .toMatchObject({
+      code: 0,
+      out: expect.stringMatching(/no backup has the data of the claim default\/data[^]*no backup has the files/),
+    });
+  expect((await run(a, "risk accept backup/paths")).code).toBe(0);
+  expect((await run(a, "risk list")).code).toBe(0);
+
+  writeFileSync(join(folder, "password"), "a-long-test-password", { mode: 0o600 });
+  const configure = `backup configure --repository ${join(folder, "backups")} --password-file ${join(folder, "password")}`;
+  expect((await run(a, configure)).code).toBe(0);
+  expect(await run(a, "backup create")).toMatchObject({ code: 0 });
+  const { code, out } = await run(a, "risk list");
+  expect(code).toBe(1);
+  expect(out).toContain("without a, the backups would be lost too");
+  expect(out).not.toContain("claim default/data");
 });

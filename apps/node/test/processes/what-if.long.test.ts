@@ -129,3 +129,46 @@ test("what-if tells where the programs of every face go, and the loss then does 
   await expect.poll(() => readyNodes(heir)).toEqual(Array(4).fill(heir.name));
   await outputOf("what-if", cordoned.name).toContain(`${victim.name} is down`);
 });
+
+test("a periodic job and a timer that are tied to a machine are risks while they have no pod", async () => {
+  const directory = workspace();
+  const fleet = await formedFleet({
+    directory,
+    size: 3,
+    extraArguments: ["--processes", "own-user", "--face", "systemd"],
+  });
+  const [tied, other] = fleet.daemons as [Daemon, Daemon];
+  const periodic = (name: string, constraint = "") =>
+    job(name).replace("{", `{\n type = "batch"\n periodic { crons = ["0 3 1 6 *"] }\n ${constraint}\n`);
+  const service = "[Service]\nType=oneshot\nExecStart=/bin/true\n";
+  const timer = "[Timer]\nOnCalendar=*-06-01 03:00\n";
+  const files = {
+    "dump.nomad.hcl": periodic(
+      "dump",
+      `constraint {\n attribute = "\${node.unique.name}"\n value = "${tied.name}"\n }`,
+    ),
+    "free.nomad.hcl": periodic("free"),
+    "scrub.service": `${service}[X-Revoada]\nNodes=${tied.name}\n`,
+    "scrub.timer": timer,
+    "free.service": service,
+    "free.timer": timer,
+  };
+  for (const [name, text] of Object.entries(files)) {
+    writeFileSync(join(directory, name), text);
+    await succeed(other, "apply", "-f", join(directory, name));
+  }
+  await succeed(other, "systemctl", "start", "scrub.timer", "free.timer");
+  const risks = async () => JSON.parse((await run(other, "risk", "list", "-o", "json")).out).risks;
+  await expect.poll(risks).toMatchObject([
+    {
+      id: "program/nomadjob/default/dump/main",
+      nodes: [tied.name],
+      affects: expect.arrayContaining(["nomad/default/dump"]),
+    },
+    {
+      id: "program/unit/default/scrub.service",
+      nodes: [tied.name],
+      affects: expect.arrayContaining(["systemd/scrub.timer"]),
+    },
+  ]);
+});

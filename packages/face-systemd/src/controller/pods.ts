@@ -41,7 +41,7 @@ export function idOf({ metadata: { labels, uid } }: Pod): string {
   return /^[\da-f]{32}$/.test(id) && uid === uuidOf(Buffer.from(id, "hex")) ? id : "";
 }
 
-export function podName(unit: string, { id }: ShimLink): string {
+export function podName(unit: string, { id }: Pick<ShimLink, "id">): string {
   return `${labelOf(unit)}-${id.slice(0, 8)}`;
 }
 
@@ -120,7 +120,7 @@ function affinityOf(
 export function newPod(
   table: UnitTable,
   unit: Unit,
-  link: ShimLink,
+  link: Pick<ShimLink, "id" | "group">,
   options: { readonly configMap: string; readonly nowMs: number; readonly currentNode?: string | undefined },
 ): Pod {
   const owner = objectRef("Unit", unit.name);

@@ -73,15 +73,16 @@ export async function watchPrograms({ programs, before, prediction, confirmMs, n
   const count = (all: readonly Instance[], name: string): number =>
     all.filter(({ program }) => program === name).length;
   const spared = before.filter(({ machine }) => !prediction.lost.includes(machine));
+  // The pods of a DaemonSet end with their machine, but one must remain.
+  const wanted = ({ name, kind }: Program): number =>
+    kind === "DaemonSet" ? Math.max(count(spared, name), Math.min(1, count(before, name))) : count(before, name);
   let seen = new Map(spared.map((one) => [keyOf(one), { ...one, afterMs: 0 }]));
   for (;;) {
     const { afterMs, running } = await next();
     seen = new Map(running.map((one) => [keyOf(one), seen.get(keyOf(one)) ?? { ...one, afterMs }]));
     const steady = [...seen.values()].filter((one) => afterMs - one.afterMs >= steadyMs);
     if (afterMs < limitMs && (afterMs < steadyMs || steady.length < seen.size)) continue;
-    const down = programs
-      .filter(({ name, kind }) => count(steady, name) < count(kind === "DaemonSet" ? spared : before, name))
-      .map(({ name }) => name);
+    const down = programs.filter((one) => count(steady, one.name) < wanted(one)).map(({ name }) => name);
     const { missed, swapped, falseAlarms } = judge(prediction, down);
     const isSettled = down.length === 0 && falseAlarms.every((name) => name === "quorum");
     if (isSettled || afterMs >= (missed.length + swapped.length === 0 ? confirmMs : limitMs))

@@ -1,31 +1,19 @@
 /** What becomes of the floating addresses. */
-import { fieldOf } from "@revoada/fabric/util";
 import { type AddressFate, claimKind, forecastAddress, readClaim } from "@revoada/pod-host/unstable/address-forecast";
 import { addressPoolRef, readAddressPool } from "@revoada/workload/conventions";
-import { hasLabels, type Service } from "@revoada/workload/objects";
+import type { Service } from "@revoada/workload/objects";
 import type { Forecast, QuorumForecast } from "../prediction.ts";
-import type { Move } from "./moves.ts";
+import { publishedAddresses } from "../servers.ts";
+import { lostBackends, podsOf } from "./inner-servers.ts";
 import { networkRemedy, usesPodNetwork } from "./network.ts";
 import type { Obstacle, Outages } from "./outages.ts";
+import { idsOf } from "./program.ts";
 import type { World } from "./world.ts";
 
 function servicesOn({ index }: World, address: string): readonly Service[] {
-  return Array.from(index.ofKind<Service>("Service"), ({ object }) => object).filter(({ status }) =>
-    [fieldOf(status?.["loadBalancer"], "ingress")].flat().some((one) => fieldOf(one, "ip") === address),
+  return Array.from(index.ofKind<Service>("Service"), ({ object }) => object).filter((service) =>
+    publishedAddresses(service).includes(address),
   );
-}
-
-/** The ids of the programs whose loss leaves one of these Services without a pod. */
-function missedPrograms(world: World, services: readonly Service[], moves: readonly Move[]): readonly string[] {
-  return services
-    .filter((service) => world.backendsOf(service)?.length === 0)
-    .flatMap(({ metadata, spec }) =>
-      moves.filter(
-        ({ pod }) =>
-          pod.metadata.namespace === metadata.namespace && hasLabels(pod.metadata.labels, spec?.selector ?? {}),
-      ),
-    )
-    .map(({ program }) => program.id);
 }
 
 function obstacleOf({ obstacle, cause }: Exclude<AddressFate, { readonly holder: string }>): Obstacle {
@@ -37,12 +25,7 @@ function obstacleOf({ obstacle, cause }: Exclude<AddressFate, { readonly holder:
   return { reason: "no-holder", cause, remedy };
 }
 
-export function forecastAddresses(
-  world: World,
-  quorum: QuorumForecast,
-  moves: readonly Move[],
-  outages: Outages,
-): readonly Forecast[] {
+export function forecastAddresses(world: World, quorum: QuorumForecast, outages: Outages): readonly Forecast[] {
   const pool = readAddressPool(world.index.usable(addressPoolRef));
   const suspectedMs = world.baseline.snapshot.strategy.membership.failureDetectorTimeoutMs + (quorum.awayMs ?? 0);
   return world.objects.ofKind(claimKind).flatMap(({ ref: { name: address }, value }): readonly Forecast[] => {
@@ -67,8 +50,9 @@ export function forecastAddresses(
       return fate.holder === claim.holder
         ? []
         : [{ ...thing, outcome: "moves", to: fate.holder, awayMs: suspectedMs + fate.takeoverMs }];
-    const inherited = outages.inherited("quorum", ...missedPrograms(world, local, moves));
-    outages.add("address", thing, inherited ?? obstacleOf(fate));
+    const missed = local.flatMap((one) => lostBackends(world, one, outages)).map(({ program }) => program.id);
+    const users = services.flatMap((one) => podsOf(world, one)).flatMap(idsOf);
+    outages.add("address", thing, outages.inherited("quorum", ...missed) ?? obstacleOf(fate), users);
     return [{ ...thing, outcome: "down" }];
   });
 }

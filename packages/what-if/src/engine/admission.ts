@@ -25,7 +25,7 @@ export class Admission {
 
   async review(write: ControllerWrite): Promise<WriteOutcome> {
     const { baseline, context, unknowns } = this.#world;
-    if (this.#clientConfigs.length > 0) unknowns.add("what the admission webhooks answer: none was called");
+    if (this.#clientConfigs.length > 0) unknowns.assume("what the admission webhooks answer: none was called");
     const [outage] = this.#clientConfigs.flatMap((config) => this.#whyDown(config) ?? []);
     // Loading the face takes longer than all the rest.
     if (outage === undefined && !this.#hasPolicies) return {};

@@ -1,14 +1,9 @@
 /** At home, the NFS server is often one of the cluster's machines. No controller knows that. */
-import type { ClusterNode } from "@revoada/fabric";
-import { hostOf } from "@revoada/fabric/util";
 import type { Pod } from "@revoada/workload/objects";
 import { externalUsesOf } from "@revoada/workload/unstable/dry-run";
+import { isKnownAs } from "../servers.ts";
 import type { Obstacle } from "./outages.ts";
 import type { World } from "./world.ts";
-
-function isKnownAs({ name, addresses }: ClusterNode, server: string): boolean {
-  return server === name || server.startsWith(`${name}.`) || addresses.map(hostOf).includes(server);
-}
 
 /** Present if a pod mounts an export of a lost machine. */
 export function lostFileServer(world: World, pod: Pod): Obstacle | undefined {

@@ -2,6 +2,7 @@
 import { demandOf } from "@revoada/workload/pods";
 import type { Move } from "./moves.ts";
 import type { Obstacle } from "./outages.ts";
+import { idsOf } from "./program.ts";
 import type { World } from "./world.ts";
 
 const mebibytes = (bytes: number): string => `${Math.ceil(bytes / 2 ** 20)}Mi`;
@@ -15,10 +16,10 @@ export function memoryShortages({ baseline, unknowns }: World, moves: readonly M
   for (const [target, arriving] of Map.groupBy(moves, ({ replacement }) => replacement?.node)) {
     if (target === undefined) continue;
     for (const move of arriving)
-      if (measured(move) === undefined) unknowns.add(`how much memory some pods on ${move.node} use`);
+      if (measured(move) === undefined) unknowns.assume(`how much memory some pods on ${move.node} use`);
     let freeBytes = usage?.get(target)?.availableBytes;
     if (freeBytes === undefined) {
-      unknowns.add(`how much memory is free on ${target}`);
+      unknowns.doubt(`how much memory is free on ${target}`, arriving.flatMap(idsOf));
       continue;
     }
     for (const preempted of moves) if (preempted.node === target) freeBytes += measured(preempted) ?? 0;

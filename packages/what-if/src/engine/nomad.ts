@@ -16,13 +16,33 @@ function allocationOf({ uid, program }: PlacedPod, objects: CatalogCopy): Row | 
   return program.face === "nomad" ? rowsOf(objects, "NomadAllocation").find((row) => row["ID"] === uid) : undefined;
 }
 
+function jobOf(allocation: Row, objects: CatalogCopy): Row | undefined {
+  return rowsOf(objects, "NomadJob").find(
+    (row) => row["ID"] === allocation["JobID"] && row["Namespace"] === allocation["Namespace"],
+  );
+}
+
+/** True for an allocation that has been told to stop. */
+export function isStopping(placed: PlacedPod, objects: CatalogCopy): boolean {
+  return allocationOf(placed, objects)?.["DesiredStatus"] === "stop";
+}
+
+/** True if its group wants to keep its files, which a lost node cannot hand over. */
+export function hasStickyDisk(placed: PlacedPod, objects: CatalogCopy): boolean {
+  const allocation = allocationOf(placed, objects);
+  const groups = [(allocation && jobOf(allocation, objects))?.["TaskGroups"] ?? []].flat();
+  const disk = fieldOf(
+    groups.find((group) => fieldOf(group, "Name") === allocation?.["TaskGroup"]),
+    "EphemeralDisk",
+  );
+  return fieldOf(disk, "Sticky") === true || fieldOf(disk, "Migrate") === true;
+}
+
 /** True for an allocation of a system job, and for one that has been told to stop. Ask before the dry run. */
 export function needsNoReplacement(placed: PlacedPod, objects: CatalogCopy): boolean {
   const allocation = allocationOf(placed, objects);
   if (allocation === undefined) return false;
-  const job = rowsOf(objects, "NomadJob").find(
-    (row) => row["ID"] === allocation["JobID"] && row["Namespace"] === allocation["Namespace"],
-  );
+  const job = jobOf(allocation, objects);
   return allocation["DesiredStatus"] === "stop" || job?.["Type"] === "system" || job?.["Type"] === "sysbatch";
 }
 

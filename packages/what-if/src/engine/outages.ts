@@ -11,9 +11,24 @@ export class Outages {
     return [...this.#byId.values()];
   }
 
+  has(id: string): boolean {
+    return this.#byId.has(id);
+  }
+
+  affects(id: string, affected: string): boolean {
+    return this.#byId.get(id)?.affects?.includes(affected) === true;
+  }
+
   /** Records that something stays down. The first cause of an id stands. */
-  add(kind: Outage["kind"], { id, subject }: Pick<Forecast, "id" | "subject">, obstacle: Obstacle): void {
-    if (!this.#byId.has(id)) this.#byId.set(id, { ...obstacle, id, kind, subject });
+  add(
+    kind: Outage["kind"],
+    { id, subject }: Pick<Forecast, "id" | "subject">,
+    obstacle: Obstacle,
+    affected: readonly string[] = [],
+  ): void {
+    const outage = this.#byId.get(id) ?? { ...obstacle, id, kind, subject };
+    const affects = [...new Set([...(outage.affects ?? []), ...affected])];
+    this.#byId.set(id, affects.length === 0 ? outage : { ...outage, affects });
   }
 
   /** The obstacle of whatever depends on these things, if one of them is down. A quorum that is lost to a cut has an id of its own. */

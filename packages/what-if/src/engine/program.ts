@@ -17,12 +17,24 @@ export function belongsToMachine(pod: Pod): boolean {
   return controllerOf(pod)?.kind === "DaemonSet" || pod.metadata.annotations?.[mirrorAnnotation] !== undefined;
 }
 
+/** The ids under which a risk or a doubt names a pod. */
+export function idsOf({ pod, program }: { readonly pod: Pod; readonly program: Program }): readonly string[] {
+  return [program.id, `pod/${pod.metadata.namespace ?? "default"}/${pod.metadata.name}`];
+}
+
+export function namedProgram(kind: string, path: string, face: string): Program {
+  return { id: `program/${kind.toLowerCase()}/${path}`, subject: `${kind} ${path}`, face, hasOutsideController: false };
+}
+
 function topOwnerOf(pod: Pod, index: ObjectIndex): { readonly kind: string; readonly name: string } {
   const { labels = {}, name } = pod.metadata;
   const owner = controllerOf(pod);
   if (owner === undefined) return { kind: "Pod", name };
-  if (owner.kind === "NomadAllocation")
-    return { kind: "NomadJob", name: `${labels["nomad.revoada.dev/job"]}/${labels["nomad.revoada.dev/group"]}` };
+  if (owner.kind === "NomadAllocation") {
+    // Each launch of a periodic job is a job of its own.
+    const job = labels["nomad.revoada.dev/job"]?.replace(/-periodic-\d+-[\da-f]{20}$/, "");
+    return { kind: "NomadJob", name: `${job}/${labels["nomad.revoada.dev/group"]}` };
+  }
   // These two get a new name with each rollout or run.
   const generated = ["ReplicaSet", "Job"].includes(owner.kind) ? index.withUid(owner.uid)?.object : undefined;
   return (generated && controllerOf(generated)) ?? owner;
@@ -34,9 +46,7 @@ export function programOf(pod: Pod, index: ObjectIndex): Program {
   const face = faceOfPod(pod) ?? "kubernetes";
   const isBuiltIn = [undefined, "apps", "batch"].includes(groupOf(controllerOf(pod)?.apiVersion ?? "v1"));
   return {
-    id: `program/${kind.toLowerCase()}/${path}`,
-    subject: `${kind} ${path}`,
-    face,
+    ...namedProgram(kind, path, face),
     hasOutsideController: !isBuiltIn && !rehearsedFaces.has(face),
   };
 }

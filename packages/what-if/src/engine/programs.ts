@@ -6,9 +6,12 @@ import type { PlacedPod } from "./baseline.ts";
 import { whyDown } from "./causes.ts";
 import type { DryRun } from "./dry-run.ts";
 import { lostFileServer } from "./file-servers.ts";
+import { pathIdsOf } from "./machine-paths.ts";
 import { memoryShortages } from "./memory.ts";
 import { activePod, type Move, type Replacement } from "./moves.ts";
+import { hasStickyDisk } from "./nomad.ts";
 import type { Obstacle, Outages } from "./outages.ts";
+import { idsOf } from "./program.ts";
 import { volumeIdsOf } from "./volumes.ts";
 import type { World } from "./world.ts";
 
@@ -36,21 +39,21 @@ export function failingInPlace(run: DryRun, hasQuorum: boolean): readonly Move[]
     .map((placed) => ({ ...placed, replacement: undefined }));
 }
 
-function noteUnknowns({ unknowns }: World, { program }: Move, { pod, node }: Replacement): void {
+function noteDoubts({ unknowns, objects }: World, move: Move, { pod }: Replacement): void {
   if (runtimeOfPod(pod) === "process")
-    unknowns.add("whether the other machines have the commands, users and files of the processes");
-  for (const { hostPath } of pod.spec.volumes ?? [])
-    if (hostPath !== undefined)
-      unknowns.add(`whether ${hostPath.path} on ${node} has what ${program.subject} needs: a hostPath is not copied`);
+    unknowns.doubt("whether the other machines have the commands, users and files of the processes", idsOf(move));
+  if (hasStickyDisk(move, objects))
+    unknowns.doubt(`whether ${move.program.subject} works without the files of its sticky disk`, idsOf(move));
 }
 
-function pullsOf({ index, unknowns }: World, { pod, node: name }: Replacement): readonly string[] {
+function pullsOf({ index, unknowns }: World, move: Move, { pod, node: name }: Replacement): readonly string[] {
   const node = index.usable<Node>({ kind: "Node", name });
   const missing = node === undefined ? [] : missingImages(pod, node);
   for (const { image, source, hasOtherBuild } of missing)
-    if (hasOtherBuild) unknowns.add(`whether the other build of ${image} on ${name} works: it would start 30 s later`);
+    if (hasOtherBuild)
+      unknowns.doubt(`whether the other build of ${image} on ${name} works: it would start 30 s later`, idsOf(move));
     else
-      unknowns.add(
+      unknowns.assume(
         source === "origin"
           ? `whether the registry of ${image} answers then`
           : `whether the surviving machines have all of ${image}`,
@@ -58,8 +61,17 @@ function pullsOf({ index, unknowns }: World, { pod, node: name }: Replacement): 
   return [...new Set(missing.filter((one) => !one.hasOtherBuild).map(({ image }) => image))];
 }
 
+/** Present if the pod has lost files or a device of its machine. */
+export function lostPath(outages: Outages, placed: PlacedPod): Obstacle | undefined {
+  const [, podId = ""] = idsOf(placed);
+  return outages.inherited(...pathIdsOf(placed.pod).filter((id) => outages.affects(id, podId)));
+}
+
 function obstacleOf(run: DryRun, move: Move, outages: Outages): Obstacle {
-  const inherited = outages.inherited("quorum", ...volumeIdsOf(move.pod)) ?? lostFileServer(run.world, move.pod);
+  const inherited =
+    outages.inherited("quorum", ...volumeIdsOf(move.pod)) ??
+    lostPath(outages, move) ??
+    lostFileServer(run.world, move.pod);
   if (inherited !== undefined) return inherited;
   const obstacle = whyDown(run, move);
   if (run.world.lost.has(move.node)) return obstacle;
@@ -74,17 +86,18 @@ export function forecastPrograms(run: DryRun, moves: readonly Move[], outages: O
   const shortages = memoryShortages(run.world, moves);
   return moves.map((move) => {
     const { replacement } = move;
-    const shortage = shortages.get(move.uid);
-    if (replacement === undefined || shortage !== undefined) {
-      outages.add("program", move.program, shortage ?? obstacleOf(run, move, outages));
+    // A pod that starts without its files does not count as back.
+    const flaw = replacement && (lostPath(outages, move) ?? shortages.get(move.uid));
+    if (replacement === undefined || flaw !== undefined) {
+      outages.add("program", move.program, flaw ?? obstacleOf(run, move, outages), idsOf(move));
       return forecastOf(move, "down");
     }
-    noteUnknowns(run.world, move, replacement);
+    noteDoubts(run.world, move, replacement);
     return {
       ...forecastOf(move, "moves"),
       to: replacement.node,
       awayMs: replacement.startedMs,
-      pulls: pullsOf(run.world, replacement),
+      pulls: pullsOf(run.world, move, replacement),
     };
   });
 }

@@ -23,6 +23,7 @@ export interface ControlPlane {
   /** Present if the controllers would run, but new data would be refused. */
   readonly diskOutage?: Outage | undefined;
   readonly unknowns: readonly string[];
+  readonly doubts?: readonly string[];
   /** The names of the voters that would not reach the leader, and so lose their sessions. */
   readonly stranded?: readonly string[];
 }
@@ -213,15 +214,17 @@ export function controlPlaneAfter(snapshot: Snapshot, names: ReadonlySet<string>
   const hasMaster = [...formation.nodes].some(
     ([id, { role, flags }]) => role === "master" && isAble(id) && !flags.includes("quarantined"),
   );
+  const stranded = namesOf(remaining.filter((id) => links.reachedBy(leader, [id]).length === 0));
   const awayMs = leader === snapshot.leader ? 0 : 2 * snapshot.strategy.consensus.electionTimeoutMs;
   return {
     forecast: { ...votes, remains: true, votersAfter: namesOf(replicasOf(formation, "voter")), awayMs },
     formation,
-    stranded: namesOf(remaining.filter((id) => links.reachedBy(leader, [id]).length === 0)),
+    stranded,
     outage: hasMaster ? undefined : noMaster,
     diskOutage: diskOutage(snapshot, remaining, votes.needed),
-    unknowns: [
-      ...links.unknowns(leader, remaining),
+    unknowns: links.unknowns(leader, remaining),
+    doubts: [
+      ...(stranded.length > 0 ? ["which voter leads: none reaches all others, so some lose their pods"] : []),
       ...(reactor === undefined ? ["how the cluster's own topology hands on roles and votes"] : []),
     ],
   };

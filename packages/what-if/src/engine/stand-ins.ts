@@ -16,7 +16,7 @@ import {
 import { type ControllerDryRun, withCountedPods } from "@revoada/workload/unstable/dry-run";
 import type { Admission } from "./admission.ts";
 import type { PlacedPod } from "./baseline.ts";
-import { programOf } from "./program.ts";
+import { idsOf, programOf } from "./program.ts";
 import { startObstacle } from "./start-obstacles.ts";
 import type { World } from "./world.ts";
 
@@ -146,13 +146,14 @@ export class StandIns {
   }
 
   /** Makes the same pod again, as the manager of systemd units and most operators do. */
-  #recreate({ pod, program }: PlacedPod): void {
+  #recreate(placed: PlacedPod): void {
+    const { pod, program } = placed;
     const { index, objects, context, unknowns } = this.#world;
     const { nodeName: _, ...spec } = pod.spec;
     const identity = { uid: uuidOf(context.random.bytes(16)), creationTimestamp: timestamp(context.clock.wallMs()) };
     const verdict = admitFacePod(pendingPod({ ...pod, metadata: { ...pod.metadata, ...identity }, spec }), this.#list);
     if (program.face !== "systemd")
-      unknowns.add(`whether the controller of ${program.subject} makes the same pod again`);
+      unknowns.doubt(`whether the controller of ${program.subject} makes the same pod again`, idsOf(placed));
     if ("refusal" in verdict) this.refusals.set(program.id, verdict.refusal);
     else if (index.get(refOf(pod)) === undefined) objects.put(verdict.pod);
   }
@@ -163,7 +164,7 @@ export class StandIns {
     const isDeleted = attachment.metadata.deletionTimestamp !== undefined;
     if (!isDeleted && attachment.status?.attached === true) return true;
     if (!this.#areAttachersUp()) return false;
-    unknowns.add(`whether the driver ${attachment.spec.attacher} and its storage move a volume, and how fast`);
+    unknowns.assume(`whether the driver ${attachment.spec.attacher} and its storage move a volume, and how fast`);
     if (isDeleted) objects.delete(attachment);
     else objects.put({ ...attachment, status: { attached: true } } as VolumeAttachment);
     return true;

@@ -27,12 +27,14 @@ import {
 } from "@revoada/workload/unstable/dry-run";
 import { binaryKey, requiredSources } from "../sources.ts";
 import { lostFileServer } from "./file-servers.ts";
+import { lostRegistry } from "./inner-servers.ts";
 import { missingNetwork } from "./network.ts";
 import type { Obstacle } from "./outages.ts";
+import { programOf } from "./program.ts";
 import type { World } from "./world.ts";
 
 /** A pod runs on after its Secret or a key of it was deleted, so nothing shows this before the failover. */
-function missingSource({ baseline, unknowns }: World, pod: Pod): Obstacle | undefined {
+function missingSource({ baseline, index, unknowns }: World, pod: Pod): Obstacle | undefined {
   for (const { ref, keys, isForVariable } of requiredSources(pod)) {
     const subject = `the ${ref.kind} ${ref.namespace}/${ref.name}`;
     if (!baseline.sources.has(refText(ref)))
@@ -42,7 +44,8 @@ function missingSource({ baseline, unknowns }: World, pod: Pod): Obstacle | unde
         remedy: `create ${subject}`,
       };
     const present = baseline.snapshot.dataKeys.get(refText(ref));
-    if (present === undefined && keys.length > 0) unknowns.add(`whether ${subject} has the keys that its pods read`);
+    if (present === undefined && keys.length > 0)
+      unknowns.doubt(`whether ${subject} has the keys that its pods read`, [programOf(pod, index).id]);
     const binary = keys.filter((key) => present?.includes(binaryKey(key)));
     if (isForVariable && binary.length > 0)
       return {
@@ -77,8 +80,11 @@ function missingVolume(world: World, pod: Pod, node: Node): Obstacle | undefined
   );
 }
 
-function missingImage(pod: Pod, node: Node): Obstacle | undefined {
-  const missing = missingImages(pod, node).find(({ source, hasOtherBuild }) => source === "none" && !hasOtherBuild);
+function missingImage(world: World, pod: Pod, node: Node): Obstacle | undefined {
+  const lacking = missingImages(pod, node).filter(({ hasOtherBuild }) => !hasOtherBuild);
+  const [unserved] = lacking.flatMap(({ image, source }) => (source === "origin" && lostRegistry(world, image)) || []);
+  if (unserved !== undefined) return unserved;
+  const missing = lacking.find(({ source }) => source === "none");
   return (
     missing && {
       reason: "image",
@@ -108,7 +114,7 @@ function isMet(world: World, namespace: string, { name, condition }: StartDepend
     const job = index.usable<Job>({ group: "batch", kind: "Job", namespace, name });
     if (job === undefined || isConditionTrue(job.status?.conditions, "Failed")) return false;
     if (!isConditionTrue(job.status?.conditions, "Complete"))
-      unknowns.add(`when the Job ${namespace}/${name} completes`);
+      unknowns.assume(`when the Job ${namespace}/${name} completes`);
     return true;
   }
   const service = index.usable<Service>({ kind: "Service", namespace, name });
@@ -150,7 +156,7 @@ export function startObstacle(world: World, { sessions }: ControllerDryRun["view
     missingSource(world, pod) ??
     lostFileServer(world, pod) ??
     missingVolume(world, pod, node) ??
-    missingImage(pod, node) ??
+    missingImage(world, pod, node) ??
     missingDependency(world, pod)
   );
 }

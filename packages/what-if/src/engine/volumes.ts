@@ -1,7 +1,10 @@
 /** What becomes of the volumes of the lost machines. */
 import {
   fencingAnnotation,
+  isReclaimable,
   nodeOfClaim,
+  nodeOfVolume,
+  pathOfVolume,
   primaryOf,
   standbyIdOf,
   standbyProvisioner,
@@ -20,6 +23,7 @@ import { claimRefsOf } from "@revoada/workload/pods";
 import { whyVolumeStays } from "@revoada/workload/unstable/dry-run";
 import type { VolumeForecast } from "../prediction.ts";
 import type { DryRun } from "./dry-run.ts";
+import { servicesOf } from "./inner-servers.ts";
 import type { Move } from "./moves.ts";
 import type { Obstacle, Outages } from "./outages.ts";
 import type { World } from "./world.ts";
@@ -37,6 +41,35 @@ export function volumeIdsOf(pod: Pod): readonly string[] {
   return claimRefsOf(pod).map(({ namespace, name }) => `volume/${namespace}/${name}`);
 }
 
+/** The node that has the data on its own disk. `mountedOn` is the lost node of a pod that has the claim. */
+function homeOf(
+  claim: PersistentVolumeClaim,
+  volume: PersistentVolume | undefined,
+  mountedOn: string | undefined,
+): string | undefined {
+  if (volume !== undefined && standbyIdOf(volume) !== undefined) return primaryOf(volume);
+  if (volume === undefined || pathOfVolume(volume) === undefined) return nodeOfClaim(claim);
+  return nodeOfVolume(volume) ?? nodeOfClaim(claim) ?? mountedOn;
+}
+
+/** Volumes that were kept when their claim was deleted. */
+export function forecastRetainedVolumes({ index, lost }: World, outages: Outages): void {
+  for (const { ref, object: volume } of index.ofKind<PersistentVolume>("PersistentVolume")) {
+    const node = nodeOfVolume(volume) ?? "";
+    const isKept = volume.status?.phase === "Released" && !isReclaimable(volume) && pathOfVolume(volume) !== undefined;
+    if (!isKept || !lost.has(node)) continue;
+    outages.add(
+      "volume",
+      { id: `volume/${ref.name}`, subject: `the released volume ${ref.name}` },
+      {
+        reason: "local-volume",
+        cause: `its only copy is on node ${node}`,
+        remedy: `save its files, and run: kubectl delete persistentvolume ${ref.name}`,
+      },
+    );
+  }
+}
+
 /** Ask before the dry run. */
 export function affectedVolumes({ index, lost, baseline }: World): readonly AffectedVolume[] {
   const stranded = [...baseline.pods.values()].filter(({ node }) => lost.has(node));
@@ -48,7 +81,7 @@ export function affectedVolumes({ index, lost, baseline }: World): readonly Affe
     const id = `volume/${path}`;
     const volume = index.usable<PersistentVolume>({ kind: "PersistentVolume", name: claim.spec?.volumeName ?? "" });
     const standbyId = volume && standbyIdOf(volume);
-    const home = volume !== undefined && standbyId !== undefined ? primaryOf(volume) : nodeOfClaim(claim);
+    const home = homeOf(claim, volume, mounts.get(id));
     const from = home ?? mounts.get(id);
     if (from === undefined || !lost.has(from)) return [];
     const plainType = home === undefined ? "shared" : "local";
@@ -98,7 +131,13 @@ function standbyFate(
   return { reason: "needs-consent", cause, remedy: consentRemedy(wait, path) };
 }
 
-function sharedFate(run: DryRun, users: readonly Move[]): Fate | undefined {
+/** An NFS server at an address that is neither a node's nor a Service's is another machine. */
+function isServedFromOutside(world: World, volume: PersistentVolume | undefined): boolean {
+  const host = volume?.spec?.nfs?.server ?? "";
+  return /^[\d.]+$/.test(host) && servicesOf(world, { host }).length === 0;
+}
+
+function sharedFate(run: DryRun, { id, subject, volume }: AffectedVolume, users: readonly Move[]): Fate | undefined {
   const [unfenced] = users.flatMap(({ pod }) => whyVolumeStays(run.controllers.view, pod) ?? []);
   if (unfenced !== undefined)
     return {
@@ -107,8 +146,8 @@ function sharedFate(run: DryRun, users: readonly Move[]): Fate | undefined {
       remedy: `if a detach revokes a node's access, annotate its StorageClass with ${fencingAnnotation}=detach; otherwise use a standby volume`,
     };
   const [replacement] = users.flatMap((move) => move.replacement ?? []);
-  if (replacement !== undefined)
-    run.world.unknowns.add("whether the servers of shared volumes depend on the lost machines");
+  if (replacement !== undefined && !isServedFromOutside(run.world, volume))
+    run.world.unknowns.doubt(`whether the storage behind ${subject} depends on the lost machine`, [id]);
   return replacement && { to: replacement.node, awayMs: replacement.startedMs, lostWritesMs: 0 };
 }
 
@@ -141,7 +180,8 @@ export function forecastVolumes(
     if (volume.type === "local") return localFate(run.world, volume);
     const users = moves.filter(({ pod }) => volumeIdsOf(pod).includes(volume.id));
     return (
-      outages.inherited("quorum") ?? (volume.type === "standby" ? standbyFate(run, volume) : sharedFate(run, users))
+      outages.inherited("quorum") ??
+      (volume.type === "standby" ? standbyFate(run, volume) : sharedFate(run, volume, users))
     );
   };
   return volumes.flatMap((volume): readonly VolumeForecast[] => {

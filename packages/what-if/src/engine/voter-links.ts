@@ -30,13 +30,11 @@ export class VoterLinks {
     return electable.toSorted((one, other) => merit(other) - merit(one))[0];
   }
 
-  /** What a prediction with this leader assumes. */
+  /** The paths of this leader that no probe has a result for. */
   unknowns(leader: NodeId, voters: readonly NodeId[]): readonly string[] {
     const nameOf = (id: NodeId): string | undefined => this.#snapshot.nodes.find((node) => node.id === id)?.name;
-    const unprobed = this.#paths
+    return this.#paths
       .filter(({ from, to, result }) => from === leader && voters.includes(to) && result === "unknown")
       .map(({ from, to, cause }) => `whether ${nameOf(from)} reaches ${nameOf(to)}: ${cause}`);
-    const reachesAll = this.reachedBy(leader, voters).length === voters.length;
-    return reachesAll ? unprobed : [...unprobed, "which voter leads: none reaches all others, so some lose their pods"];
   }
 }

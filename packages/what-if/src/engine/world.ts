@@ -4,6 +4,7 @@ import { isPodActive, isPodReady, lostSessionOf, type Node, type Pod, type Servi
 import { PodPaths } from "@revoada/workload/unstable/paths";
 import type { Baseline } from "./baseline.ts";
 import { CatalogCopy } from "./catalog-copy.ts";
+import { Unknowns } from "./unknowns.ts";
 
 /** Nothing outside a dry run ever answers it. */
 const silence = (): Promise<never> => Promise.withResolvers<never>().promise;
@@ -20,7 +21,7 @@ export class World implements Disposable {
   readonly clock: VirtualClock;
   /** For the controllers that run in it. */
   readonly context: FaceControllerContext;
-  readonly unknowns: Set<string> = new Set();
+  readonly unknowns: Unknowns = new Unknowns();
   /** When each new pod has started, by uid. */
   readonly startedMs: Map<string, number> = new Map();
   readonly #alive: ReadonlySet<string | undefined>;

@@ -58,7 +58,7 @@ export function digestOf(snapshot: Snapshot, records: readonly VolumeRecord[]): 
     if (Buffer.compare(key.subarray(0, standbyPrefix.length), standbyPrefix) !== 0)
       hash.update(key).update(`@${modRevision},`);
   for (const key of sourceKeys) hash.update(key);
-  hash.update(JSON.stringify([sorted(snapshot.dataKeys), snapshot.strategy, snapshot.topology]));
+  hash.update(JSON.stringify([sorted(snapshot.dataKeys), snapshot.strategy, snapshot.topology, snapshot.repository]));
   const members = nodes.map(({ name, isAlive, silence, facts }) => [name, isAlive, silence, sorted(facts)]);
   const standbys = records.map((record) => standbyOf(snapshot, record));
   return hash

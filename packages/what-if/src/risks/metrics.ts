@@ -28,6 +28,8 @@ export function reportMetrics(
       const accepted = last.report.risks.filter(({ isAccepted }) => isAccepted).length;
       metrics.gauge("revoada_risks", accepted, { accepted: "true" });
       metrics.gauge("revoada_risks", last.report.risks.length - accepted, { accepted: "false" });
+      metrics.gauge("revoada_risk_doubts", last.report.doubts?.length ?? 0);
+      metrics.gauge("revoada_risk_warnings", last.report.warnings?.filter(({ isAccepted }) => !isAccepted).length ?? 0);
     }
     if (!isAsking) void ask();
   });

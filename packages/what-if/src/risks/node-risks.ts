@@ -5,6 +5,7 @@ import {
   type NodeId,
   type Risk,
   type RiskReport,
+  type RiskWarning,
   type ServiceHost,
 } from "@revoada/fabric";
 import { messageOf, waitAtMost } from "@revoada/fabric/util";
@@ -56,10 +57,10 @@ export class NodeRisks {
     return { ...report, acceptedIds: [...accepted.keys()] };
   }
 
-  async accept(id: string, signal: AbortSignal): Promise<Risk> {
+  async accept(id: string, signal: AbortSignal): Promise<Risk | RiskWarning> {
     this.#requireFullRights("accept risks");
     const { report, reasons } = await this.#ask({ waitMs: maxWaitMs, afterLeave: false });
-    const risk = report.risks.find((one) => one.id === id);
+    const risk = [...report.risks, ...(report.warnings ?? [])].find((one) => one.id === id);
     const covered = reasons?.find((one) => one.id === id);
     if (report.state === "unknown")
       throw new FabricError("RAFT_LAGGING", `the risks are ${report.summary}`, { retryable: true });
@@ -88,8 +89,10 @@ export class NodeRisks {
     if (assessment === undefined) return this.#pending();
     const report = reportOf(assessment, accepted);
     // Risks name the objects of all namespaces.
-    if (cluster.rights().isRestricted(asker)) return { report: { ...report, nodes: [], risks: [] } };
-    return { report, reasons: assessment.findings.map(({ id, reasons }) => ({ id, reasons })) };
+    const { state, summary } = report;
+    if (cluster.rights().isRestricted(asker)) return { report: { state, summary, nodes: [], risks: [] } };
+    const { findings, warnings = [] } = assessment;
+    return { report, reasons: [...findings, ...warnings].map(({ id, reasons }) => ({ id, reasons })) };
   }
 
   async #ask(request: Request): Promise<Answer> {
@@ -123,8 +126,8 @@ export class NodeRisks {
   }
 
   async #copyState(): Promise<StateCopy> {
-    const { node, nodes } = this.#host;
-    if (nodes.formation().nodes.size === 1) return { digest: "", assess: async () => assessOnlyMachine(node.name) };
+    if (this.#host.nodes.formation().nodes.size === 1)
+      return (await import("./only-machine.ts")).copyOnlyMachine(this.#host);
     return (await import("./state-copy.ts")).copyState(this.#host);
   }
 

@@ -5,9 +5,11 @@ import { standbyKind } from "@revoada/workload/conventions";
 import { predictInThread, snapshotOf } from "../ask.ts";
 import { controlPlaneAfter } from "../engine/quorum.ts";
 import type { Snapshot } from "../snapshot.ts";
+import { readDataFacts } from "./data-facts.ts";
 import { digestOf } from "./digest.ts";
 import { assess, type Assessment } from "./report.ts";
 import type { StateCopy } from "./standing-answer.ts";
+import { unsavedPaths, warningsOf } from "./warnings.ts";
 
 function liveNames({ nodes }: Snapshot): readonly string[] {
   return nodes.flatMap(({ name, isAlive }) => (isAlive ? name : []));
@@ -19,9 +21,16 @@ export async function copyState(host: ServiceHost): Promise<StateCopy> {
   const { items } = await objects.list(standbyKind, { revision: snapshot.revision, consistency: "stale", signal });
   const records = items.flatMap((item) => recordOf(item) ?? []);
   const losses = liveNames(snapshot).map((name) => [name]);
+  const warnings = warningsOf(await readDataFacts(host, snapshot.repository !== undefined, records));
   return {
-    digest: digestOf(snapshot, records),
-    assess: async () => assess(await predictInThread(host, snapshot, losses, signal)),
+    digest: digestOf(snapshot, records) + JSON.stringify(warnings),
+    async assess() {
+      const predictions = await predictInThread(host, snapshot, losses, signal);
+      const paths = predictions
+        .flatMap(({ outages }) => outages)
+        .flatMap(({ id, reason }) => (reason === "host-path" && /^path\/[^/]+(.*)/.exec(id)?.[1]) || []);
+      return { ...assess(predictions), warnings: [...warnings, ...unsavedPaths(paths)] };
+    },
   };
 }
 
@@ -38,7 +47,8 @@ export async function assessLeave(host: ServiceHost, node: NodeId): Promise<Asse
   const [alone, ...predictions] = await predictInThread(host, after, [[leaving], ...pairs], host.signal);
   // What depends on the leaving node alone is its own risk, and not one of each other node.
   const own = new Set(alone?.outages.map(({ id }) => id));
-  const further = predictions.map(({ lost, outages }) => ({
+  const further = predictions.map(({ lost, outages, doubts }) => ({
+    doubts,
     lost: lost.filter((name) => name !== leaving),
     outages: outages.filter(({ id }) => !own.has(id)),
   }));

@@ -1,9 +1,9 @@
-import type { Risk, RiskReport } from "@revoada/fabric";
+import type { Risk, RiskReport, RiskWarning } from "@revoada/fabric";
 import type { NodeClient } from "../../client.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { oneLine, type Paint, renderFacts } from "../output.ts";
-import { summaryFact } from "../risk-report.ts";
+import { doubtFacts, summaryFact } from "../risk-report.ts";
 import { clientFlags, onNode, show } from "./common.ts";
 
 interface RiskList extends RiskReport {
@@ -18,11 +18,11 @@ function call({ io, arguments: [id] }: Invocation, { control }: NodeClient, meth
   return control.call(method, id === undefined ? {} : { id }, { signal: io.signal, timeoutMs });
 }
 
-function renderRisk({ id, message, remedy, isAccepted }: Risk, paint: Paint): string {
+function renderRisk(label: string, { id, message, remedy, isAccepted }: RiskWarning, paint: Paint): string {
   return renderFacts(
     [
       ["id", isAccepted ? `${id} (accepted)` : { text: id, style: "yellow" }],
-      ["risk", message],
+      [label, message],
       ["remedy", remedy],
     ],
     paint,
@@ -30,12 +30,19 @@ function renderRisk({ id, message, remedy, isAccepted }: Risk, paint: Paint): st
 }
 
 export function renderList(list: RiskList, paint: Paint): string {
-  const parts = [renderFacts([summaryFact(list)], paint), ...list.risks.map((risk) => renderRisk(risk, paint))];
-  const absent = list.acceptedIds.filter((id) => !list.risks.some((risk) => risk.id === id));
+  const { risks, doubts = [], warnings = [] } = list;
+  const parts = [
+    renderFacts([summaryFact(list), ...doubtFacts(doubts)], paint),
+    ...risks.map((risk) => renderRisk("risk", risk, paint)),
+    ...warnings.map((warning) => renderRisk("warning", warning, paint)),
+  ];
+  const all = [...risks, ...warnings];
+  const absent = list.acceptedIds.filter((id) => !all.some((risk) => risk.id === id));
   // What a machine has already taken down is no risk of the next loss.
   const label = list.state === "unknown" ? "accepted" : "accepted, and either resolved or already down";
   if (absent.length > 0) parts.push(`${label}: ${absent.join(", ")}\n`);
-  if (list.state === "at-risk") parts.push(`${paint("dim", "to live with a risk, run: revoada risk accept ID")}\n`);
+  if (all.some(({ isAccepted }) => !isAccepted))
+    parts.push(`${paint("dim", "to live with a risk, run: revoada risk accept ID")}\n`);
   return parts.join("\n");
 }
 

@@ -10,8 +10,11 @@ const roughly = (milliseconds: number): string => formatSpan(Math.ceil(milliseco
 const rootCauses = ({ outages }: Prediction): readonly Outage[] =>
   outages.filter(({ causedBy }) => causedBy === undefined);
 
-function verdictOf({ survives }: Prediction): Cell {
-  return survives ? { text: "survives", style: "green" } : { text: "outage", style: "red" };
+function verdictOf({ survives, doubts = [] }: Prediction): Cell {
+  if (!survives) return { text: "outage", style: "red" };
+  return doubts.length === 0
+    ? { text: "survives", style: "green" }
+    : { text: "survives, with doubts", style: "yellow" };
 }
 
 function summaryOf({ outages, programs, addresses, volumes }: Prediction): string {
@@ -61,6 +64,10 @@ function adviceFor({ subject, cause, remedy }: Outage, paint: Paint): string {
   return `${paint("red", oneLine(subject))}: ${oneLine(cause)}\n  to prevent it: ${oneLine(remedy)}\n`;
 }
 
+function renderUnknowns(unknowns: Iterable<string>, paint: Paint): string {
+  return Array.from(unknowns, (unknown) => `${paint("dim", `not known: ${oneLine(unknown)}`)}\n`).join("");
+}
+
 export function renderOne(prediction: Prediction, paint: Paint): string {
   const { lost, quorum, programs, volumes, addresses, unknowns } = prediction;
   const rows = [...programs, ...volumes, ...addresses].map(rowOf);
@@ -77,7 +84,7 @@ export function renderOne(prediction: Prediction, paint: Paint): string {
     rootCauses(prediction)
       .map((outage) => adviceFor(outage, paint))
       .join(""),
-    unknowns.map((unknown) => `${paint("dim", `not known: ${oneLine(unknown)}`)}\n`).join(""),
+    renderUnknowns(unknowns, paint),
   ];
   return sections.filter(Boolean).join("\n");
 }
@@ -88,6 +95,7 @@ export function renderEach(predictions: readonly Prediction[], paint: Paint): st
   const sections = [
     renderTable(["IF LOST", "RESULT", "WHAT HAPPENS"], rows, paint),
     Array.from(causes.values(), (outage) => adviceFor(outage, paint)).join(""),
+    renderUnknowns(new Set(predictions.flatMap(({ doubts = [] }) => doubts.map(({ message }) => message))), paint),
     `${paint("dim", "revoada what-if NODE shows each move, and what cannot be known")}\n`,
   ];
   return sections.filter(Boolean).join("\n");

@@ -1,0 +1,17 @@
+import { overviewKey, type ServiceHost, sessionTimings } from "@revoada/fabric";
+import { recordOf, type VolumeRecord } from "@revoada/standby/unstable/reports";
+import { standbyKind } from "@revoada/workload/conventions";
+import type { DataFacts } from "./warnings.ts";
+
+export async function readDataFacts(
+  { objects, cluster, service, signal }: ServiceHost,
+  hasRepository: boolean,
+  records?: readonly VolumeRecord[],
+): Promise<DataFacts> {
+  return {
+    claims: (await service(overviewKey)?.claimBackups?.()) ?? [],
+    hasRepository,
+    records: records ?? (await objects.list(standbyKind, { signal })).items.flatMap((item) => recordOf(item) ?? []),
+    sessionTtlMs: sessionTimings(cluster.declaration.strategy.sessions).ttlMs,
+  };
+}
