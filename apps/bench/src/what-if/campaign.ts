@@ -8,6 +8,7 @@ import { type Round, runRound } from "./round.ts";
 
 const maxFalseShare = 0.05;
 const headings = {
+  answered: "answered with their records",
   foreseen: "down as predicted",
   falseAlarms: "false alarms",
   overtaken: "overtaken by a first copy",
@@ -73,6 +74,8 @@ export async function testPredictions(options: PredictionOptions): Promise<boole
   options.say(
     `${survivals} clusters were predicted to survive; ${wrong} of ${warnings} warnings were wrong, and ${overtaken} more overtaken`,
   );
+  const answered = rounds.flatMap((round) => round.answered).length;
+  options.say(`${answered} apps were predicted to survive, and answered with their records`);
   options.say(`verdict: ${held} of ${options.clusters} clusters lost nothing without a warning`);
   return held === options.clusters && (wrong === 0 || wrong < maxFalseShare * warnings);
 }

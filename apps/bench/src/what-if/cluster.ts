@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { connectNode } from "@revoada/node";
@@ -8,7 +8,6 @@ import { isPodReady, type Node, parseQuantity, type Pod } from "@revoada/workloa
 import { StandbyCluster } from "../standby/cluster.ts";
 import type { Server } from "../volumes/server.ts";
 
-export const floatingAddress = "192.0.2.100";
 export const importedImage = "revoada.internal/shop:release";
 const nobody = 65_534;
 
@@ -21,16 +20,10 @@ function isUnschedulable({ status }: Pod): boolean {
   return status?.conditions?.some((one) => one.type === "PodScheduled" && one.status === "False") === true;
 }
 
-/** Three machines whose programs and address are observed through the kernel, and not through the cluster. */
+/** Three machines whose programs are observed through the kernel, and not through the cluster. */
 export class ObservedCluster extends StandbyCluster {
   get #first(): Server {
     return this.healthy[0] ?? this.servers[0];
-  }
-
-  get holdsAddress(): boolean {
-    return this.healthy.some(({ pid }) =>
-      readFileSync(`/proc/${pid}/net/fib_trie`, "utf8").includes(`-- ${floatingAddress}\n`),
-    );
   }
 
   running(programs: readonly Program[]): readonly Instance[] {
@@ -73,12 +66,6 @@ export class ObservedCluster extends StandbyCluster {
   /** The version of the image that a container runs. */
   versionOf({ machine, id }: Instance): Promise<string> {
     return this.named(machine).run("cat", join("/proc", id, "root", "version"));
-  }
-
-  async expose({ name }: Program): Promise<void> {
-    await this.#first.revoada("address", "set", "--pool", floatingAddress, "--api", "none");
-    await this.onWorkstation(`kubectl create service loadbalancer ${name} --tcp 80:8080`);
-    await this.until("the address", () => this.holdsAddress);
   }
 
   /** Waits until each pod runs or fits nowhere, and each volume in use has its copies. */

@@ -19,7 +19,16 @@ import {
   type Weakness,
 } from "@revoada/simulation";
 import type { Server } from "../volumes/server.ts";
-import { floatingAddress, importedImage, ObservedCluster } from "./cluster.ts";
+import { importedImage, ObservedCluster } from "./cluster.ts";
+import {
+  drawApps,
+  isBack,
+  isWarnedOf,
+  machinesOfApps,
+  startApps,
+  type VisitedApp,
+  withoutApps,
+} from "./visited-apps.ts";
 
 /** By the last digit of the seed. */
 const weaknesses: Readonly<Record<number, Weakness>> = {
@@ -31,6 +40,8 @@ const weaknesses: Readonly<Record<number, Weakness>> = {
   8: "taints",
 };
 const confirmMs = 45_000;
+/** An app on a surviving machine may answer at first, and stop when its session ends. */
+const settleMs = 15_000;
 
 export interface RoundOptions {
   readonly directory: string;
@@ -40,7 +51,12 @@ export interface RoundOptions {
   readonly signal: AbortSignal;
 }
 
-export interface Round extends Verdict {
+interface Visits extends Omit<Verdict, "swapped"> {
+  /** The apps that answered with their records, as predicted. */
+  readonly answered: readonly string[];
+}
+
+export interface Round extends Verdict, Visits {
   readonly scenario: string;
   readonly survives: boolean;
   /** Programs that were warned of in their first seconds, and came back: a first copy may arrive between the question and the cut. */
@@ -85,7 +101,7 @@ async function predictFirstSeconds(
   if (random.chance(0.5)) await cluster.publish(2, home);
   return cluster.until(`a promise for ${program.name}`, async () => {
     const prediction = await cluster.predict(home);
-    return !judge(prediction, []).falseAlarms.includes(program.name) && prediction;
+    return !judge(withoutApps(prediction), []).falseAlarms.includes(program.name) && prediction;
   });
 }
 
@@ -97,21 +113,39 @@ async function checkReturn(cluster: ObservedCluster, program: Program, victim: S
   if (version !== "1") throw new Error(`${program.name} ran version 1 before the power cut, and ${version} after it`);
 }
 
-function chooseVictim(cluster: ObservedCluster, { programs, weakness }: Plan, random: SeededRandom): Server {
-  const busy = cluster.running(programs).map(({ machine }) => machine);
-  return weakness === "oneVoter" || busy.length === 0 ? cluster.servers[0] : cluster.named(random.pick(busy));
+async function chooseVictim(cluster: ObservedCluster, { weakness }: Plan, random: SeededRandom): Promise<Server> {
+  return weakness === "oneVoter" ? cluster.servers[0] : cluster.named(random.pick(await machinesOfApps(cluster)));
+}
+
+/** Call it at the moment of the loss. */
+async function visitApps(apps: readonly VisitedApp[], prediction: Prediction, signal: AbortSignal): Promise<Visits> {
+  await sleep(settleMs, undefined, { signal });
+  const visits = await Promise.all(
+    apps.map(async (app) => {
+      const isWarned = isWarnedOf(prediction, app);
+      const hasAnswered = await isBack(app, { confirmMs: isWarned ? confirmMs - settleMs : undefined, signal });
+      return { name: `${app.name} ${app.kind}`, isWarned, hasAnswered };
+    }),
+  );
+  const those = (isWarned: boolean, hasAnswered: boolean): readonly string[] =>
+    visits.filter((one) => one.isWarned === isWarned && one.hasAnswered === hasAnswered).map(({ name }) => name);
+  return {
+    answered: those(false, true),
+    foreseen: those(true, false),
+    falseAlarms: those(true, true),
+    missed: those(false, false),
+  };
 }
 
 export async function runRound({ directory, main, seed, signal }: RoundOptions): Promise<Round> {
   const random = seededRandom(seed);
   const weakness = weaknesses[seed % 10];
-  const hasContainers = weakness === "firstSeconds";
   const strategy = weakness === "oneVoter" ? prescribedSolo() : prescribedHomelab();
   await using cluster = new ObservedCluster(directory, {
     main,
     signal,
     strategy,
-    hasContainers,
+    hasContainers: true,
     servesKubernetes: true,
   });
   await cluster.start();
@@ -119,18 +153,17 @@ export async function runRound({ directory, main, seed, signal }: RoundOptions):
   const memoryBytes = await cluster.memoryBytes();
   const plan = drawPlan(random, { names, memoryBytes, weakness, without: ["unrequestedMemory", "missingImage"] });
   const { programs } = plan;
-  const late = programs.find(({ trait }) => hasContainers && trait === "standbyVolume");
+  const late = programs.find(({ trait }) => weakness === "firstSeconds" && trait === "standbyVolume");
+  const apps = await startApps(cluster, drawApps(random, names));
   await setUp(
     cluster,
     plan,
     programs.filter((one) => one !== late),
     random,
   );
-  const exposed = programs.find((one) => seed % 3 === 0 && cluster.running([one]).length > 0);
-  if (exposed !== undefined) await cluster.expose(exposed);
 
   const prediction = await (late === undefined
-    ? cluster.predict(chooseVictim(cluster, plan, random))
+    ? cluster.predict(await chooseVictim(cluster, plan, random))
     : predictFirstSeconds(cluster, late, random));
   const victim = cluster.named(prediction.lost[0]);
   const before = cluster.running(programs);
@@ -140,25 +173,29 @@ export async function runRound({ directory, main, seed, signal }: RoundOptions):
     await sleep(500, undefined, { signal });
     return { afterMs: performance.now() - startMs, running: cluster.running(programs) };
   };
-  const aftermath = await watchPrograms({ programs, before, prediction, confirmMs, next });
+  const ofPrograms = withoutApps(prediction);
+  const [aftermath, visits] = await Promise.all([
+    watchPrograms({ programs, before, prediction: ofPrograms, confirmMs, next }),
+    visitApps(apps, prediction, signal),
+  ]);
   const down = [...aftermath.down];
   if (await cluster.hasQuorum()) await writeFile(join(directory, "objects.log"), await cluster.describe());
   else down.push("quorum");
-  const lacksAddress = (): boolean => exposed !== undefined && !cluster.holdsAddress;
-  while (lacksAddress() && performance.now() < startMs + confirmMs) await next();
-  if (lacksAddress()) down.push(`address/${floatingAddress}`);
   await writeFile(
     join(directory, "prediction.log"),
-    JSON.stringify({ plan, before, prediction, ...aftermath, down }, undefined, 2),
+    JSON.stringify({ plan, before, prediction, ...aftermath, down, visits }, undefined, 2),
   );
   if (late !== undefined) await checkReturn(cluster, late, victim);
 
-  const verdict = judge(prediction, down);
+  const verdict = judge(ofPrograms, down);
   return {
     ...verdict,
     scenario: `${describePlan(plan)}; ${victim.name} dies`,
     survives: prediction.survives,
-    falseAlarms: verdict.falseAlarms.filter((name) => name !== late?.name),
+    answered: visits.answered,
+    foreseen: [...verdict.foreseen, ...visits.foreseen],
+    missed: [...verdict.missed, ...visits.missed],
+    falseAlarms: [...verdict.falseAlarms.filter((name) => name !== late?.name), ...visits.falseAlarms],
     overtaken: verdict.falseAlarms.filter((name) => name === late?.name),
   };
 }
