@@ -275,7 +275,7 @@ test.each([
 });
 
 test("a max-loss that rules out a failover after a power cut gets a warning", () => {
-  const warnings = (maxLoss: string) => String(warningsOf(convert(app, { cluster: undefined, flags: { maxLoss } })));
+  const warnings = (maxLoss: string) => warningsOf(convert(app, { cluster: undefined, flags: { maxLoss } }));
   expect(warnings("30s")).toContain("power cut, which needs 43s");
   expect(warnings("43s")).not.toContain("power cut");
 });

@@ -1,6 +1,11 @@
 /** A single machine needs no prediction: its loss takes everything. What remains to know is whether a backup would be left. */
-import type { CatalogObject, OverviewRepository, ResourceSelector, ServiceHost } from "@revoada/fabric";
-import { overviewKey } from "@revoada/fabric";
+import {
+  type CatalogObject,
+  overviewKey,
+  type OverviewRepository,
+  type ResourceSelector,
+  type ServiceHost,
+} from "@revoada/fabric";
 import { machinePathsOf } from "@revoada/workload/conventions";
 import { storedFault, usableObject } from "@revoada/workload/controller";
 import { controllerOf, type CronJob, type KubernetesObject, type Pod, type Service } from "@revoada/workload/objects";
