@@ -1,4 +1,4 @@
-/** The real face over 200 machines that exist only in memory. */
+/** The real face over 200 machines and a month of apps that exist only in memory. */
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -16,6 +16,7 @@ import { systemClock, systemRandom } from "@revoada/fabric/node";
 import { loginLink, servedFace } from "@revoada/face-ui";
 import { defaultFormats } from "@revoada/format";
 import { nodeProblemKeys } from "@revoada/workload/objects";
+import { monthOfApps } from "./month-of-apps.ts";
 
 const names = Array.from({ length: 200 }, (_, index) => `node-${index + 1}`);
 
@@ -66,6 +67,19 @@ const overview: ClusterOverview = {
   evidence: async () => undefined,
   backup: async () => undefined,
   volumes: async () => [],
+  apps: async () => ({ apps: monthOfApps }),
+  risks: async () => ({
+    ...{ state: "survives", summary: "survives the loss of any one machine, with 1 doubt", nodes: names, risks: [] },
+    doubts: [{ message: "whether node-3 has the files of /etc/shop", nodes: ["node-2"] }],
+    warnings: [
+      {
+        id: "backup",
+        message: "photos/library is in no backup",
+        remedy: "run: revoada backup create",
+        isAccepted: false,
+      },
+    ],
+  }),
   addresses: async () => [
     { address: "192.0.2.250", users: ["api"], holder: "node-1" },
     { address: "192.0.2.251", users: ["shop/web"], problem: "no ready endpoint" },

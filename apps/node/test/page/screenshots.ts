@@ -32,6 +32,7 @@ async function tour(page: Page, shop: Shop, directory: string): Promise<void> {
   await visit("What happened", "verified in this browser", "incidents");
   await visit("Programs", "exited with code 3", "programs");
   await visit("web", "GET /orders", "program");
+  await visit("Apps", "export is down", "apps");
   await visit("Volumes", "orders", "volumes");
   await Promise.all((await shop.otherVoters()).map((daemon) => daemon.cutPower()));
   await visit("Machines", "reaches no quorum", "no-quorum");
@@ -48,6 +49,8 @@ if (all !== undefined) {
   await tab.goto(crowd.link);
   await tab.getByText(/\d%/).first().waitFor();
   await saveAll(tab, all, "200-machines");
+  await tab.getByRole("link", { name: "Apps" }).click();
+  await saveAll(tab, all, "200-apps");
   await tab.getByRole("link", { name: "Addresses" }).click();
   await saveAll(tab, all, "200-addresses");
 }

@@ -9,9 +9,10 @@ import { systemClock, systemRandom } from "@revoada/fabric/node";
 import { loginLink, servedFace } from "@revoada/face-ui";
 import { defaultFormats } from "@revoada/format";
 import type { Browser, Locator, Page } from "playwright-core";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { chromiumPath, launchBrowser } from "../page/browser.ts";
 import { deployment, manifest, nomadJob, Shop } from "../page/shop.ts";
+import { follow, openPage, see } from "../page/visiting.ts";
 import { revoada } from "./cli.ts";
 import { Daemon, logsOf, solo, workspace } from "./daemons.ts";
 import { sharesCluster } from "./shared-cluster.ts";
@@ -36,28 +37,7 @@ const team = manifest(
 let shop: Shop;
 let browser: Browser;
 
-/** A new browser profile. The test fails on an error in the console that is not `expected`, and on a request to another origin. */
-async function visit(link: string, expected?: RegExp): Promise<Page> {
-  const page = await browser.newPage();
-  const faults: string[] = [];
-  page.setDefaultTimeout(40_000);
-  page.on("pageerror", ({ message }) => faults.push(message));
-  page.on(
-    "console",
-    (line) => line.type() === "error" && expected?.test(line.text()) !== true && faults.push(line.text()),
-  );
-  page.on("request", (request) => new URL(request.url()).origin !== new URL(link).origin && faults.push(request.url()));
-  onTestFinished(async ({ task }) => {
-    if (task.result?.state === "fail") console.error(await page.locator("body").innerText());
-    await page.close();
-    expect(faults).toEqual([]);
-  });
-  await page.goto(link);
-  return page;
-}
-
-const follow = (page: Page, name: string): Promise<void> => page.getByRole("link", { name, exact: true }).click();
-const see = (place: Page | Locator, text: string | RegExp): Promise<void> => place.getByText(text).first().waitFor();
+const visit = (link: string, expected?: RegExp): Promise<Page> => openPage(browser, link, expected);
 const machine = (page: Page, name: string): Locator => page.getByRole("article", { name });
 const row = (page: Page, name: string): Locator =>
   page.getByRole("row").filter({ has: page.getByText(name, { exact: true }) });
