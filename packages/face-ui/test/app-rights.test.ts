@@ -18,9 +18,11 @@ async function seen(app: App, inTeam: readonly string[], inCluster: readonly str
   );
   await page.put(
     { group: "networking.k8s.io", kind: "Ingress", ...place },
-    { spec: { tls: [{ secretName: "shop" }] } },
+    { spec: { rules: [{ host: "shop.example.org" }], tls: [{ secretName: "shop" }] } },
   );
   await page.put({ group: "systemd.revoada.dev", kind: "Unit", name: "mail.service" }, {});
+  const ownerReferences = [{ apiVersion: "apps/v1", kind: "Deployment", name: "shop", uid: "1", controller: true }];
+  await page.put({ kind: "Pod", ...place }, { metadata: { ownerReferences }, spec: template.spec });
   await page.allow(inTeam, "team");
   await page.allow(inCluster);
   return (await appsOn(page, anna))[0];
@@ -50,6 +52,8 @@ test("a row needs its pods and programs, and its URLs the Ingresses", async () =
   await expectNeeds(shop, has("team/shop"), row);
   await expectNeeds(shop, has("example.org"), [...row, "ingresses"]);
   await expectNeeds({ ...shop, programs: [] }, has("team/shop"), ["pods", "ingresses"]);
+  // As without a quorum.
+  await expectNeeds({ ...shop, programs: [], urls: [] }, has("team/shop"), [...row, "ingresses"]);
 });
 
 test("all rights in a namespace show no app of another namespace or face", async () => {

@@ -85,13 +85,21 @@ test.for<[string, () => AppsReport]>([
   ]);
 });
 
+test("while a new leader has not asked an app yet, its past stays in the history", async () => {
+  let app = shop;
+  const { page, pass } = steppedPage(overviewOf(() => ({ apps: [app] })));
+  await tablesOn(page);
+  app = { ...shop, state: "unknown", sinceMs: undefined };
+  pass(2000);
+  expect((await page.tables()).apps[0]?.history?.at(-1)).toEqual({ atMs: 50_000, state: "unknown" });
+});
+
 test.for<[number | undefined, number]>([
   [8000, 8000],
   [undefined, 1000],
 ])("on a page that opens without a quorum, lost at %s, the history is not known from %s", async ([sinceMs, atMs]) => {
-  const overview = overviewOf(() => unknown);
-  const health = async () => ({ ...(await overview.health()), stale: { sinceMs, remedy: "wait" } });
-  const [app] = await appsOn(new TestPage({ overview: { ...overview, health } }));
+  const report = { ...unknown, apps: unknown.apps.map((one) => ({ ...one, sinceMs })) };
+  const [app] = await appsOn(new TestPage({ overview: overviewOf(() => report) }));
   expect(app?.history?.at(-1)).toEqual({ atMs, state: "unknown" });
 });
 

@@ -11,7 +11,7 @@ import type {
 } from "@revoada/fabric";
 import { sleep, waitAtMost } from "@revoada/fabric/util";
 import { changedRef, Informer, type InformerContext, MachineLoads, storedFault } from "@revoada/workload/controller";
-import { type Programs, programSelectors, readPrograms } from "@revoada/workload/unstable/programs";
+import { type Programs, programSelectors, readPrograms, routesOf } from "@revoada/workload/unstable/programs";
 import type { Load, Machine } from "../protocol.ts";
 import { readCertificates, type StoredCertificate } from "./apps/certificates.ts";
 import { joinReports } from "./apps/reports.ts";
@@ -49,8 +49,7 @@ export class Observer {
   readonly #context: ServedFaceContext;
   readonly #unread = new Set<string>();
   #programs: Programs | undefined;
-  /** When a report last had the states of the apps. */
-  #appsKnownMs: number | undefined;
+  #appsKnownMs: ReadonlyMap<string, number> = new Map();
 
   constructor(context: ServedFaceContext) {
     const { objects, overview, nodes, signal } = context;
@@ -89,7 +88,7 @@ export class Observer {
       this.#poll("backup", 10_000, async () => overview?.backup()),
       this.#poll("certificates", 5000, async () => {
         await this.cache.synced();
-        return readCertificates(this.cache.list(ingresses), context);
+        return readCertificates(this.cache.list(ingresses).flatMap(routesOf), context);
       }),
     ];
     this.ready = waitAtMost(firstReadMs, Promise.allSettled(first), context);
@@ -106,10 +105,10 @@ export class Observer {
   }
 
   apps(): AppsReport {
-    const { apps, appDetails, health } = this.polled;
+    const { apps, appDetails } = this.polled;
     return joinReports(apps, this.#unread.has("appDetails") ? undefined : appDetails, {
       isOld: this.#unread.has("apps"),
-      knownUntilMs: health?.stale?.sinceMs ?? this.#appsKnownMs,
+      knownMs: this.#appsKnownMs,
     });
   }
 
@@ -126,7 +125,12 @@ export class Observer {
 
   async #readApps(): Promise<AppsReport | undefined> {
     const report = await this.#context.overview?.apps?.();
-    if (report !== undefined && report.unknown === undefined) this.#appsKnownMs = this.nowMs();
+    const known = new Map<string, number>();
+    for (const { id, state } of report?.apps ?? []) {
+      const knownMs = state === "unknown" ? this.#appsKnownMs.get(id) : this.nowMs();
+      if (knownMs !== undefined) known.set(id, knownMs);
+    }
+    this.#appsKnownMs = known;
     return report;
   }
 

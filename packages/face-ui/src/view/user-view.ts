@@ -59,7 +59,7 @@ export class UserView {
     );
     const allPrograms = [...programs, ...programsOfPods(instances, programs)];
     const apps = this.#observer.apps();
-    const rights = this.#appRights(allPrograms);
+    const rights = this.#appRights(programs, allPrograms);
     const pods = new Set(instances.map(({ id }) => id));
     const { maySeeMachines } = this;
     const maySeeUser = (user: string): boolean =>
@@ -121,9 +121,15 @@ export class UserView {
     return this.maySeeMachines && this.#mayList("persistentvolumes") && this.#mayList("pods");
   }
 
-  #appRights(programs: readonly Program[]): AppRights {
+  /** `shown` also has the owners that are known by their pods. That is not enough for an app, whose fault may quote the owner. */
+  #appRights(listed: readonly Program[], shown: readonly Program[]): AppRights {
+    const stored = this.#observer.programs().programs.map(({ row }) => row);
+    const hidden = new Set(stored).difference(new Set(listed));
+    const programs = new Set(shown.map(({ id }) => id));
+    for (const { id } of hidden) programs.delete(id);
     return {
-      programs: new Set(programs.map(({ id }) => id)),
+      programs,
+      hiddenPrograms: [...hidden],
       maySeeProblems: this.#maySeeProblems,
       mayList: (resource, namespace, group) => this.#mayList(resource, namespace, group),
       mayGetSecret: (namespace, name) => this.#may("get", "", "secrets", "", namespace, name),

@@ -1,8 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import { type CatalogObject, isFabricError, type ServedFaceContext } from "@revoada/fabric";
-import { at, listAt, textAt } from "@revoada/workload/unstable/programs";
+import { at, listAt, type Route, textAt } from "@revoada/workload/unstable/programs";
 import type { AppCertificate } from "../../protocol.ts";
-import { type Route, secretsOf } from "./routes.ts";
 
 const warningMs = 14 * 24 * 3_600_000;
 /** Where `@revoada/https` reports on the certificates of an Ingress. */
@@ -10,6 +9,11 @@ const statusAnnotation = "revoada.dev/https";
 
 /** All that is kept of a Secret. */
 export type StoredCertificate = X509Certificate | "missing" | "unreadable" | "undecryptable";
+
+/** Identifies the Secret of a route. */
+export function secretIdOf({ namespace, secret }: Route): string {
+  return `${namespace}/${secret}`;
+}
 
 function fileIn({ value }: CatalogObject, name: string): string {
   const text = at(value, "stringData", name);
@@ -44,18 +48,16 @@ async function readCertificate(
   }
 }
 
-/** Reads only the Secrets that Ingresses name, by `namespace/name`. An informer would keep all the cluster's keys in memory. */
+/** Reads only the Secrets that routes name. An informer would keep all the cluster's keys in memory. */
 export async function readCertificates(
-  ingresses: readonly CatalogObject[],
+  routes: readonly Route[],
   context: ServedFaceContext,
 ): Promise<ReadonlyMap<string, StoredCertificate>> {
   const found = new Map<string, StoredCertificate>();
-  for (const ingress of ingresses) {
-    const { namespace = "default" } = ingress.ref;
-    for (const name of secretsOf(ingress)) {
-      const id = `${namespace}/${name}`;
-      if (!found.has(id)) found.set(id, await readCertificate(namespace, name, context));
-    }
+  for (const route of routes) {
+    const { namespace, secret: name = "" } = route;
+    if (name === "" || found.has(secretIdOf(route))) continue;
+    found.set(secretIdOf(route), await readCertificate(namespace, name, context));
   }
   return found;
 }
@@ -110,7 +112,7 @@ function existing(
 
 /** Without `stored`, it tells only what the Ingress itself says. */
 export function certificateOf(route: Route, stored: StoredCertificate | undefined, nowMs: number): AppCertificate {
-  if (route.secret === "") return { state: "The controller's default", tone: "idle" };
+  if (!route.secret) return { state: "The controller's default", tone: "idle" };
   const issuance = issuanceOf(route);
   const why = textAt(issuance, "message");
   const isFailing = ["failing", "refused"].includes(textAt(issuance, "state"));

@@ -4,16 +4,16 @@ import type { App, AppChange, AppsReport } from "@revoada/fabric";
 interface Freshness {
   /** True if the last read of the states has failed, or the first is under way. */
   readonly isOld: boolean;
-  /** When the states were last known, if that was seen. */
-  readonly knownUntilMs: number | undefined;
+  /** When each app's state was last seen to be known, by its id. */
+  readonly knownMs: ReadonlyMap<string, number>;
 }
 
 /** The details are older than the state, and the cluster can store no change while it knows nothing. */
-function untilNow(history: readonly AppChange[], app: App, knownUntilMs: number | undefined): readonly AppChange[] {
+function untilNow(history: readonly AppChange[], app: App, knownMs: number | undefined): readonly AppChange[] {
   const last = history.at(-1);
   if (last?.state === app.state) return history;
   // Without any time, nothing shows how long the last stored state has lasted.
-  const atMs = (app.state === "unknown" ? (knownUntilMs ?? app.sinceMs) : app.sinceMs) ?? last?.atMs;
+  const atMs = app.sinceMs ?? knownMs ?? last?.atMs;
   if (atMs === undefined) return history;
   return [...history, { atMs: Math.max(atMs, last?.atMs ?? 0), state: app.state, why: app.fault?.message }];
 }
@@ -22,7 +22,7 @@ function untilNow(history: readonly AppChange[], app: App, knownUntilMs: number 
 export function joinReports(
   states: AppsReport | undefined,
   details: AppsReport | undefined,
-  { isOld, knownUntilMs }: Freshness,
+  { isOld, knownMs }: Freshness,
 ): AppsReport {
   const unread = "they could not be read";
   if (states === undefined) return { apps: [], unknown: isOld ? unread : "this node does not run the service apps" };
@@ -35,7 +35,7 @@ export function joinReports(
     const { history, backup, survival } = detailed.get(app.id) ?? {};
     return {
       ...app,
-      history: history && untilNow(history, app, unknown === undefined ? undefined : knownUntilMs),
+      history: history && untilNow(history, app, knownMs.get(app.id)),
       backup,
       survival: unknown === undefined ? survival : undefined,
     };

@@ -1,16 +1,18 @@
 /** Narrows apps to what one user may read. States and times come with the row; each text needs the rights to all that it may name. */
 import type { App, AppFault, AppUrl } from "@revoada/fabric";
 import { type Cache, maxListLength } from "@revoada/workload/unstable/programs";
-import type { AppLink, AppRow } from "../../protocol.ts";
-import { certificateOf, type StoredCertificate } from "./certificates.ts";
+import type { AppLink, AppRow, ProgramName } from "../../protocol.ts";
+import { certificateOf, secretIdOf, type StoredCertificate } from "./certificates.ts";
 import { ingresses, routeOf } from "./routes.ts";
 
 const withheld = "your roles do not let you see why";
 
 /** What one user may read. An empty namespace stands for the whole cluster. */
 export interface AppRights {
-  /** The ids of the programs that the page shows to the user. */
+  /** The ids of the programs that the user may list, or that consist of pods only. */
   readonly programs: ReadonlySet<string>;
+  /** Those that the user may not list. */
+  readonly hiddenPrograms: readonly ProgramName[];
   /** True if texts may name machines, and the programs and volumes of any namespace. */
   readonly maySeeProblems: boolean;
   mayList(resource: string, namespace?: string, group?: string): boolean;
@@ -36,14 +38,15 @@ function maySeeUrls(namespace: string, rights: AppRights): boolean {
   return rights.mayList("ingresses", namespace, ingresses.group);
 }
 
-function maySeeApp(app: App, rights: AppRights): boolean {
-  const { namespace, programs } = app;
+function maySeeApp({ namespace, programs, urls }: App, rights: AppRights): boolean {
   // Also while the page has not read a program yet.
   if (rights.mayList("*", namespace, "*")) return true;
   if (!rights.mayList("pods", namespace)) return false;
-  // It has the name of an Ingress that leads to no program.
-  if (programs.length === 0) return maySeeUrls(namespace, rights);
-  return programs.every((one) => rights.programs.has([one.face, one.kind, one.namespace, one.name].join("/")));
+  if (programs.length > 0)
+    return programs.every((one) => rights.programs.has([one.face, one.kind, one.namespace, one.name].join("/")));
+  // It has the name of an Ingress that leads to no program. Without a quorum it has no URLs either, and may have the name of any program.
+  const hidesProgram = rights.hiddenPrograms.some((one) => namespace === "" || one.namespace === namespace);
+  return maySeeUrls(namespace, rights) && (urls.length > 0 || !hidesProgram);
 }
 
 /** The links of an app whose faults the user may read. */
@@ -66,15 +69,10 @@ function readableLinks(
   };
 }
 
-function routeIn(cache: Cache, { namespace }: App, { ingress: name, url }: AppUrl): ReturnType<typeof routeOf> {
-  const ingress = cache.get({ ...ingresses, namespace, name });
-  return ingress && routeOf(ingress, url);
-}
-
 function linkOf(app: App, url: AppUrl, rights: AppRights, { cache, certificates, nowMs }: CertificateSources): AppLink {
-  const route = routeIn(cache, app, url);
-  const isReadable = route !== undefined && rights.mayGetSecret(app.namespace, route.secret);
-  const stored = isReadable ? certificates?.get(`${app.namespace}/${route.secret}`) : undefined;
+  const route = routeOf(cache, app, url);
+  const isReadable = route !== undefined && rights.mayGetSecret(route.namespace, route.secret ?? "");
+  const stored = isReadable ? certificates?.get(secretIdOf(route)) : undefined;
   return {
     url: url.url,
     address: url.address,
@@ -95,7 +93,7 @@ function protectionOf(app: App, rights: AppRights): Pick<AppRow, "backup" | "sur
 
 function rowOf(app: App, rights: AppRights, sources: CertificateSources): AppRow {
   const { id, name, namespace, state, sinceMs, isMuted, mutedUntilMs, fault, unchecked } = app;
-  const secrets = app.urls.map((url) => routeIn(sources.cache, app, url)?.secret ?? "").filter(Boolean);
+  const secrets = app.urls.map((url) => routeOf(sources.cache, app, url)?.secret ?? "").filter(Boolean);
   const links = readableLinks({ namespace, hasUrls: app.urls.length > 0, secrets }, rights);
   // Earlier faults do not say which link they were about.
   const maySeeAll = Object.values(links).every(Boolean);
