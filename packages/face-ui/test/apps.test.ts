@@ -44,7 +44,7 @@ test("a node without the service says so", async () => {
   expect(summary[0]?.appsUnknown).toBe("this node does not run the service apps");
 });
 
-test("an outage is in the history before the details are read again", async () => {
+test("an outage is in the history, and ends an earlier prediction, before the details are read again", async () => {
   let app = shop;
   const asked: boolean[] = [];
   const { page, pass } = steppedPage(overviewOf((hasDetails) => (asked.push(hasDetails), { apps: [app] })));
@@ -53,7 +53,9 @@ test("an outage is in the history before the details are read again", async () =
   await page.tables();
   app = { ...shop, state: "down", sinceMs: 7000, fault };
   pass(2000);
-  expect((await page.tables()).apps[0]?.history).toEqual([
+  const [row] = (await page.tables()).apps;
+  expect(row?.survival).toEqual({ state: "unknown" });
+  expect(row?.history).toEqual([
     { atMs: 1000, state: "up" },
     { atMs: 7000, state: "down", why: fault.message },
   ]);

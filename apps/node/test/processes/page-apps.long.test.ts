@@ -110,25 +110,19 @@ describe.skipIf(!existsSync(chromiumPath))("in Chromium", () => {
         `::${address}:`,
         `http://${name}.example.org`,
       );
-    const deploy = (name: string, port: number) =>
+    const deploy = (name: string) =>
       sh(`kubectl create deployment ${name} --image ${testImage} -- sh -c 'cd /tmp; echo hi >index.html; exec httpd -f -p 8080'
-        kubectl expose deployment ${name} --port 80 --target-port ${port}
+        kubectl expose deployment ${name} --port 80 --target-port 8080
         kubectl create ingress ${name} --rule '${name}.example.org/*=${name}:80'`);
+    const pointWikiAt = (port: number) =>
+      sh(`kubectl patch service wiki -p '{"spec":{"ports":[{"port":80,"targetPort":${port}}]}}'`);
 
     sharesCluster({
       start: async () => {
         cluster = new ContainerCluster();
         await cluster.powerOn();
-        await cluster.up(
-          "a",
-          "--bootstrap",
-          "--strategy",
-          "solo",
-          "--face",
-          "kubernetes?listen=0.0.0.0:6443",
-          "--face",
-          "ui",
-        );
+        const faces = ["--face", "kubernetes?listen=0.0.0.0:6443", "--face", "ui"];
+        await cluster.up("a", "--bootstrap", "--strategy", "solo", ...faces);
         await cluster.ready("a");
         await cluster.revoada("a", "address", "set", "--pool", address);
         const manifest = await cluster.revoada("a", "manifest", "traefik");
@@ -146,29 +140,30 @@ describe.skipIf(!existsSync(chromiumPath))("in Chromium", () => {
     });
 
     test("a ready app behind a 502 is down, and its outage stays in the strip once it answers", async () => {
-      await deploy("photos", 8080);
-      await deploy("wiki", 8081);
-      await eventually(async () => expect([await statusOf("photos"), await statusOf("wiki")]).toEqual(["200", "502"]));
+      await Promise.all(["photos", "wiki"].map(deploy));
       const link = (await cluster.revoada("a", "ui")).trim();
       const page = await openPage(browser, link.replace("7480", String(await forwardPage(cluster.a))));
       page.setDefaultTimeout(90_000);
-      await see(page.getByRole("alert"), /wiki is down.*: wiki does not listen on the port of its Service/);
       await follow(page, "Apps");
-      for (const text of [/^up$/, "since", "photos.example.org", `at ${address}, HTTP 200`, "no volume", "at risk"])
-        await see(card(page, "photos"), text);
+      for (const name of ["photos", "wiki"])
+        for (const text of [/^up$/, "since", `${name}.example.org`, `at ${address}, HTTP 200`, "no volume", "at risk"])
+          await see(card(page, name), text);
+
+      await pointWikiAt(8081);
+      await see(page.getByRole("alert"), /wiki is down.*: wiki does not listen on the port of its Service/);
+      expect([await statusOf("photos"), await statusOf("wiki")]).toEqual(["200", "502"]);
       for (const text of [/^down$/, "HTTP 502"]) await see(card(page, "wiki"), text);
+      await see(card(page, "photos"), /^up$/);
       expect(await page.getByRole("article").first().getAttribute("aria-label")).toBe("wiki");
 
-      await sh(
-        `kubectl patch service wiki --type json -p '[{"op":"replace","path":"/spec/ports/0/targetPort","value":8080}]'`,
-      );
+      await pointWikiAt(8080);
       await see(card(page, "wiki"), /^up$/);
       expect(await statusOf("wiki")).toBe("200");
       expect(await page.getByRole("alert").count()).toBe(0);
       await page.reload();
       await see(card(page, "wiki"), "1 outage");
       expect(await strip(page, "wiki").getAttribute("aria-label")).toMatch(
-        /not known for 30 days.* down for .* up for /,
+        /not known for 30 days.* up for .* down for /,
       );
       expect((await drawn(strip(page, "wiki"), "down")).at(-1)).toMatchObject({ width: 3, days: [0, 0] });
     });

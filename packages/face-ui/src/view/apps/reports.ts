@@ -32,12 +32,13 @@ export function joinReports(
     const app: App = isOld
       ? { ...read, state: "unknown", sinceMs: undefined, fault: undefined, planned: undefined }
       : read;
-    const { history, backup, survival } = detailed.get(app.id) ?? {};
+    const { state, history, backup, survival } = detailed.get(app.id) ?? {};
     return {
       ...app,
       history: history && untilNow(history, app, knownMs.get(app.id)),
       backup,
-      survival: unknown === undefined ? survival : undefined,
+      // The prediction was made for an app in that state.
+      survival: state === app.state ? survival : undefined,
     };
   });
   return { apps, unknown };
