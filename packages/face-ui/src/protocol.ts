@@ -32,7 +32,7 @@ export interface Summary extends Row {
   readonly stale?: OverviewHealth["stale"];
   readonly health?: OverviewHealth | undefined;
   readonly risks?: RiskReport | undefined;
-  readonly backup?: Omit<OverviewBackup, "claims"> | undefined;
+  readonly backup?: OverviewBackup | undefined;
   /** Why the state of no app is known. */
   readonly appsUnknown?: string | undefined;
 }

@@ -27,7 +27,7 @@ const overview: ClusterOverview = {
     risks: [{ id: "volume/hidden/data", nodes: ["node-1"], message: "hidden", remedy: "", isAccepted: false }],
   }),
   evidence: async () => Uint8Array.of(1),
-  backup: async () => ({ problem: "hidden", claims: [{ namespace: "hidden", name: "data" }] }),
+  backup: async () => ({ problem: "hidden" }),
   addresses: async () => [{ address: "192.0.2.1", users: ["team/web", "hidden/web"], problem: "hidden" }],
   volumes: async () =>
     ["team", "hidden"].map((namespace) => ({ namespace, name: "data", state: "bound", users: ["web", "hidden-task"] })),

@@ -153,7 +153,7 @@ export class UserView {
         apps.unknown && (maySeeMachines || polled.apps === undefined ? apps.unknown : "the cluster cannot tell"),
       ...(maySeeMachines && health && { health: { ...health, problems }, stale: health.stale }),
       ...(maySeeProblems && risks && { risks }),
-      ...(maySeeBackup && backup && { backup: { last: backup.last, schedule: backup.schedule, problem } }),
+      ...(maySeeBackup && backup && { backup: { ...backup, problem } }),
     };
   }
 
