@@ -70,7 +70,8 @@ describe.skipIf(![chromiumPath, "/bin/systemctl"].every(existsSync))("five daemo
 
   test("each machine's card says what its loss would do", async () => {
     const page = await visit(await shop.run("ui"));
-    await see(page.getByRole("article"), "The cluster survives its loss");
+    await see(page.getByRole("article"), "The cluster may survive its loss: 1 doubt");
+    await see(page.getByRole("article"), "Not known: whether the other machines have the commands");
     await see(page.getByRole("article"), /orders.* would stay down/);
   });
 
@@ -156,6 +157,9 @@ describe.skipIf(![chromiumPath, "/bin/systemctl"].every(existsSync))("five daemo
     ]);
     await follow(page, "Volumes");
     await see(page, "There are no volumes");
+    await follow(page, "Apps");
+    await see(page, "team/marked");
+    expect(await page.getByRole("article").getByRole("heading").allInnerTexts()).toEqual(["team/notes", "team/marked"]);
     await shop.run("credential", "revoke", "--user", "anna");
     await see(page, "has expired or was revoked");
   });
@@ -205,6 +209,7 @@ describe.skipIf(![chromiumPath, "/bin/systemctl"].every(existsSync))("five daemo
     await see(row(page, "export"), "exited with code 3");
     await see(row(page, "flaky"), "FATAL");
     await see(row(page, "flaky"), /^1$/);
+    await see(page.getByRole("alert"), /shop\/export is down.*: export exits with 3/);
   });
 
   test("without a quorum a new link works, also after the page's own node was gone", async () => {
@@ -214,6 +219,9 @@ describe.skipIf(![chromiumPath, "/bin/systemctl"].every(existsSync))("five daemo
     for (const text of ["node-1 reaches no quorum", "Stale:", "revoada recover", "needs you"]) await see(page, text);
     const stuck = page.getByRole("article").filter({ hasText: "Stuck here" });
     for (const text of ["web", /revoada node remove node-\d --gone/]) await see(stuck, text);
+    await follow(page, "Apps");
+    await see(page, "The states of apps are not known");
+    await see(page.getByRole("article", { name: "shop/web" }).locator(".state"), "not known");
     await follow(page, "Programs");
     await see(row(page, "web"), /node-\d does not answer/);
     await follow(page, "database");
