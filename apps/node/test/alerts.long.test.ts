@@ -40,6 +40,7 @@ const healthy: Series = {
 const faults: Record<string, Series> = {
   RevoadaNoQuorum: { 'revoada_cluster_condition{condition="no-quorum"}': "1x30" },
   RevoadaDegraded: { 'revoada_cluster_condition{condition="degraded"}': "1x30" },
+  RevoadaAppDown: { 'revoada_apps{state="down"}': "1x31" },
   RevoadaAtRisk: { 'revoada_next_loss{state="at-risk"}': "1x15 0 1x15" },
   RevoadaNodeDown: { up: "1 0x30", revoada_node_term: "1 stale" },
   RevoadaLogCorrupt: { revoada_raft_log_corrupt: "1x30" },

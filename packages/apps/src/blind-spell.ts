@@ -1,7 +1,7 @@
 /** Finds the time in which nobody checked, because there was no quorum or all machines were off. Nothing can be committed then, so each replica notes it. */
 import { mkdir, stat, utimes, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { unlessMissing } from "@revoada/fabric/unstable/failures";
+import { ignore, unlessMissing } from "@revoada/fabric/unstable/failures";
 import { keepWatching, sleepAligned, whenAborted } from "@revoada/fabric/util";
 import { type AppsHost, serviceName } from "./host.ts";
 
@@ -27,7 +27,7 @@ export class BlindSpells {
     this.#file = join(host.directory, serviceName, "checked");
     this.#startMark = stat(this.#file).then(
       ({ mtimeMs }) => mtimeMs,
-      () => undefined,
+      ignore("without the file, the spell began at the last stored change"),
     );
     whenAborted(
       host.signal,

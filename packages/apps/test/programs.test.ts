@@ -139,7 +139,8 @@ describe("a CronJob", () => {
   });
 
   test("is failing after one run that was retried, or that no other makes up for in ten minutes", async () => {
-    const [retried, nightly] = [await cron(), await cron()];
+    const retried = await cron();
+    const nightly = await cron();
     await run(retried, 6);
     await run(nightly, 0);
     await nightly.pass(560);

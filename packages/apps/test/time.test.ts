@@ -63,7 +63,8 @@ test("a new leader continues an outage, and commits nothing while it lasts", asy
   const world = await web();
   world.proxy = () => ({ status: 500 });
   await world.pass(90);
-  const [{ sinceMs } = {}, revision] = [await world.app("web"), world.catalog.revision()];
+  const sinceMs = (await world.app("web"))?.sinceMs;
+  const revision = world.catalog.revision();
   world.change(() => (world.leader = "c"));
   await world.pass(300);
   expect(await world.app("web")).toMatchObject({ state: "down", sinceMs });

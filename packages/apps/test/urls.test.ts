@@ -198,6 +198,10 @@ test("with automatic HTTPS off, the proxy's own certificate is a note and no fau
   await world.ingress("web", { spec: tls, annotations: { "kubernetes.io/tls-acme": "true" } });
   await world.pass(10);
   expect(await world.app("web")).toMatchObject({ state: "up", unchecked: [expect.stringContaining("browsers warn")] });
+  // As from cert-manager, which reads the same annotation.
+  world.proxy = () => ({ status: 200, certificate: { ...certificate, untilMs: 0 } });
+  await world.pass(60);
+  expect(await world.says()).toMatch(/^down, certificate/);
 });
 
 test("a published port gets no connection, and is down when its address answers no probe", async () => {

@@ -18,6 +18,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} reports a degraded cluster."
           description: "`revoada health` on that node gives the reason."
+      - alert: RevoadaAppDown
+        expr: |-
+          sum by (job) (revoada_apps{state=~"down|failing"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "An app is down, or keeps failing."
+          description: "`revoada apps` names it and its first broken link."
       - alert: RevoadaAtRisk
         expr: |-
           max by (job) (max_over_time(revoada_next_loss{state="at-risk"}[5m])) == 1

@@ -171,6 +171,20 @@ describe.skipIf(obstacle !== undefined)("Traefik behind a floating address", () 
     await sh("kubectl -n traefik rollout status daemonset traefik");
   });
 
+  test("an app is down while the holder's firewall drops visitors, although each node reaches it by its own rules", async () => {
+    const holder = (await cluster.a.run("ip", "address")).includes(address) ? cluster.a : cluster.b;
+    const shop = () => cluster.revoada("c", "apps", "show", "shop", "--check");
+    expect(await eventually(shop)).toMatch(/^state +up /m);
+    const rule = `type filter hook prerouting priority -300; iifname eth0 ip daddr ${address} tcp dport 443 reject with tcp reset;`;
+    await holder.run("nft", `table ip closed { chain in { ${rule} }; }`);
+    await expect(sh(visit)).rejects.toThrow("connect");
+    await expect(shop()).rejects.toMatchObject({
+      stdout: expect.stringMatching(/^state +down .*\nbroken link .*192.0.2.100:443/m),
+    });
+    await holder.run("nft", "delete table ip closed");
+    expect(await shop()).toMatch(/^state +up /m);
+  });
+
   test("an app runs on the holder that, on any other machine, listens only when it is told to", async () => {
     const holder = (await cluster.a.run("ip", "address")).includes(address) ? "a" : "b";
     const script = `until [ $NODE = ${holder} -o -e /tmp/go ]; do sleep 0.2; done; exec httpd -f -p 8080 -h /etc`;

@@ -42,8 +42,9 @@ function proxyFault(message: string): AppFault {
   return { link: "proxy", message, cause: "proxy" };
 }
 
-function certificateFault({ certificate }: Answer, { host }: Target, nowMs: number): string | undefined {
-  if (certificate?.fitsHost !== true) return `the proxy has no certificate for ${host}`;
+function certificateFault({ certificate }: Answer, target: Target, nowMs: number): string | undefined {
+  const { host, needsCertificate } = target;
+  if (certificate?.fitsHost !== true) return needsCertificate ? `the proxy has no certificate for ${host}` : undefined;
   const day = (timeMs: number): string => new Date(timeMs).toISOString().slice(0, 10);
   if (certificate.untilMs < nowMs) return `the certificate for ${host} expired on ${day(certificate.untilMs)}`;
   return certificate.fromMs > nowMs
@@ -104,7 +105,7 @@ function unconnected(failure: Failure, { address, port }: Request): AppFault | u
 
 /** A redirect, 401, 403 or 404 from the app is an answer. A timeout, a 5xx, a bad certificate or the proxy's own 404 is not. */
 export async function visit(target: Target, ways: Ways): Promise<Outcome> {
-  const { address, host, path, isTls, needsCertificate } = target;
+  const { address, host, path, isTls } = target;
   const request = { address, port: isTls ? 443 : 80, isTls, host, path, timeoutMs: answerMs };
   const reply = await ways.askProxy(request);
   if (reply === undefined) return { type: "unknown", why: "no node could send the request" };
@@ -114,7 +115,7 @@ export async function visit(target: Target, ways: Ways): Promise<Outcome> {
   }
   // The proxy answers so for every host that has no route on port 80.
   if (!isTls && reply.redirectsToTls === true) return visit({ ...target, isTls: true }, ways);
-  const message = isTls && needsCertificate ? certificateFault(reply, target, ways.nowMs) : undefined;
+  const message = isTls ? certificateFault(reply, target, ways.nowMs) : undefined;
   if (message !== undefined) return { type: "fails", fault: { link: "certificate", message }, answer: reply };
   if (reply.status >= 500) return { type: "fails", fault: await explain(reply, request, target, ways), answer: reply };
   return reply.status === 404 ? judgeNotFound(reply, request, target, ways) : { type: "answers", answer: reply };
