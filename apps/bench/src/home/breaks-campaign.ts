@@ -108,8 +108,9 @@ async function play(stage: Stage, one: Break): Promise<Played> {
   await repair().catch((error: unknown) => faults.push(`the repair failed: ${String(error)}`));
   await waitAtMost(stage, 120_000, () => names.every((name) => observer.answers(name, repairedMs)));
   await waitAtMost(stage, agreementMs, () => names.every((name) => observer.stateOf(name) === "up"));
-  // Otherwise it would count for the next break.
-  const hasEnded = (): boolean => messagesOf(stage, one, repairedMs).some(({ atMs }) => Date.now() > atMs + 5000);
+  // Otherwise the message of the recovery would count for the next break.
+  const upMs = Date.now();
+  const hasEnded = (): boolean => messagesOf(stage, one, upMs).some(({ atMs }) => Date.now() > atMs + 5000);
   if (wasTold) await waitAtMost(stage, 120_000, hasEnded);
   return { one, struckMs, repairedMs, faults };
 }

@@ -186,7 +186,8 @@ export const breaks: readonly Break[] = [
   }),
   ofApp("network-policy", deployment("garden"), denyAll),
   // The cluster.
-  { name: "pulled-plug", strike: pullPlug },
+  { name: "closed-port", strike: closeHttpsPort },
+  { name: "withdrawn-address", strike: withdrawAddress },
   {
     name: "crashing-proxy",
     // The update keeps the old pods, until the owner wonders why it has no effect.
@@ -196,6 +197,5 @@ export const breaks: readonly Break[] = [
       "kubectl -n traefik rollout undo daemonset traefik",
     ),
   },
-  { name: "closed-port", strike: closeHttpsPort },
-  { name: "withdrawn-address", strike: withdrawAddress },
+  { name: "pulled-plug", strike: pullPlug },
 ];
