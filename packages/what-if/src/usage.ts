@@ -1,11 +1,14 @@
 /** Asks the agents how much memory their machines have free, and their pods use. */
-import { podAccessKey, type ServiceHost } from "@revoada/fabric";
+import { type AgentAccess, type NodeId, podAccessKey, type ServiceHost } from "@revoada/fabric";
 import { ignore } from "@revoada/fabric/unstable/failures";
-import { fieldOf } from "@revoada/fabric/util";
+import { fieldOf, waitAtMost } from "@revoada/fabric/util";
 import { askAgent } from "@revoada/workload/metrics";
 import type { MemoryUsage } from "./snapshot.ts";
 
 const timeoutMs = 2_000;
+/** For a node whose last statistics did not come, as with a hung containerd. The full wait is longer than `status` waits for the risks. */
+const briefWaitMs = 200;
+const silentNodes = new WeakMap<AgentAccess, Set<NodeId>>();
 /** With less than this available, a node evicts pods, unless it has another `memoryReserve`. */
 const reserveBytes = 100 * 2 ** 20;
 
@@ -39,6 +42,8 @@ export async function measureMemory({
   const agents = service(podAccessKey)?.agents;
   const usages = new Map<string, MemoryUsage>();
   if (agents === undefined) return usages;
+  const silent = silentNodes.get(agents) ?? new Set();
+  silentNodes.set(agents, silent);
   const asking = nodes
     .list()
     .filter(({ isAlive }) => isAlive)
@@ -47,7 +52,14 @@ export async function measureMemory({
         askAgent({ agents, clock }, id, { verb }, timeoutMs)
           .then((bytes): unknown => JSON.parse(Buffer.from(bytes).toString()))
           .catch(ignore("the prediction says what was not measured"));
-      const usage = usageOf(...(await Promise.all([ask("machine"), ask("statistics")])));
+      // A late answer still ends the silence.
+      const statistics = ask("statistics").then((answer) => {
+        if (answer === undefined) silent.add(id);
+        else silent.delete(id);
+        return answer;
+      });
+      const awaited = silent.has(id) ? waitAtMost(briefWaitMs, statistics, { clock }) : statistics;
+      const usage = usageOf(...(await Promise.all([ask("machine"), awaited])));
       if (usage !== undefined) usages.set(name, usage);
     });
   await Promise.all(asking);

@@ -188,6 +188,13 @@ test.for<readonly [string, OverviewRepository, string | undefined]>([
   expect(outage?.causedBy).toBeUndefined();
 });
 
+test("a directory that no master has shown, and a server on loopback, are a doubt", async () => {
+  for (const repository of [directory(), { location: "rest:http://localhost:8000/" }])
+    expect((await (await TestCluster.of()).lose("a", { repository })).doubts).toMatchObject([
+      { message: expect.stringContaining("which machine has the backup repository") },
+    ]);
+});
+
 test("an image cannot come from a registry on the lost machine", async () => {
   const pulling = (image: string) => app("web", { container: { image } });
   expect(await downWithoutA(pulling("192.0.2.1:5000/web:1"))).toEqual(["program/deployment/default/web image"]);

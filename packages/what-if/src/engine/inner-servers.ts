@@ -43,8 +43,9 @@ export function forecastRepository(world: World, outages: Outages): void {
   const outage =
     lostRepository(repository, lost) ??
     (backend && repositoryOutage(`the repository ${repository.location} is served by ${backend.program.subject}`));
+  const isOnLoopback = server !== undefined && isLocalHost(server.host) && services.length === 0;
   if (outage !== undefined) outages.add(outage.kind, outage, outage);
-  else if (server !== undefined && isLocalHost(server.host) && services.length === 0)
+  else if (isOnLoopback || repository.holders?.length === 0)
     world.unknowns.doubt(`which machine has the backup repository ${repository.location}`, ["backup/repository"]);
 }
 
