@@ -58,6 +58,18 @@ describe("an app", () => {
     expect(await world.pass(70)).toEqual([expect.stringMatching(/^photos has recovered/)]);
   });
 
+  test("that was failing has its minute too if a new leader finds it down", async () => {
+    const world = await start("photos");
+    // The report dates both states by the first failure.
+    const sinceMs = world.clock.wallMs();
+    world.setApp("photos", "failing", fault("job", "the job dump keeps failing"));
+    expect(await world.pass(200)).toHaveLength(1);
+    world.leader = world.b;
+    world.setApp("photos", "down", { sinceMs });
+    expect(await world.pass(56)).toEqual([]);
+    expect(await world.pass(10)).toEqual([down]);
+  });
+
   test("sends nothing for planned updates in a row or a short fault, but does for an update that fails", async () => {
     const world = await start("photos");
     for (const planned of ["an update", "an update", undefined, "an update", "a reboot"]) {
@@ -259,6 +271,61 @@ describe("a lost machine", () => {
     expect(world.sent[0]?.lines).toContain("photos lost up to 5 s of writes");
   });
 
+  /** An incident that waits only for the app of a ready pod, as the recorder stores it. */
+  const unanswered = (check: IncidentProgram["check"]): Partial<Incident> => ({
+    state: "repairing",
+    programs: [pod("photos", { check })],
+  });
+  const needs = ["An app does not answer, although its pods are ready. For the cause, run: revoada apps"];
+
+  test.for([0, 100])("whose pod is ready after %i s and does not answer is one message", async (seconds) => {
+    const world = await start("photos");
+    world.lose(world.c, { state: "repairing", programs: [pod("photos")] });
+    world.setApp("photos", "down", onC);
+    await world.pass(seconds);
+    change(world, unanswered("failed"));
+    await world.pass(300);
+    change(world, { needs });
+    await world.pass(100);
+    expect(world.sent.map(({ title }) => title)).toEqual([expect.stringMatching(/^photos is down; c is lost/)]);
+    world.boot(world.c);
+    expect(await world.pass(100)).toEqual(["photos is down; c is back"]);
+  });
+
+  test.for([true, false])("is not called recovered before its app has answered, muted: %s", async (isMuted) => {
+    const world = await start("photos");
+    world.setApp("photos", "up", { isMuted, sinceMs: 1 });
+    world.lose(world.c, unanswered("pending"));
+    expect(await world.pass(70)).toEqual(["c is lost"]);
+    expect(JSON.stringify(world.sent)).not.toMatch(/recovered|fewer pods/);
+  });
+
+  test.for([
+    { isMuted: true, titles: [] },
+    { isMuted: false, titles: [down] },
+  ])("that has rebooted is not called lost because an app stays down: %j", async ({ isMuted, titles }) => {
+    const world = await start("photos");
+    world.lose(world.c, { cause: "stopped", ...unanswered("failed") });
+    world.boot(world.c);
+    world.setApp("photos", "down", { isMuted });
+    await world.pass(300);
+    change(world, { needs });
+    await world.pass(100);
+    expect(world.sent.map(({ title }) => title)).toEqual(titles);
+  });
+
+  test("that is switched off is reported within three minutes of its app's stop", async () => {
+    const world = await start("photos");
+    const sinceMs = world.clock.wallMs();
+    world.setApp("photos", "down", { ...onC, planned: "a restart of c" });
+    await world.pass(30);
+    world.lose(world.c, { cause: "stopped", state: "repairing", programs: [pod("photos")] });
+    await world.pass(130);
+    world.setApp("photos", "down", { ...onC, sinceMs });
+    expect(await world.pass(16)).toEqual(["photos is down; c is lost, and the repair is under way"]);
+    expect(await world.pass(200)).toEqual([]);
+  });
+
   test("names no muted app, and quotes no reason of a pod", async () => {
     const world = await start("photos");
     world.setApp("photos", "down", { ...onC, isMuted: true });
@@ -292,7 +359,7 @@ describe("a lost machine", () => {
     world.setApp("photos", "up");
     expect(await world.pass(100)).toEqual([]);
     stop();
-    expect(await world.pass(176)).toEqual([]);
+    expect(await world.pass(166)).toEqual([]);
     expect(await world.pass(10)).toEqual(["photos is down; c is lost, and the repair is under way"]);
     expect(await world.pass(200)).toEqual([]);
   });

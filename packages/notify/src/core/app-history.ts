@@ -29,6 +29,8 @@ interface Episode {
   /** As `fault.sinceMs`, but moved by the time in which the state was not known. */
   fromMs: number;
   toMs: number;
+  /** When this node first saw it. */
+  readonly seenMs: number;
   wasPlanned: boolean;
   isReported: boolean;
 }
@@ -81,6 +83,14 @@ export class AppHistory {
     for (const episode of this.#episodes) episode.isReported ||= states.includes(episode.fault.state);
   }
 
+  /** An app that goes from failing to down keeps its `sinceMs`. If this node has not seen that change, the outage counts from when it saw it. */
+  markFailingAt(atMs: number): void {
+    const open = this.#open;
+    if (open?.fault.state !== "down" || open.fault.sinceMs >= atMs) return;
+    open.fault = { ...open.fault, sinceMs: open.seenMs };
+    open.fromMs = Math.max(open.fromMs, open.seenMs);
+  }
+
   /** The present fault, if it has lasted. Time before `notBeforeMs` does not count. */
   lastingFault(notBeforeMs: number): Fault | undefined {
     const { fault } = this;
@@ -111,7 +121,7 @@ export class AppHistory {
     const fault = { state, why, link: app.fault?.link, cause: app.fault?.cause, sinceMs };
     this.#wellSinceMs = undefined;
     if (this.#open?.fault.state !== state) {
-      const times = { statedMs: app.sinceMs, fromMs: sinceMs, toMs: sinceMs };
+      const times = { statedMs: app.sinceMs, fromMs: sinceMs, toMs: sinceMs, seenMs: this.#nowMs };
       this.#open = { fault, ...times, wasPlanned: false, isReported: false };
       this.#episodes.push(this.#open);
     }

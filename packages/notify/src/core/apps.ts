@@ -74,6 +74,7 @@ export class AppTracker {
       const history = this.#histories.get(app.id);
       if (history === undefined) return [];
       const reported = byId.get(app.id);
+      if (reported?.state === "failing") history.markFailingAt(reported.reportedMs);
       const { fault, wellSinceMs } = history;
       const isCovered = reported === undefined && before.some((one) => hasSameCause(one, fault));
       if (reported !== undefined || isCovered)

@@ -3,12 +3,14 @@ import type { Incident } from "@revoada/fabric";
 import { describeIncident } from "@revoada/fabric/formation";
 import type { AppsOfLosses } from "./apps.ts";
 import { Durations } from "./durations.ts";
-import { type AppsView, impactOf, type LossImpact } from "./loss-impact.ts";
+import { type AppsView, awaitsApp, impactOf, type LossImpact } from "./loss-impact.ts";
 import type { Draft } from "./message.ts";
 import { formatTime } from "./text.ts";
 
 /** How long a node that announced its stop is expected back. */
 export const rebootMs: number = 3 * 60_000;
+/** A shutdown stops the apps before the node is lost, and their message is due within three minutes of that. */
+const stoppedAppMs = 170_000;
 /** Most repairs end sooner, and one message then tells the whole story. */
 const repairMs = 30_000;
 const settleMs = 1_500;
@@ -67,8 +69,15 @@ function phaseOf({ state, needs }: Incident, isUp: boolean | undefined): Phase {
   return isUp ? "back" : "repaired";
 }
 
+/** An incident stays open until its apps answer, but those have messages of their own, and may be muted. */
+function withoutWaitForApps(incident: Incident): Incident {
+  const waiting = incident.programs.filter(({ state }) => state === "waiting");
+  const isRepaired = incident.awaits === undefined && waiting.length > 0 && waiting.every(awaitsApp);
+  return isRepaired ? { ...incident, state: "over", needs: undefined } : incident;
+}
+
 function latestLosses({ incidents, isUp }: IncidentView): readonly Loss[] {
-  const ofNodes = incidents.filter(({ kind }) => kind === "node");
+  const ofNodes = incidents.filter(({ kind }) => kind === "node").map(withoutWaitForApps);
   return [...Map.groupBy(ofNodes, ({ nodes }) => nodes[0]?.name)].flatMap(([node, all]) => {
     const [incident] = all;
     if (node === undefined || incident === undefined) return [];
@@ -178,6 +187,8 @@ export class IncidentTracker {
     if (last?.phase === "flapping") return after(phase === "back" ? flapping.upMs : flapping.downMs, true);
     if (last?.id === id) {
       if (isEnd(last.phase) || phases.indexOf(phase) <= phases.indexOf(last.phase)) return undefined;
+      // For visitors, nothing has changed yet.
+      if (phase === "repaired" && incident.programs.some(awaitsApp)) return undefined;
       return isFlapping && phase === "back" ? after(flapping.upMs, true) : after(settleMs);
     }
     if (isFlapping) return { phase: "flapping", hasLasted: true, isDamped: false };
@@ -203,6 +214,9 @@ export class IncidentTracker {
     // By the incident's own time too, so that a new leader does not wait again.
     const ageMs = Math.max(this.#durations.of(id), nowMs - startOf(incident));
     const overdueMs = ageMs - (isPlanned(incident) ? rebootMs : 0);
-    return (hasDueApp && overdueMs >= 0) || (hasLasted && overdueMs >= appsMs[impact.verdict]);
+    const hasOverdueApp = impact.statuses.some(
+      ({ due }) => due?.state === "down" && nowMs - due.sinceMs >= stoppedAppMs,
+    );
+    return hasOverdueApp || (hasDueApp && overdueMs >= 0) || (hasLasted && overdueMs >= appsMs[impact.verdict]);
   }
 }

@@ -31,13 +31,18 @@ export interface LossImpact {
   /** `recovered`: all work. `down`: the others are known to be down. `open`: some are not judged yet. */
   readonly verdict: "recovered" | "down" | "open";
   readonly hasFault: boolean;
-  /** True if the state of an app is not known. */
+  /** True if the state of an app is not known, or one has not answered since its pod moved. */
   readonly isUnknown: boolean;
   /** What stays down, or else what was reported down and has recovered. */
   readonly headline: string | undefined;
   readonly lines: readonly string[];
   /** The pods that belong to no app. */
   readonly strays: readonly IncidentProgram[];
+}
+
+/** True if the pod is ready, and its app has not answered since. */
+export function awaitsApp({ state, check }: IncidentProgram): boolean {
+  return state === "waiting" && check !== undefined;
 }
 
 function ownsPod({ programs }: App, { namespace, name, pod, replacement }: IncidentProgram): boolean {
@@ -82,8 +87,14 @@ export function impactOf(loss: LostNode, { apps, statuses: all, nowMs }: AppsVie
   const statuses = all.filter((status) => isAffected(status, loss, podsOf(status).length > 0));
   const strays = programs.filter((one) => !apps.some((app) => ownsPod(app, one)));
   const faults = statuses.flatMap(({ app, fault }) => (fault === undefined ? [] : { app, fault }));
-  const well = statuses.filter(({ wellSinceMs }) => wellSinceMs !== undefined);
-  const unknown = statuses.filter(({ app }) => app.state === "unknown" || app.state === "starting");
+  // Its last answer may be from before the loss.
+  const isUnconfirmed = (status: AppStatus): boolean =>
+    status.wellSinceMs !== undefined && status.reported === undefined && podsOf(status).some(awaitsApp);
+  const well = statuses.filter((status) => status.wellSinceMs !== undefined && !isUnconfirmed(status));
+  const unknown = statuses.filter(
+    (status) => status.app.state === "unknown" || status.app.state === "starting" || isUnconfirmed(status),
+  );
+  const awaitsUnnamed = programs.some((one) => awaitsApp(one) && !statuses.some(({ app }) => ownsPod(app, one)));
   const recoveries = well.flatMap((status) => recoveryOf(status) ?? []);
   const lacksPod = (status: AppStatus): boolean => podsOf(status).some(({ state }) => state === "waiting");
   const short = well.filter((status) => status.reported === undefined && lacksPod(status));
@@ -96,6 +107,7 @@ export function impactOf(loss: LostNode, { apps, statuses: all, nowMs }: AppsVie
   const isOpen =
     faults.length + well.length < statuses.length ||
     short.length > 0 ||
+    awaitsUnnamed ||
     strays.some(({ state }) => state === "waiting");
   const lines = [...faultLines(faults), ...recoveryLines(recoveries)];
   if (unknown.length > 0) lines.push(`The state of ${namesOf(unknown)} is not known.`);
@@ -108,7 +120,7 @@ export function impactOf(loss: LostNode, { apps, statuses: all, nowMs }: AppsVie
     statuses,
     verdict: isOpen || (faults.length === 0 && well.some(isFresh)) ? "open" : settled,
     hasFault: faults.length > 0,
-    isUnknown: unknown.length > 0,
+    isUnknown: unknown.length > 0 || awaitsUnnamed,
     headline: faultHeadline(faults) ?? recoveryHeadline(recoveries),
     lines,
     strays,
