@@ -187,6 +187,19 @@ test("an app is asked until it answers, once for all its pods, and only a change
   expect([seen.wakes, checks.findings.get("photos/web-new")?.check, clock.pending()]).toEqual([4, "answered", 0]);
 });
 
+test("an app that hangs stays failed, and wakes the recorder once, although some results come too late", async () => {
+  const clock = virtualClock();
+  const seen = { asks: 0, wakes: 0 };
+  const checks = new AppChecks({ clock, signal: new AbortController().signal }, () => void (seen.wakes += 1));
+  const report = async ({ ask }: AppsQuestion = {}) => {
+    seen.asks += Number(ask !== undefined);
+    return reportOf({ state: ask !== undefined && seen.asks % 2 === 0 ? "unknown" : "down" });
+  };
+  checks.follow({ report }, [program], () => true);
+  await clock.advanceAsync(minute);
+  expect([seen.wakes, checks.findings.get("photos/web-new")?.check]).toEqual([1, "failed"]);
+});
+
 test.for(["its pod is no longer ready", "another node records"])("an app is no longer asked once %s", async (why) => {
   const { clock, seen, checks, follow } = asking(() => "down");
   follow(program);

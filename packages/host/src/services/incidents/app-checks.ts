@@ -6,6 +6,8 @@ import type { IncidentContext } from "./observer.ts";
 /** The pause before an app is asked again is a tenth of the wait so far, within these bounds. */
 const minPauseMs = 1_000;
 const maxPauseMs = 60_000;
+/** Outlasts a request that is under way and the next, if both run into their timeouts. */
+const askMs = 45_000;
 
 /** Asks the apps of ready pods until they answer, beside the recorder, which must not wait for them. */
 export class AppChecks {
@@ -73,10 +75,13 @@ export class AppChecks {
   async #ask(apps: ClusterApps, program: IncidentProgram): Promise<Finding> {
     const listed = await this.#report(apps, {});
     const app = appOf(listed, program);
-    const report = app === undefined || app.urls.length === 0 ? listed : await this.#report(apps, { ask: [app.id] });
+    const hasUrls = app !== undefined && app.urls.length > 0;
+    const report = hasUrls ? await this.#report(apps, { ask: [app.id], waitMs: askMs }) : listed;
     const finding = findingOf(report, program, Math.round(this.#context.clock.wallMs()));
-    if (finding.check !== "failed") return finding;
     const earlier = this.#findings.get(readyPodOf(program));
+    // The requests to an app that hangs can outlast the question.
+    if (finding.check === "pending" && earlier?.check === "failed" && app?.state === "down") return earlier;
+    if (finding.check !== "failed") return finding;
     if (earlier?.check === "failed") return { ...finding, sinceMs: earlier.sinceMs };
     const detailed = appOf(await this.#report(apps, { details: true }), program);
     return detailed?.state === "down" ? { ...finding, sinceMs: downSinceMs(detailed) } : finding;
