@@ -1,4 +1,4 @@
-import { type App, type AppsQuestion, FabricError } from "@revoada/fabric";
+import { type App, type AppsQuestion, type AppsReport, FabricError } from "@revoada/fabric";
 import { virtualClock } from "@revoada/fabric/memory";
 import type { Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
@@ -90,6 +90,32 @@ test.for([
     throw new FabricError(code, "it failed", { retryable });
   });
   expect(done).toMatchObject({ outcome: "unconfirmed", seconds, text: expect.stringContaining(`not checked: ${why}`) });
+});
+
+/** Waits for all apps of a cluster without pods. */
+async function outcomeWith(report: (question: AppsQuestion) => AppsReport) {
+  const clock = virtualClock();
+  const source = { pods: async () => [], report: async (question: AppsQuestion) => report(question) };
+  const { signal } = new AbortController();
+  const wait = { isAffected: () => true, timeoutMs, clock, signal, onProgress: () => undefined };
+  return outcomeOf(await clock.run(awaitApps(source, wait), { withinMs: 2 * timeoutMs }));
+}
+
+test("a cluster that cannot list its apps is not taken for one that has none", async () => {
+  const unknown = "the leader is starting, or runs an earlier release";
+  expect(await outcomeWith(() => ({ unknown, apps: [] }))).toMatchObject({
+    outcome: "unconfirmed",
+    appsUnchecked: unknown,
+  });
+  expect(await outcomeWith(() => ({ apps: [] }))).toMatchObject({ outcome: "restored" });
+});
+
+test("an app that hangs is down, although each new result comes too late", async () => {
+  const shop = { id: "shop", name: "shop", urls: [{ url }], unchecked: [], programs: [] };
+  const done = await outcomeWith(({ ask }) => ({
+    apps: [{ ...shop, ...(ask === undefined ? down("pod", "web hangs") : { state: "unknown" }) } as unknown as App],
+  }));
+  expect(done).toMatchObject({ outcome: "down", apps: [{ why: "web hangs" }] });
 });
 
 test("an interrupt ends the wait with what is known", async () => {

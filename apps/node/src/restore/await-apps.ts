@@ -1,5 +1,5 @@
 /** Waits for the apps that a restore has touched. */
-import { type App, type AppsQuestion, type AppsReport, type Clock, isFabricError } from "@revoada/fabric";
+import { type App, type AppsQuestion, type AppsReport, type Clock, FabricError, isFabricError } from "@revoada/fabric";
 import { messageOf, sleepOrThrow } from "@revoada/fabric/util";
 import type { Pod } from "@revoada/workload/objects";
 import { type AppResult, type Verdict, verdictOn } from "./app-result.ts";
@@ -65,8 +65,14 @@ async function look(
     .map(({ id }) => id);
   const waitMs = Math.round(Math.min(maxAskMs, Math.max(pollMs, leftMs)));
   const { apps, unknown } = ask.length === 0 ? listed : await source.report({ ask, waitMs });
+  // Such a report may lack apps, and has none of their claims.
+  if (unknown !== undefined && !apps.some(isAffected))
+    throw new FabricError("RAFT_LAGGING", unknown, { retryable: true });
+  const down = new Map(listed.apps.filter(({ state }) => state === "down").map((app) => [app.id, app]));
   const after = new Map<string, Tracked>();
-  for (const app of apps.filter(isAffected)) {
+  for (const asked of apps.filter(isAffected)) {
+    // The requests to an app that hangs can outlast the question.
+    const app = asked.state === "unknown" ? (down.get(asked.id) ?? asked) : asked;
     const earlier = before.get(app.id);
     const verdict = verdictOn(app, byName, unknown);
     // The end of the wait may cut the last question short, and must not hide what is known.
