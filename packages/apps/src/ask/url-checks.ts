@@ -116,5 +116,6 @@ export class UrlChecks {
     const nextMs = soonerMs === undefined ? nowMs + alignedDelayMs(periodMs, clock) : startMs + soonerMs;
     entry.dueMs = Math.min(entry.dueMs, Math.max(nextMs, nowMs + settleMs));
     onResult();
+    this.askDue();
   }
 }
