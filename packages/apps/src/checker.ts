@@ -1,22 +1,21 @@
 /** Checks all apps for as long as this node leads. */
-import { type App, type AppChange, overviewKey } from "@revoada/fabric";
+import type { App, AppChange, CatalogObject } from "@revoada/fabric";
 import { TaskFailures } from "@revoada/fabric/unstable/failures";
 import { Notifier, sleep, waitAtMost, whenAborted } from "@revoada/fabric/util";
-import { Informer, isDecodable } from "@revoada/workload/controller";
-import { addressPoolRef, readAddressPool } from "@revoada/workload/conventions";
+import { Informer, isDecodable, storedFault } from "@revoada/workload/controller";
 import { PodPaths } from "@revoada/workload/unstable/paths";
-import { listAt } from "@revoada/workload/unstable/programs";
+import { type Addresses, readAddresses } from "./ask/addresses.ts";
 import { UrlChecks } from "./ask/url-checks.ts";
 import { periodMs } from "./ask/url-log.ts";
-import { type Addresses, type Dispatch, Visitor } from "./ask/visitor.ts";
+import { type Dispatch, Visitor } from "./ask/visitor.ts";
 import { byName, describeApp } from "./describe.ts";
 import type { AppsHost } from "./host.ts";
+import { Changes } from "./judge/changes.ts";
 import { isFaulty, withChange } from "./judge/history.ts";
 import { isLost, Machines } from "./judge/machines.ts";
 import { AppTracker, type Moment } from "./judge/tracker.ts";
 import { Recorder } from "./recorder.ts";
 import type { Store } from "./store.ts";
-import { addressesOf, serviceKind } from "./survey/services.ts";
 import { type Survey, survey, type Surveyed, surveySelectors } from "./survey/survey.ts";
 
 /** Between two rounds. In a large cluster that keeps changing, rounds take a tenth of the time at most. */
@@ -25,6 +24,11 @@ const pause = { minMs: 500, factor: 10 };
 const sliceMs = 5;
 /** What gossip says of paths and addresses comes without an event. */
 const gossipMs = periodMs / 3;
+
+/** Other kinds are read field by field, and an app must not vanish because one of its objects is invalid. */
+function isUsable(object: CatalogObject): boolean {
+  return object.ref.kind === "Pod" ? storedFault(object) === undefined : isDecodable(object);
+}
 
 export interface CheckerOptions {
   readonly store: Store;
@@ -45,6 +49,7 @@ export class Checker {
   readonly #woken = new Notifier();
   readonly #judged = new Notifier();
   #survey: Survey | undefined;
+  #changes: Changes | undefined;
   #addresses: Addresses = { pool: [], used: new Map(), filtered: new Set() };
   #apps: readonly App[] | undefined;
   #isStale = true;
@@ -58,7 +63,7 @@ export class Checker {
     const visitor = new Visitor(host, options.dispatch);
     this.#host = host;
     this.#options = options;
-    this.#cache = new Informer(host, surveySelectors, undefined, isDecodable);
+    this.#cache = new Informer(host, surveySelectors, undefined, isUsable);
     this.#machines = new Machines(host.nodes, { node: host.node.name, atMs: options.startedMs });
     this.#urls = new UrlChecks({
       clock: host.clock,
@@ -158,7 +163,7 @@ export class Checker {
   /** Resolves with the time until the next one is due, if nothing happens. */
   async #round(recorder: Recorder): Promise<number> {
     const { clock, nodes } = this.#host;
-    if (this.#isStale || this.#survey === undefined) {
+    if (this.#isStale || this.#survey === undefined || this.#changes === undefined) {
       this.#isStale = false;
       const lost = new Set(
         nodes
@@ -167,16 +172,17 @@ export class Checker {
           .map(({ name }) => name),
       );
       this.#survey = await survey({ cache: this.#cache, lost, pause: () => this.#pause() }, this.#survey);
+      this.#changes = new Changes(this.#survey);
       this.#urls.update(this.#survey);
     }
-    const { apps, changedMs } = this.#survey;
+    const { apps } = this.#survey;
     const isServed = apps.values().some(({ urls, published }) => urls.length + published.length > 0);
-    if (isServed) this.#addresses = await this.#readAddresses();
+    if (isServed) this.#addresses = await readAddresses(this.#host, this.#cache);
     const nowMs = clock.wallMs();
     this.#machines.observe(nowMs);
     const moment: Moment = {
       nowMs,
-      changedMs,
+      changes: this.#changes,
       machines: this.#machines,
       addresses: this.#addresses.used,
       paths: new PodPaths(nodes.list(), nodes.formation()),
@@ -220,15 +226,6 @@ export class Checker {
     const tracker = new AppTracker(history, stored.length === 0 ? createdMs : nowMs);
     this.#trackers.set(id, tracker);
     return tracker;
-  }
-
-  async #readAddresses(): Promise<Addresses> {
-    const { addresses: pool } = readAddressPool(this.#cache.get(addressPoolRef)?.value);
-    const used = pool.length === 0 ? [] : ((await this.#host.service(overviewKey)?.addresses()) ?? []);
-    const filtered = this.#cache
-      .list(serviceKind)
-      .flatMap(({ value }) => (listAt(value, "spec", "loadBalancerSourceRanges").length > 0 ? addressesOf(value) : []));
-    return { pool, used: new Map(used.map((one) => [one.address, one])), filtered: new Set(filtered) };
   }
 
   #pause(): Promise<void> | undefined {

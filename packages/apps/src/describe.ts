@@ -17,7 +17,7 @@ export function unknownApp({ id, namespace, isProject }: Identity, ids: { has(id
 }
 
 function urlOf({ url, ingress, addresses }: Url, result: UrlResult | undefined): AppUrl {
-  const answer = result?.outcome.type === "unknown" ? undefined : result?.outcome.answer;
+  const answer = result?.outcome.answer;
   return {
     url,
     ingress: ingress.ref.name,

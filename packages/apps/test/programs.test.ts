@@ -162,3 +162,111 @@ test("a periodic Nomad job whose last launch has failed is failing, and its laun
   await world.pass(5);
   expect((await world.report()).apps).toMatchObject([{ name: "nomad:dump", namespace: "", state: "failing" }]);
 });
+
+test("an old pod that takes its time to stop beside a ready one is no fault", async () => {
+  const world = await plain();
+  await world.podOf("web", { ready: false }, { suffix: "old", metadata: { deletionTimestamp: world.now } });
+  await world.pass(300);
+  expect(await world.says()).toBe("running");
+});
+
+async function endRuns(world: World, exitCode: number, seconds: number): Promise<void> {
+  for (const restartCount of [1, 2, 3, 4]) {
+    const startedAt = world.now;
+    await world.pass(seconds);
+    await world.podOf("web", {
+      restartCount,
+      lastState: { terminated: { exitCode, startedAt, finishedAt: world.now } },
+    });
+  }
+  await world.pass(15);
+}
+
+test("a worker that exits with 0 every few minutes is running", async () => {
+  const world = await plain();
+  await endRuns(world, 0, 120);
+  expect(await world.says()).toBe("running");
+});
+
+test("a program that crashes every few minutes is failing, also under a new leader", async () => {
+  const world = await plain();
+  await endRuns(world, 1, 120);
+  world.change(() => (world.leader = "b"));
+  await world.pass(30);
+  expect(await world.says()).toBe("failing, pod: web exits with 1, again and again");
+});
+
+test("a Nomad job is running beside a pending poststop task, and failing without one of its groups", async () => {
+  const put = (world: World, kind: string, name: string, record: object) =>
+    world.put(
+      { group: "nomad.revoada.dev", kind, name },
+      { record: { Namespace: "default", JobID: "shop", ...record } },
+    );
+  const world = await World.start(async (one) => {
+    await put(one, "NomadJob", "shop", { ID: "shop", Type: "service", Status: "running", TaskGroups: [{ Count: 2 }] });
+    for (const name of ["web", "db"]) {
+      const TaskStates = { main: { State: "running" }, cleanup: { State: "pending" } };
+      await put(one, "NomadAllocation", name, { ClientStatus: "running", TaskStates });
+      const ownerReferences = [
+        { apiVersion: "nomad.revoada.dev/v1", uid: "1", kind: "NomadAllocation", name, controller: true },
+      ];
+      await one.put(
+        { kind: "Pod", name },
+        {
+          metadata: { ownerReferences },
+          spec: { nodeName: "c", containers: [{ name, image: "shop:2" }] },
+          status: { conditions: [{ type: "Ready", status: "True" }] },
+        },
+      );
+    }
+  });
+  expect(await world.says("nomad:shop")).toBe("running");
+  await put(world, "NomadAllocation", "db", { ClientStatus: "failed" });
+  await world.pass(12);
+  expect(await world.says("nomad:shop")).toBe("failing, pod: shop has a task that fails");
+});
+
+test("the service of a timer is failing from a failed run until one succeeds, and its runs commit nothing", async () => {
+  const unit = (world: World, name: string, active: string) =>
+    world.put({ group: "systemd.revoada.dev", kind: "Unit", name }, { status: { active, sub: "any" } });
+  const world = await World.start(async (one) => {
+    await unit(one, "dump.timer", "active");
+    await unit(one, "dump.service", "inactive");
+  });
+  for (const active of [
+    "activating",
+    "inactive",
+    "activating",
+    "failed",
+    "activating",
+    "failed",
+    "activating",
+    "inactive",
+  ]) {
+    await unit(world, "dump.service", active);
+    await world.pass(20);
+  }
+  const history = (await world.app("systemd:dump.service", { details: true }))?.history;
+  expect(history?.map(({ state }) => state)).toEqual(["running", "failing", "running"]);
+});
+
+test("a project that has long answered without a service blames another for an outage, which an update excuses", async () => {
+  const world = await project();
+  await world.podOf("db", crashing(1), inProject);
+  await world.pass(600);
+  world.proxy = () => ({ status: 503 });
+  const sinceMs = world.clock.wallMs();
+  await world.podOf("web", { ready: false }, { ...inProject, metadata: { creationTimestamp: world.now } });
+  await world.pass(20);
+  const app = await world.app("photos");
+  expect(app).toMatchObject({ state: "down", planned: "an update", fault: { message: "web runs, but is not ready" } });
+  expect(app?.sinceMs).toBeGreaterThanOrEqual(sinceMs);
+});
+
+test("a malformed pod does not stop the checks", async () => {
+  const world = await plain();
+  await world.put({ kind: "Pod", name: "odd" }, { metadata: { ownerReferences: 7 } });
+  await world.podOf("web", crashing(1));
+  await world.pass(7);
+  expect(await world.says()).toMatch(/^down/);
+});

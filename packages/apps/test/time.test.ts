@@ -125,3 +125,29 @@ test("an app that flaps for 40 days keeps 100 changes that cover 30 days, and no
   for (const atMs of outages.slice(-720)) expect(history.findLast((one) => one.atMs <= atMs)?.state).toBe("down");
   expect(history.at(-1)?.state).toBe("up");
 });
+
+test("neither a machine that was lost an hour ago nor an update elsewhere explains a crash", async () => {
+  const world = await web();
+  await world.podOf("web", {}, { node: "b", suffix: "left" });
+  world.change(() => (world.member("b").isAlive = false));
+  await world.pass(3_600);
+  await world.deployment("other", { namespace: "team" });
+  await world.podOf("other", {}, { namespace: "team", metadata: { creationTimestamp: world.now } });
+  world.proxy = () => ({ status: 503 });
+  await world.podOf("web", crashing(1));
+  await world.pass(10);
+  const app = await world.app("web");
+  expect([app?.fault, app?.planned]).toEqual([{ link: "pod", message: "web exits with 1" }, undefined]);
+});
+
+test("the update of a database in another namespace excuses an outage, also once it is ready again", async () => {
+  const world = await web();
+  const place = { namespace: "shared", metadata: { creationTimestamp: world.now } };
+  await world.deployment("db", { namespace: "shared" });
+  await world.podOf("db", { ready: false }, place);
+  world.proxy = () => ({ status: 500 });
+  await world.pass(60);
+  await world.podOf("db", {}, place);
+  await world.pass(30);
+  expect(await world.app("web")).toMatchObject({ state: "down", planned: "an update" });
+});

@@ -226,3 +226,35 @@ test("a question that asks gets the result of a new request, or unknown if that 
   world.proxy = () => ({ failure: "timeout" });
   expect(await world.app("web", { ask: "all", waitMs: 3_000 })).toMatchObject({ state: "unknown" });
 });
+
+test("a 400 is no proof of an answer, and an outage for an app that had another", async () => {
+  const world = await web();
+  world.proxy = () => ({ status: 400 });
+  await world.webApp("api");
+  await world.pass(60);
+  expect(await world.says()).toBe("down, pod: web answers 400");
+  expect(await world.app("api")).toMatchObject({ state: "running", unchecked: [expect.stringContaining("400")] });
+});
+
+test("a hundred apps behind a silent address are all down within 90 s", async () => {
+  const world = await World.start(async (one) => {
+    for (let count = 0; count < 100; count += 1) await one.webApp(`web${count}`);
+  });
+  await world.pass(36);
+  world.proxy = () => ({ failure: "unreachable" });
+  await world.pass(88);
+  expect(new Set((await world.report()).apps.map(({ state }) => state))).toEqual(new Set(["down"]));
+});
+
+test.for<[string, number, string]>([
+  ["203.0.113.0/24", 443, "running"],
+  ["192.0.2.0/24", 443, "down"],
+  ["203.0.113.0/24", 22, "down"],
+])("with source ranges %s on port %d, an app whose address is silent is %s", async ([range, port, state]) => {
+  const world = await web();
+  const spec = { loadBalancerSourceRanges: [range], ports: [{ port }] };
+  await world.service("proxy", spec, {}, { loadBalancer: { ingress: [{ ip: address }] } });
+  world.proxy = () => ({ failure: "unreachable" });
+  await world.pass(90);
+  expect(await world.app("web")).toMatchObject({ state });
+});

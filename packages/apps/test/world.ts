@@ -162,12 +162,14 @@ export class World {
   ) {
     const { namespace, node = "c", suffix = "1" } = more;
     const status = { name, image: "shop:2", ready: true, restartCount: 0, state: { running: {} }, ...container };
-    const ownerReferences = [{ kind: "ReplicaSet", name: `${name}-x`, controller: true }];
+    const ownerReferences = [
+      { apiVersion: "apps/v1", uid: "1", kind: "ReplicaSet", name: `${name}-x`, controller: true },
+    ];
     await this.put(
       { kind: "Pod", name: `${name}-${suffix}`, ...(namespace && { namespace }) },
       {
         metadata: { labels: { app: name, "pod-template-hash": "x" }, ownerReferences, ...more.metadata },
-        spec: { nodeName: node, containers: [{ name }] },
+        spec: { nodeName: node, containers: [{ name, image: "shop:2" }] },
         status: {
           phase: "Running",
           podIP: "10.244.2.5",

@@ -47,10 +47,10 @@ export function parseErrand(value: unknown): Errand {
   return errand;
 }
 
-function isWithin(address: string, cidrs: readonly (string | null)[]): boolean {
+export function isWithin(address: string, cidrs: readonly (string | null)[]): boolean {
   const subnets = new BlockList();
   for (const [base = "", bits] of cidrs.map((cidr) => cidr?.split("/") ?? []))
-    if (isIPv4(base)) subnets.addSubnet(base, Number(bits));
+    if (isIPv4(base) && /^([12]?\d|3[012])$/.test(bits ?? "")) subnets.addSubnet(base, Number(bits));
   return isIPv4(address) && subnets.check(address);
 }
 

@@ -1,26 +1,21 @@
 /** Visits a URL from the machines of the cluster. */
 import { isIP } from "node:net";
-import type { ClusterNode, OverviewAddress } from "@revoada/fabric";
+import type { ClusterNode } from "@revoada/fabric";
 import { ignore } from "@revoada/fabric/unstable/failures";
 import { hostOf, isRecord } from "@revoada/fabric/util";
 import { type AppsHost, isLimited, serviceName } from "../host.ts";
 import type { Url } from "../survey/urls.ts";
 import type { Reply, Request } from "../visit/request.ts";
 import { explainMs, type Outcome, visit } from "../visit/visit.ts";
+import type { Addresses } from "./addresses.ts";
 import type { Errand, Result } from "./sender.ts";
 import type { Sample } from "./url-log.ts";
 
 const maxAddresses = 3;
+/** For this long, other URLs take over the finding that their address is silent. Each would wait for its timeouts otherwise. */
+const sharedMs = 8_000;
 /** A cloud has its metadata there. */
 const linkLocal = /^(169\.254\.|fe[89ab].:)/i;
-
-/** The addresses of the cluster, beside those of its nodes. */
-export interface Addresses {
-  readonly pool: readonly string[];
-  readonly used: ReadonlyMap<string, OverviewAddress>;
-  /** Those of Services that admit only some clients. */
-  readonly filtered: ReadonlySet<string>;
-}
 
 /** Has a node send a request. Rejects if the node does not answer. */
 export type Dispatch = (node: ClusterNode, errand: Errand) => Promise<Result>;
@@ -40,17 +35,38 @@ function podReplyOf(reply: unknown): Reply | undefined {
 }
 
 export class Visitor {
-  readonly #host: Pick<AppsHost, "node" | "nodes" | "clock">;
+  readonly #host: Pick<AppsHost, "node" | "nodes" | "clock" | "logger">;
   readonly #dispatch: Dispatch;
+  /** By address and scheme. */
+  readonly #silences = new Map<string, { readonly url: string; readonly sample: Sample; readonly untilMs: number }>();
   #turn = 0;
 
-  constructor(host: Pick<AppsHost, "node" | "nodes" | "clock">, dispatch: Dispatch) {
+  constructor(host: Pick<AppsHost, "node" | "nodes" | "clock" | "logger">, dispatch: Dispatch) {
     this.#host = host;
     this.#dispatch = dispatch;
   }
 
   /** Never rejects. */
   async visit(url: Url, known: Addresses): Promise<Sample> {
+    const { clock } = this.#host;
+    const startMs = clock.monotonicMs();
+    for (const [key, { untilMs }] of this.#silences) if (untilMs <= startMs) this.#silences.delete(key);
+    const key = `${url.addresses.join()} ${url.target.isTls}`;
+    const silence = this.#silences.get(key);
+    if (silence !== undefined && silence.url !== url.key) return silence.sample;
+    const sample = await this.#visitAny(url, known).catch((error: unknown): Sample => {
+      this.#host.logger.warn("cannot ask an app", { url: url.url, error });
+      return { address: "", notes: [], outcome: { type: "unknown", why: "the request could not be made" } };
+    });
+    const { outcome } = sample;
+    const isSlow = outcome.type === "fails" && (outcome.failure === "unreachable" || outcome.failure === "timeout");
+    if (isSlow && outcome.fault.cause !== undefined)
+      this.#silences.set(key, { url: url.key, sample, untilMs: clock.monotonicMs() + sharedMs });
+    else if (outcome.type === "answers") this.#silences.delete(key);
+    return sample;
+  }
+
+  async #visitAny(url: Url, known: Addresses): Promise<Sample> {
     const members = this.#host.nodes.list();
     const isOwn = (address: string): boolean =>
       isIP(address) !== 0 &&
@@ -92,7 +108,7 @@ export class Visitor {
     };
     const askProgram = (): Promise<Reply | undefined> => this.#askProgram(url);
     const outcome = await visit({ ...url.target, address }, { askProxy, askProgram, nowMs: this.#host.clock.wallMs() });
-    if (isUnconnected(outcome) && filtered.has(address))
+    if (outcome.type === "fails" && outcome.failure === "unreachable" && filtered.has(address))
       return {
         address,
         notes: [],
@@ -121,7 +137,7 @@ export class Visitor {
     for (const node of askers) {
       const errand = { ...request, to: "proxy", ...(first !== undefined && { timeoutMs: explainMs }) } as const;
       const result = await this.#dispatch(node, errand).catch(ignore("the node is down, and another one asks"));
-      if (result?.reply === undefined) continue;
+      if (result === undefined || !isRecord(result.reply)) continue;
       const isConnected = "status" in result.reply || !["unreachable", "refused"].includes(result.reply.failure);
       // A node that translates the address itself does not test it.
       if (isConnected && (first?.isFromOutside !== true || result.isFromOutside === true)) return result;

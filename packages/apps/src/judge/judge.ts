@@ -21,6 +21,10 @@ export interface Verdict {
 export interface Evidence {
   /** Undefined until the URL was asked. */
   resultOf(url: Url): UrlResult | undefined;
+  /** True if the app was up when it last worked. */
+  readonly hasAnswered: boolean;
+  /** The ids of the programs that the app has answered without. */
+  readonly dispensable: ReadonlySet<string>;
   /** The floating addresses that are in use. */
   readonly addresses: ReadonlyMap<string, OverviewAddress>;
   readonly paths: Pick<PodPaths, "blameOf" | "delivers" | "dropsLocally" | "isPodAddress">;
@@ -44,7 +48,12 @@ function stoppedOf(parts: readonly Part[]): Trouble | undefined {
 }
 
 /** Why the program behind a URL fails: another of the app's programs, or a step that had to succeed before it. */
-function innermostOf({ parts }: Surveyed): Trouble | undefined {
+function innermostOf(app: Surveyed, { dispensable }: Evidence): Trouble | undefined {
+  const behind = new Set(app.urls.flatMap(({ backend }) => backend.parts.map(({ id }) => id)));
+  const rank = ({ id }: Part): number => Number(behind.has(id));
+  const parts = app.parts
+    .filter(({ id }) => behind.has(id) || !dispensable.has(id))
+    .toSorted((one, other) => rank(one) - rank(other));
   const failedStep = parts.find(({ program, state }) => program.kind === "Job" && state === "impaired")?.trouble;
   const unready = unreadyOf(parts);
   return unready?.type === "slow" ? (failedStep ?? unready) : unready;
@@ -71,6 +80,20 @@ function pathFault({ backend }: Published | Url, from: string | undefined, { pat
   return { link: "service", message, cause: "network" };
 }
 
+/** For a request that has decided nothing. */
+function doubtFinding(
+  { target }: Url,
+  { outcome, address, answeredMs }: UrlResult,
+  evidence: Evidence,
+): Finding | undefined {
+  const status = evidence.hasAnswered ? outcome.answer?.status : undefined;
+  const fault =
+    status === undefined
+      ? addressFault(address, evidence)
+      : ({ link: "pod", message: `${target.program} answers ${status}` } as const);
+  return fault && { trouble: waiting(fault), answeredMs };
+}
+
 function urlFinding(url: Url, app: Surveyed, evidence: Evidence): Finding | undefined {
   const { backend } = url;
   if (url.fault !== undefined) return { trouble: waiting(url.fault) };
@@ -78,11 +101,13 @@ function urlFinding(url: Url, app: Surveyed, evidence: Evidence): Finding | unde
   const outcome = result?.outcome;
   const hasNoPod =
     backend.parts.length > 0 && backend.parts.every(({ state }) => state === "unready" || state === "stopped");
-  const behind = backend.fault === undefined ? (hasNoPod ? innermostOf(app) : undefined) : waiting(backend.fault);
+  const behind =
+    backend.fault === undefined ? (hasNoPod ? innermostOf(app, evidence) : undefined) : waiting(backend.fault);
   if (result === undefined || outcome?.type !== "fails") {
     // A proxy can answer for a dead app: with a login, a redirect or a page of its own.
     const isProof = outcome?.type === "answers" && outcome.answer.status < 300 && result?.isCurrent === true;
-    return behind === undefined || isProof ? undefined : { trouble: behind };
+    if (behind !== undefined && !isProof) return { trouble: behind };
+    return result?.outcome.type === "unknown" ? doubtFinding(url, result, evidence) : undefined;
   }
   const { fault, failure } = outcome;
   const asked = { isTentative: !result.isRepeated, answeredMs: result.answeredMs };
@@ -93,7 +118,7 @@ function urlFinding(url: Url, app: Surveyed, evidence: Evidence): Finding | unde
   if (behind !== undefined) return { trouble: behind };
   if (fault.link === "proxy") return { ...asked, trouble: waiting(fault) };
   const path = pathFault(url, evidence.addresses.get(result.address)?.holder, evidence);
-  return { ...asked, trouble: innermostOf(app) ?? stoppedOf(app.parts) ?? waiting(path ?? fault) };
+  return { ...asked, trouble: innermostOf(app, evidence) ?? stoppedOf(app.parts) ?? waiting(path ?? fault) };
 }
 
 /** No connection is opened to a port that is not known to speak HTTP: servers ban clients for that. */
@@ -101,7 +126,10 @@ function publishedFault(published: Published, evidence: Evidence): AppFault | un
   const { service, backend, addresses, refusal } = published;
   if (areStopped(backend.parts)) return undefined;
   if (refusal !== undefined)
-    return { link: "address", message: `the Service ${service.ref.name} has no address: ${refusal}` };
+    return {
+      link: "address",
+      message: `the Service ${service.ref.name} has no address (${refusal}). To see why, run: revoada address list`,
+    };
   const [address = ""] = addresses;
   // An address without a ready pod may have no holder, and the pod says more.
   if (backend.fault === undefined && backend.endpoints.length === 0) return undefined;
@@ -159,7 +187,7 @@ export function judge(app: Surveyed, evidence: Evidence): Verdict {
   const answers = outcomes.some((outcome) => outcome?.type === "answers");
   const ofPorts = app.published.map((one) => publishedFault(one, evidence)).find(Boolean);
   // Without an answer, nothing shows that the app works without one of its programs.
-  const trouble = (answers || isUnserved ? undefined : innermostOf(app)) ?? (ofPorts && waiting(ofPorts));
+  const trouble = (answers || isUnserved ? undefined : innermostOf(app, evidence)) ?? (ofPorts && waiting(ofPorts));
   if (trouble !== undefined) return { state: answers ? "failing" : "down", trouble, unchecked };
   if (lesser !== undefined) return { state: "failing", trouble: lesser, unchecked };
   return { state: answers ? "up" : "running", unchecked };

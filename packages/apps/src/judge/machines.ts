@@ -35,7 +35,7 @@ export class Machines {
     return this.#away;
   }
 
-  /** The last time that a node announced its stop, or was back. */
+  /** The last time that a node announced its stop, or was back from one. */
   get restart(): { readonly node: string; readonly atMs: number } {
     return this.#restart;
   }
@@ -49,10 +49,12 @@ export class Machines {
       const isBack = generation > (this.#generations.get(name) ?? Infinity);
       this.#generations.set(name, generation);
       const isPlanned = facts.get(nodeProblemKeys.notReady) === shuttingDown || facts.get(restartingKey) === "1";
+      const wasLost = this.#away.get(name)?.isPlanned === false;
       const before = isBack ? undefined : this.#away.get(name);
       if (isPlanned || isLost(node))
         away.set(name, { sinceMs: before?.sinceMs ?? nowMs, isPlanned: isPlanned || before?.isPlanned === true });
-      if (isBack || (isPlanned && before?.isPlanned !== true)) this.#restart = { node: name, atMs: nowMs };
+      if ((isBack && !wasLost) || (isPlanned && before?.isPlanned !== true))
+        this.#restart = { node: name, atMs: nowMs };
     }
     this.#away = away;
   }

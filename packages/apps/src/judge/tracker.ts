@@ -2,6 +2,7 @@
 import type { App, AppChange, AppFault, AppState } from "@revoada/fabric";
 import type { Trouble } from "../survey/part.ts";
 import type { Surveyed } from "../survey/survey.ts";
+import type { Changes } from "./changes.ts";
 import { FailureLog } from "./failures.ts";
 import { isFaulty, withChange } from "./history.ts";
 import { type Evidence, judge, type Verdict } from "./judge.ts";
@@ -16,11 +17,10 @@ const plannedMs = 160_000;
 const causeMs = 60_000;
 const maxMessageLength = 240;
 
-export interface Moment extends Evidence {
+export interface Moment extends Omit<Evidence, "hasAnswered" | "dispensable"> {
   readonly nowMs: number;
   readonly machines: Pick<Machines, "away" | "restart">;
-  /** When a pod was last created or asked to stop. */
-  readonly changedMs: number;
+  readonly changes: Changes;
 }
 
 export type Standing = Pick<App, "state" | "sinceMs" | "fault" | "planned" | "unchecked" | "nodes">;
@@ -40,6 +40,7 @@ export class AppTracker {
   /** When it was created or started. Undefined once it has worked or failed. */
   #beganMs: number | undefined;
   #nodes: readonly string[] = [];
+  #dispensable: ReadonlySet<string> = new Set();
 
   constructor(history: readonly AppChange[], beganMs: number) {
     const last = history.findLast(({ state }) => state !== "unknown")?.state ?? "stopped";
@@ -50,7 +51,9 @@ export class AppTracker {
   observe(app: Surveyed, moment: Moment): void {
     const { nowMs } = moment;
     this.dueMs = Infinity;
-    const verdict = judge(this.#withFailures(app, nowMs), moment);
+    const judged = this.#withFailures(app, nowMs);
+    const hasAnswered = this.history.findLast(({ state }) => state === "up" || state === "running")?.state === "up";
+    const verdict = judge(judged, { ...moment, hasAnswered, dispensable: this.#dispensable });
     const { unchecked, trouble } = verdict;
     const own = app.parts.flatMap(({ nodes }) => nodes);
     const state = this.#isStarting(verdict, nowMs) ? "starting" : verdict.state;
@@ -58,12 +61,17 @@ export class AppTracker {
     this.#nodes = [...new Set([...this.#nodes, ...own])].toSorted();
     this.isSettled = state !== "unknown" && this.#hasLasted(state, verdict, nowMs);
     this.standing = { ...this.standing, unchecked, nodes: this.#nodes };
+    if (this.isSettled && state === "down" && this.#hasFailedLong(nowMs)) this.#beginOutage(verdict, nowMs);
     if (this.isSettled) this.#enter(state, trouble && this.#faultOf(trouble, moment), nowMs);
-    this.standing = { ...this.standing, planned: this.#excuse(moment) };
+    if (this.isSettled && state !== "down")
+      this.#dispensable = new Set(
+        this.#hasFailedLong(nowMs) ? judged.parts.flatMap((part) => (part.trouble ? part.id : [])) : [],
+      );
+    this.standing = { ...this.standing, planned: this.#excuse(app, moment) };
   }
 
   #withFailures(app: Surveyed, nowMs: number): Surveyed {
-    const wasFailing = this.standing.state === "unknown" && this.history.at(-1)?.state === "failing";
+    const wasFailing = this.standing.state === "unknown" && isFaulty(this.history.at(-1)?.state);
     const isFailing = wasFailing || this.standing.fault?.link === "job";
     for (const id of this.#failures.keys()) if (!app.parts.some((part) => part.id === id)) this.#failures.delete(id);
     const parts = app.parts.map((part) => {
@@ -113,9 +121,22 @@ export class AppTracker {
     return nowMs >= dueMs;
   }
 
-  /** When the outage began that the history ends with. */
+  /** True if visitors have been served beside a fault for so long that an outage is a new event. */
+  #hasFailedLong(nowMs: number): boolean {
+    const last = this.history.at(-1);
+    return last?.state === "failing" && nowMs - last.atMs >= plannedMs;
+  }
+
+  #beginOutage({ answeredMs }: Verdict, nowMs: number): void {
+    this.#streak = { isFaulty: true, sinceMs: nowMs };
+    this.#workedMs = answeredMs ?? nowMs;
+  }
+
+  /** When the fault began that the history ends with. */
   #storedFaultMs(): number | undefined {
-    return this.history[this.history.findLastIndex(({ state }) => !isFaulty(state)) + 1]?.atMs;
+    const isBefore = ({ state, atMs }: AppChange, index: number): boolean =>
+      !isFaulty(state) || (state === "failing" && (this.history[index + 1]?.atMs ?? 0) - atMs >= plannedMs);
+    return this.history[this.history.findLastIndex(isBefore) + 1]?.atMs;
   }
 
   #enter(state: AppState, fault: AppFault | undefined, nowMs: number): void {
@@ -131,10 +152,10 @@ export class AppTracker {
 
   #faultOf({ link, message, cause, type, needsMachine }: Trouble, { machines }: Moment): AppFault {
     const sinceMs = this.#streak?.sinceMs ?? 0;
-    const away = [...machines.away];
+    const away = [...machines.away].filter(([, absence]) => absence.sinceMs > sinceMs - causeMs);
     const [node] =
       away.find(([name]) => this.#nodes.includes(name) && link !== "certificate") ??
-      away.find(([, absence]) => needsMachine ?? (type !== "error" && Math.abs(sinceMs - absence.sinceMs) < causeMs)) ??
+      away.find(([, absence]) => needsMachine ?? (type !== "error" && absence.sinceMs < sinceMs + causeMs)) ??
       [];
     const isOfNode = node !== undefined && cause?.startsWith("node/") !== true;
     return {
@@ -144,15 +165,15 @@ export class AppTracker {
     };
   }
 
-  #excuse({ nowMs, machines: { away, restart }, changedMs }: Moment): string | undefined {
-    const { state, fault } = this.standing;
+  #excuse(app: Surveyed, { nowMs, machines: { away, restart }, changes }: Moment): string | undefined {
+    const { state, fault, planned } = this.standing;
     const endMs = this.#workedMs + plannedMs;
-    if (!isFaulty(state) || nowMs >= endMs) return undefined;
-    const node = fault?.cause?.replace(/^node\//, "") ?? "";
+    if (fault === undefined || !isFaulty(state) || nowMs >= endMs) return undefined;
+    const node = fault.cause?.replace(/^node\//, "") ?? "";
     if (away.get(node)?.isPlanned === false) return undefined;
     this.#wakeAt(endMs);
     if (restart.atMs >= this.#workedMs - causeMs) return `a restart of ${restart.node}`;
-    return changedMs >= this.#workedMs - causeMs ? "an update" : undefined;
+    return changes.latestMs(app, fault) >= this.#workedMs - causeMs ? "an update" : planned;
   }
 
   #wakeAt(dueMs: number): void {

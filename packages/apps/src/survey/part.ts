@@ -14,6 +14,9 @@ export interface Crashes {
   readonly count: number;
   /** How long the last run that crashed had lasted. */
   readonly ranMs?: number | undefined;
+  readonly endedMs?: number | undefined;
+  /** True if the last end was no failure. */
+  readonly isExpected?: boolean | undefined;
   /** Such as `exits with 1`. */
   readonly how: string;
 }
@@ -27,6 +30,8 @@ export interface Health {
   readonly crashes?: Crashes | undefined;
   /** Of a scheduled job whose last run has failed. */
   readonly failedRun?: { readonly atMs: number; readonly wasRetried: boolean; readonly how: string } | undefined;
+  /** True while a scheduled job runs whose face has forgotten the run before. */
+  readonly isUndecided?: boolean | undefined;
 }
 
 /** One program of an app. */
@@ -39,6 +44,8 @@ export interface Part extends Health {
   readonly isJob: boolean;
   /** Infinity if its face does not say. */
   readonly createdMs: number;
+  /** When one of its pods was last created, or asked to stop. */
+  readonly changedMs: number;
   /** Those of its pods. */
   readonly labels: Readonly<Record<string, string>>;
   readonly nodes: readonly string[];

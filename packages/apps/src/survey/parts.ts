@@ -12,8 +12,10 @@ import {
   type StoredProgram,
   textAt,
 } from "@revoada/workload/unstable/programs";
-import { healthOf, isReady, type Pod, type Subject } from "./health.ts";
+import { faceHealthOf } from "./face-health.ts";
+import { healthOf } from "./health.ts";
 import type { Part } from "./part.ts";
+import { isReady, type Pod, type Subject } from "./subject.ts";
 
 /** Those that `@revoada/compose` sets. */
 export const projectLabel = "compose.revoada.dev/project";
@@ -27,12 +29,6 @@ export interface Surroundings {
   readonly lost: ReadonlySet<string>;
   /** Lets other work run, if enough was done since the last time. */
   readonly pause: () => Promise<void> | undefined;
-}
-
-export interface Parts {
-  readonly parts: readonly Part[];
-  /** When a pod that is no job's was last created, or asked to stop. */
-  readonly changedMs: number;
 }
 
 const distinct = (texts: readonly string[]): readonly string[] => [...new Set(texts)].filter(Boolean).toSorted();
@@ -56,11 +52,12 @@ function partOf({ id, face, kind, namespace, name }: ProgramName, subject: Subje
   const specs = [at(template, "spec"), ...active.map(({ value }) => at(value, "spec"))];
   const claimNamespace = namespace || textAt(active[0]?.value, "metadata", "namespace") || "default";
   return {
-    ...healthOf(subject),
+    ...(faceHealthOf(subject) ?? healthOf(subject)),
     id,
     program: { face, kind, namespace, name, pods: active.slice(0, maxListedPods).map(({ row }) => row.id) },
     label,
-    isJob: ["Job", "CronJob"].includes(kind) || subject.launches.length > 0,
+    isJob: ["Job", "CronJob"].includes(kind) || subject.launches.length > 0 || subject.hasTimer,
+    changedMs: pods.reduce((latest, pod) => Math.max(latest, changedMsOf(pod)), 0),
     createdMs: createdMsOf(object ?? pods[0]?.value) || Infinity,
     labels: labelsOf(template ?? active[0]?.value),
     nodes: distinct(active.map(({ row }) => row.node)),
@@ -87,7 +84,7 @@ function changedMsOf({ value, isLost }: Pod): number {
   return (!isLost && stopMs - graceMs) || createdMsOf(value) || 0;
 }
 
-export async function readParts(surroundings: Surroundings): Promise<Parts> {
+export async function readParts(surroundings: Surroundings): Promise<readonly Part[]> {
   const { cache, pause } = surroundings;
   const groups = await podsByProgram(surroundings);
   const keyOf = ({ ref, value }: CatalogObject): string =>
@@ -99,6 +96,10 @@ export async function readParts(surroundings: Surroundings): Promise<Parts> {
     declared.map(({ row }) => row).filter(({ face, name }) => face === "nomad" && launchSuffix.test(name)),
     ({ id }) => id.replace(launchSuffix, ""),
   );
+  const timers = declared.filter(
+    ({ row }) => row.face === "systemd" && row.name.endsWith(".timer") && row.tone === "good",
+  );
+  const timed = new Set(timers.map(({ row }) => row.id.replace(/timer$/, "service")));
   for (const { row, ref } of declared.filter((one) => isLasting(one) || children.has(one.row.id))) {
     const object = cache.get(ref)?.value;
     if (textAt(object, "metadata", "deletionTimestamp") !== "") continue;
@@ -112,6 +113,7 @@ export async function readParts(surroundings: Surroundings): Promise<Parts> {
         pods: groups.get(row.id) ?? [],
         jobs: own,
         launches: children.get(row.id) ?? [],
+        hasTimer: timed.has(row.id),
       }),
     );
     await pause();
@@ -129,12 +131,17 @@ export async function readParts(surroundings: Surroundings): Promise<Parts> {
     const program = pods[0]?.row.program;
     if (program === undefined) continue;
     parts.push(
-      partOf(program, { row: undefined, object: undefined, label: program.name, pods, jobs: [], launches: [] }),
+      partOf(program, {
+        row: undefined,
+        object: undefined,
+        label: program.name,
+        pods,
+        jobs: [],
+        launches: [],
+        hasTimer: false,
+      }),
     );
     await pause();
   }
-  const changedMs = parts
-    .flatMap(({ id, isJob }) => (isJob ? [] : (groups.get(id) ?? [])))
-    .reduce((latest, pod) => Math.max(latest, changedMsOf(pod)), 0);
-  return { parts, changedMs };
+  return parts;
 }

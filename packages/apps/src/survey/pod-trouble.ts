@@ -6,6 +6,8 @@ import type { Crashes, Trouble } from "./part.ts";
 const pullErrors = new Set(["ErrImagePull", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull"]);
 /** The node's agent or runtime writes the messages of these. */
 const startErrors = new Set(["CreateContainerConfigError", "CreateContainerError", "RunContainerError"]);
+/** Some workers exit with 0 after a while, to be started afresh. */
+const minUsefulRunMs = 10_000;
 const aboutVolumes = /volume|claim|mount/i;
 
 function statusesOf(pod: unknown): readonly unknown[] {
@@ -38,8 +40,10 @@ export function crashesOf(pods: readonly unknown[]): Crashes | undefined {
   const worst = pods.flatMap(statusesOf).reduce((most, one) => (countOf(one) > countOf(most) ? one : most), undefined);
   const ended = lastEndOf(worst);
   if (ended === undefined) return { count: countOf(worst), how: "restarts" };
-  const ranMs = Date.parse(textAt(ended, "finishedAt")) - Date.parse(textAt(ended, "startedAt"));
-  return { count: countOf(worst), ranMs: Math.max(0, ranMs) || 0, how: howEnded(ended) };
+  const endedMs = Date.parse(textAt(ended, "finishedAt")) || 0;
+  const ranMs = Math.max(0, endedMs - Date.parse(textAt(ended, "startedAt"))) || 0;
+  const isExpected = numberAt(ended, "exitCode") === 0 && ranMs >= minUsefulRunMs;
+  return { count: countOf(worst), ranMs, endedMs, isExpected, how: howEnded(ended) };
 }
 
 function containerTrouble(container: unknown, subject: string): Trouble | undefined {
@@ -92,8 +96,6 @@ export function podTrouble(pod: unknown, label: string): Trouble {
     placementTrouble(pod, label) ??
     worstOf(statuses.filter((one) => at(one, "ready") !== true).map((one) => containerTrouble(one, subjectOf(one))));
   if (found !== undefined) return found;
-  if (textAt(pod, "metadata", "deletionTimestamp") !== "")
-    return { type: "wait", link: "pod", message: `${label} is being replaced` };
   const isRunning = textAt(pod, "status", "phase") === "Running";
   return {
     type: "slow",

@@ -30,7 +30,7 @@ export interface Published {
   readonly backend: Backend;
   /** Those of a load balancer. */
   readonly addresses: readonly string[];
-  /** Why a load balancer has no address, if its controller says so. */
+  /** Why a load balancer has no address, in one word. The message may name Services of other namespaces. */
   readonly refusal: string | undefined;
 }
 
@@ -98,7 +98,7 @@ export class Services {
       .map((service) => {
         const addresses = addressesOf(service.value);
         const conditions = addresses.length > 0 ? [] : listAt(service.value, "status", "conditions");
-        const refusal = conditions.map((one) => textAt(one, "message")).find(Boolean);
+        const refusal = conditions.map((one) => textAt(one, "reason")).find(Boolean);
         return { service, backend: this.backendOf(service.ref.namespace ?? "", service.ref.name), addresses, refusal };
       });
   }

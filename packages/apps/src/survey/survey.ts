@@ -28,8 +28,6 @@ export interface Surveyed extends Identity {
 
 export interface Survey {
   readonly apps: ReadonlyMap<string, Surveyed>;
-  /** When a pod that is no job's was last created, or asked to stop. */
-  readonly changedMs: number;
   /** The ids of the apps of each Ingress's URL and published Service, by its key. */
   readonly owners: ReadonlyMap<string, readonly string[]>;
 }
@@ -48,7 +46,7 @@ function identityOf({ program: { face, namespace, name }, labels }: Part): Ident
 
 /** `earlier` keeps an Ingress with its app after the Service between them was deleted or changed. */
 export async function survey(surroundings: Surroundings, earlier: Survey | undefined): Promise<Survey> {
-  const { parts, changedMs } = await readParts(surroundings);
+  const parts = await readParts(surroundings);
   const apps = new Map<string, Surveyed>();
   const owners = new Map<string, readonly string[]>();
   const appOf = ({ id, namespace, isProject }: Identity): Surveyed => {
@@ -91,5 +89,5 @@ export async function survey(surroundings: Surroundings, earlier: Survey | undef
   }
   // A project that `compose down` is removing has only Services for a moment.
   for (const [id, app] of apps) if (app.parts.length + app.urls.length === 0) apps.delete(id);
-  return { apps, changedMs, owners };
+  return { apps, owners };
 }

@@ -34,7 +34,7 @@ export interface Ways {
 export type Outcome =
   | { readonly type: "answers"; readonly answer: Answer }
   | { readonly type: "fails"; readonly fault: AppFault; readonly answer?: Answer; readonly failure?: Failure }
-  | { readonly type: "unknown"; readonly why: string };
+  | { readonly type: "unknown"; readonly why: string; readonly answer?: Answer };
 
 const isAnswer = (reply: Reply | undefined): reply is Answer => reply !== undefined && "status" in reply;
 
@@ -118,5 +118,12 @@ export async function visit(target: Target, ways: Ways): Promise<Outcome> {
   const message = isTls ? certificateFault(reply, target, ways.nowMs) : undefined;
   if (message !== undefined) return { type: "fails", fault: { link: "certificate", message }, answer: reply };
   if (reply.status >= 500) return { type: "fails", fault: await explain(reply, request, target, ways), answer: reply };
+  // Some APIs answer / so. Other apps do to every visitor, because they do not know the host's name or the proxy.
+  if (reply.status === 400 || reply.status === 421)
+    return {
+      type: "unknown",
+      why: `it answers ${reply.status}, which may be a refusal of its name or proxy`,
+      answer: reply,
+    };
   return reply.status === 404 ? judgeNotFound(reply, request, target, ways) : { type: "answers", answer: reply };
 }

@@ -1,5 +1,5 @@
 import type { Program, ProgramName, Tone } from "./rows.ts";
-import { at, entriesAt, listAt, ownerOf, sumOf, textAt } from "./fields.ts";
+import { at, entriesAt, listAt, numberAt, ownerOf, sumOf, textAt } from "./fields.ts";
 import { type Cache, type FaceReader, programName } from "./face-reader.ts";
 
 const group = "nomad.revoada.dev";
@@ -85,7 +85,11 @@ export const nomad: FaceReader = {
     if (allocation === undefined) return undefined;
     const tasks = entriesAt(allocation, "TaskStates").map(([, task]) => task);
     const state = textAt(allocation, "ClientStatus");
-    const held = tasks.find((task) => at(task, "Failed") === true || at(task, "State") === "pending");
+    // A poststop task is pending for as long as the others run.
+    const isStarting = tasks.every((task) => at(task, "State") !== "running");
+    const isHeld = (task: unknown): boolean =>
+      at(task, "State") === "pending" && (isStarting || (numberAt(task, "Restarts") ?? 0) > 0);
+    const held = tasks.find((task) => at(task, "Failed") === true || isHeld(task));
     return {
       program: jobOf(allocation),
       name: `${textAt(allocation, "Name")} ${textAt(allocation, "ID").slice(0, 8)}`,

@@ -1,0 +1,34 @@
+import { type OverviewAddress, overviewKey } from "@revoada/fabric";
+import { hostOf } from "@revoada/fabric/util";
+import { addressPoolRef, readAddressPool } from "@revoada/workload/conventions";
+import { at, type Cache, listAt, textAt } from "@revoada/workload/unstable/programs";
+import type { AppsHost } from "../host.ts";
+import { addressesOf, serviceKind } from "../survey/services.ts";
+import { isWithin } from "./sender.ts";
+
+/** The addresses of the cluster, beside those of its nodes. */
+export interface Addresses {
+  readonly pool: readonly string[];
+  readonly used: ReadonlyMap<string, OverviewAddress>;
+  /** Those at which the Service of port 80 or 443 does not admit all nodes. */
+  readonly filtered: ReadonlySet<string>;
+}
+
+export async function readAddresses(
+  { nodes, service }: Pick<AppsHost, "nodes" | "service">,
+  cache: Cache,
+): Promise<Addresses> {
+  const { addresses: pool } = readAddressPool(cache.get(addressPoolRef)?.value);
+  const used = pool.length === 0 ? [] : ((await service(overviewKey)?.addresses()) ?? []);
+  const keepsNodesOut = (value: unknown): boolean => {
+    const ranges = listAt(value, "spec", "loadBalancerSourceRanges").map((range) => textAt(range).trim());
+    const isWeb = listAt(value, "spec", "ports").some((one) => at(one, "port") === 80 || at(one, "port") === 443);
+    return (
+      isWeb &&
+      ranges.length > 0 &&
+      nodes.list().some(({ addresses }) => !addresses.some((one) => isWithin(hostOf(one), ranges)))
+    );
+  };
+  const filtered = cache.list(serviceKind).flatMap(({ value }) => (keepsNodesOut(value) ? addressesOf(value) : []));
+  return { pool, used: new Map(used.map((one) => [one.address, one])), filtered: new Set(filtered) };
+}

@@ -1,0 +1,30 @@
+/** Which updates can explain an app's fault. */
+import type { AppFault } from "@revoada/fabric";
+import type { Part } from "../survey/part.ts";
+import type { Survey, Surveyed } from "../survey/survey.ts";
+
+const latestOf = (parts: readonly Part[]): number =>
+  parts.reduce((latest, { changedMs, isJob }) => (isJob ? latest : Math.max(latest, changedMs)), 0);
+
+export class Changes {
+  readonly #byNamespace: ReadonlyMap<string, number>;
+  /** Of the programs that have no ready pod now, such as a database that several apps share. */
+  readonly #ofUnready: number;
+  /** Of the programs behind load balancers, as an ingress controller is. */
+  readonly #ofPublished: number;
+
+  constructor({ apps }: Survey) {
+    const all = [...apps.values()];
+    const parts = all.flatMap((app) => app.parts);
+    const groups = Map.groupBy(parts, ({ program }) => program.namespace);
+    this.#byNamespace = new Map(Array.from(groups, ([namespace, own]) => [namespace, latestOf(own)]));
+    this.#ofUnready = latestOf(parts.filter(({ state }) => state === "unready"));
+    this.#ofPublished = latestOf(all.flatMap((app) => (app.published.length > 0 ? app.parts : [])));
+  }
+
+  /** When a pod that the app may depend on was last created, or asked to stop. */
+  latestMs({ parts }: Surveyed, { link }: AppFault): number {
+    const near = parts.map(({ program }) => this.#byNamespace.get(program.namespace) ?? 0);
+    return Math.max(...near, this.#ofUnready, link === "proxy" || link === "address" ? this.#ofPublished : 0);
+  }
+}
