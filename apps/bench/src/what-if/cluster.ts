@@ -1,4 +1,4 @@
-import { writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { connectNode } from "@revoada/node";
@@ -16,6 +16,23 @@ function secondsOf({ name }: Program): string {
   return name.replace("app-", "10000");
 }
 
+/** Empty for a process or a group that has just ended. */
+function textOf(path: string): string {
+  try {
+    return readFileSync(path, "utf8");
+  } catch (error) {
+    if (existsSync(path)) throw error;
+    return "";
+  }
+}
+
+/** A paused pod keeps its processes, but does nothing. */
+function isFrozen({ pid }: Server, id: string): boolean {
+  const [, group] = /^0::(.*)$/m.exec(textOf(`/proc/${pid}/root/proc/${id}/cgroup`)) ?? [];
+  const roots = ["/sys/fs/cgroup", "/sys/fs/cgroup/unified"];
+  return group !== undefined && roots.some((root) => textOf(join(root, group, "cgroup.events")).includes("frozen 1"));
+}
+
 function isUnschedulable({ status }: Pod): boolean {
   return status?.conditions?.some((one) => one.type === "PodScheduled" && one.status === "False") === true;
 }
@@ -29,7 +46,10 @@ export class ObservedCluster extends StandbyCluster {
   running(programs: readonly Program[]): readonly Instance[] {
     return this.healthy.flatMap((server) =>
       programs.flatMap((program) =>
-        server.pidsOf("sleep", secondsOf(program)).map((id) => ({ id, machine: server.name, program: program.name })),
+        server
+          .pidsOf("sleep", secondsOf(program))
+          .filter((id) => !isFrozen(server, id))
+          .map((id) => ({ id, machine: server.name, program: program.name })),
       ),
     );
   }
