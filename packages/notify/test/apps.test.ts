@@ -188,6 +188,19 @@ describe("one cause", () => {
     ]);
   });
 
+  test("is one message, though the excuse of one app ends later, and another misses the proxy's address", async () => {
+    const world = await start("blog", "photos", "wiki");
+    world.setApp("blog", "down", noProxy);
+    world.setApp("photos", "down", {
+      ...fault("address", "no machine holds it", "address/192.0.2.1"),
+      planned: "an update",
+    });
+    world.setApp("wiki", "down", { planned: "an update" });
+    expect(await world.pass(80)).toEqual(["blog and photos are down"]);
+    world.setApp("photos", "down", noProxy);
+    expect(await world.pass(200)).toEqual([]);
+  });
+
   test("does not hide an app that stays down when the others recover", async () => {
     const world = await start("blog", "photos");
     world.setApp("blog", "down", noProxy);

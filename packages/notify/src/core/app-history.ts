@@ -62,6 +62,13 @@ export class AppHistory {
     return isKnown && this.#app?.planned === undefined ? this.#open?.fault : undefined;
   }
 
+  /** The fault that the app has now, if it is planned. */
+  get plannedFault(): Fault | undefined {
+    return this.#app?.planned === undefined || this.#app.state !== this.#open?.fault.state
+      ? undefined
+      : this.#open.fault;
+  }
+
   /** Since when it has worked, if it works now. */
   get wellSinceMs(): number | undefined {
     return this.#app?.state === "up" || this.#app?.state === "running" ? this.#wellSinceMs : undefined;

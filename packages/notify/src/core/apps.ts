@@ -30,6 +30,7 @@ export interface AppStatus {
   readonly reported: ReportedApp | undefined;
   /** Absent while it is planned. */
   readonly fault: Fault | undefined;
+  readonly plannedFault: Fault | undefined;
   /** A fault that the owner does not know of, and should by now. */
   readonly due: Fault | undefined;
   /** Present while it works. */
@@ -75,13 +76,13 @@ export class AppTracker {
       if (history === undefined) return [];
       const reported = byId.get(app.id);
       if (reported?.state === "failing") history.markFailingAt(reported.reportedMs);
-      const { fault, wellSinceMs } = history;
+      const { fault, plannedFault, wellSinceMs } = history;
       const isCovered = reported === undefined && before.some((one) => hasSameCause(one, fault));
       if (reported !== undefined || isCovered)
         history.markReported(reported?.state === "failing" ? ["failing"] : ["down", "failing"]);
       const hasRoom = reported !== undefined || before.length < maxReported;
       const due = hasRoom && !isCovered ? this.#dueFault(history, reported, notBeforeMs) : undefined;
-      return { app, reported, fault, due, wellSinceMs };
+      return { app, reported, fault, plannedFault, due, wellSinceMs };
     });
   }
 
@@ -158,9 +159,16 @@ function isWatched({ isMuted, state }: App): boolean {
   return !isMuted && state !== "stopped";
 }
 
+/** An address without a proxy loses its holder, so one break shows as either. Undefined for a lost node. */
+function sharedCauseOf({ cause }: Fault): string | undefined {
+  if (cause?.startsWith("node/") === true) return undefined;
+  return cause?.startsWith("address/") === true ? "proxy" : cause;
+}
+
 /** Not for a lost node, since its message must have named all that stays down. */
-function hasSameCause(reported: ReportedApp, fault: Fault | undefined): boolean {
-  if (fault?.cause === undefined || fault.cause !== reported.cause || fault.cause.startsWith("node/")) return false;
+function hasSameCause(reported: Fault, fault: Fault | undefined): boolean {
+  const cause = fault && sharedCauseOf(fault);
+  if (fault === undefined || cause === undefined || cause !== sharedCauseOf(reported)) return false;
   return Math.abs(fault.sinceMs - reported.sinceMs) <= sameCauseMs;
 }
 
@@ -169,8 +177,11 @@ function faultsToReport(statuses: readonly AppStatus[]): readonly NamedFault[] {
   const due = statuses.flatMap((one) => one.due ?? []);
   const cameWith = ({ cause, sinceMs }: Fault): boolean =>
     due.some((one) => (cause !== undefined && cause === one.cause) || Math.abs(sinceMs - one.sinceMs) <= togetherMs);
-  return statuses.flatMap(({ app, reported, fault, due: own }) => {
+  return statuses.flatMap(({ app, reported, fault, plannedFault, due: own }) => {
     if (own !== undefined) return { app, fault: own };
+    // Its excuse ends a moment later.
+    if (reported === undefined && plannedFault !== undefined && due.some((one) => hasSameCause(one, plannedFault)))
+      return { app, fault: plannedFault };
     return reported === undefined && fault !== undefined && cameWith(fault) ? { app, fault } : [];
   });
 }
