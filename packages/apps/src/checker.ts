@@ -1,10 +1,11 @@
 /** Checks all apps for as long as this node leads. */
 import type { App, AppChange, CatalogObject } from "@revoada/fabric";
 import { TaskFailures } from "@revoada/fabric/unstable/failures";
-import { Notifier, sleep, waitAtMost, whenAborted } from "@revoada/fabric/util";
+import { Notifier, sleep, sleepAligned, waitAtMost, whenAborted } from "@revoada/fabric/util";
 import { Informer, isDecodable, storedFault } from "@revoada/workload/controller";
 import { PodPaths } from "@revoada/workload/unstable/paths";
 import { type Addresses, readAddresses } from "./ask/addresses.ts";
+import { FullClaims } from "./ask/full-claims.ts";
 import { UrlChecks } from "./ask/url-checks.ts";
 import { periodMs } from "./ask/url-log.ts";
 import { type Dispatch, Visitor } from "./ask/visitor.ts";
@@ -45,6 +46,7 @@ export class Checker {
   readonly #cache: Informer;
   readonly #machines: Machines;
   readonly #urls: UrlChecks;
+  readonly #claims: FullClaims;
   readonly #trackers = new Map<string, AppTracker>();
   readonly #woken = new Notifier();
   readonly #judged = new Notifier();
@@ -65,6 +67,7 @@ export class Checker {
     this.#options = options;
     this.#cache = new Informer(host, surveySelectors, undefined, isUsable);
     this.#machines = new Machines(host.nodes, { node: host.node.name, atMs: options.startedMs });
+    this.#claims = new FullClaims(host);
     this.#urls = new UrlChecks({
       clock: host.clock,
       visit: (url) => visitor.visit(url, this.#addresses),
@@ -111,9 +114,13 @@ export class Checker {
   /** Rejects when the signal aborts. */
   async run(): Promise<void> {
     const { signal } = this.#host;
-    const recorder = new Recorder(this.#host, this.#options.store, await this.#options.store.records({ signal }));
+    const records = await this.#options.store.records({ signal });
+    const recorder = new Recorder(this.#host, this.#options.store, records);
     await this.#cache.synced();
-    await Promise.all([recorder.run(), this.#keepJudging(recorder)]);
+    // Otherwise an app that is failing for its volume would seem to have recovered.
+    const wasFailing = [...records.values()].some(({ changes }) => changes.at(-1)?.state === "failing");
+    if (wasFailing) await this.#claims.measure(new Set(this.#host.nodes.list().map(({ name }) => name)));
+    await Promise.all([recorder.run(), this.#keepJudging(recorder), this.#keepMeasuring()]);
   }
 
   async #until(condition: () => boolean, waitMs: number): Promise<void> {
@@ -126,6 +133,21 @@ export class Checker {
   #wake(): void {
     this.#isWoken = true;
     this.#woken.notify();
+  }
+
+  async #keepMeasuring(): Promise<void> {
+    const { signal } = this.#host;
+    const nodesWithClaims = (): readonly string[] =>
+      [...(this.#survey?.apps.values() ?? [])].flatMap(({ parts }) =>
+        parts.flatMap(({ claims, nodes }) => (claims.length > 0 ? nodes : [])),
+      );
+    for (;;) {
+      await this.#judged.until(() => nodesWithClaims().length > 0, signal);
+      await sleepAligned(periodMs, this.#host);
+      signal.throwIfAborted();
+      await this.#claims.measure(new Set(nodesWithClaims()));
+      this.#wake();
+    }
   }
 
   async #keepJudging(recorder: Recorder): Promise<void> {
@@ -187,6 +209,7 @@ export class Checker {
       addresses: this.#addresses.used,
       paths: new PodPaths(nodes.list(), nodes.formation()),
       resultOf: (url) => this.#urls.resultOf(url),
+      isFull: (claim, node) => this.#claims.isFull(claim, node),
     };
     const dueMs = Math.min(await this.#judgeAll(apps, moment, recorder), recorder.keepOnly(apps, nowMs));
     this.#urls.askDue();

@@ -72,13 +72,14 @@ describe("the first broken link is known within 90 s", () => {
   test.for<[string, (world: World) => unknown]>([
     [`address: ${address} accepts no connection on port 80`, replies({ failure: "unreachable" })],
     [
-      `address: no machine holds ${address}`,
+      `address: no machine holds ${address}. To see why, run: revoada address list`,
       (world) => (replies({ failure: "unreachable" })(world).floating = { address, users: [] }),
     ],
     [
       `address: no Service has the address ${address} any more`,
       (world) => (world.floating = { address: "192.0.2.101", users: [] }),
     ],
+    ["proxy: the ingress controller has no address any more", (world) => world.ingress("web", { ip: "" })],
     [`proxy: no proxy listens at ${address}:80`, replies({ failure: "refused" })],
     ["proxy: the proxy has no route to web.example.org/, and answers 404", replies(goNotFound)],
     [
@@ -257,4 +258,48 @@ test.for<[string, number, string]>([
   world.proxy = () => ({ failure: "unreachable" });
   await world.pass(90);
   expect(await world.app("web")).toMatchObject({ state });
+});
+
+test("an app whose volume is full is failing, also under a new leader, and down if it answers 500", async () => {
+  const world = await web();
+  const metricsWith = (availableBytes: number) =>
+    Object.entries({ capacity_bytes: 2 ** 30, available_bytes: availableBytes })
+      .map(
+        ([name, value]) => `kubelet_volume_stats_${name}{namespace="default",persistentvolumeclaim="data"} ${value}\n`,
+      )
+      .join("");
+  world.metrics = metricsWith(4096);
+  await world.pass(60);
+  expect(await world.says()).toBe("failing, volume: the volume data is full");
+  world.change(() => (world.leader = "b"));
+  await world.pass(15);
+  world.proxy = () => ({ status: 500 });
+  await world.pass(60);
+  expect(await world.says()).toBe("down, volume: the volume data is full");
+  Object.assign(world, { metrics: metricsWith(2 ** 29), proxy: () => ({ status: 200 }) });
+  await world.pass(50);
+  const history = (await world.app("web", { details: true }))?.history?.map(({ state }) => state);
+  expect([history?.slice(0, 3), history?.at(-1)]).toEqual([["up", "failing", "down"], "up"]);
+});
+
+test("an ingress controller that crashes has the cause of the apps behind it", async () => {
+  const world = await web();
+  await world.deployment("traefik");
+  await world.service("traefik", { type: "LoadBalancer" }, {}, { loadBalancer: { ingress: [{ ip: address }] } });
+  await world.podOf("traefik", crashing(1));
+  world.proxy = () => ({ failure: "refused" });
+  await world.pass(20);
+  expect((await world.report()).apps.map(({ fault }) => fault?.cause)).toEqual(["proxy", "proxy"]);
+});
+
+test("a crash stays the reason while the program starts again", async () => {
+  const world = await web();
+  Object.assign(world, { proxy: () => ({ status: 502 }), pod: () => ({ failure: "refused" }) });
+  await world.podOf("web", crashing(1));
+  await world.pass(60);
+  await world.podOf("web");
+  await world.pass(10);
+  expect(await world.says()).toBe("down, pod: web exits with 1");
+  await world.pass(15);
+  expect(await world.says()).toContain("does not listen");
 });

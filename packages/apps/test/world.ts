@@ -6,6 +6,7 @@ import {
   type ObjectValue,
   type OverviewAddress,
   overviewKey,
+  podAccessKey,
   type ResourceRef,
   silentLogger,
 } from "@revoada/fabric";
@@ -63,6 +64,8 @@ export class World {
   /** An hour ago. */
   readonly #created = new Date(this.clock.wallMs() - 3_600_000).toISOString();
   leader: string | undefined = "a";
+  /** What every node serves at `/metrics`. */
+  metrics = "";
   blindSinceMs: number | undefined;
   floating: OverviewAddress = { address, users: ["traefik/traefik"], holder: "a" };
   proxy: (errand: Errand, from: string) => Reply = () => ({ status: 200 });
@@ -147,7 +150,10 @@ export class World {
     name: string,
     { namespace, labels, ...more }: Place & { replicas?: number; metadata?: object } = {},
   ) {
-    const template = { metadata: { labels: { app: name, ...labels } }, spec: { containers: [{ name }] } };
+    const template = {
+      metadata: { labels: { app: name, ...labels } },
+      spec: { containers: [{ name }], volumes: [{ persistentVolumeClaim: { claimName: "data" } }] },
+    };
     await this.put(
       { kind: "Deployment", name, ...(namespace && { namespace }) },
       { metadata: { labels, ...more.metadata }, spec: { replicas: more.replicas ?? 1, template } },
@@ -237,16 +243,22 @@ export class World {
       quorumSinceMs: 0,
     });
     const logged = (...line: unknown[]) => void this.#errors.push(line);
+    const overview = { addresses: async () => [this.floating], backup: async () => undefined, volumes: async () => [] };
+    const open = async () => ({
+      receive: () => [{ channel: "stdout", bytes: Buffer.from(this.metrics) }],
+      [Symbol.asyncDispose]: async () => undefined,
+    });
+    const services = new Map<unknown, unknown>([
+      [overviewKey, overview],
+      [podAccessKey, { agents: { open } }],
+    ]);
     const host = {
       node: { id: name, name },
       clock: this.clock,
       signal: this.#end.signal,
       logger: { ...silentLogger, warn: logged, error: logged },
       objects: this.objects,
-      service: (key: unknown) =>
-        key === overviewKey
-          ? { addresses: async () => [this.floating], backup: async () => undefined, volumes: async () => [] }
-          : undefined,
+      service: (key: unknown) => services.get(key),
       cluster: {
         catalog: () => this.catalog,
         origin: () => ({ founding: true }),

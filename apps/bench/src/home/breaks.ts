@@ -158,7 +158,10 @@ export const breaks: readonly Break[] = [
     ),
   ),
   ofApp("lost-directory", deployment("podcasts"), loseDirectory),
-  ofApp("wrong-mount", deployment("calendar"), patchContainer("calendar", "volumeMounts/0/mountPath", "/date")),
+  {
+    ...ofApp("wrong-mount", deployment("calendar"), patchContainer("calendar", "volumeMounts/0/mountPath", "/date")),
+    invisible: "not seen: it answers 200, and no check knows its records",
+  },
   // Its configuration.
   ofApp("listens-on-loopback", project("wiki"), (home, app) => upWithVariable(home, app, '"LISTEN=127.0.0.1:8080"')),
   ofApp("deleted-secret", deployment("chat"), deleteSecret),

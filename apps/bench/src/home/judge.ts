@@ -54,9 +54,12 @@ function verdictAt({ verdicts }: Timeline, atMs: number): Verdict | undefined {
 }
 
 /** Since when the app has been listed as down, and never as anything else than that or not known. */
-function downSinceMs({ verdicts }: Timeline, atMs: number): number | undefined {
+function downSinceMs({ verdicts, visits }: Timeline, atMs: number): number | undefined {
+  // An app that serves its pages and refuses writes is failing.
+  const isReadable = visits.findLast(({ endedMs }) => endedMs <= atMs)?.failure?.startsWith("write") === true;
+  const agrees = (state: string): boolean => state === "down" || (isReadable && state === "failing");
   const known = verdicts.filter((verdict) => verdict.atMs <= atMs && verdict.state !== "unknown");
-  return known[known.findLastIndex(({ state }) => state !== "down") + 1]?.atMs;
+  return known[known.findLastIndex(({ state }) => !agrees(state)) + 1]?.atMs;
 }
 
 function recoveryFaults(name: string, timeline: Timeline, { repairedMs, endedMs }: Trial): readonly string[] {

@@ -1,9 +1,9 @@
 import { type OverviewAddress, overviewKey } from "@revoada/fabric";
 import { hostOf } from "@revoada/fabric/util";
 import { addressPoolRef, readAddressPool } from "@revoada/workload/conventions";
-import { at, type Cache, listAt, textAt } from "@revoada/workload/unstable/programs";
+import { type Cache, listAt, textAt } from "@revoada/workload/unstable/programs";
 import type { AppsHost } from "../host.ts";
-import { addressesOf, serviceKind } from "../survey/services.ts";
+import { addressesOf, isWeb, serviceKind } from "../survey/services.ts";
 import { isWithin } from "./sender.ts";
 
 /** The addresses of the cluster, beside those of its nodes. */
@@ -22,9 +22,8 @@ export async function readAddresses(
   const used = pool.length === 0 ? [] : ((await service(overviewKey)?.addresses()) ?? []);
   const keepsNodesOut = (value: unknown): boolean => {
     const ranges = listAt(value, "spec", "loadBalancerSourceRanges").map((range) => textAt(range).trim());
-    const isWeb = listAt(value, "spec", "ports").some((one) => at(one, "port") === 80 || at(one, "port") === 443);
     return (
-      isWeb &&
+      isWeb(value) &&
       ranges.length > 0 &&
       nodes.list().some(({ addresses }) => !addresses.some((one) => isWithin(hostOf(one), ranges)))
     );

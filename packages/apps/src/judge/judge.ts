@@ -21,6 +21,7 @@ export interface Verdict {
 export interface Evidence {
   /** Undefined until the URL was asked. */
   resultOf(url: Url): UrlResult | undefined;
+  isFull(claim: string, node: string): boolean;
   /** True if the app was up when it last worked. */
   readonly hasAnswered: boolean;
   /** The ids of the programs that the app has answered without. */
@@ -47,15 +48,27 @@ function stoppedOf(parts: readonly Part[]): Trouble | undefined {
   return stopped && waiting({ link: "pod", message: `${stopped.label} is stopped` });
 }
 
+function fullVolumeOf({ parts }: Surveyed, evidence: Evidence): Trouble | undefined {
+  const [claim] = parts.flatMap(({ claims, nodes }) =>
+    claims.filter((one) => nodes.some((node) => evidence.isFull(one, node))),
+  );
+  return claim === undefined
+    ? undefined
+    : { type: "error", link: "volume", message: `the volume ${claim.split("/")[1]} is full` };
+}
+
 /** Why the program behind a URL fails: another of the app's programs, or a step that had to succeed before it. */
-function innermostOf(app: Surveyed, { dispensable }: Evidence): Trouble | undefined {
+function innermostOf(app: Surveyed, evidence: Evidence): Trouble | undefined {
   const behind = new Set(app.urls.flatMap(({ backend }) => backend.parts.map(({ id }) => id)));
   const rank = ({ id }: Part): number => Number(behind.has(id));
   const parts = app.parts
-    .filter(({ id }) => behind.has(id) || !dispensable.has(id))
+    .filter(({ id }) => behind.has(id) || !evidence.dispensable.has(id))
     .toSorted((one, other) => rank(one) - rank(other));
   const failedStep = parts.find(({ program, state }) => program.kind === "Job" && state === "impaired")?.trouble;
   const unready = unreadyOf(parts);
+  const full = unready?.link === "pod" && unready.cause === undefined ? fullVolumeOf(app, evidence) : undefined;
+  if (unready !== undefined && full !== undefined)
+    return { ...full, message: `${unready.message}, and ${full.message}` };
   return unready?.type === "slow" ? (failedStep ?? unready) : unready;
 }
 
@@ -64,7 +77,7 @@ function addressFault(address: string, { addresses }: Evidence): AppFault | unde
   if (found === undefined || (found.holder !== undefined && found.isUnreachable !== true)) return undefined;
   const message =
     found.holder === undefined
-      ? `no machine holds ${address}${found.problem ? `: ${found.problem}` : ""}`
+      ? `no machine holds ${address}. To see why, run: revoada address list`
       : `${address} does not answer on ${found.holder}`;
   return { link: "address", message, cause: `address/${address}` };
 }
@@ -97,6 +110,10 @@ function doubtFinding(
 function urlFinding(url: Url, app: Surveyed, evidence: Evidence): Finding | undefined {
   const { backend } = url;
   if (url.fault !== undefined) return { trouble: waiting(url.fault) };
+  if (url.addresses.length === 0 && evidence.hasAnswered)
+    return {
+      trouble: waiting({ link: "proxy", message: "the ingress controller has no address any more", cause: "proxy" }),
+    };
   const result = evidence.resultOf(url);
   const outcome = result?.outcome;
   const hasNoPod =
@@ -118,7 +135,14 @@ function urlFinding(url: Url, app: Surveyed, evidence: Evidence): Finding | unde
   if (behind !== undefined) return { trouble: behind };
   if (fault.link === "proxy") return { ...asked, trouble: waiting(fault) };
   const path = pathFault(url, evidence.addresses.get(result.address)?.holder, evidence);
-  return { ...asked, trouble: innermostOf(app, evidence) ?? stoppedOf(app.parts) ?? waiting(path ?? fault) };
+  return {
+    ...asked,
+    trouble:
+      innermostOf(app, evidence) ??
+      stoppedOf(app.parts) ??
+      (path === undefined && fault.link === "pod" ? fullVolumeOf(app, evidence) : undefined) ??
+      waiting(path ?? fault),
+  };
 }
 
 /** No connection is opened to a port that is not known to speak HTTP: servers ban clients for that. */
@@ -165,6 +189,7 @@ function lesserTrouble(app: Surveyed, urls: readonly Url[], evidence: Evidence):
   const contested = urls.find(({ isContested }) => isContested);
   return (
     unreadyOf(app.parts) ??
+    fullVolumeOf(app, evidence) ??
     worstOf(app.parts.map(({ trouble }) => trouble)) ??
     (erratic && waiting({ ...erratic, message: `some requests fail: ${erratic.message}` })) ??
     (contested && waiting({ link: "proxy", message: `another Ingress also takes the requests for ${contested.url}` }))
@@ -188,7 +213,13 @@ export function judge(app: Surveyed, evidence: Evidence): Verdict {
   const ofPorts = app.published.map((one) => publishedFault(one, evidence)).find(Boolean);
   // Without an answer, nothing shows that the app works without one of its programs.
   const trouble = (answers || isUnserved ? undefined : innermostOf(app, evidence)) ?? (ofPorts && waiting(ofPorts));
-  if (trouble !== undefined) return { state: answers ? "failing" : "down", trouble, unchecked };
+  if (trouble !== undefined && answers) return { state: "failing", trouble, unchecked };
+  if (trouble !== undefined)
+    return {
+      state: "down",
+      trouble: app.isProxy ? { ...trouble, cause: trouble.cause ?? "proxy" } : trouble,
+      unchecked,
+    };
   if (lesser !== undefined) return { state: "failing", trouble: lesser, unchecked };
   return { state: answers ? "up" : "running", unchecked };
 }

@@ -15,6 +15,7 @@ const startMs = { slow: 10 * 60_000, wait: 60_000 };
 const plannedMs = 160_000;
 /** A change or a loss this long before a fault can have caused it. */
 const causeMs = 60_000;
+const restartMs = 20_000;
 const maxMessageLength = 240;
 
 export interface Moment extends Omit<Evidence, "hasAnswered" | "dispensable"> {
@@ -40,6 +41,7 @@ export class AppTracker {
   /** When it was created or started. Undefined once it has worked or failed. */
   #beganMs: number | undefined;
   #nodes: readonly string[] = [];
+  #lastError: { readonly trouble: Trouble; untilMs?: number } | undefined;
   #dispensable: ReadonlySet<string> = new Set();
 
   constructor(history: readonly AppChange[], beganMs: number) {
@@ -54,7 +56,8 @@ export class AppTracker {
     const judged = this.#withFailures(app, nowMs);
     const hasAnswered = this.history.findLast(({ state }) => state === "up" || state === "running")?.state === "up";
     const verdict = judge(judged, { ...moment, hasAnswered, dispensable: this.#dispensable });
-    const { unchecked, trouble } = verdict;
+    const { unchecked } = verdict;
+    const trouble = this.#steadied(verdict, nowMs);
     const own = app.parts.flatMap(({ nodes }) => nodes);
     const state = this.#isStarting(verdict, nowMs) ? "starting" : verdict.state;
     if (!isFaulty(state)) this.#nodes = [];
@@ -82,6 +85,19 @@ export class AppTracker {
       return judged;
     });
     return { ...app, parts };
+  }
+
+  /** Between two crashes a program starts and does not listen yet. The crash remains the reason. */
+  #steadied({ state, trouble }: Verdict, nowMs: number): Trouble | undefined {
+    if (state !== "down" || trouble === undefined) this.#lastError = undefined;
+    else if (trouble.type === "error" && trouble.cause === undefined) this.#lastError = { trouble };
+    const last = this.#lastError;
+    const isSymptom = trouble?.cause === undefined && (trouble?.link === "pod" || trouble?.link === "service");
+    if (last === undefined || last.trouble === trouble || !isSymptom) return trouble;
+    last.untilMs ??= nowMs + restartMs;
+    if (nowMs >= last.untilMs) return trouble;
+    this.#wakeAt(last.untilMs);
+    return last.trouble;
   }
 
   #isStarting({ state, trouble }: Verdict, nowMs: number): boolean {

@@ -40,6 +40,10 @@ export function addressesOf(object: unknown): readonly string[] {
     .filter(Boolean);
 }
 
+export function isWeb(service: unknown): boolean {
+  return listAt(service, "spec", "ports").some((one) => at(one, "port") === 80 || at(one, "port") === 443);
+}
+
 export function projectOf({ ref, value }: CatalogObject): string | undefined {
   return projectLabel in labelsOf(value) ? ref.namespace : undefined;
 }

@@ -4,7 +4,7 @@ import { addressPoolRef } from "@revoada/workload/conventions";
 import { programSelectors } from "@revoada/workload/unstable/programs";
 import type { Part } from "./part.ts";
 import { projectLabel, readParts, type Surroundings } from "./parts.ts";
-import { projectOf, type Published, serviceKind, Services, sliceKind } from "./services.ts";
+import { isWeb, projectOf, type Published, serviceKind, Services, sliceKind } from "./services.ts";
 import { classKind, ingressKind, type Url, Urls } from "./urls.ts";
 
 /** The objects that a survey reads. */
@@ -24,6 +24,8 @@ export interface Surveyed extends Identity {
   readonly parts: Part[];
   readonly urls: Url[];
   readonly published: Published[];
+  /** True if it serves the Ingresses of others. */
+  isProxy: boolean;
 }
 
 export interface Survey {
@@ -50,7 +52,7 @@ export async function survey(surroundings: Surroundings, earlier: Survey | undef
   const apps = new Map<string, Surveyed>();
   const owners = new Map<string, readonly string[]>();
   const appOf = ({ id, namespace, isProject }: Identity): Surveyed => {
-    const app = apps.get(id) ?? { id, namespace, isProject, parts: [], urls: [], published: [] };
+    const app = apps.get(id) ?? { id, namespace, isProject, parts: [], urls: [], published: [], isProxy: false };
     apps.set(id, app);
     return app;
   };
@@ -83,9 +85,13 @@ export async function survey(surroundings: Surroundings, earlier: Survey | undef
     for (const app of found) app.urls.push(url);
     await surroundings.pause();
   }
+  const proxied = new Set([...apps.values()].flatMap(({ urls }) => urls.flatMap(({ addresses }) => addresses)));
   for (const one of services.published()) {
     const { namespace, name } = one.service.ref;
-    for (const app of ownersOf(`${namespace}/${name}`, one.service, name, one.backend.parts)) app.published.push(one);
+    for (const app of ownersOf(`${namespace}/${name}`, one.service, name, one.backend.parts)) {
+      app.published.push(one);
+      app.isProxy ||= isWeb(one.service.value) && one.addresses.some((address) => proxied.has(address));
+    }
   }
   // A project that `compose down` is removing has only Services for a moment.
   for (const [id, app] of apps) if (app.parts.length + app.urls.length === 0) apps.delete(id);
