@@ -10,6 +10,7 @@ import {
   parseRepositoryOrder,
   parseRestoreOrder,
 } from "./core/orders.ts";
+import { holdersOf, type Whereabouts } from "./core/file-server.ts";
 import type {
   BackupOrder,
   BackupProgress,
@@ -115,8 +116,8 @@ class Service implements BackupService {
     if (settings === undefined) return undefined;
     const { location } = settings;
     if (!isDirectory(location)) return { location };
-    const holders = await Promise.all(this.#masters().map((node) => this.#locate(node, settings)));
-    return { location, holders: holders.filter((holder) => holder !== undefined) };
+    const answers = await Promise.all(this.#masters().map((node) => this.#locate(node, settings)));
+    return { location, holders: holdersOf(answers.filter((answer) => answer !== undefined)) };
   }
 
   async configure(
@@ -257,12 +258,16 @@ class Service implements BackupService {
   }
 
   /** Undefined if the node lacks the directory. One of an earlier release does not say what it is mounted from. */
-  async #locate(node: string, order: BackupSettings): Promise<{ node: string; server?: string } | undefined> {
+  async #locate(node: string, order: BackupSettings): Promise<Whereabouts | undefined> {
     const call = { signal: AbortSignal.timeout(locateMs) };
     const ask = (verb: string): Promise<unknown> => this.#node.ask(node, { verb, order }, call);
     return ask("locate")
-      .catch((error: unknown) => (isUnknownVerb(error) ? ask("probe") : Promise.reject(error)))
-      .then((server) => ({ node, ...(typeof server === "string" && { server }) }))
+      .then((server): Whereabouts => ({ node, ...(typeof server === "string" && { server }) }))
+      .catch(async (error: unknown) => {
+        if (!isUnknownVerb(error)) throw error;
+        await ask("probe");
+        return { node, isOfEarlierRelease: true };
+      })
       .catch(ignore("backup status says why a master cannot use the repository"));
   }
 

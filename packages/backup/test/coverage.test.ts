@@ -1,7 +1,7 @@
 import type { PersistentVolume, PersistentVolumeClaim } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { claimBackups } from "../src/core/coverage.ts";
-import { fileServerOf } from "../src/core/file-server.ts";
+import { fileServerOf, holdersOf } from "../src/core/file-server.ts";
 import type { BackupState } from "../src/core/types.ts";
 
 function covered(state: BackupState, annotations: Record<string, string> = {}) {
@@ -60,4 +60,14 @@ anna@attic:files /mnt/ssh fuse.sshfs rw 0 0
 [2001:db8::1]:/export /mnt/six nfs rw 0 0
 `;
   expect(fileServerOf(path, mounts)).toBe(server);
+});
+
+test("a master of an earlier release has the others' file server, and one that names none has its own disk", () => {
+  const earlier = { node: "a", isOfEarlierRelease: true };
+  expect(holdersOf([earlier, { node: "b", server: "nas" }, { node: "c" }])).toEqual([
+    { node: "a", server: "nas" },
+    { node: "b", server: "nas" },
+    { node: "c" },
+  ]);
+  expect(holdersOf([earlier])).toEqual([{ node: "a" }]);
 });
