@@ -1,3 +1,4 @@
+import { scheduledRuns } from "@revoada/face-nomad/controller";
 import { singletonGroupAnnotation } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { job, task } from "./support/jobs.ts";
@@ -123,4 +124,13 @@ test.each([
   ["cannot have canaries", withClaim({}, { Update: { Canary: 1 } })],
 ])("registration refuses a volume: %s", async (reason, spec) => {
   await expect((await cluster()).run(spec)).rejects.toThrow(reason);
+});
+
+test("the next launch of a periodic job is not tied to the node that has its claim now", async () => {
+  const nomad = await cluster();
+  await nomad.store(claim("data", {}, { "volume.kubernetes.io/selected-node": "b" }));
+  await nomad.run(withClaim({}, {}, { Type: "batch", Periodic: { Spec: "0 3 1 6 *" } }));
+  expect(await scheduledRuns(nomad.context)).toMatchObject([
+    { nodes: ["a", "b"], pod: { spec: { volumes: [{ persistentVolumeClaim: { claimName: "data" } }] } } },
+  ]);
 });

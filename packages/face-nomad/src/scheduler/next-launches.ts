@@ -7,19 +7,16 @@ import { isClaim } from "../job/volumes.ts";
 import { objectName } from "../names.ts";
 import type { Job } from "../state/records.ts";
 import type { State } from "../state/state.ts";
-import { claimFilter } from "./claims.ts";
 import { isInScope, isSchedulable, mismatch, taintAgainst } from "./placement.ts";
 import { claimVolumes } from "./pods.ts";
 
 function nextLaunch(state: State, job: Job, group: TaskGroup): ScheduledRun {
   const { Namespace: namespace, ID } = job;
-  const whyNoClaims = claimFilter(state, { namespace, group, slot: 0, replacedId: undefined });
+  // Claims tie it to no node here: a standby volume moves, and the prediction knows which volumes stay down.
   const nodes = state
     .all("nodes")
     .filter((node) => isSchedulable(node) && isInScope(job, node))
-    .filter(
-      (node) => (mismatch(job, group, node) ?? taintAgainst(group, node) ?? whyNoClaims(node.Name)) === undefined,
-    );
+    .filter((node) => (mismatch(job, group, node) ?? taintAgainst(group, node)) === undefined);
   const hostVolumes = Object.entries(group.Volumes).flatMap(([name, request]) => {
     const path = isClaim(request) ? undefined : own(nodes[0]?.HostVolumes ?? {}, request.Source)?.Path;
     return path === undefined ? [] : { name, hostPath: { path } };
