@@ -5,6 +5,11 @@ import { isKnownAs, type Server, serverIn } from "./servers.ts";
 
 const elsewhere = "keep the backups outside the cluster: revoada backup configure --repository LOCATION";
 
+/** Such as `s3.amazonaws.com` and `storage.googleapis.com`. Neither belongs to a machine that is called s3 or storage. */
+function isOfProvider(location: string): boolean {
+  return /^s3:(https:\/\/)?(s3|storage)(\.[\w-]+){2,}(\/|$)/.test(location);
+}
+
 /** Undefined for a directory, and for the locations that name a provider's bucket instead of a host. */
 export function serverOfRepository({ location }: OverviewRepository): Server | undefined {
   const [, rest] = /^(?:rest|s3|sftp):(.*)/.exec(location) ?? [];
@@ -25,7 +30,7 @@ export function lostRepository(repository: OverviewRepository, lost: readonly Cl
   const machineOf = (host: string | undefined): string | undefined =>
     lost.find((node) => host !== undefined && isKnownAs(node, host))?.name;
   const onDiskOf = (node: string): Outage => repositoryOutage(`the repository ${location} is only on node ${node}`);
-  const serving = machineOf(serverOfRepository(repository)?.host);
+  const serving = isOfProvider(location) ? undefined : machineOf(serverOfRepository(repository)?.host);
   if (serving !== undefined) return onDiskOf(serving);
   const isLost = (name: string): boolean => lost.some((node) => node.name === name);
   // A master that has it on its own disk serves those that mount it, under whatever name.

@@ -57,7 +57,7 @@ export function servicesAt(server: Server, { services, ingresses }: Entrances, i
 
 /** Reads `HOST[:PORT]` at the start of a text, after any scheme and user. */
 export function serverIn(text: string): Server | undefined {
-  const pattern = /^(?:\w*:?\/\/)?(?:[^@/]*@)?(?:\[([^\]]+)\]|([^:/]+))(?::(\d+)(?=\/|$))?/;
+  const pattern = /^(?:\w*:?\/\/)?(?:[^/]*@)?(?:\[([^\]]+)\]|([^:/]+))(?::(\d+)(?=\/|$))?/;
   const [, bracketed, plain, port] = pattern.exec(text) ?? [];
   const host = bracketed ?? plain;
   return host === undefined ? undefined : { host, port: port === undefined ? undefined : Number(port) };

@@ -176,6 +176,11 @@ test.for<readonly [string, OverviewRepository, string | undefined]>([
   ["that two have mounted", directory({ node: "a", server: "nas" }, { node: "b", server: "nas" }), undefined],
   ["at its name", { location: "sftp:anna@a.lan:/srv/backups" }, "only-repository"],
   ["at its address", { location: "rest:https://anna:***@192.0.2.1:8000/" }, "only-repository"],
+  [
+    "at its address, for a user with an @",
+    { location: "rest:https://anna@example.org:***@192.0.2.1/" },
+    "only-repository",
+  ],
   ["outside", { location: "s3:s3.example.com/a" }, undefined],
   ["at the Service of its program", { location: "s3:http://10.96.0.50/bucket" }, "only-repository"],
   ["at a node port of that Service", { location: "rest:http://192.0.2.2:30080/" }, "only-repository"],
@@ -221,4 +226,45 @@ test("a container that would be pulled from its registry leaves no doubt, and a 
   };
   expect(await summary({ image: "example.org/web:1" })).toBe("survives the loss of any one machine");
   expect(await summary({})).toBe("survives the loss of any one machine, with 1 doubt (revoada risk list)");
+});
+
+test("a provider's bucket is not on a machine that is called s3", async () => {
+  const cluster = await TestCluster.of(["s1", "s2", "s3"]);
+  const down = async (location: string) => downIn(await cluster.lose("s3", { repository: { location } }));
+  expect(await down("s3:s3.amazonaws.com/bucket")).toEqual([]);
+  expect(await down("s3:https://s3.example.org:9000/bucket")).toEqual(["backup/repository only-repository"]);
+});
+
+test("a pin is a part of the risk of a hostPath, but an accepted hostPath covers no lack of room", async () => {
+  const assessed = async (...objects: readonly object[]) => assess([await (await clusterWith(...objects)).lose("a")]);
+  for (const pin of [onA, { nodeName: "a" }])
+    expect((await assessed(app("web", mounting("/mnt/nas", {}, pin)))).findings).toHaveLength(1);
+  const large = { resources: { requests: { cpu: "3" } } };
+  const { pod, container } = mounting("/mnt/nas");
+  const web = app("web", { pod, container: { ...container, ...large } });
+  const accepted = new Map((await assessed(web)).findings.map(({ id, reasons }) => [id, reasons]));
+  const crowded = await assessed(web, ...["b", "c"].map((on) => app(on, { on, container: large })));
+  expect(reportOf(crowded, accepted).risks.filter(({ isAccepted }) => !isAccepted)).toMatchObject([
+    { id: "program/deployment/default/web", message: expect.stringContaining("Insufficient cpu") },
+  ]);
+});
+
+const onExport = (server: string) => ({ volumes: [{ name: "files", nfs: { server, path: "/" } }] });
+
+test("a program on another machine stays down with the program that serves its NFS volume", async () => {
+  const cluster = await clusterWith(app("files", { pod: onA }), app("web", { on: "b", pod: onExport("10.96.0.50") }));
+  await cluster.put(service("files"));
+  expect((await cluster.lose("a")).outages.at(-1)).toMatchObject({
+    id: "program/deployment/default/web",
+    causedBy: "program/deployment/default/files",
+  });
+});
+
+test("an NFS server that a pod gives by name is a doubt, and one at an outside address is none", async () => {
+  const doubts = async (server: string) =>
+    (await (await clusterWith(app("web", { pod: onExport(server) }))).lose("a")).doubts?.filter(({ message }) =>
+      message.includes("file server"),
+    );
+  expect(await doubts("nas.lan")).toHaveLength(1);
+  expect(await doubts("192.0.2.200")).toEqual([]);
 });

@@ -198,3 +198,18 @@ test("a standby volume that no pod uses now is judged as if one asked for it", a
   expect(await downWith("1m", copyOfAge(90_000))).toEqual(["volume/default/data needs-consent"]);
   expect(await downWith("0s", copyOfAge(5_000))).toEqual(["volume/default/data needs-consent"]);
 });
+
+test("a CronJob follows the standby volume that it shares with a program", async () => {
+  const cluster = await onStandby("1m");
+  const { template } = db.spec;
+  const job = { template: { spec: { ...template.spec, restartPolicy: "Never" } } };
+  const spec = { schedule: "0 3 1 6 *", jobTemplate: { spec: job } };
+  await cluster.put({
+    apiVersion: "batch/v1",
+    kind: "CronJob",
+    metadata: { name: "dump", namespace: "default" },
+    spec,
+  });
+  expect(downIn(await cluster.lose("a", copyOfAge(1_000)))).toEqual([]);
+  expect(downIn(await cluster.lose("a"))).toContain("program/cronjob/default/dump no-copy");
+});

@@ -3,6 +3,7 @@ import type { Snapshot } from "../snapshot.ts";
 import { forecastAddresses } from "./addresses.ts";
 import { type Baseline, baselineOf, type PlacedPod, type PredictOptions } from "./baseline.ts";
 import { DryRun } from "./dry-run.ts";
+import { forecastFileClients } from "./file-servers.ts";
 import { forecastIdlePrograms, type IdleProgram, idlePrograms } from "./idle-programs.ts";
 import { forecastIngresses } from "./ingresses.ts";
 import { forecastRepository } from "./inner-servers.ts";
@@ -58,6 +59,7 @@ async function predictLoss(
     ...ending.map((one) => forecastOf(one, last.has(one) ? "down" : "ends")),
   ];
   for (const one of last) outages.add("program", one.program, lostPath(outages, one) ?? onlyMachine(one), idsOf(one));
+  forecastFileClients(world, outages);
   forecastIdlePrograms(world, idle, outages);
   const addresses = forecastAddresses(world, quorum, outages);
   forecastIngresses(world, outages);

@@ -5,7 +5,7 @@ import type { ProgramForecast } from "../prediction.ts";
 import type { PlacedPod } from "./baseline.ts";
 import { whyDown } from "./causes.ts";
 import type { DryRun } from "./dry-run.ts";
-import { lostFileServer } from "./file-servers.ts";
+import { isOutsideAddress, lostFileServer } from "./file-servers.ts";
 import { pathIdsOf } from "./machine-paths.ts";
 import { memoryShortages } from "./memory.ts";
 import { activePod, type Move, type Replacement } from "./moves.ts";
@@ -39,7 +39,11 @@ export function failingInPlace(run: DryRun, hasQuorum: boolean): readonly Move[]
     .map((placed) => ({ ...placed, replacement: undefined }));
 }
 
-function noteDoubts({ unknowns, objects }: World, move: Move, { pod }: Replacement): void {
+function noteDoubts(world: World, move: Move, { pod }: Replacement): void {
+  const { unknowns, objects } = world;
+  for (const { nfs } of pod.spec.volumes ?? [])
+    if (nfs !== undefined && !isOutsideAddress(world, nfs.server))
+      unknowns.doubt(`whether the file server ${nfs.server} depends on the lost machine`, idsOf(move));
   if (runtimeOfPod(pod) === "process")
     unknowns.doubt("whether the other machines have the commands, users and files of the processes", idsOf(move));
   if (hasStickyDisk(move, objects))
@@ -67,14 +71,22 @@ export function lostPath(outages: Outages, placed: PlacedPod): Obstacle | undefi
   return outages.inherited(...pathIdsOf(placed.pod).filter((id) => outages.affects(id, podId)));
 }
 
+/** True if the program's own constraints keep it where it is. Nomad places a group by its host volumes. */
+function isPinned({ pod, program }: Move, { reason, cause }: Obstacle): boolean {
+  if (reason !== "not-replaced" && reason !== "unschedulable") return false;
+  const { nodeSelector = {}, affinity } = pod.spec;
+  const selectsNodes =
+    Object.keys(nodeSelector).some((label) => !/^kubernetes\.io\/(os|arch)$/.test(label)) ||
+    affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution !== undefined;
+  return selectsNodes || cause.includes("template names it") || program.face === "nomad";
+}
+
 function obstacleOf(run: DryRun, move: Move, outages: Outages): Obstacle {
-  const inherited =
-    outages.inherited("quorum", ...volumeIdsOf(move.pod)) ??
-    lostPath(outages, move) ??
-    lostFileServer(run.world, move.pod);
+  const inherited = outages.inherited("quorum", ...volumeIdsOf(move.pod)) ?? lostFileServer(run.world, move.pod);
   if (inherited !== undefined) return inherited;
   const obstacle = whyDown(run, move);
-  if (run.world.lost.has(move.node)) return obstacle;
+  // Who accepts a path because all machines mount it expects the program to move, so only a pin is a part of that risk.
+  if (run.world.lost.has(move.node)) return (isPinned(move, obstacle) && lostPath(outages, move)) || obstacle;
   return {
     ...obstacle,
     reason: "preempted",
@@ -87,7 +99,7 @@ export function forecastPrograms(run: DryRun, moves: readonly Move[], outages: O
   return moves.map((move) => {
     const { replacement } = move;
     // A pod that starts without its files does not count as back.
-    const flaw = replacement && (lostPath(outages, move) ?? shortages.get(move.uid));
+    const flaw = replacement && (shortages.get(move.uid) ?? lostPath(outages, move));
     if (replacement === undefined || flaw !== undefined) {
       outages.add("program", move.program, flaw ?? obstacleOf(run, move, outages), idsOf(move));
       return forecastOf(move, "down");

@@ -23,7 +23,7 @@ import { claimRefsOf } from "@revoada/workload/pods";
 import { whyVolumeStays } from "@revoada/workload/unstable/dry-run";
 import type { VolumeForecast } from "../prediction.ts";
 import type { DryRun } from "./dry-run.ts";
-import { servicesOf } from "./inner-servers.ts";
+import { isOutsideAddress } from "./file-servers.ts";
 import type { Move } from "./moves.ts";
 import type { Obstacle, Outages } from "./outages.ts";
 import type { World } from "./world.ts";
@@ -131,12 +131,6 @@ function standbyFate(
   return { reason: "needs-consent", cause, remedy: consentRemedy(wait, path) };
 }
 
-/** An NFS server at an address that is neither a node's nor a Service's is another machine. */
-function isServedFromOutside(world: World, volume: PersistentVolume | undefined): boolean {
-  const host = volume?.spec?.nfs?.server ?? "";
-  return /^[\d.]+$/.test(host) && servicesOf(world, { host }).length === 0;
-}
-
 function sharedFate(run: DryRun, { id, subject, volume }: AffectedVolume, users: readonly Move[]): Fate | undefined {
   const [unfenced] = users.flatMap(({ pod }) => whyVolumeStays(run.controllers.view, pod) ?? []);
   if (unfenced !== undefined)
@@ -146,7 +140,7 @@ function sharedFate(run: DryRun, { id, subject, volume }: AffectedVolume, users:
       remedy: `if a detach revokes a node's access, annotate its StorageClass with ${fencingAnnotation}=detach; otherwise use a standby volume`,
     };
   const [replacement] = users.flatMap((move) => move.replacement ?? []);
-  if (replacement !== undefined && !isServedFromOutside(run.world, volume))
+  if (replacement !== undefined && !isOutsideAddress(run.world, volume?.spec?.nfs?.server ?? ""))
     run.world.unknowns.doubt(`whether the storage behind ${subject} depends on the lost machine`, [id]);
   return replacement && { to: replacement.node, awayMs: replacement.startedMs, lostWritesMs: 0 };
 }
