@@ -32,7 +32,7 @@ test("an unknown job is refused in one line, before anything is fetched", () => 
   expect(done.status).toBe(2);
   expect(done.stdout).toBe("");
   expect(done.stderr).toBe(
-    'revoada: unknown job "stop", expected one of: start, test, verify, checks, add, pack, package, bundle\n',
+    'revoada: unknown job "stop", expected one of: start, test, verify, checks, torture, add, pack, package, bundle\n',
   );
 });
 

@@ -28,7 +28,7 @@ function textOf(path: string): string {
 
 /** A paused pod keeps its processes, but does nothing. */
 function isFrozen({ pid }: Server, id: string): boolean {
-  const [, group] = /^0::(.*)$/m.exec(textOf(`/proc/${pid}/root/proc/${id}/cgroup`)) ?? [];
+  const [, group] = /^0::(.*)$/m.exec(textOf(join("/proc", String(pid), "root", `proc/${id}/cgroup`))) ?? [];
   const roots = ["/sys/fs/cgroup", "/sys/fs/cgroup/unified"];
   return group !== undefined && roots.some((root) => textOf(join(root, group, "cgroup.events")).includes("frozen 1"));
 }
