@@ -9,6 +9,7 @@ import {
   parseDeleteOrder,
   parseRepositoryOrder,
   parseRestoreOrder,
+  withoutUser,
 } from "./core/orders.ts";
 import { holdersOf, type Whereabouts } from "./core/file-server.ts";
 import type {
@@ -115,7 +116,8 @@ class Service implements BackupService {
     const { settings } = await readBackupState(this.#host.catalog);
     if (settings === undefined) return undefined;
     const { location } = settings;
-    if (!isDirectory(location)) return { location };
+    // It goes into messages, and some servers take a token as the name of the user.
+    if (!isDirectory(location)) return { location: withoutUser(location) };
     const answers = await Promise.all(this.#masters().map((node) => this.#locate(node, settings)));
     return { location, holders: holdersOf(answers.filter((answer) => answer !== undefined)) };
   }

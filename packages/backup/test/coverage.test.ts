@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { claimBackups } from "../src/core/coverage.ts";
 import { fileServerOf, holdersOf } from "../src/core/file-server.ts";
 import type { BackupState } from "../src/core/types.ts";
+import { withoutUser } from "../src/core/orders.ts";
 
 function covered(state: BackupState, annotations: Record<string, string> = {}) {
   const metadata = { name: "data", namespace: "shop", uid: "claim" };
@@ -70,4 +71,8 @@ test("a master of an earlier release has the others' file server, and one that n
     { node: "c" },
   ]);
   expect(holdersOf([earlier])).toEqual([{ node: "a" }]);
+});
+
+test("a location for messages has no user, which may be a token", () => {
+  expect(withoutUser("rest:https://token@nas.lan:8000/a@b")).toBe("rest:https://nas.lan:8000/a@b");
 });

@@ -115,3 +115,8 @@ export function parseRestoreOrder(value: unknown): RestoreOrder {
     dryRun: fields.boolean("dryRun", false),
   }));
 }
+
+/** A location without what its URL has before the host. */
+export function withoutUser(location: string): string {
+  return location.replace(/\/\/[^/]*@/, "//");
+}
