@@ -201,6 +201,16 @@ describe("one cause", () => {
     expect(await world.pass(200)).toEqual([]);
   });
 
+  test("does not give a short outage the length of a long one", async () => {
+    const world = await start("blog", "photos");
+    world.setApp("blog", "down", noProxy);
+    await world.pass(60);
+    world.setApp("photos", "down", noProxy);
+    await world.pass(20);
+    for (const name of ["blog", "photos"]) world.setApp(name, "up");
+    expect(await world.pass(70)).toEqual([expect.stringContaining("answer again, after up to ")]);
+  });
+
   test("does not hide an app that stays down when the others recover", async () => {
     const world = await start("blog", "photos");
     world.setApp("blog", "down", noProxy);

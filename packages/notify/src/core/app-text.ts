@@ -90,7 +90,9 @@ function recoveryVerb({ app, was }: Recovery): Verb {
 
 function recoverySentence(recoveries: readonly Recovery[], maxNames: number): string {
   const [verb = hasRecovered, other] = new Set(recoveries.map(recoveryVerb));
-  const after = formatDuration(Math.max(...recoveries.map(({ sinceMs, untilMs }) => untilMs - sinceMs)));
+  const lengthsMs = recoveries.map(({ sinceMs, untilMs }) => untilMs - sinceMs);
+  const longestMs = Math.max(...lengthsMs);
+  const after = `${Math.min(...lengthsMs) < longestMs / 2 ? "up to " : ""}${formatDuration(longestMs)}`;
   return `${sentence(recoveries, other === undefined ? verb : hasRecovered, maxNames)}, after ${after}`;
 }
 
