@@ -74,6 +74,13 @@ test.for<[string, Moment, string, number, RegExp]>([
   ["has no node", [down("pod", "no node"), unscheduled], "unconfirmed", 30, /waiting +web: 0\/1 nodes/],
   ["waits for a person", [down("volume", "held"), unsound], "unconfirmed", 3, /waiting .*rm \/data/],
   ["has no address", [down("address", "it has no address")], "unconfirmed", 30, /waiting +it has no address/],
+  [
+    "answers beside a crashing service",
+    [{ state: "failing", urls: [{ url, ingress: "shop", status: 200 }] }, inState({ terminated: { exitCode: 1 } })],
+    "down",
+    90,
+    /a part of shop does not work/,
+  ],
   ["has no proxy", [down("proxy", "no proxy listens")], "down", 90, /down +no proxy listens/],
   ["still pulls its image", [down("pod", "starts"), pulling], "unconfirmed", 300, /not known to work yet: shop/],
   ["cannot be judged", [{ state: "unknown" }], "unconfirmed", 60, /shop +unknown/],

@@ -24,7 +24,7 @@ const styles: Readonly<Record<AppResult["result"], Style>> = {
   stopped: "dim",
   starting: "yellow",
   waiting: "yellow",
-  failing: "yellow",
+  failing: "red",
   unknown: "yellow",
   down: "red",
 };
@@ -36,7 +36,7 @@ export const waitFlags: readonly FlagSpec[] = [
 
 /** What a restore adds to its output. */
 export interface RestoreOutcome extends RestoredApps {
-  /** `restored`: an app has answered, and all others are ready or stopped; or no app has to run. `down`: an app is. `unconfirmed`: neither. */
+  /** `restored`: an app has answered, and all others are ready or stopped; or no app has to run. `down`: an app, or a part of one, is. `unconfirmed`: neither. */
   readonly outcome: "restored" | "unconfirmed" | "down";
 }
 
@@ -49,7 +49,7 @@ export function waitTimeoutOf(invocation: Invocation): number | undefined {
 export function outcomeOf(restored: RestoredApps): RestoreOutcome {
   const results = new Set(restored.apps.map(({ result }) => result).filter((result) => result !== "stopped"));
   if (restored.appsUnchecked !== undefined) return { outcome: "unconfirmed", ...restored };
-  if (results.has("down")) return { outcome: "down", ...restored };
+  if (results.has("down") || results.has("failing")) return { outcome: "down", ...restored };
   const hasAnswered = results.has("answering") && results.isSubsetOf(new Set(["answering", "ready"]));
   return { outcome: hasAnswered || results.size === 0 ? "restored" : "unconfirmed", ...restored };
 }
@@ -100,8 +100,9 @@ function conclusionOf({ outcome, apps, appsUnchecked }: RestoreOutcome): string 
   if (appsUnchecked !== undefined) return `the apps were not checked: ${appsUnchecked}`;
   const names = (...results: readonly AppResult["result"][]): string =>
     apps.flatMap(({ name, result }) => (results.includes(result) ? name : [])).join(", ");
-  if (outcome === "down") return `no answer from ${names("down")}`;
-  const unsure = names("starting", "waiting", "failing", "unknown");
+  if (outcome === "down")
+    return names("down") === "" ? `a part of ${names("failing")} does not work` : `no answer from ${names("down")}`;
+  const unsure = names("starting", "waiting", "unknown");
   return unsure === "" ? "the apps are ready, and none was asked" : `not known to work yet: ${unsure}`;
 }
 
