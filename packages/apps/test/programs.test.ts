@@ -270,3 +270,33 @@ test("a malformed pod does not stop the checks", async () => {
   await world.pass(7);
   expect(await world.says()).toMatch(/^down/);
 });
+
+test("a project does not recover for the moment in which its crashing database is ready", async () => {
+  const world = await project();
+  for (const [container, seconds] of [
+    [crashing(1), 20],
+    [{}, 3],
+    [crashing(1), 20],
+  ] as const) {
+    await world.podOf("db", container, inProject);
+    await world.pass(seconds);
+  }
+  expect((await world.app("photos", { details: true }))?.history).toMatchObject([
+    { state: "up" },
+    { state: "failing" },
+  ]);
+});
+
+test("a new app that takes minutes to listen after a long pull is excused for its start", async () => {
+  const world = await World.start(async () => undefined);
+  const metadata = { creationTimestamp: world.now };
+  world.proxy = () => ({ status: 503 });
+  await world.deployment("web", { metadata });
+  await world.podOf("web", waiting("ContainerCreating"), { metadata });
+  await world.service("web");
+  await world.ingress("web");
+  await world.pass(200);
+  await world.podOf("web", {}, { metadata });
+  await world.pass(130);
+  expect(await world.app("web")).toMatchObject({ state: "down", planned: "its start" });
+});

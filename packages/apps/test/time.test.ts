@@ -151,3 +151,37 @@ test("the update of a database in another namespace excuses an outage, also once
   await world.pass(30);
   expect(await world.app("web")).toMatchObject({ state: "down", planned: "an update" });
 });
+
+test("a crash half a minute after an update is not planned", async () => {
+  const world = await web();
+  const metadata = { creationTimestamp: world.now };
+  await world.podOf("web", {}, { metadata });
+  await world.pass(30);
+  world.proxy = () => ({ status: 503 });
+  await world.podOf("web", crashing(1), { metadata });
+  await world.pass(10);
+  const app = await world.app("web");
+  expect([app?.state, app?.planned]).toEqual(["down", undefined]);
+});
+
+test("an app that was down before the leader was lost is not blamed on that loss", async () => {
+  const world = await web();
+  world.proxy = () => ({ status: 500 });
+  await world.pass(200);
+  world.change(() => {
+    world.member("a").isAlive = false;
+    world.floating = { ...world.floating, holder: "c" };
+    world.leader = "b";
+  });
+  await world.pass(30);
+  expect((await world.app("web"))?.fault).toEqual({ link: "pod", message: "web answers 500" });
+});
+
+test("an app that fails a minute into the reboot of another machine is excused by it", async () => {
+  const world = await web();
+  world.change(() => world.member("b").facts.set(nodeProblemKeys.notReady, shuttingDown));
+  await world.pass(70);
+  world.proxy = () => ({ status: 500 });
+  await world.pass(60);
+  expect(await world.app("web")).toMatchObject({ state: "down", planned: "a restart of b" });
+});

@@ -303,3 +303,14 @@ test("a crash stays the reason while the program starts again", async () => {
   await world.pass(15);
   expect(await world.says()).toContain("does not listen");
 });
+
+test("a 404 for the path of an annotation is no answer", async () => {
+  const world = await web();
+  world.proxy = () => ({ status: 404, digest: "own" });
+  await world.ingress("web", { annotations: { "apps.revoada.dev/check": "/helth" } });
+  await world.pass(10);
+  expect(await world.app("web")).toMatchObject({
+    state: "running",
+    unchecked: [expect.stringContaining("no page /helth")],
+  });
+});

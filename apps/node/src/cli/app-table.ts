@@ -47,6 +47,12 @@ function faultOf({ fault, planned }: App): string {
   return fault === undefined ? "" : `${fault.link}: ${fault.message}${during}`;
 }
 
+/** The fault, or why a URL was not asked. */
+function noteOf(app: App): string {
+  const [why] = app.state === "running" && app.urls.length > 0 ? app.unchecked : [];
+  return why === undefined ? faultOf(app) : `not checked: ${why}`;
+}
+
 export function renderApps({ unknown, apps }: AppsReport, nowMs: number, paint: Paint): string {
   const head = unknown === undefined ? "" : `${paint("yellow", `not known: ${unknown}`)}\n`;
   if (apps.length === 0) return head || "no apps\n";
@@ -60,10 +66,10 @@ export function renderApps({ unknown, apps }: AppsReport, nowMs: number, paint: 
       spanOf(app.sinceMs, nowMs),
       backupOf(app.backup, nowMs),
       survivalWords[app.survival?.state ?? "unknown"],
-      faultOf(app),
+      noteOf(app),
     ];
   });
-  const hasFaults = apps.some(({ fault }) => fault !== undefined);
+  const hasFaults = apps.some((app) => noteOf(app) !== "");
   const headings = ["APP", "URL", "STATE", "SINCE", "BACKUP", "SURVIVES", hasFaults ? "BROKEN LINK" : ""];
   const notes = [
     ...(apps.some(({ state }) => state === "running") ? ["running: ready, but not asked"] : []),

@@ -108,6 +108,12 @@ export class Visitor {
     };
     const askProgram = (): Promise<Reply | undefined> => this.#askProgram(url);
     const outcome = await visit({ ...url.target, address }, { askProxy, askProgram, nowMs: this.#host.clock.wallMs() });
+    if (outcome.type === "answers" && outcome.answer.status === 404 && url.hasOwnPath)
+      return {
+        address,
+        notes: [],
+        outcome: { type: "unknown", why: `it has no page ${url.target.path}, which its annotation names` },
+      };
     if (outcome.type === "fails" && outcome.failure === "unreachable" && filtered.has(address))
       return {
         address,

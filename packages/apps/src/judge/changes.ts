@@ -3,12 +3,15 @@ import type { AppFault } from "@revoada/fabric";
 import type { Part } from "../survey/part.ts";
 import type { Survey, Surveyed } from "../survey/survey.ts";
 
+/** An app may go on answering for a while without its database. */
+const laggingMs = 60_000;
+
 const latestOf = (parts: readonly Part[]): number =>
   parts.reduce((latest, { changedMs, isJob }) => (isJob ? latest : Math.max(latest, changedMs)), 0);
 
 export class Changes {
   readonly #byNamespace: ReadonlyMap<string, number>;
-  /** Of the programs that have no ready pod now, such as a database that several apps share. */
+  /** Of the programs that are starting now, such as a database that several apps share. */
   readonly #ofUnready: number;
   /** Of the programs behind load balancers, as an ingress controller is. */
   readonly #ofPublished: number;
@@ -18,7 +21,8 @@ export class Changes {
     const parts = all.flatMap((app) => app.parts);
     const groups = Map.groupBy(parts, ({ program }) => program.namespace);
     this.#byNamespace = new Map(Array.from(groups, ([namespace, own]) => [namespace, latestOf(own)]));
-    this.#ofUnready = latestOf(parts.filter(({ state }) => state === "unready"));
+    this.#ofUnready =
+      latestOf(parts.filter(({ state, trouble }) => state === "unready" && trouble?.type !== "error")) + laggingMs;
     this.#ofPublished = latestOf(all.flatMap((app) => (app.published.length > 0 ? app.parts : [])));
   }
 

@@ -13,7 +13,9 @@ const lastingMs: Partial<Record<AppState, number>> = { down: 5_000, failing: 10_
 const startMs = { slow: 10 * 60_000, wait: 60_000 };
 /** From the last time that the app worked. A message then still arrives within three minutes. */
 const plannedMs = 160_000;
-/** A change or a loss this long before a fault can have caused it. */
+/** An app that has worked for this long after a change has got through it. */
+const changeMs = 15_000;
+/** The loss of a machine this long before a fault can have caused it. */
 const causeMs = 60_000;
 const restartMs = 20_000;
 const maxMessageLength = 240;
@@ -38,7 +40,7 @@ export class AppTracker {
   #streak: { readonly isFaulty: boolean; readonly sinceMs: number } | undefined;
   /** The last time that it worked, or was on its way. */
   #workedMs = 0;
-  /** When it was created or started. Undefined once it has worked or failed. */
+  /** When it was created or started. Undefined once it has worked. */
   #beganMs: number | undefined;
   #nodes: readonly string[] = [];
   #lastError: { readonly trouble: Trouble; untilMs?: number } | undefined;
@@ -103,10 +105,7 @@ export class AppTracker {
   #isStarting({ state, trouble }: Verdict, nowMs: number): boolean {
     if (state === "stopped") this.#beganMs = Infinity;
     if (state === "stopped" || state === "unknown" || this.#beganMs === undefined) return false;
-    if (isFaulty(this.standing.state)) {
-      this.#beganMs = undefined;
-      return false;
-    }
+    if (isFaulty(this.standing.state) && trouble !== undefined) return false;
     this.#beganMs = Math.min(this.#beganMs, nowMs);
     if (trouble?.type === "slow") this.#workedMs = nowMs;
     const limitMs = Math.min(this.#beganMs + startMs.slow, Math.max(this.#beganMs, this.#workedMs) + startMs.wait);
@@ -131,8 +130,9 @@ export class AppTracker {
         this.#workedMs = answeredMs ?? this.#storedFaultMs() ?? nowMs;
     }
     if (isTentative === true && faulty && shown !== state) return false;
-    const needsTime = faulty ? !isFaulty(shown) : isFaulty(shown);
-    const dueMs = this.#streak.sinceMs + (needsTime ? (lastingMs[state] ?? 0) : 0);
+    // An answer is no news for an app that was failing: what counts is that its program stays ready.
+    const waitMs = lastingMs[state === "up" && shown === "failing" ? "running" : state] ?? 0;
+    const dueMs = this.#streak.sinceMs + (faulty === isFaulty(shown) ? 0 : waitMs);
     if (nowMs < dueMs) this.#wakeAt(dueMs);
     return nowMs >= dueMs;
   }
@@ -167,7 +167,8 @@ export class AppTracker {
   }
 
   #faultOf({ link, message, cause, type, needsMachine }: Trouble, { machines }: Moment): AppFault {
-    const sinceMs = this.#streak?.sinceMs ?? 0;
+    // A new leader sees an old fault and the loss of the last leader begin together.
+    const sinceMs = Math.min(this.#streak?.sinceMs ?? 0, this.#storedFaultMs() ?? Infinity);
     const away = [...machines.away].filter(([, absence]) => absence.sinceMs > sinceMs - causeMs);
     const [node] =
       away.find(([name]) => this.#nodes.includes(name) && link !== "certificate") ??
@@ -188,8 +189,10 @@ export class AppTracker {
     const node = fault.cause?.replace(/^node\//, "") ?? "";
     if (away.get(node)?.isPlanned === false) return undefined;
     this.#wakeAt(endMs);
-    if (restart.atMs >= this.#workedMs - causeMs) return `a restart of ${restart.node}`;
-    return changes.latestMs(app, fault) >= this.#workedMs - causeMs ? "an update" : planned;
+    if (this.#beganMs !== undefined) return "its start";
+    const isUnderWay = away.get(restart.node)?.isPlanned === true;
+    if (restart.atMs >= this.#workedMs - (isUnderWay ? plannedMs : changeMs)) return `a restart of ${restart.node}`;
+    return changes.latestMs(app, fault) >= this.#workedMs - changeMs ? "an update" : planned;
   }
 
   #wakeAt(dueMs: number): void {

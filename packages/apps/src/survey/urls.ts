@@ -26,6 +26,8 @@ export interface Url {
   readonly skip?: string | undefined;
   /** True if an annotation says that it is not to be judged. */
   readonly isOff: boolean;
+  /** True if an annotation names the path. */
+  readonly hasOwnPath: boolean;
   /** True if another Ingress sends its visitors elsewhere. */
   readonly isContested: boolean;
 }
@@ -117,6 +119,7 @@ export class Urls {
       fault: this.#controllerFault(ingress),
       skip: skipOf(route, asked),
       isOff: asked === "off",
+      hasOwnPath: asked !== "" && asked !== path,
       isContested:
         this.#rivals.get(matchOf(route))?.some((other) => other.ingress !== ingress && leadsElsewhere(other)) === true,
     };

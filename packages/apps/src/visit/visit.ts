@@ -78,9 +78,10 @@ async function explain(reply: Reply, request: Request, target: Target, ways: Way
   if (fault !== undefined) return fault;
   const symptom = isAnswer(reply) ? `answers ${reply.status}` : `does not answer within ${answerMs / 1000} s`;
   const isOfGateway = !isAnswer(reply) || [502, 503, 504].includes(reply.status);
-  return own !== undefined && isOfGateway
-    ? { link: "service", message: `the proxy does not reach ${program}, and ${symptom}` }
-    : { link: "pod", message: `${program} ${symptom}` };
+  if (!isOfGateway) return { link: "pod", message: `${program} ${symptom}` };
+  return own === undefined
+    ? { link: "pod", message: `the proxy ${symptom} for ${program}` }
+    : { link: "service", message: `the proxy does not reach ${program}, and ${symptom}` };
 }
 
 /** An app's own 404 can be the proxy's byte for byte: both may use Go's library. */

@@ -70,7 +70,11 @@ const showCommand: CommandSpec = {
     const [name = ""] = invocation.arguments;
     const report = await read(invocation, node);
     const { apps, unknown } = report;
-    const app = apps.find(({ id }) => id === name) ?? apps.find((one) => one.name === name);
+    const app =
+      apps.find(({ id }) => id === name) ??
+      apps.find((one) => one.name === name) ??
+      // Incidents name a service as PROJECT/SERVICE.
+      apps.find(({ id, isProject }) => isProject && name.startsWith(`${id}/`));
     if (app === undefined && unknown !== undefined)
       throw new FabricError("RAFT_LAGGING", `the apps are not known: ${unknown}`, { retryable: true });
     if (app === undefined)
