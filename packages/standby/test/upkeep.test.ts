@@ -69,6 +69,26 @@ test("a compaction that keeps failing is tried ever more rarely", async () => {
   expect(next).toHaveBeenCalledTimes(6);
 });
 
+test("a compaction that has failed on a full volume is tried again once files are deleted", async () => {
+  const next = vi.fn<() => Promise<never>>().mockRejectedValue(new Error("No space left on device"));
+  let fileBytes = gibibyte;
+  const compact = () => ({ [Symbol.asyncIterator]: () => ({ next }) });
+  const { context, pass } = wastefulPool({ pool: { compact, usedBytes: async () => fileBytes } });
+  const space = new PrimarySpace({ ...context, node: { ...context.node, tellController: () => undefined } });
+  const look = async (minutes: number) => {
+    for (let minute = 0; minute < minutes; minute += 1) {
+      space.noteChange();
+      await space.isShort();
+      await pass(minuteMs);
+    }
+  };
+  await look(40);
+  next.mockClear();
+  fileBytes = mebibyte;
+  await look(3);
+  expect(next).toHaveBeenCalledTimes(1);
+});
+
 test("copies that keep failing do not wait for one long scrub after another", async () => {
   const scrub = vi.fn<() => Promise<void>>();
   const { context, pass } = wastefulPool({ inspector: { scrub } });

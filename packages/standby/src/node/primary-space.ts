@@ -126,6 +126,8 @@ export class PrimarySpace {
       const tookMs = node.clock.monotonicMs() - startedMs;
       this.#measureAfterMs = startedMs + Math.max(measuring.minPauseMs, tookMs / measuring.share);
     }
+    // A pass that failed for lack of room is a health problem until the next one.
+    if (wasNearlyFull && !isNearlyFull()) this.#compactAfterMs = Number.NEGATIVE_INFINITY;
     if (isNearlyFull() !== wasNearlyFull) node.tellController(record().id);
   }
 
