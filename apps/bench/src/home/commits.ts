@@ -17,6 +17,7 @@ export interface Commits {
 function routineCauseOf(payload: Buffer): string | undefined {
   if (payload.length === envelopeBytes) return "comparisons of the replicas";
   if (payload[envelopeBytes + 2] === compactionKind) return "compactions";
+  if (payload.includes("kube-node-lease")) return "the Leases of Nodes";
   return payload.includes("StandbyVolume") ? "standby copies" : undefined;
 }
 
