@@ -84,6 +84,12 @@ const settings: Record<string, Setting> = {
     after: "kubectl --as anna -n team run root --image none --privileged 2>&1 || true",
     output: /violates PodSecurity/,
   },
+  "apps.md": {
+    before: `${solo} --face kubernetes; revoada kubeconfig >kubeconfig; export KUBECONFIG=kubeconfig
+      kubectl create ingress shop --rule 'shop.example.org/*=shop:80'`,
+    after: "eventually sh -c 'revoada apps | grep off'",
+    output: /^shop .* running .*its check is turned off/m,
+  },
   "audit.md": { before: solo, output: /token\.create +ok[^]*result +verified/ },
   "backups.md": {
     before: `mount -t tmpfs mnt /mnt; ${solo}`,
