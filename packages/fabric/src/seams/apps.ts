@@ -4,8 +4,8 @@ import { type ServiceKey, serviceKey } from "./service-key.ts";
  * - `up`: it answered at each of its URLs.
  * - `running`: its programs are ready, but it was not asked. `unchecked` says why.
  * - `starting`: it is new, has not worked yet, and nothing has failed.
- * - `failing`: visitors notice nothing, but a part keeps crashing or cannot start, or a scheduled job keeps failing.
- * - `down`: a URL does not answer, or none of its programs is ready.
+ * - `failing`: it serves, but a part keeps crashing or cannot start, a volume is full, some requests fail, or a scheduled job keeps failing.
+ * - `down`: a URL does not answer. Without one that is asked: one of its programs has no ready pod, or its published ports cannot be reached.
  * - `stopped`: its owner has stopped it, or it has finished.
  * - `unknown`: the cluster cannot tell, as without a quorum.
  */
