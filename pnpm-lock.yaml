@@ -825,9 +825,18 @@ importers:
 
   packages/compose:
     dependencies:
+      '@revoada/apps':
+        specifier: workspace:^
+        version: link:../apps
+      '@revoada/https':
+        specifier: workspace:^
+        version: link:../https
       '@revoada/workload':
         specifier: workspace:^
         version: link:../workload
+      yaml:
+        specifier: 'catalog:'
+        version: 2.9.1
     devDependencies:
       '@revoada/fabric':
         specifier: workspace:^

@@ -101,6 +101,8 @@ const narrowed: Readonly<Record<string, readonly string[]>> = {
   "packages/face-ui": ["fabric", "format", "workload", "attest-blake3"],
   // Wider than its tag: it runs the deciding code of the others.
   "packages/what-if": ["fabric", "format", "topology", "workload", "pod-host", "standby"],
+  // Wider than its tag: its deployer checks hosts as the cluster does, and reads the state of their certificates.
+  "packages/compose": ["fabric", "workload", "apps", "https"],
   "examples/raft-alone": ["fabric", "consensus-raft", "transport-tls", "attest-blake3"],
   "examples/gossip-alone": ["fabric", "membership-gossip", "transport-tls", "attest-blake3"],
   "examples/content-share": ["fabric", "content-p2p", "transport-tls"],

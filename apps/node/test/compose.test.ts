@@ -1,17 +1,10 @@
-import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { shippingLimits } from "@revoada/compose";
-import type { Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { applyCommand } from "../src/cli/commands/apply.ts";
 import { composeCommands } from "../src/cli/commands/compose.ts";
 import { parseCommandLine } from "../src/cli/parse.ts";
 import { runCli } from "../src/cli/run.ts";
-import { readLocalPath } from "../src/compose/local-files.ts";
-import { localLogin, registryOf } from "../src/compose/logins.ts";
-import { checkOrigin, withOrigin } from "../src/compose/origin.ts";
-import { stateOfService } from "../src/compose/service-state.ts";
-import type { Workload } from "../src/compose/workloads.ts";
 import { endpointOf } from "../src/kubernetes/kubeconfig.ts";
 import { captureIo, temporaryDirectory } from "./helpers.ts";
 
@@ -105,56 +98,4 @@ test.each([
 
 test("a kubeconfig that impersonates is refused, not used with the full rights", async () => {
   await expect(endpointWith({ token: "admin", as: "guest" })).rejects.toThrow("as of user anna is not supported");
-});
-
-test("the login for Docker Hub comes from the credential helper", async () => {
-  const io = userWith({
-    "config.json": '{"auths": {"https://index.docker.io/v1/": {}}, "credsStore": "ring"}',
-    "docker-credential-ring": `#!/bin/sh\nread server; [ $server = https://index.docker.io/v1/ ] && echo '{"Username": "a", "Secret": "b"}'`,
-  });
-  const secret = await localLogin(io, registryOf("anna/app:1.2"));
-  expect(JSON.parse(atob(secret?.data?.[".dockerconfigjson"] ?? ""))).toEqual({
-    auths: { "https://index.docker.io/v1/": { username: "a", password: "b" } },
-  });
-  expect(await localLogin(io, registryOf("ghcr.io/anna/app"))).toBeUndefined();
-});
-
-test("only a path with nothing at it is missing", async () => {
-  const { workingDirectory } = userWith({ large: "x".repeat(shippingLimits.fileBytes + 1) });
-  const at = (name: string) => join(workingDirectory, name);
-  mkdirSync(at("loop"));
-  symlinkSync(".", at("loop/again"));
-  symlinkSync("unmounted", at("dangling"));
-  for (const name of ["large", "loop", "dangling"])
-    expect(await readLocalPath(at(name))).toMatchObject({ type: "unread" });
-  expect(await readLocalPath(at("absent"))).toEqual({ type: "missing" });
-});
-
-const appIn = (directory: string, image: string) => ({
-  directory,
-  config: { services: { app: { image }, db: { image: "postgres:17" } } },
-});
-
-test("another app with the same names is told from a second checkout and from a changed image", () => {
-  const empty = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "record" } };
-  const record = withOrigin(empty, appIn("/wiki/docker", "wiki:1"));
-  expect(() => checkOrigin(record, appIn("/shop/docker", "shop:1"), "")).toThrow("wiki, postgres from /wiki/docker");
-  expect(() => checkOrigin(record, appIn("/moved/docker", "wiki:2"), "")).not.toThrow();
-  expect(() => checkOrigin(record, appIn("/wiki/docker", "fork:1"), "")).not.toThrow();
-});
-
-function podOn(nodeName: string, ready: object): Pod {
-  const containerStatuses = [{ name: "web", ready: true, restartCount: 0, state: { running: {} } }];
-  const status = { phase: "Running", conditions: [{ type: "Ready", ...ready }], containerStatuses };
-  return { metadata: { name: "web" }, spec: { nodeName }, status } as unknown as Pod;
-}
-
-test.each(["NodeLost", "WaitingForSessionEnd"])("a service says %s until it runs on another machine", (reason) => {
-  const workload = { kind: "Deployment", spec: { replicas: 1 } } as Workload;
-  const textOf = (pods: Pod[], oldPods: Pod[]) => stateOfService({ workload, pods, oldPods }).text;
-  const message = "node attic does not answer";
-  const lost = podOn("attic", { status: "False", reason, message });
-  expect(textOf([lost], [])).toBe(message);
-  expect(textOf([], [lost])).toBe(message);
-  expect(textOf([podOn("cellar", { status: "True" })], [lost])).toBe("running");
 });

@@ -1,7 +1,8 @@
 /** How `revoada apps` shows apps. */
 import type { App, AppBackup, AppsReport, AppSurvival } from "@revoada/fabric";
+import { formatSpan } from "@revoada/fabric/unstable/commands";
 import { isFaulty } from "./app-report.ts";
-import { type Cell, formatSpan, type Paint, renderFacts, renderTable, type Style } from "./output.ts";
+import { type Cell, type Paint, renderFacts, renderTable, type Style } from "./output.ts";
 
 type Fact = readonly [string, Cell];
 

@@ -2,13 +2,14 @@
 import { resolve } from "node:path";
 import type { BackupProgress, BackupRepository, Backups } from "@revoada/backup";
 import { FabricError } from "@revoada/fabric";
+import { formatBytes } from "@revoada/fabric/unstable/commands";
 import { toPlain } from "@revoada/host/client";
 import { CliValueError } from "../errors.ts";
 import type { FlagSpec, Invocation } from "./command.ts";
 import { withNode } from "./commands/common.ts";
 import type { CliOutput } from "./io.ts";
 import { oneLine } from "./output.ts";
-import { formatBytes, ProgressBar } from "./progress.ts";
+import { ProgressBar } from "./progress.ts";
 import { readSecretFile, readVariables } from "./secret-files.ts";
 
 /** How often a step is repeated in a log. */

@@ -1,8 +1,8 @@
 import type { BackupReport } from "@revoada/backup";
+import { formatBytes } from "@revoada/fabric/unstable/commands";
 import type { Invocation } from "./command.ts";
 import { show } from "./commands/common.ts";
 import { counted, oneLine, type Paint, renderTable } from "./output.ts";
-import { formatBytes } from "./progress.ts";
 
 export const timeText = (timeMs: number): string => `${new Date(timeMs).toISOString().slice(0, 19)}Z`;
 

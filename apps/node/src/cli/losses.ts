@@ -1,10 +1,10 @@
 /** What `leave` and `node remove` say before they act. */
+import { formatSpan } from "@revoada/fabric/unstable/commands";
 import type { LastBackup, LostVolume, RemovalPlan } from "@revoada/host/client";
 import { FabricError } from "@revoada/fabric";
 import { unlessAborted } from "@revoada/fabric/util";
 import type { FlagSpec, Invocation } from "./command.ts";
 import type { CliIo } from "./io.ts";
-import { formatSpan } from "./output.ts";
 
 export const lossFlags: readonly FlagSpec[] = [
   { name: "dry-run", summary: "only say what would be lost" },

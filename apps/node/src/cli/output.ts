@@ -1,4 +1,5 @@
 import { isFabricError, type PlainValue } from "@revoada/fabric";
+import { formatSpan } from "@revoada/fabric/unstable/commands";
 import { writeJson, writeYaml } from "@revoada/format/write";
 import type { FlagSpec } from "./command.ts";
 import type { CliIo, CliOutput } from "./io.ts";
@@ -56,16 +57,6 @@ function cellText(cell: Cell): string {
 /** `1 block`, `2 blocks`. */
 export function counted(number: number, word: string): string {
   return `${number} ${word}${number === 1 ? "" : "s"}`;
-}
-
-/** A span of time: `12s`, `3m20s`, `5h10m`, `2d3h`. */
-export function formatSpan(milliseconds: number): string {
-  const seconds = Math.floor(milliseconds / 1000);
-  if (seconds < 60) return `${seconds}s`;
-  const minutes = Math.floor(seconds / 60);
-  if (minutes < 60) return `${minutes}m${seconds % 60}s`;
-  const hours = Math.floor(minutes / 60);
-  return hours < 48 ? `${hours}h${minutes % 60}m` : `${Math.floor(hours / 24)}d${hours % 24}h`;
 }
 
 /** The age of a Kubernetes timestamp. */

@@ -1,16 +1,10 @@
+import { formatBytes } from "@revoada/fabric/unstable/commands";
 import type { CliOutput } from "./io.ts";
 import { oneLine } from "./output.ts";
 
 const redrawMs = 100;
 const barColumns = 24;
 const clearLine = "\r\u001b[K";
-
-/** `1536` as `1.5 KiB`. */
-export function formatBytes(bytes: number): string {
-  const units = ["B", "KiB", "MiB", "GiB", "TiB"];
-  const power = Math.min(units.length - 1, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
-  return `${(bytes / 1024 ** power).toFixed(power === 0 ? 0 : 1)} ${units[power]}`;
-}
 
 /** One line that shows the progress of a transfer. It writes nothing unless the output is a terminal. */
 export class ProgressBar {

@@ -5,7 +5,7 @@ import { messageOf } from "@revoada/fabric/util";
 import { toPlain } from "@revoada/host/client";
 import type { Pod } from "@revoada/workload/objects";
 import type { NodeClient } from "../client.ts";
-import { Progress } from "../compose/messages.ts";
+import { StateLines } from "./state-lines.ts";
 import type { AppResult } from "../restore/app-result.ts";
 import type { AppSource, RestoredApps } from "../restore/await-apps.ts";
 import type { FlagSpec, Invocation } from "./command.ts";
@@ -76,7 +76,7 @@ export async function checkApps(
   const { io } = invocation;
   const { signal } = io;
   // A program that asks for JSON reads errors as JSON too.
-  const progress = invocation.has("output") && !io.stderr.isTerminal ? undefined : new Progress(io);
+  const progress = invocation.has("output") && !io.stderr.isTerminal ? undefined : new StateLines(io.stderr);
   const onProgress = ({ name, result, why }: AppResult): void => {
     progress?.show("waiting for the apps", "an interrupt ends only this wait");
     const isDone = ["answering", "ready", "stopped"].includes(result);

@@ -1,68 +1,18 @@
-import {
-  type ClusterFacts,
-  type ComposeProject,
-  ComposeRefusedError,
-  type Flags,
-  type LocalPath,
-  needsOf,
-  translate,
-  type Translation,
-} from "@revoada/compose";
-import { FabricError } from "@revoada/fabric";
+import { translateProject } from "@revoada/compose/deploy";
 import { toPlain } from "@revoada/host/client";
 import type { Invocation } from "../cli/command.ts";
 import { outputOf } from "../cli/commands/common.ts";
-import { counted, renderValue } from "../cli/output.ts";
-import { ComposeProgram } from "./compose-program.ts";
-import { readLocalPath } from "./local-files.ts";
-import { note, warn } from "./messages.ts";
-
-function flagsOf(invocation: Invocation): Flags {
-  const list = (name: string) => (invocation.has(name) ? invocation.values(name) : undefined);
-  return {
-    host: list("host"),
-    check: list("check"),
-    size: invocation.value("size"),
-    maxLoss: invocation.value("max-loss"),
-    storageClass: invocation.value("storage-class"),
-    pullSecret: invocation.value("pull-secret"),
-    address: invocation.value("address"),
-    node: list("node"),
-    volume: list("volume"),
-    abandon: list("abandon"),
-  };
-}
-
-/** Reads what the project needs of this machine, translates it, and prints the warnings and refusals. */
-export async function translateProject(
-  invocation: Invocation,
-  program: ComposeProgram,
-  project: ComposeProject,
-  cluster?: ClusterFacts,
-): Promise<Translation> {
-  const { io } = invocation;
-  try {
-    const needs = needsOf(project);
-    const files = new Map<string, LocalPath>();
-    for (const path of needs.paths) files.set(path, await readLocalPath(path));
-    const variables = await program.variables(needs.variables, project.directory);
-    const translation = translate(project, { files, variables, flags: flagsOf(invocation), cluster });
-    for (const { path, message } of translation.warnings) warn(io, `${path}: ${message}`);
-    return translation;
-  } catch (error) {
-    if (!(error instanceof ComposeRefusedError) || outputOf(invocation) === "json") throw error;
-    for (const { path, message } of error.warnings) warn(io, `${path}: ${message}`);
-    for (const { path, message } of error.problems) note(io, `refused: ${path}: ${message}`);
-    const message = `the project has ${counted(error.problems.length, "problem")}; nothing was changed`;
-    throw new FabricError(error.code, message, { cause: error });
-  }
-}
+import { renderValue } from "../cli/output.ts";
+import { flagsOf } from "./flags.ts";
+import { callerOf, explainRefusal, warn } from "./messages.ts";
+import { findProgram } from "./open-project.ts";
 
 /** `revoada compose convert`. */
 export async function convert(invocation: Invocation): Promise<void> {
   const { io } = invocation;
-  const program = await ComposeProgram.find(invocation);
-  const { objects, imports } = await translateProject(invocation, program, await program.project());
+  const program = await findProgram(invocation);
+  const translation = translateProject(callerOf(io), program, await program.project(), { flags: flagsOf(invocation) });
+  const { objects, imports } = await translation.catch((error: unknown) => explainRefusal(invocation, error));
   for (const { volume } of imports)
     warn(io, `${volume} holds data that these objects lack. Only revoada compose up imports it`);
   if (outputOf(invocation) === "json")

@@ -1,6 +1,12 @@
 /** Progress and warnings go to standard error, so that standard output has only the result. */
+import { ComposeRefusedError } from "@revoada/compose";
+import type { Caller, DeployEvent } from "@revoada/compose/deploy";
+import { FabricError } from "@revoada/fabric";
+import type { Invocation } from "../cli/command.ts";
+import { outputOf } from "../cli/commands/common.ts";
 import type { CliIo } from "../cli/io.ts";
-import { oneLine } from "../cli/output.ts";
+import { counted, oneLine } from "../cli/output.ts";
+import { ProgressBar } from "../cli/progress.ts";
 
 export function note({ stderr }: CliIo, text: string): void {
   stderr.write(`${oneLine(text)}\n`);
@@ -10,17 +16,27 @@ export function warn(io: CliIo, text: string): void {
   note(io, `warning: ${text}`);
 }
 
-/** Prints the state of each subject whenever it changes. */
-export class Progress {
-  readonly #io: CliIo;
-  readonly #states = new Map<string, string>();
+/** The user of a command, whose standard error gets the events. */
+export function callerOf(io: CliIo): Caller {
+  const { environment, workingDirectory, signal } = io;
+  let bar: ProgressBar | undefined;
+  const report = (event: DeployEvent): void => {
+    if (event.type === "transfer") {
+      bar ??= new ProgressBar(io.stderr, event.subject);
+      return bar.update(event.bytes, event.totalBytes);
+    }
+    bar?.clear();
+    if (event.type === "transferred") bar = undefined;
+    else (event.type === "warning" ? warn : note)(io, event.text);
+  };
+  return { environment, workingDirectory, signal, report };
+}
 
-  constructor(io: CliIo) {
-    this.#io = io;
-  }
-
-  show(subject: string, state: string): void {
-    if (this.#states.get(subject) !== state) note(this.#io, `${subject}: ${state}`);
-    this.#states.set(subject, state);
-  }
+/** Prints a line for each problem of a refused project, and throws a summary in its place. */
+export function explainRefusal(invocation: Invocation, error: unknown): never {
+  if (!(error instanceof ComposeRefusedError) || outputOf(invocation) === "json") throw error;
+  for (const { path, message } of error.warnings) warn(invocation.io, `${path}: ${message}`);
+  for (const { path, message } of error.problems) note(invocation.io, `refused: ${path}: ${message}`);
+  const message = `the project has ${counted(error.problems.length, "problem")}; nothing was changed`;
+  throw new FabricError(error.code, message, { cause: error });
 }

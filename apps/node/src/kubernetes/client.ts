@@ -2,53 +2,24 @@ import type { IncomingMessage } from "node:http";
 import { Agent, request } from "node:https";
 import type { Duplex } from "node:stream";
 import { callbackify } from "node:util";
+import type { ApiCall, ClusterClient, CommandStream, RemoteCommand } from "@revoada/compose/deploy";
 import { FabricError, isFabricError } from "@revoada/fabric";
 import { connectHost, startTls } from "@revoada/fabric/unstable/outgoing";
-import { collectChunks, isRecord, messageOf, unlessAborted } from "@revoada/fabric/util";
+import { messageOf, unlessAborted } from "@revoada/fabric/util";
 import { pause } from "../cli/commands/common.ts";
+import { answerTimeoutMs, refusalOf, textOf } from "./answers.ts";
 import type { Endpoint } from "./kubeconfig.ts";
+import { openCommand, type Target } from "./remote-command.ts";
 
 const connectTimeoutMs = 10_000;
-export const answerTimeoutMs = 30_000;
 /** Idle connections are closed before the server closes them under a request. */
 const idleMs = 4000;
 /** Outlasts an election and the move of the API's floating address. */
 const outageMs = 60_000;
 const retryMs = 1000;
-const maxAnswerBytes = 256 * 1024 * 1024;
-
-const codes: Readonly<Record<number, string>> = {
-  401: "KUBERNETES_UNAUTHORIZED",
-  403: "KUBERNETES_FORBIDDEN",
-  404: "FACE_RESOURCE_NOT_FOUND",
-  409: "FACE_CONFLICT",
-  422: "KUBERNETES_INVALID",
-  429: "KUBERNETES_UNREACHABLE",
-  502: "KUBERNETES_UNREACHABLE",
-  503: "KUBERNETES_UNREACHABLE",
-  504: "KUBERNETES_UNREACHABLE",
-};
-
-export interface Call {
-  /** Default: `GET`. `PATCH` is a server-side apply. */
-  readonly method?: "PATCH" | "DELETE";
-  readonly query?: Readonly<Record<string, string>>;
-  readonly body?: object;
-  readonly onWarning?: (warning: string) => void;
-  /** Further statuses that `open` takes for a success. */
-  readonly accepts?: (status: number) => boolean;
-  readonly signal: AbortSignal;
-}
-
-/** What a connection to the API needs. */
-export interface Target {
-  readonly url: URL;
-  readonly agent: Agent;
-  readonly headers: Readonly<Record<string, string>>;
-}
 
 /** Requests to a Kubernetes API. */
-export class KubernetesClient implements Disposable {
+export class KubernetesClient implements ClusterClient, Disposable {
   readonly #agent = new Agent({ keepAlive: true, timeout: idleMs });
   readonly #renew: () => Promise<Endpoint>;
   #endpoint: Endpoint;
@@ -68,21 +39,21 @@ export class KubernetesClient implements Disposable {
     return this.#endpoint.server.origin;
   }
 
-  targetOf(path: string, query: URLSearchParams): Target {
+  #targetOf(path: string, query: URLSearchParams): Target {
     const { server, token } = this.#endpoint;
     const url = new URL(`${server.href.replace(/\/$/, "")}${path}?${query.toString()}`);
     return { url, agent: this.#agent, headers: token === undefined ? {} : { authorization: `Bearer ${token}` } };
   }
 
   /** Once the server has answered, a call is repeated through an outage. So it must be safe to repeat. */
-  async call<T>(path: string, call: Call): Promise<T> {
+  async call<T>(path: string, call: ApiCall): Promise<T> {
     const deadlineMs = performance.now() + outageMs;
     let isRenewed = false;
     for (;;) {
       try {
         return JSON.parse(await textOf(await this.open(path, call))) as T;
       } catch (cause) {
-        const error = this.failure(cause, call.signal);
+        const error = this.#failure(cause, call.signal);
         if (!this.#hasAnswered || performance.now() > deadlineMs) throw error;
         if (isFabricError(error, "KUBERNETES_UNAUTHORIZED") && !isRenewed) {
           this.#endpoint = await this.#renew();
@@ -94,8 +65,8 @@ export class KubernetesClient implements Disposable {
   }
 
   /** One attempt. The answer fails after {@link answerTimeoutMs} of silence, unless the caller changes its timeout. */
-  async open(path: string, { method, query, body, onWarning, accepts, signal }: Call): Promise<IncomingMessage> {
-    const { url, agent, headers } = this.targetOf(path, new URLSearchParams(query));
+  async open(path: string, { method, query, body, onWarning, accepts, signal }: ApiCall): Promise<IncomingMessage> {
+    const { url, agent, headers } = this.#targetOf(path, new URLSearchParams(query));
     const bytes = Buffer.from(body === undefined ? "" : JSON.stringify(body));
     const type = method === "PATCH" ? "application/apply-patch+yaml" : "application/json";
     const content = body && { "content-type": type, "content-length": bytes.length };
@@ -106,7 +77,7 @@ export class KubernetesClient implements Disposable {
     });
     // A request that still waits for its connection does not report an abort.
     const response = await unlessAborted(answered, signal).catch((error: unknown) => {
-      throw this.failure(error, signal);
+      throw this.#failure(error, signal);
     });
     const { statusCode = 0 } = response;
     if (statusCode >= 300 && accepts?.(statusCode) !== true) throw await refusalOf(response);
@@ -116,8 +87,16 @@ export class KubernetesClient implements Disposable {
     return response;
   }
 
+  exec(podPath: string, command: RemoteCommand, signal: AbortSignal): Promise<CommandStream> {
+    const server = {
+      targetOf: (query: URLSearchParams) => this.#targetOf(`${podPath}/exec`, query),
+      failure: (cause: unknown) => this.#failure(cause, signal),
+    };
+    return openCommand(server, command, signal);
+  }
+
   /** Gives an error of the connection a code and the server's address. */
-  failure(cause: unknown, signal: AbortSignal): unknown {
+  #failure(cause: unknown, signal: AbortSignal): unknown {
     if (signal.aborted) return signal.reason;
     if (isFabricError(cause)) return cause;
     const message = `no answer from the Kubernetes API at ${this.origin}: ${messageOf(cause)}`;
@@ -142,19 +121,4 @@ async function connect({ server, serverName, authority, skipVerify, cert, key }:
   } finally {
     clearTimeout(timer);
   }
-}
-
-export async function textOf(response: IncomingMessage): Promise<string> {
-  const tooLarge = (bytes: number) => new FabricError("KUBERNETES_FAILED", `an answer of ${bytes} bytes is too large`);
-  return Buffer.concat(await collectChunks(response, maxAnswerBytes, tooLarge)).toString();
-}
-
-/** The error for an answer that is not a success. */
-export async function refusalOf(response: IncomingMessage): Promise<FabricError> {
-  const { statusCode = 0, statusMessage, headers } = response;
-  const text = await textOf(response);
-  const status: unknown = headers["content-type"]?.startsWith("application/json") ? JSON.parse(text) : undefined;
-  const message = isRecord(status) ? String(status["message"]) : `HTTP ${statusCode} ${statusMessage}`;
-  const expired = "the cluster does not accept your credentials. For new ones, run on a master: revoada kubeconfig";
-  return new FabricError(codes[statusCode] ?? "KUBERNETES_FAILED", statusCode === 401 ? expired : message);
 }

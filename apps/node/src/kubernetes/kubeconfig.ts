@@ -1,9 +1,9 @@
 /** Reads kubeconfig files as kubectl does. No error quotes a credential. */
 import { dirname, resolve } from "node:path";
+import { runProgram } from "@revoada/fabric/unstable/commands";
 import { isRecord } from "@revoada/fabric/util";
 import { readYaml } from "@revoada/format";
 import type { CliIo } from "../cli/io.ts";
-import { runProgram } from "../cli/programs.ts";
 import { readTextFile } from "../config/text-file.ts";
 import { ConfigInvalidError } from "../errors.ts";
 
@@ -101,7 +101,7 @@ async function askPlugin(plugin: Section, command: string, io: CliIo): Promise<C
   const result = await runProgram([program, ...listOf(plugin, "args").map(String)], io, {
     variables: { ...Object.fromEntries(variables), KUBERNETES_EXEC_INFO: JSON.stringify(request) },
     timeoutMs: pluginTimeoutMs,
-    showsErrors: true,
+    errors: io.stderr,
   });
   if (result?.isSuccess !== true)
     throw new ConfigInvalidError(plugin.path, `the plugin ${command} ${result ? "failed" : "is not installed"}`);

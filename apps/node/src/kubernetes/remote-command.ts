@@ -1,17 +1,24 @@
 /** The client's side of `pods/exec`, over the WebSocket protocol `v5.channel.k8s.io`. */
 import { once } from "node:events";
+import type { Agent } from "node:https";
+import type { CommandStream, RemoteCommand } from "@revoada/compose/deploy";
 import { unlessAborted } from "@revoada/fabric/util";
 import { createWebSocketStream, WebSocket } from "ws";
-import type { CommandStream } from "../cli/remote-terminal.ts";
-import { answerTimeoutMs, type KubernetesClient, refusalOf } from "./client.ts";
+import { answerTimeoutMs, refusalOf } from "./answers.ts";
 
 const channels = { stdin: 0, stdout: 1, stderr: 2, status: 3, resize: 4, close: 255 } as const;
 
-export interface RemoteCommand {
-  readonly container: string;
-  readonly command: readonly string[];
-  readonly stdin: boolean;
-  readonly tty: boolean;
+/** What a connection to the API needs. */
+export interface Target {
+  readonly url: URL;
+  readonly agent: Agent;
+  readonly headers: Readonly<Record<string, string>>;
+}
+
+/** The API, as one command needs it. */
+interface Server {
+  targetOf(query: URLSearchParams): Target;
+  failure(cause: unknown): unknown;
 }
 
 interface Status {
@@ -36,16 +43,14 @@ function encode({ channel, bytes }: Parameters<CommandStream["send"]>[0]): Buffe
   return Buffer.concat([Buffer.of(channels.stdin), bytes]);
 }
 
-/** Starts a command in the pod at `podPath`. */
 export async function openCommand(
-  client: KubernetesClient,
-  podPath: string,
+  server: Server,
   { container, command, stdin, tty }: RemoteCommand,
   signal: AbortSignal,
-): Promise<CommandStream & Disposable> {
+): Promise<CommandStream> {
   const query = new URLSearchParams({ container, stdin: `${stdin}`, stdout: "true", stderr: `${!tty}`, tty: `${tty}` });
   for (const word of command) query.append("command", word);
-  const { url, ...connection } = client.targetOf(`${podPath}/exec`, query);
+  const { url, ...connection } = server.targetOf(query);
   const options = { ...connection, handshakeTimeout: answerTimeoutMs, perMessageDeflate: false };
   const socket = new WebSocket(url, "v5.channel.k8s.io", options);
   // Made before the handshake ends, because output can arrive with it. Its errors reach the reader.
@@ -55,7 +60,7 @@ export async function openCommand(
   });
   await unlessAborted(Promise.race([once(socket, "open"), refused]), signal).catch((error: unknown) => {
     socket.terminate();
-    throw client.failure(error, signal);
+    throw server.failure(error);
   });
   return {
     send: (frame) =>
@@ -68,7 +73,7 @@ export async function openCommand(
           else yield { channel: message[0] === channels.stderr ? "stderr" : "stdout", bytes };
         }
       } catch (error) {
-        throw client.failure(error, signal);
+        throw server.failure(error);
       }
     },
     [Symbol.dispose]: () => socket.terminate(),

@@ -1,7 +1,7 @@
 /** What has become of an app since a restore. */
 import type { App } from "@revoada/fabric";
 import { controllerOf, type Pod, splitRemedy, unsoundMark } from "@revoada/workload/objects";
-import { type State, stateIfLost, stateOfPod } from "../compose/service-state.ts";
+import { type State, stateIfLost, stateOfPod } from "@revoada/workload/unstable/programs";
 
 /** A container without a probe is ready even if it is about to exit, and a status from a snapshot lasts until its node has corrected it. */
 const settleMs = 3_000;

@@ -9,3 +9,4 @@ export { readDeclared, readInstance } from "./read-programs.ts";
 export { type Programs, programSelectors, readPrograms, type StoredInstance } from "./read-programs.ts";
 export { type Route, routesOf } from "./routes.ts";
 export type { Condition, Instance, Labels, Program, ProgramName, Tone } from "./rows.ts";
+export { describeExit, type State, stateIfLost, stateOfPod, statusOf } from "./pod-state.ts";

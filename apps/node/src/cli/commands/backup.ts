@@ -1,11 +1,11 @@
 import type { BackupOverview, ListedBackup } from "@revoada/backup";
+import { formatBytes, formatSpan } from "@revoada/fabric/unstable/commands";
 import { CliValueError } from "../../errors.ts";
 import { callBackups, repositoryFlags } from "../backup-client.ts";
 import { showReport, timeText } from "../backup-report.ts";
 import type { CommandSpec, FlagSpec } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { type Cell, formatSpan, type Paint, renderFacts, renderTable } from "../output.ts";
-import { formatBytes } from "../progress.ts";
+import { type Cell, type Paint, renderFacts, renderTable } from "../output.ts";
 import { restoreCommand } from "./backup-restore.ts";
 import { clientFlags, durationFlag, numberFlag, show } from "./common.ts";
 

@@ -110,6 +110,7 @@ export const composeCommands: readonly CommandSpec[] = [
         summary: "always: update the services whose tags have moved",
         choices: ["missing", "always"],
       },
+      { name: "dry-run", summary: "check the project, and print what would change" },
       { name: "force-recreate", summary: "restart unchanged services too" },
       { name: "remove-orphans", summary: "go on even if none of the running services is in the file" },
       {

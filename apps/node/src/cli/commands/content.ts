@@ -3,12 +3,13 @@ import { basename, resolve } from "node:path";
 import type { NamedFile } from "@revoada/content-p2p/cluster";
 import { isFabricError, shortId } from "@revoada/fabric";
 import { writeDurably } from "@revoada/fabric/node";
+import { formatBytes, formatSpan } from "@revoada/fabric/unstable/commands";
 import { unlessMissing } from "@revoada/fabric/unstable/failures";
 import { CliFileError, type BlobLine, type ProviderLine, type Removal } from "@revoada/host/client";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { withContent, type ContentClient } from "../content-client.ts";
-import { counted, formatSpan, renderFacts, renderTable } from "../output.ts";
-import { formatBytes, ProgressBar } from "../progress.ts";
+import { counted, renderFacts, renderTable } from "../output.ts";
+import { ProgressBar } from "../progress.ts";
 import { clientFlags, show } from "./common.ts";
 
 const blobArgument = { name: "NAME|HASH", required: true } as const;

@@ -1,9 +1,9 @@
 import type { ImageInfo, ImportedImage } from "@revoada/content-p2p/cluster";
+import { formatBytes, formatSpan } from "@revoada/fabric/unstable/commands";
 import { dayMs } from "@revoada/fabric/util";
 import type { CommandSpec } from "../command.ts";
 import { withContent } from "../content-client.ts";
-import { formatSpan, renderTable } from "../output.ts";
-import { formatBytes } from "../progress.ts";
+import { renderTable } from "../output.ts";
 import { clientFlags, durationFlag, show } from "./common.ts";
 
 const importImage: CommandSpec = {

@@ -1,4 +1,5 @@
 import { isFabricError, shortId, type NodeId, type RiskReport } from "@revoada/fabric";
+import { formatSpan } from "@revoada/fabric/unstable/commands";
 import { ignore } from "@revoada/fabric/unstable/failures";
 import {
   type FormationReport,
@@ -11,16 +12,7 @@ import type { NodeClient } from "../../client.ts";
 import { appFacts, type AppsSummary, summarizeApps } from "../app-report.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
-import {
-  type Cell,
-  counted,
-  formatSpan,
-  type Paint,
-  painter,
-  renderError,
-  renderFacts,
-  renderTable,
-} from "../output.ts";
+import { type Cell, counted, type Paint, painter, renderError, renderFacts, renderTable } from "../output.ts";
 import { askRisks, riskFacts } from "../risk-report.ts";
 import { archivedText } from "./chain.ts";
 import { clientFlags, onNode, outputOf, pause, show } from "./common.ts";

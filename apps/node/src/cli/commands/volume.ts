@@ -1,8 +1,9 @@
+import { formatBytes, formatSpan } from "@revoada/fabric/unstable/commands";
 import type { MoveProgress, VolumeLine } from "@revoada/host/client";
 import { CliValueError } from "../../errors.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
-import { type Cell, formatSpan, renderTable } from "../output.ts";
-import { formatBytes, ProgressBar } from "../progress.ts";
+import { type Cell, renderTable } from "../output.ts";
+import { ProgressBar } from "../progress.ts";
 import { parseClaim } from "./claim-argument.ts";
 import { clientFlags, namespaceFlag, onNode, outputOf, show, withNode } from "./common.ts";
 import { standbyCommands } from "./volume-standby.ts";

@@ -1,7 +1,8 @@
+import { formatSpan } from "@revoada/fabric/unstable/commands";
 import type { Forecast, Outage, Prediction, ProgramForecast, QuorumForecast, VolumeForecast } from "@revoada/what-if";
 import type { CommandSpec } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { type Cell, counted, formatSpan, oneLine, type Paint, renderFacts, renderTable } from "../output.ts";
+import { type Cell, counted, oneLine, type Paint, renderFacts, renderTable } from "../output.ts";
 import { clientFlags, onNode, show } from "./common.ts";
 
 const maxNamed = 3;

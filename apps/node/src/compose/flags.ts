@@ -1,0 +1,19 @@
+import type { Flags } from "@revoada/compose";
+import type { Invocation } from "../cli/command.ts";
+
+/** The settings of a project that the command line overrides. */
+export function flagsOf(invocation: Invocation): Flags {
+  const list = (name: string) => (invocation.has(name) ? invocation.values(name) : undefined);
+  return {
+    host: list("host"),
+    check: list("check"),
+    size: invocation.value("size"),
+    maxLoss: invocation.value("max-loss"),
+    storageClass: invocation.value("storage-class"),
+    pullSecret: invocation.value("pull-secret"),
+    address: invocation.value("address"),
+    node: list("node"),
+    volume: list("volume"),
+    abandon: list("abandon"),
+  };
+}

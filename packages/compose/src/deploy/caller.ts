@@ -1,0 +1,38 @@
+import type { ProgramContext } from "@revoada/fabric/unstable/commands";
+
+/** What an operation says while it works. A text may quote a container's output. */
+export type DeployEvent =
+  | { readonly type: "note" | "warning"; readonly text: string }
+  /** A `totalBytes` of 0 is unknown. */
+  | { readonly type: "transfer"; readonly subject: string; readonly bytes: number; readonly totalBytes: number }
+  /** The transfer has ended, or failed. */
+  | { readonly type: "transferred"; readonly subject: string };
+
+/** The user for whom an operation runs, on the machine that has the project's files. */
+export interface Caller extends ProgramContext {
+  /** Must not throw. */
+  readonly report: (event: DeployEvent) => void;
+}
+
+export function note({ report }: Caller, text: string): void {
+  report({ type: "note", text });
+}
+
+export function warn({ report }: Caller, text: string): void {
+  report({ type: "warning", text });
+}
+
+/** Reports the state of each subject whenever it changes. */
+export class Progress {
+  readonly #caller: Caller;
+  readonly #states = new Map<string, string>();
+
+  constructor(caller: Caller) {
+    this.#caller = caller;
+  }
+
+  show(subject: string, state: string): void {
+    if (this.#states.get(subject) !== state) note(this.#caller, `${subject}: ${state}`);
+    this.#states.set(subject, state);
+  }
+}

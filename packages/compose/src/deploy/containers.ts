@@ -1,0 +1,66 @@
+import type { Pod } from "@revoada/workload/objects";
+import { stateOfPod } from "@revoada/workload/unstable/programs";
+import { publishedName } from "../names.ts";
+import { selectServices } from "./members.ts";
+import { apiOf, type ProjectTarget } from "./project-api.ts";
+import { addressesOf, certificateProblems, type Exposed, hostsOf } from "./reach/addresses.ts";
+import { podsOf, restartsOf, stateOfService } from "./service-state.ts";
+import { containersIn, type Member } from "./workloads.ts";
+
+/** The container of a service. `pod`, `node` and `created` are null while it has none. */
+export interface ContainerSummary {
+  readonly service: string;
+  readonly pod: string | null;
+  readonly image: string;
+  readonly node: string | null;
+  readonly restarts: number;
+  /** In RFC 3339. */
+  readonly created: string | null;
+  /** For people. */
+  readonly status: string;
+  /** Such as `192.0.2.1:8080->80/tcp`. */
+  readonly ports: readonly string[];
+}
+
+/** What a project runs now. */
+export interface ContainerList {
+  readonly containers: readonly ContainerSummary[];
+  readonly urls: readonly string[];
+  /** What is wrong with the certificates of the URLs. */
+  readonly warnings: readonly string[];
+}
+
+function rowOf(member: Member, pod: Pod | undefined, published: Exposed | undefined): ContainerSummary {
+  const container = (pod?.spec.containers ?? containersIn(member.workload)).find(
+    ({ name }) => name === member.container,
+  );
+  const [address = "pending"] = addressesOf(published);
+  const ports = published?.spec?.ports?.flatMap(({ port, targetPort, protocol = "TCP" }) => {
+    const target = container?.ports?.find(({ name }) => name === targetPort);
+    return target === undefined ? [] : `${address}:${port}->${target.containerPort}/${protocol.toLowerCase()}`;
+  });
+  return {
+    service: member.service,
+    pod: pod?.metadata.name ?? null,
+    image: container?.image ?? "",
+    node: pod?.spec.nodeName ?? null,
+    restarts: restartsOf(pod),
+    created: pod?.metadata.creationTimestamp ?? null,
+    status: (pod === undefined ? stateOfService(member) : stateOfPod(pod)).text,
+    ports: ports ?? [],
+  };
+}
+
+/** Lists the containers of the named services, or of all. Rejects with `FACE_RESOURCE_NOT_FOUND` for an unknown name. */
+export async function listContainers(target: ProjectTarget, names: readonly string[] = []): Promise<ContainerList> {
+  const api = apiOf(target);
+  const services = await selectServices(api, names);
+  const published = await api.get<Exposed>("Service", publishedName);
+  const ingresses = await api.listOwn<Exposed>("Ingress");
+  const urls = ingresses.flatMap(hostsOf).map((host) => `https://${host}`);
+  const containers = services.flatMap((member) => {
+    const pods = podsOf(member);
+    return (pods.length > 0 ? pods : [undefined]).map((pod) => rowOf(member, pod, published));
+  });
+  return { containers, urls, warnings: ingresses.flatMap(certificateProblems) };
+}

@@ -1,0 +1,58 @@
+import { controllerOf, type KubernetesObject, type Pod } from "@revoada/workload/objects";
+import { recordName } from "../names.ts";
+import type { ComposeProject } from "../types.ts";
+import { checkOrigin } from "./data/origin.ts";
+import { isHelper, removeOldHelpers } from "./helper-pods.ts";
+import { loginLabel } from "./local/logins.ts";
+import { apiOf, type ProjectApi, type ProjectTarget } from "./project-api.ts";
+import { refusal } from "./refusal.ts";
+import { awaitStopped, prune, stopServices } from "./removal.ts";
+import { claimsOf, readRunning } from "./workloads.ts";
+
+const deletionMs = 120_000;
+
+/** How to take a project down. */
+export interface DownOptions {
+  /** The project whose files gave the name. Another app of that name is then refused. */
+  readonly local?: ComposeProject | undefined;
+  /** With it, the data and the settings are deleted too. It gets a description of the data, and rejects to change nothing. */
+  readonly confirmDeletion?: ((what: string) => Promise<void>) | undefined;
+}
+
+async function describeDeletion(api: ProjectApi, claims: readonly KubernetesObject[]): Promise<string> {
+  const names = claims.map(({ metadata }) => metadata.name);
+  const others = (await api.list<Pod>("Pod")).filter((pod) => !api.owns(pod) && !isHelper(pod));
+  const user = others.find(({ spec }) => claimsOf(spec).some((name) => names.includes(name)));
+  if (user !== undefined) throw refusal(`the pod ${user.metadata.name} uses the project's data. Delete it first`);
+  return `all data of the project ${api.namespace} at ${api.client.origin}, including that of mounts such as ./data (claims: ${names.join(", ")})`;
+}
+
+/** The namespace stays, with its certificates and whatever else people have put there. */
+async function deleteData(api: ProjectApi, claims: readonly KubernetesObject[]): Promise<void> {
+  const settings = [...(await api.listOwn("ConfigMap")), ...(await api.list("Secret", { labelSelector: loginLabel }))];
+  for (const object of [...claims, ...settings]) await api.uninterrupted().delete(object);
+  for (const { kind, metadata } of claims) {
+    const isGone = async () => (await api.get(kind, metadata.name)) === undefined;
+    await api.waitFor(`the deletion of the ${kind} ${metadata.name}`, deletionMs, isGone);
+  }
+}
+
+/** Stops and removes a project's services. Resolves with false if the cluster has nothing of it. */
+export async function takeDown(target: ProjectTarget, { local, confirmDeletion }: DownOptions = {}): Promise<boolean> {
+  const api = apiOf(target);
+  if (local !== undefined)
+    checkOrigin(await api.get("ConfigMap", recordName), local, `If you mean that one, add -p ${api.namespace}`);
+  const claims = await api.listOwn("PersistentVolumeClaim");
+  if (confirmDeletion !== undefined && claims.length > 0) await confirmDeletion(await describeDeletion(api, claims));
+  const running = await readRunning(api);
+  const exists = running.length + claims.length + (await api.listOwn("ConfigMap")).length > 0;
+  await removeOldHelpers(api);
+  await stopServices(api, running);
+  await awaitStopped(
+    api,
+    (await api.listOwn<Pod>("Pod")).filter((pod) => controllerOf(pod)),
+  );
+  await prune(api, []);
+  if (confirmDeletion !== undefined) await deleteData(api, claims);
+  return exists;
+}

@@ -1,0 +1,18 @@
+/**
+ * Deploys a Compose project and looks after it, as a client of a Kubernetes API. It reads the caller's files and runs Docker Compose.
+ *
+ * @packageDocumentation
+ */
+export type { Caller, DeployEvent } from "./caller.ts";
+export type { ApiCall, ClusterClient, CommandStream, RemoteCommand } from "./client.ts";
+export { type ContainerList, type ContainerSummary, listContainers } from "./containers.ts";
+export { type DownOptions, takeDown } from "./down.ts";
+export { execInService, type ExecOptions } from "./exec.ts";
+export { ComposeProgram, type ProjectSource } from "./local/compose-program.ts";
+export { translateProject } from "./local/translation.ts";
+export { type LogOptions, readLogs } from "./logs.ts";
+export type { ProjectTarget } from "./project-api.ts";
+export type { DeployOutcome } from "./reach/outcome.ts";
+export type { Change } from "./up/changes.ts";
+export { type DeploymentPlan, planDeployment } from "./up/deployment.ts";
+export type { DeployOptions } from "./up/options.ts";

@@ -1,0 +1,17 @@
+import type { ComposeProject } from "../../types.ts";
+
+/** What the deployer reads of Compose's output. */
+interface Config {
+  readonly name: string;
+  readonly services?: Readonly<Record<string, { readonly healthcheck?: HealthCheck }>>;
+}
+
+interface HealthCheck {
+  readonly interval?: string;
+  readonly start_period?: string;
+  readonly retries?: number;
+}
+
+export function configOf({ config }: ComposeProject): Config {
+  return config as Config;
+}

@@ -1,0 +1,75 @@
+/** The caller's side of an import. */
+import { spawn } from "node:child_process";
+import { createHash } from "node:crypto";
+import { once } from "node:events";
+import { access, constants, lstat, readdir, realpath } from "node:fs/promises";
+import { basename, dirname } from "node:path";
+import { text } from "node:stream/consumers";
+import { FabricError } from "@revoada/fabric";
+import { runProgram } from "@revoada/fabric/unstable/commands";
+import { messageOf } from "@revoada/fabric/util";
+import type { DataImport } from "../../types.ts";
+import type { Caller } from "../caller.ts";
+import { refusal } from "../refusal.ts";
+
+/** An import whose `source` is no link, and is readable throughout. */
+export interface LocalData extends DataImport {
+  readonly bytes: number;
+  /** Changes whenever a file does. */
+  readonly fingerprint: string;
+}
+
+export function importFailure({ volume }: DataImport, why: string): FabricError {
+  return new FabricError("COMPOSE_IMPORT_FAILED", `cannot import ${volume}: ${why.trim()}`);
+}
+
+export async function measure(root: string, signal: AbortSignal): Promise<Pick<LocalData, "bytes" | "fingerprint">> {
+  const hash = createHash("sha256");
+  let bytes = 0;
+  // Names need not be UTF-8.
+  const visit = async (path: Buffer): Promise<void> => {
+    signal.throwIfAborted();
+    const stats = await lstat(path);
+    hash.update(path).update(` ${stats.size} ${stats.ctimeMs}\n`);
+    if (stats.isFile()) {
+      await access(path, constants.R_OK);
+      bytes += stats.size / stats.nlink;
+    }
+    for (const name of stats.isDirectory() ? await readdir(path, "buffer") : [])
+      await visit(Buffer.concat([path, Buffer.from("/"), name]));
+  };
+  await visit(Buffer.from(root));
+  return { bytes, fingerprint: hash.digest("hex") };
+}
+
+/** Rejects with `COMPOSE_REFUSED` if the data could not be sent. */
+export async function inspectData(caller: Caller, wanted: DataImport): Promise<LocalData> {
+  const { volume } = wanted;
+  if ((await runProgram(["tar", "--version"], caller, { timeoutMs: 30_000 })) === undefined)
+    throw refusal(`importing ${volume} needs the program tar, which is not installed`);
+  try {
+    const source = await realpath(wanted.source);
+    return { ...wanted, source, ...(await measure(source, caller.signal)) };
+  } catch (error) {
+    caller.signal.throwIfAborted();
+    const remedy = `Run this as a user who can, such as with sudo -E. To start without it, add: --volume ${volume}:content=empty`;
+    throw refusal(`cannot read the data in ${volume}: ${messageOf(error)}. ${remedy}`);
+  }
+}
+
+/** A tar archive whose only top entry has the base name of the source. Throws at its end if anything was left out. */
+export async function* archiveOf({ environment, signal }: Caller, data: LocalData): AsyncGenerator<Buffer> {
+  // Without names in the archive, the image's own users cannot change the owners.
+  const words = ["-c", "-f", "-", "--numeric-owner", "-C", dirname(data.source), `./${basename(data.source)}`];
+  // TAR_OPTIONS could exclude files, and macOS would add its own.
+  const env = { PATH: environment["PATH"], COPYFILE_DISABLE: "1" };
+  const tar = spawn("tar", words, { env, signal, stdio: ["ignore", "pipe", "pipe"] });
+  const complaint = Promise.all([text(tar.stderr), once(tar, "close")]).then(([errors]) => errors, messageOf);
+  try {
+    yield* tar.stdout;
+    const errors = await complaint;
+    if (tar.exitCode !== 0) throw importFailure(data, errors);
+  } finally {
+    tar.kill();
+  }
+}

@@ -1,0 +1,21 @@
+import { needsOf, translate } from "../../translate.ts";
+import type { ClusterFacts, ComposeProject, Flags, LocalPath, Translation } from "../../types.ts";
+import { type Caller, warn } from "../caller.ts";
+import type { ComposeProgram } from "./compose-program.ts";
+import { readLocalPath } from "./local-files.ts";
+
+/** Reads what the project needs of this machine, translates it, and reports the warnings. Rejects with a `ComposeRefusedError`. */
+export async function translateProject(
+  caller: Caller,
+  program: ComposeProgram,
+  project: ComposeProject,
+  { flags = {}, cluster }: { readonly flags?: Flags | undefined; readonly cluster?: ClusterFacts | undefined },
+): Promise<Translation> {
+  const needs = needsOf(project);
+  const files = new Map<string, LocalPath>();
+  for (const path of needs.paths) files.set(path, await readLocalPath(path));
+  const variables = await program.variables(needs.variables, project.directory);
+  const translation = translate(project, { files, variables, flags, cluster });
+  for (const { path, message } of translation.warnings) warn(caller, `${path}: ${message}`);
+  return translation;
+}

@@ -1,0 +1,164 @@
+/** Where a project answers. */
+import { isDeepStrictEqual } from "node:util";
+import { FabricError } from "@revoada/fabric";
+import { certificatesOf, type CertificateStatus } from "@revoada/https";
+import { type Condition, conditionOf, type KubernetesObject, type Node } from "@revoada/workload/objects";
+import { publishedName } from "../../names.ts";
+import type { Translation } from "../../types.ts";
+import { note, warn } from "../caller.ts";
+import { keyOf, type ProjectApi, unlessForbidden } from "../project-api.ts";
+import { refusal } from "../refusal.ts";
+
+const addressMs = 20_000;
+const reassignMs = 10_000;
+const addressRemedy = "Publish others, or run on a master: revoada address set --pool FIRST-LAST";
+const noPool =
+  "the app is at the nodes' own addresses, which do not move when a machine dies. Run on a master: revoada address set --pool FIRST-LAST";
+
+interface Rule {
+  readonly host?: string;
+  readonly http?: { readonly paths: readonly { readonly backend: Backend }[] };
+}
+
+interface Backend {
+  readonly service: { readonly name: string; readonly port: { readonly number: number } };
+}
+
+/** A LoadBalancer Service or an Ingress. */
+export interface Exposed extends KubernetesObject {
+  readonly spec?: {
+    readonly ports?: readonly {
+      readonly port: number;
+      readonly protocol?: string;
+      readonly targetPort?: number | string;
+    }[];
+    readonly rules?: readonly Rule[];
+  };
+  readonly status?: {
+    readonly conditions?: readonly Condition[];
+    readonly loadBalancer?: { readonly ingress?: readonly { readonly ip?: string; readonly hostname?: string }[] };
+  };
+}
+
+export function addressesOf(object: Exposed | undefined): readonly string[] {
+  return object?.status?.loadBalancer?.ingress?.flatMap(({ ip, hostname }) => ip ?? hostname ?? []) ?? [];
+}
+
+export function hostsOf({ spec }: Exposed): readonly string[] {
+  return spec?.rules?.flatMap(({ host }) => host ?? []) ?? [];
+}
+
+function whyUnserved(service: Exposed | undefined): string | undefined {
+  if (addressesOf(service).length > 0) return undefined;
+  return service?.status?.conditions?.map(({ message }) => message).join("; ") || undefined;
+}
+
+/** A dry run assigns no address, so this writes changed ports, and takes them back if they get none. Rejects with `COMPOSE_REFUSED`. */
+export async function publishPorts(api: ProjectApi, { objects }: Translation): Promise<void> {
+  const wanted: Exposed | undefined = objects.find((object) => keyOf(object) === `Service ${publishedName}`);
+  if (wanted === undefined) return;
+  const read = () => api.get<Exposed>("Service", publishedName);
+  const before = await read();
+  const { spec } = await api.apply(wanted);
+  // The status does not say which spec it is about, so an earlier problem could be taken for a new one.
+  if (isDeepStrictEqual(spec, before?.spec) || whyUnserved(before) !== undefined) return;
+  const hasVerdict = (service: Exposed | undefined): boolean =>
+    whyUnserved(service) !== undefined || (before === undefined && addressesOf(service).length > 0);
+  await api.poll(before === undefined ? addressMs : reassignMs, async () => hasVerdict(await read()));
+  const why = whyUnserved(await read());
+  if (why === undefined) return;
+  if (before?.spec === undefined) await api.delete(wanted);
+  else {
+    // Only our own fields: a later apply would remove any others, such as the cluster IP.
+    const own = Object.entries(before.spec).filter(
+      ([name]) => name === "loadBalancerIP" || name in (wanted.spec ?? {}),
+    );
+    await api.apply({ ...wanted, spec: Object.fromEntries(own) });
+  }
+  throw refusal(`the published ports get no address: ${why}. ${addressRemedy}`);
+}
+
+/** The address of the published ports, if there are any. Rejects with `COMPOSE_NO_ADDRESS`. */
+export async function awaitAddress(api: ProjectApi, { ports }: Translation): Promise<string | undefined> {
+  if (ports.length === 0) return undefined;
+  const read = () => api.get<Exposed>("Service", publishedName);
+  await api.poll(addressMs, async () => addressesOf(await read()).length > 0);
+  const service = await read();
+  const [address] = addressesOf(service);
+  const conditions = service?.status?.conditions ?? [];
+  if (address === undefined) {
+    const why = whyUnserved(service) ?? "no load balancer has assigned one";
+    throw new FabricError(
+      "COMPOSE_NO_ADDRESS",
+      `the services run, but their ports have no address: ${why}. ${addressRemedy}`,
+    );
+  }
+  if (conditionOf(conditions, "FloatingAddress") === undefined) warn(api.caller, noPool);
+  return address;
+}
+
+/** A line for each published port. */
+export function describePorts({ ports }: Translation, address: string): readonly string[] {
+  return ports.map(({ service: name, published, target, protocol }) => {
+    const scheme = protocol === "TCP" ? schemeOf(target) : protocol.toLowerCase();
+    return `${name}: ${scheme}://${address}:${published}`;
+  });
+}
+
+/** Compose does not say what a port speaks, so this goes by the usual ports of web servers. */
+function schemeOf(port: number): string {
+  if (port % 1000 === 443) return "https";
+  return [80, 3000, 3001, 5000, 9000].includes(port) || (port >= 8000 && port < 8100) ? "http" : "tcp";
+}
+
+/** Two Ingresses with one host would take each other's visitors. */
+export async function checkHosts({ client, caller, namespace }: ProjectApi, { objects }: Translation): Promise<void> {
+  const wanted = objects.filter(({ kind }) => kind === "Ingress").flatMap(hostsOf);
+  if (wanted.length === 0) return;
+  const list = client.call<{ readonly items: Exposed[] }>("/apis/networking.k8s.io/v1/ingresses", {
+    signal: caller.signal,
+  });
+  const ingresses = (await list.catch(unlessForbidden))?.items ?? [];
+  const served = ingresses.filter(({ metadata }) => metadata.namespace === namespace).flatMap(hostsOf);
+  // The challenges of automatic HTTPS have an Ingress in kube-system.
+  for (const ingress of ingresses.filter(({ metadata }) => metadata.namespace !== "kube-system")) {
+    const host = hostsOf(ingress).find((one) => wanted.includes(one) && !served.includes(one));
+    const { metadata } = ingress;
+    if (host !== undefined) throw refusal(`${host} is served by the Ingress ${metadata.namespace}/${metadata.name}`);
+  }
+}
+
+/** False with a `tls-secret` of the user's. */
+export function asksForCertificate({ metadata }: KubernetesObject): boolean {
+  return metadata.annotations?.["kubernetes.io/tls-acme"] === "true";
+}
+
+export function certificateOf({ metadata }: Exposed, host: string): CertificateStatus | undefined {
+  return certificatesOf(metadata.annotations).find(({ hosts }) => hosts.includes(host));
+}
+
+export function certificateProblem(ingress: Exposed, host: string): string | undefined {
+  if (!asksForCertificate(ingress)) return undefined;
+  const certificate = certificateOf(ingress, host);
+  if (certificate === undefined) return `no certificate has been ordered for ${host}: see revoada https status`;
+  const { state, message = "see revoada https status" } = certificate;
+  return state === "issued" ? undefined : `the certificate of ${host} is ${state}: ${message}`;
+}
+
+export function certificateProblems(ingress: Exposed): readonly string[] {
+  return hostsOf(ingress).flatMap((host) => certificateProblem(ingress, host) ?? []);
+}
+
+/** Says where the hosts are served, and warns of what could keep visitors from them. */
+export async function describeHosts(api: ProjectApi, nodes: readonly Node[]): Promise<void> {
+  const ingresses = await api.listOwn<Exposed>("Ingress");
+  for (const problem of ingresses.flatMap(certificateProblems)) warn(api.caller, problem);
+  for (const ingress of ingresses) {
+    for (const host of hostsOf(ingress)) {
+      if (addressesOf(ingress).length > 0) note(api.caller, `${host}: served at ${addressesOf(ingress).join(", ")}`);
+    }
+  }
+  const fixed = new Set(nodes.flatMap(({ status }) => status?.addresses?.map(({ address }) => address) ?? []));
+  if (nodes.length > 1 && ingresses.flatMap(addressesOf).some((address) => fixed.has(address)))
+    warn(api.caller, noPool);
+}

@@ -1,0 +1,60 @@
+import type { FabricError } from "@revoada/fabric";
+import type { Node } from "@revoada/workload/objects";
+import type { Translation } from "../../types.ts";
+import { note, warn } from "../caller.ts";
+import type { ProjectApi } from "../project-api.ts";
+import { recentCrash } from "../service-state.ts";
+import { isJob, readRunning, serviceOf } from "../workloads.ts";
+import { awaitAddress, describeHosts, describePorts } from "./addresses.ts";
+import { awaitHosts, type HostCheck } from "./hosts.ts";
+import { silentServices } from "./listeners.ts";
+
+const listenMs = 15_000;
+
+/** Where an app whose services have started can be visited. */
+export interface DeployOutcome {
+  /** True if a host has answered, and none is in doubt. */
+  readonly isUp: boolean;
+  /** A line for each published port, such as `web: http://192.0.2.1:8080`. */
+  readonly ports: readonly string[];
+  readonly urls: readonly string[];
+  /** `COMPOSE_NOT_CONVERTED`: the app runs, but its data is not protected as the settings ask. */
+  readonly failure?: FabricError | undefined;
+}
+
+/** Warns of the services at whose published ports nothing listens. This does not fail the command: an app may open them later. */
+async function warnOfSilence(api: ProjectApi, { ports }: Translation): Promise<void> {
+  for (const [service, why] of await silentServices(api, ports, listenMs))
+    warn(api.caller, `${service}: ${why}. If it is not still starting, see why with: revoada compose logs ${service}`);
+}
+
+/** Waits until the app answers, and reports what was not checked. */
+export async function awaitOutcome(
+  api: ProjectApi,
+  translation: Translation,
+  nodes: readonly Node[],
+  check: HostCheck,
+): Promise<DeployOutcome> {
+  const { caller } = api;
+  for (const { workload, pods } of await readRunning(api)) {
+    const crash = isJob(workload) ? undefined : recentCrash(pods, Date.now());
+    for (const message of [pods[0]?.status?.message, crash])
+      if (message) warn(caller, `${serviceOf(workload)}: ${message}`);
+  }
+  const address = await awaitAddress(api, translation);
+  const { isUp, unchecked } = await awaitHosts(api, check);
+  await warnOfSilence(api, translation);
+  const gaps = Object.values(check.gaps);
+  if (gaps.length === 0) await describeHosts(api, nodes);
+  for (const gap of gaps) warn(caller, gap);
+  for (const what of unchecked) note(caller, `not checked: ${what}`);
+  if (translation.urls.length === 0) note(caller, "not checked: whether the app answers, because it has no host");
+  else if (address !== undefined) note(caller, "not checked: whether the published ports answer");
+  const ports = address === undefined ? [] : describePorts(translation, address);
+  if (translation.conversions.length === 0 && translation.objects.some(({ kind }) => kind === "StorageClass"))
+    note(
+      caller,
+      "the data survives its machine only once it has a copy. To see that, run on a master: revoada volume ls",
+    );
+  return { isUp, ports, urls: translation.urls };
+}

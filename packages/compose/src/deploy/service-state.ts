@@ -1,0 +1,75 @@
+/** Says in a user's words what a service is doing. */
+import { isConditionTrue, isPodFinished, isPodReady, type Pod } from "@revoada/workload/objects";
+import { describeExit, type State, stateIfLost, stateOfPod, statusOf } from "@revoada/workload/unstable/programs";
+import { isJob, type Member, replicasOf, type Running } from "./workloads.ts";
+
+const pullFailures = new Set(["ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull", "InvalidImageName"]);
+/** Longer than the longest pause between the restarts of a container that keeps crashing. */
+const recentMs = 360_000;
+
+/** The pod as if it had only this container. */
+function narrowed(pod: Pod, container: string): Pod {
+  const containers = pod.spec.containers.filter(({ name }) => name === container);
+  const containerStatuses = pod.status?.containerStatuses?.filter(({ name }) => name === container) ?? [];
+  return { ...pod, spec: { ...pod.spec, containers }, status: { ...pod.status, containerStatuses } };
+}
+
+/** The pods that have the service's container, each narrowed to it. */
+export function podsOf({ pods, oldPods, container }: Member): readonly Pod[] {
+  return [...pods, ...oldPods].map((pod) => narrowed(pod, container)).filter(({ spec }) => spec.containers.length > 0);
+}
+
+export function restartsOf(pod: Pod | undefined): number {
+  return Math.max(0, ...(pod?.status?.containerStatuses ?? []).map(({ restartCount }) => restartCount));
+}
+
+export function isRunning(pod: Pod): boolean {
+  return pod.metadata.deletionTimestamp === undefined && statusOf(pod)?.state?.running !== undefined;
+}
+
+export function cannotPull(pod: Pod): boolean {
+  return pullFailures.has(statusOf(pod)?.state?.waiting?.reason ?? "");
+}
+
+/** Says how a container has last ended, if it failed a short while ago and has been restarted since. */
+export function recentCrash(pods: readonly Pod[], nowMs: number): string | undefined {
+  for (const { lastState, restartCount } of pods.flatMap(({ status }) => status?.containerStatuses ?? [])) {
+    const exit = lastState?.terminated;
+    if (exit === undefined || exit.exitCode === 0 || !(nowMs - Date.parse(exit.finishedAt ?? "") < recentMs)) continue;
+    return `${describeExit(exit)} at ${exit.finishedAt}, and was restarted (restart ${restartCount}). See why with: revoada compose logs`;
+  }
+  return undefined;
+}
+
+function stateOfJob({ workload, pods: [pod] }: Running): State {
+  const { conditions } = workload.status ?? {};
+  if (isConditionTrue(conditions, "Complete")) return { phase: "ready", text: "completed", pod };
+  const state = pod && stateOfPod(pod);
+  if (isConditionTrue(conditions, "Failed")) return { phase: "failed", text: state?.text ?? "failed", pod };
+  if (state === undefined) return { phase: "starting", text: "starting" };
+  return state.phase === "ready" ? { ...state, phase: "started" } : state;
+}
+
+/** `ready` means that only pods of the present template run, and that all are healthy. */
+export function stateOfService(running: Running): State {
+  const { workload, pods, oldPods } = running;
+  if (isJob(workload)) return stateOfJob(running);
+  const states = pods.filter((pod) => !isPodFinished(pod)).map(stateOfPod);
+  const unready = states.find(({ phase }) => phase !== "ready");
+  const isStopping = oldPods.some((pod) => pod.metadata.deletionTimestamp !== undefined && !isPodFinished(pod));
+  const stopping: State = { phase: "starting", text: "stopping the old container" };
+  const lost = oldPods.map(stateIfLost).find((state) => state !== undefined);
+  const isPlaced = states.length >= replicasOf(workload) && states.every(({ pod }) => pod?.spec.nodeName);
+  if (lost !== undefined && !isPlaced) return lost;
+  if (unready !== undefined) return isStopping && ["blocked", "starting"].includes(unready.phase) ? stopping : unready;
+  if (states.length >= replicasOf(workload)) {
+    // A pod on a lost node can stay for long, but is not ready.
+    if (oldPods.some(isPodReady)) return stopping;
+    return states[0] ?? { phase: "ready", text: "scaled to 0" };
+  }
+  const obstacle = workload.status?.conditions?.find(
+    ({ type, reason }) => type === "ReplicaFailure" || reason === "ErrImagePull",
+  );
+  if (obstacle?.message !== undefined) return { phase: "blocked", text: obstacle.message };
+  return isStopping ? stopping : { phase: "starting", text: "starting" };
+}

@@ -1,0 +1,36 @@
+/** What a deployment will do, for people. */
+import { formatBytes } from "@revoada/fabric/unstable/commands";
+import { keyOf } from "../project-api.ts";
+import { isWorkload, serviceOf } from "../workloads.ts";
+import type { Step } from "./plan.ts";
+import type { Survey } from "./survey.ts";
+
+/** One line of a plan. */
+export interface Change {
+  /** Such as `service web`, `claim data` or `volume ./data`. */
+  readonly subject: string;
+  /** What happens to it, for people: `create`, `recreate`, `keep`, `remove`, `import 2.0 MiB`. */
+  readonly action: string;
+}
+
+function actionOf({ live, isChanged }: Step): string {
+  if (live === undefined) return "create";
+  return isChanged ? "recreate" : "keep";
+}
+
+/** Without `steps`, the namespace is new, and so is every service. */
+export function changesOf(
+  { translation, running, imports }: Survey,
+  steps: readonly Step[] | undefined,
+): readonly Change[] {
+  const workloads = translation.objects.filter(isWorkload);
+  const all = steps ?? workloads.map((workload) => ({ workload, live: undefined, isChanged: true }));
+  const gone = running.filter(({ workload }) => !workloads.map(keyOf).includes(keyOf(workload)));
+  return [
+    ...imports.flatMap(({ volume, bytes, isCopy }) =>
+      isCopy ? [] : { subject: `volume ${volume}`, action: `import ${formatBytes(bytes)}` },
+    ),
+    ...gone.map(({ workload }) => ({ subject: `service ${serviceOf(workload)}`, action: "remove" })),
+    ...all.map((step) => ({ subject: `service ${serviceOf(step.workload)}`, action: actionOf(step) })),
+  ];
+}

@@ -1,0 +1,72 @@
+import { readDuration } from "@revoada/fabric/util";
+import { serviceLabelValue } from "../../names.ts";
+import type { ComposeProject } from "../../types.ts";
+import { warn } from "../caller.ts";
+import { unconverted } from "../data/claims.ts";
+import type { ComposeProgram } from "../local/compose-program.ts";
+import { configOf } from "../local/config.ts";
+import { apiOf, type ProjectTarget } from "../project-api.ts";
+import { awaitOutcome, type DeployOutcome } from "../reach/outcome.ts";
+import { prune } from "../removal.ts";
+import { type Change, changesOf } from "./changes.ts";
+import { install } from "./install.ts";
+import type { DeployOptions } from "./options.ts";
+import { plan, withFollowers } from "./plan.ts";
+import { gapsOfHosts } from "./preflight.ts";
+import { prepare } from "./prepare.ts";
+import { rollOut } from "./rollout.ts";
+import { survey } from "./survey.ts";
+
+const defaultTimeoutMs = 600_000;
+const minUnhealthyMs = 30_000;
+
+/** A checked project, and what it takes to run it. It goes stale when the cluster's project changes. */
+export interface DeploymentPlan {
+  /** Pulls can add restarts, for tags that have moved. */
+  readonly changes: readonly Change[];
+  /**
+   * Pulls the images, imports the data, starts the services in their order, and waits until the app answers. Rejects with a code
+   * `COMPOSE_*`. Nothing is rolled back; a new plan goes on from where this one has stopped.
+   */
+  deploy(): Promise<DeployOutcome>;
+}
+
+/** When Docker would call each service unhealthy. */
+function unhealthyAfter(project: ComposeProject): ReadonlyMap<string, number> {
+  const msOf = (text: string): number => Number(readDuration(text) ?? 0n) / 1e6;
+  const limits = new Map<string, number>();
+  for (const [name, { healthcheck }] of Object.entries(configOf(project).services ?? {})) {
+    if (healthcheck === undefined) continue;
+    const { start_period: startPeriod = "0s", interval = "30s", retries = 3 } = healthcheck;
+    limits.set(serviceLabelValue(name), Math.max(minUnhealthyMs, msOf(startPeriod) + (retries + 1) * msOf(interval)));
+  }
+  return limits;
+}
+
+/** Compares `project`, which `program` has read, with the cluster. Changes nothing. Rejects with `COMPOSE_REFUSED`. */
+export async function planDeployment(
+  target: ProjectTarget,
+  program: ComposeProgram,
+  project: ComposeProject,
+  options: DeployOptions = {},
+): Promise<DeploymentPlan> {
+  const api = apiOf(target);
+  const { timeoutMs = defaultTimeoutMs, skipsHostCheck: skipsVisit = false, recreate } = options;
+  const found = await survey(api, program, project, options);
+  const { translation, running, nodes } = found;
+  const gaps = await gapsOfHosts(api, translation);
+  for (const gap of Object.values(gaps)) warn(api.caller, gap);
+  // The API checks an object only in a namespace that exists.
+  const planned = found.hasNamespace ? await plan(api, translation, running, recreate === "always") : undefined;
+  return {
+    changes: changesOf(found, planned && withFollowers(planned)),
+    async deploy() {
+      const steps = await prepare(api, found, planned, options);
+      await install(api, found, steps);
+      await rollOut(api, steps, { timeoutMs, unhealthyMs: unhealthyAfter(found.project) });
+      await prune(api, translation.objects);
+      const outcome = await awaitOutcome(api, translation, nodes, { gaps, timeoutMs, skipsVisit });
+      return { ...outcome, failure: unconverted(translation) };
+    },
+  };
+}

@@ -1,0 +1,16 @@
+import type { Flags } from "../../types.ts";
+
+/** The flags of `revoada compose up`. */
+export interface DeployOptions {
+  readonly flags?: Flags | undefined;
+  /** `always` updates the services whose tags have moved. */
+  readonly pull?: "missing" | "always" | undefined;
+  /** `always` restarts unchanged services too. */
+  readonly recreate?: "changed" | "always" | undefined;
+  /** Goes on even if none of the running services is in the file. */
+  readonly removesOrphans?: boolean | undefined;
+  /** How long the services may take to start, and then to answer. Default: 10 minutes. */
+  readonly timeoutMs?: number | undefined;
+  /** Does not visit the hosts, for a machine that reaches only the API. */
+  readonly skipsHostCheck?: boolean | undefined;
+}

@@ -1,0 +1,131 @@
+/** Compares a translation with the cluster, and lets the API check every write in a dry run. */
+import { createHash } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
+import { isFabricError } from "@revoada/fabric";
+import type { KubernetesObject } from "@revoada/workload/objects";
+import type { Translation } from "../../types.ts";
+import { warn } from "../caller.ts";
+import { helperMetadata } from "../helper-pods.ts";
+import { keyOf, type ProjectApi } from "../project-api.ts";
+import { refusal } from "../refusal.ts";
+import { cannotPull, stateOfService } from "../service-state.ts";
+import {
+  annotationOf,
+  dependenciesOf,
+  isJob,
+  isWorkload,
+  type Running,
+  servicesAnnotation,
+  type Workload,
+} from "../workloads.ts";
+import { isRecreated, recreated, withAdditionsOf } from "./additions.ts";
+
+/** On a Job, which is immutable: the digest of its translated spec. */
+const digestAnnotation = "compose.revoada.dev/digest";
+const restartsWithAnnotation = "compose.revoada.dev/restarts-with";
+
+/** What `up` does for one service. */
+export interface Step {
+  readonly workload: Workload;
+  readonly live: Running | undefined;
+  /** Whether it gets new containers. */
+  readonly isChanged: boolean;
+}
+
+function annotated(workload: Workload, { services }: Translation): Workload {
+  const { metadata, spec } = workload;
+  const members = services.filter(({ objectName }) => objectName === metadata.name);
+  const annotations = {
+    ...metadata.annotations,
+    [servicesAnnotation]: JSON.stringify(Object.fromEntries(members.map(({ container, name }) => [container, name]))),
+    ...(isJob(workload) && { [digestAnnotation]: createHash("sha256").update(JSON.stringify(spec)).digest("hex") }),
+  };
+  return { ...workload, metadata: { ...metadata, annotations } };
+}
+
+function refusedBy(object: KubernetesObject): (error: unknown) => never {
+  return (error) => {
+    if (!isFabricError(error, "KUBERNETES_INVALID", "KUBERNETES_FORBIDDEN", "KUBERNETES_FAILED")) throw error;
+    throw refusal(`the cluster refuses the ${keyOf(object)}: ${error.message}`);
+  };
+}
+
+async function check<T extends KubernetesObject>(api: ProjectApi, object: T): Promise<T> {
+  const live = await api.get(object.kind, object.metadata.name).catch(refusedBy(object));
+  if (live !== undefined && !api.owns(live))
+    throw refusal(`the ${keyOf(object)} exists, and is not of this project. Delete it, or choose another name with -p`);
+  if (live?.metadata.deletionTimestamp !== undefined) throw refusal(`the ${keyOf(object)} is being deleted`);
+  return api.dryRun(object, (text) => warn(api.caller, `${keyOf(object)}: ${text}`)).catch(refusedBy(object));
+}
+
+/** Pod Security, LimitRanges and quotas judge only pods, which a controller creates after the old ones have stopped. */
+async function checkPod(api: ProjectApi, { workload, live }: Step): Promise<void> {
+  const { metadata, spec } = workload.spec.template;
+  const pod = { apiVersion: "v1", kind: "Pod", metadata: { ...metadata, name: helperMetadata("check").name }, spec };
+  await api.dryRun(pod).catch((error: unknown) => {
+    const countsOldPod = live !== undefined && isFabricError(error) && error.message.includes("exceeded quota");
+    if (!countsOldPod) refusedBy(workload)(error);
+  });
+}
+
+async function differs(api: ProjectApi, workload: Workload, live: Workload | undefined): Promise<boolean> {
+  if (live === undefined || !isJob(live))
+    return !isDeepStrictEqual((await check(api, workload)).spec.template, live?.spec.template);
+  const { metadata } = workload;
+  await api
+    .dryRun({ ...workload, metadata: { ...metadata, name: helperMetadata("check").name } })
+    .catch(refusedBy(workload));
+  return metadata.annotations?.[digestAnnotation] !== live.metadata.annotations?.[digestAnnotation];
+}
+
+async function planService(
+  api: ProjectApi,
+  wanted: Workload,
+  live: Running | undefined,
+  isForced: boolean,
+): Promise<Step> {
+  const workload = live === undefined ? wanted : withAdditionsOf(live.workload, wanted);
+  const isEdited = await differs(api, workload, live?.workload);
+  // A container that keeps failing would wait minutes for its next attempt, although its cause may just have been mended.
+  const isFailing =
+    live !== undefined && (["crashed", "failed"].includes(stateOfService(live).phase) || live.pods.some(cannotPull));
+  const isChanged = isEdited || isFailing || isForced;
+  const step = { workload: isChanged && !isEdited ? recreated(workload) : workload, live, isChanged };
+  if (isChanged) await checkPod(api, step);
+  return step;
+}
+
+/** The objects that belong to the project alone, except its workloads. */
+export function supportingObjects({ objects }: Translation): readonly KubernetesObject[] {
+  return objects.filter((object) => !isWorkload(object) && !["Namespace", "StorageClass"].includes(object.kind));
+}
+
+/** Changes nothing. Rejects with `COMPOSE_REFUSED`. */
+export async function plan(
+  api: ProjectApi,
+  translation: Translation,
+  running: readonly Running[],
+  isForced: boolean,
+): Promise<readonly Step[]> {
+  for (const object of supportingObjects(translation)) await check(api, object);
+  const steps: Step[] = [];
+  for (const workload of translation.objects.filter(isWorkload)) {
+    const live = running.find((one) => keyOf(one.workload) === keyOf(workload));
+    steps.push(await planService(api, annotated(workload, translation), live, isForced));
+  }
+  return steps;
+}
+
+/** Restarts the services that restart with a dependency, also where the file has not changed. Dependencies come first. */
+export function withFollowers(steps: readonly Step[]): readonly Step[] {
+  const recreations = new Set<string>();
+  return steps.map((step) => {
+    const { workload, live, isChanged } = step;
+    const follows =
+      annotationOf(workload, restartsWithAnnotation) !== undefined &&
+      dependenciesOf(workload).some(({ name }) => recreations.has(name));
+    if (follows || (live !== undefined && isRecreated(live.workload, workload)))
+      recreations.add(workload.metadata.name);
+    return follows && !isChanged ? { live, workload: recreated(workload), isChanged: true } : step;
+  });
+}

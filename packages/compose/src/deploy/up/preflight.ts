@@ -1,0 +1,145 @@
+/** What `up` checks of the cluster before it writes. A check that the user has no rights for is left out. */
+import { formatBytes } from "@revoada/fabric/unstable/commands";
+import { ignore } from "@revoada/fabric/unstable/failures";
+import { enableCommand, enabledRef } from "@revoada/https";
+import { dockerOptionsHandler } from "@revoada/workload/conventions";
+import { type KubernetesObject, type Node, parseQuantity, type PersistentVolumeClaim } from "@revoada/workload/objects";
+import { recordName } from "../../names.ts";
+import type { Translation } from "../../types.ts";
+import { warn } from "../caller.ts";
+import { claimsIn, isLocal } from "../data/claims.ts";
+import { repositoryOf } from "../data/origin.ts";
+import { isHelper } from "../helper-pods.ts";
+import type { LocalData } from "../local/local-data.ts";
+import { keyOf, ProjectApi, unlessForbidden } from "../project-api.ts";
+import { asksForCertificate } from "../reach/addresses.ts";
+import { refusal } from "../refusal.ts";
+import { containersIn, membersOf, type Running } from "../workloads.ts";
+
+const deletionMs = 120_000;
+
+/** Whether the namespace exists. One that an administrator has prepared will do, but not one in which other programs run. */
+export async function checkNamespace(api: ProjectApi): Promise<boolean> {
+  const { namespace } = api;
+  const remedy = "Choose another name for the project with -p";
+  if (namespace === "default" || namespace.startsWith("kube-"))
+    throw refusal(`the namespace ${namespace} belongs to the cluster. ${remedy}`);
+  const state = await api
+    .waitFor(`the deletion of the namespace ${namespace}`, deletionMs, async () => {
+      const live = await api.get("Namespace", namespace);
+      if (live === undefined) return "absent";
+      return live.metadata.deletionTimestamp === undefined && (api.owns(live) ? "own" : "other");
+    })
+    .catch(unlessForbidden);
+  if (state === "absent") return false;
+  if (state === "own" || (await api.get("ConfigMap", recordName)) !== undefined) return true;
+  for (const kind of ["Deployment", "StatefulSet", "DaemonSet", "Job", "Pod"]) {
+    const objects = await api.list(kind).catch(unlessForbidden);
+    const foreign = objects?.find((object) => !api.owns(object) && !isHelper(object));
+    if (foreign !== undefined)
+      throw refusal(`the namespace ${namespace} is in use: it has the ${keyOf(foreign)}. ${remedy}`);
+  }
+  return true;
+}
+
+/** A file that has none of the running services is more likely a mistake than their replacement. */
+export function checkSameApp({ name, services }: Translation, running: readonly Running[]): void {
+  const names = running.flatMap(membersOf).map(({ service }) => service);
+  const images = running.flatMap(({ workload }) => containersIn(workload)).map(({ image }) => repositoryOf(image));
+  if (
+    names.length === 0 ||
+    services.some((one) => names.includes(one.name) || images.includes(repositoryOf(one.image)))
+  )
+    return;
+  const remedy = "For another app, choose a name with -p. To replace them, add --remove-orphans";
+  throw refusal(`the project ${name} runs only other services: ${names.join(", ")}. ${remedy}`);
+}
+
+export function containerNodes(nodes: readonly Node[]): readonly Node[] {
+  return nodes.filter(({ status }) => status?.runtimeHandlers?.some(({ name }) => name === "cri"));
+}
+
+export function checkNodes({ caller, client }: ProjectApi, translation: Translation, nodes: readonly Node[]): void {
+  const usable = containerNodes(nodes);
+  if (usable.length === 0)
+    throw refusal(`no node at ${client.origin} runs containers for Revoada. To see why, run on one: revoada doctor`);
+  const outdated = usable.filter(
+    ({ status }) => !status?.runtimeHandlers?.some(({ name }) => name === dockerOptionsHandler),
+  );
+  if (outdated.length > 0)
+    throw refusal(
+      `these nodes need Revoada 0.5.0 and containerd: ${outdated.map(({ metadata }) => metadata.name).join(", ")}`,
+    );
+  const lack =
+    usable.length === 1
+      ? "the data has no copy, as only one machine runs containers"
+      : "a failover needs three machines, and two run containers";
+  if (usable.length < 3 && translation.objects.some(({ kind }) => kind === "StorageClass"))
+    warn(caller, `--max-loss: ${lack}. Add one with: revoada join`);
+}
+
+async function isMissing(api: ProjectApi, storageClass: KubernetesObject): Promise<boolean> {
+  const exists = (await api.get("StorageClass", storageClass.metadata.name)) !== undefined;
+  // The cluster knows how short a maxLoss its sessions allow.
+  const check = api.dryRun(storageClass, (text) => warn(api.caller, `--max-loss: ${text}`));
+  await (exists ? check.catch(ignore("a class that exists is used as it is")) : check);
+  return !exists;
+}
+
+/** The StorageClasses to create. Projects share them, so none is changed or deleted. */
+export async function missingClasses(
+  api: ProjectApi,
+  translation: Translation,
+  liveClaims: readonly PersistentVolumeClaim[],
+): Promise<readonly KubernetesObject[]> {
+  const inUse = new Set(liveClaims.map(({ spec }) => spec?.storageClassName));
+  const own = translation.objects.filter(({ kind }) => kind === "StorageClass");
+  const missing: KubernetesObject[] = [];
+  for (const storageClass of own) {
+    const { name } = storageClass.metadata;
+    const answer = await isMissing(api, storageClass).catch(unlessForbidden);
+    if (answer === true) missing.push(storageClass);
+    if (answer !== undefined || inUse.has(name)) continue;
+    const remedy =
+      "Ask an administrator for a class of standby volumes, and give its name with --storage-class instead";
+    throw refusal(`--max-loss needs the StorageClass ${name}, which you may not read or create. ${remedy}`);
+  }
+  const existing = await api.list("StorageClass").catch(unlessForbidden);
+  const known = [...own, ...(existing ?? [])].map(({ metadata }) => metadata.name);
+  for (const name of claimsIn(translation).flatMap(({ spec }) => spec?.storageClassName ?? []))
+    if (existing !== undefined && !known.includes(name) && !inUse.has(name))
+      throw refusal(`there is no StorageClass ${name}, known: ${known.join(", ")}`);
+  return missing;
+}
+
+export function checkRoom(translation: Translation, imports: readonly LocalData[]): void {
+  for (const { metadata, spec } of claimsIn(translation).filter((claim) => !isLocal(claim))) {
+    const size = spec?.resources?.requests?.["storage"];
+    if (size === undefined) continue;
+    const bytes = imports.filter(({ claim }) => claim === metadata.name).reduce((sum, one) => sum + one.bytes, 0);
+    if (bytes > (parseQuantity(size) ?? Infinity))
+      throw refusal(`${formatBytes(bytes)} of data do not fit the claim ${metadata.name} of ${size}. Raise --size`);
+  }
+}
+
+async function isHttpsOn({ client, caller }: ProjectApi): Promise<boolean> {
+  const shared = new ProjectApi(client, enabledRef.namespace, caller);
+  return (await shared.get(enabledRef.kind, enabledRef.name).catch(unlessForbidden)) !== undefined;
+}
+
+/** What the cluster lacks for the project's hosts, with the remedy. Each can be added after `up`, so none is a refusal. */
+export interface HostGaps {
+  readonly controller?: string;
+  readonly https?: string;
+}
+
+export async function gapsOfHosts(api: ProjectApi, { urls, objects }: Translation): Promise<HostGaps> {
+  if (urls.length === 0) return {};
+  const lacksController = (await api.list("IngressClass").catch(unlessForbidden))?.length === 0;
+  const lacksHttps = objects.some(asksForCertificate) && !(await isHttpsOn(api));
+  const install = "Run on a master: revoada manifest traefik | revoada apply -f -";
+  return {
+    ...(lacksController && { controller: `no ingress controller serves ${urls.join(", ")}. ${install}` }),
+    ...(lacksHttps && { https: `automatic HTTPS is off. For certificates, run on a master: ${enableCommand}` }),
+  };
+}

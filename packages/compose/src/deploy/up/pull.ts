@@ -1,0 +1,135 @@
+/**
+ * Pulls all images before any workload is written. A Deployment can pull first by itself, but would be left with a bad name in its
+ * template, and the other services would have been updated.
+ */
+import { FabricError } from "@revoada/fabric";
+import { type Container, isPodReady, type Pod } from "@revoada/workload/objects";
+import { pinsOf } from "@revoada/workload/unstable/images";
+import { stateOfPod } from "@revoada/workload/unstable/programs";
+import { note } from "../caller.ts";
+import { helperMetadata, helperPod, idleContainer, removeHelper, tryHelper } from "../helper-pods.ts";
+import { localLogin, loginName, registryOf } from "../local/logins.ts";
+import type { ProjectApi } from "../project-api.ts";
+import { cannotPull } from "../service-state.ts";
+import {
+  claimsOf,
+  containerOf,
+  containersIn,
+  replicasOf,
+  type Running,
+  serviceOf,
+  type Workload,
+} from "../workloads.ts";
+import { pinned, recreated, tagOf, withLogin } from "./additions.ts";
+import type { Step } from "./plan.ts";
+
+const maxConcurrentPulls = 4;
+
+interface Pull {
+  readonly workload: Workload;
+  readonly node: string | undefined;
+  readonly image: string;
+  readonly imagePullPolicy: NonNullable<Container["imagePullPolicy"]>;
+}
+
+/** The node on which the service or its data is now, unless the file says where it runs. */
+function likelyNode(workload: Workload, running: readonly Running[]): string | undefined {
+  const { spec } = workload.spec.template;
+  if (spec.nodeName ?? spec.nodeSelector ?? spec.affinity?.nodeAffinity) return undefined;
+  const pods = running.flatMap((one) => [...one.pods, ...one.oldPods]).filter(isPodReady);
+  const withData = pods.find((pod) => claimsOf(pod.spec).some((claim) => claimsOf(spec).includes(claim)));
+  return (withData ?? pods.find((pod) => serviceOf(pod) === serviceOf(workload)))?.spec.nodeName;
+}
+
+function probe(api: ProjectApi, { workload, node, ...image }: Pull): Promise<Pod> {
+  const pod = helperPod("pull", workload, { ...idleContainer, ...image }, node ? { nodeName: node } : {});
+  return tryHelper(api, pod);
+}
+
+/** The user's login leaves this machine only if a pull fails without it, and stays in the cluster only if it helps. */
+async function probeWithLogins(
+  api: ProjectApi,
+  pull: Pull,
+): Promise<{ readonly pod: Pod; readonly workload: Workload }> {
+  const registry = registryOf(pull.image);
+  const loggedIn = withLogin(pull.workload, loginName(registry));
+  const workload = (await api.get("Secret", loginName(registry))) === undefined ? pull.workload : loggedIn;
+  const first = await probe(api, { ...pull, workload });
+  const login = cannotPull(first) ? await localLogin(api.caller, registry) : undefined;
+  if (login === undefined) return { pod: first, workload };
+  const trial = { ...login, metadata: helperMetadata("login") };
+  try {
+    await api.apply(trial);
+    const pod = await probe(api, { ...pull, workload: withLogin(workload, trial.metadata.name) });
+    if (stateOfPod(pod).phase === "blocked") return { pod, workload };
+    await api.apply(login);
+    note(api.caller, `${serviceOf(workload)}: your login for ${registry} is now in the Secret ${login.metadata.name}`);
+    return { pod, workload: loggedIn };
+  } finally {
+    await removeHelper(api, trial);
+  }
+}
+
+function pullFailure(service: string, image: string, message: string): FabricError {
+  // The node's advice is for those who write pods.
+  const advice = `if it is private, run docker login ${registryOf(image)}, or pass --pull-secret`;
+  const why = message.replace(/give the pod imagePullSecrets[^;]*/, advice);
+  return new FabricError("COMPOSE_PULL_FAILED", `${service}: ${why}; no service was changed`);
+}
+
+function digestOf(pod: Pod, container: string): string | undefined {
+  return pinsOf(pod)?.containers[container]?.digest;
+}
+
+async function pullFor(
+  api: ProjectApi,
+  step: Step,
+  container: Container,
+  node: string | undefined,
+  isAsked: boolean,
+): Promise<Step> {
+  const { name, image = "", imagePullPolicy = "IfNotPresent" } = container;
+  const service = serviceOf(step.workload);
+  const tag = tagOf(step.workload, container);
+  const isAlways = (imagePullPolicy === "Always" || (isAsked && imagePullPolicy !== "Never")) && !tag.includes("@");
+  const pods = step.live?.pods ?? [];
+  const { isChanged } = step;
+  if (replicasOf(step.workload) === 0 || !(isChanged || isAlways)) return step;
+  const isKnown = pods.some(({ spec }) => spec.containers.some((one) => one.image === image));
+  if (isAlways || !isKnown) note(api.caller, `${service}: pulling ${tag}`);
+  const wanted = isAlways ? ({ image: tag, imagePullPolicy: "Always" } as const) : { image, imagePullPolicy };
+  const { pod, workload } = await probeWithLogins(api, { workload: step.workload, node, ...wanted });
+  const { phase, text } = stateOfPod(pod);
+  if (phase === "blocked") throw pullFailure(service, tag, text);
+  if (!isAlways) return { ...step, workload };
+  const digest = digestOf(pod, containerOf(pod));
+  if (!isChanged && digest !== undefined && pods.every((one) => digestOf(one, name) === digest)) return step;
+  // The new pod may start on a node that has older bytes under the tag.
+  const exact = digest?.startsWith("@") ? tag + digest : tag;
+  return { ...step, workload: recreated(pinned(workload, container, exact)), isChanged: true };
+}
+
+/** The steps with the logins and digests that the pulls have found. Rejects with `COMPOSE_PULL_FAILED`. */
+export async function pullImages(
+  api: ProjectApi,
+  steps: readonly Step[],
+  running: readonly Running[],
+  isAlways: boolean,
+): Promise<readonly Step[]> {
+  const failure = new AbortController();
+  const untilFailure = api.withSignal(AbortSignal.any([api.caller.signal, failure.signal]));
+  const queue = steps.entries();
+  const pulled = [...steps];
+  const work = async (): Promise<void> => {
+    for (const [index, step] of queue) {
+      const node = likelyNode(step.workload, running);
+      for (const container of containersIn(step.workload))
+        pulled[index] = await pullFor(untilFailure, pulled[index] ?? step, container, node, isAlways);
+    }
+  };
+  await Promise.all(
+    Array.from({ length: maxConcurrentPulls }, () => work().catch((error: unknown) => failure.abort(error))),
+  );
+  failure.signal.throwIfAborted();
+  return pulled;
+}

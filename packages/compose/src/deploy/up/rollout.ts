@@ -1,0 +1,135 @@
+/** Writes the workloads in the order of their dependencies, and waits until they run. */
+import { FabricError } from "@revoada/fabric";
+import { formatSpan } from "@revoada/fabric/unstable/commands";
+import { type State, statusOf } from "@revoada/workload/unstable/programs";
+import { Progress } from "../caller.ts";
+import { showEvidence } from "../evidence.ts";
+import { blockedMs } from "../helper-pods.ts";
+import { keyOf, type ProjectApi } from "../project-api.ts";
+import { stopServices } from "../removal.ts";
+import { restartsOf, stateOfService } from "../service-state.ts";
+import { dependenciesOf, isJob, readRunning, serviceOf } from "../workloads.ts";
+import type { Step } from "./plan.ts";
+
+/** A container without a health check counts as ready at once, even if it is about to exit. */
+const settleMs = 3000;
+const settleAfterCrashMs = 15_000;
+/** Many apps exit until their database is up, so only restarts after the other services have started count. */
+const maxRestarts = 3;
+
+export interface Patience {
+  readonly timeoutMs: number;
+  /** By service: how long its health check may fail. */
+  readonly unhealthyMs: ReadonlyMap<string, number>;
+}
+
+interface Tracked {
+  readonly step: Step;
+  readonly name: string;
+  isWritten: boolean;
+  /** False if it has been ready all along. */
+  hasChanged: boolean;
+  state: State;
+  sinceMs: number;
+  excusedRestarts: number;
+}
+
+/** The service that must get further before this one is written. So a failed migration leaves the old version running. */
+function awaitedBy({ step }: Tracked, all: readonly Tracked[]): Tracked | undefined {
+  if (step.live !== undefined && !step.isChanged) return undefined;
+  return all.find((other) => {
+    const dependency = dependenciesOf(step.workload).find(({ name }) => name === other.step.workload.metadata.name);
+    if (dependency === undefined) return false;
+    // Nodes keep the order themselves, unless an old pod or Job would satisfy them.
+    if (step.live === undefined && other.step.live === undefined) return !other.isWritten;
+    const enough = dependency.condition === "started" ? ["started", "crashed", "ready"] : ["ready"];
+    return !enough.includes(other.state.phase);
+  });
+}
+
+async function write(api: ProjectApi, { workload, live, isChanged }: Step): Promise<void> {
+  if (live !== undefined && isJob(workload)) {
+    if (!isChanged) return;
+    await stopServices(api, [live]);
+  }
+  await api.apply(workload);
+}
+
+async function advance(api: ProjectApi, all: readonly Tracked[]): Promise<void> {
+  for (const service of all.filter(({ isWritten }) => !isWritten)) {
+    const awaited = awaitedBy(service, all);
+    if (awaited === undefined) await write(api, service.step);
+    else service.state = { phase: "queued", text: `waiting for ${awaited.name}` };
+    service.isWritten = awaited === undefined;
+  }
+  const running = await readRunning(api);
+  for (const service of all.filter(({ isWritten }) => isWritten)) {
+    const live = running.find(({ workload }) => keyOf(workload) === keyOf(service.step.workload));
+    const state: State = live ? stateOfService(live) : { phase: "failed", text: "removed by another command" };
+    const hasRestarted = restartsOf(state.pod) !== restartsOf(service.state.pod);
+    if (state.phase !== service.state.phase || hasRestarted) service.sinceMs = performance.now();
+    service.state = state;
+    service.hasChanged ||= state.phase !== "ready";
+    if (all.some((other) => other !== service && isOnItsWay(other))) service.excusedRestarts = restartsOf(state.pod);
+  }
+}
+
+function isOnItsWay({ state }: Tracked): boolean {
+  return ["starting", "started"].includes(state.phase) && restartsOf(state.pod) === 0;
+}
+
+function hasFailed({ name, step, state, sinceMs, excusedRestarts }: Tracked, { unhealthyMs }: Patience): boolean {
+  const elapsedMs = performance.now() - sinceMs;
+  if (state.phase === "blocked") return elapsedMs > blockedMs;
+  if (state.phase === "started") return !isJob(step.workload) && elapsedMs > (unhealthyMs.get(name) ?? Infinity);
+  if (state.phase === "crashed") return restartsOf(state.pod) >= excusedRestarts + maxRestarts;
+  return state.phase === "failed";
+}
+
+function isSettled({ step, state, sinceMs, hasChanged }: Tracked): boolean {
+  if (state.phase !== "ready") return false;
+  if (!hasChanged || isJob(step.workload)) return true;
+  return performance.now() - sinceMs >= (restartsOf(state.pod) > 0 ? settleAfterCrashMs : settleMs);
+}
+
+function reasonOf({ name, state: { phase, text, pod } }: Tracked): string {
+  const { state, lastState } = (pod && statusOf(pod)) ?? {};
+  const hasFinished = phase === "crashed" && (state?.terminated ?? lastState?.terminated)?.exitCode === 0;
+  return `${name}: ${text}${hasFinished ? " (if it is meant to end, give it x-revoada: { one-shot: true })" : ""}`;
+}
+
+/** Rejects with `COMPOSE_SERVICE_FAILED` or `COMPOSE_TIMEOUT`, after printing the last lines of the services at fault. */
+export async function rollOut(api: ProjectApi, steps: readonly Step[], patience: Patience): Promise<void> {
+  const progress = new Progress(api.caller);
+  const all = steps.map((step): Tracked => ({
+    step,
+    name: serviceOf(step.workload),
+    isWritten: false,
+    hasChanged: step.isChanged,
+    state: { phase: "queued", text: "waiting" },
+    sinceMs: performance.now(),
+    excusedRestarts: step.isChanged ? 0 : restartsOf(step.live?.pods[0]),
+  }));
+  const failed = await api.poll(patience.timeoutMs, async () => {
+    await advance(api, all);
+    for (const { name, state, hasChanged } of all)
+      progress.show(name, hasChanged ? state.text : `${state.text}, unchanged`);
+    // The failure of one service must not cut short the update of others, which may be its remedy.
+    const isUpdating = all.some(
+      (service) => service.state.phase === "starting" || (!service.isWritten && !awaitedBy(service, all)),
+    );
+    const found = isUpdating ? [] : all.filter((service) => hasFailed(service, patience));
+    return (found.length > 0 || all.every(isSettled)) && found;
+  });
+  const culprits = failed ?? all.filter(({ state }) => state.phase !== "ready");
+  if (culprits.length === 0) return;
+  for (const { name, state, step } of culprits) await showEvidence(api, name, state.pod ?? step.workload);
+  const reasons = culprits.map(reasonOf);
+  const unwritten = all.filter(({ isWritten }) => !isWritten).map(({ name }) => name);
+  if (unwritten.length > 0) reasons.push(`not updated: ${unwritten.join(", ")}`);
+  if (failed !== undefined) throw new FabricError("COMPOSE_SERVICE_FAILED", reasons.join("; "));
+  const areCrashing = culprits.every(({ state }) => state.phase === "crashed");
+  const remedy = areCrashing ? "See why with: revoada compose logs" : "To wait longer, repeat this command";
+  const message = `after ${formatSpan(patience.timeoutMs)}, ${reasons.join("; ")}. ${remedy}`;
+  throw new FabricError("COMPOSE_TIMEOUT", message, { retryable: true });
+}

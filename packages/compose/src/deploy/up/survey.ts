@@ -1,0 +1,78 @@
+/** What a deployment reads and checks before it writes. */
+import { networkInterfaces } from "node:os";
+import type { KubernetesObject, Node } from "@revoada/workload/objects";
+import { recordName } from "../../names.ts";
+import type { ComposeProject, Translation } from "../../types.ts";
+import { checkOrigin } from "../data/origin.ts";
+import { checkUnfinishedImport } from "../data/unfinished-import.ts";
+import type { ComposeProgram } from "../local/compose-program.ts";
+import { configOf } from "../local/config.ts";
+import { inspectData, type LocalData } from "../local/local-data.ts";
+import { translateProject } from "../local/translation.ts";
+import { type ProjectApi, unlessForbidden } from "../project-api.ts";
+import { checkHosts } from "../reach/addresses.ts";
+import { membersOf, readRunning, type Running } from "../workloads.ts";
+import type { DeployOptions } from "./options.ts";
+import { checkNamespace, checkNodes, checkRoom, checkSameApp, containerNodes, missingClasses } from "./preflight.ts";
+
+/** What the checks have found. */
+export interface Survey {
+  readonly project: ComposeProject;
+  readonly translation: Translation;
+  readonly hasNamespace: boolean;
+  readonly running: readonly Running[];
+  readonly nodes: readonly Node[];
+  readonly classes: readonly KubernetesObject[];
+  readonly imports: readonly LocalData[];
+}
+
+/** The only node, or the one on this machine. */
+function defaultNode(nodes: readonly Node[]): string | undefined {
+  const own = Object.values(networkInterfaces()).flatMap((list = []) => list.map(({ address }) => address));
+  const isHere = ({ status }: Node) => status?.addresses?.some(({ address }) => own.includes(address));
+  const candidates = nodes.length === 1 ? nodes : containerNodes(nodes).filter(isHere);
+  return candidates.length === 1 ? candidates[0]?.metadata.name : undefined;
+}
+
+/** As under Compose, a running service stays if only its profile is left out. */
+async function withRunningProfiles(
+  program: ComposeProgram,
+  project: ComposeProject,
+  running: readonly Running[],
+): Promise<ComposeProject> {
+  const active = Object.keys(configOf(project).services ?? {});
+  const others = new Set(running.flatMap(membersOf).map(({ service }) => service));
+  for (const name of active) others.delete(name);
+  if (others.size === 0) return project;
+  const kept = (await program.allServices()).filter((name) => others.has(name));
+  return kept.length === 0 ? project : program.project([...active, ...kept]);
+}
+
+/** Reads and checks, and changes nothing. */
+export async function survey(
+  api: ProjectApi,
+  program: ComposeProgram,
+  given: ComposeProject,
+  { flags, removesOrphans }: DeployOptions,
+): Promise<Survey> {
+  const hasNamespace = await checkNamespace(api);
+  const [running, record, claims, nodes] = await Promise.all([
+    readRunning(api),
+    api.get("ConfigMap", recordName),
+    api.list("PersistentVolumeClaim"),
+    api.list<Node>("Node").catch(unlessForbidden),
+  ]);
+  if (!removesOrphans)
+    checkOrigin(record, given, "Choose a name with -p. To replace that app and use its data, add --remove-orphans");
+  const project = await withRunningProfiles(program, given, running);
+  const facts = { record, claims, defaultNode: nodes && defaultNode(nodes) };
+  const translation = await translateProject(api.caller, program, project, { flags, cluster: facts });
+  if (nodes !== undefined) checkNodes(api, translation, nodes);
+  if (!removesOrphans) checkSameApp(translation, running);
+  await checkHosts(api, translation);
+  const classes = await missingClasses(api, translation, claims);
+  const imports = await Promise.all(translation.imports.map((one) => inspectData(api.caller, one)));
+  await checkUnfinishedImport(api, project, imports);
+  checkRoom(translation, imports);
+  return { project, translation, hasNamespace, running, nodes: nodes ?? [], classes, imports };
+}

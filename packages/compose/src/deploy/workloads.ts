@@ -1,0 +1,127 @@
+/** The Deployments and Jobs that run a project's services. */
+import { type StartDependency, startAfterAnnotation } from "@revoada/workload/conventions";
+import {
+  type Container,
+  controllerOf,
+  type Deployment,
+  type Job,
+  type KubernetesObject,
+  type Pod,
+  type PodSpec,
+  type ReplicaSet,
+} from "@revoada/workload/objects";
+import { serviceLabel } from "../names.ts";
+import type { ProjectApi } from "./project-api.ts";
+
+const revisionAnnotation = "deployment.kubernetes.io/revision";
+
+/** On a workload: the name of the service in each container. `network_mode: service:X` puts several into one pod. */
+export const servicesAnnotation = "compose.revoada.dev/services";
+
+export type Workload = Deployment | Job;
+
+/** A workload as the cluster has it now. */
+export interface Running {
+  readonly workload: Workload;
+  /** The pods of its present template that are not being deleted, the newest first. */
+  readonly pods: readonly Pod[];
+  readonly oldPods: readonly Pod[];
+}
+
+/** One service of a workload. */
+export interface Member extends Running {
+  readonly service: string;
+  readonly container: string;
+}
+
+export function membersOf(running: Running): readonly Member[] {
+  const { metadata, spec } = running.workload;
+  const names = new Map(Object.entries<string>(JSON.parse(metadata.annotations?.[servicesAnnotation] ?? "{}")));
+  return spec.template.spec.containers.map(({ name }) => ({
+    ...running,
+    service: names.get(name) ?? name,
+    container: name,
+  }));
+}
+
+export function isJob(object: KubernetesObject): object is Job {
+  return object.kind === "Job";
+}
+
+export function isWorkload(object: KubernetesObject): object is Workload {
+  return object.kind === "Deployment" || isJob(object);
+}
+
+export function serviceOf({ metadata }: KubernetesObject): string {
+  return metadata.labels?.[serviceLabel] ?? metadata.name;
+}
+
+export function replicasOf(workload: Workload): number {
+  return isJob(workload) ? 1 : (workload.spec.replicas ?? 1);
+}
+
+export function containersIn({ spec }: Workload): readonly Container[] {
+  return spec.template.spec.containers;
+}
+
+export function containerOf({ spec }: Pod): string {
+  return spec.containers[0]?.name ?? "";
+}
+
+export function claimsOf({ volumes = [] }: PodSpec): readonly string[] {
+  return volumes.flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []);
+}
+
+export function annotationOf(workload: Workload | undefined, name: string): string | undefined {
+  return workload?.spec.template.metadata?.annotations?.[name];
+}
+
+/** A dependency has the name of its workload. */
+export function dependenciesOf(workload: Workload): readonly StartDependency[] {
+  return JSON.parse(annotationOf(workload, startAfterAnnotation) ?? "[]") as StartDependency[];
+}
+
+/** The workload with further fields and annotations for its pods. */
+export function withTemplate(
+  workload: Workload,
+  fields: Partial<PodSpec>,
+  annotations: Readonly<Record<string, string>> = {},
+): Workload {
+  const { metadata, spec } = workload.spec.template;
+  const template = {
+    metadata: { ...metadata, annotations: { ...metadata?.annotations, ...annotations } },
+    spec: { ...spec, ...fields },
+  };
+  return { ...workload, spec: { ...workload.spec, template } };
+}
+
+function controlledBy<T extends KubernetesObject>(owners: readonly KubernetesObject[], objects: readonly T[]): T[] {
+  return objects.filter((object) => owners.some(({ metadata }) => metadata.uid === controllerOf(object)?.uid));
+}
+
+function currentSets({ metadata, status }: Deployment, sets: readonly ReplicaSet[]): readonly ReplicaSet[] {
+  if (status?.observedGeneration !== metadata.generation) return [];
+  const revisionOf = (set: ReplicaSet): number => Number(set.metadata.annotations?.[revisionAnnotation] ?? 0);
+  return sets.toSorted((one, other) => revisionOf(other) - revisionOf(one)).slice(0, 1);
+}
+
+function newestFirst({ metadata: one }: Pod, { metadata: other }: Pod): number {
+  return (other.creationTimestamp ?? "").localeCompare(one.creationTimestamp ?? "");
+}
+
+export async function readRunning(api: ProjectApi): Promise<readonly Running[]> {
+  // Read first, so that the ReplicaSet of each observed generation is listed.
+  const workloads = await api.listOwn<Workload>("Deployment", "Job");
+  const [allSets, allPods] = await Promise.all([api.listOwn<ReplicaSet>("ReplicaSet"), api.listOwn<Pod>("Pod")]);
+  return workloads.map((workload) => {
+    const sets = controlledBy([workload], allSets);
+    // An old ReplicaSet is deleted before its pods have stopped.
+    const ofService = allPods.filter(
+      (pod) => controllerOf(pod)?.kind === "ReplicaSet" && serviceOf(pod) === serviceOf(workload),
+    );
+    const own = (isJob(workload) ? controlledBy([workload], allPods) : ofService).toSorted(newestFirst);
+    const current = isJob(workload) ? own : controlledBy(currentSets(workload, sets), own);
+    const pods = current.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+    return { workload, pods, oldPods: own.filter((pod) => !pods.includes(pod)) };
+  });
+}
