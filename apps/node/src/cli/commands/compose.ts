@@ -1,47 +1,15 @@
 /** The commands are imported when they run, to keep the others fast. */
-import { dataDirectoryFlag } from "../../config/settings.ts";
-import type { ArgumentSpec, CommandSpec, FlagSpec } from "../command.ts";
+import type { CommandSpec, FlagSpec } from "../command.ts";
 import { outputFlag } from "../output.ts";
-
-const longFileFlag: FlagSpec = {
-  name: "file",
-  value: "FILE",
-  summary: "a Compose file; repeatable (default: compose.yaml)",
-  completes: "file",
-  repeatable: true,
-};
-const fileFlag: FlagSpec = { ...longFileFlag, short: "f" };
-
-const projectFlags: readonly FlagSpec[] = [
-  {
-    name: "project-name",
-    short: "p",
-    value: "NAME",
-    summary: "the project and its namespace (default: the directory's name)",
-  },
-  { name: "project-directory", value: "DIR", summary: "where relative paths start", completes: "directory" },
-  {
-    name: "env-file",
-    value: "FILE",
-    summary: "variables; repeatable (default: .env)",
-    completes: "file",
-    repeatable: true,
-  },
-  { name: "profile", value: "NAME", summary: "a profile to enable; repeatable", repeatable: true },
-];
-
-const clusterFlags: readonly FlagSpec[] = [
-  {
-    name: "kubeconfig",
-    value: "FILE",
-    summary: "default: $KUBECONFIG, ~/.kube/config, or the node on this machine",
-    completes: "file",
-  },
-  { name: "context", value: "NAME", summary: "a context of the kubeconfig" },
-  dataDirectoryFlag,
-];
-
-const leadingFlags = [fileFlag, ...projectFlags, ...clusterFlags];
+import {
+  clusterFlags,
+  fileFlag,
+  implied,
+  leadingFlags,
+  longFileFlag,
+  projectFlags,
+  services,
+} from "./compose-flags.ts";
 
 const settingFlags: readonly FlagSpec[] = [
   {
@@ -78,13 +46,6 @@ const settingFlags: readonly FlagSpec[] = [
     repeatable: true,
   },
 ];
-
-const services: ArgumentSpec = { name: "SERVICE", required: false, repeatable: true };
-
-/** A switch of Compose for what happens here anyway. */
-function implied(name: string, short?: string): FlagSpec {
-  return { name, ...(short !== undefined && { short }), summary: "as in Compose; always on" };
-}
 
 /** `revoada compose`. */
 export const composeCommands: readonly CommandSpec[] = [

@@ -1,0 +1,50 @@
+/** The flags that the commands of `revoada compose` share. */
+import { dataDirectoryFlag } from "../../config/settings.ts";
+import type { ArgumentSpec, FlagSpec } from "../command.ts";
+
+export const longFileFlag: FlagSpec = {
+  name: "file",
+  value: "FILE",
+  summary: "a Compose file; repeatable (default: compose.yaml)",
+  completes: "file",
+  repeatable: true,
+};
+export const fileFlag: FlagSpec = { ...longFileFlag, short: "f" };
+
+export const projectFlags: readonly FlagSpec[] = [
+  {
+    name: "project-name",
+    short: "p",
+    value: "NAME",
+    summary: "the project and its namespace (default: the directory's name)",
+  },
+  { name: "project-directory", value: "DIR", summary: "where relative paths start", completes: "directory" },
+  {
+    name: "env-file",
+    value: "FILE",
+    summary: "variables; repeatable (default: .env)",
+    completes: "file",
+    repeatable: true,
+  },
+  { name: "profile", value: "NAME", summary: "a profile to enable; repeatable", repeatable: true },
+];
+
+export const clusterFlags: readonly FlagSpec[] = [
+  {
+    name: "kubeconfig",
+    value: "FILE",
+    summary: "default: $KUBECONFIG, ~/.kube/config, or the node on this machine",
+    completes: "file",
+  },
+  { name: "context", value: "NAME", summary: "a context of the kubeconfig" },
+  dataDirectoryFlag,
+];
+
+export const leadingFlags: readonly FlagSpec[] = [fileFlag, ...projectFlags, ...clusterFlags];
+
+export const services: ArgumentSpec = { name: "SERVICE", required: false, repeatable: true };
+
+/** A switch of Compose for what happens here anyway. */
+export function implied(name: string, short?: string): FlagSpec {
+  return { name, ...(short !== undefined && { short }), summary: "as in Compose; always on" };
+}

@@ -1,0 +1,85 @@
+/** One machine with containerd and a private registry, on which the tests of a file run their Compose projects side by side. */
+import { spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Machine, testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
+import { stringify } from "yaml";
+import { program } from "../program.ts";
+import { logsOn } from "./container-cluster.ts";
+import { sharesCluster } from "./shared-cluster.ts";
+
+const missing = ["docker-compose", "kubectl", "script", "openssl"].find(
+  (name) => spawnSync("sh", ["-c", `command -v ${name}`]).status !== 0,
+);
+export const obstacle = whyNoContainers() ?? (missing && `needs ${missing}`);
+if (obstacle !== undefined) process.stderr.write(`SKIPPED: revoada compose ${obstacle}\n`);
+
+export const registry = "127.0.0.1:5000";
+export const job = (script: string, more: object = {}) => ({
+  image: testImage,
+  command: ["sh", "-c", script],
+  ...more,
+});
+export const server = (script = ":", more: object = {}) => job(`${script}; trap exit TERM; sleep 3600 & wait`, more);
+
+export let machine: Machine;
+
+/** A project's directory, and a shell in it. */
+export function project(name: string) {
+  const directory = join(machine.directory, name);
+  mkdirSync(directory);
+  const variables = `PATH=$HOME/bin:$PATH REVOADA_DATA_DIR=${machine.dataDirectory} DOCKER_CONFIG=${directory}/docker`;
+  const start = (script: string) => {
+    const prelude = `exec 2>&1 </dev/null; cd ${directory}; export ${variables}; k() { kubectl --kubeconfig ~/admin -n ${name} "$@"; }`;
+    const child = machine.spawn(["sh", "-ec", `${prelude}\n${script}`]);
+    const run = { output: "", code: once(child, "close").then(([code]) => code as number) };
+    child.stdout?.on("data", (text) => (run.output += text));
+    return run;
+  };
+  const sh = async (script: string, code = 0): Promise<string> => {
+    const run = start(script);
+    const actual = await run.code;
+    expect(actual, `${script}\n${run.output}`).toBe(code);
+    return run.output;
+  };
+  const write = (services: object, more: object = {}): void =>
+    writeFileSync(join(directory, "compose.yaml"), stringify({ services, ...more }));
+  const pods = async (): Promise<Record<string, string>> => {
+    const { containers } = JSON.parse(await sh(`revoada compose -p ${name} ps -o json`));
+    return Object.fromEntries(containers.map(({ service, pod }: Record<string, string>) => [service, pod]));
+  };
+  return { start, sh, write, pods };
+}
+
+export function sharesComposeMachine(): void {
+  sharesCluster({
+    start: async () => {
+      machine = new Machine(mkdtempSync(join(tmpdir(), "revoada-compose-")));
+      const { directory, socket, dataDirectory } = machine;
+      await machine.powerOn();
+      const { sh } = project("bin");
+      writeFileSync(join(directory, "bin/revoada"), `#!/bin/sh\nexec ${program.join(" ")} "$@"`, { mode: 0o755 });
+      await sh(`ip link add eth0 up type veth peer other; ip link set other up; ip address add 192.0.2.11/24 dev eth0
+      mkdir /run/containerd; ln -s ${socket} /run/containerd/containerd.sock`);
+      await machine.startContainerd();
+      const registryProgram = join(import.meta.dirname, "programs/private-registry.ts");
+      await machine.startService("registry", [process.execPath, registryProgram, directory, "5000", "anna:secret"]);
+      const flags = "--bootstrap --topology solo --strategy solo --name attic --listen 192.0.2.11:7400";
+      await machine.startService("revoada", [
+        ...program,
+        "up",
+        ...flags.split(" "),
+        "--face=kubernetes",
+        `--data-dir=${dataDirectory}`,
+      ]);
+      await sh("revoada wait; revoada kubeconfig >~/admin");
+    },
+    logs: () => logsOn({ attic: machine }),
+    stop: async () => {
+      await machine[Symbol.asyncDispose]();
+      rmSync(machine.directory, { recursive: true });
+    },
+  });
+}
