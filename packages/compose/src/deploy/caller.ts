@@ -36,3 +36,22 @@ export class Progress {
     this.#states.set(subject, state);
   }
 }
+
+/** Passes a stream on, and reports its progress. */
+export async function* withProgress(
+  { report }: Caller,
+  subject: string,
+  totalBytes: number,
+  chunks: AsyncIterable<Uint8Array>,
+): AsyncGenerator<Uint8Array> {
+  let bytes = 0;
+  try {
+    for await (const chunk of chunks) {
+      yield chunk;
+      bytes += chunk.length;
+      report({ type: "transfer", subject, bytes, totalBytes });
+    }
+  } finally {
+    report({ type: "transferred", subject });
+  }
+}

@@ -1,27 +1,19 @@
 /** Copies local data into its claim. It is unpacked aside and renamed into place, so a service never sees a part of it. */
-import { basename, posix } from "node:path";
-import { isFabricError } from "@revoada/fabric";
+import { basename } from "node:path";
 import { formatBytes } from "@revoada/fabric/unstable/commands";
-import { ignore, unlessCode } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/fabric/unstable/failures";
 import type { Pod } from "@revoada/workload/objects";
-import { stateOfPod } from "@revoada/workload/unstable/programs";
-import { note, warn } from "../caller.ts";
-import { type CommandStream, exitCodeOf } from "../client.ts";
-import { helperPod, removeHelper, startHelper, usersOf, volumesOf } from "../helper-pods.ts";
-import { archiveOf, importFailure, type LocalData, measure } from "../local/local-data.ts";
+import { note, warn, withProgress } from "../caller.ts";
+import { removeHelper, usersOf } from "../helper-pods.ts";
+import { importFailure, type LocalData, measure } from "../local/local-data.ts";
+import { archiveOf } from "../local/tar.ts";
+import { runScript } from "../pod-script.ts";
 import type { ProjectApi } from "../project-api.ts";
-import { isRunning } from "../service-state.ts";
-import { containerOf, containersIn, type Workload } from "../workloads.ts";
-
-/** For projects whose own images have no shell or tar. */
-const fallbackImage = "docker.io/library/busybox:1.37";
-const mountPath = "/revoada-claims";
-const lifetimeSeconds = 7 * 86_400;
-const maxOutputLength = 2000;
+import type { Workload } from "../workloads.ts";
+import { pathInPod, startClaimPod } from "./claim-pod.ts";
 
 /** Each gets the volume's place, a directory to unpack in, and the name of the archive's top entry. */
 const scripts = {
-  findTools: "for tool in tar cat ls mkdir mv rm rmdir sync; do command -v $tool; done",
   clear: 'rm -rf "${2%/*}"',
   inspect: 'if [ -d "$1" ]; then ls -A "$1"; elif [ -e "$1" ]; then echo file; fi',
   digest: '[ ! -f "$1" ] || sha256sum <"$1"',
@@ -37,86 +29,21 @@ interface Transfer {
   readonly id: number;
 }
 
-async function outputOf(stream: CommandStream, data: LocalData): Promise<string> {
-  let output = "";
-  for await (const { channel, bytes } of stream.receive()) {
-    if (channel !== "exit") output = (output + Buffer.from(bytes).toString()).slice(-maxOutputLength);
-    else if (exitCodeOf(bytes) === 0) return output;
-    else throw importFailure(data, output || `the pod's command ended with code ${exitCodeOf(bytes)}`);
-  }
-  throw importFailure(data, "the connection to its pod was lost");
+function run(api: ProjectApi, { data, pod, id }: Transfer, name: keyof typeof scripts): Promise<string> {
+  const { caller } = api;
+  const { volume, claim, source } = data;
+  const failure = (why: string) => importFailure(data, why);
+  const staging = pathInPod(claim, `.revoada-import/${pod.metadata.name}-${id}`);
+  const words = [pathInPod(claim, data.subPath), staging, basename(source)];
+  const input =
+    name === "unpack" ? withProgress(caller, volume, data.bytes, archiveOf(caller, source, failure)) : undefined;
+  return runScript(api, { pod, script: scripts[name], words, input, failure });
 }
 
-async function sendArchive({ caller }: ProjectApi, stream: CommandStream, data: LocalData): Promise<void> {
-  let sentBytes = 0;
-  try {
-    for await (const bytes of archiveOf(caller, data)) {
-      await stream.send({ channel: "stdin", bytes });
-      sentBytes += bytes.length;
-      caller.report({ type: "transfer", subject: data.volume, bytes: sentBytes, totalBytes: data.bytes });
-    }
-    await stream.send({ channel: "stdin", bytes: new Uint8Array() });
-  } catch (error) {
-    // The reader learns why the connection has ended.
-    if (isFabricError(error)) throw error;
-  } finally {
-    caller.report({ type: "transferred", subject: data.volume });
-  }
-}
-
-async function run(api: ProjectApi, { data, pod, id }: Transfer, script: keyof typeof scripts): Promise<string> {
-  const { name } = pod.metadata;
-  const inClaim = (path: string): string => posix.join(mountPath, data.claim, path);
-  const places = [inClaim(data.subPath), inClaim(`.revoada-import/${name}-${id}`), basename(data.source)];
-  const command = ["sh", "-ec", scripts[script], "sh", ...places];
-  const call = { container: containerOf(pod), command, stdin: script === "unpack", tty: false };
-  using stream = await api.client.exec(api.pathOf("Pod", name), call, api.caller.signal);
-  const [output] = await Promise.all([outputOf(stream, data), call.stdin ? sendArchive(api, stream, data) : undefined]);
-  return output;
-}
-
-function importPod(workload: Workload, image: string): Pod {
-  const volumes = volumesOf(workload);
-  const container = {
-    image,
-    imagePullPolicy: "IfNotPresent",
-    command: ["sleep", String(lifetimeSeconds)],
-    securityContext: { runAsUser: 0, runAsGroup: 0 },
-    volumeMounts: volumes.map(({ name, persistentVolumeClaim: claim }) => ({
-      name,
-      mountPath: `${mountPath}/${claim?.claimName}`,
-    })),
-  } as const;
-  return helperPod("import", workload, container, { volumes });
-}
-
-async function canReceive(api: ProjectApi, data: LocalData, pod: Pod): Promise<boolean> {
-  const live = await startHelper(api, pod);
-  const { phase, text } = stateOfPod(live);
-  if (phase === "blocked") throw importFailure(data, text);
-  if (!isRunning(live)) return false;
-  const unlessLacking = unlessCode("COMPOSE_IMPORT_FAILED", "AGENT_FAILED");
-  return (await run(api, { data, pod, id: 0 }, "findTools").catch(unlessLacking)) !== undefined;
-}
-
-/** Tries the images of the services that mount the claim, which have been pulled. */
-async function startReceiver(api: ProjectApi, data: LocalData, workloads: readonly Workload[]): Promise<Pod> {
-  const users = usersOf(data.claim, workloads);
-  const fallback = users.slice(0, 1).map((user) => importPod(user, fallbackImage));
-  for (const pod of [
-    ...users.flatMap((user) => containersIn(user).map(({ image = "" }) => importPod(user, image))),
-    ...fallback,
-  ]) {
-    let isFit = false;
-    try {
-      isFit = await canReceive(api, data, pod);
-      if (isFit) return pod;
-    } finally {
-      if (!isFit) await removeHelper(api, pod);
-    }
-  }
+function startReceiver(api: ProjectApi, data: LocalData, workloads: readonly Workload[]): Promise<Pod> {
   const remedy = data.isCopy ? ". If the app only reads the file, mount it with :ro" : "";
-  throw importFailure(data, `neither its services' images nor ${fallbackImage} can run sh and tar${remedy}`);
+  const failure = (why: string) => importFailure(data, why + remedy);
+  return startClaimPod(api, { purpose: "import", users: usersOf(data.claim, workloads), failure });
 }
 
 /** A local edit must not hide what the app has written to the earlier copy. */

@@ -1,10 +1,6 @@
 /** The caller's side of an import. */
-import { spawn } from "node:child_process";
 import { createHash } from "node:crypto";
-import { once } from "node:events";
 import { access, constants, lstat, readdir, realpath } from "node:fs/promises";
-import { basename, dirname } from "node:path";
-import { text } from "node:stream/consumers";
 import { FabricError } from "@revoada/fabric";
 import { runProgram } from "@revoada/fabric/unstable/commands";
 import { messageOf } from "@revoada/fabric/util";
@@ -54,22 +50,5 @@ export async function inspectData(caller: Caller, wanted: DataImport): Promise<L
     caller.signal.throwIfAborted();
     const remedy = `Run this as a user who can, such as with sudo -E. To start without it, add: --volume ${volume}:content=empty`;
     throw refusal(`cannot read the data in ${volume}: ${messageOf(error)}. ${remedy}`);
-  }
-}
-
-/** A tar archive whose only top entry has the base name of the source. Throws at its end if anything was left out. */
-export async function* archiveOf({ environment, signal }: Caller, data: LocalData): AsyncGenerator<Buffer> {
-  // Without names in the archive, the image's own users cannot change the owners.
-  const words = ["-c", "-f", "-", "--numeric-owner", "-C", dirname(data.source), `./${basename(data.source)}`];
-  // TAR_OPTIONS could exclude files, and macOS would add its own.
-  const env = { PATH: environment["PATH"], COPYFILE_DISABLE: "1" };
-  const tar = spawn("tar", words, { env, signal, stdio: ["ignore", "pipe", "pipe"] });
-  const complaint = Promise.all([text(tar.stderr), once(tar, "close")]).then(([errors]) => errors, messageOf);
-  try {
-    yield* tar.stdout;
-    const errors = await complaint;
-    if (tar.exitCode !== 0) throw importFailure(data, errors);
-  } finally {
-    tar.kill();
   }
 }

@@ -1,0 +1,70 @@
+/** A helper pod that has `sh` and `tar`, runs as root, and mounts claims. It works whether or not the app runs. */
+import { posix } from "node:path";
+import { unlessCode } from "@revoada/fabric/unstable/failures";
+import type { Pod } from "@revoada/workload/objects";
+import { stateOfPod } from "@revoada/workload/unstable/programs";
+import { helperPod, removeHelper, startHelper, volumesOf } from "../helper-pods.ts";
+import { type Failure, runScript } from "../pod-script.ts";
+import type { ProjectApi } from "../project-api.ts";
+import { isRunning } from "../service-state.ts";
+import { containersIn, type Workload } from "../workloads.ts";
+
+/** For projects whose own images have no shell or tar. */
+const fallbackImage = "docker.io/library/busybox:1.37";
+const mountPath = "/revoada-claims";
+const lifetimeSeconds = 7 * 86_400;
+const findTools = "for tool in tar cat ls mkdir mv rm rmdir sync; do command -v $tool; done";
+
+/** What a claim's pod is for. */
+export interface ClaimPodOptions {
+  /** A word for the pod's name, such as `import`. */
+  readonly purpose: string;
+  /** Workloads that mount the claim, as `usersOf` lists them. They need not exist in the cluster. */
+  readonly users: readonly Workload[];
+  readonly failure: Failure;
+}
+
+/** Where such a pod has a path of a claim. */
+export function pathInPod(claim: string, subPath: string): string {
+  return posix.join(mountPath, claim, subPath);
+}
+
+function claimPod(purpose: string, workload: Workload, image: string): Pod {
+  const volumes = volumesOf(workload);
+  const container = {
+    image,
+    imagePullPolicy: "IfNotPresent",
+    command: ["sleep", String(lifetimeSeconds)],
+    securityContext: { runAsUser: 0, runAsGroup: 0 },
+    volumeMounts: volumes.map(({ name, persistentVolumeClaim: claim }) => ({
+      name,
+      mountPath: `${mountPath}/${claim?.claimName}`,
+    })),
+  } as const;
+  return helperPod(purpose, workload, container, { volumes });
+}
+
+async function hasTools(api: ProjectApi, pod: Pod, failure: Failure): Promise<boolean> {
+  const live = await startHelper(api, pod);
+  const { phase, text } = stateOfPod(live);
+  if (phase === "blocked") throw failure(text);
+  if (!isRunning(live)) return false;
+  const unlessLacking = unlessCode(failure("").code, "AGENT_FAILED");
+  return (await runScript(api, { pod, script: findTools, failure }).catch(unlessLacking)) !== undefined;
+}
+
+/** Tries the images of the users, which have been pulled. The caller ends the pod with `removeHelper`. */
+export async function startClaimPod(api: ProjectApi, { purpose, users, failure }: ClaimPodOptions): Promise<Pod> {
+  const own = users.flatMap((user) => containersIn(user).map(({ image = "" }) => claimPod(purpose, user, image)));
+  const fallback = users.slice(0, 1).map((user) => claimPod(purpose, user, fallbackImage));
+  for (const pod of [...own, ...fallback]) {
+    let isFit = false;
+    try {
+      isFit = await hasTools(api, pod, failure);
+      if (isFit) return pod;
+    } finally {
+      if (!isFit) await removeHelper(api, pod);
+    }
+  }
+  throw failure(`neither its services' images nor ${fallbackImage} can run sh and tar`);
+}
