@@ -52,7 +52,7 @@ export const leftToFullRun: readonly string[] = [
     "wireguard",
     "workloads",
   ),
-  ...daemons("beside-docker"),
+  ...daemons("beside-docker", "compose-upgrade"),
   // Further cases of volumes and backups.
   "apps/node/test/ways-back.long.test.ts",
   "apps/bench/test/nfs.long.test.ts",

@@ -5,6 +5,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Machine, testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
+import { expect } from "vitest";
 import { stringify } from "yaml";
 import { program } from "../program.ts";
 import { logsOn } from "./container-cluster.ts";
@@ -53,27 +54,27 @@ export function project(name: string) {
   return { start, sh, write, pods };
 }
 
-export function sharesComposeMachine(): void {
+/** Makes these words `revoada`, and starts the daemon with them. */
+export async function startDaemon(release: readonly string[]): Promise<void> {
+  const { directory, dataDirectory } = machine;
+  writeFileSync(join(directory, "bin/revoada"), `#!/bin/sh\nexec ${release.join(" ")} "$@"`, { mode: 0o755 });
+  const flags = "--bootstrap --topology solo --strategy solo --name attic --listen 192.0.2.11:7400 --face=kubernetes";
+  await machine.startService("revoada", [...release, "up", ...flags.split(" "), `--data-dir=${dataDirectory}`]);
+}
+
+export function sharesComposeMachine(release: readonly string[] = program): void {
   sharesCluster({
     start: async () => {
       machine = new Machine(mkdtempSync(join(tmpdir(), "revoada-compose-")));
-      const { directory, socket, dataDirectory } = machine;
+      const { directory, socket } = machine;
       await machine.powerOn();
       const { sh } = project("bin");
-      writeFileSync(join(directory, "bin/revoada"), `#!/bin/sh\nexec ${program.join(" ")} "$@"`, { mode: 0o755 });
       await sh(`ip link add eth0 up type veth peer other; ip link set other up; ip address add 192.0.2.11/24 dev eth0
       mkdir /run/containerd; ln -s ${socket} /run/containerd/containerd.sock`);
       await machine.startContainerd();
       const registryProgram = join(import.meta.dirname, "programs/private-registry.ts");
       await machine.startService("registry", [process.execPath, registryProgram, directory, "5000", "anna:secret"]);
-      const flags = "--bootstrap --topology solo --strategy solo --name attic --listen 192.0.2.11:7400";
-      await machine.startService("revoada", [
-        ...program,
-        "up",
-        ...flags.split(" "),
-        "--face=kubernetes",
-        `--data-dir=${dataDirectory}`,
-      ]);
+      await startDaemon(release);
       await sh("revoada wait; revoada kubeconfig >~/admin");
     },
     logs: () => logsOn({ attic: machine }),

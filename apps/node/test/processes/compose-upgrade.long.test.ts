@@ -1,0 +1,85 @@
+/** Projects that the first release with `revoada compose` has started, under the daemon and the commands of this one. */
+import { existsSync } from "node:fs";
+import { homedir } from "node:os";
+import { join } from "node:path";
+import { buildImage } from "@revoada/runtime-cri/unstable/testing";
+import { describe, expect, test } from "vitest";
+import { program } from "../program.ts";
+import { job, machine, obstacle, project, server, sharesComposeMachine, startDaemon } from "./compose-machine.ts";
+
+/** `.ci/install` puts it there. */
+const tree = join(process.env["XDG_CACHE_HOME"] ?? join(homedir(), ".cache"), "revoada-ci/first-with-compose");
+const earlier = [process.execPath, "--conditions=@revoada/source", join(tree, "apps/node/src/main.ts")];
+const canRun = obstacle === undefined && existsSync(join(tree, "installed"));
+
+const volumes = ["store:/store", "./data:/data", "./site:/site:ro", "./settings.ini:/settings.ini", "/anonymous"];
+const written = "/store/rows /data/rows /settings.ini /anonymous/rows /of-image/rows";
+
+const services = (version: number) => ({
+  migrate: job("echo migrate >>/store/runs", { volumes: ["store:/store"] }),
+  api: server("echo $$VERSION >/tmp/version; httpd -p 8000 -h /tmp", {
+    image: "shop/api:1",
+    environment: { VERSION: version },
+    volumes,
+    depends_on: { migrate: { condition: "service_completed_successfully" } },
+  }),
+  // It resolves the name once, and the earlier release knows that by its image.
+  front: server("until ping -c 1 api | grep -m 1 -oE '([0-9]+[.]){3}[0-9]+' >/tmp/upstream; do sleep 1; done", {
+    image: "shop/nginx:1",
+    restart: "always",
+    depends_on: ["api"],
+    ports: ["8080:80"],
+  }),
+  restore: job("echo old dump >/store/rows", { profiles: ["restore"], restart: "no", volumes: ["store:/store"] }),
+});
+
+const pids = () => machine.run("sh", "-c", "pgrep -f '^(httpd|sleep 3600)'");
+const visit = "revoada compose exec -T front sh -c 'timeout 20 wget -qO- http://$(cat /tmp/upstream):8000/version'";
+
+describe.skipIf(!canRun)("a project of the earlier release", { timeout: 300_000 }, () => {
+  sharesComposeMachine(earlier);
+  let shop: ReturnType<typeof project>;
+  let data: string;
+  const readData = () => shop.sh(`revoada compose exec -T api cat ${written} /site/page`);
+
+  test("keeps its pids through the upgrade", async () => {
+    shop = project("shop");
+    for (const name of ["api", "nginx"]) {
+      const archive = join(machine.directory, `${name}.tar`);
+      buildImage(archive, {
+        name: `docker.io/shop/${name}:1`,
+        config: name === "api" ? { Volumes: { "/of-image": {} } } : {},
+      });
+      await machine.importImage(archive);
+    }
+    shop.write(services(1), { volumes: { store: {} } });
+    await shop.sh(`mkdir data site; echo first day >data/rows; echo a=1 >settings.ini
+      echo page >site/page; head -c 800000 /dev/zero >site/large
+      revoada compose --profile restore up --size 2Gi
+      revoada compose exec -T api sh -c 'for file in ${written}; do echo "a month of $file" >$file; done'`);
+    data = await readData();
+    const before = await pids();
+    await machine.signalService("revoada", "TERM");
+    await shop.sh("while kill -0 $(cat /run/revoada.pid) 2>/dev/null; do sleep 0.2; done");
+    await startDaemon(program);
+    await shop.sh("revoada wait");
+    expect(await shop.sh(visit)).toBe("1\n");
+    expect(await readData()).toBe(data);
+    expect(before.trim().split("\n")).toHaveLength(3);
+    expect(await pids()).toBe(before);
+  });
+
+  test("keeps its data and settings through the next up", async () => {
+    await shop.sh("revoada compose up");
+    expect(await readData()).toBe(data);
+    expect(await shop.sh(visit)).toBe("1\n");
+    expect(await shop.sh("k get pvc data -o jsonpath={.spec.resources.requests.storage}")).toBe("2Gi");
+  });
+
+  test("keeps its data, and its proxy reaches the backend, through an update", async () => {
+    shop.write(services(2), { volumes: { store: {} } });
+    await shop.sh("revoada compose up");
+    expect(await readData()).toBe(data);
+    expect(await shop.sh(visit)).toBe("2\n");
+  });
+});
