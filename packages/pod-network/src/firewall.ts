@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { ignore } from "@revoada/fabric/unstable/failures";
 import { run, succeeds } from "./command.ts";
 import { deleteTableScript, type Table, tableName, updateScript } from "./core/nft-table.ts";
-import { type Rules, staleUdpFlows } from "./core/service-rules.ts";
+import { type Rules, staleFlows } from "./core/service-rules.ts";
 
 /** The copy of the tables of NetworkPolicies. It is written before them, and deleted after them. */
 export const policyFileName = "policies.nft";
@@ -19,21 +19,21 @@ export class Firewall {
   readonly #scriptPath: string;
   /** Undefined while the kernel's state is unknown. */
   #table: Table | undefined;
-  #udpFlows: Rules["udpFlows"] = new Map();
+  #flows: Rules["flows"] = new Map();
 
   constructor(directory: string) {
     this.#scriptPath = join(directory, "update.nft");
   }
 
-  async apply({ table, udpFlows }: Rules): Promise<void> {
+  async apply({ table, flows }: Rules): Promise<void> {
     const script = updateScript(this.#table, table);
     if (script === "") return;
     this.#table = undefined;
     await this.#execute(script);
     this.#table = table;
     // `conntrack` is optional, and also fails if nothing matches.
-    for (const filter of staleUdpFlows(this.#udpFlows, udpFlows)) await succeeds(`conntrack -D -p udp ${filter}`);
-    this.#udpFlows = udpFlows;
+    for (const filter of staleFlows(this.#flows, flows)) await succeeds(`conntrack -D ${filter}`);
+    this.#flows = flows;
   }
 
   /** Notices `nft flush ruleset`, which reloading the host's firewall usually runs. The next `apply` then restores the table. */

@@ -27,3 +27,14 @@ export function slice(name: string, endpoints: readonly (string | ObjectValue)[]
     },
   };
 }
+
+/** The Services that give these addresses to the headless Service `owner`. */
+export function reservations(owner: string, ...addresses: readonly string[]): NetworkObject[] {
+  return addresses.map((clusterIP, at) => ({
+    ref: { kind: "Service", namespace: "shop", name: `ip${at}-${owner}` },
+    value: {
+      metadata: { annotations: { "revoada.dev/address-of": owner } },
+      spec: { clusterIP, ports: [{ port: 9 }] },
+    },
+  }));
+}

@@ -2,7 +2,7 @@ import { readServices, serviceEnvironment } from "@revoada/pod-network";
 import { expect, test } from "vitest";
 import { updateScript } from "../src/core/nft-table.ts";
 import { RuleCache } from "../src/core/port-rules.ts";
-import { serviceRules, staleUdpFlows } from "../src/core/service-rules.ts";
+import { serviceRules, staleFlows } from "../src/core/service-rules.ts";
 import { backendsOf } from "../src/core/services.ts";
 import { service } from "./objects.ts";
 import { cidr, input, rulesOf, self } from "./rules.ts";
@@ -86,9 +86,9 @@ test("a changed endpoint rewrites only its own chain", () => {
 
 test("only the UDP flows of a removed endpoint are forgotten", () => {
   const flows = (...endpoints: string[]) =>
-    rulesOf(service("web", { ports: [{ name: "http", port: 53, protocol: "UDP" }] }, endpoints)).udpFlows;
-  expect(staleUdpFlows(flows("10.244.1.2", "10.244.1.3"), flows("10.244.1.3"))).toEqual([
-    "--orig-dst 10.96.0.20 --orig-port-dst 53 --reply-src 10.244.1.2 --reply-port-src 8080",
+    rulesOf(service("web", { ports: [{ name: "http", port: 53, protocol: "UDP" }] }, endpoints)).flows;
+  expect(staleFlows(flows("10.244.1.2", "10.244.1.3"), flows("10.244.1.3"))).toEqual([
+    "-p udp --orig-dst 10.96.0.20 --orig-port-dst 53 --reply-src 10.244.1.2 --reply-port-src 8080",
   ]);
 });
 

@@ -8,6 +8,7 @@
  */
 export { type AddressPool, addressPoolRef, apiPortsOf, readAddressPool } from "./contract/address-pool.ts";
 export {
+  addressOfAnnotation,
   dependencyWaitReason,
   dnsAliasesAnnotation,
   type DockerOptions,

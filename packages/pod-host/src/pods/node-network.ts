@@ -209,11 +209,12 @@ export class NodeNetwork implements AsyncDisposable {
     return isEndpoint === true ? endpointDrainMs : 0;
   }
 
-  /** Headless Services have no rules. */
+  /** Headless Services have no rules, except for their stable addresses. */
   isRouted({ metadata }: Pod): boolean {
     return (this.#services ?? []).some(
-      ({ isHeadless, endpoints }) =>
-        !isHeadless && endpoints.some(({ podUid, state }) => podUid === metadata.uid && state === "ready"),
+      ({ isHeadless, stableAddresses, endpoints }) =>
+        (!isHeadless || stableAddresses !== undefined) &&
+        endpoints.some(({ podUid, state }) => podUid === metadata.uid && state === "ready"),
     );
   }
 

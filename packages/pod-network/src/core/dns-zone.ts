@@ -75,7 +75,8 @@ export class DnsZone {
     return this.#byAddress.get(labels.slice(0, -2).toReversed().join("."))?.map(({ service }) => service) ?? [];
   }
 
-  #addService({ name, namespace, clusterIp, isHeadless, externalName, ports, endpoints }: Service): void {
+  #addService(service: Service): void {
+    const { name, namespace, clusterIp, stableAddresses, isHeadless, externalName, ports, endpoints } = service;
     const domain = `${name}.${namespace}.svc.${clusterDomain}`;
     if (externalName !== undefined) return this.#add(domain, { type: "CNAME", data: externalName });
     const addPorts = (target: string, numbers?: ReadonlyMap<string, number | undefined>): void => {
@@ -89,9 +90,10 @@ export class DnsZone {
       this.#addHost(domain, clusterIp);
       addPorts(domain);
     }
+    for (const address of stableAddresses ?? []) this.#addHost(domain, address);
     for (const endpoint of endpoints.filter(({ state }) => state === "ready")) {
       const host = `${endpoint.hostname}.${domain}`;
-      this.#add(isHeadless ? domain : host, { type: "A", data: endpoint.address });
+      this.#add(isHeadless && stableAddresses === undefined ? domain : host, { type: "A", data: endpoint.address });
       if (!isHeadless) continue;
       this.#addHost(host, endpoint.address);
       addPorts(host, endpoint.ports);
@@ -126,6 +128,8 @@ function aliasesOf(service: Service): readonly { readonly alias: string; readonl
 
 /** The addresses for which a Service can have PTR records. */
 function hostsOf(service: Service): readonly { readonly address: string; readonly service: Service }[] {
-  if (service.isHeadless) return service.endpoints.map(({ address }) => ({ address, service }));
+  const { isHeadless, stableAddresses = [], endpoints } = service;
+  if (isHeadless)
+    return [...stableAddresses, ...endpoints.map(({ address }) => address)].map((address) => ({ address, service }));
   return service.clusterIp === undefined ? [] : [{ address: service.clusterIp, service }];
 }

@@ -2,7 +2,7 @@ import { positiveInteger } from "./fields.ts";
 import { type Cidr, contains, formatCidr, isAddress, isLoopback } from "./ipv4.ts";
 import type { Chain } from "./nft-table.ts";
 import type { NetworkNode } from "./nodes.ts";
-import { type Backend, backendsOf, type Service, type ServicePort } from "./services.ts";
+import { type Backend, backendsOf, type Service, type ServicePort, stableTargetsOf } from "./services.ts";
 
 /** A bit of the packet mark that kube-proxy, CNI's portmap and Tailscale do not use. The connection's mark keeps it, for the host's firewall. */
 export const masqueradeBit = "0x1000";
@@ -29,15 +29,23 @@ export interface PortContext {
 /** A destination that clients connect to. */
 interface Frontend {
   readonly type: "cluster-ip" | "node-port" | "load-balancer" | "external-ip" | "host-port";
-  readonly map: "addresses" | "node-ports" | "loopback";
+  readonly map: "addresses" | "whole-addresses" | "node-ports" | "loopback";
   readonly key: string;
   readonly verdict: string;
-  /** The `conntrack` filters of the frontend and of its backends. */
-  readonly udpFlows: readonly [frontend: string, backends: readonly string[]] | undefined;
+  readonly flows: readonly Flows[];
 }
+
+/** The `conntrack` filters of a frontend and of its backends, in a protocol whose flows last as long as the client sends. */
+type Flows = readonly [frontend: string, backends: readonly string[]];
 
 function rejection(protocol: string): string {
   return protocol === "tcp" ? "meta l4proto tcp reject with tcp reset" : "reject";
+}
+
+/** The rule takes its share of what the rules before it left. An anonymous map per Service would make every `nft` call slower. */
+function shareOf(action: string, index: number, { length }: readonly unknown[]): string {
+  const remaining = length - index;
+  return remaining === 1 ? action : `numgen random mod ${remaining} == 0 ${action}`;
 }
 
 /** The part of the table that forwards some ports. It does not depend on other ports. */
@@ -98,6 +106,25 @@ export class PortRules {
       this.#listen("external-ip", address, protocol, port, external, backends.any);
   }
 
+  /** Only the destination address changes, so every port and protocol passes, also ICMP. */
+  addStableAddresses(service: Service): void {
+    if (service.stableAddresses === undefined) return;
+    for (const [address, pods] of stableTargetsOf(service, this.#context.deadNodes)) {
+      const forwarding = pods.map((pod) => `dnat to ${pod}`).map(shareOf);
+      const rules =
+        pods.length === 0 ? [rejection("tcp"), "reject"] : [`ip saddr != ${this.#range} ${masquerade}`, ...forwarding];
+      for (const pod of pods) this.#addHairpin(pod);
+      const backends = pods.map((pod) => `--reply-src ${pod}`);
+      this.frontends.push({
+        type: "cluster-ip",
+        map: "whole-addresses",
+        key: address,
+        verdict: this.#chain(`whole/${service.namespace}/${service.name}/${address}`, rules),
+        flows: ["udp", "icmp"].map((protocol) => [`-p ${protocol} --orig-dst ${address}`, backends]),
+      });
+    }
+  }
+
   addHostPort({ hostIp, hostPort, address, containerPort, ...rest }: HostPort): void {
     const arePortsValid = [hostPort, containerPort].every((port) => positiveInteger(port, 65_535) !== undefined);
     if (!arePortsValid || !isAddress(address) || (hostIp !== "" && !isAddress(hostIp))) return;
@@ -110,7 +137,6 @@ export class PortRules {
       this.#listen("host-port", hostIp || "127.0.0.1", protocol, hostPort, verdict, [backend], "loopback");
   }
 
-  /** Each rule takes its share of what the rules before it left. An anonymous map per Service would make every `nft` call slower. */
   #balance(
     id: string,
     protocol: string,
@@ -130,15 +156,18 @@ export class PortRules {
         ]);
         returning.push(`ip saddr @clients/${name} ${action}`);
       }
-      const remaining = backends.length - index;
-      return remaining === 1 ? action : `numgen random mod ${remaining} == 0 ${action}`;
+      return shareOf(action, index, backends);
     });
     return [...returning, ...fresh];
   }
 
   #dnat(protocol: string, { address, port }: Backend): string {
-    if (contains(this.#context.self.pods, address)) this.hairpins.push(`${address} . ${address}`);
+    this.#addHairpin(address);
     return `meta l4proto ${protocol} dnat to ${address}:${port}`;
+  }
+
+  #addHairpin(address: string): void {
+    if (contains(this.#context.self.pods, address)) this.hairpins.push(`${address} . ${address}`);
   }
 
   /** An empty address means all of this node's. */
@@ -151,18 +180,16 @@ export class PortRules {
     backends: readonly Backend[],
     map: Frontend["map"] = address === "" ? "node-ports" : "addresses",
   ): void {
+    const flows: Flows = [
+      `-p udp ${address === "" ? "" : `--orig-dst ${address} `}--orig-port-dst ${port}`,
+      backends.map((backend) => `--reply-src ${backend.address} --reply-port-src ${backend.port}`),
+    ];
     this.frontends.push({
       type,
       map,
       key: `${address === "" ? "" : `${address} . `}${protocol} . ${port}`,
       verdict,
-      udpFlows:
-        protocol === "udp"
-          ? [
-              `${address === "" ? "" : `--orig-dst ${address} `}--orig-port-dst ${port}`,
-              backends.map((backend) => `--reply-src ${backend.address} --reply-port-src ${backend.port}`),
-            ]
-          : undefined,
+      flows: protocol === "udp" ? [flows] : [],
     });
   }
 
@@ -188,6 +215,7 @@ export class RuleCache {
       if (cached?.contextKey === contextKey) return cached.rules;
       const rules = new PortRules(context);
       for (const port of service.ports) rules.addServicePort(service, port);
+      rules.addStableAddresses(service);
       this.#entries.set(service, { contextKey, rules });
       return rules;
     });

@@ -1,5 +1,5 @@
 import { text } from "./fields.ts";
-import { type NetworkObject, readServices, type Service, serviceKey } from "./services.ts";
+import { isOwnService, type NetworkObject, readServices, type Service, serviceKey } from "./services.ts";
 
 /**
  * Maintains the result of {@link readServices} as objects change. Services whose objects are unchanged keep their identity, which lets the
@@ -80,7 +80,7 @@ function keyOf({ namespace, name }: Service): string {
 
 function lacksSlices(objects: readonly NetworkObject[]): boolean {
   if (objects.some(({ ref }) => ref.kind === "EndpointSlice")) return false;
-  return objects.some(({ ref, value }) => ref.kind === "Service" && text(value, "spec", "type") !== "ExternalName");
+  return objects.some((object) => isOwnService(object) && text(object.value, "spec", "type") !== "ExternalName");
 }
 
 function lacksAddress({ clusterIp, isHeadless, externalName }: Service): boolean {

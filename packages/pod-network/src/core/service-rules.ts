@@ -42,8 +42,8 @@ export function dnsServiceAddress(services: readonly Service[]): string | undefi
 /** What the kernel must know to forward Services and host ports. */
 export interface Rules {
   readonly table: Table;
-  /** By `conntrack` filter for each UDP frontend: the filters of its backends. */
-  readonly udpFlows: ReadonlyMap<string, readonly string[]>;
+  /** By `conntrack` filter for the UDP or ICMP flows of each frontend: the filters of its backends. */
+  readonly flows: ReadonlyMap<string, readonly string[]>;
 }
 
 /** Assembles the table. The first packet of a connection is looked up in a verdict map, so its cost does not grow with the number of Services. */
@@ -51,11 +51,12 @@ export function serviceRules(services: readonly PortRules[], input: RuleInput): 
   const table: Table = { chains: baseChains(input), sets: new Map() };
   const maps = {
     addresses: new Map<string, string>(),
+    "whole-addresses": new Map<string, string>(),
     "node-ports": new Map<string, string>(),
     loopback: new Map<string, string>(),
   };
   const hairpins = new Map<string, string>();
-  const udpFlows = new Map<string, readonly string[]>();
+  const flows = new Map<string, readonly string[]>();
   for (const [address, port] of input.reserved.map((one) => one.split(":")))
     if (isAddress(address) && positiveInteger(Number(port), 65_535) !== undefined)
       maps.addresses.set(`${address} . tcp . ${Number(port)}`, "accept");
@@ -77,15 +78,16 @@ export function serviceRules(services: readonly PortRules[], input: RuleInput): 
     const isWithheld = type !== "cluster-ip" && type !== "host-port" && input.withheld?.has(key) === true;
     if (isWithheld || maps[map].has(key) || (map === "loopback" && isListenedOn(key, input))) continue;
     maps[map].set(key, verdict);
-    if (frontend.udpFlows !== undefined) udpFlows.set(...frontend.udpFlows);
+    for (const [filter, backends] of frontend.flows) flows.set(filter, backends);
   }
   const byAddress = "ipv4_addr . inet_proto . inet_service : verdict";
   table.sets
     .set("addresses", { kind: "map", type: byAddress, elements: maps.addresses })
+    .set("whole-addresses", { kind: "map", type: "ipv4_addr : verdict", elements: maps["whole-addresses"] })
     .set("loopback", { kind: "map", type: byAddress, elements: maps.loopback })
     .set("node-ports", { kind: "map", type: "inet_proto . inet_service : verdict", elements: maps["node-ports"] })
     .set("hairpins", { kind: "set", type: "ipv4_addr . ipv4_addr", elements: hairpins });
-  return { table, udpFlows };
+  return { table, flows };
 }
 
 function isListenedOn(key: string, { loopbackListeners = [] }: RuleInput): boolean {
@@ -109,6 +111,7 @@ function baseChains(input: RuleInput): Map<string, Chain> {
         ["udp", "tcp"].map((protocol) => `ip daddr ${address} ${protocol} dport 53 dnat to ${dnsServer}`),
       ),
       `ip daddr != ${input.self.address} ip daddr . meta l4proto . th dport vmap @addresses`,
+      "ip daddr vmap @whole-addresses",
     ],
   });
   chains.set("own-ports", {
@@ -146,10 +149,10 @@ function baseChains(input: RuleInput): Map<string, Chain> {
 }
 
 /**
- * Filters for the UDP flows that must be forgotten: those to removed backends, and those that began before their frontend existed. A client that keeps
+ * Filters for the flows that must be forgotten: those to removed backends, and those that began before their frontend existed. A client that keeps
  * sending would otherwise keep its old destination for ever.
  */
-export function staleUdpFlows(before: Rules["udpFlows"], after: Rules["udpFlows"]): readonly string[] {
+export function staleFlows(before: Rules["flows"], after: Rules["flows"]): readonly string[] {
   const removed = [...before].flatMap(([frontend, backends]) =>
     backends
       .filter((backend) => after.get(frontend)?.includes(backend) !== true)

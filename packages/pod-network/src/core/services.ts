@@ -10,6 +10,8 @@ export interface Endpoint {
   readonly podUid: string;
   /** `draining`: terminating, and still passing its readiness probe. */
   readonly state: "ready" | "draining" | "unready";
+  /** True if it does not pass its readiness probe. A Service may publish it as `ready` all the same. */
+  readonly isFailingProbe?: boolean;
   /** By the name of the Service's port. */
   readonly ports: ReadonlyMap<string, number | undefined>;
 }
@@ -31,6 +33,8 @@ export interface Service {
   readonly aliases?: readonly string[];
   readonly clusterIp: string | undefined;
   readonly isHeadless: boolean;
+  /** Of a headless Service: addresses that outlast its pods, and lead to them on all ports. Never empty. */
+  readonly stableAddresses?: readonly string[];
   readonly externalName: string | undefined;
   readonly externalIps: readonly string[];
   /** True if the Service asks for its ports on the nodes' addresses, whether or not it has them yet. */
@@ -72,7 +76,10 @@ function sliceEndpoints({ value }: NetworkObject): readonly Endpoint[] {
   return list(value, "endpoints").flatMap((entry) => {
     const isDraining = ["serving", "terminating"].every((name) => field(entry, "conditions", name) === true);
     const state = field(entry, "conditions", "ready") !== false ? "ready" : isDraining ? "draining" : "unready";
-    return endpointOf(entry, list(entry, "addresses")[0], state, value);
+    const found = endpointOf(entry, list(entry, "addresses")[0], state, value);
+    return field(entry, "conditions", "serving") === false
+      ? found.map((endpoint) => ({ ...endpoint, isFailingProbe: true }))
+      : found;
   });
 }
 
@@ -131,10 +138,32 @@ function serviceOf({ ref, value }: NetworkObject, endpoints: readonly Endpoint[]
   };
 }
 
+/** The headless Service to which this one gives its cluster IP. Empty for an ordinary Service. */
+function addressOwnerOf({ value }: NetworkObject): string {
+  return text(value, "metadata", "annotations", "revoada.dev/address-of");
+}
+
+/** True for a Service, unless it only reserves an address for another. */
+export function isOwnService(object: NetworkObject): boolean {
+  return object.ref.kind === "Service" && addressOwnerOf(object) === "";
+}
+
+function withStableAddresses(service: Service, objects: readonly NetworkObject[]): Service {
+  if (!service.isHeadless) return service;
+  const stableAddresses = objects
+    .filter((object) => !isOwnService(object))
+    .map(({ value }) => text(value, "spec", "clusterIP"))
+    .filter(isAddress)
+    .toSorted();
+  return stableAddresses.length === 0 ? service : { ...service, stableAddresses };
+}
+
 /** The `namespace/name` of the Service that an object belongs to. */
-export function serviceKey({ ref, value }: NetworkObject): string {
-  const name =
-    ref.kind === "EndpointSlice" ? text(value, "metadata", "labels", "kubernetes.io/service-name") : ref.name;
+export function serviceKey(object: NetworkObject): string {
+  const { ref, value } = object;
+  let { name } = ref;
+  if (ref.kind === "EndpointSlice") name = text(value, "metadata", "labels", "kubernetes.io/service-name");
+  if (ref.kind === "Service") name = addressOwnerOf(object) || name;
   return `${ref.namespace ?? "default"}/${name}`;
 }
 
@@ -146,26 +175,56 @@ export function readServices(objects: readonly NetworkObject[]): readonly Servic
       const kinds = Map.groupBy(group, ({ ref }) => ref.kind);
       const endpoints =
         kinds.get("EndpointSlice")?.flatMap(sliceEndpoints) ?? kinds.get("Endpoints")?.flatMap(legacyEndpoints);
-      return (kinds.get("Service") ?? []).map((object) => serviceOf(object, endpoints ?? []));
+      const services = kinds.get("Service") ?? [];
+      return services
+        .filter(isOwnService)
+        .map((object) => withStableAddresses(serviceOf(object, endpoints ?? []), services));
     })
     .filter(({ name, namespace }) => labelPattern.test(name) && labelPattern.test(namespace));
 }
 
 /**
- * The backends for new connections: the ready endpoints, or else those that drain.
+ * The endpoints for new connections, by address: the ready ones, or else those that drain.
  *
  * Endpoints on dead nodes are a last resort. This needs no quorum, and still reaches the only pod of a node whose daemon merely restarts.
  */
+function bestEndpoints(endpoints: readonly Endpoint[], deadNodes: ReadonlySet<string>): readonly Endpoint[] {
+  const rankOf = ({ state, node }: Endpoint): number => (state === "ready" ? 0 : 1) + (deadNodes.has(node) ? 2 : 0);
+  const usable = endpoints.filter(({ state }) => state !== "unready");
+  const best = Math.min(...new Set(usable.map(rankOf)));
+  return usable
+    .filter((endpoint) => rankOf(endpoint) === best)
+    .toSorted((a, b) => Number(a.address > b.address) - Number(a.address < b.address));
+}
+
+/** Where new connections to one port of a Service go. */
 export function backendsOf(
   endpoints: readonly Endpoint[],
   portName: string,
   deadNodes: ReadonlySet<string>,
 ): readonly Backend[] {
-  const rankOf = ({ state, node }: Endpoint): number => (state === "ready" ? 0 : 1) + (deadNodes.has(node) ? 2 : 0);
-  const usable = endpoints.filter(({ state, ports }) => state !== "unready" && ports.get(portName) !== undefined);
-  const best = Math.min(...new Set(usable.map(rankOf)));
-  return usable
-    .filter((endpoint) => rankOf(endpoint) === best)
-    .map(({ address, ports, node }) => ({ address, node, port: ports.get(portName) as number }))
-    .toSorted((a, b) => Number(a.address > b.address) - Number(a.address < b.address));
+  const withPort = endpoints.filter(({ ports }) => ports.get(portName) !== undefined);
+  return bestEndpoints(withPort, deadNodes).map(({ address, ports, node }) => ({
+    address,
+    node,
+    port: ports.get(portName) as number,
+  }));
+}
+
+/**
+ * The pods' addresses behind each stable address. Each pod has one of its own while there are enough, so a client that tries all reaches every
+ * replica. With fewer pods no address is left dead. With more, as when a new pod starts beside the old one, only healthy ones are used.
+ */
+export function stableTargetsOf(
+  { stableAddresses = [], endpoints }: Service,
+  deadNodes: ReadonlySet<string>,
+): ReadonlyMap<string, readonly string[]> {
+  const all = bestEndpoints(endpoints, deadNodes);
+  const healthy = all.filter(({ isFailingProbe }) => isFailingProbe !== true);
+  const chosen = all.length > stableAddresses.length && healthy.length > 0 ? healthy : all;
+  const pods = chosen.map(({ address }) => address);
+  const shares = Math.min(pods.length, stableAddresses.length);
+  return new Map(
+    stableAddresses.map((address, share) => [address, pods.filter((_, at) => at % shares === share % shares)]),
+  );
 }

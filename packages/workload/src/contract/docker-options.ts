@@ -12,6 +12,11 @@ export const dependencyWaitReason: string = "WaitingForDependency";
 export const publishStartedAnnotation: string = "revoada.dev/publish-started";
 /** On a Service: further names in its namespace, separated by commas. They may contain `_` and dots. */
 export const dnsAliasesAnnotation: string = "revoada.dev/dns-aliases";
+/**
+ * On a Service without a selector: the name of a headless Service in its namespace. Its cluster IP becomes an address of that one, which DNS gives in
+ * place of the pods' own, and which leads to a pod on all ports and protocols. Its own name and ports have no effect.
+ */
+export const addressOfAnnotation: string = "revoada.dev/address-of";
 
 /** The settings of one container. */
 export interface DockerOptions {
