@@ -75,7 +75,7 @@ export function sharesComposeMachine(release: readonly string[] = program): void
       const registryProgram = join(import.meta.dirname, "programs/private-registry.ts");
       await machine.startService("registry", [process.execPath, registryProgram, directory, "5000", "anna:secret"]);
       await startDaemon(release);
-      await sh("revoada wait; revoada kubeconfig >~/admin");
+      await sh(`${program.join(" ")} wait; revoada kubeconfig >~/admin`);
     },
     logs: () => logsOn({ attic: machine }),
     stop: async () => {
