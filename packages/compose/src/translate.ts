@@ -12,6 +12,7 @@ import { readRecord, recordObject } from "./record.ts";
 import { resolveSettings } from "./settings.ts";
 import { isLasting, localPathOf, readMounts } from "./storage/mounts.ts";
 import { planStorage } from "./storage/storage.ts";
+import { withoutUntouchedVolumes } from "./storage/untouched.ts";
 import type { ComposeProject, Needs, TranslatedService, TranslateOptions, Translation } from "./types.ts";
 import { reportUnreadKeys } from "./unread-keys.ts";
 
@@ -75,7 +76,9 @@ export function translate(input: ComposeProject, options: TranslateOptions = {})
   const settings = resolveSettings(project, options.flags ?? {}, record.flags, volumes);
   const context: Context = { ...project, options, settings, record };
 
+  const earlierPlaces = new Map(record.places);
   const storage = planStorage(context, mounts);
+  const imports = withoutUntouchedVolumes(context, storage, earlierPlaces);
   const routes = routesOf(context);
   const publications = publicationsOf(context, routes);
   const owners = [...project.services.values()].filter((service) => podOwnerOf(project, service) === service);
@@ -97,6 +100,6 @@ export function translate(input: ComposeProject, options: TranslateOptions = {})
 
   skipUnusedDefinitions(context);
   reportUnreadKeys(root, report);
-  const { imports, conversions } = storage;
+  const { conversions } = storage;
   return { name, namespace, objects, services, imports, conversions, ports, urls, warnings: report.finish() };
 }

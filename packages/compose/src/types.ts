@@ -76,6 +76,8 @@ export interface TranslateOptions {
   /** The values of {@link Needs.variables}, as `docker compose config --environment` prints them. */
   readonly variables?: Readonly<Record<string, string | undefined>>;
   readonly flags?: Flags;
+  /** Services that the caller leaves as they are. Volumes that only they mount are neither imported nor recorded. */
+  readonly untouched?: readonly string[] | undefined;
   /** Absent if the objects are only printed. */
   readonly cluster?: ClusterFacts | undefined;
 }

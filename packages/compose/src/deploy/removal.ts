@@ -51,8 +51,12 @@ export async function stopServices(api: ProjectApi, services: readonly Running[]
   );
 }
 
-/** Deletes what is not among `wanted`. */
-export async function prune(api: ProjectApi, wanted: readonly KubernetesObject[]): Promise<void> {
+/** Deletes what is neither among `wanted` nor spared. */
+export async function prune(
+  api: ProjectApi,
+  wanted: readonly KubernetesObject[],
+  isSpared: (object: KubernetesObject) => boolean = () => false,
+): Promise<void> {
   const kept = new Set([...wanted.map(keyOf), `ConfigMap ${importMarkName}`]);
   const objects = await api.listOwn(...replaceableKinds);
   // Another up may have written a workload meanwhile, which could not restart without its Secrets.
@@ -61,6 +65,6 @@ export async function prune(api: ProjectApi, wanted: readonly KubernetesObject[]
     kind === "Secret" && templates.some((template) => template.includes(`"${metadata.name}"`));
   for (const object of objects) {
     if (kept.has(keyOf(object)) || isRecordObject(object) || isUsed(object) || controllerOf(object)) continue;
-    await api.delete(object);
+    if (!isSpared(object)) await api.delete(object);
   }
 }

@@ -3,7 +3,13 @@ import type { ComposeProject } from "../../types.ts";
 /** What the deployer reads of Compose's output. */
 interface Config {
   readonly name: string;
-  readonly services?: Readonly<Record<string, { readonly healthcheck?: HealthCheck }>>;
+  readonly services?: Readonly<Record<string, ServiceConfig>>;
+}
+
+interface ServiceConfig {
+  readonly healthcheck?: HealthCheck;
+  readonly depends_on?: Readonly<Record<string, unknown>>;
+  readonly network_mode?: string;
 }
 
 interface HealthCheck {

@@ -1,5 +1,5 @@
 import { needsOf, translate } from "../../translate.ts";
-import type { ClusterFacts, ComposeProject, Flags, LocalPath, Translation } from "../../types.ts";
+import type { ComposeProject, Flags, LocalPath, TranslateOptions, Translation } from "../../types.ts";
 import { type Caller, warn } from "../caller.ts";
 import type { ComposeProgram } from "./compose-program.ts";
 import { readLocalPath } from "./local-files.ts";
@@ -9,13 +9,13 @@ export async function translateProject(
   caller: Caller,
   program: ComposeProgram,
   project: ComposeProject,
-  { flags = {}, cluster }: { readonly flags?: Flags | undefined; readonly cluster?: ClusterFacts | undefined },
+  { flags = {}, ...facts }: Pick<TranslateOptions, "cluster" | "untouched"> & { readonly flags?: Flags | undefined },
 ): Promise<Translation> {
   const needs = needsOf(project);
   const files = new Map<string, LocalPath>();
   for (const path of needs.paths) files.set(path, await readLocalPath(path));
   const variables = await program.variables(needs.variables, project.directory);
-  const translation = translate(project, { files, variables, flags, cluster });
+  const translation = translate(project, { files, variables, flags, ...facts });
   for (const { path, message } of translation.warnings) warn(caller, `${path}: ${message}`);
   return translation;
 }

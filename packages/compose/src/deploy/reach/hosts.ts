@@ -13,6 +13,8 @@ const httpsPort = 443;
 const routeMs = 120_000;
 
 export interface HostCheck {
+  /** By default, those of all services. */
+  readonly urls?: readonly string[];
   readonly gaps: HostGaps;
   /** For the app. Its first start can take many minutes. */
   readonly timeoutMs: number;
@@ -128,7 +130,9 @@ async function awaitRoute(api: ProjectApi, route: Route, check: HostCheck): Prom
 
 /** Waits until each host answers whose check is not off. Rejects with `COMPOSE_NO_ANSWER`. */
 export async function awaitHosts(api: ProjectApi, check: HostCheck): Promise<HostsChecked> {
-  const routes = (await api.listOwn<Exposed>("Ingress")).flatMap(routesOf);
+  const routes = (await api.listOwn<Exposed>("Ingress"))
+    .flatMap(routesOf)
+    .filter(({ host }) => check.urls?.includes(`https://${host}`) ?? true);
   const asked = routes.filter(({ path }) => path !== undefined);
   const found = await Promise.all(asked.map((route) => awaitRoute(api, route, check)));
   const faults = found.flatMap((fault) => (fault === undefined || fault.type === "doubt" ? [] : fault.text));

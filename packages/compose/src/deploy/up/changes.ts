@@ -1,9 +1,8 @@
 /** What a deployment will do, for people. */
 import { formatBytes } from "@revoada/fabric/unstable/commands";
-import { keyOf } from "../project-api.ts";
 import { isWorkload, serviceOf } from "../workloads.ts";
 import type { Step } from "./plan.ts";
-import type { Survey } from "./survey.ts";
+import { obsoleteOf, type Survey } from "./survey.ts";
 
 /** One line of a plan. */
 export interface Change {
@@ -19,13 +18,11 @@ function actionOf({ live, isChanged }: Step): string {
 }
 
 /** Without `steps`, the namespace is new, and so is every service. */
-export function changesOf(
-  { translation, running, imports }: Survey,
-  steps: readonly Step[] | undefined,
-): readonly Change[] {
+export function changesOf(found: Survey, steps: readonly Step[] | undefined): readonly Change[] {
+  const { translation, imports } = found;
   const workloads = translation.objects.filter(isWorkload);
   const all = steps ?? workloads.map((workload) => ({ workload, live: undefined, isChanged: true }));
-  const gone = running.filter(({ workload }) => !workloads.map(keyOf).includes(keyOf(workload)));
+  const gone = obsoleteOf(found);
   return [
     ...imports.flatMap(({ volume, bytes, isCopy }) =>
       isCopy ? [] : { subject: `volume ${volume}`, action: `import ${formatBytes(bytes)}` },

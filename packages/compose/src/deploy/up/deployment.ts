@@ -16,6 +16,7 @@ import { gapsOfHosts } from "./preflight.ts";
 import { prepare } from "./prepare.ts";
 import { rollOut } from "./rollout.ts";
 import { survey } from "./survey.ts";
+import { belongsTo } from "./untouched.ts";
 
 const defaultTimeoutMs = 600_000;
 const minUnhealthyMs = 30_000;
@@ -64,8 +65,13 @@ export async function planDeployment(
       const steps = await prepare(api, found, planned, options);
       await install(api, found, steps);
       await rollOut(api, steps, { timeoutMs, unhealthyMs: unhealthyAfter(found.project) });
-      await prune(api, translation.objects);
-      const outcome = await awaitOutcome(api, translation, nodes, { gaps, timeoutMs, skipsVisit });
+      await prune(api, translation.objects, (object) => belongsTo(found.untouched, object));
+      const outcome = await awaitOutcome(api, translation, nodes, {
+        gaps,
+        timeoutMs,
+        skipsVisit,
+        urls: translation.urls,
+      });
       return { ...outcome, failure: unconverted(translation) };
     },
   };

@@ -2,19 +2,16 @@ import { controllerOf, type Pod } from "@revoada/workload/objects";
 import { importData } from "../data/import-data.ts";
 import { withOrigin } from "../data/origin.ts";
 import { markedAsImport } from "../data/unfinished-import.ts";
-import { keyOf, type ProjectApi } from "../project-api.ts";
+import type { ProjectApi } from "../project-api.ts";
 import { awaitStopped, isRecordObject, stopServices } from "../removal.ts";
 import { stateOfService } from "../service-state.ts";
 import { isJob, type Running, serviceOf } from "../workloads.ts";
 import { type Step, supportingObjects } from "./plan.ts";
-import type { Survey } from "./survey.ts";
+import { obsoleteOf, type Survey } from "./survey.ts";
 
 /** Everything that the new containers need. The record follows the imports, because it says that they are done. */
-export async function install(
-  api: ProjectApi,
-  { project, translation, imports, running }: Survey,
-  steps: readonly Step[],
-): Promise<void> {
+export async function install(api: ProjectApi, found: Survey, steps: readonly Step[]): Promise<void> {
+  const { project, translation, imports } = found;
   const objects = supportingObjects(translation);
   const workloads = steps.map(({ workload }) => workload);
   await markedAsImport(api, project, imports, async () => {
@@ -22,11 +19,10 @@ export async function install(
     for (const record of objects.filter(isRecordObject)) await api.uninterrupted().apply(withOrigin(record, project));
   });
   // A renamed service must not run twice on its data. A completed Job stays for now, because old pods need it to restart.
-  const wanted = new Set(translation.objects.map(keyOf));
   const isCompleted = (one: Running): boolean => isJob(one.workload) && stateOfService(one).phase === "ready";
   await stopServices(
     api,
-    running.filter((one) => !wanted.has(keyOf(one.workload)) && !isCompleted(one)),
+    obsoleteOf(found).filter((one) => !isCompleted(one)),
   );
   await awaitStopped(api, await ownerlessPods(api));
   for (const object of objects)

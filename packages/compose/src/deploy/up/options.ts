@@ -3,6 +3,10 @@ import type { Flags } from "../../types.ts";
 /** The flags of `revoada compose up`. */
 export interface DeployOptions {
   readonly flags?: Flags | undefined;
+  /** Only these and their dependencies, whatever their profiles. By default, all services of the enabled profiles. */
+  readonly services?: readonly string[] | undefined;
+  /** Leaves the dependencies of `services` alone too. */
+  readonly noDeps?: boolean | undefined;
   /** `always` updates the services whose tags have moved. */
   readonly pull?: "missing" | "always" | undefined;
   /** `always` restarts unchanged services too. */

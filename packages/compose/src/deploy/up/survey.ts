@@ -6,19 +6,23 @@ import type { ComposeProject, Translation } from "../../types.ts";
 import { checkOrigin } from "../data/origin.ts";
 import { checkUnfinishedImport } from "../data/unfinished-import.ts";
 import type { ComposeProgram } from "../local/compose-program.ts";
-import { configOf } from "../local/config.ts";
 import { inspectData, type LocalData } from "../local/local-data.ts";
 import { translateProject } from "../local/translation.ts";
-import { type ProjectApi, unlessForbidden } from "../project-api.ts";
+import { keyOf, type ProjectApi, unlessForbidden } from "../project-api.ts";
 import { checkHosts } from "../reach/addresses.ts";
-import { membersOf, readRunning, type Running } from "../workloads.ts";
+import { readRunning, type Running } from "../workloads.ts";
 import type { DeployOptions } from "./options.ts";
 import { checkNamespace, checkNodes, checkRoom, checkSameApp, containerNodes, missingClasses } from "./preflight.ts";
+import { select } from "./selection.ts";
+import { belongsTo, withoutUntouched } from "./untouched.ts";
 
 /** What the checks have found. */
 export interface Survey {
   readonly project: ComposeProject;
+  /** Without the objects of `untouched`. */
   readonly translation: Translation;
+  /** The services that it leaves alone. */
+  readonly untouched: readonly string[];
   readonly hasNamespace: boolean;
   readonly running: readonly Running[];
   readonly nodes: readonly Node[];
@@ -34,18 +38,10 @@ function defaultNode(nodes: readonly Node[]): string | undefined {
   return candidates.length === 1 ? candidates[0]?.metadata.name : undefined;
 }
 
-/** As under Compose, a running service stays if only its profile is left out. */
-async function withRunningProfiles(
-  program: ComposeProgram,
-  project: ComposeProject,
-  running: readonly Running[],
-): Promise<ComposeProject> {
-  const active = Object.keys(configOf(project).services ?? {});
-  const others = new Set(running.flatMap(membersOf).map(({ service }) => service));
-  for (const name of active) others.delete(name);
-  if (others.size === 0) return project;
-  const kept = (await program.allServices()).filter((name) => others.has(name));
-  return kept.length === 0 ? project : program.project([...active, ...kept]);
+/** The workloads that have left the file. */
+export function obsoleteOf({ translation, untouched, running }: Survey): readonly Running[] {
+  const wanted = new Set(translation.objects.map(keyOf));
+  return running.filter(({ workload }) => !wanted.has(keyOf(workload)) && !belongsTo(untouched, workload));
 }
 
 /** Reads and checks, and changes nothing. */
@@ -53,8 +49,9 @@ export async function survey(
   api: ProjectApi,
   program: ComposeProgram,
   given: ComposeProject,
-  { flags, removesOrphans }: DeployOptions,
+  options: DeployOptions,
 ): Promise<Survey> {
+  const { flags, removesOrphans } = options;
   const hasNamespace = await checkNamespace(api);
   const [running, record, claims, nodes] = await Promise.all([
     readRunning(api),
@@ -64,9 +61,10 @@ export async function survey(
   ]);
   if (!removesOrphans)
     checkOrigin(record, given, "Choose a name with -p. To replace that app and use its data, add --remove-orphans");
-  const project = await withRunningProfiles(program, given, running);
+  const { project, untouched } = await select(program, given, running, options);
   const facts = { record, claims, defaultNode: nodes && defaultNode(nodes) };
-  const translation = await translateProject(api.caller, program, project, { flags, cluster: facts });
+  const whole = await translateProject(api.caller, program, project, { flags, cluster: facts, untouched });
+  const translation = await withoutUntouched(api, whole, untouched, running);
   if (nodes !== undefined) checkNodes(api, translation, nodes);
   if (!removesOrphans) checkSameApp(translation, running);
   await checkHosts(api, translation);
@@ -74,5 +72,5 @@ export async function survey(
   const imports = await Promise.all(translation.imports.map((one) => inspectData(api.caller, one)));
   await checkUnfinishedImport(api, project, imports);
   checkRoom(translation, imports);
-  return { project, translation, hasNamespace, running, nodes: nodes ?? [], classes, imports };
+  return { project, translation, untouched, hasNamespace, running, nodes: nodes ?? [], classes, imports };
 }

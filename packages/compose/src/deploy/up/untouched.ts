@@ -1,0 +1,75 @@
+/** Keeps an `up` away from the objects and ports of the services that it leaves alone. */
+import type { KubernetesObject, Service, ServicePort } from "@revoada/workload/objects";
+import { publishedName, serviceLabel, serviceLabelValue } from "../../names.ts";
+import type { Translation } from "../../types.ts";
+import { keyOf, type ProjectApi } from "../project-api.ts";
+import { type Exposed, hostsOf } from "../reach/addresses.ts";
+import { refusal } from "../refusal.ts";
+import { containersIn, isWorkload, type Running, serviceOf, type Workload } from "../workloads.ts";
+
+export function belongsTo(services: readonly string[], { metadata }: KubernetesObject): boolean {
+  return services.some((name) => serviceLabelValue(name) === metadata.labels?.[serviceLabel]);
+}
+
+function portsOf(service: Service | undefined, workloads: readonly Workload[]): readonly ServicePort[] {
+  const names = workloads.flatMap(containersIn).flatMap(({ ports = [] }) => ports.map(({ name }) => name));
+  return (service?.spec?.ports ?? []).filter(({ targetPort }) => names.some((name) => name === targetPort));
+}
+
+/** The load balancer with the new ports of `updated` and the present ones of `kept`. Undefined if there are none. */
+function mergedPorts(
+  wanted: Service | undefined,
+  updated: readonly Workload[],
+  live: Service | undefined,
+  kept: readonly Workload[],
+): Service | undefined {
+  const newPorts = portsOf(wanted, updated);
+  const keptPorts = portsOf(live, kept);
+  const contested = newPorts.find(({ name }) => keptPorts.some((other) => other.name === name));
+  if (contested !== undefined) {
+    const owner = kept.find((one) => portsOf(live, [one]).some(({ name }) => name === contested.name));
+    throw refusal(`${owner && serviceOf(owner)} still publishes port ${contested.port}. Name it in this command too`);
+  }
+  if (newPorts.length + keptPorts.length === 0) return undefined;
+  if (wanted === undefined) return live && { ...live, spec: { ...live.spec, ports: keptPorts } };
+  const selector = Object.entries(wanted.spec?.selector ?? {}).filter(
+    ([label, value]) => keptPorts.length === 0 || live?.spec?.selector?.[label] === value,
+  );
+  const all = [...newPorts, ...keptPorts];
+  const position = ({ name }: ServicePort): number => wanted.spec?.ports?.findIndex((one) => one.name === name) ?? 0;
+  const ports = all.toSorted((one, other) => position(one) - position(other));
+  return { ...wanted, spec: { ...wanted.spec, selector: Object.fromEntries(selector), ports } };
+}
+
+/** What is left to write for the other services. */
+export async function withoutUntouched(
+  api: ProjectApi,
+  translation: Translation,
+  untouched: readonly string[],
+  running: readonly Running[],
+): Promise<Translation> {
+  if (untouched.length === 0) return translation;
+  const isPublished = (object: KubernetesObject): object is Service => keyOf(object) === `Service ${publishedName}`;
+  const objects = translation.objects.filter((object) => !belongsTo(untouched, object) && !isPublished(object));
+  const live = await api.get<Service>("Service", publishedName);
+  const published = mergedPorts(
+    translation.objects.find(isPublished),
+    objects.filter(isWorkload),
+    live && withOwnFields(live),
+    running.map(({ workload }) => workload).filter((workload) => belongsTo(untouched, workload)),
+  );
+  const hosts = objects.filter(({ kind }) => kind === "Ingress").flatMap((ingress) => hostsOf(ingress as Exposed));
+  return {
+    ...translation,
+    objects: published === undefined ? objects : [...objects, published],
+    ports: translation.ports.filter(({ service }) => !untouched.includes(service)),
+    urls: hosts.map((host) => `https://${host}`),
+  };
+}
+
+/** As `up` has written it, without what the cluster has added. */
+function withOwnFields({ apiVersion, kind, metadata, spec }: Service): Service {
+  const { name, labels = {}, annotations = {} } = metadata;
+  const { clusterIP: _address, clusterIPs: _addresses, healthCheckNodePort: _port, ...wanted } = spec ?? {};
+  return { apiVersion, kind, metadata: { name, labels, annotations }, spec: wanted };
+}
