@@ -4,13 +4,13 @@ import { join } from "node:path";
 import { Machine } from "@revoada/runtime-cri/unstable/testing";
 import type { Pod, Service } from "@revoada/workload/objects";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+import { dockerAddress } from "../../src/docker/dockerd.ts";
 import { StandbyCluster } from "../../src/standby/cluster.ts";
 import {
   buildProbeImage,
   type Compose,
-  dockerAddress,
+  prepareDocker,
   prepareRevoada,
-  startDocker,
   whyNoComparison,
 } from "./docker-comparison/sides.ts";
 
@@ -52,7 +52,7 @@ async function start(): Promise<void> {
   const archive = join(directory, "probe.tar");
   buildProbeImage(archive);
   await cluster.start();
-  [docker, revoada] = await Promise.all([startDocker(machine, cluster, archive), prepareRevoada(cluster, archive)]);
+  [docker, revoada] = await Promise.all([prepareDocker(machine, cluster, archive), prepareRevoada(cluster, archive)]);
   await cluster.onWorkstation("kubectl cordon n1 n3");
   await Promise.all([
     docker("-p shop up --wait").then(() => docker("-p other up --wait", "PORT=9090")),

@@ -1,18 +1,16 @@
-import { execFileSync, spawnSync } from "node:child_process";
-import { cpSync, mkdirSync, writeFileSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { cpSync } from "node:fs";
 import { join } from "node:path";
-import { buildImage, cgroupOf, type Machine, ownerOf } from "@revoada/runtime-cri/unstable/testing";
+import { buildImage, type Machine } from "@revoada/runtime-cri/unstable/testing";
+import { pathOf } from "../../../src/apps/images.ts";
+import { bootDockerMachine, startDocker, whyNoDocker } from "../../../src/docker/dockerd.ts";
 import { type StandbyCluster, whyNoStandbys } from "../../../src/standby/cluster.ts";
-
-export const dockerAddress = "192.0.2.20";
 
 /** Runs `compose` with these words and variables on the project, and resolves with its output. */
 export type Compose = (words: string, variables?: string) => Promise<string>;
 
 export function whyNoComparison(): string | undefined {
-  const programs = ["dockerd", "docker-compose", "iptables", "curl", "arping"];
-  const absent = programs.find((name) => spawnSync("sh", ["-c", `command -v ${name}`]).status !== 0);
-  return absent === undefined ? whyNoStandbys() : `needs ${absent}`;
+  return pathOf("arping") === "" ? "needs arping" : (whyNoDocker() ?? whyNoStandbys());
 }
 
 const imageScript = `install -m 755 "$0" probe.sh
@@ -46,45 +44,17 @@ function copyProject({ directory }: Machine): string {
   return cwd;
 }
 
-/** Starts dockerd on a further machine of the cluster's hub, which has no route out. */
-export async function startDocker(machine: Machine, cluster: StandbyCluster, archive: string): Promise<Compose> {
-  const { directory, runtimeDirectory } = machine;
-  await machine.powerOn();
-  const cable = `ip link add docker master hub up type veth peer eth0 netns ${machine.pid}`;
-  execFileSync("nsenter", [`--target=${cluster.hub.pid}`, "--net", ...cable.split(" ")]);
-  await machine.run("sh", "-ec", `ip link set eth0 up; ip address add ${dockerAddress}/24 dev eth0`);
-  await machine.startContainerd();
-  mkdirSync(runtimeDirectory, { recursive: true });
-  const socket = join(directory, "docker.sock");
-  const settings = {
-    hosts: [`unix://${socket}`],
-    containerd: machine.socket,
-    dns: ["127.0.0.1"],
-    "data-root": join(directory, "docker"),
-    "exec-opts": ["native.cgroupdriver=cgroupfs"],
-    // The machine removes this cgroup.
-    "cgroup-parent": cgroupOf(ownerOf(runtimeDirectory)),
-    // Otherwise Docker 20 writes it to the host's /etc.
-    "deprecated-key-path": join(directory, "key.json"),
-  };
-  writeFileSync(join(directory, "daemon.json"), JSON.stringify(settings));
-  await machine.startService("dockerd", ["dockerd", "--config-file", join(directory, "daemon.json")]);
-  const load = [
-    "-fsS",
-    "--unix-socket",
-    socket,
-    "-H",
-    "Content-Type: application/x-tar",
-    "--data-binary",
-    `@${archive}`,
-  ];
-  await cluster.until("dockerd", () => machine.run("curl", ...load, "http://localhost/images/load"));
+/** Starts dockerd on a further machine of the cluster's hub. */
+export async function prepareDocker(machine: Machine, cluster: StandbyCluster, archive: string): Promise<Compose> {
+  await bootDockerMachine(machine, cluster.hub);
+  const dockerd = await startDocker(machine);
+  await dockerd.loadImage(archive);
   const project = copyProject(machine);
   return (words, variables = "") =>
     machine.run(
       "sh",
       "-ec",
-      `cd ${project}; ${variables} DOCKER_HOST=unix://${socket} docker-compose ${words} </dev/null`,
+      `cd ${project}; ${variables} DOCKER_HOST=${dockerd.host} docker-compose ${words} </dev/null`,
     );
 }
 
