@@ -6,7 +6,8 @@ import type { DnsRules } from "@revoada/fabric";
 import { ignore } from "@revoada/fabric/unstable/failures";
 import dns, { type Answer, type Packet, type Question } from "dns-packet";
 import { DnsRoutes, type HostRecord, noDnsRules } from "./core/dns-routes.ts";
-import { clusterDomain, DnsZone, isClusterName } from "./core/dns-zone.ts";
+import { addressOfReverseName, clusterDomain, DnsZone, isClusterName, podNameOf } from "./core/dns-zone.ts";
+import { type DnsClient, ScopedNames } from "./core/scoped-names.ts";
 import { dnsServiceAddress } from "./core/service-rules.ts";
 import type { Service } from "./core/services.ts";
 import { DnsForwarder, framed, messagesOf, type SocketAddress, type Transport } from "./dns-forwarder.ts";
@@ -21,6 +22,8 @@ const maxTcpBytes = 65_535;
 const idleTimeoutMs = 10_000;
 const maxConnections = 512;
 const maxAliases = 8;
+/** What a scoped name hides of an outside name, as under Docker. A mail server with its domain as an alias still finds that domain's TXT records. */
+const shadowedTypes: ReadonlySet<string> = new Set(["A", "AAAA", "MX"]);
 
 /** Tells resolvers how long they may cache a negative answer (RFC 2308). */
 const authority: Answer = {
@@ -31,6 +34,15 @@ const authority: Answer = {
 };
 
 type Result = { readonly code: number; readonly answers: readonly Answer[] };
+
+/** Finds the pod that has an address, if it gets names of its own. */
+export type DnsClientLookup = (address: string) => DnsClient | undefined;
+
+/** Most clients use the first record. */
+function rotated<Item>(items: readonly Item[]): readonly Item[] {
+  const start = randomInt(Math.max(1, items.length));
+  return [...items.slice(start), ...items.slice(0, start)];
+}
 
 function encodeReply(query: Packet, { code, answers }: Result, transport: Transport): Buffer {
   const edns = query.additionals?.find((record) => record.type === "OPT");
@@ -73,7 +85,7 @@ async function resolveUpstream(
   return { code: flags & rcodeMask, answers };
 }
 
-/** Answers for `cluster.local` and an operator's hosts over UDP and TCP, and forwards other queries. */
+/** Answers for `cluster.local`, an operator's hosts and scoped names over UDP and TCP, and forwards other queries. */
 export class DnsServer implements AsyncDisposable {
   readonly #udp = createSocket("udp4");
   readonly #tcp = createServer({ allowHalfOpen: true }, (socket) => void this.#serve(socket));
@@ -81,6 +93,8 @@ export class DnsServer implements AsyncDisposable {
   readonly #host: string;
   #services: readonly Service[] = [];
   #zone: DnsZone | undefined;
+  #scopedNames: ScopedNames | undefined;
+  #clientAt: DnsClientLookup | undefined;
   #serviceAddress: string | undefined;
   #upstreams: readonly SocketAddress[] = [];
   #routes = new DnsRoutes(noDnsRules);
@@ -94,7 +108,7 @@ export class DnsServer implements AsyncDisposable {
     this.#tcp.on("error", () => undefined);
     this.#udp.on("error", () => undefined);
     this.#udp.on("message", (query, { port, address }) => {
-      this.#reply(query, "udp")
+      this.#reply(query, "udp", address)
         .then((reply) => this.#udp.send(reply, port, address))
         .catch(ignore("the client asks again"));
     });
@@ -119,7 +133,7 @@ export class DnsServer implements AsyncDisposable {
     return (this.#tcp.address() as { port: number }).port;
   }
 
-  update(services: readonly Service[], upstreams: readonly SocketAddress[] = [], rules: DnsRules = noDnsRules): void {
+  update(services: readonly Service[], upstreams: readonly SocketAddress[] = [], rules: DnsRules = noDnsRules, clientAt?: DnsClientLookup): void {
     if (rules !== this.#routes.rules) {
       this.#routes = new DnsRoutes(rules);
       this.#forwarders.clear();
@@ -127,7 +141,9 @@ export class DnsServer implements AsyncDisposable {
     this.#services = services;
     this.#serviceAddress = dnsServiceAddress(services);
     this.#upstreams = upstreams;
+    this.#clientAt = clientAt;
     this.#zone = undefined;
+    this.#scopedNames = undefined;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -139,7 +155,7 @@ export class DnsServer implements AsyncDisposable {
     this.#connections.add(socket.setTimeout(idleTimeoutMs, () => socket.destroy()));
     try {
       for await (const query of messagesOf(socket)) {
-        const reply = framed(await this.#reply(query, "tcp"));
+        const reply = framed(await this.#reply(query, "tcp", socket.remoteAddress ?? ""));
         await new Promise((resolve) => void socket.write(reply, resolve));
       }
     } catch {
@@ -149,16 +165,37 @@ export class DnsServer implements AsyncDisposable {
   }
 
   /** Rejects for messages that get no reply. */
-  async #reply(message: Buffer, transport: Transport): Promise<Buffer> {
+  async #reply(message: Buffer, transport: Transport, source: string): Promise<Buffer> {
     const query = dns.decode(message);
     if (query.type !== "query") throw new Error("not a query");
     const fail = (code: number): Buffer => encodeReply(query, { code, answers: [] }, transport);
     const [question, ...others] = query.questions ?? [];
     if (((query.flags ?? 0) & opcodeMask) !== 0) return fail(rcode.notImplemented);
     if (question === undefined || others.length > 0) return fail(rcode.formatError);
+    const client = this.#clientAt?.(source);
+    const scoped = client && (this.#resolveScoped(question, client) ?? this.#resolvePeer(question));
+    if (scoped !== undefined) return encodeReply(query, scoped, transport);
     if (this.#isLocal(question.name) || this.#routes.rewritten(question.name) !== undefined)
       return encodeReply(query, await this.#resolve(question, 0), transport);
     return (await this.#forwarderOf(question.name).forward(message, transport)) ?? fail(rcode.serverFailure);
+  }
+
+  #resolveScoped({ name, type }: Question, client: DnsClient): Result | undefined {
+    if (!shadowedTypes.has(type) && name.includes(".")) return undefined;
+    this.#scopedNames ??= new ScopedNames(this.#services);
+    const addresses = this.#scopedNames.lookup(name, client);
+    if (addresses === undefined) return undefined;
+    if (addresses.length === 0) return { code: rcode.nameError, answers: [] };
+    if (type !== "A") return { code: rcode.ok, answers: [] };
+    const ordered = addresses[0] === client.address ? addresses : rotated(addresses);
+    return { code: rcode.ok, answers: ordered.map((data) => ({ type, name, ttl, data })) };
+  }
+
+  /** Servers look up their clients, which may be no endpoints. Upstream servers know nothing of them, and may be slow to say so. */
+  #resolvePeer({ name, type }: Question): Result | undefined {
+    const peer = type === "PTR" ? this.#clientAt?.(addressOfReverseName(name) ?? "") : undefined;
+    if (peer === undefined || this.#isLocal(name)) return undefined;
+    return { code: rcode.ok, answers: [{ type: "PTR", name, ttl, data: podNameOf(peer) }] };
   }
 
   #lookup(name: string): readonly HostRecord[] | undefined {
@@ -192,10 +229,7 @@ export class DnsServer implements AsyncDisposable {
       const target = await this.#resolve({ name: first.data, type }, aliases + 1);
       return { code: target.code, answers: [first, ...target.answers] };
     }
-    const answers = records.filter((record) => record.type === type);
-    // Most clients use the first address.
-    const start = randomInt(Math.max(1, answers.length));
-    return { code: rcode.ok, answers: [...answers.slice(start), ...answers.slice(0, start)] };
+    return { code: rcode.ok, answers: rotated(records.filter((record) => record.type === type)) };
   }
 
   #forwarderOf(...names: readonly string[]): DnsForwarder {

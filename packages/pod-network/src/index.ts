@@ -4,13 +4,16 @@
  * @packageDocumentation
  */
 export { foreignCniConfigs } from "./cni-config.ts";
+export type { NameScope } from "./core/dns-scopes.ts";
 export type { RoutingMode } from "./core/nodes.ts";
 export type { HostPort } from "./core/port-rules.ts";
+export type { DnsClient } from "./core/scoped-names.ts";
 export { serviceEnvironment } from "./core/service-environment.ts";
 export { ServiceIndex } from "./core/service-index.ts";
 export { type Endpoint, type NetworkObject, readServices, type Service, type ServicePort } from "./core/services.ts";
+export { DnsClients, type DnsClientsOptions } from "./dns-clients.ts";
 export type { SocketAddress } from "./dns-forwarder.ts";
-export { DnsServer } from "./dns-server.ts";
+export { type DnsClientLookup, DnsServer } from "./dns-server.ts";
 export { FloatingLinks } from "./floating-links.ts";
 export { droppingFirewall, droppingTable, whyTooOld } from "./host-checks.ts";
 export { hasPolicyRules } from "./firewall.ts";

@@ -16,7 +16,7 @@ import { gatewayOf, type NetworkNode, readNodes, type RoutingMode } from "./core
 import { type HostPort, type PortRules, RuleCache } from "./core/port-rules.ts";
 import { dnsPort, dnsServiceAddress, type RuleInput, serviceRules } from "./core/service-rules.ts";
 import { wireGuardPort } from "./core/wireguard.ts";
-import { DnsServer } from "./dns-server.ts";
+import { type DnsClientLookup, DnsServer } from "./dns-server.ts";
 import { Firewall } from "./firewall.ts";
 import { removeFloatingAddresses } from "./floating-links.ts";
 import { droppingFirewall, whyTooOld } from "./host-checks.ts";
@@ -66,6 +66,8 @@ export interface KernelNetworkState extends NetworkState {
   readonly upstreams: readonly string[];
   /** The hosts, rewrites and stub domains of cluster DNS. Pass the same object while they are unchanged. */
   readonly dnsRules?: DnsRules | undefined;
+  /** Without it, no pod sees the scoped names of Services. */
+  readonly dnsClientAt?: DnsClientLookup | undefined;
   /** Live nodes whose pods do not answer probes from here. Services use those pods only if they have no others. */
   readonly avoidedNodes?: ReadonlySet<string> | undefined;
   /** Forwarded like `hostPorts`, but not reported as used. */
@@ -328,7 +330,7 @@ export class KernelNetwork implements AsyncDisposable {
     this.#droppingTable = await droppingFirewall(formatCidr(range), device).catch(ignore("the hint is optional"));
   }
 
-  async #serveDns(self: NetworkNode, { services, upstreams, dnsRules }: KernelNetworkState): Promise<void> {
+  async #serveDns(self: NetworkNode, { services, upstreams, dnsRules, dnsClientAt }: KernelNetworkState): Promise<void> {
     const host = gatewayOf(self);
     if (this.#dns?.host !== host) {
       await this.#stopDns();
@@ -338,6 +340,7 @@ export class KernelNetwork implements AsyncDisposable {
       services,
       upstreams.map((one) => ({ host: one, port: 53 })),
       dnsRules,
+      dnsClientAt,
     );
   }
 }

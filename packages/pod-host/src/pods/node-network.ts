@@ -36,6 +36,7 @@ import { NodePolicies, type NodePoliciesOptions } from "../policies/node-policie
 import type { RuntimeReport } from "../programs.ts";
 import { CustomDnsWatch } from "./custom-dns.ts";
 import { EndpointsWatch } from "./endpoints-watch.ts";
+import { NetworkMembers } from "./network-members.ts";
 import type { PodNetworkOptions } from "./options.ts";
 
 const recheckMs = 10_000;
@@ -88,6 +89,7 @@ export class NodeNetwork implements AsyncDisposable {
   readonly #informer: Informer;
   readonly #index = new ServiceIndex();
   readonly #endpoints: EndpointsWatch;
+  readonly #members: NetworkMembers;
   readonly #queue: WorkQueue;
   #kernel: KernelNetwork | undefined;
   #prober: PodProber | undefined;
@@ -140,6 +142,8 @@ export class NodeNetwork implements AsyncDisposable {
       whyNoRules: () => (this.#kernel === undefined ? "its node does not use the built-in pod network" : undefined),
       networkNodes: () => (this.#isReady() ? this.#informer.list({ kind: "Node" }) : undefined),
     });
+    this.#members = new NetworkMembers({
+ ...options, ...options.policies, nodes: () => this.#informer.list({ kind: "Node" }) });
     this.#unsubscribe = options.nodes.onChange(() => this.refresh());
     this.refresh();
   }
@@ -186,8 +190,9 @@ export class NodeNetwork implements AsyncDisposable {
     throw new PodRuntimeError("RUNTIME_UNAVAILABLE", `the pod network is not ready: ${reason}`);
   }
 
-  protect(pod: RunPod, isNew: boolean): Promise<void> {
-    return this.policies.admit(pod, isNew);
+  async protect(pod: RunPod, isNew: boolean): Promise<void> {
+    await this.policies.admit(pod, isNew);
+    if (this.#kernel !== undefined && !pod.hostNetwork) await this.#members.admit(pod.id);
   }
 
   dns(): PodDns {
@@ -223,6 +228,7 @@ export class NodeNetwork implements AsyncDisposable {
     await this.#syncing;
     await this.#prober?.[Symbol.asyncDispose]();
     await this.policies[Symbol.asyncDispose]();
+    await this.#members[Symbol.asyncDispose]();
     this.#proxy?.[Symbol.dispose]();
     await this.#kernel?.[Symbol.asyncDispose]();
   }
@@ -352,6 +358,7 @@ export class NodeNetwork implements AsyncDisposable {
       ),
     };
     await this.#proxy?.sync(state);
+    if (this.#kernel !== undefined) await this.#members.sync(state.services);
     const upstreams = this.#kernel === undefined ? undefined : this.#upstreams();
     this.#hasNoUpstreams = upstreams?.length === 0;
     const probe = this.#prober?.endpoint;
@@ -367,6 +374,7 @@ export class NodeNetwork implements AsyncDisposable {
       ],
       upstreams: upstreams ?? [],
       dnsRules: this.#customDns?.rules,
+      dnsClientAt: (address) => this.#members.clients.at(address),
     });
     this.#forwardedProbe = probe;
     if (this.#kernel !== undefined)

@@ -66,7 +66,7 @@ export interface RuntimeNetwork {
   };
   /** Rejects while the pod cannot get an address. */
   assertReady(pod: RunPod): Promise<void>;
-  /** Resolves once NetworkPolicies cover the pod's sandbox. Await it before containers start. `isNew`: the pod has not had a container yet. */
+  /** Resolves once NetworkPolicies cover the pod's sandbox, and DNS knows it. Await it before containers start. `isNew`: the pod has not had a container yet. */
   protect?(pod: RunPod, isNew: boolean): Promise<void>;
   /** Reads the host ports again. */
   refresh(): void;

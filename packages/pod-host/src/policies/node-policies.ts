@@ -23,6 +23,12 @@ export interface NodePoliciesOptions extends Omit<EnforcerOptions, "onChange"> {
   readonly isWorker: () => boolean;
 }
 
+/** The policies, namespaces and identities of pods, as this node may read them. */
+export function viewOfNode({ catalog, isWorker }: Pick<NodePoliciesOptions, "catalog" | "isWorker">): NodePoliciesOptions["catalog"] {
+  const ownView = policyView(catalog, storedObjectCodec(defaultFormats()));
+  return servedPolicyView(() => (isWorker() ? catalog : ownView));
+}
+
 /** Runs an {@link Enforcer} while the cluster has policies to enforce, and holds pods back until it covers them. Abort the signal before disposing of it. */
 export class NodePolicies implements AsyncDisposable {
   readonly #options: NodePoliciesOptions & EnforcerOptions;
@@ -40,11 +46,10 @@ export class NodePolicies implements AsyncDisposable {
 
   constructor(options: NodePoliciesOptions) {
     this.#failures = new TaskFailures("failed to enforce NetworkPolicies", { ...options, expectedLevel: "warn" });
-    const { clock, isWorker, mode } = options;
-    const ownView = policyView(options.catalog, storedObjectCodec(defaultFormats()));
+    const { clock, mode } = options;
     this.#options = {
       ...options,
-      catalog: servedPolicyView(() => (isWorker() ? options.catalog : ownView)),
+      catalog: viewOfNode(options),
       onChange: () => void this.#request(),
     };
     this.#queue = new WorkQueue(options, async () => {

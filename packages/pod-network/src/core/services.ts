@@ -1,4 +1,5 @@
 import type { CatalogObject } from "@revoada/fabric";
+import { type NameScope, readScopes } from "./dns-scopes.ts";
 import { field, list, positiveInteger, text } from "./fields.ts";
 import { formatCidr, isAddress, parseCidr } from "./ipv4.ts";
 
@@ -31,6 +32,10 @@ export interface Service {
   readonly name: string;
   /** Further names in its namespace, in lower case. */
   readonly aliases?: readonly string[];
+  /** Names that only some pods see. */
+  readonly scopes?: readonly NameScope[];
+  /** The labels of its pods, if it has `scopes`. */
+  readonly selector?: Readonly<Record<string, unknown>>;
   readonly clusterIp: string | undefined;
   readonly isHeadless: boolean;
   /** Of a headless Service: addresses that outlast its pods, and lead to them on all ports. Never empty. */
@@ -120,6 +125,7 @@ function serviceOf({ ref, value }: NetworkObject, endpoints: readonly Endpoint[]
     namespace: ref.namespace ?? "default",
     name: ref.name,
     ...aliasesOf(value),
+    ...readScopes(value),
     clusterIp: isAddress(clusterIp) ? clusterIp : undefined,
     isHeadless: clusterIp === "None",
     externalName: type === "ExternalName" && domainPattern.test(externalName) ? externalName : undefined,

@@ -24,7 +24,7 @@ async function readAttachment(file: string, address: string): Promise<Attachment
   const link = text(outer, "name");
   const mac = text(inner, "mac");
   const isValid = uid !== "" && /^\w{1,15}$/.test(link) && /^[\da-f]{2}(:[\da-f]{2}){5}$/.test(mac);
-  return isValid ? { uid, namespace, link, mac, address } : undefined;
+  return isValid ? { uid, namespace, link, mac, address, namespacePath: text(inner, "sandbox") } : undefined;
 }
 
 /** Finds the pods on the bridge through the leases of their addresses, also those that an earlier release has started. */

@@ -22,6 +22,8 @@ export interface Attachment {
   readonly link: string;
   readonly mac: string;
   readonly address: string;
+  /** The file of its network namespace. */
+  readonly namespacePath?: string;
 }
 
 export interface PodIndexInput {
