@@ -32,7 +32,7 @@ const withoutEffect: readonly Row[] = [
   [service, "cpu_count cpu_percent cpu_rt_period cpu_rt_runtime cpu_shares cpuset", "use cpus"],
   [service, "mem_swappiness memswap_limit oom_kill_disable oom_score_adj", "use mem_limit and mem_reservation"],
   [service, "credential_spec isolation", "it is for Windows"],
-  [service, "external_links", "reach another project's service as SERVICE.PROJECT, on a shared network"],
+  [service, "external_links", "on a shared network, another project's services have their own names and aliases"],
   [service, "mac_address", ownAddresses],
   [service, "domainname uts", "put the full name into hostname"],
   [service, "pull_refresh_after", "change the image's tag to update it"],

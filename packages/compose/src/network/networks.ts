@@ -1,7 +1,11 @@
+import { networkLabelPrefix, sharedNetworkLabelPrefix } from "@revoada/workload/conventions";
 import { objectName } from "../names.ts";
 import type { Project, Service } from "../project.ts";
 
 export interface Network {
+  readonly key: string;
+  /** As Docker would call it, such as `shop_default`. */
+  readonly name: string;
   /** The label of its pods. */
   readonly label: string;
   /** Whether other projects can join it by its name. */
@@ -20,12 +24,10 @@ function readNetwork(project: Project, key: string): Network {
   if (fields.flag("enable_ipv4") === false) fields.warn("enable_ipv4", "has no effect: the pod network has IPv4 only");
   const isExternal = fields.flag("external") === true;
   if (isExternal)
-    fields.warn("external", `joins the projects that name a network ${name}; reach their services as SERVICE.PROJECT`);
+    fields.warn("external", `joins only projects that have ${name} as an external network, or as the name of one`);
   const isShared = isExternal || name !== usual;
-  const label = isShared
-    ? `shared-network.compose.revoada.dev/${objectName(name)}`
-    : `network.compose.revoada.dev/${objectName(key)}`;
-  return { label, isShared, isInternal: fields.flag("internal") === true };
+  const label = isShared ? sharedNetworkLabelPrefix + objectName(name) : networkLabelPrefix + objectName(key);
+  return { key, name, label, isShared, isInternal: fields.flag("internal") === true };
 }
 
 export function networksOf(project: Project, { fields }: Service): readonly Network[] {

@@ -1,32 +1,45 @@
 /** The names by which services reach each other, on any port. */
-import { dnsAliasesAnnotation, publishStartedAnnotation } from "@revoada/workload/conventions";
+import {
+  dnsAliasesAnnotation,
+  type DnsScope,
+  dnsScopesAnnotation,
+  publishStartedAnnotation,
+} from "@revoada/workload/conventions";
 import type { Service as KubernetesService } from "@revoada/workload/objects";
-import { isDomain } from "../names.ts";
-import { labelsOf, metadataOf, podOwnerOf, type Project, type Service } from "../project.ts";
+import { isDomain, serviceLabel, serviceLabelValue } from "../names.ts";
+import { labelsOf, metadataOf, podOwnerOf, type Project, type Service, usesHostNetwork } from "../project.ts";
+import { networksOf } from "./networks.ts";
 
-/** The service that has each name. A name is the same in all networks of the project. */
-function ownersOfNames(project: Project): ReadonlyMap<string, Service> {
-  const owners = new Map<string, Service>();
-  const add = (written: string, service: Service, path: string): void => {
+interface Name {
+  readonly name: string;
+  /** The service in whose pod the named one runs. */
+  readonly owner: Service;
+  /** The key of the only network that has the name. */
+  readonly network?: string;
+  /** The only service that sees the name. */
+  readonly linkedFrom?: Service;
+}
+
+/** The services' own names come first. */
+function readNames(project: Project): readonly Name[] {
+  const names: Name[] = [];
+  const add = (written: string, service: Service, path: string, limit: Partial<Name> = {}): void => {
     const name = written.toLowerCase();
-    const owner = podOwnerOf(project, service);
-    const other = owners.get(name) ?? owner;
-    if (!isDomain(name.replaceAll(/[_-]/g, "x"))) project.report.warn(path, `DNS cannot have the name "${written}"`);
-    else if (other === owner) owners.set(name, owner);
-    else project.report.warn(path, `the name ${name} leads to ${other.name} only`);
+    if (isDomain(name.replaceAll(/[_-]/g, "x"))) names.push({ name, owner: podOwnerOf(project, service), ...limit });
+    else project.report.warn(path, `DNS cannot have the name "${written}"`);
   };
   const services = [...project.services.values()];
   for (const service of services) add(service.name, service, service.fields.path);
   for (const service of services) {
     const { fields } = service;
     for (const name of fields.texts("container_name")) add(name, service, fields.at("container_name"));
-    for (const network of fields.named("networks").values())
-      for (const name of network.texts("aliases")) add(name, service, network.at("aliases"));
+    for (const [network, attachment] of fields.named("networks"))
+      for (const name of attachment.texts("aliases")) add(name, service, attachment.at("aliases"), { network });
     for (const link of fields.texts("links")) {
       const [name = "", alias = name] = link.split(":");
       const linked = project.services.get(name);
       if (linked === undefined) fields.refuse("links", `there is no service ${name}`);
-      else add(alias, linked, fields.at("links"));
+      else if (alias !== name) add(alias, linked, fields.at("links"), { linkedFrom: podOwnerOf(project, service) });
     }
   }
   for (const service of services.filter((one) => podOwnerOf(project, one) === one)) {
@@ -35,16 +48,40 @@ function ownersOfNames(project: Project): ReadonlyMap<string, Service> {
     const ofContainer = `${project.name}-${name}-1`;
     if (!fields.has("container_name") && ofContainer.length <= 63) add(ofContainer, service, fields.path);
   }
-  return owners;
+  return names;
+}
+
+/** For pods outside the project's networks, to which a name means one service: the first that has it. */
+function aliasesOf(owner: Service, names: readonly Name[]): readonly string[] {
+  const holders = [...Map.groupBy(names, ({ name }) => name)];
+  return holders.flatMap(([name, [first]]) => (first?.owner === owner && name !== owner.objectName ? name : []));
+}
+
+function scopesOf(project: Project, owner: Service, all: readonly Name[]): readonly DnsScope[] {
+  const own = all.filter((one) => one.owner === owner);
+  const networks = networksOf(project, owner);
+  const ofNetworks = networks.map(({ key, name: network, label }) => {
+    const names = own.filter((one) => one.linkedFrom === undefined && (one.network ?? key) === key);
+    // The object's name is the pod's host name, which programs pass on to their peers.
+    return { pods: `${label}=true`, network, names: [...new Set([...names.map(({ name }) => name), owner.objectName])] };
+  });
+  const ofLinks = own.flatMap(({ name, linkedFrom }) => {
+    if (linkedFrom === undefined) return [];
+    const isReachable = networksOf(project, linkedFrom).some(({ label }) => networks.some((one) => one.label === label));
+    return isReachable ? { pods: `${serviceLabel}=${serviceLabelValue(linkedFrom.name)}`, names: [name] } : [];
+  });
+  return [...ofNetworks, ...ofLinks];
 }
 
 export function namingServicesOf(project: Project, owners: readonly Service[]): readonly KubernetesService[] {
-  const names = [...ownersOfNames(project)];
+  const names = readNames(project);
   return owners.map((owner) => {
-    const aliases = names.flatMap(([name, service]) => (service === owner && name !== owner.objectName ? name : []));
+    const aliases = aliasesOf(owner, names);
     const annotations = {
       [publishStartedAnnotation]: "true",
       ...(aliases.length > 0 && { [dnsAliasesAnnotation]: aliases.join(",") }),
+      // No policy guards a service in the host's network, so all services may find it.
+      ...(!usesHostNetwork(owner) && { [dnsScopesAnnotation]: JSON.stringify(scopesOf(project, owner, names)) }),
     };
     return {
       apiVersion: "v1",

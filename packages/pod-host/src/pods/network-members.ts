@@ -9,6 +9,7 @@ import {
   policyViewRanges,
   sharedNetworkLabelPrefix,
 } from "@revoada/workload/conventions";
+import { isPodFinished } from "@revoada/workload/objects";
 import { Mirror } from "../policies/mirror.ts";
 import { type NodePoliciesOptions, viewOfNode } from "../policies/node-policies.ts";
 
@@ -23,6 +24,11 @@ export interface NetworkMembersOptions
 
 function isOnNetwork(labels: object = {}): boolean {
   return Object.keys(labels).some((key) => key.startsWith(networkLabelPrefix) || key.startsWith(sharedNetworkLabelPrefix));
+}
+
+function parseMember(text: string): PodIdentity | undefined {
+  const pod = JSON.parse(text) as PodIdentity;
+  return isOnNetwork(pod.labels) ? pod : undefined;
 }
 
 /** Follows the pods that are on a network of Compose, for cluster DNS. Abort the signal before disposing of it. */
@@ -64,7 +70,7 @@ export class NetworkMembers implements AsyncDisposable {
 
   /** The agent knows its pods before the watch does. */
   #members(): readonly PodIdentity[] {
-    const local = this.#options.localPods().filter(({ metadata }) => isOnNetwork(metadata.labels));
+    const local = this.#options.localPods().filter((pod) => isOnNetwork(pod.metadata.labels) && !isPodFinished(pod));
     const stored = this.#watch?.pods.items()?.filter((pod) => pod !== undefined) ?? [];
     return [...local.map(identityOfPod), ...stored].filter(({ usesNodeAddress }) => !usesNodeAddress);
   }
@@ -100,7 +106,7 @@ export class NetworkMembers implements AsyncDisposable {
       signal: AbortSignal.any([this.#options.signal, stop.signal]),
       catalog: viewOfNode(this.#options),
       range: policyViewRanges.pods,
-      parse: (text) => [JSON.parse(text) as PodIdentity].find(({ labels }) => isOnNetwork(labels)),
+      parse: parseMember,
       onChange: () => {
         this.clients.invalidate();
         changed.notify();

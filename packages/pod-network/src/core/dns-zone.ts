@@ -18,6 +18,17 @@ export function reverseNameOf(address: string): string {
   return `${address.split(".").toReversed().join(".")}.in-addr.arpa`;
 }
 
+/** Undefined unless the name is in the reverse zone of IPv4. */
+export function addressOfReverseName(name: string): string | undefined {
+  if (!name.toLowerCase().endsWith(".in-addr.arpa")) return undefined;
+  return name.split(".").slice(0, -2).toReversed().join(".");
+}
+
+/** The name that every pod has. */
+export function podNameOf({ namespace, address }: Readonly<Record<"namespace" | "address", string>>): string {
+  return `${address.replaceAll(".", "-")}.${namespace}.pod.${clusterDomain}`;
+}
+
 /** Configurations of nginx and others name the cluster's resolver this way. Without the Kubernetes API there is no such Service. */
 const resolverName = `kube-dns.kube-system.svc.${clusterDomain}`;
 
@@ -70,9 +81,10 @@ export class DnsZone {
     const labels = name.split(".");
     if (name.endsWith(`.svc.${clusterDomain}`))
       return this.#byName.get(labels.at(-5) ?? "")?.filter(({ namespace }) => namespace === labels.at(-4)) ?? [];
-    if (!name.endsWith(".in-addr.arpa")) return [];
+    const reversed = addressOfReverseName(name);
+    if (reversed === undefined) return [];
     this.#byAddress ??= Map.groupBy(this.#services.flatMap(hostsOf), ({ address }) => address);
-    return this.#byAddress.get(labels.slice(0, -2).toReversed().join("."))?.map(({ service }) => service) ?? [];
+    return this.#byAddress.get(reversed)?.map(({ service }) => service) ?? [];
   }
 
   #addService(service: Service): void {

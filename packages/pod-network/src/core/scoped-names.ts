@@ -30,13 +30,14 @@ function readyAddressesOf({ endpoints }: Service): readonly string[] {
 
 /** A pod binds the address of its own name, also before it is an endpoint. Replicas find each other by that name too. */
 function ownAddressesOf(service: Service, { address }: DnsClient): readonly string[] {
-  return service.isHeadless ? [address, ...readyAddressesOf(service)] : [address];
+  // Beside a single replica there is only the pod that it replaces.
+  return service.stableAddresses?.length === 1 ? [address] : [address, ...readyAddressesOf(service)];
 }
 
 /** A Service without pods keeps its address, but must not take the clients of one that runs. */
 function sharedAddressesOf(services: readonly Service[]): readonly string[] {
   const running = services.filter((service) => readyAddressesOf(service).length > 0);
-  return (running.length > 0 ? running : services).flatMap((service) => service.clusterIp ?? readyAddressesOf(service));
+  return (running.length > 0 ? running : services).flatMap((service) => service.clusterIp ?? service.stableAddresses ?? readyAddressesOf(service));
 }
 
 /** As under Docker, the first network that has the name decides. Links have none, and so come first. */
@@ -76,9 +77,10 @@ export class ScopedNames {
     const visible = this.#claims.get(name)?.filter((claim) => isVisible(claim, client)) ?? [];
     const ofNamespace = visible.filter(({ service }) => service.namespace === client.namespace);
     if (ofNamespace.length > 0) return addressesOf(ofNamespace, client);
-    const inZone = isSearched ? (this.#inZone.get(`${name}.${client.namespace}`) ?? []) : [];
+    const inZone = this.#inZone.get(`${name}.${client.namespace}`) ?? [];
+    // The namespace's ordinary Services also go before those of others.
     if (inZone.some(({ service }) => service.scopes === undefined)) return undefined;
     if (visible.length > 0) return addressesOf(visible, client);
-    return inZone.length > 0 ? [] : undefined;
+    return isSearched && inZone.length > 0 ? [] : undefined;
   }
 }
