@@ -8,19 +8,23 @@ const scopesOf = (result: Translation, name: string): unknown =>
   JSON.parse(annotationsOf(result, name)[dnsScopesAnnotation] ?? "null");
 
 test("an alias is a name on its network only, and the other names are on all", () => {
-  const web = { container_name: "Shop", hostname: "www.shop.test", networks: { back: { aliases: ["app"] }, edge: null } };
+  const web = {
+    container_name: "Shop",
+    hostname: "www.shop.test",
+    networks: { back: { aliases: ["app"] }, edge: null },
+  };
   const services = { web, sidecar: { network_mode: "service:web" } };
   const result = convert(services, { top: { networks: { edge: { name: "proxy" } } } });
   expect(scopesOf(result, "web")).toEqual([
     {
       pods: "network.compose.revoada.dev/back=true",
       network: "shop_back",
-      names: ["web", "sidecar", "shop", "app", "www.shop.test"],
+      names: ["sidecar", "web", "shop", "app", "www.shop.test"],
     },
     {
       pods: "shared-network.compose.revoada.dev/proxy=true",
       network: "proxy",
-      names: ["web", "sidecar", "shop", "www.shop.test"],
+      names: ["sidecar", "web", "shop", "www.shop.test"],
     },
   ]);
 });

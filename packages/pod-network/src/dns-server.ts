@@ -133,7 +133,12 @@ export class DnsServer implements AsyncDisposable {
     return (this.#tcp.address() as { port: number }).port;
   }
 
-  update(services: readonly Service[], upstreams: readonly SocketAddress[] = [], rules: DnsRules = noDnsRules, clientAt?: DnsClientLookup): void {
+  update(
+    services: readonly Service[],
+    upstreams: readonly SocketAddress[] = [],
+    rules: DnsRules = noDnsRules,
+    clientAt?: DnsClientLookup,
+  ): void {
     if (rules !== this.#routes.rules) {
       this.#routes = new DnsRoutes(rules);
       this.#forwarders.clear();

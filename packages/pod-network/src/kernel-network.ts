@@ -330,7 +330,10 @@ export class KernelNetwork implements AsyncDisposable {
     this.#droppingTable = await droppingFirewall(formatCidr(range), device).catch(ignore("the hint is optional"));
   }
 
-  async #serveDns(self: NetworkNode, { services, upstreams, dnsRules, dnsClientAt }: KernelNetworkState): Promise<void> {
+  async #serveDns(
+    self: NetworkNode,
+    { services, upstreams, dnsRules, dnsClientAt }: KernelNetworkState,
+  ): Promise<void> {
     const host = gatewayOf(self);
     if (this.#dns?.host !== host) {
       await this.#stopDns();

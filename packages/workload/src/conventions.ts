@@ -7,7 +7,12 @@
  * @packageDocumentation
  */
 export { type AddressPool, addressPoolRef, apiPortsOf, readAddressPool } from "./contract/address-pool.ts";
-export { type DnsScope, dnsScopesAnnotation, networkLabelPrefix, sharedNetworkLabelPrefix } from "./contract/dns-scopes.ts";
+export {
+  type DnsScope,
+  dnsScopesAnnotation,
+  networkLabelPrefix,
+  sharedNetworkLabelPrefix,
+} from "./contract/dns-scopes.ts";
 export {
   addressOfAnnotation,
   dependencyWaitReason,

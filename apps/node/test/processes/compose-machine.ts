@@ -54,6 +54,15 @@ export function project(name: string) {
   return { start, sh, write, pods };
 }
 
+/** Starts the machine with its network and containerd, also after a power cut. */
+export async function bootMachine(): Promise<void> {
+  await machine.powerOn();
+  const script = `ip link add eth0 up type veth peer other; ip link set other up; ip address add 192.0.2.11/24 dev eth0
+    mkdir /run/containerd; ln -s ${machine.socket} /run/containerd/containerd.sock`;
+  await machine.run("sh", "-ec", script);
+  await machine.startContainerd();
+}
+
 /** Makes these words `revoada`, and starts the daemon with them. */
 export async function startDaemon(release: readonly string[]): Promise<void> {
   const { directory, dataDirectory } = machine;
@@ -66,12 +75,9 @@ export function sharesComposeMachine(release: readonly string[] = program): void
   sharesCluster({
     start: async () => {
       machine = new Machine(mkdtempSync(join(tmpdir(), "revoada-compose-")));
-      const { directory, socket } = machine;
-      await machine.powerOn();
+      const { directory } = machine;
+      await bootMachine();
       const { sh } = project("bin");
-      await sh(`ip link add eth0 up type veth peer other; ip link set other up; ip address add 192.0.2.11/24 dev eth0
-      mkdir /run/containerd; ln -s ${socket} /run/containerd/containerd.sock`);
-      await machine.startContainerd();
       const registryProgram = join(import.meta.dirname, "programs/private-registry.ts");
       await machine.startService("registry", [process.execPath, registryProgram, directory, "5000", "anna:secret"]);
       await startDaemon(release);

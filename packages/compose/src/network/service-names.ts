@@ -63,11 +63,17 @@ function scopesOf(project: Project, owner: Service, all: readonly Name[]): reado
   const ofNetworks = networks.map(({ key, name: network, label }) => {
     const names = own.filter((one) => one.linkedFrom === undefined && (one.network ?? key) === key);
     // The object's name is the pod's host name, which programs pass on to their peers.
-    return { pods: `${label}=true`, network, names: [...new Set([...names.map(({ name }) => name), owner.objectName])] };
+    return {
+      pods: `${label}=true`,
+      network,
+      names: [...new Set([...names.map(({ name }) => name), owner.objectName])],
+    };
   });
   const ofLinks = own.flatMap(({ name, linkedFrom }) => {
     if (linkedFrom === undefined) return [];
-    const isReachable = networksOf(project, linkedFrom).some(({ label }) => networks.some((one) => one.label === label));
+    const isReachable = networksOf(project, linkedFrom).some(({ label }) =>
+      networks.some((one) => one.label === label),
+    );
     return isReachable ? { pods: `${serviceLabel}=${serviceLabelValue(linkedFrom.name)}`, names: [name] } : [];
   });
   return [...ofNetworks, ...ofLinks];

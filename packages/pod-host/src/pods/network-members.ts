@@ -23,7 +23,9 @@ export interface NetworkMembersOptions
     Pick<NodePoliciesOptions, "catalog" | "isWorker" | "localPods"> {}
 
 function isOnNetwork(labels: object = {}): boolean {
-  return Object.keys(labels).some((key) => key.startsWith(networkLabelPrefix) || key.startsWith(sharedNetworkLabelPrefix));
+  return Object.keys(labels).some(
+    (key) => key.startsWith(networkLabelPrefix) || key.startsWith(sharedNetworkLabelPrefix),
+  );
 }
 
 function parseMember(text: string): PodIdentity | undefined {

@@ -143,7 +143,10 @@ export class NodeNetwork implements AsyncDisposable {
       networkNodes: () => (this.#isReady() ? this.#informer.list({ kind: "Node" }) : undefined),
     });
     this.#members = new NetworkMembers({
- ...options, ...options.policies, nodes: () => this.#informer.list({ kind: "Node" }) });
+      ...options,
+      ...options.policies,
+      nodes: () => this.#informer.list({ kind: "Node" }),
+    });
     this.#unsubscribe = options.nodes.onChange(() => this.refresh());
     this.refresh();
   }

@@ -24,7 +24,10 @@ export interface NodePoliciesOptions extends Omit<EnforcerOptions, "onChange"> {
 }
 
 /** The policies, namespaces and identities of pods, as this node may read them. */
-export function viewOfNode({ catalog, isWorker }: Pick<NodePoliciesOptions, "catalog" | "isWorker">): NodePoliciesOptions["catalog"] {
+export function viewOfNode({
+  catalog,
+  isWorker,
+}: Pick<NodePoliciesOptions, "catalog" | "isWorker">): NodePoliciesOptions["catalog"] {
   const ownView = policyView(catalog, storedObjectCodec(defaultFormats()));
   return servedPolicyView(() => (isWorker() ? catalog : ownView));
 }

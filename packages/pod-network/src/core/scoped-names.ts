@@ -37,7 +37,9 @@ function ownAddressesOf(service: Service, { address }: DnsClient): readonly stri
 /** A Service without pods keeps its address, but must not take the clients of one that runs. */
 function sharedAddressesOf(services: readonly Service[]): readonly string[] {
   const running = services.filter((service) => readyAddressesOf(service).length > 0);
-  return (running.length > 0 ? running : services).flatMap((service) => service.clusterIp ?? service.stableAddresses ?? readyAddressesOf(service));
+  return (running.length > 0 ? running : services).flatMap(
+    (service) => service.clusterIp ?? service.stableAddresses ?? readyAddressesOf(service),
+  );
 }
 
 /** As under Docker, the first network that has the name decides. Links have none, and so come first. */

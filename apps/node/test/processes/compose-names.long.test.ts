@@ -1,0 +1,113 @@
+import { execFileSync, spawnSync } from "node:child_process";
+import { cpSync, realpathSync } from "node:fs";
+import { join } from "node:path";
+import { buildImage } from "@revoada/runtime-cri/unstable/testing";
+import { describe, expect, test } from "vitest";
+import { program } from "../program.ts";
+import {
+  bootMachine,
+  machine,
+  obstacle,
+  project,
+  server,
+  sharesComposeMachine,
+  startDaemon,
+} from "./compose-machine.ts";
+import { eventually } from "./waiting.ts";
+
+const nginx = "/usr/sbin/nginx";
+const nginxImage = "docker.io/library/proxy:1";
+const hasNginx = spawnSync(nginx, ["-v"]).status === 0;
+if (!hasNginx) process.stderr.write("SKIPPED: the names of Compose services need nginx\n");
+
+/** Passes `/NAME` on to that service. */
+const nginxConfig = `daemon off; user root root; pid /tmp/pid; events {}
+http {
+  access_log off; resolver 127.0.0.11 valid=1s; resolver_timeout 3s;
+  client_body_temp_path /tmp; proxy_temp_path /tmp; fastcgi_temp_path /tmp; uwsgi_temp_path /tmp; scgi_temp_path /tmp;
+  server { listen 80; location ~ ^/(.+) { proxy_pass http://$$1:8000/; } }
+}`;
+
+const site = (text: string, more: object = {}, address = "0.0.0.0") =>
+  server(`echo ${text} >/tmp/index.html; httpd -p ${address}:8000 -h /tmp`, more);
+const fetch = (service: string, url: string) => `revoada compose exec -T ${service} timeout 20 wget -qO- http://${url}`;
+
+const readStartTime = "revoada compose exec -T proxy cut -d ' ' -f 22 /proc/1/stat";
+
+async function importNginx(): Promise<void> {
+  const archive = join(machine.directory, "nginx.tar");
+  const libraries = execFileSync("ldd", [nginx], { encoding: "utf8" }).match(/\/\S+/g) ?? [];
+  const populate = (root: string): void => {
+    for (const file of [nginx, ...libraries]) cpSync(realpathSync(file), join(root, file));
+  };
+  buildImage(archive, { name: nginxImage, populate });
+  await machine.importImage(archive);
+}
+
+describe.skipIf(obstacle !== undefined || !hasNginx)("the names of Compose services", () => {
+  sharesComposeMachine();
+  let edge: ReturnType<typeof project>;
+  let shop: ReturnType<typeof project>;
+  const expectAnswers = () =>
+    eventually(async () => expect(await edge.sh(fetch("proxy", "127.0.0.1/chat.app.test"))).toBe("shop\n"));
+
+  test("nginx resolves the services of its own and of a shared network at 127.0.0.11, and no others", async () => {
+    await importNginx();
+    edge = project("edge");
+    shop = project("shop");
+    const command = ["sh", "-c", `echo '${nginxConfig}' >/tmp/conf; exec nginx -e stderr -c /tmp/conf`];
+    edge.write(
+      { proxy: { image: nginxImage, command, networks: ["default", "proxy"] }, status: site("edge") },
+      { networks: { proxy: { name: "proxy" } } },
+    );
+    const networks = { default: { aliases: ["inner"] }, proxy: { aliases: ["chat.app.test"] } };
+    shop.write(
+      {
+        // They bind their own names before they are endpoints.
+        web: site("shop", { container_name: "storefront", networks }, "storefront"),
+        status: site("shop status", { networks: ["proxy"] }),
+        db: site("db", { hostname: "rows" }, "db"),
+        hole: server("touch /tmp/zone; dnsd -d -c /tmp/zone; httpd -p 53"),
+        beside: server("echo beside >/tmp/index.html; httpd -p web:8001 -h /tmp", { network_mode: "service:web" }),
+      },
+      { networks: { proxy: { external: true } } },
+    );
+    await Promise.all([edge.sh("revoada compose up"), shop.sh("revoada compose up")]);
+
+    for (const name of ["web", "storefront", "chat.app.test", "web.proxy"])
+      expect(await edge.sh(fetch("proxy", `127.0.0.1/${name}`)), name).toBe("shop\n");
+    expect(await edge.sh(fetch("proxy", "127.0.0.1/status"))).toBe("edge\n");
+    expect(await edge.sh(fetch("proxy", "storefront:8000"))).toBe("shop\n");
+    for (const name of ["db", "inner"])
+      expect(await edge.sh(fetch("proxy", `127.0.0.1/${name}`), 1), name).toContain("502 Bad Gateway");
+    expect(await shop.sh(fetch("web", "rows:8000"))).toBe("db\n");
+    expect(await shop.sh(fetch("db", "inner:8001"))).toBe("beside\n");
+  });
+
+  test("a service that listens on port 53 itself still gets answers at 127.0.0.11, by UDP and TCP", async () => {
+    const inHole = (script: string) => shop.sh(`revoada compose exec -T hole sh -c '${script}'`);
+    expect(await inHole("netstat -lntu")).toMatch(/tcp .*:53 [^]*udp .*0\.0\.0\.0:53 /);
+    const [, address = ""] = /Name:.*\nAddress: (\S+)/.exec(await inHole("nslookup -type=a db. 127.0.0.11")) ?? [];
+    expect(await shop.sh(fetch("hole", `${address}:8000`))).toBe("db\n");
+    const query = String.raw`\0\24\0\1\1\0\0\1\0\0\0\0\0\0\2db\0\0\1\0\1`;
+    const bytes = await inHole(`printf "${query}" | nc 127.0.0.11 53 | tail -c 4 | od -An -tu1`);
+    expect(bytes.trim().split(/\s+/).join(".")).toBe(address);
+  });
+
+  test("a daemon that starts gives 127.0.0.11 to running pods that lack it, and restarts none", async () => {
+    const before = await edge.sh(readStartTime);
+    await machine.signalService("revoada", "TERM");
+    await edge.sh(`while kill -0 $(cat /run/revoada.pid); do sleep 0.1; done
+      for pod in /run/netns/cni-*; do nsenter --net=$pod nft flush ruleset; done`);
+    await startDaemon(program);
+    await expectAnswers();
+    expect(await edge.sh(readStartTime)).toBe(before);
+  });
+
+  test("after a power cut, nginx resolves the names again", async () => {
+    await machine.powerOff();
+    await bootMachine();
+    await startDaemon(program);
+    await expectAnswers();
+  });
+});
