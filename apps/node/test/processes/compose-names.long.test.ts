@@ -28,8 +28,10 @@ http {
   server { listen 80; location ~ ^/(.+) { proxy_pass http://$$1:8000/; } }
 }`;
 
-const site = (text: string, more: object = {}, address = "0.0.0.0") =>
-  server(`echo ${text} >/tmp/index.html; httpd -p ${address}:8000 -h /tmp`, more);
+/** `httpd` binds only numbers. */
+const addressOf = (name: string) => `$$(ping -c 1 -W 1 ${name} | grep -m 1 -oE '([0-9]+[.]){3}[0-9]+')`;
+const site = (text: string, more: object = {}, boundName = "$$(hostname)", port = 8000) =>
+  server(`echo ${text} >/tmp/index.html; httpd -p ${addressOf(boundName)}:${port} -h /tmp`, more);
 const fetch = (service: string, url: string) => `revoada compose exec -T ${service} timeout 20 wget -qO- http://${url}`;
 
 const readStartTime = "revoada compose exec -T proxy cut -d ' ' -f 22 /proc/1/stat";
@@ -67,8 +69,8 @@ describe.skipIf(obstacle !== undefined || !hasNginx)("the names of Compose servi
         web: site("shop", { container_name: "storefront", networks }, "storefront"),
         status: site("shop status", { networks: ["proxy"] }),
         db: site("db", { hostname: "rows" }, "db"),
-        hole: server("touch /tmp/zone; dnsd -d -c /tmp/zone; httpd -p 53"),
-        beside: server("echo beside >/tmp/index.html; httpd -p web:8001 -h /tmp", { network_mode: "service:web" }),
+        hole: server("httpd -p 53"),
+        beside: site("beside", { network_mode: "service:web" }, "beside", 8001),
       },
       { networks: { proxy: { external: true } } },
     );
@@ -86,8 +88,14 @@ describe.skipIf(obstacle !== undefined || !hasNginx)("the names of Compose servi
 
   test("a service that listens on port 53 itself still gets answers at 127.0.0.11, by UDP and TCP", async () => {
     const inHole = (script: string) => shop.sh(`revoada compose exec -T hole sh -c '${script}'`);
-    expect(await inHole("netstat -lntu")).toMatch(/tcp .*:53 [^]*udp .*0\.0\.0\.0:53 /);
-    const [, address = ""] = /Name:.*\nAddress: (\S+)/.exec(await inHole("nslookup -type=a db. 127.0.0.11")) ?? [];
+    // Busybox has no server for UDP.
+    const bindAndAsk = `dgram.createSocket("udp4").bind(53, async () => {
+      dns.promises.setServers(["127.0.0.11"]);
+      process.stdout.write(String(await dns.promises.resolve4("db.")), () => process.exit());
+    })`;
+    const address = await shop.sh(
+      `nsenter --net --target "$(pgrep -xf 'httpd -p 53')" ${process.execPath} -e '${bindAndAsk}'`,
+    );
     expect(await shop.sh(fetch("hole", `${address}:8000`))).toBe("db\n");
     const query = String.raw`\0\24\0\1\1\0\0\1\0\0\0\0\0\0\2db\0\0\1\0\1`;
     const bytes = await inHole(`printf "${query}" | nc 127.0.0.11 53 | tail -c 4 | od -An -tu1`);
