@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { downIn, idOf, TestCluster } from "./cluster.ts";
+import { app, downIn, idOf, TestCluster } from "./cluster.ts";
 
 const address = "192.0.2.100";
 const apiVersion = "addresses.revoada.dev/v1";
@@ -33,4 +33,35 @@ test("an address that no other node can hold stays down", async () => {
 test("without a quorum, a holder keeps its address only while its witnesses answer", async () => {
   expect((await (await clusterWith(["a"])).lose("b c")).addresses).toEqual([]);
   expect((await (await clusterWith(["a"], ["192.0.2.2"])).lose("b c")).addresses).toMatchObject([{ outcome: "down" }]);
+});
+
+/** One Service, which follows its pods, selects both apps. Only `mail` has its port. */
+async function clusterWithMail(replicas: number, able: readonly string[]): Promise<TestCluster> {
+  const cluster = await clusterWith(able);
+  const container = { ports: [{ name: "smtp", containerPort: 25 }] };
+  const pod = { nodeSelector: { "kubernetes.io/hostname": "b" } };
+  const apps = [app("mail", { replicas, container, pod }), app("worker", { on: "c" })];
+  for (const { spec } of apps) Object.assign(spec.template.metadata.labels, { project: "post" });
+  await cluster.apply(...apps);
+  await cluster.put({
+    ...{ apiVersion: "v1", kind: "Service", metadata: { name: "post", namespace: "default" } },
+    spec: {
+      type: "LoadBalancer",
+      externalTrafficPolicy: "Local",
+      selector: { project: "post" },
+      ports: [{ port: 25, targetPort: "smtp" }],
+    },
+    status: { loadBalancer: { ingress: [{ ip: address }] } },
+  });
+  return cluster;
+}
+
+test("an address that follows its pods is not served by a node whose pod lacks the port", async () => {
+  expect(downIn(await (await clusterWithMail(1, ["a", "c"])).lose("a"))).toEqual([`address/${address} no-holder`]);
+  expect((await (await clusterWithMail(1, ["a", "b", "c"])).lose("a")).addresses).toMatchObject([{ to: "b" }]);
+});
+
+test("the address of a stopped app moves like any other", async () => {
+  const prediction = await (await clusterWithMail(0, ["a", "b"])).lose("a");
+  expect(prediction.addresses).toMatchObject([{ outcome: "moves", to: "b" }]);
 });

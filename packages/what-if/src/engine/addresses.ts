@@ -1,7 +1,7 @@
 /** What becomes of the floating addresses. */
 import { type AddressFate, claimKind, forecastAddress, readClaim } from "@revoada/pod-host/unstable/address-forecast";
 import { addressPoolRef, readAddressPool } from "@revoada/workload/conventions";
-import type { Service } from "@revoada/workload/objects";
+import { isPodActive, type Pod, type Service, type ServicePort } from "@revoada/workload/objects";
 import type { Forecast, QuorumForecast } from "../prediction.ts";
 import { publishedAddresses } from "../servers.ts";
 import { lostBackends, podsOf } from "./inner-servers.ts";
@@ -13,6 +13,25 @@ import type { World } from "./world.ts";
 function servicesOn({ index }: World, address: string): readonly Service[] {
   return Array.from(index.ofKind<Service>("Service"), ({ object }) => object).filter((service) =>
     publishedAddresses(service).includes(address),
+  );
+}
+
+/** A port that is given by its name leads only to the pods that declare it. */
+function hasPort({ spec }: Pod, { targetPort }: ServicePort): boolean {
+  const containers = [...spec.containers, ...(spec.initContainers ?? [])];
+  return (
+    typeof targetPort !== "string" || containers.some(({ ports }) => ports?.some(({ name }) => name === targetPort))
+  );
+}
+
+/** Whether a port that has pods today would have none on the node. */
+function lacksPodOn(world: World, service: Service, node: string): boolean {
+  const today = podsOf(world, service)
+    .map(({ pod }) => pod)
+    .filter(isPodActive);
+  const there = (world.backendsOf(service) ?? []).filter(({ spec }) => spec.nodeName === node);
+  return (service.spec?.ports ?? []).some(
+    (port) => today.some((pod) => hasPort(pod, port)) && !there.some((pod) => hasPort(pod, port)),
   );
 }
 
@@ -34,8 +53,7 @@ export function forecastAddresses(world: World, quorum: QuorumForecast, outages:
     const isUsed = pool.addresses.includes(address) && (address === pool.apiAddress || services.length > 0);
     if (claim === undefined || !isUsed || !(world.lost.has(claim.holder) || world.isAlive(claim.holder))) return [];
     const local = services.filter(({ spec }) => spec?.externalTrafficPolicy === "Local");
-    const missingPods = (node: string): number =>
-      local.filter((one) => world.backendsOf(one)?.every(({ spec }) => spec.nodeName !== node)).length;
+    const missingPods = (node: string): number => local.filter((one) => lacksPodOn(world, one, node)).length;
     const backends = (node: string): readonly (readonly string[])[] =>
       services.map((one) => {
         const pods = world.backendsOf(one) ?? [];
