@@ -6,7 +6,13 @@
  * @internal
  * @packageDocumentation
  */
-export { type AddressPool, addressPoolRef, apiPortsOf, readAddressPool } from "./contract/address-pool.ts";
+export {
+  type AddressPool,
+  addressPoolRef,
+  apiAddressReason,
+  apiPortsOf,
+  readAddressPool,
+} from "./contract/address-pool.ts";
 export {
   type DnsScope,
   dnsScopesAnnotation,

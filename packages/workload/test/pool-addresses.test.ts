@@ -1,5 +1,5 @@
 import type { NodeId } from "@revoada/fabric";
-import { addressPoolRef } from "@revoada/workload/conventions";
+import { addressPoolRef, apiAddressReason } from "@revoada/workload/conventions";
 import type { KubernetesObject, Service } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { ingressOf } from "../src/core/controllers/load-balancer.ts";
@@ -45,6 +45,8 @@ test("load balancers get the free addresses, then share that of the APIs, then w
   for (const name of ["a", "b", "c", "d"]) await cluster.expose(name, 80);
   await cluster.expose("foreign", 80, { loadBalancerClass: "other" });
   expect(await cluster.outcomes()).toEqual({ a: first, b: second, c: api, d: "PoolExhausted" });
+  const reasons = (await cluster.list<Service>("Service")).map(({ status }) => status?.conditions?.[0]?.reason);
+  expect(reasons.slice(0, 3)).toEqual(["AddressAssigned", "AddressAssigned", apiAddressReason]);
   await cluster.expose("a", 81);
   expect(await cluster.outcomes()).toEqual({ a: first, b: second, c: api, d: "PoolExhausted" });
   await cluster.expose("b", 80, { type: "ClusterIP" });

@@ -9,6 +9,9 @@ export const addressPoolRef: ResourceRef & { readonly group: string } = {
   name: "default",
 };
 
+/** The reason of a load balancer's condition `FloatingAddress` while it has the address of the APIs. */
+export const apiAddressReason: string = "ApiAddressAssigned";
+
 /** What `revoada address set` stores. */
 export interface AddressPool {
   /** As the operator wrote them. */

@@ -1,5 +1,5 @@
 /** Chooses the floating address of a load balancer. */
-import type { AddressPool } from "../../contract/address-pool.ts";
+import { type AddressPool, apiAddressReason } from "../../contract/address-pool.ts";
 import { isSame } from "../../helpers/canonical.ts";
 import { refOf } from "../../helpers/objects.ts";
 import type { Service } from "../../types/service.ts";
@@ -63,7 +63,8 @@ export function assignAddress(service: Service, pool: AddressPool, view: Cluster
   const full = `the pool ${pool.ranges.join(", ")} has no free address`;
   if (address === undefined) return { reason: "PoolExhausted", message: full };
   const conflict = conflictAt(address);
-  if (conflict === undefined) return { address, reason: "AddressAssigned", message: `assigned ${address}` };
+  const reason = address === pool.apiAddress ? apiAddressReason : "AddressAssigned";
+  if (conflict === undefined) return { address, reason, message: `assigned ${address}` };
   return asked === undefined
     ? { reason: "PoolExhausted", message: `${full}, and ${conflict}` }
     : { reason: "AddressInUse", message: conflict };
