@@ -53,7 +53,7 @@ export const leftToFullRun: readonly string[] = [
     "workloads",
   ),
   ...daemons("beside-docker", "compose-upgrade"),
-  ...daemons("compose-names"),
+  ...daemons("compose-addresses", "compose-names"),
   // Further cases of volumes and backups.
   "apps/node/test/ways-back.long.test.ts",
   "apps/bench/test/nfs.long.test.ts",

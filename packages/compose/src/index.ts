@@ -8,6 +8,7 @@ export { shippingLimits } from "./limits.ts";
 export { namespaceOf, projectLabel, publishedName, recordName, serviceLabel, serviceLabelValue } from "./names.ts";
 export type {
   ClaimConversion,
+  ClientAddressPlan,
   ClusterFacts,
   ComposeProject,
   DataImport,

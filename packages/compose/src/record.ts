@@ -11,6 +11,8 @@ export interface ProjectRecord {
   readonly places: Map<string, string>;
   /** The node of each service that uses a machine's paths or devices. */
   readonly nodes: Map<string, string>;
+  /** How the published ports behave unless a setting says otherwise. Empty for a project of an earlier release. */
+  readonly network: Map<string, string>;
 }
 
 const version = "1";
@@ -20,6 +22,10 @@ function parseTexts(json = "{}"): Map<string, string> {
   if (!isRecord(value) || Object.values(value).some((item) => typeof item !== "string"))
     throw new SyntaxError("expected a mapping of texts");
   return new Map(Object.entries(value as Record<string, string>));
+}
+
+function write(texts: Map<string, string>): string {
+  return JSON.stringify(Object.fromEntries(texts), [...texts.keys()].toSorted(), 1);
 }
 
 export function readRecord({ report }: Project, stored: ConfigMap | undefined): ProjectRecord {
@@ -35,12 +41,15 @@ export function readRecord({ report }: Project, stored: ConfigMap | undefined): 
       return new Map();
     }
   };
-  return { flags: read("flags"), places: read("places"), nodes: read("nodes") };
+  return { flags: read("flags"), places: read("places"), nodes: read("nodes"), network: read("network") };
 }
 
-export function recordObject(project: Project, { flags, places, nodes }: ProjectRecord): ConfigMap {
-  const write = (texts: Map<string, string>): string =>
-    JSON.stringify(Object.fromEntries(texts), [...texts.keys()].toSorted(), 1);
-  const data = { version, flags: write(flags), places: write(places), nodes: write(nodes) };
+export function recordObject(project: Project, { flags, places, nodes, network }: ProjectRecord): ConfigMap {
+  const data = { version, flags: write(flags), places: write(places), nodes: write(nodes), network: write(network) };
   return { apiVersion: "v1", kind: "ConfigMap", metadata: metadataOf(project, recordName), data };
+}
+
+export function withNetworkEntry(record: ConfigMap, key: string, value: string): ConfigMap {
+  const network = write(parseTexts(record.data?.["network"]).set(key, value));
+  return { ...record, data: { ...record.data, network } };
 }

@@ -35,6 +35,7 @@ const rules: Readonly<Record<Scope, Readonly<Record<string, Rule>>>> = {
     ...ofClaim,
     address: { expected: "an IPv4 address", accepts: isIPv4 },
     "keep-client-address": oneOf("true", "false"),
+    "loopback-ports": oneOf("true", "false"),
     "ingress-namespace": name,
     "pull-secret": name,
     node: name,

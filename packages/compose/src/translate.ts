@@ -2,8 +2,10 @@ import type { KubernetesObject } from "@revoada/workload/objects";
 import type { Context } from "./context.ts";
 import { ingressesOf, routesOf } from "./network/ingress.ts";
 import { policyOf } from "./network/policies.ts";
+import { planPorts, withPortPlan } from "./network/port-plan.ts";
 import { loadBalancerOf, publicationsOf } from "./network/published.ts";
 import { namingServicesOf } from "./network/service-names.ts";
+import { stableAddressesOf } from "./network/stable-addresses.ts";
 import { fileObjectsOf } from "./pod/file-objects.ts";
 import { isOneShot } from "./pod/lifetime.ts";
 import { workloadsOf } from "./pod/workloads.ts";
@@ -81,6 +83,8 @@ export function translate(input: ComposeProject, options: TranslateOptions = {})
   const imports = withoutUntouchedVolumes(context, storage, earlierPlaces);
   const routes = routesOf(context);
   const publications = publicationsOf(context, routes);
+  const portPlan = planPorts(context, storage, publications);
+  const { clientAddress } = portPlan;
   const owners = [...project.services.values()].filter((service) => podOwnerOf(project, service) === service);
   const objects = distinct(context, [
     { apiVersion: "v1", kind: "Namespace", metadata: { name: namespace, labels: labelsOf(project) } },
@@ -88,9 +92,10 @@ export function translate(input: ComposeProject, options: TranslateOptions = {})
     recordObject(project, record),
     ...owners.flatMap((owner) => policyOf(context, owner, publications, routes) ?? []),
     ...namingServicesOf(project, owners),
-    ...loadBalancerOf(context, publications),
+    ...owners.flatMap((owner) => stableAddressesOf(project, owner)),
+    ...loadBalancerOf(context, publications, clientAddress !== undefined),
     ...ingressesOf(context, routes),
-    ...workloadsOf(context, owners, storage),
+    ...workloadsOf(context, owners, storage).map((object) => withPortPlan(object, portPlan)),
   ]);
   const services = Array.from(project.services.values(), (service) => describe(context, service));
   const ports = publications.map(({ service, published, target, protocol }) => {
@@ -101,5 +106,16 @@ export function translate(input: ComposeProject, options: TranslateOptions = {})
   skipUnusedDefinitions(context);
   reportUnreadKeys(root, report);
   const { conversions } = storage;
-  return { name, namespace, objects, services, imports, conversions, ports, urls, warnings: report.finish() };
+  return {
+    name,
+    namespace,
+    objects,
+    services,
+    imports,
+    conversions,
+    ports,
+    clientAddress,
+    urls,
+    warnings: report.finish(),
+  };
 }

@@ -136,6 +136,14 @@ export interface PublishedPort {
   readonly protocol: "TCP" | "UDP" | "SCTP";
 }
 
+/** The published ports are to see their clients' addresses. */
+export interface ClientAddressPlan {
+  /** True if a setting asks for it, or they have done so before. Otherwise an address that does not allow it will do. */
+  readonly isPromised: boolean;
+  /** Whether a claim or a setting keeps their pods on one machine through updates. */
+  readonly isTied: boolean;
+}
+
 /** The result of {@link translate}. */
 export interface Translation {
   readonly name: string;
@@ -147,6 +155,7 @@ export interface Translation {
   readonly imports: readonly DataImport[];
   readonly conversions: readonly ClaimConversion[];
   readonly ports: readonly PublishedPort[];
+  readonly clientAddress?: ClientAddressPlan | undefined;
   /** The `https://` URL of each host. */
   readonly urls: readonly string[];
   readonly warnings: readonly Problem[];

@@ -10,9 +10,9 @@ const inNetwork = (name: string) => ({
 test("awkward names give distinct Services, which answer to the originals", () => {
   const names = ["my_db", "my-db", "my.db", "1st", publishedName, "a".repeat(70), "a".repeat(71)];
   const services = allOf(convert(Object.fromEntries(names.map((name) => [name, {}]))), "Service");
-  expect(services).toHaveLength(names.length);
+  expect(services).toHaveLength(2 * names.length);
   for (const { metadata } of services)
-    expect(metadata.name).toMatch(/^(?!revoada-published$)[a-z][a-z\d-]{0,43}[a-z\d]$/);
+    expect(metadata.name).toMatch(/^(?!revoada-published$)[a-z][a-z\d-]{0,61}[a-z\d]$/);
   const named = convert({
     my_db: { container_name: "Rows", networks: { default: { aliases: ["sql"] } } },
     web: { links: ["my_db:pg"] },

@@ -38,7 +38,7 @@ test("an empty entrypoint drops the image's", () => {
   expect([command, args]).toEqual([["run"], undefined]);
 });
 
-test("a changed variable replaces its service, those that ask for it, and proxies that resolve once", () => {
+test("a changed variable replaces its service and those that ask for it, whatever their images", () => {
   const others = {
     web: { depends_on: { api: {} } },
     job: { depends_on: { api: { restart: true } } },
@@ -49,7 +49,7 @@ test("a changed variable replaces its service, those that ask for it, and proxie
   const changed = now.services.filter(
     ({ name }) => JSON.stringify(podOf(before, name)) !== JSON.stringify(podOf(now, name)),
   );
-  expect(changed.map(({ name }) => name)).toEqual(["api", "job", "proxy"]);
+  expect(changed.map(({ name }) => name)).toEqual(["api", "job"]);
 });
 
 test("a pod has Docker's defaults", () => {

@@ -55,7 +55,11 @@ export function publicationsOf(context: Context, routes: readonly Route[]): read
   return [...taken.values()];
 }
 
-export function loadBalancerOf(context: Context, ports: readonly Publication[]): readonly KubernetesService[] {
+export function loadBalancerOf(
+  context: Context,
+  ports: readonly Publication[],
+  seesClients: boolean,
+): readonly KubernetesService[] {
   const { settings, report } = context;
   const [service, ...others] = new Set(ports.map((port) => port.service));
   if (service === undefined) {
@@ -63,9 +67,6 @@ export function loadBalancerOf(context: Context, ports: readonly Publication[]):
       if (settings.has(key)) report.warn(key, "has no effect: no port is published");
     return [];
   }
-  const isLocal = settings.get("keep-client-address") === "true";
-  if (isLocal && others.length > 0)
-    report.refuse("keep-client-address", "the address can follow one service only, and several publish ports");
   // Docker forwards to an unhealthy container too. But where another pod can answer, only ready ones should.
   const hasChoice = [service, ...others].some((one) => replicasOf(one) > 1 || startsFirst(one));
   const annotations = hasChoice ? {} : { [publishStartedAnnotation]: "true" };
@@ -73,7 +74,7 @@ export function loadBalancerOf(context: Context, ports: readonly Publication[]):
   const spec: KubernetesService["spec"] = {
     type: "LoadBalancer",
     selector: labelsOf(context, others.length === 0 ? service : undefined),
-    externalTrafficPolicy: isLocal ? "Local" : "Cluster",
+    externalTrafficPolicy: seesClients ? "Local" : "Cluster",
     allocateLoadBalancerNodePorts: false,
     ...compact({ loadBalancerIP: settings.get("address") }),
     ports: ports.map((port) => {

@@ -60,9 +60,7 @@ function stopsFirst(context: Context, service: Service, { mounts }: Storage): bo
 
 /** The dependencies whose update replaces this service too. */
 function restartsWith({ fields }: Service): readonly string[] {
-  // These proxies resolve a name only at their start, and a new pod has a new address.
-  const resolvesOnce = /(nginx|openresty|haproxy)[^/]*$/.test(fields.text("image") ?? "");
-  return [...fields.named("depends_on")].flatMap(([name, wait]) => (wait.flag("restart") || resolvesOnce ? name : []));
+  return [...fields.named("depends_on")].flatMap(([name, wait]) => (wait.flag("restart") ? name : []));
 }
 
 function jobOf(context: Context, service: Service, template: PodTemplateSpec): Job {

@@ -10,18 +10,21 @@ function machinePathOf({ kind, volume, place }: PlacedMount): string | undefined
   return kind === "system" && /^\/dev(\/|$)/.test(volume) && !isCommon ? volume : undefined;
 }
 
+export function needsHardware({ fields }: Service): boolean {
+  const reservations = fields.child("deploy").child("resources").child("reservations");
+  return reservations.has("devices") || ["gpus", "platform", "runtime"].some((key) => fields.has(key));
+}
+
 /**
  * The services that get the main claim: those that mount it, and those without a reason to run elsewhere. They fail over
- * together and in order, so a proxy cannot outlive the addresses that it has resolved.
+ * together, and start again in their order.
  */
 export function servicesBesideData(context: Context, mounts: readonly PlacedMount[]): ReadonlySet<Service> {
   const users = new Set(mounts.filter((mount) => claimOf(mount) === mainClaim).map(({ service }) => service));
   const hasOwnPlace = (service: Service): boolean => {
-    const { name, fields } = service;
-    const reservations = fields.child("deploy").child("resources").child("reservations");
-    const needsHardware = reservations.has("devices") || ["gpus", "platform", "runtime"].some((key) => fields.has(key));
+    const { name } = service;
     const isTied = mounts.some((mount) => mount.service === service && (claimOf(mount) ?? machinePathOf(mount)));
-    return needsHardware || isTied || startsFirst(service) || context.settings.has(`services.${name}.node`);
+    return needsHardware(service) || isTied || startsFirst(service) || context.settings.has(`services.${name}.node`);
   };
   const follows = (service: Service): boolean => {
     const members = membersOf(context, podOwnerOf(context, service));

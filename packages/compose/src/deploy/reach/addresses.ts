@@ -32,6 +32,7 @@ export interface Exposed extends KubernetesObject {
       readonly protocol?: string;
       readonly targetPort?: number | string;
     }[];
+    readonly externalTrafficPolicy?: string;
     readonly rules?: readonly Rule[];
   };
   readonly status?: {
@@ -75,7 +76,10 @@ export async function publishPorts(api: ProjectApi, { objects }: Translation): P
     );
     await api.apply({ ...wanted, spec: Object.fromEntries(own) });
   }
-  throw refusal(`the published ports get no address: ${why}. ${addressRemedy}`);
+  const sharing = why.includes("already follows")
+    ? ". To share that one, set x-revoada.keep-client-address: false"
+    : "";
+  throw refusal(`the published ports get no address: ${why}. ${addressRemedy}${sharing}`);
 }
 
 /** The address of the published ports, if there are any. Rejects with `COMPOSE_NO_ADDRESS`. */

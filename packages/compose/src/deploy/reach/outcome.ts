@@ -6,8 +6,10 @@ import type { ProjectApi } from "../project-api.ts";
 import { recentCrash } from "../service-state.ts";
 import { isJob, readRunning, serviceOf } from "../workloads.ts";
 import { awaitAddress, describeHosts, describePorts } from "./addresses.ts";
+import { awaitHolder } from "./client-address.ts";
 import { awaitHosts, type HostCheck } from "./hosts.ts";
 import { silentServices } from "./listeners.ts";
+import { warnIfApart } from "./loopback-ports.ts";
 
 const listenMs = 15_000;
 
@@ -36,12 +38,15 @@ export async function awaitOutcome(
   check: HostCheck,
 ): Promise<DeployOutcome> {
   const { caller } = api;
-  for (const { workload, pods } of await readRunning(api)) {
+  const running = await readRunning(api);
+  warnIfApart(api, running);
+  for (const { workload, pods } of running) {
     const crash = isJob(workload) ? undefined : recentCrash(pods, Date.now());
     for (const message of [pods[0]?.status?.message, crash])
       if (message) warn(caller, `${serviceOf(workload)}: ${message}`);
   }
   const address = await awaitAddress(api, translation);
+  await awaitHolder(api, translation);
   const { isUp, unchecked } = await awaitHosts(api, check);
   await warnOfSilence(api, translation);
   const gaps = Object.values(check.gaps);

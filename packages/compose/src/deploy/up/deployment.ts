@@ -6,10 +6,12 @@ import { unconverted } from "../data/claims.ts";
 import type { ComposeProgram } from "../local/compose-program.ts";
 import { configOf } from "../local/config.ts";
 import { apiOf, type ProjectTarget } from "../project-api.ts";
+import { asPublished } from "../reach/client-address.ts";
 import { awaitOutcome, type DeployOutcome } from "../reach/outcome.ts";
 import { prune } from "../removal.ts";
 import { type Change, changesOf } from "./changes.ts";
 import { install } from "./install.ts";
+import { networkChangesOf } from "./network-changes.ts";
 import type { DeployOptions } from "./options.ts";
 import { plan, withFollowers } from "./plan.ts";
 import { gapsOfHosts } from "./preflight.ts";
@@ -60,10 +62,10 @@ export async function planDeployment(
   // The API checks an object only in a namespace that exists.
   const planned = found.hasNamespace ? await plan(api, translation, running, recreate === "always") : undefined;
   return {
-    changes: changesOf(found, planned && withFollowers(planned)),
+    changes: [...(await networkChangesOf(api, translation)), ...changesOf(found, planned && withFollowers(planned))],
     async deploy() {
       const steps = await prepare(api, found, planned, options);
-      await install(api, found, steps);
+      await install(api, { ...found, translation: await asPublished(api, translation) }, steps);
       await rollOut(api, steps, { timeoutMs, unhealthyMs: unhealthyAfter(found.project) });
       await prune(api, translation.objects, (object) => belongsTo(found.untouched, object));
       const outcome = await awaitOutcome(api, translation, nodes, {

@@ -19,6 +19,7 @@ import {
   type Workload,
 } from "../workloads.ts";
 import { isRecreated, recreated, withAdditionsOf } from "./additions.ts";
+import { unstableDependenciesOf } from "./early-pods.ts";
 
 /** On a Job, which is immutable: the digest of its translated spec. */
 const digestAnnotation = "compose.revoada.dev/digest";
@@ -30,6 +31,8 @@ export interface Step {
   readonly live: Running | undefined;
   /** Whether it gets new containers. */
   readonly isChanged: boolean;
+  /** The dependencies whose new pods it might not find. */
+  readonly unstableDependencies?: readonly string[];
 }
 
 function annotated(workload: Workload, { services }: Translation): Workload {
@@ -108,10 +111,12 @@ export async function plan(
   isForced: boolean,
 ): Promise<readonly Step[]> {
   for (const object of supportingObjects(translation)) await check(api, object);
+  const services = await api.listOwn("Service");
   const steps: Step[] = [];
   for (const workload of translation.objects.filter(isWorkload)) {
     const live = running.find((one) => keyOf(one.workload) === keyOf(workload));
-    steps.push(await planService(api, annotated(workload, translation), live, isForced));
+    const step = await planService(api, annotated(workload, translation), live, isForced);
+    steps.push({ ...step, unstableDependencies: unstableDependenciesOf(live, services) });
   }
   return steps;
 }
@@ -119,11 +124,13 @@ export async function plan(
 /** Restarts the services that restart with a dependency, also where the file has not changed. Dependencies come first. */
 export function withFollowers(steps: readonly Step[]): readonly Step[] {
   const recreations = new Set<string>();
+  const changed = new Set(steps.filter((step) => step.isChanged).map(({ workload }) => workload.metadata.name));
   return steps.map((step) => {
-    const { workload, live, isChanged } = step;
+    const { workload, live, isChanged, unstableDependencies = [] } = step;
     const follows =
-      annotationOf(workload, restartsWithAnnotation) !== undefined &&
-      dependenciesOf(workload).some(({ name }) => recreations.has(name));
+      unstableDependencies.some((name) => changed.has(name) || recreations.has(name)) ||
+      (annotationOf(workload, restartsWithAnnotation) !== undefined &&
+        dependenciesOf(workload).some(({ name }) => recreations.has(name)));
     if (follows || (live !== undefined && isRecreated(live.workload, workload)))
       recreations.add(workload.metadata.name);
     return follows && !isChanged ? { live, workload: recreated(workload), isChanged: true } : step;

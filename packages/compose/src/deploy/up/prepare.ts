@@ -4,7 +4,7 @@ import type { KubernetesObject } from "@revoada/workload/objects";
 import { applyClaims, claimsIn } from "../data/claims.ts";
 import { removeOldHelpers } from "../helper-pods.ts";
 import type { ProjectApi } from "../project-api.ts";
-import { publishPorts } from "../reach/addresses.ts";
+import { publish } from "../reach/client-address.ts";
 import type { DeployOptions } from "./options.ts";
 import { plan, type Step, withFollowers } from "./plan.ts";
 import { pullImages } from "./pull.ts";
@@ -15,7 +15,7 @@ const accountMs = 10_000;
 /** The checks that need the namespace: dry runs, pulls, ports and volumes. A new namespace is removed again if one fails. */
 export async function prepare(
   api: ProjectApi,
-  { translation, hasNamespace, running, classes }: Survey,
+  { translation, hasNamespace, running, nodes, classes }: Survey,
   planned: readonly Step[] | undefined,
   { pull, recreate }: DeployOptions,
 ): Promise<readonly Step[]> {
@@ -29,7 +29,7 @@ export async function prepare(
     await removeOldHelpers(api);
     const pulled = await pullImages(api, steps, running, pull === "always");
     const workloads = pulled.map(({ workload }) => workload);
-    await publishPorts(api.uninterrupted(), translation);
+    await publish(api.uninterrupted(), translation, nodes);
     for (const storageClass of classes) await api.apply(storageClass);
     await applyClaims(api, claimsIn(translation), workloads);
     return withFollowers(pulled);

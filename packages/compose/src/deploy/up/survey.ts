@@ -10,6 +10,7 @@ import { inspectData, type LocalData } from "../local/local-data.ts";
 import { translateProject } from "../local/translation.ts";
 import { keyOf, type ProjectApi, unlessForbidden } from "../project-api.ts";
 import { checkHosts } from "../reach/addresses.ts";
+import { checkLoopbackPorts } from "../reach/loopback-ports.ts";
 import { readRunning, type Running } from "../workloads.ts";
 import type { DeployOptions } from "./options.ts";
 import { checkNamespace, checkNodes, checkRoom, checkSameApp, containerNodes, missingClasses } from "./preflight.ts";
@@ -68,6 +69,7 @@ export async function survey(
   if (nodes !== undefined) checkNodes(api, translation, nodes);
   if (!removesOrphans) checkSameApp(translation, running);
   await checkHosts(api, translation);
+  await checkLoopbackPorts(api, translation, running);
   const classes = await missingClasses(api, translation, claims);
   const imports = await Promise.all(translation.imports.map((one) => inspectData(api.caller, one)));
   await checkUnfinishedImport(api, project, imports);

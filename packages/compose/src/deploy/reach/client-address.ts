@@ -1,0 +1,108 @@
+/** Lets the published ports see their clients where the cluster's addresses allow it. */
+import { isFabricError } from "@revoada/fabric";
+import { apiAddressReason } from "@revoada/workload/conventions";
+import { type Condition, conditionOf, type Event, type KubernetesObject, type Node } from "@revoada/workload/objects";
+import { publishedName } from "../../names.ts";
+import { clientAddressKey, obstacles, unseenClients } from "../../network/client-address.ts";
+import { withNetworkEntry } from "../../record.ts";
+import type { Translation } from "../../types.ts";
+import { warn } from "../caller.ts";
+import { keyOf, type ProjectApi, unlessForbidden } from "../project-api.ts";
+import { isRecordObject } from "../removal.ts";
+import { membersOf, readRunning } from "../workloads.ts";
+import { addressesOf, type Exposed, publishPorts } from "./addresses.ts";
+
+/** An address moves within a second or two. This leaves time for a node that first probes whether it is free. */
+const followMs = 20_000;
+
+const isPublished = (object: KubernetesObject): boolean => keyOf(object) === `Service ${publishedName}`;
+const readPublished = (api: ProjectApi): Promise<Exposed | undefined> => api.get("Service", publishedName);
+
+export function seesClients(service: Exposed | undefined): boolean {
+  return service?.spec?.externalTrafficPolicy === "Local";
+}
+
+function floatingOf(service: Exposed | undefined): Condition | undefined {
+  return conditionOf(service?.status?.conditions, "FloatingAddress");
+}
+
+function masqueraded(object: Exposed): Exposed {
+  return isPublished(object) ? { ...object, spec: { ...object.spec, externalTrafficPolicy: "Cluster" } } : object;
+}
+
+/**
+ * Whether it would cost availability if the address followed the pods. That of the APIs stays on masters, and is the last one left for an ingress
+ * controller. Without a pool, the ports would be at the address of whichever machine an update has chosen.
+ */
+function mustNotFollow(service: Exposed | undefined, { clientAddress }: Translation, mayTakeApis: boolean): boolean {
+  const floating = floatingOf(service);
+  if (floating !== undefined) return floating.reason === apiAddressReason && !mayTakeApis;
+  return addressesOf(service).length > 1 && clientAddress?.isTied !== true;
+}
+
+/** As {@link publishPorts}. Ports that have never seen their clients do without them rather than without a good address. */
+export async function publish(api: ProjectApi, translation: Translation, nodes: readonly Node[]): Promise<void> {
+  if (translation.clientAddress?.isPromised !== false) return publishPorts(api, translation);
+  const plain = { ...translation, objects: translation.objects.map(masqueraded) };
+  const before = await readPublished(api);
+  if (before !== undefined) return publishPorts(api, mustNotFollow(before, translation, false) ? plain : translation);
+  try {
+    await publishPorts(api, translation);
+  } catch (error) {
+    // The ports may still fit on an address that follows other pods. If not, this is refused too.
+    if (!isFabricError(error, "COMPOSE_REFUSED")) throw error;
+    return publishPorts(api, plain);
+  }
+  const mayTakeApis = nodes.length === 1 && translation.urls.length === 0;
+  if (!mustNotFollow(await readPublished(api), translation, mayTakeApis)) return;
+  for (const service of plain.objects.filter(isPublished)) await api.apply(service);
+}
+
+/** The translation as {@link publish} has changed it. Its record keeps the next `up` from trying again, which could change the address. */
+export async function asPublished(api: ProjectApi, translation: Translation): Promise<Translation> {
+  const live = translation.clientAddress?.isPromised === false ? await readPublished(api) : undefined;
+  if (live === undefined || seesClients(live) || !translation.objects.some(isPublished)) return translation;
+  const obstacle = floatingOf(live) === undefined ? "no-pool" : "shared";
+  warn(api.caller, `ports: ${unseenClients(obstacles[obstacle])}`);
+  const objects = translation.objects.map((object) =>
+    isRecordObject(object) ? withNetworkEntry(object, clientAddressKey, obstacle) : masqueraded(object),
+  );
+  return { ...translation, objects };
+}
+
+/** The node that has last announced the floating address. Undefined if its event has expired. */
+async function holderOf(api: ProjectApi, { metadata }: Exposed): Promise<string | undefined> {
+  const fieldSelector = `involvedObject.name=${publishedName},reason=AddressAnnounced`;
+  const events = (await api.list<Event>("Event", { fieldSelector }).catch(unlessForbidden)) ?? [];
+  return events
+    .filter(({ involvedObject }) => involvedObject.uid === metadata.uid)
+    .toSorted((one, other) => (one.lastTimestamp ?? "").localeCompare(other.lastTimestamp ?? ""))
+    .at(-1)?.source?.host;
+}
+
+/** The services with published ports that run, but not on this node. */
+async function absentFrom(api: ProjectApi, { ports }: Translation, node: string): Promise<readonly string[]> {
+  return (await readRunning(api))
+    .flatMap(membersOf)
+    .filter(({ service }) => ports.some((port) => port.service === service))
+    .filter(({ pods }) => pods.length > 0 && pods.every(({ spec }) => spec.nodeName !== node))
+    .map(({ service }) => service);
+}
+
+/** Waits until a floating address that follows the pods has arrived. Until then, the ports refuse connections. */
+export async function awaitHolder(api: ProjectApi, translation: Translation): Promise<void> {
+  const service = translation.ports.length === 0 ? undefined : await readPublished(api);
+  if (service === undefined || !seesClients(service) || floatingOf(service) === undefined) return;
+  let problem: string | undefined;
+  await api.poll(followMs, async () => {
+    const holder = await holderOf(api, service);
+    const absent = holder === undefined ? [] : await absentFrom(api, translation, holder);
+    problem =
+      absent.length === 0
+        ? undefined
+        : `the ports of ${absent.join(", ")} refuse connections, as the address is on node ${holder}`;
+    return problem === undefined;
+  });
+  if (problem !== undefined)
+    warn(api.caller, `${problem}. See why with revoada address list, or set x-revoada.keep-client-address: false`);
+}

@@ -1,0 +1,118 @@
+import { publishedName, type Translation } from "@revoada/compose";
+import type { ClusterClient } from "@revoada/compose/deploy";
+import { FabricError } from "@revoada/fabric";
+import { addressOfAnnotation, apiAddressReason } from "@revoada/workload/conventions";
+import type { KubernetesObject, Node, Pod } from "@revoada/workload/objects";
+import { expect, test } from "vitest";
+import { ProjectApi } from "../src/deploy/project-api.ts";
+import type { Exposed } from "../src/deploy/reach/addresses.ts";
+import { asPublished, publish, seesClients } from "../src/deploy/reach/client-address.ts";
+import { checkLoopbackPorts } from "../src/deploy/reach/loopback-ports.ts";
+import { unstableDependenciesOf } from "../src/deploy/up/early-pods.ts";
+import { withFollowers } from "../src/deploy/up/plan.ts";
+import type { Workload } from "../src/deploy/workloads.ts";
+import { callerWith } from "./callers.ts";
+import { after, convert, find, podOf, port, volume, warningsOf } from "./projects.ts";
+
+type Assign = (service: Exposed) => NonNullable<Exposed["status"]>;
+
+const at = (...addresses: string[]) => ({ loadBalancer: { ingress: addresses.map((ip) => ({ ip })) } });
+const floating = (reason: string) => ({
+  ...at("192.0.2.100"),
+  conditions: [{ type: "FloatingAddress", status: "True", reason } as const],
+});
+const unserved = (message: string) => ({
+  conditions: [{ type: "FloatingAddress", status: "False", message } as const],
+});
+const besideTraefik: Assign = (service) =>
+  seesClients(service) ? unserved("it already follows the pods of Traefik") : floating(apiAddressReason);
+
+/** A cluster that has only the load balancer, and assigns its address at once. */
+function clusterThat(assign: Assign) {
+  const cluster: { live?: Exposed | undefined } = {};
+  const call: ClusterClient["call"] = async (_path, { method, body }) => {
+    if (method === "DELETE") cluster.live = undefined;
+    if (method === "PATCH") cluster.live = { ...(body as Exposed), status: assign(body as Exposed) };
+    if (cluster.live === undefined) throw new FabricError("FACE_RESOURCE_NOT_FOUND", "absent");
+    return cluster.live as never;
+  };
+  const caller = callerWith();
+  return { cluster, caller, api: new ProjectApi({ call } as ClusterClient, "shop", caller) };
+}
+
+const nodes = (length: number) => Array.from({ length }, () => ({}) as Node);
+const mail = { ports: [port("25", 25)] };
+const stateless = () => convert({ mail });
+const withData = () => convert({ mail: { ...mail, volumes: [volume("rows")] } }, { top: { volumes: { rows: {} } } });
+const withHost = () => convert({ mail }, { flags: { host: ["mail:80=example.org"] } });
+
+test.each<[string, Assign, () => Translation, number]>([
+  ["an address of its own", () => floating("AddressAssigned"), stateless, 3],
+  ["the APIs' address on a single machine", () => floating(apiAddressReason), stateless, 1],
+  ["a single machine without a pool", () => at("192.0.2.11"), stateless, 1],
+  ["data and no pool", () => at("192.0.2.11", "192.0.2.12"), withData, 2],
+])("with %s, the ports see their clients", async (_, assign, translated, count) => {
+  const { api, cluster, caller } = clusterThat(assign);
+  const translation = translated();
+  await publish(api, translation, nodes(count));
+  expect(seesClients(cluster.live)).toBe(true);
+  expect(await asPublished(api, translation)).toBe(translation);
+  expect(caller.events).toEqual([]);
+});
+
+test.each<[string, Assign, () => Translation, number, string]>([
+  ["Traefik's address", besideTraefik, stateless, 1, "for this project alone"],
+  ["the APIs' address on three machines", () => floating(apiAddressReason), withData, 3, "for this project alone"],
+  ["the last address, which its host needs", () => floating(apiAddressReason), withHost, 1, "for this project alone"],
+  ["neither data nor a pool", () => at("192.0.2.11", "192.0.2.12"), stateless, 2, "without a floating address"],
+])("with %s, they do not, and this up and the next say why", async (_, assign, translated, count, why) => {
+  const { api, cluster, caller } = clusterThat(assign);
+  const translation = translated();
+  await publish(api, translation, nodes(count));
+  expect(cluster.live?.spec?.externalTrafficPolicy).toBe("Cluster");
+  const applied = await asPublished(api, translation);
+  expect(seesClients(find(applied, "Service", publishedName))).toBe(false);
+  expect(JSON.stringify(caller.events)).toContain(why);
+  const next = convert({ mail }, { cluster: after(applied) });
+  expect(seesClients(find(next, "Service", publishedName))).toBe(false);
+  expect(warningsOf(next)).toContain(why);
+});
+
+test("ports that have seen their clients are refused an address on which they would not", async () => {
+  const { api, cluster } = clusterThat(besideTraefik);
+  const again = convert({ mail }, { cluster: after(stateless()) });
+  await expect(publish(api, again, nodes(1))).rejects.toThrow("keep-client-address: false");
+  expect(cluster.live).toBeUndefined();
+});
+
+test("a port on loopback that another project has on the same machine is refused", async () => {
+  const services = { proxy: { network_mode: "host" }, web: { ports: [port("8080", 80)] } };
+  const check = (namespace: string, node: string[]) => {
+    const translation = convert(services, { flags: { node } });
+    const rival = { metadata: { namespace, name: "web" }, spec: { ...podOf(translation).spec, nodeName: "attic" } };
+    const client = { call: async () => ({ items: [rival] }) } as unknown as ClusterClient;
+    return checkLoopbackPorts(new ProjectApi(client, "shop", callerWith()), translation, []);
+  };
+  for (const node of [[], ["attic"]])
+    await expect(check("wiki", node)).rejects.toThrow("127.0.0.1:8080, which the pod wiki/web has on node attic");
+  await check("wiki", ["cellar"]);
+  await check("shop", ["attic"]);
+});
+
+test("a pod from before its dependency had a stable address follows that one's update, and a later pod does not", () => {
+  const translation = convert({ api: {}, front: { depends_on: { api: {} } } });
+  const [api, front] = ["api", "front"].map((name) => find(translation, "Deployment", name)) as [Workload, Workload];
+  const live = { workload: front, pods: [{ metadata: { creationTimestamp: "2027-01-02" } } as Pod], oldPods: [] };
+  const restarts = (isChanged: boolean, ...reserved: string[]) => {
+    const services = reserved.map((creationTimestamp) => ({
+      metadata: { creationTimestamp, annotations: { [addressOfAnnotation]: "api" } },
+    }));
+    const unstableDependencies = unstableDependenciesOf(live, services as unknown as KubernetesObject[]);
+    return withFollowers([
+      { workload: api, live: undefined, isChanged },
+      { workload: front, live, isChanged: false, unstableDependencies },
+    ])[1]?.isChanged;
+  };
+  expect([restarts(true), restarts(true, "2027-01-03")]).toEqual([true, true]);
+  expect([restarts(false), restarts(true, "2027-01-02")]).toEqual([false, false]);
+});
