@@ -378,11 +378,9 @@ export class AddressAgent implements AsyncDisposable {
     return problem !== undefined && this.#services.has(address) ? [`Services are not forwarded: ${problem}`] : [];
   }
 
-  /** A Service without any ready pod, as of a stopped app, is no fault of a node. */
   #podFaults(address: string, node: string): readonly string[] {
     return (this.#services.get(address) ?? [])
       .filter((one) => one.isExternalLocal && !hasPodOn(one, node))
-      .filter(({ endpoints }) => endpoints.some(({ state }) => state === "ready"))
       .map(({ namespace, name }) => `${namespace}/${name} has no ready pod on the node`);
   }
 }
