@@ -85,6 +85,13 @@ test("ports that have seen their clients are refused an address on which they wo
   expect(cluster.live).toBeUndefined();
 });
 
+test("an up that leaves out the services with ports promises nothing about their clients", async () => {
+  const whole = stateless();
+  const objects = whole.objects.filter(({ metadata }) => metadata.name !== publishedName);
+  const applied = await asPublished(clusterThat(besideTraefik).api, { ...whole, objects });
+  expect(convert({ mail }, { cluster: after(applied) }).clientAddress?.isPromised).toBe(false);
+});
+
 test("a port on loopback that another project has on the same machine is refused", async () => {
   const services = { proxy: { network_mode: "host" }, web: { ports: [port("8080", 80)] } };
   const check = (namespace: string, node: string[]) => {

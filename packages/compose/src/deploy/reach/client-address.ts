@@ -58,16 +58,23 @@ export async function publish(api: ProjectApi, translation: Translation, nodes: 
   for (const service of plain.objects.filter(isPublished)) await api.apply(service);
 }
 
-/** The translation as {@link publish} has changed it. Its record keeps the next `up` from trying again, which could change the address. */
-export async function asPublished(api: ProjectApi, translation: Translation): Promise<Translation> {
-  const live = translation.clientAddress?.isPromised === false ? await readPublished(api) : undefined;
-  if (live === undefined || seesClients(live) || !translation.objects.some(isPublished)) return translation;
-  const obstacle = floatingOf(live) === undefined ? "no-pool" : "shared";
-  warn(api.caller, `ports: ${unseenClients(obstacles[obstacle])}`);
+function withState(translation: Translation, state: string): Translation {
   const objects = translation.objects.map((object) =>
-    isRecordObject(object) ? withNetworkEntry(object, clientAddressKey, obstacle) : masqueraded(object),
+    isRecordObject(object) ? withNetworkEntry(object, clientAddressKey, state) : object,
   );
   return { ...translation, objects };
+}
+
+/** The translation as {@link publish} has changed it. Its record keeps the next `up` from trying again, which could change the address. */
+export async function asPublished(api: ProjectApi, translation: Translation): Promise<Translation> {
+  if (translation.clientAddress?.isPromised !== false) return translation;
+  const live = translation.objects.some(isPublished) ? await readPublished(api) : undefined;
+  // This command leaves out the services that have ports, so nothing is promised yet.
+  if (live === undefined) return withState(translation, "wanted");
+  if (seesClients(live)) return translation;
+  const obstacle = floatingOf(live) === undefined ? "no-pool" : "shared";
+  warn(api.caller, `ports: ${unseenClients(obstacles[obstacle])}`);
+  return withState({ ...translation, objects: translation.objects.map(masqueraded) }, obstacle);
 }
 
 /** The node that has last announced the floating address. Undefined if its event has expired. */
