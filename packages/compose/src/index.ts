@@ -8,11 +8,13 @@ export { shippingLimits } from "./limits.ts";
 export { namespaceOf, projectLabel, publishedName, recordName, serviceLabel, serviceLabelValue } from "./names.ts";
 export type {
   ClaimConversion,
+  ClaimedVolume,
   ClientAddressPlan,
   ClusterFacts,
   ComposeProject,
   DataImport,
   Flags,
+  FollowedPath,
   LocalFile,
   LocalPath,
   Needs,

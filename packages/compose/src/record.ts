@@ -13,11 +13,13 @@ export interface ProjectRecord {
   readonly nodes: Map<string, string>;
   /** How the published ports behave unless a setting says otherwise. Empty for a project of an earlier release. */
   readonly network: Map<string, string>;
+  /** For each relative bind mount that is data: a service that could write to it. */
+  readonly written: Map<string, string>;
 }
 
 const version = "1";
 
-function parseTexts(json = "{}"): Map<string, string> {
+export function parseTexts(json = "{}"): Map<string, string> {
   const value: unknown = JSON.parse(json);
   if (!isRecord(value) || Object.values(value).some((item) => typeof item !== "string"))
     throw new SyntaxError("expected a mapping of texts");
@@ -41,11 +43,24 @@ export function readRecord({ report }: Project, stored: ConfigMap | undefined): 
       return new Map();
     }
   };
-  return { flags: read("flags"), places: read("places"), nodes: read("nodes"), network: read("network") };
+  return {
+    flags: read("flags"),
+    places: read("places"),
+    nodes: read("nodes"),
+    network: read("network"),
+    written: read("written"),
+  };
 }
 
-export function recordObject(project: Project, { flags, places, nodes, network }: ProjectRecord): ConfigMap {
-  const data = { version, flags: write(flags), places: write(places), nodes: write(nodes), network: write(network) };
+export function recordObject(project: Project, { flags, places, nodes, network, written }: ProjectRecord): ConfigMap {
+  const data = {
+    version,
+    flags: write(flags),
+    places: write(places),
+    nodes: write(nodes),
+    network: write(network),
+    written: write(written),
+  };
   return { apiVersion: "v1", kind: "ConfigMap", metadata: metadataOf(project, recordName), data };
 }
 

@@ -55,6 +55,7 @@ const rules: Readonly<Record<Scope, Readonly<Record<string, Rule>>>> = {
     claim: name,
     nfs: { expected: "SERVER:/PATH", accepts: (value) => /^[\w.-]+:\/(?!\/)/.test(value) },
     content: oneOf("ship", "import", "empty"),
+    from: { expected: "the path of a directory or tar archive", accepts: (value) => /^[^~]/.test(value) },
   },
 };
 

@@ -12,6 +12,7 @@ import { workloadsOf } from "./pod/workloads.ts";
 import { labelsOf, podOwnerOf, readProject, type Service } from "./project.ts";
 import { readRecord, recordObject } from "./record.ts";
 import { resolveSettings } from "./settings.ts";
+import { claimedVolumesOf } from "./storage/claimed-volumes.ts";
 import { isLasting, localPathOf, readMounts } from "./storage/mounts.ts";
 import { planStorage } from "./storage/storage.ts";
 import { withoutUntouchedVolumes } from "./storage/untouched.ts";
@@ -75,7 +76,8 @@ export function translate(input: ComposeProject, options: TranslateOptions = {})
   const mounts = readMounts(project);
   const record = readRecord(project, options.cluster?.record);
   const volumes = mounts.filter(isLasting).map(({ volume }) => volume);
-  const settings = resolveSettings(project, options.flags ?? {}, record.flags, volumes);
+  const ofImages = Array.from(project.services.keys(), (service) => `${service}:image`);
+  const settings = resolveSettings(project, options.flags ?? {}, record.flags, [...volumes, ...ofImages]);
   const context: Context = { ...project, options, settings, record };
 
   const earlierPlaces = new Map(record.places);
@@ -105,13 +107,15 @@ export function translate(input: ComposeProject, options: TranslateOptions = {})
 
   skipUnusedDefinitions(context);
   reportUnreadKeys(root, report);
-  const { conversions } = storage;
+  const { conversions, followed } = storage;
   return {
     name,
     namespace,
     objects,
     services,
     imports,
+    volumes: claimedVolumesOf(context, storage, earlierPlaces),
+    followed,
     conversions,
     ports,
     clientAddress,

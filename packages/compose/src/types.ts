@@ -38,7 +38,7 @@ export type LocalPath =
   /** All files below it, by their relative paths with `/`. */
   | { readonly type: "directory"; readonly files: ReadonlyMap<string, LocalFile> }
   /** It exists, but is beyond {@link shippingLimits}, is unreadable, or holds a special file. */
-  | { readonly type: "unread"; readonly reason: string };
+  | { readonly type: "unread"; readonly reason: string; readonly isFile?: boolean };
 
 /** The flags of `revoada compose up`, as typed. They override `x-revoada` keys. The value `none` removes a setting. */
 export interface Flags {
@@ -78,6 +78,8 @@ export interface TranslateOptions {
   readonly flags?: Flags;
   /** Services that the caller leaves as they are. Volumes that only they mount are neither imported nor recorded. */
   readonly untouched?: readonly string[] | undefined;
+  /** Volumes whose data the caller has from elsewhere, such as Docker. They are in the project's claim, and no local files are. */
+  readonly provided?: readonly string[] | undefined;
   /** Absent if the objects are only printed. */
   readonly cluster?: ClusterFacts | undefined;
 }
@@ -117,6 +119,48 @@ export interface DataImport {
   readonly isCopy?: boolean;
   /** The copy in use so far. Unless its SHA-256 is among `digests`, the app has changed it, and the caller must stop. */
   readonly replaces?: { readonly subPath: string; readonly digests: readonly string[] };
+  /** For people: where `source` is from, unless that is the project's directory. */
+  readonly origin?: string;
+  /** If `source` is a tar archive: the entry that becomes the volume, or `.` for all. */
+  readonly archiveEntry?: string;
+}
+
+/** A volume whose data is in a claim. */
+export interface ClaimedVolume {
+  /** As flags name it. `web:image` is the directory for each `VOLUME` of that service's image. */
+  readonly volume: string;
+  readonly kind: "named" | "anonymous" | "image" | "bind";
+  readonly claim: string;
+  /** Empty if the user has made the claim. */
+  readonly subPath: string;
+  /** A service that mounts it. */
+  readonly service: string;
+  /** Whether no earlier `up` has given it data. */
+  readonly isNew: boolean;
+  /** Whether its setting `content` is `empty`. */
+  readonly startsEmpty: boolean;
+  /** The name of a named volume under Docker. */
+  readonly dockerName?: string;
+  /** The absolute path of its setting `from`. */
+  readonly from?: string;
+}
+
+/** A read-only directory or file whose copy in a claim must be brought up to date before its services start. */
+export interface FollowedPath {
+  readonly volume: string;
+  /** Its absolute local path. */
+  readonly source: string;
+  readonly claim: string;
+  /** What services mount. The caller owns the directory of this path. */
+  readonly subPath: string;
+  /** Where it would be as data. */
+  readonly dataSubPath: string;
+  /** Whether it is at `dataSubPath` so far. If the app has written there, the caller must stop. */
+  readonly wasImported: boolean;
+  /** Whether `source` has no files, so that the copy stays as it is. */
+  readonly isAbsent: boolean;
+  /** Relative paths that the copy needs for other mounts. Those of directories end in `/`. */
+  readonly mountPoints: readonly string[];
 }
 
 /** An existing claim to which `max-loss` does not apply yet. */
@@ -153,6 +197,8 @@ export interface Translation {
   /** Each after those that it depends on. */
   readonly services: readonly TranslatedService[];
   readonly imports: readonly DataImport[];
+  readonly volumes: readonly ClaimedVolume[];
+  readonly followed: readonly FollowedPath[];
   readonly conversions: readonly ClaimConversion[];
   readonly ports: readonly PublishedPort[];
   readonly clientAddress?: ClientAddressPlan | undefined;

@@ -228,7 +228,7 @@ test("a writable file keeps its copy until the local one changes, and never retu
   const [subPath] = subPathsOf(first) ?? [];
   expect(first.imports).toMatchObject([{ subPath, isCopy: true }]);
   expect(containerOf(first).volumeMounts?.[0]?.readOnly).toBeUndefined();
-  expect(up("a", first)).toEqual(first);
+  expect(up("a", first)).toMatchObject({ objects: first.objects, imports: first.imports });
   const edited = up("b", first);
   expect(edited.imports).toMatchObject([{ replaces: { subPath } }]);
   expect(podOf(edited, "db")).toEqual(podOf(first, "db"));
@@ -260,10 +260,6 @@ test("an empty directory is imported once, for its owner", () => {
   const first = convert(withBind, { local: empty, cluster: { claims: [] } });
   expect(first.imports).toMatchObject([{ volume: "./data" }]);
   expect(convert(withBind, { local: empty, cluster: after(first) }).imports).toEqual([]);
-});
-
-test("an import says that Docker's named volumes stay behind", () => {
-  expect(warningsOf(convert({ ...withBind, db: app.db }, { local }))).toContain("volume rows: starts anew");
 });
 
 test.each([

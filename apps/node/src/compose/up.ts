@@ -12,6 +12,7 @@ function optionsOf(invocation: Invocation): DeployOptions {
   const timeout = invocation.value("wait-timeout")?.replace(/^\d+$/, "$&s");
   return {
     flags: flagsOf(invocation),
+    from: invocation.value("from"),
     pull: invocation.value("pull") === "always" ? "always" : "missing",
     recreate: invocation.has("force-recreate") ? "always" : "changed",
     removesOrphans: invocation.has("remove-orphans"),

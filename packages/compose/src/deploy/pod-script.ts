@@ -7,6 +7,7 @@ import type { ProjectApi } from "./project-api.ts";
 import { containerOf } from "./workloads.ts";
 
 const maxComplaintLength = 2000;
+const maxFrameBytes = 65_536;
 
 /** Makes the error of an operation from its cause. */
 export type Failure = (why: string) => FabricError;
@@ -40,8 +41,10 @@ async function feed(stream: CommandStream, input: NonNullable<PodScript["input"]
       () => true,
       () => false,
     );
+  for await (const bytes of input)
+    for (let start = 0; start < bytes.length; start += maxFrameBytes)
+      if (!(await isSent(bytes.subarray(start, start + maxFrameBytes)))) return;
   // An empty frame closes the input.
-  for await (const bytes of input) if (bytes.length > 0 && !(await isSent(bytes))) return;
   await isSent(new Uint8Array());
 }
 
@@ -62,4 +65,9 @@ export async function runScript(api: ProjectApi, call: PodScript): Promise<strin
   using stream = await start(api, call);
   const [output] = await Promise.all([text(outputOf(stream, call.failure)), call.input && feed(stream, call.input)]);
   return output;
+}
+
+/** Quotes a text for `sh`. */
+export function shellWord(word: string): string {
+  return `'${word.replaceAll("'", String.raw`'\''`)}'`;
 }

@@ -61,7 +61,7 @@ export function volumeMountsOf(
   const isFileByTarget = new Map(ofFiles.map(({ mountPath }) => [mountPath, true]));
   for (const { kind, target, volume } of mounts) {
     const local = kind === "relative" ? context.options.files?.get(localPathOf(context, volume)) : undefined;
-    isFileByTarget.set(target, local?.type === "file");
+    isFileByTarget.set(target, local?.type === "file" || (local?.type === "unread" && local.isFile === true));
   }
   const ofVolumes = mounts.map((mount): VolumeMount => {
     const { place, target, kind, origin } = mount;

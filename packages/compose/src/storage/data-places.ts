@@ -8,6 +8,16 @@ import { mainClaim, type Place } from "./place.ts";
 
 const definitionOf = ({ root }: Context, volume: string): Fields => root.child("volumes").child(volume, "*");
 
+export function dockerNameOf(context: Context, volume: string): string {
+  const definition = definitionOf(context, volume);
+  return definition.text("name") ?? (definition.flag("external") ? volume : `${context.name}_${volume}`);
+}
+
+/** Whether the caller has its data from elsewhere. */
+export function isProvided({ options, settings }: Context, volume: string): boolean {
+  return options.provided?.includes(volume) === true || settings.has(`volumes.${volume}.from`);
+}
+
 /** The directory in a claim. This is a stored format. Bind mounts keep their paths, so nested ones share files. */
 function subPathOf(context: Context, { kind, volume }: Mount): string {
   if (kind === "named") {
@@ -85,20 +95,35 @@ export function mainPlace(context: Context, mount: Mount): Place {
   return { type: "claim", claim: mainClaim, subPath: subPathOf(context, mount), settingsPrefix: "" };
 }
 
+/** The claim of its name. Without one, the project's claim takes the data that Docker or an export has for it. */
+function externalPlace(context: Context, mount: Mount): Place {
+  const { options, record, settings } = context;
+  const { volume } = mount;
+  const claim = objectName(dockerNameOf(context, volume), 63);
+  const recorded = record.places.get(volume);
+  const hasClaim = options.cluster?.claims.some(({ metadata }) => metadata.name === claim) === true;
+  const hasContent = isProvided(context, volume) || settings.has(`volumes.${volume}.content`);
+  const isOwn =
+    recorded === undefined
+      ? hasContent && (!hasClaim || claim === mainClaim)
+      : recorded.startsWith(`claim ${mainClaim}/`);
+  return isOwn ? mainPlace(context, mount) : usersClaim(context, volume, claim);
+}
+
 /** For all kinds but relative bind mounts. */
 export function dataPlace(context: Context, mount: Mount): Place {
   const { kind, volume } = mount;
   const chosen = chosenPlace(context, mount);
-  if (context.settings.has(`volumes.${volume}.content`))
-    context.report.refuse(`volume ${volume}`, "content is a setting of relative bind mounts");
+  const content = context.settings.get(`volumes.${volume}.content`);
+  if (content !== undefined && content !== "empty")
+    context.report.refuse(`volume ${volume}`, `content=${content} is a setting of relative bind mounts`);
   if (kind === "absolute") {
-    if (chosen !== undefined && !context.record.places.has(volume))
+    if (chosen !== undefined && !context.record.places.has(volume) && !isProvided(context, volume))
       context.report.warn(`volume ${volume}`, "files at this path are not copied to the place that its settings name");
     return chosen ?? { type: "host", path: volume };
   }
   if (kind === "anonymous") return chosen ?? mainPlace(context, mount);
   const fields = definitionOf(context, volume);
-  if (fields.flag("external") === true)
-    return chosen ?? usersClaim(context, volume, objectName(fields.text("name") ?? volume, 63));
+  if (fields.flag("external") === true) return chosen ?? externalPlace(context, mount);
   return chosen ?? driverPlace(context, volume) ?? mainPlace(context, mount);
 }

@@ -52,5 +52,15 @@ export function copyAt(text = ""): Copy | undefined {
   return subPath === undefined ? undefined : { subPath, version: Number(version), sha256 };
 }
 
+/** The directory of a claim that has the copies of large read-only directories and files. */
+export const followedRoot = "followed";
+
+/** The copy of such a directory that a {@link placeText} names, if any. */
+export function followedAt(text = ""): { readonly claim: string; readonly subPath: string } | undefined {
+  const [, claim, subPath] = new RegExp(`^claim ([^/]+)/(${followedRoot}/[\\w-]+/current)$`).exec(text) ?? [];
+  return claim === undefined || subPath === undefined ? undefined : { claim, subPath };
+}
+
 /** Whether a {@link placeText} is of files that follow the local ones. */
-export const followsLocal = (text: string | undefined): boolean => text === "shipped" || copyAt(text) !== undefined;
+export const followsLocal = (text: string | undefined): boolean =>
+  text === "shipped" || copyAt(text) !== undefined || followedAt(text) !== undefined;

@@ -3,12 +3,12 @@ import type { KubernetesObject } from "@revoada/workload/objects";
 import type { Context } from "../context.ts";
 import type { Service } from "../project.ts";
 import { volumeKey } from "../settings.ts";
-import type { ClaimConversion, DataImport } from "../types.ts";
+import type { ClaimConversion, DataImport, FollowedPath } from "../types.ts";
 import { claimsFor } from "./claims.ts";
 import { dataPlace } from "./data-places.ts";
 import { isLasting, isWithin, type Mount } from "./mounts.ts";
 import { assignNodes, servicesBesideData } from "./nodes.ts";
-import { claimOf, followsLocal, imageVolumesPathOf, mainClaim, type PlacedMount, placeText } from "./place.ts";
+import { followsLocal, imageVolumesPathOf, mainClaim, type PlacedMount, placeText } from "./place.ts";
 import { RelativeBinds } from "./relative-binds.ts";
 import { copyWritableFiles } from "./writable-files.ts";
 
@@ -18,6 +18,7 @@ export interface Storage {
   readonly nodes: ReadonlyMap<Service, string>;
   readonly objects: readonly KubernetesObject[];
   readonly imports: readonly DataImport[];
+  readonly followed: readonly FollowedPath[];
   readonly conversions: readonly ClaimConversion[];
 }
 
@@ -50,16 +51,6 @@ function refuseRenames({ record, report }: Context, mounts: readonly PlacedMount
       `is no longer mounted, and its data in ${text} would not follow to the new volume ${added.volume}. Undo the change, or pass --abandon ${volume} to leave the data there`,
     );
   }
-}
-
-/** An app that moves from Docker must not seem complete with its files but without its database. */
-function warnOfDockersVolumes({ record, report }: Context, mounts: readonly PlacedMount[]): void {
-  for (const mount of mounts)
-    if (mount.kind === "named" && claimOf(mount) === mainClaim && !record.places.has(mount.volume))
-      report.warn(
-        `volume ${mount.volume}`,
-        "starts anew. If Docker has data in it, copy that into the project's directory, and mount it by its relative path",
-      );
 }
 
 function recordPlaces({ record, report }: Context, { mounts, nodes }: Storage): void {
@@ -99,15 +90,15 @@ export function planStorage(context: Context, unplaced: readonly Mount[]): Stora
   forgetPlaces(context);
   const binds = new RelativeBinds(context, unplaced);
   const placed = unplaced.map((mount): PlacedMount => {
-    if (mount.kind === "relative") return { ...mount, place: binds.placeOf(mount) };
+    if (mount.kind === "relative") return binds.placed(mount);
     return { ...mount, place: isLasting(mount) ? dataPlace(context, mount) : undefined };
   });
   refuseRenames(context, placed);
-  if (binds.imports.length > 0) warnOfDockersVolumes(context, placed);
   const besideData = servicesBesideData(context, placed);
   const { mounts, imports } = copyWritableFiles(context, placed, besideData, earlierPlaces);
   const nodes = assignNodes(context, mounts, besideData);
-  const storage = { mounts, besideData, nodes, ...claimsFor(context, mounts), imports: [...binds.imports, ...imports] };
+  const data = { imports: [...binds.imports, ...imports], followed: binds.followed };
+  const storage = { mounts, besideData, nodes, ...claimsFor(context, mounts), ...data };
   recordPlaces(context, storage);
   recordImageVolumes(context, storage);
   return storage;

@@ -65,6 +65,7 @@ export const composeCommands: readonly CommandSpec[] = [
         summary: "let a volume change its place without its data; repeatable",
         repeatable: true,
       },
+      { name: "from", value: "DIR", summary: "take the data of new volumes from this export", completes: "directory" },
       {
         name: "pull",
         value: "POLICY",

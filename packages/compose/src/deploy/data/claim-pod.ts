@@ -3,11 +3,12 @@ import { posix } from "node:path";
 import { unlessCode } from "@revoada/fabric/unstable/failures";
 import type { Pod } from "@revoada/workload/objects";
 import { stateOfPod } from "@revoada/workload/unstable/programs";
-import { helperPod, removeHelper, startHelper, volumesOf } from "../helper-pods.ts";
+import { helperPod, removeHelper, startHelper, usersOf, volumesOf } from "../helper-pods.ts";
 import { type Failure, runScript } from "../pod-script.ts";
 import type { ProjectApi } from "../project-api.ts";
 import { isRunning } from "../service-state.ts";
 import { containersIn, type Workload } from "../workloads.ts";
+import { type Pulls, pullsOf } from "./transfer-notes.ts";
 
 /** For projects whose own images have no shell or tar. */
 const fallbackImage = "docker.io/library/busybox:1.37";
@@ -67,4 +68,41 @@ export async function startClaimPod(api: ProjectApi, { purpose, users, failure }
     }
   }
   throw failure(`neither its services' images nor ${fallbackImage} can run sh and tar`);
+}
+
+/** Stands in for the users of a claim that no workload mounts. Its resources make the helper ask for some, which a quota may demand. */
+function standIn(claimName: string, { images, secrets }: Pulls): Workload {
+  const containers = images.map((image) => ({ name: "", image, resources: {} }));
+  const volumes = [{ name: "claim", persistentVolumeClaim: { claimName } }];
+  const template = { spec: { containers, volumes, imagePullSecrets: secrets.map((name) => ({ name })) } };
+  return { apiVersion: "batch/v1", kind: "Job", metadata: { name: claimName }, spec: { template } };
+}
+
+/** Starts one such pod for each claim that is asked for, and removes them all at the end. */
+export class ClaimPods implements AsyncDisposable {
+  readonly #api: ProjectApi;
+  readonly #purpose: string;
+  readonly #workloads: readonly Workload[];
+  readonly #pulls: Pulls;
+  readonly #pods = new Map<string, Pod>();
+
+  /** `pulls` are for a claim that none of the workloads mounts. */
+  constructor(api: ProjectApi, purpose: string, workloads: readonly Workload[], pulls: Pulls = pullsOf(workloads)) {
+    this.#api = api;
+    this.#purpose = purpose;
+    this.#workloads = workloads;
+    this.#pulls = pulls;
+  }
+
+  async on(claim: string, failure: Failure): Promise<Pod> {
+    const found = usersOf(claim, this.#workloads);
+    const users = found.length > 0 ? found : [standIn(claim, this.#pulls)];
+    const pod = this.#pods.get(claim) ?? (await startClaimPod(this.#api, { purpose: this.#purpose, users, failure }));
+    this.#pods.set(claim, pod);
+    return pod;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    for (const pod of this.#pods.values()) await removeHelper(this.#api, pod);
+  }
 }

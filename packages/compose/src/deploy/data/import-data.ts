@@ -1,26 +1,28 @@
 /** Copies local data into its claim. It is unpacked aside and renamed into place, so a service never sees a part of it. */
-import { basename } from "node:path";
+import { createReadStream } from "node:fs";
+import { basename, posix } from "node:path";
 import { formatBytes } from "@revoada/fabric/unstable/commands";
 import { ignore } from "@revoada/fabric/unstable/failures";
 import type { Pod } from "@revoada/workload/objects";
 import { note, warn, withProgress } from "../caller.ts";
-import { removeHelper, usersOf } from "../helper-pods.ts";
 import { importFailure, type LocalData, measure } from "../local/local-data.ts";
 import { archiveOf } from "../local/tar.ts";
 import { runScript } from "../pod-script.ts";
 import type { ProjectApi } from "../project-api.ts";
 import type { Workload } from "../workloads.ts";
-import { pathInPod, startClaimPod } from "./claim-pod.ts";
+import { ClaimPods, pathInPod } from "./claim-pod.ts";
 
-/** Each gets the volume's place, a directory to unpack in, and the name of the archive's top entry. */
+/** Each gets the volume's place, a directory to unpack in, and where the volume is after that. */
 const scripts = {
   clear: 'rm -rf "${2%/*}"',
   inspect: 'if [ -d "$1" ]; then ls -A "$1"; elif [ -e "$1" ]; then echo file; fi',
   digest: '[ ! -f "$1" ] || sha256sum <"$1"',
   // cat takes the padding after the archive's end.
   unpack: 'mkdir -p "$2"; tar -xpf - -C "$2"; cat >/dev/null; sync -f "$2" || sync',
+  // The user's archive may have names of owners, which mean other numbers in this image.
+  unpackGiven: 'mkdir -p "$2"; tar --numeric-owner -xpf - -C "$2"; cat >/dev/null; ls -d "$3"; sync -f "$2" || sync',
   // rmdir fails if anything has been written there meanwhile. Later volumes inherit the mode of the parents.
-  commit: '[ ! -e "$1" ] || rmdir "$1"; umask 0; mkdir -p "${1%/*}"; mv "$2/$3" "$1"; sync -f "$1" || sync',
+  commit: '[ ! -e "$1" ] || rmdir "$1"; umask 0; mkdir -p "${1%/*}"; mv "$3" "$1"; sync -f "$1" || sync',
 };
 
 interface Transfer {
@@ -34,16 +36,10 @@ function run(api: ProjectApi, { data, pod, id }: Transfer, name: keyof typeof sc
   const { volume, claim, source } = data;
   const failure = (why: string) => importFailure(data, why);
   const staging = pathInPod(claim, `.revoada-import/${pod.metadata.name}-${id}`);
-  const words = [pathInPod(claim, data.subPath), staging, basename(source)];
-  const input =
-    name === "unpack" ? withProgress(caller, volume, data.bytes, archiveOf(caller, source, failure)) : undefined;
+  const words = [pathInPod(claim, data.subPath), staging, posix.join(staging, data.archiveEntry ?? basename(source))];
+  const archive = () => (name === "unpack" ? archiveOf(caller, source, failure) : createReadStream(source));
+  const input = name.startsWith("unpack") ? withProgress(caller, volume, data.bytes, archive()) : undefined;
   return runScript(api, { pod, script: scripts[name], words, input, failure });
-}
-
-function startReceiver(api: ProjectApi, data: LocalData, workloads: readonly Workload[]): Promise<Pod> {
-  const remedy = data.isCopy ? ". If the app only reads the file, mount it with :ro" : "";
-  const failure = (why: string) => importFailure(data, why + remedy);
-  return startClaimPod(api, { purpose: "import", users: usersOf(data.claim, workloads), failure });
 }
 
 /** A local edit must not hide what the app has written to the earlier copy. */
@@ -61,14 +57,14 @@ async function stage(api: ProjectApi, transfers: readonly Transfer[]): Promise<r
   const staged: Transfer[] = [];
   for (const transfer of transfers) await run(api, transfer, "clear");
   for (const transfer of transfers) {
-    const { volume, bytes, isCopy } = transfer.data;
+    const { volume, bytes, isCopy, origin, archiveEntry } = transfer.data;
     await checkReplaced(api, transfer);
     if ((await run(api, transfer, "inspect")) !== "") {
       if (!isCopy) warn(api.caller, `${volume} is not imported: the cluster has data for it, which may be newer`);
       continue;
     }
-    note(api.caller, `${volume}: importing ${formatBytes(bytes)}`);
-    await run(api, transfer, "unpack");
+    note(api.caller, `${volume}: importing ${formatBytes(bytes)}${origin === undefined ? "" : ` from ${origin}`}`);
+    await run(api, transfer, archiveEntry === undefined ? "unpack" : "unpackGiven");
     staged.push(transfer);
   }
   for (const { data } of staged) {
@@ -89,25 +85,21 @@ export async function importData(
   imports: readonly LocalData[],
   workloads: readonly Workload[],
 ): Promise<void> {
-  const pods = new Map<string, Pod>();
+  await using pods = new ClaimPods(api, "import", workloads);
   const transfers: Transfer[] = [];
   try {
     for (const [id, data] of imports.entries()) {
-      const pod = pods.get(data.claim) ?? (await startReceiver(api, data, workloads));
-      pods.set(data.claim, pod);
-      transfers.push({ data, pod, id });
+      const remedy = data.isCopy ? ". If the app only reads the file, mount it with :ro" : "";
+      transfers.push({ data, pod: await pods.on(data.claim, (why) => importFailure(data, why + remedy)), id });
     }
     for (const transfer of await stage(api, transfers)) {
       await run(api.uninterrupted(), transfer, "commit");
-      const { volume, isCopy } = transfer.data;
-      note(
-        api.caller,
-        `${volume}: ${isCopy ? "the app has a writable copy" : "imported. The local copy is no longer used"}`,
-      );
+      const { volume, isCopy, origin } = transfer.data;
+      const result = `imported. ${origin === undefined ? "The local copy" : "The original"} is no longer used`;
+      note(api.caller, `${volume}: ${isCopy ? "the app has a writable copy" : result}`);
     }
   } finally {
     const last = api.uninterrupted();
     for (const transfer of transfers) await run(last, transfer, "clear").catch(ignore("the next import clears it"));
-    for (const pod of pods.values()) await removeHelper(api, pod);
   }
 }

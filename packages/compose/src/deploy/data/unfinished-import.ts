@@ -2,10 +2,12 @@
 import { hostname } from "node:os";
 import type { ConfigMap } from "@revoada/workload/objects";
 import { projectLabel } from "../../names.ts";
-import type { ComposeProject } from "../../types.ts";
+import { parseTexts } from "../../record.ts";
+import type { ClaimedVolume, ComposeProject } from "../../types.ts";
 import type { LocalData } from "../local/local-data.ts";
 import type { ProjectApi } from "../project-api.ts";
 import { refusal } from "../refusal.ts";
+import { anonymousVolume, awaitsData, ignoringFlags } from "./source.ts";
 
 export const importMarkName = "revoada-compose-import";
 
@@ -14,22 +16,39 @@ const volumesWithData = (imports: readonly LocalData[]): readonly string[] =>
   imports.filter(({ bytes, isCopy }) => bytes > 0 && !isCopy).map(({ volume }) => volume);
 
 /** Runs `work`, and leaves a mark in the cluster unless it succeeds. */
-export async function markedAsImport(
+export async function markedAsImport<T>(
   api: ProjectApi,
   project: ComposeProject,
   imports: readonly LocalData[],
-  work: () => Promise<void>,
-): Promise<void> {
+  work: () => Promise<T>,
+): Promise<T> {
   const volumes = volumesWithData(imports).join("\n");
+  const origins = JSON.stringify(Object.fromEntries(imports.map(({ volume, origin }) => [volume, origin])));
   const mark: ConfigMap = {
     apiVersion: "v1",
     kind: "ConfigMap",
     metadata: { name: importMarkName, labels: { [projectLabel]: api.namespace } },
-    data: { source: sourceOf(project), volumes },
+    data: { source: sourceOf(project), volumes, origins },
   };
   if (volumes !== "") await api.apply(mark);
-  await work();
+  const result = await work();
   await api.uninterrupted().delete(mark);
+  return result;
+}
+
+/** The flag that named the data is not kept until the import has finished, so the next `up` may lack it. */
+function checkOrigins(
+  origins: string | undefined,
+  imports: readonly LocalData[],
+  volumes: readonly ClaimedVolume[],
+): void {
+  for (const [name, origin] of parseTexts(origins)) {
+    const volume = anonymousVolume(volumes, name);
+    if (volume === undefined || !awaitsData(volume) || imports.some((one) => one.volume === name && one.origin))
+      continue;
+    const remedy = `Repeat that command. To do without that data, add: ${ignoringFlags([volume])}`;
+    throw refusal(`the import of ${name} from ${origin} has not finished. ${remedy}`);
+  }
 }
 
 /** Rejects with `COMPOSE_REFUSED` if another checkout has begun to import a volume that this one lacks. */
@@ -37,8 +56,10 @@ export async function checkUnfinishedImport(
   api: ProjectApi,
   project: ComposeProject,
   imports: readonly LocalData[],
+  claimed: readonly ClaimedVolume[],
 ): Promise<void> {
-  const { source, volumes = "" } = (await api.get<ConfigMap>("ConfigMap", importMarkName))?.data ?? {};
+  const { source, volumes = "", origins } = (await api.get<ConfigMap>("ConfigMap", importMarkName))?.data ?? {};
+  checkOrigins(origins, imports, claimed);
   if (source === undefined || source === sourceOf(project)) return;
   const lacking = volumes.split("\n").filter((volume) => !volumesWithData(imports).includes(volume));
   const remedy = `Repeat up there. To do without that data, run: kubectl -n ${api.namespace} delete configmap ${importMarkName}`;

@@ -3,10 +3,12 @@ import type { ComposeProject } from "../../types.ts";
 /** What the deployer reads of Compose's output. */
 interface Config {
   readonly name: string;
+  readonly volumes?: Readonly<Record<string, { readonly name?: string }>>;
   readonly services?: Readonly<Record<string, ServiceConfig>>;
 }
 
 interface ServiceConfig {
+  readonly image?: string;
   readonly healthcheck?: HealthCheck;
   readonly depends_on?: Readonly<Record<string, unknown>>;
   readonly network_mode?: string;

@@ -2,11 +2,11 @@
 import { createHash } from "node:crypto";
 import { access, constants, lstat, readdir, realpath } from "node:fs/promises";
 import { FabricError } from "@revoada/fabric";
-import { runProgram } from "@revoada/fabric/unstable/commands";
 import { messageOf } from "@revoada/fabric/util";
 import type { DataImport } from "../../types.ts";
 import type { Caller } from "../caller.ts";
 import { refusal } from "../refusal.ts";
+import { requireTar } from "./tar.ts";
 
 /** An import whose `source` is no link, and is readable throughout. */
 export interface LocalData extends DataImport {
@@ -15,7 +15,7 @@ export interface LocalData extends DataImport {
   readonly fingerprint: string;
 }
 
-export function importFailure({ volume }: DataImport, why: string): FabricError {
+export function importFailure({ volume }: Pick<DataImport, "volume">, why: string): FabricError {
   return new FabricError("COMPOSE_IMPORT_FAILED", `cannot import ${volume}: ${why.trim()}`);
 }
 
@@ -41,14 +41,14 @@ export async function measure(root: string, signal: AbortSignal): Promise<Pick<L
 /** Rejects with `COMPOSE_REFUSED` if the data could not be sent. */
 export async function inspectData(caller: Caller, wanted: DataImport): Promise<LocalData> {
   const { volume } = wanted;
-  if ((await runProgram(["tar", "--version"], caller, { timeoutMs: 30_000 })) === undefined)
-    throw refusal(`importing ${volume} needs the program tar, which is not installed`);
+  await requireTar(caller, volume);
   try {
     const source = await realpath(wanted.source);
     return { ...wanted, source, ...(await measure(source, caller.signal)) };
   } catch (error) {
     caller.signal.throwIfAborted();
-    const remedy = `Run this as a user who can, such as with sudo -E. To start without it, add: --volume ${volume}:content=empty`;
-    throw refusal(`cannot read the data in ${volume}: ${messageOf(error)}. ${remedy}`);
+    const without = wanted.origin === undefined ? `. To start without it, add: --volume ${volume}:content=empty` : "";
+    const remedy = `Run this as a user who can, such as with sudo -E${without}`;
+    throw refusal(`cannot read the data in ${wanted.origin ?? volume}: ${messageOf(error)}. ${remedy}`);
   }
 }

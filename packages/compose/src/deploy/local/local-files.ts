@@ -41,12 +41,14 @@ async function readDirectory(root: string): Promise<ReadonlyMap<string, LocalFil
 
 /** A dangling link is not `missing`: it may lead to data on a disk that is not mounted. */
 export async function readLocalPath(path: string): Promise<LocalPath> {
+  let isFile = false;
   try {
     if ((await lstat(path).catch(unlessMissing)) === undefined) return { type: "missing" };
     const stats = await stat(path);
+    isFile = stats.isFile();
     if (stats.isDirectory()) return { type: "directory", files: await readDirectory(path) };
     return { type: "file", ...(await readOne(path, stats)) };
   } catch (error) {
-    return { type: "unread", reason: messageOf(error) };
+    return { type: "unread", reason: messageOf(error), isFile };
   }
 }

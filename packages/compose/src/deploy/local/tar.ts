@@ -3,21 +3,38 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { basename, dirname } from "node:path";
 import { text } from "node:stream/consumers";
+import { runProgram } from "@revoada/fabric/unstable/commands";
 import { messageOf } from "@revoada/fabric/util";
 import type { Caller } from "../caller.ts";
 import type { Failure } from "../pod-script.ts";
+import { refusal } from "../refusal.ts";
 
-/** An archive whose only top entry has the base name of `path`. Throws at its end if anything was left out. */
+/** Rejects with `COMPOSE_REFUSED` if it is not installed. */
+export async function requireTar(caller: Caller, volume: string): Promise<void> {
+  if ((await runProgram(["tar", "--version"], caller, { timeoutMs: 30_000 })) === undefined)
+    throw refusal(`copying ${volume} needs the program tar, which is not installed`);
+}
+
+/**
+ * An archive whose only top entry has the base name of `path`. Throws at its end if anything was left out. With `only`, it
+ * has just these entries: an empty path for the top one, and others such as `/sub/file`.
+ */
 export async function* archiveOf(
   { environment, signal }: Caller,
   path: string,
   failure: Failure,
+  only?: readonly Buffer[],
 ): AsyncGenerator<Buffer> {
+  const top = `./${basename(path)}`;
+  const selection = only === undefined ? [top] : ["--no-recursion", "--null", "-T", "-"];
   // Without names in the archive, the image's own users cannot change the owners.
-  const words = ["-c", "-f", "-", "--numeric-owner", "-C", dirname(path), `./${basename(path)}`];
+  const words = ["-c", "-f", "-", "--numeric-owner", "-C", dirname(path), ...selection];
   // TAR_OPTIONS could exclude files, and macOS would add its own.
   const env = { PATH: environment["PATH"], COPYFILE_DISABLE: "1" };
-  const tar = spawn("tar", words, { env, signal, stdio: ["ignore", "pipe", "pipe"] });
+  const tar = spawn("tar", words, { env, signal, stdio: "pipe" });
+  const names = (only ?? []).flatMap((entry) => [Buffer.from(top), entry, Buffer.of(0)]);
+  // Its exit code says why it has stopped reading.
+  tar.stdin.on("error", () => undefined).end(Buffer.concat(names));
   const complaint = Promise.all([text(tar.stderr), once(tar, "close")]).then(([errors]) => errors, messageOf);
   try {
     yield* tar.stdout;

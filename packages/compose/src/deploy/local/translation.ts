@@ -9,7 +9,10 @@ export async function translateProject(
   caller: Caller,
   program: ComposeProgram,
   project: ComposeProject,
-  { flags = {}, ...facts }: Pick<TranslateOptions, "cluster" | "untouched"> & { readonly flags?: Flags | undefined },
+  {
+    flags = {},
+    ...facts
+  }: Pick<TranslateOptions, "cluster" | "untouched" | "provided"> & { readonly flags?: Flags | undefined },
 ): Promise<Translation> {
   const needs = needsOf(project);
   const files = new Map<string, LocalPath>();

@@ -1,5 +1,8 @@
 /** What a deployment will do, for people. */
 import { formatBytes } from "@revoada/fabric/unstable/commands";
+import { droppedCopies } from "../followed/update.ts";
+import { describeFollowed } from "../followed/versions.ts";
+import { isRecordObject } from "../removal.ts";
 import { isWorkload, serviceOf } from "../workloads.ts";
 import type { Step } from "./plan.ts";
 import { obsoleteOf, type Survey } from "./survey.ts";
@@ -24,9 +27,16 @@ export function changesOf(found: Survey, steps: readonly Step[] | undefined): re
   const all = steps ?? workloads.map((workload) => ({ workload, live: undefined, isChanged: true }));
   const gone = obsoleteOf(found);
   return [
-    ...imports.flatMap(({ volume, bytes, isCopy }) =>
-      isCopy ? [] : { subject: `volume ${volume}`, action: `import ${formatBytes(bytes)}` },
+    ...imports.flatMap(({ volume, bytes, isCopy, origin }) =>
+      isCopy
+        ? []
+        : { subject: `volume ${volume}`, action: `import ${formatBytes(bytes)}${origin ? ` from ${origin}` : ""}` },
     ),
+    ...found.followed.map((one) => ({ subject: `volume ${one.volume}`, action: describeFollowed(one) })),
+    ...droppedCopies(found.record, translation.objects.find(isRecordObject)).map(({ volume }) => ({
+      subject: `volume ${volume}`,
+      action: "delete its read-only copy",
+    })),
     ...gone.map(({ workload }) => ({ subject: `service ${serviceOf(workload)}`, action: "remove" })),
     ...all.map((step) => ({ subject: `service ${serviceOf(step.workload)}`, action: actionOf(step) })),
   ];

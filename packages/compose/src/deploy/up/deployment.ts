@@ -3,12 +3,13 @@ import { serviceLabelValue } from "../../names.ts";
 import type { ComposeProject } from "../../types.ts";
 import { warn } from "../caller.ts";
 import { unconverted } from "../data/claims.ts";
+import { droppedCopies, restartOutdated, tidyFollowed } from "../followed/update.ts";
 import type { ComposeProgram } from "../local/compose-program.ts";
 import { configOf } from "../local/config.ts";
 import { apiOf, type ProjectTarget } from "../project-api.ts";
 import { asPublished } from "../reach/client-address.ts";
 import { awaitOutcome, type DeployOutcome } from "../reach/outcome.ts";
-import { prune } from "../removal.ts";
+import { isRecordObject, prune } from "../removal.ts";
 import { type Change, changesOf } from "./changes.ts";
 import { install } from "./install.ts";
 import { networkChangesOf } from "./network-changes.ts";
@@ -65,9 +66,21 @@ export async function planDeployment(
     changes: [...(await networkChangesOf(api, translation)), ...changesOf(found, planned && withFollowers(planned))],
     async deploy() {
       const steps = await prepare(api, found, planned, options);
-      await install(api, { ...found, translation: await asPublished(api, translation) }, steps);
+      const update = await install(api, { ...found, translation: await asPublished(api, translation) }, steps);
+      await restartOutdated(
+        api,
+        update,
+        steps.flatMap(({ workload, isChanged }) => (isChanged ? [] : workload)),
+      );
       await rollOut(api, steps, { timeoutMs, unhealthyMs: unhealthyAfter(found.project) });
       await prune(api, translation.objects, (object) => belongsTo(found.untouched, object));
+      const dropped = droppedCopies(found.record, translation.objects.find(isRecordObject));
+      await tidyFollowed(
+        api,
+        update,
+        dropped,
+        steps.map(({ workload }) => workload),
+      );
       const outcome = await awaitOutcome(api, translation, nodes, {
         gaps,
         timeoutMs,

@@ -1,7 +1,9 @@
 import { controllerOf, type Pod } from "@revoada/workload/objects";
 import { importData } from "../data/import-data.ts";
 import { withOrigin } from "../data/origin.ts";
+import { withTransferNotes } from "../data/transfer-notes.ts";
 import { markedAsImport } from "../data/unfinished-import.ts";
+import { type FollowedUpdate, updateFollowed } from "../followed/update.ts";
 import type { ProjectApi } from "../project-api.ts";
 import { awaitStopped, isRecordObject, stopServices } from "../removal.ts";
 import { stateOfService } from "../service-state.ts";
@@ -10,13 +12,19 @@ import { type Step, supportingObjects } from "./plan.ts";
 import { obsoleteOf, type Survey } from "./survey.ts";
 
 /** Everything that the new containers need. The record follows the imports, because it says that they are done. */
-export async function install(api: ProjectApi, found: Survey, steps: readonly Step[]): Promise<void> {
+export async function install(api: ProjectApi, found: Survey, steps: readonly Step[]): Promise<FollowedUpdate> {
   const { project, translation, imports } = found;
   const objects = supportingObjects(translation);
   const workloads = steps.map(({ workload }) => workload);
-  await markedAsImport(api, project, imports, async () => {
+  const hasImported = imports.some(({ isCopy }) => !isCopy);
+  const update = await markedAsImport(api, project, imports, async () => {
     await importData(api, imports, workloads);
-    for (const record of objects.filter(isRecordObject)) await api.uninterrupted().apply(withOrigin(record, project));
+    const result = await updateFollowed(api, found.followed, workloads);
+    for (const record of objects.filter(isRecordObject))
+      await api
+        .uninterrupted()
+        .apply(withTransferNotes(withOrigin(record, project), found.record, workloads, hasImported));
+    return result;
   });
   // A renamed service must not run twice on its data. A completed Job stays for now, because old pods need it to restart.
   const isCompleted = (one: Running): boolean => isJob(one.workload) && stateOfService(one).phase === "ready";
@@ -27,6 +35,7 @@ export async function install(api: ProjectApi, found: Survey, steps: readonly St
   await awaitStopped(api, await ownerlessPods(api));
   for (const object of objects)
     if (object.kind !== "PersistentVolumeClaim" && !isRecordObject(object)) await api.apply(object);
+  return update;
 }
 
 /** The pods whose workloads an interrupted command has deleted. */

@@ -7,6 +7,8 @@ export interface DeployOptions {
   readonly services?: readonly string[] | undefined;
   /** Leaves the dependencies of `services` alone too. */
   readonly noDeps?: boolean | undefined;
+  /** The directory of an export, whose data new volumes get instead of Docker's and the local data. */
+  readonly from?: string | undefined;
   /** `always` updates the services whose tags have moved. */
   readonly pull?: "missing" | "always" | undefined;
   /** `always` restarts unchanged services too. */

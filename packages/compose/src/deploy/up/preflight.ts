@@ -112,7 +112,7 @@ export async function missingClasses(
   return missing;
 }
 
-export function checkRoom(translation: Translation, imports: readonly LocalData[]): void {
+export function checkRoom(translation: Translation, imports: readonly Pick<LocalData, "claim" | "bytes">[]): void {
   for (const { metadata, spec } of claimsIn(translation).filter((claim) => !isLocal(claim))) {
     const size = spec?.resources?.requests?.["storage"];
     if (size === undefined) continue;

@@ -4,9 +4,11 @@ import type { KubernetesObject, Node } from "@revoada/workload/objects";
 import { recordName } from "../../names.ts";
 import type { ComposeProject, Translation } from "../../types.ts";
 import { checkOrigin } from "../data/origin.ts";
+import { openSource, planImports } from "../data/planned-imports.ts";
 import { checkUnfinishedImport } from "../data/unfinished-import.ts";
+import { type Followed, inspectFollowed, withVersions } from "../followed/versions.ts";
 import type { ComposeProgram } from "../local/compose-program.ts";
-import { inspectData, type LocalData } from "../local/local-data.ts";
+import type { LocalData } from "../local/local-data.ts";
 import { translateProject } from "../local/translation.ts";
 import { keyOf, type ProjectApi, unlessForbidden } from "../project-api.ts";
 import { checkHosts } from "../reach/addresses.ts";
@@ -29,6 +31,9 @@ export interface Survey {
   readonly nodes: readonly Node[];
   readonly classes: readonly KubernetesObject[];
   readonly imports: readonly LocalData[];
+  readonly followed: readonly Followed[];
+  /** That of the last `up`. */
+  readonly record: KubernetesObject | undefined;
 }
 
 /** The only node, or the one on this machine. */
@@ -64,15 +69,30 @@ export async function survey(
     checkOrigin(record, given, "Choose a name with -p. To replace that app and use its data, add --remove-orphans");
   const { project, untouched } = await select(program, given, running, options);
   const facts = { record, claims, defaultNode: nodes && defaultNode(nodes) };
-  const whole = await translateProject(api.caller, program, project, { flags, cluster: facts, untouched });
-  const translation = await withoutUntouched(api, whole, untouched, running);
+  const source = await openSource(api.caller, project, { record, claims, running }, options.from);
+  const { provided } = source;
+  const whole = await translateProject(api.caller, program, project, { flags, cluster: facts, untouched, provided });
+  const selected = await withoutUntouched(api, whole, untouched, running);
+  const followed = await inspectFollowed(api.caller, selected, running);
+  const translation = withVersions(selected, followed);
   if (nodes !== undefined) checkNodes(api, translation, nodes);
   if (!removesOrphans) checkSameApp(translation, running);
   await checkHosts(api, translation);
   await checkLoopbackPorts(api, translation, running);
   const classes = await missingClasses(api, translation, claims);
-  const imports = await Promise.all(translation.imports.map((one) => inspectData(api.caller, one)));
-  await checkUnfinishedImport(api, project, imports);
-  checkRoom(translation, imports);
-  return { project, translation, untouched, hasNamespace, running, nodes: nodes ?? [], classes, imports };
+  const imports = await planImports(api.caller, source, translation);
+  await checkUnfinishedImport(api, project, imports, translation.volumes);
+  checkRoom(translation, [...imports, ...followed]);
+  return {
+    project,
+    translation,
+    untouched,
+    hasNamespace,
+    running,
+    nodes: nodes ?? [],
+    classes,
+    imports,
+    followed,
+    record,
+  };
 }

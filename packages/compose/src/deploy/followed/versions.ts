@@ -1,0 +1,69 @@
+/** Gives each followed path a version. It is in the templates of its services, so an edit restarts them, as with shipped files. */
+import { posix } from "node:path";
+import { formatBytes } from "@revoada/fabric/unstable/commands";
+import { messageOf } from "@revoada/fabric/util";
+import type { PodSpec } from "@revoada/workload/objects";
+import { digest } from "../../names.ts";
+import type { FollowedPath, Translation } from "../../types.ts";
+import type { Caller } from "../caller.ts";
+import { requireTar } from "../local/tar.ts";
+import { refusal } from "../refusal.ts";
+import { annotationOf, isWorkload, type Running, withTemplate } from "../workloads.ts";
+import { type LocalTree, readTree } from "./local-tree.ts";
+
+/** A followed path, as this `up` has found it. */
+export interface Followed extends FollowedPath {
+  /** Undefined if this checkout lacks it. */
+  readonly tree: LocalTree | undefined;
+  readonly bytes: number;
+  readonly version: string | undefined;
+  /** The version of the services in the cluster. */
+  readonly liveVersion: string | undefined;
+}
+
+/** The directory in the claim that has its versions. */
+export const homeOf = ({ subPath }: FollowedPath): string => posix.dirname(subPath);
+
+const annotationFor = (path: FollowedPath): string => `followed.compose.revoada.dev/${posix.basename(homeOf(path))}`;
+
+export function mountsPath({ containers }: PodSpec, path: string): boolean {
+  return containers.some(({ volumeMounts = [] }) => volumeMounts.some(({ subPath }) => subPath === path));
+}
+
+async function inspect(caller: Caller, path: FollowedPath, running: readonly Running[]): Promise<Followed> {
+  const liveVersion = running.map(({ workload }) => annotationOf(workload, annotationFor(path))).find(Boolean);
+  if (path.isAbsent) return { ...path, tree: undefined, bytes: 0, version: liveVersion, liveVersion };
+  await requireTar(caller, path.volume);
+  const tree = await readTree(path.source, caller.signal).catch((error: unknown) => {
+    caller.signal.throwIfAborted();
+    throw refusal(`cannot read ${path.volume}: ${messageOf(error)}. Run this as a user who can, such as with sudo -E`);
+  });
+  const version = digest([tree.entries.map(({ key }) => key), path.mountPoints], 20);
+  return { ...path, tree, bytes: tree.bytes, version, liveVersion };
+}
+
+/** Those that the translation's workloads mount. Rejects with `COMPOSE_REFUSED` if one could not be sent. */
+export function inspectFollowed(
+  caller: Caller,
+  { followed, objects }: Translation,
+  running: readonly Running[],
+): Promise<readonly Followed[]> {
+  const specs = objects.filter(isWorkload).map(({ spec }) => spec.template.spec);
+  const used = followed.filter(({ subPath }) => specs.some((spec) => mountsPath(spec, subPath)));
+  return Promise.all(used.map((path) => inspect(caller, path, running)));
+}
+
+export function withVersions(translation: Translation, followed: readonly Followed[]): Translation {
+  const objects = translation.objects.map((object) => {
+    if (!isWorkload(object)) return object;
+    const own = followed.filter(({ subPath }) => mountsPath(object.spec.template.spec, subPath));
+    const annotations = own.flatMap((one) => (one.version === undefined ? [] : [[annotationFor(one), one.version]]));
+    return withTemplate(object, {}, Object.fromEntries(annotations));
+  });
+  return { ...translation, objects };
+}
+
+/** For a dry run. */
+export function describeFollowed({ version, liveVersion, bytes }: Followed): string {
+  return version === liveVersion ? "keep" : `update, of ${formatBytes(bytes)}`;
+}
