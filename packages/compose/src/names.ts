@@ -33,6 +33,11 @@ export function objectName(name: string, maxLength = 45): string {
   return `${plain.slice(0, maxLength - 7).replace(/-$/, "") || "x"}-${digest(name, 6)}`;
 }
 
+/** The Secret of a host's automatic certificate, in any project. */
+export function certificateName(host: string): string {
+  return objectName(`tls-${host}`, 63);
+}
+
 /** The namespace of the project with this name. */
 export function namespaceOf(project: string): string {
   return isDomain(project) && !project.includes(".") ? project : objectName(project, 63);

@@ -35,7 +35,7 @@ export class Commands {
       throw new HttpsError("HTTPS_NO_MASTER", "no master can order certificates; upgrade one first");
     await using lego = await LegoSession.open(host, settings, variables);
     await this.#store.enable(settings, variables, await lego.register(known));
-    await ensureMarker(host, settings);
+    await ensureMarker(host, settings, await this.#store.claims());
     return await this.retry({});
   }
 

@@ -3,6 +3,13 @@
  *
  * @packageDocumentation
  */
-export { certificatesOf, type CertificateStatus, enableCommand, enabledRef } from "./conventions.ts";
+export {
+  certificatesOf,
+  type CertificateStatus,
+  enableCommand,
+  enabledRef,
+  marksOfIssuedSecret,
+  ownerOfHost,
+} from "./conventions.ts";
 export type { HttpsReport } from "./report.ts";
 export { automaticHttps } from "./service.ts";

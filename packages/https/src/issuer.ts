@@ -72,7 +72,7 @@ export class Issuer {
       const due = nextDue(planned);
       if (due !== undefined) this.#attempt = this.#try(due, survey);
     }
-    await ensureMarker(host, settings, fence);
+    await ensureMarker(host, settings, planned.claims, fence);
     await this.#publish(survey, planned);
     return nextChangeMs(planned, nowMs) - host.clock.wallMs();
   }

@@ -1,3 +1,4 @@
+import { enabledRef, ownerOfHost } from "@revoada/https";
 import { expect, test } from "vitest";
 import { Commands } from "../src/commands.ts";
 import { mapAt } from "../src/objects/values.ts";
@@ -152,10 +153,27 @@ test("a host is free once its Ingress and its Secret are gone", async () => {
   await world.delete(ingressIn("shop"));
   await world.ask("other", host);
   await world.pass();
-  expect((await world.status("other"))?.message).toContain("the Secret shop/tls");
+  expect((await world.status("other"))?.message).toMatch(/the Secret shop\/tls.*kubectl -n shop delete secret tls$/);
   await world.delete(secretIn("shop"));
   await world.pass();
   expect(await world.status("other")).toMatchObject({ state: "issued" });
+});
+
+test("a host whose Secret is moved changes its owner without an order", async () => {
+  const world = await withCertificate();
+  const marker = async () => mapAt((await world.objects.get(enabledRef))?.value, "data") as Record<string, string>;
+  await world.delete(ingressIn("shop"));
+  await world.ask("other", host);
+  await world.put(secretIn("other"), { ...(await world.secret("shop")) });
+  await world.pass();
+  expect(await world.status("other")).toMatchObject({ state: "refused" });
+  expect(ownerOfHost(await marker(), host)).toBe("shop");
+  await world.delete(secretIn("shop"));
+  await world.pass(1);
+  expect(await world.status("other")).toMatchObject({ state: "issued" });
+  expect(ownerOfHost(await marker(), host)).toBe("other");
+  expect(JSON.stringify(await marker())).not.toContain(host);
+  expect(world.orders).toHaveLength(1);
 });
 
 test("a namespace that gives a host up during the order does not get its key", async () => {

@@ -1,6 +1,6 @@
 import type { KubernetesObject } from "@revoada/workload/objects";
 import type { Context } from "../context.ts";
-import { objectName } from "../names.ts";
+import { certificateName } from "../names.ts";
 import { labelsOf, metadataOf, podOwnerOf, type Service } from "../project.ts";
 import { portsOf } from "./ports.ts";
 
@@ -79,7 +79,7 @@ function objectsOf(context: Context, service: Service, routes: readonly Route[])
     metadata: { ...metadataOf(context, service.objectName, service), annotations },
     spec: {
       // One certificate for each host, so that a host that fails does not hold up the others.
-      tls: routes.map(({ host }) => ({ hosts: [host], secretName: ownSecret ?? objectName(`tls-${host}`, 63) })),
+      tls: routes.map(({ host }) => ({ hosts: [host], secretName: ownSecret ?? certificateName(host) })),
       rules: routes.map(({ host, port }) => ({
         host,
         http: { paths: [{ path: "/", pathType: "Prefix", backend: { service: { name, port: { number: port } } } }] },

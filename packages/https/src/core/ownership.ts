@@ -4,7 +4,7 @@ import { covers, isWildcard, wildcardOf } from "./hosts.ts";
 interface Use {
   readonly host: string;
   readonly namespace: string;
-  /** Such as `the Ingress shop/web`. */
+  /** Such as `the Ingress shop/web`, for a message. */
   readonly by: string;
 }
 
@@ -28,7 +28,9 @@ export class Ownership {
     for (const claim of facts.claims) {
       if (!served.has(`${claim.namespace} ${claim.host}`) && !this.#hasKey(claim)) continue;
       this.#claims.set(claim.host, claim);
-      uses.push({ ...claim, by: `the Secret ${secretId(claim)}` });
+      // An Ingress is found first, so this is shown only once the Secret is all that is left.
+      const release = `kubectl -n ${claim.namespace} delete secret ${claim.secret}`;
+      uses.push({ ...claim, by: `the Secret ${secretId(claim)}. Its owner can release it with: ${release}` });
     }
     this.#byHost = Map.groupBy(uses, ({ host }) => host);
     this.#byWildcard = Map.groupBy(uses, ({ host }) => wildcardOf(host));

@@ -2,7 +2,7 @@
 import { randomUUID } from "node:crypto";
 import type { ObjectValue, ResourceRef } from "@revoada/fabric";
 import { isRecord } from "@revoada/fabric/util";
-import { ownName } from "../conventions.ts";
+import { managerLabel, ownName } from "../conventions.ts";
 
 function valueAt(value: unknown, path: readonly string[]): unknown {
   return path.reduce((parent, name) => (isRecord(parent) ? parent[name] : undefined), value);
@@ -41,7 +41,7 @@ export function newObject(
   nowMs: number,
   body: ObjectValue,
 ): ObjectValue {
-  const labels = { ...mapAt(body, "metadata", "labels"), "app.kubernetes.io/managed-by": ownName };
+  const labels = { ...mapAt(body, "metadata", "labels"), [managerLabel]: ownName };
   return {
     apiVersion: group === undefined ? "v1" : `${group}/v1`,
     kind,

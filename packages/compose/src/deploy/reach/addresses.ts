@@ -6,7 +6,7 @@ import { type Condition, conditionOf, type KubernetesObject, type Node } from "@
 import { publishedName } from "../../names.ts";
 import type { Translation } from "../../types.ts";
 import { note, warn } from "../caller.ts";
-import { keyOf, type ProjectApi, unlessForbidden } from "../project-api.ts";
+import { keyOf, type ProjectApi } from "../project-api.ts";
 import { refusal } from "../refusal.ts";
 
 const addressMs = 20_000;
@@ -113,23 +113,6 @@ export function describePorts({ ports }: Translation, address: string): readonly
 function schemeOf(port: number): string {
   if (port % 1000 === 443) return "https";
   return [80, 3000, 3001, 5000, 9000].includes(port) || (port >= 8000 && port < 8100) ? "http" : "tcp";
-}
-
-/** Two Ingresses with one host would take each other's visitors. */
-export async function checkHosts({ client, caller, namespace }: ProjectApi, { objects }: Translation): Promise<void> {
-  const wanted = objects.filter(({ kind }) => kind === "Ingress").flatMap(hostsOf);
-  if (wanted.length === 0) return;
-  const list = client.call<{ readonly items: Exposed[] }>("/apis/networking.k8s.io/v1/ingresses", {
-    signal: caller.signal,
-  });
-  const ingresses = (await list.catch(unlessForbidden))?.items ?? [];
-  const served = ingresses.filter(({ metadata }) => metadata.namespace === namespace).flatMap(hostsOf);
-  // The challenges of automatic HTTPS have an Ingress in kube-system.
-  for (const ingress of ingresses.filter(({ metadata }) => metadata.namespace !== "kube-system")) {
-    const host = hostsOf(ingress).find((one) => wanted.includes(one) && !served.includes(one));
-    const { metadata } = ingress;
-    if (host !== undefined) throw refusal(`${host} is served by the Ingress ${metadata.namespace}/${metadata.name}`);
-  }
 }
 
 /** False with a `tls-secret` of the user's. */

@@ -8,6 +8,7 @@ import type { ComposeProgram } from "../local/compose-program.ts";
 import { configOf } from "../local/config.ts";
 import { apiOf, type ProjectTarget } from "../project-api.ts";
 import { asPublished } from "../reach/client-address.ts";
+import { checkHosts } from "../reach/host-owners.ts";
 import { awaitOutcome, type DeployOutcome } from "../reach/outcome.ts";
 import { isRecordObject, prune } from "../removal.ts";
 import { type Change, changesOf } from "./changes.ts";
@@ -58,12 +59,17 @@ export async function planDeployment(
   const { timeoutMs = defaultTimeoutMs, skipsHostCheck: skipsVisit = false, recreate } = options;
   const found = await survey(api, program, project, options);
   const { translation, running, nodes } = found;
+  const moves = await checkHosts(api, translation);
   const gaps = await gapsOfHosts(api, translation);
   for (const gap of Object.values(gaps)) warn(api.caller, gap);
   // The API checks an object only in a namespace that exists.
   const planned = found.hasNamespace ? await plan(api, translation, running, recreate === "always") : undefined;
   return {
-    changes: [...(await networkChangesOf(api, translation)), ...changesOf(found, planned && withFollowers(planned))],
+    changes: [
+      ...(await networkChangesOf(api, translation)),
+      ...moves.map(({ host, from }) => ({ subject: `host ${host}`, action: `move from the project ${from}` })),
+      ...changesOf(found, planned && withFollowers(planned)),
+    ],
     async deploy() {
       const steps = await prepare(api, found, planned, options);
       const update = await install(api, { ...found, translation: await asPublished(api, translation) }, steps);

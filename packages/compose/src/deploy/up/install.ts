@@ -5,6 +5,7 @@ import { withTransferNotes } from "../data/transfer-notes.ts";
 import { markedAsImport } from "../data/unfinished-import.ts";
 import { type FollowedUpdate, updateFollowed } from "../followed/update.ts";
 import type { ProjectApi } from "../project-api.ts";
+import { checkHosts, moveHosts } from "../reach/host-owners.ts";
 import { awaitStopped, isRecordObject, stopServices } from "../removal.ts";
 import { stateOfService } from "../service-state.ts";
 import { isJob, type Running, serviceOf } from "../workloads.ts";
@@ -14,6 +15,8 @@ import { obsoleteOf, type Survey } from "./survey.ts";
 /** Everything that the new containers need. The record follows the imports, because it says that they are done. */
 export async function install(api: ProjectApi, found: Survey, steps: readonly Step[]): Promise<FollowedUpdate> {
   const { project, translation, imports } = found;
+  // Another project may have taken a host while the images were pulled.
+  const moves = await checkHosts(api, translation);
   const objects = supportingObjects(translation);
   const workloads = steps.map(({ workload }) => workload);
   const hasImported = imports.some(({ isCopy }) => !isCopy);
@@ -35,6 +38,7 @@ export async function install(api: ProjectApi, found: Survey, steps: readonly St
   await awaitStopped(api, await ownerlessPods(api));
   for (const object of objects)
     if (object.kind !== "PersistentVolumeClaim" && !isRecordObject(object)) await api.apply(object);
+  await moveHosts(api, moves);
   return update;
 }
 

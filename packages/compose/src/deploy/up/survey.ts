@@ -11,7 +11,6 @@ import type { ComposeProgram } from "../local/compose-program.ts";
 import type { LocalData } from "../local/local-data.ts";
 import { translateProject } from "../local/translation.ts";
 import { keyOf, type ProjectApi, unlessForbidden } from "../project-api.ts";
-import { checkHosts } from "../reach/addresses.ts";
 import { checkLoopbackPorts } from "../reach/loopback-ports.ts";
 import { readRunning, type Running } from "../workloads.ts";
 import type { DeployOptions } from "./options.ts";
@@ -77,7 +76,6 @@ export async function survey(
   const translation = withVersions(selected, followed);
   if (nodes !== undefined) checkNodes(api, translation, nodes);
   if (!removesOrphans) checkSameApp(translation, running);
-  await checkHosts(api, translation);
   await checkLoopbackPorts(api, translation, running);
   const classes = await missingClasses(api, translation, claims);
   const imports = await planImports(api.caller, source, translation);
