@@ -1,4 +1,5 @@
 /** One attempt to get a certificate, and what is stored of it. */
+import { isDeepStrictEqual } from "node:util";
 import { type Fence, isFabricError } from "@revoada/fabric";
 import { updateObject } from "@revoada/fabric/objects";
 import { isDefect } from "@revoada/fabric/unstable/failures";
@@ -10,7 +11,7 @@ import { covers } from "./core/hosts.ts";
 import type { Assessment } from "./core/plan.ts";
 import { reviewRequests } from "./core/requests.ts";
 import type { HttpsHost } from "./host.ts";
-import { contentOf, type KeyPair, parseCertificate, secretRef, withKeyPair } from "./objects/secret.ts";
+import { contentOf, type KeyPair, keyPairIn, parseCertificate, secretRef, withKeyPair } from "./objects/secret.ts";
 import { newObject } from "./objects/values.ts";
 import type { Settings } from "./settings.ts";
 import { Store } from "./store.ts";
@@ -25,15 +26,28 @@ export interface IssuerContext {
   readonly authority: Authority;
 }
 
-async function order(context: IssuerContext, history: History, ingress: Order["ingress"]): Promise<KeyPair | Failure> {
+/** Only an authority that has advised on a certificate knows it, and lego would order all of its names again. */
+async function replacedChain({ host, settings }: IssuerContext, due: Assessment): Promise<string | undefined> {
+  const { objects, signal } = host;
+  const secret = due.advice && (await objects.get(secretRef(due), { consistency: "stale", signal }))?.value;
+  if (secret === undefined) return undefined;
+  const content = contentOf(secret);
+  if (content.owner !== "service" || content.server !== settings.server) return undefined;
+  const hasSameNames = isDeepStrictEqual(content.certificate?.names.toSorted(), due.history.names);
+  return hasSameNames ? keyPairIn(secret).chain : undefined;
+}
+
+async function order(context: IssuerContext, due: Assessment, ingress: Order["ingress"]): Promise<KeyPair | Failure> {
   const { host, fence, authority } = context;
+  const { history } = due;
   let isOrdered = false;
   const record = async (): Promise<void> => {
     await new Store(host, fence).putHistory(withOrder(history, host.clock.wallMs()));
     isOrdered = true;
   };
   try {
-    return await authority.order({ ...context, names: history.names, ingress, record });
+    const replaces = await replacedChain(context, due);
+    return await authority.order({ ...context, names: history.names, replaces, ingress, record });
   } catch (error) {
     if (isDefect(error)) host.logger.error("cannot order a certificate", { error });
     if (isFabricError(error, "ACCESS_SECRET_UNREADABLE"))
@@ -81,7 +95,7 @@ export async function attempt(context: IssuerContext, due: Assessment, ingress: 
     await save(withFailure(history, failure, clock.wallMs()));
     return false;
   };
-  const result = await order(context, history, ingress);
+  const result = await order(context, due, ingress);
   if (signal.aborted) return false;
   if ("message" in result) return fail(result);
   const certificate = parseCertificate(result);

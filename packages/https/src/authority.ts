@@ -4,13 +4,14 @@ import { toHex } from "@revoada/fabric/util";
 import { responderAddress, serveChallenges } from "./challenge/responder.ts";
 import { addRoute } from "./challenge/route.ts";
 import { SelfCheck } from "./challenge/self-check.ts";
-import type { Failure } from "./core/history.ts";
+import { type Failure, hourMs } from "./core/history.ts";
 import type { HttpsHost } from "./host.ts";
 import type { Account } from "./lego/account-files.ts";
 import { failureOf, lacksAccount } from "./lego/output.ts";
 import { findLego } from "./lego/program.ts";
 import { LegoSession, missingLego } from "./lego/session.ts";
 import type { KeyPair } from "./objects/secret.ts";
+import { fetchRenewalInfo, type RenewalInfo } from "./renewal-info.ts";
 import type { Settings, Variables } from "./settings.ts";
 import { Store } from "./store.ts";
 
@@ -19,20 +20,28 @@ export interface Order {
   readonly fence: Fence;
   readonly settings: Settings;
   readonly names: readonly string[];
+  /** The certificate for the same names that the new one replaces, in PEM. */
+  readonly replaces: string | undefined;
   readonly ingress: ObjectValue | undefined;
   /** Must resolve before anything is sent that the authority counts. */
   readonly record: () => Promise<void>;
 }
 
 export interface Authority {
+  /** Finds out what this machine's lego can do, unless that is known. Resolves with whether it has learned something. */
+  examine(host: HttpsHost, settings: Settings): Promise<boolean>;
   /** Why this machine cannot order. */
   obstacle(host: HttpsHost): Promise<string | undefined>;
+  /** True if this machine's lego has been found to have ARI. */
+  followsAdvice(): boolean;
+  /** Undefined if the authority gives none. */
+  renewalInfo(host: HttpsHost, settings: Settings, certificateId: string): Promise<RenewalInfo | undefined>;
   /** Leaves the route of a challenge for the caller to remove. */
   order(order: Order): Promise<KeyPair | Failure>;
 }
 
 async function orderWithLego(lego: LegoSession, order: Order, variables: Variables): Promise<KeyPair | Failure> {
-  const { host, fence, settings, names } = order;
+  const { host, fence, settings, names, replaces } = order;
   const store = new Store(host, fence);
   const register = async (): Promise<Account> => {
     const account = await lego.register(undefined);
@@ -41,7 +50,9 @@ async function orderWithLego(lego: LegoSession, order: Order, variables: Variabl
   };
   const known = await store.account(settings);
   await order.record();
-  let result = await lego.order(known ?? (await register()), names);
+  const account = known ?? (await register());
+  const renewed = replaces === undefined ? undefined : await lego.renew(account, names, replaces);
+  let result = renewed ?? (await lego.order(account, names));
   if ("output" in result && lacksAccount(result)) result = await lego.order(await register(), names);
   return "output" in result ? failureOf(result, variables, host.clock.wallMs()) : result;
 }
@@ -61,13 +72,38 @@ async function solveAndOrder(order: Order): Promise<KeyPair | Failure> {
 
 /** For one version of the settings. */
 export function legoAuthority(): Authority {
-  // Debian's lego lists providers that it lacks, so only a run can tell.
   let unfit: { readonly stamp: string | undefined; readonly message: string } | undefined;
+  let examined: { readonly stamp: string; readonly untilMs: number } | undefined;
+  let hasAri = false;
   return {
+    async examine(host, settings) {
+      const stamp = (await findLego())?.stamp;
+      const nowMs = host.clock.monotonicMs();
+      if (stamp === undefined || (stamp === examined?.stamp && nowMs < examined.untilMs)) return false;
+      const store = new Store(host);
+      try {
+        const account = await store.account(settings);
+        await using lego = await LegoSession.open(host, settings, await store.variables());
+        hasAri = lego.hasAri;
+        // Debian's lego lists providers that it lacks, so only a run can tell. It needs the authority.
+        if (settings.dns !== undefined && account !== undefined) await lego.register(account);
+        examined = { stamp, untilMs: Infinity };
+      } catch (error) {
+        if (!isFabricError(error) || error.retryable) throw error;
+        if (error.code === "HTTPS_NO_LEGO") unfit = { stamp, message: error.message };
+        // An order reports any other fault.
+        examined = { stamp, untilMs: stamp === unfit?.stamp ? Infinity : nowMs + hourMs };
+      }
+      return true;
+    },
     async obstacle(host) {
       const program = await findLego();
       if (program === undefined) return missingLego(host);
       return program.stamp === unfit?.stamp ? unfit.message : undefined;
+    },
+    followsAdvice: () => hasAri,
+    async renewalInfo(host, settings, certificateId) {
+      return fetchRenewalInfo(host, settings, await new Store(host).variables(), certificateId);
     },
     async order(order) {
       const stamp = (await findLego())?.stamp;

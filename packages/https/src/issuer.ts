@@ -1,6 +1,7 @@
 import { isFabricError } from "@revoada/fabric";
 import { TaskFailures } from "@revoada/fabric/unstable/failures";
 import { isClockSet } from "@revoada/fabric/unstable/time";
+import type { Advisor } from "./advisor.ts";
 import { attempt, type IssuerContext } from "./attempt.ts";
 import { removeRoute } from "./challenge/route.ts";
 import type { Changes } from "./changes.ts";
@@ -22,12 +23,16 @@ const maxFailuresInRow = 2;
 export class Issuer {
   readonly #context: IssuerContext;
   readonly #changes: Changes;
+  readonly #advisor: Advisor;
+  readonly #ended = new AbortController();
   #attempt: Promise<void> | undefined;
+  #consultation: Promise<void> | undefined;
   #failuresInRow = 0;
 
-  constructor(context: IssuerContext, changes: Changes) {
+  constructor(context: IssuerContext, changes: Changes, advisor: Advisor) {
     this.#context = context;
     this.#changes = changes;
+    this.#advisor = advisor;
   }
 
   /** Resolves when the lease ends, or another master should have it. */
@@ -46,7 +51,8 @@ export class Issuer {
       }
       await this.#changes.after(seen, waitMs, host);
     }
-    await this.#attempt;
+    this.#ended.abort();
+    await Promise.all([this.#attempt, this.#consultation]);
   }
 
   async #shouldResign(): Promise<boolean> {
@@ -68,10 +74,12 @@ export class Issuer {
     await store.replaceClaims(survey.claims, planned.claims);
     if (isIdle) {
       await store.removeHistories(planned.obsolete);
+      await store.removeAdvice(planned.obsoleteAdvice);
       await removeRoute(host, fence);
       const due = nextDue(planned);
       if (due !== undefined) this.#attempt = this.#try(due, survey);
     }
+    this.#consultation ??= this.#consult(planned);
     await ensureMarker(host, settings, planned.claims, fence);
     await this.#publish(survey, planned);
     return nextChangeMs(planned, nowMs) - host.clock.wallMs();
@@ -83,6 +91,14 @@ export class Issuer {
     this.#failuresInRow = isIssued ? 0 : this.#failuresInRow + 1;
     this.#attempt = undefined;
     this.#changes.note();
+  }
+
+  /** Beside the loop, so that a slow authority holds up no order. What it stores starts the next round. */
+  async #consult({ certificates }: Plan): Promise<void> {
+    const { host } = this.#context;
+    const signal = AbortSignal.any([host.signal, this.#ended.signal]);
+    await this.#advisor.consult({ ...this.#context, host: { ...host, signal } }, certificates);
+    this.#consultation = undefined;
   }
 
   async #publish({ ingresses }: Survey, { certificates }: Plan): Promise<void> {

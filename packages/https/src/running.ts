@@ -2,6 +2,7 @@ import type { ResourceRef, ResourceSelector, Revision, ServiceProblem, ServiceSt
 import { privateKey } from "@revoada/fabric/objects";
 import { isClockSet } from "@revoada/fabric/unstable/time";
 import { alignedDelayMs, keepWatching, sleep } from "@revoada/fabric/util";
+import { Advisor } from "./advisor.ts";
 import { type Authority, legoAuthority } from "./authority.ts";
 import { Changes } from "./changes.ts";
 import type { Facts } from "./core/facts.ts";
@@ -28,6 +29,8 @@ export class RunningHttps {
   readonly #authority: Authority;
   readonly #surveyor: Surveyor;
   readonly #changes = new Changes();
+  /** Outlasts a tenure, since failures pass the lease back and forth. */
+  readonly #advisor = new Advisor();
   #facts: Facts | undefined;
   #obstacle: string | undefined;
 
@@ -74,6 +77,7 @@ export class RunningHttps {
         this.#watchObjects({ group: "", kind: "Secret" }, isRead),
       ),
       keepWatching("cannot watch the orders of certificates", host, () => this.#watchStore()),
+      this.#repeat("cannot examine lego", () => this.#examine()),
       this.#repeat("cannot read certificates", () => this.#observe()),
       this.#repeat("cannot take over the renewal of certificates", () => this.#campaign()),
     ]);
@@ -95,6 +99,10 @@ export class RunningHttps {
       await round();
       await this.#changes.after(seen, alignedDelayMs(surveyMs, this.#host.clock), this.#host);
     });
+  }
+
+  async #examine(): Promise<void> {
+    if (await this.#authority.examine(this.#host, this.#settings)) this.#changes.note();
   }
 
   async #observe(): Promise<void> {
@@ -121,7 +129,7 @@ export class RunningHttps {
     // `disable` revokes only a lease that it finds.
     if (JSON.stringify(await new Store(host).settings("linearizable")) !== JSON.stringify(settings)) return true;
     const context = { host, settings, fence: tenure.fence, surveyor: this.#surveyor, authority: this.#authority };
-    await new Issuer(context, this.#changes).run();
+    await new Issuer(context, this.#changes, this.#advisor).run();
     return true;
   }
 

@@ -3,7 +3,7 @@ import { hash } from "node:crypto";
 import type { CatalogEntry, CatalogOperation, Compare, Consistency, Fence, PrivateCatalog } from "@revoada/fabric";
 import { privateCatalog } from "@revoada/fabric/objects";
 import { keyAfter } from "@revoada/fabric/util";
-import { type Claim, type History, historyId } from "./core/facts.ts";
+import { type Advice, type Claim, type History, historyId } from "./core/facts.ts";
 import { withRetry } from "./core/history.ts";
 import { type HttpsHost, serviceName, settingsKey } from "./host.ts";
 import type { Account } from "./lego/account-files.ts";
@@ -13,6 +13,7 @@ const maxOperations = 64;
 const variablesKey = "secret/variables";
 const accountKey = ({ server, email }: Settings): string => `secret/account/${hash("sha256", `${server} ${email}`)}`;
 const historyKey = (history: History): string => `history/${hash("sha256", historyId(history))}`;
+const adviceKey = ({ certificate }: Advice): string => `advice/${hash("sha256", certificate)}`;
 const claimKey = ({ host }: Claim): string => `claim/${host}`;
 
 function put(key: string, value: object): CatalogOperation {
@@ -59,6 +60,10 @@ export class Store {
     return (await this.#list("history")) as History[];
   }
 
+  async advice(): Promise<readonly Advice[]> {
+    return (await this.#list("advice")) as Advice[];
+  }
+
   enable(settings: Settings, variables: Variables, account: Account): Promise<void> {
     return this.#write([put(settingsKey, settings), put(variablesKey, variables), put(accountKey(settings), account)]);
   }
@@ -78,6 +83,14 @@ export class Store {
 
   removeHistories(histories: readonly History[]): Promise<void> {
     return this.#write(histories.map((history) => remove(historyKey(history))));
+  }
+
+  putAdvice(advice: Advice): Promise<void> {
+    return this.#write([put(adviceKey(advice), advice)]);
+  }
+
+  removeAdvice(advice: readonly Advice[]): Promise<void> {
+    return this.#write(advice.map((one) => remove(adviceKey(one))));
   }
 
   /** Writes nothing if an attempt has begun or ended meanwhile. */

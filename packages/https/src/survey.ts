@@ -38,6 +38,7 @@ export class Surveyor {
     const sites = ingresses.map(siteOf);
     const claims = await store.claims();
     const histories = await store.histories();
+    const advice = new Map((await store.advice()).map((one) => [one.certificate, one]));
     const wanted = sites.flatMap((site) => site.wanted.map(({ secret }) => ({ namespace: site.namespace, secret })));
     const secrets = await this.#readSecrets([...wanted, ...claims].filter(({ secret }) => isSecretName(secret)));
     return {
@@ -46,6 +47,7 @@ export class Surveyor {
       sites,
       claims,
       histories,
+      advice,
       secrets,
     };
   }

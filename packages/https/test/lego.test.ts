@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { dialectOf, runCommand } from "../src/lego/flags.ts";
-import { failureOf, lacksAccount, lacksProvider } from "../src/lego/output.ts";
+import { endedBeforeValidation, failureOf, lacksAccount, lacksProvider } from "../src/lego/output.ts";
 import { parseSettings } from "../src/settings.ts";
 import { keyPair } from "./key-pair.ts";
 import { parameters } from "./world.ts";
@@ -40,6 +40,14 @@ describe.for([
     expect(failure).toEqual({ message: `rateLimited: ${detail}`, isOrdered: true, retryAtMs });
   });
 
+  test("only a refusal of the order itself is worth an order that replaces nothing", () => {
+    const failedValidation = `error: one or more domains had a problem:\n${problem("unauthorized", "wrong record")}`;
+    expect(endedBeforeValidation(exit(problem("unauthorized", "another account's certificate")))).toBe(true);
+    expect(endedBeforeValidation(exit(failedValidation))).toBe(false);
+    expect(endedBeforeValidation(exit(problem("rateLimited", "too many")))).toBe(false);
+    expect(endedBeforeValidation(exit(`${client}get directory at 'https://ca.example/dir': refused`))).toBe(false);
+  });
+
   test("credentials are left out", () => {
     const error = `${order}key a b/c"d, "https://me:pw@dns.example/set?token=from-file" and /a%20b%2Fc%22d`;
     expect(failureOf(exit(error), { KEY: 'a b/c"d' }, nowMs).message).toBe(
@@ -62,6 +70,23 @@ test("the server precedes run for lego 4, and follows it for lego 5", () => {
     runCommand(dialectOf(help), parseSettings(parameters).settings, "/work", []).join(" ");
   expect(commandFor("GLOBAL OPTIONS: --accept-tos")).toMatch(/^--server=https:..127.* run$/);
   expect(commandFor("GLOBAL OPTIONS: --log.level")).toContain("run --server=https://127");
+});
+
+test("lego 5 skips the check at the zone's name servers and at the recursive ones", () => {
+  const { settings } = parseSettings({ ...parameters, dns: "exec", skipsPropagationCheck: true });
+  expect(runCommand(dialectOf(""), settings, "/work", [])).toEqual(
+    expect.arrayContaining(["--dns.propagation.disable-ans", "--dns.propagation.disable-rns"]),
+  );
+});
+
+test.for([
+  ["4.9", "--accept-tos", "--days", undefined],
+  ["4.14", "--accept-tos", "--ari-enable --ari-hash-name", undefined],
+  ["4.16", "--accept-tos", "--ari-enable", "--days=-1 --no-random-sleep --ari-enable"],
+  ["4.20", "--accept-tos", "--ari-disable", "--days=-1 --no-random-sleep"],
+  ["5", "", "", "--renew-force --no-random-sleep"],
+] as const)("the help of lego %s tells how it replaces a certificate", ([, help, renewHelp, flags]) => {
+  expect(dialectOf(help, renewHelp).renewalFlags?.join(" ")).toBe(flags);
 });
 
 test.for([

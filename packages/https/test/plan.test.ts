@@ -39,7 +39,7 @@ class Timeline {
       const { policy, hosts, secrets } = this;
       const sites = [{ namespace: "shop", name: "web", hosts, wanted: [{ secret: "tls", hosts }], delegated: [] }];
       const planned = plan(
-        { policy, sites, secrets, claims: [], histories: [...this.histories.values()] },
+        { policy, sites, secrets, claims: [], histories: [...this.histories.values()], advice: new Map() },
         this.#nowMs,
       );
       for (const history of planned.obsolete) this.histories.delete(historyId(history));

@@ -17,6 +17,7 @@ import type { Failure } from "../src/core/history.ts";
 import type { HttpsHost } from "../src/host.ts";
 import { ingressKind } from "../src/objects/ingress.ts";
 import { annotationsOf } from "../src/objects/values.ts";
+import type { RenewalInfo } from "../src/renewal-info.ts";
 import { RunningHttps } from "../src/running.ts";
 import { parseSettings } from "../src/settings.ts";
 import { Store } from "../src/store.ts";
@@ -26,6 +27,8 @@ export const parameters = { server: "https://127.0.0.1/dir", email: "me@example.
 const { settings } = parseSettings({ ...parameters, dns: "exec" });
 const orderSeconds = 10;
 export const ingressIn = (namespace: string) => ({ ...ingressKind, namespace, name: "web" });
+/** Of the first, second or a later certificate. */
+export const certificateId = (serial: number) => `a2V5.${Buffer.of(serial).toString("base64url")}`;
 export const secretIn = (namespace: string) => ({ kind: "Secret", namespace, name: "tls" });
 
 class Master {
@@ -36,6 +39,7 @@ class Master {
   running: RunningHttps | undefined;
   obstacle: string | undefined;
   failure: Failure | undefined;
+  hasAri = false;
 
   constructor(id: string) {
     this.id = id;
@@ -76,7 +80,11 @@ export class World {
   readonly leases = new Leases();
   readonly a = new Master("a");
   readonly b = new Master("b");
-  readonly orders: { readonly by: string; readonly names: readonly string[] }[] = [];
+  readonly orders: { readonly by: string; readonly names: readonly string[]; readonly replaces: string | undefined }[] =
+    [];
+  /** The ids of the certificates that the authority was asked about. */
+  readonly questions: string[] = [];
+  advise: (id: string) => RenewalInfo | undefined = () => undefined;
   readonly #stored = memoryCatalog();
   readonly #catalog = {
     leases: this.leases,
@@ -173,14 +181,20 @@ export class World {
 
   #authorityOf(master: Master): Authority {
     return {
+      examine: async () => false,
       obstacle: async () => master.obstacle,
-      order: async ({ host, names, record }) => {
+      followsAdvice: () => master.hasAri,
+      renewalInfo: async (_host, _settings, id) => {
+        this.questions.push(id);
+        return this.advise(id);
+      },
+      order: async ({ host, names, replaces, record }) => {
         if (master.obstacle !== undefined) return { message: master.obstacle, isOrdered: false };
         await record();
-        this.orders.push({ by: master.id, names });
+        const id = certificateId(this.orders.push({ by: master.id, names, replaces }));
         await sleepOrThrow(orderSeconds * 1000, host);
         const notBeforeMs = this.clock.wallMs();
-        return master.failure ?? keyPair({ names, notBeforeMs, notAfterMs: notBeforeMs + 90 * dayMs });
+        return master.failure ?? keyPair({ id, names, notBeforeMs, notAfterMs: notBeforeMs + 90 * dayMs });
       },
     };
   }

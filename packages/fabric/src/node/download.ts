@@ -14,6 +14,8 @@ export interface DownloadOptions {
   readonly headers?: Readonly<Record<string, string>>;
   /** Ends the request or its body with the signal's reason. */
   readonly signal: AbortSignal;
+  /** The certificates to trust for the server, as PEM, instead of the host's. */
+  readonly ca?: string | undefined;
   /** Where proxies and certificate files are named. Default: `process.env`. */
   readonly variables?: Readonly<Record<string, string | undefined>>;
 }
@@ -51,17 +53,17 @@ class Connection {
     return stream;
   }
 
-  async open(url: URL, variables: Variables): Promise<Socket> {
+  async open(url: URL, variables: Variables, ca?: string): Promise<Socket> {
     const giveUp = (): void => this.#failed.abort(new Error(`${url.host} does not answer`));
     const timer = setTimeout(giveUp, connectTimeoutMs);
     const socket = await connectHost(endpointOf(url), this.signal).finally(() => clearTimeout(timer));
     this.hold(socket).setTimeout(idleTimeoutMs, giveUp);
-    return this.secure(socket, url, variables);
+    return this.secure(socket, url, variables, ca);
   }
 
-  async secure(socket: Socket, url: URL, variables: Variables): Promise<Socket> {
+  async secure(socket: Socket, url: URL, variables: Variables, ca?: string): Promise<Socket> {
     if (url.protocol !== "https:") return socket;
-    return this.hold(await startTls(socket, { host: endpointOf(url).host, signal: this.signal, variables }));
+    return this.hold(await startTls(socket, { host: endpointOf(url).host, signal: this.signal, variables, ca }));
   }
 
   /** Sends a request, and waits for the head of the response. */
@@ -98,14 +100,14 @@ async function requestOnce(
   given: Record<string, string>,
   options: DownloadOptions,
 ): Promise<IncomingMessage> {
-  const { method = "GET", body, signal, variables = process.env } = options;
+  const { method = "GET", body, signal, ca, variables = process.env } = options;
   if (!/^https?:$/.test(url.protocol)) throw new Error(`the scheme ${url.protocol} is not supported`);
   const proxy = proxyFor(url, variables);
   const headers = { host: url.host, "user-agent": "revoada", accept: "*/*", ...given, connection: "close" };
   const path = url.pathname + url.search;
   const connection = new Connection(signal);
   try {
-    const socket = await connection.open(proxy ?? url, variables);
+    const socket = await connection.open(proxy ?? url, variables, proxy === undefined ? ca : undefined);
     if (proxy === undefined) return await connection.send(socket, method, path, headers, body);
     // Proxies commonly refuse tunnels to any port but 443.
     if (url.protocol === "http:")
@@ -118,7 +120,7 @@ async function requestOnce(
     });
     if (statusCode < 200 || statusCode > 299)
       throw new Error(`the proxy ${proxy.host} answered ${statusCode} for ${host}`);
-    return await connection.send(await connection.secure(socket, url, variables), method, path, headers, body);
+    return await connection.send(await connection.secure(socket, url, variables, ca), method, path, headers, body);
   } catch (error) {
     throw connection.fail(error);
   }

@@ -13,6 +13,8 @@ export interface Site {
 }
 
 export interface Certificate {
+  /** As in RFC 9773, section 4.1. Undefined if it does not name its authority's key. */
+  readonly id?: string | undefined;
   readonly names: readonly string[];
   readonly notBeforeMs: number;
   readonly notAfterMs: number;
@@ -50,6 +52,13 @@ export interface History {
   readonly message?: string | undefined;
 }
 
+/** The time that was chosen in the authority's window for the renewal of a certificate. */
+export interface Advice {
+  /** Its id. */
+  readonly certificate: string;
+  readonly atMs: number;
+}
+
 export interface Policy {
   readonly server: string;
   readonly allowsWildcards: boolean;
@@ -64,6 +73,8 @@ export interface Facts {
   readonly secrets: ReadonlyMap<string, SecretContent>;
   readonly claims: readonly Claim[];
   readonly histories: readonly History[];
+  /** By the certificate's id. */
+  readonly advice: ReadonlyMap<string, Advice>;
 }
 
 export type SecretName = Pick<Claim, "namespace" | "secret">;

@@ -1,7 +1,17 @@
 /** The state of each certificate, and what is due. */
 import { isFromFuture } from "@revoada/fabric/unstable/time";
 import { dayMs } from "@revoada/fabric/util";
-import { type Certificate, certificateIn, type Claim, type Facts, type History, historyId, secretId } from "./facts.ts";
+import { advisedTimeMs } from "./advice.ts";
+import {
+  type Advice,
+  type Certificate,
+  certificateIn,
+  type Claim,
+  type Facts,
+  type History,
+  historyId,
+  secretId,
+} from "./facts.ts";
 import { currentFailure, emptyHistory, hourMs, weekMs } from "./history.ts";
 import { covers, namesToOrder } from "./hosts.ts";
 import { Limits } from "./limits.ts";
@@ -15,6 +25,7 @@ export interface Assessment extends Request {
   readonly history: History;
   /** What the Secret holds now, even if it lacks a host. */
   readonly certificate: Certificate | undefined;
+  readonly advice: Advice | undefined;
   readonly renewAtMs: number | undefined;
   /** The end of a back-off or limit. */
   readonly nextTryMs?: number | undefined;
@@ -28,6 +39,8 @@ export interface Plan {
   readonly claims: readonly Claim[];
   /** Histories that no request or limit needs any more. */
   readonly obsolete: readonly History[];
+  /** That about certificates which no Secret holds any more. */
+  readonly obsoleteAdvice: readonly Advice[];
 }
 
 function renewalTimeMs({ notBeforeMs, notAfterMs }: Certificate, { issued }: History, nowMs: number): number {
@@ -52,11 +65,15 @@ function isSatisfied(request: Request, { secrets, policy }: Facts): boolean {
 
 function assess(request: Request, history: History, facts: Facts, limits: Limits, nowMs: number): Assessment {
   const certificate = certificateIn(facts, request);
-  const renewAtMs = certificate && renewalTimeMs(certificate, history, nowMs);
+  const advice = facts.advice.get(certificate?.id ?? "");
+  const renewAtMs =
+    certificate &&
+    (advice ? advisedTimeMs(advice, certificate, history, nowMs) : renewalTimeMs(certificate, history, nowMs));
   const known = {
     ...request,
     history,
     certificate,
+    advice,
     renewAtMs,
     isDue: false,
     isOverdue: certificate !== undefined && isOverdue(certificate, renewAtMs ?? 0, nowMs),
@@ -97,7 +114,9 @@ export function plan(facts: Facts, nowMs: number): Plan {
   const obsolete = facts.histories.filter(
     (one) => !used.has(one) && Math.abs(nowMs - one.attemptedMs) > weekMs + dayMs,
   );
-  return { certificates, claims, obsolete };
+  const held = new Set([...facts.secrets.values()].map((one) => one.owner === "service" && one.certificate?.id));
+  const obsoleteAdvice = [...facts.advice.values()].filter(({ certificate }) => !held.has(certificate));
+  return { certificates, claims, obsolete, obsoleteAdvice };
 }
 
 /** Renewals that have not failed go first. The others take turns, so that no broken host holds up the rest. */

@@ -4,23 +4,39 @@ import type { Settings, Variables } from "../settings.ts";
 export interface Dialect {
   readonly major: 4 | 5;
   readonly readsBindingFromEnvironment: boolean;
+  /** Make it renew at once, and tell the authority which certificate is replaced. Undefined if it lacks ARI. */
+  readonly renewalFlags: readonly string[] | undefined;
 }
 
-/** From `lego --help`, because Debian's build calls its version `dev`. */
-export function dialectOf(help: string): Dialect {
-  const major = help.includes("--accept-tos") ? 4 : 5;
-  return { major, readsBindingFromEnvironment: major === 5 || help.includes("$LEGO_EAB_HMAC") };
+export function majorOf(help: string): 4 | 5 {
+  return help.includes("--accept-tos") ? 4 : 5;
+}
+
+function renewalFlagsOf(major: 4 | 5, renewHelp: string): readonly string[] | undefined {
+  if (major === 5) return ["--renew-force", "--no-random-sleep"];
+  const flags = ["--days=-1", "--no-random-sleep"];
+  // Since 4.20 it is on by default. Up to 4.14 it follows a draft that no authority serves.
+  if (renewHelp.includes("--ari-disable")) return flags;
+  const hasAri = renewHelp.includes("--ari-enable") && !renewHelp.includes("--ari-hash-name");
+  return hasAri ? [...flags, "--ari-enable"] : undefined;
+}
+
+/** From `lego --help`, and for lego 4 `lego renew --help`, because Debian's build calls its version `dev`. */
+export function dialectOf(help: string, renewHelp = ""): Dialect {
+  const major = majorOf(help);
+  return {
+    major,
+    readsBindingFromEnvironment: major === 5 || help.includes("$LEGO_EAB_HMAC"),
+    renewalFlags: renewalFlagsOf(major, renewHelp),
+  };
 }
 
 function challengeFlags({ major }: Dialect, settings: Settings, webroot: string): readonly string[] {
   const { dns, resolvers, skipsPropagationCheck } = settings;
   if (dns === undefined) return ["--http", `--http.webroot=${webroot}`];
-  const skip = major === 4 ? "--dns.disable-cp" : "--dns.propagation.disable-ans";
-  return [
-    `--dns=${dns}`,
-    ...resolvers.map((one) => `--dns.resolvers=${one}`),
-    ...(skipsPropagationCheck ? [skip] : []),
-  ];
+  // lego 5 also waits for the recursive name servers.
+  const skip = major === 4 ? ["--dns.disable-cp"] : ["--dns.propagation.disable-ans", "--dns.propagation.disable-rns"];
+  return [`--dns=${dns}`, ...resolvers.map((one) => `--dns.resolvers=${one}`), ...(skipsPropagationCheck ? skip : [])];
 }
 
 /** Only a registration needs the key of an external account binding. lego 4 needs the switch each time. */
@@ -34,12 +50,13 @@ export function bindingFlags(
   return isRegistered || readsBindingFromEnvironment ? ["--eab"] : ["--eab", `--kid=${id}`, `--hmac=${key}`];
 }
 
-/** The certificate is written to `certificates/result.crt` and `.key`. */
+/** The certificate is written to `certificates/result.crt` and `.key`. `renewal` are the dialect's flags for one. */
 export function runCommand(
   dialect: Dialect,
   settings: Settings,
   directory: string,
   more: readonly string[],
+  renewal?: readonly string[],
 ): readonly string[] {
   const flags = [
     `--server=${settings.server}`,
@@ -50,6 +67,6 @@ export function runCommand(
     ...more,
   ];
   return dialect.major === 4
-    ? [...flags, "--filename=result", "run"]
-    : ["--log.format=text", "run", ...flags, "--cert.name=result"];
+    ? [...flags, "--filename=result", ...(renewal === undefined ? ["run"] : ["renew", ...renewal])]
+    : ["--log.format=text", "run", ...flags, "--cert.name=result", ...(renewal ?? [])];
 }

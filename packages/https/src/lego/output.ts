@@ -62,6 +62,13 @@ export function lacksProvider({ output }: Exit): boolean {
   return /^[\w :]*unrecognized DNS provider/.test(lastRecord(output));
 }
 
+/** True if the authority was reached, and has neither validated a name nor named a limit. */
+export function endedBeforeValidation(exit: Exit): boolean {
+  const { isOrdered, retryAtMs } = failureOf(exit, {}, 0);
+  const isValidated = exit.output.includes("one or more domains had a problem");
+  return exit.code !== undefined && isOrdered && retryAtMs === undefined && !isValidated;
+}
+
 /** As after the reset of a private or staging authority. */
 export function lacksAccount({ output }: Exit): boolean {
   return /urn:ietf:params:acme:error:(\w+)/.exec(lastRecord(output))?.[1] === "accountDoesNotExist";

@@ -6,8 +6,8 @@ import { type HttpsHost, workDirectory } from "../host.ts";
 import type { KeyPair } from "../objects/secret.ts";
 import type { Settings, Variables } from "../settings.ts";
 import { type Account, AccountFiles } from "./account-files.ts";
-import { bindingFlags, type Dialect, dialectOf, runCommand } from "./flags.ts";
-import { failureOf, lacksProvider } from "./output.ts";
+import { bindingFlags, type Dialect, dialectOf, majorOf, runCommand } from "./flags.ts";
+import { endedBeforeValidation, failureOf, lacksProvider } from "./output.ts";
 import { type Exit, findLego, type Program, runProgram } from "./program.ts";
 
 const releases = "https://github.com/go-acme/lego/releases";
@@ -21,6 +21,26 @@ export type LegoHost = Pick<HttpsHost, "directory" | "clock" | "signal"> & { rea
 
 export function missingLego({ node }: LegoHost): string {
   return `lego is not installed on ${node.name}. Run there: apt install lego`;
+}
+
+function askProgram(host: LegoHost, program: Program, directory: string, words: readonly string[]): Promise<Exit> {
+  return runProgram(program, words, { ...host, directory, variables: {}, timeoutMs: minuteMs });
+}
+
+async function readDialect(host: LegoHost, program: Program, directory: string): Promise<Dialect> {
+  const { code, output } = await askProgram(host, program, directory, ["--help"]);
+  if (code !== 0)
+    throw new HttpsError(
+      "HTTPS_FAILED",
+      `${program.path} --help fails on ${host.node.name}. Get lego from ${releases}`,
+    );
+  if (majorOf(output) === 5) return dialectOf(output);
+  return dialectOf(output, (await askProgram(host, program, directory, ["renew", "--help"])).output);
+}
+
+/** lego 4 makes the first name the common name, which has at most 64 characters. */
+function shortestFirst(names: readonly string[]): readonly string[] {
+  return names.toSorted((one, other) => one.length - other.length);
 }
 
 interface Parts {
@@ -43,25 +63,24 @@ export class LegoSession implements AsyncDisposable {
     if (program === undefined) throw new HttpsError("HTTPS_NO_LEGO", missingLego(host));
     const parent = resolve(workDirectory(host));
     await mkdir(parent, { recursive: true, mode: 0o700 });
-    const help = await runProgram(program, ["--help"], {
-      ...host,
-      directory: parent,
-      variables: {},
-      timeoutMs: minuteMs,
-    });
-    if (help.code !== 0)
-      throw new HttpsError(
-        "HTTPS_FAILED",
-        `${program.path} --help fails on ${host.node.name}. Get lego from ${releases}`,
-      );
-    const parts = { host, settings, variables, program, dialect: dialectOf(help.output) };
-    return new LegoSession(await mkdtemp(join(parent, "lego-")), parts);
+    const directory = await mkdtemp(join(parent, "lego-"));
+    try {
+      const dialect = await readDialect(host, program, directory);
+      return new LegoSession(directory, { host, settings, variables, program, dialect });
+    } catch (error) {
+      await rm(directory, { recursive: true, force: true });
+      throw error;
+    }
   }
 
   private constructor(directory: string, parts: Parts) {
     this.directory = directory;
     this.#parts = parts;
     this.#account = new AccountFiles(directory, parts.dialect.major, parts.settings);
+  }
+
+  get hasAri(): boolean {
+    return this.#parts.dialect.renewalFlags !== undefined;
   }
 
   /**
@@ -77,20 +96,51 @@ export class LegoSession implements AsyncDisposable {
     throw new HttpsError("HTTPS_FAILED", failureOf(exit, variables, host.clock.wallMs()).message);
   }
 
-  async order(account: Account, names: readonly string[]): Promise<KeyPair | Exit> {
-    // lego 4 makes the first name the common name, which has at most 64 characters.
-    const flags = names.toSorted((one, other) => one.length - other.length).map((name) => `--domains=${name}`);
-    const exit = await this.#run(account, flags, this.#parts.settings.dns === undefined ? httpTimeoutMs : dnsTimeoutMs);
-    if (exit.code !== 0) return exit;
-    const read = (name: string): Promise<string> => readFile(join(this.directory, "certificates", name), "ascii");
-    return { chain: await read("result.crt"), key: await read("result.key") };
+  order(account: Account, names: readonly string[]): Promise<KeyPair | Exit> {
+    return this.#obtain(account, names);
+  }
+
+  /**
+   * Orders the replacement of `chain`, which has the same names (RFC 9773, section 5).
+   *
+   * Undefined if a plain order is needed: lego lacks ARI, or the authority has refused, as it does for another account's certificate.
+   */
+  async renew(account: Account, names: readonly string[], chain: string): Promise<KeyPair | Exit | undefined> {
+    const { dialect, variables } = this.#parts;
+    if (dialect.renewalFlags === undefined) return undefined;
+    const folder = join(this.directory, "certificates");
+    await mkdir(folder, { recursive: true });
+    // lego 4 reads the file of the first name, whatever `--filename` says.
+    const name = dialect.major === 4 ? shortestFirst(names)[0]?.replace("*", "_") : "result";
+    await writeFile(join(folder, `${name}.crt`), chain);
+    // lego 5 replaces only a certificate of the same profile.
+    const resource = { id: name, domains: names, profile: variables["LEGO_PROFILE"] };
+    await writeFile(join(folder, `${name}.json`), JSON.stringify(resource));
+    const result = await this.#obtain(account, names, dialect.renewalFlags);
+    if (!("output" in result)) return result;
+    await rm(folder, { recursive: true });
+    return endedBeforeValidation(result) ? undefined : result;
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return rm(this.directory, { recursive: true, force: true });
   }
 
-  async #run(account: Account | undefined, flags: readonly string[], timeoutMs: number): Promise<Exit> {
+  async #obtain(account: Account, names: readonly string[], renewal?: readonly string[]): Promise<KeyPair | Exit> {
+    const flags = shortestFirst(names).map((name) => `--domains=${name}`);
+    const timeoutMs = this.#parts.settings.dns === undefined ? httpTimeoutMs : dnsTimeoutMs;
+    const exit = await this.#run(account, flags, timeoutMs, renewal);
+    if (exit.code !== 0) return exit;
+    const read = (name: string): Promise<string> => readFile(join(this.directory, "certificates", name), "ascii");
+    return { chain: await read("result.crt"), key: await read("result.key") };
+  }
+
+  async #run(
+    account: Account | undefined,
+    flags: readonly string[],
+    timeoutMs: number,
+    renewal?: readonly string[],
+  ): Promise<Exit> {
     const { host, settings, program, dialect } = this.#parts;
     const { directory } = this;
     await rm(join(directory, "accounts"), { recursive: true, force: true });
@@ -101,12 +151,19 @@ export class LegoSession implements AsyncDisposable {
       variables["LEGO_CA_CERTIFICATES"] = "ca.pem";
     }
     const binding = bindingFlags(dialect, variables, account !== undefined);
-    const command = runCommand(dialect, settings, directory, [...flags, ...binding]);
+    const command = runCommand(dialect, settings, directory, [...flags, ...binding], renewal);
     const exit = await runProgram(program, command, { ...host, directory, variables, timeoutMs });
     if (!lacksProvider(exit)) return exit;
-    throw new HttpsError(
-      "HTTPS_NO_LEGO",
-      `${program.path} on ${host.node.name} has no DNS provider ${settings.dns}. Check the name, or put a build from ${releases} into /usr/local/bin`,
-    );
+    throw new HttpsError("HTTPS_NO_LEGO", await this.#missingProvider());
+  }
+
+  async #missingProvider(): Promise<string> {
+    const { host, settings, program } = this.#parts;
+    const lego = `${program.path} on ${host.node.name}`;
+    const remedy = `put a build from ${releases} into /usr/local/bin`;
+    const { code } = await askProgram(host, program, this.directory, ["dnshelp", "-c", `${settings.dns}`]);
+    return code === 0
+      ? `${lego} lists the DNS provider ${settings.dns}, but was built without it, as in Debian 12 and 13; ${remedy}`
+      : `${lego} has no DNS provider ${settings.dns}. Check the name. Debian's builds lack some, such as cloudflare: ${remedy}`;
   }
 }
