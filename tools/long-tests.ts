@@ -42,6 +42,7 @@ export const leftToFullRun: readonly string[] = [
   ...inPackage("runtime-cri", "containerd"),
   ...inPackage("workload", "damaged-objects", "large-plans", "pod-summaries", "scheduler-state"),
   ...daemons("compose-commands", "content", "home", "https", "https-settings", "ingress", "kubelet-port"),
+  ...daemons("compose-hosts", "https-renewal"),
   ...daemons(
     "all-cuts",
     "network-policies",

@@ -34,7 +34,7 @@ describe.skipIf(obstacle !== undefined)("the settings of automatic HTTPS", () =>
   }
 
   function enable(variables: string, ...flags: readonly string[]): Promise<string> {
-    const all = `\uFEFFLEGO_EAB_KID=${externalAccount.id}\r\nLEGO_EAB_HMAC=${externalAccount.key}\r\n${variables}`;
+    const all = `\uFEFFLEGO_EAB_KID=${externalAccount.id} # from the authority\r\nLEGO_EAB_HMAC=${externalAccount.key}\r\n${variables}`;
     return revoada("https", "enable", ...pebble.flags, "--variables-file", file("env", all), ...flags);
   }
 
@@ -57,6 +57,7 @@ describe.skipIf(obstacle !== undefined)("the settings of automatic HTTPS", () =>
     await expect(revoada("https", "enable", ...withoutCa)).rejects.toThrow("signed by unknown authority");
     await expect(revoada("https", "enable", ...pebble.flags)).rejects.toThrow("LEGO_EAB_KID");
     await expect(enable("", "--dns=nosuch")).rejects.toThrow(/no DNS provider nosuch.*releases/);
+    await expect(enable("", "--dns=cloudflare")).rejects.toThrow(/cloudflare, but was built without it.*releases/);
     await expect(enable("", "--dns=exec")).rejects.toThrow("EXEC_PATH");
     expect(await report()).toEqual({ certificates: [] });
   });
@@ -88,5 +89,19 @@ describe.skipIf(obstacle !== undefined)("the settings of automatic HTTPS", () =>
     await becomes({ state: "issued" });
     expect(pebble.log.match(/Issued certificate/g)).toHaveLength(2);
     expect(pebble.log.match(/now \d+ accounts/g)).toEqual(["now 1 accounts"]);
+  });
+
+  test("a lego that has lost the provider fails health before any renewal", async () => {
+    const copy = file("full-lego", "");
+    const lego = `#!/bin/sh\nexec ${copy} $(echo "$@" | sed s/--dns=exec/--dns=cloudflare/)`;
+    await cluster.router.run("cp", pathOf("lego"), copy);
+    await cluster.router.run("mount", "--bind", file("reduced-lego", lego), pathOf("lego"));
+    // A master looks at lego once a minute, or when an Ingress changes.
+    await revoada("apply", "-f", file("ingress.yaml", ingress.replace("name: web,", "name: web, labels: { a: b },")));
+    const problem = { message: expect.stringContaining("built without it"), failsHealth: true };
+    await eventually(async () => {
+      const { problems } = await cluster.ask("router", (node) => node.status());
+      expect(problems).toContainEqual(expect.objectContaining(problem));
+    });
   });
 });

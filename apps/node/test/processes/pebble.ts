@@ -1,3 +1,4 @@
+import { createPublicKey, sign, type X509Certificate } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Machine } from "@revoada/runtime-cri/unstable/testing";
@@ -106,6 +107,19 @@ export class Pebble {
 
   async addRecord(host: string, ip: string): Promise<void> {
     await this.#curl("-d", JSON.stringify({ host, addresses: [ip] }), `http://${this.#address}:8055/add-a`);
+  }
+
+  /** As the holder of its key, which is of P-256 (RFC 8555, section 7.6). */
+  async revoke({ raw }: X509Certificate, key: string): Promise<void> {
+    const origin = `https://${this.#address}:14000`;
+    const url = `${origin}/revoke-cert`;
+    const nonce = /replay-nonce: (\S+)/i.exec(await this.#curl("-I", `${origin}/nonce-plz`))?.[1];
+    const encode = (value: object) => Buffer.from(JSON.stringify(value)).toString("base64url");
+    const header = encode({ alg: "ES256", jwk: createPublicKey(key).export({ format: "jwk" }), nonce, url });
+    const payload = encode({ certificate: raw.toString("base64url") });
+    const signature = sign("sha256", Buffer.from(`${header}.${payload}`), { key, dsaEncoding: "ieee-p1363" });
+    const body = JSON.stringify({ protected: header, payload, signature: signature.toString("base64url") });
+    await this.#curl("-H", "content-type: application/jose+json", "-d", body, url);
   }
 
   async #prepare(target: string, dnsPorts: readonly number[] = [8053]): Promise<void> {
