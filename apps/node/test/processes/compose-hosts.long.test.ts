@@ -1,17 +1,19 @@
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
+import { program } from "../program.ts";
 import { machine, obstacle, project, server, sharesComposeMachine } from "./compose-machine.ts";
 import { Pebble, pebblePrograms } from "./pebble.ts";
 import { buildTraefikImage, pathOf } from "./traefik-image.ts";
 import { eventually } from "./waiting.ts";
 
-const missing = ["traefik", ...pebblePrograms].find((program) => pathOf(program) === "");
+const missing = ["traefik", ...pebblePrograms].find((name) => pathOf(name) === "");
 if (missing !== undefined) process.stderr.write(`SKIPPED: moving a host between projects needs ${missing}\n`);
 
 const host = "shop.example.org";
 
 describe.skipIf(obstacle !== undefined || missing !== undefined)("the hosts of Compose projects", () => {
-  sharesComposeMachine();
+  // Traefik needs the API on more than loopback.
+  sharesComposeMachine(program, "kubernetes?listen=0.0.0.0:6443");
 
   /** A project that answers with its name. `users` have the role edit in its namespace. */
   async function app(name: string, ...users: readonly string[]) {
@@ -33,6 +35,7 @@ describe.skipIf(obstacle !== undefined || missing !== undefined)("the hosts of C
     buildTraefikImage(archive, await blue("revoada manifest traefik"));
     await machine.importImage(archive);
     await blue(`revoada manifest traefik | revoada apply -f -
+      kubectl --kubeconfig ~/admin -n traefik rollout status daemonset/traefik --timeout 60s
       revoada https enable ${[...pebble.flags, ...pebble.dnsFlags].join(" ")}
       for user in anna bert carl; do revoada kubeconfig --user $user >~/$user; done`);
     const as = (user: string) => `KUBECONFIG=~/${user} revoada compose`;

@@ -64,14 +64,14 @@ export async function bootMachine(): Promise<void> {
 }
 
 /** Makes these words `revoada`, and starts the daemon with them. */
-export async function startDaemon(release: readonly string[]): Promise<void> {
+export async function startDaemon(release: readonly string[], face = "kubernetes"): Promise<void> {
   const { directory, dataDirectory } = machine;
   writeFileSync(join(directory, "bin/revoada"), `#!/bin/sh\nexec ${release.join(" ")} "$@"`, { mode: 0o755 });
-  const flags = "--bootstrap --topology solo --strategy solo --name attic --listen 192.0.2.11:7400 --face=kubernetes";
+  const flags = `--bootstrap --topology solo --strategy solo --name attic --listen 192.0.2.11:7400 --face=${face}`;
   await machine.startService("revoada", [...release, "up", ...flags.split(" "), `--data-dir=${dataDirectory}`]);
 }
 
-export function sharesComposeMachine(release: readonly string[] = program): void {
+export function sharesComposeMachine(release: readonly string[] = program, face?: string): void {
   sharesCluster({
     start: async () => {
       machine = new Machine(mkdtempSync(join(tmpdir(), "revoada-compose-")));
@@ -80,7 +80,7 @@ export function sharesComposeMachine(release: readonly string[] = program): void
       const { sh } = project("bin");
       const registryProgram = join(import.meta.dirname, "programs/private-registry.ts");
       await machine.startService("registry", [process.execPath, registryProgram, directory, "5000", "anna:secret"]);
-      await startDaemon(release);
+      await startDaemon(release, face);
       await sh(`${program.join(" ")} wait; revoada kubeconfig >~/admin`);
     },
     logs: () => logsOn({ attic: machine }),
