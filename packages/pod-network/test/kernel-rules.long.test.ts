@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { expect, test } from "vitest";
 import { updateScript } from "../src/core/nft-table.ts";
-import { service } from "./objects.ts";
+import { reservations, service } from "./objects.ts";
 import { rulesOf } from "./rules.ts";
 
 /** Runs scripts in a new network namespace and lists the resulting ruleset. */
@@ -21,9 +21,12 @@ test.skipIf(inKernel().status !== 0)(
       externalTrafficPolicy: "Local",
       loadBalancerSourceRanges: ["192.0.2.5/24"],
     };
+    const headless = { clusterIP: "None" };
     const tables = [
       rulesOf(service("web", spec, ["10.244.0.2", "10.244.1.2"]), service("0-same-address", spec)),
       rulesOf(service("web", {}, ["10.244.1.2"])),
+      rulesOf(service("web", headless, ["10.244.0.2", "10.244.1.2"]), reservations("web", "10.96.0.31")),
+      rulesOf(service("web", headless), reservations("web", "10.96.0.31", "10.96.0.32")),
       rulesOf(),
       rulesOf(service("web", spec, ["10.244.0.3"])),
     ].map(({ table }) => table);
