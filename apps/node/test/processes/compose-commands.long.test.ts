@@ -70,10 +70,13 @@ describe.skipIf(obstacle !== undefined)("revoada compose", { concurrent: true },
     expect(await sh("revoada compose up")).toMatch(/not checked: whether the app answers.*\nsites has started\n/);
     const get = (service: string, urls: string) =>
       sh(`k exec deployment/${service} -- timeout 5 wget -qO- ${urls} 2>/dev/null || echo closed`);
-    const published = "192.0.2.11:8101/own/name 192.0.2.11:8101/sub/page 192.0.2.11:8102/own/name my_back/own/name";
+    // Its name does not resolve on another network.
+    const addresses = await sh("k get service -l compose.revoada.dev/service=my_back -o jsonpath={..clusterIP}");
+    const back = addresses.replace("None", "").trim();
+    const published = `192.0.2.11:8101/own/name 192.0.2.11:8101/sub/page 192.0.2.11:8102/own/name ${back}/own/name`;
     await eventually(async () => expect(await get("guest", published)).toBe("front\nshipped\nback\nback\n"));
     await eventually(async () => expect(await get("front", "my_back:81/own/name")).toBe("back\n"));
-    expect(await get("guest", "my_back:81/own/name")).toBe("closed\n");
+    expect(await get("guest", `${back}:81/own/name`)).toBe("closed\n");
     expect(await get("guest", "192.0.2.11:8103/own/name")).toBe("closed\n");
   });
 
