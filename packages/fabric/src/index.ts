@@ -128,7 +128,7 @@ export {
   type RuntimeStreams, type RuntimeWatchdog, type RunUsage, type RunUser,
 } from "./seams/pod-runtime.ts";
 export type {
-  ImageHealthCheck, RegistryCredential, RunContainer, RunDockerOptions,
+  ImageHealthCheck, RegistryCredential, RunContainer, RunDockerExec, RunDockerOptions,
   RunIsolation, RunPathRule, RunSandbox, RunSecurity, SandboxDns, SecurityProfile,
 } from "./seams/pod-sandbox.ts";
 export type {

@@ -27,6 +27,7 @@ import { containerState, type ContainerStatus } from "./core/messages.ts";
 import { type CriClient, ignoreNotFound } from "./cri/client.ts";
 import { type Exit, exitFromShim } from "./cri/shim.ts";
 import { commandStream } from "./cri/streams.ts";
+import { execAsDocker } from "./docker/task-exec.ts";
 import { ExecSessions } from "./exec-sessions.ts";
 import { wasKilledForMemory } from "./oom-kills.ts";
 import type { PodLogs } from "./pod-logs.ts";
@@ -56,6 +57,8 @@ export interface ContainerFiles {
   readonly logs: PodLogs;
   /** The file that the container writes its termination message to. */
   readonly message: string;
+  /** A directory for the pipes of commands. */
+  readonly pipes: string;
 }
 
 /** Containers of earlier releases have the file beside their logs, at `formerPath`. */
@@ -237,7 +240,12 @@ export class Container implements RunEnd {
   }
 
   async exec(options: RunExecOptions): Promise<AgentStream> {
-    const { stdin, tty } = options;
+    const { stdin, tty, docker } = options;
+    if (docker !== undefined) {
+      const onEnd = this.#execs.begin(this.id, this.status.pid ?? 0);
+      const target = { ...this.#context, id: this.id, directory: this.#files.pipes, onEnd };
+      return execAsDocker(target, { ...options, docker });
+    }
     const request = { id: this.id, cmd: execCommand(options), stdin, tty, stdout: true, stderr: !tty };
     const { url } = await this.#context.client.call("Exec", request);
     const end = this.#execs.begin(this.id, this.status.pid ?? 0);

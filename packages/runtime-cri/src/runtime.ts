@@ -283,7 +283,8 @@ class Runtime implements CriRuntime {
   }
 
   async attach(pod: string, program: string, options: { readonly stdin: boolean }): Promise<AgentStream> {
-    return this.#runningContainer(pod, program).attach(options.stdin);
+    const held = this.#sandbox(pod).heldStreams.get(program);
+    return (held ?? this.#runningContainer(pod, program)).attach(options.stdin);
   }
 
   async forward(pod: string, containerPort: number): Promise<AgentStream> {

@@ -16,6 +16,7 @@ import { containerConfig } from "./core/container-config.ts";
 import { type ContainerItem, type Message, type SandboxItem, sandboxReady } from "./core/messages.ts";
 import { hostsFile, ownerLabel, type PodDns, sandboxConfig } from "./core/sandbox-config.ts";
 import { ignoreNotFound } from "./cri/client.ts";
+import { HeldStreams, releaseHeldStreams } from "./docker/held-streams.ts";
 import { DockerSetup } from "./docker/setup.ts";
 import { amendStoredSpec } from "./docker/stored-spec.ts";
 import { ImageVolumes, type PulledMount } from "./image-volumes.ts";
@@ -57,6 +58,8 @@ function startError(error: unknown): unknown {
 export class Sandbox {
   readonly pod: RunPod;
   readonly containers: Map<string, Container> = new Map();
+  /** Of the containers with `awaitsAttach`, by name. */
+  readonly heldStreams: Map<string, HeldStreams> = new Map();
   /** The runtime's id; empty until the sandbox exists. */
   id = "";
   address = "";
@@ -96,6 +99,7 @@ export class Sandbox {
   async recover({ id, metadata }: SandboxItem, containers: readonly ContainerItem[]): Promise<void> {
     await this.#adopt(id, metadata.attempt);
     await this.#recoverContainers(containers);
+    for (const container of this.running()) await releaseHeldStreams(this.#context, container.id);
   }
 
   /** Creates the sandbox unless a ready one exists. One that died, as after a reboot, is replaced. */
@@ -149,7 +153,7 @@ export class Sandbox {
         await amendStoredSpec(client, id, resolved);
         options.onEvent?.("Created", `Created container: ${spec.name}`);
         if (spec.exclusive) await watchdog.guard(id, session, this.pod.id);
-        await client.call("StartContainer", { id });
+        await this.#startContainer(id, spec);
         await this.#track(id);
         return this.#existingRun(spec) as RunStatus;
       } catch (error) {
@@ -229,6 +233,13 @@ export class Sandbox {
     return (await this.#context.client.call("CreateContainer", request)).id;
   }
 
+  async #startContainer(id: string, { name, stdin, container }: RunSpec): Promise<void> {
+    const start = (): Promise<unknown> => this.#context.client.call("StartContainer", { id });
+    if (container?.docker?.awaitsAttach !== true) return void (await start());
+    const streams = { stdin, tty: container.tty === true };
+    this.heldStreams.set(name, await HeldStreams.around(this.#context, id, streams, start));
+  }
+
   /** Makes a container the newest run of its name and deletes the run before it. One that never started is deleted instead. */
   async #track(id: string): Promise<void> {
     const { client } = this.#context;
@@ -236,7 +247,7 @@ export class Sandbox {
     if (response.status.startedAt <= 0) return void (await client.call("RemoveContainer", { id }));
     const { name } = response.status.metadata;
     const previous = this.containers.get(name);
-    const files = { logs: this.#logs, message: this.#messagePath(name) };
+    const files = { logs: this.#logs, message: this.#messagePath(name), pipes: join(this.#directory, ".pipes") };
     const container = new Container(this.#context, this.pod.id, files, response);
     container.linkLog();
     this.containers.set(name, container);

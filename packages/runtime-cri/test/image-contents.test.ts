@@ -4,14 +4,14 @@ import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { parseImageConfig } from "../src/core/image-config.ts";
 import { resolveInImage } from "../src/docker/image-path.ts";
-import { resolveUser } from "../src/docker/image-user.ts";
+import { resolveAccount, resolveUser } from "../src/docker/image-user.ts";
 
 const outside = mkdtempSync(join(tmpdir(), "revoada-image-"));
 const root = join(outside, "root");
 mkdirSync(join(root, "etc"), { recursive: true });
 writeFileSync(join(outside, "private"), "");
 writeFileSync(join(root, "users"), "git:x:1000:1000::/:\nhuge:x:4294967296:0::/:\n");
-writeFileSync(join(root, "etc/group"), "staff:x:50:\n");
+writeFileSync(join(root, "etc/group"), "staff:x:50:anna,git\n");
 const links = { "etc/passwd": "/users", absolute: outside, up: "..", loop: "loop" };
 for (const [name, target] of Object.entries(links)) symlinkSync(target, join(root, name));
 afterAll(() => rmSync(outside, { recursive: true }));
@@ -27,11 +27,20 @@ test("links are resolved against the image's root", () => {
   expect(resolveInImage(root, "/up/etc/passwd")).toBe(join(root, "users"));
 });
 
-test("users and groups are looked up in the image", () => {
-  expect(resolveUser(root, "git")).toEqual({ uid: 1000 });
-  expect(resolveUser(root, "7:staff")).toEqual({ uid: 7, gid: 50 });
-  expect(() => resolveUser(root, "root")).toThrow('the image has no "root" in /etc/passwd');
-  expect(() => resolveUser(root, "huge")).toThrow("no valid id");
+test("users and groups are looked up in the image", async () => {
+  expect(await resolveUser(root, "git")).toEqual({ uid: 1000 });
+  expect(await resolveUser(root, "7:staff")).toEqual({ uid: 7, gid: 50 });
+  await expect(resolveUser(root, "root")).rejects.toThrow('the image has no "root" in /etc/passwd');
+  await expect(resolveUser(root, "huge")).rejects.toThrow("no valid id");
+});
+
+test.each([
+  ["git", { uid: 1000, gid: 1000, groups: [50] }],
+  ["1000", { uid: 1000, gid: 1000, groups: [50] }],
+  ["git:7", { uid: 1000, gid: 7, groups: [] }],
+  ["4711", { uid: 4711, gid: 0, groups: [] }],
+])("a command of the user %s gets the groups that Docker gives it", async (user, account) => {
+  expect(await resolveAccount(root, user)).toEqual(account);
 });
 
 test("a health check gets the image's shell and Docker's defaults, and NONE turns it off", () => {

@@ -23,6 +23,8 @@ export {
   addressOfAnnotation,
   dependencyWaitReason,
   dnsAliasesAnnotation,
+  dockerExecCommand,
+  type DockerExecOptions,
   type DockerOptions,
   dockerOptionsAnnotation,
   dockerOptionsHandler,

@@ -1,6 +1,6 @@
 import { FabricError } from "../errors.ts";
 import type { AgentCall, AgentFrame, AgentStream } from "./agent.ts";
-import type { ImageHealthCheck, RunContainer, RunIsolation, RunSandbox } from "./pod-sandbox.ts";
+import type { ImageHealthCheck, RunContainer, RunDockerExec, RunIsolation, RunSandbox } from "./pod-sandbox.ts";
 
 export type * from "./pod-sandbox.ts";
 
@@ -271,7 +271,9 @@ export interface RunResizeOptions {
 export type RunLogOptions = Omit<Extract<AgentCall, { readonly verb: "logs" }>, "verb" | "pod" | "container">;
 
 /** Options of {@link PodRuntime.exec}. */
-export type RunExecOptions = Pick<Extract<AgentCall, { readonly verb: "exec" }>, "command" | "stdin" | "tty">;
+export type RunExecOptions = Pick<Extract<AgentCall, { readonly verb: "exec" }>, "command" | "stdin" | "tty"> & {
+  readonly docker?: RunDockerExec;
+};
 
 /** Starts and stops pods and their programs. */
 export interface RuntimeLifecycle {

@@ -126,6 +126,23 @@ export interface RunDockerOptions {
   readonly anonymousVolumes?: { readonly source: string; readonly within?: string; readonly isExternal?: boolean };
   /** By name, such as `nofile`. -1 is unlimited. */
   readonly ulimits?: Readonly<Record<string, { readonly soft: number; readonly hard: number }>>;
+  /** Keeps all output for one call of `attach`, even if that comes after the exit. The input ends with that client's. */
+  readonly awaitsAttach?: boolean;
+}
+
+/** What `docker exec` can set for a command. Needs `PodRuntimeManifest.dockerOptions`. */
+export interface RunDockerExec {
+  /** `USER[:GROUP]`, resolved in the container. */
+  readonly user?: string;
+  /** Refuses a `user` that is root. */
+  readonly runAsNonRoot: boolean;
+  /** Further groups of `user`. */
+  readonly groups: readonly number[];
+  readonly workingDirectory?: string;
+  /** Each as `NAME=VALUE`. */
+  readonly environment?: readonly string[];
+  /** The stream ends once the command has started. That has no input, and its output is dropped. */
+  readonly detach?: boolean;
 }
 
 /** The `HEALTHCHECK` of an image. */

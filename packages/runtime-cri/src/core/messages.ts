@@ -93,4 +93,11 @@ export interface Responses {
   readonly Remove: unknown;
   readonly Get: { readonly container: { readonly spec: { readonly typeUrl: string; readonly value: string } } };
   readonly Update: unknown;
+  readonly ExecProcess: unknown;
+  readonly Start: unknown;
+  readonly Wait: { readonly exitStatus: number };
+  readonly Kill: unknown;
+  readonly ResizePty: unknown;
+  readonly CloseIO: unknown;
+  readonly DeleteProcess: unknown;
 }

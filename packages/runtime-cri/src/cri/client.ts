@@ -38,18 +38,27 @@ const messageTypes: Readonly<Record<Method, readonly [request: string, response:
   Remove: ["Snapshot", "Empty"],
   Get: ["Id", "StoredContainer"],
   Update: ["StoredContainer", "Empty"],
+  ExecProcess: ["TaskExec", "Empty"],
+  Start: ["Task", "Empty"],
+  Wait: ["Task", "TaskExit"],
+  Kill: ["TaskKill", "Empty"],
+  ResizePty: ["TaskResize", "Empty"],
+  CloseIO: ["TaskClose", "Empty"],
+  DeleteProcess: ["Task", "Empty"],
 };
 
 const metadata = { "containerd-namespace": "k8s.io" };
 const maxBlobBytes = 16 * 2 ** 20;
 const blobTimeoutMs = 120_000;
 
-/** Snapshots and stored containers belong to containerd's own API, which is served on the same socket. */
+/** Snapshots, stored containers and tasks belong to containerd's own API, which is served on the same socket. */
 function routeOf(method: Method): Pick<GrpcCall, "service" | "method" | "metadata"> {
   if (messageTypes[method][0] === "Snapshot")
     return { service: "containerd.services.snapshots.v1.Snapshots", method, metadata };
   if (messageTypes[method].includes("StoredContainer"))
     return { service: "containerd.services.containers.v1.Containers", method, metadata };
+  if (messageTypes[method][0].startsWith("Task"))
+    return { service: "containerd.services.tasks.v1.Tasks", method: method.replace("ExecProcess", "Exec"), metadata };
   return { service: `runtime.v1.${method.includes("Image") ? "ImageService" : "RuntimeService"}`, method };
 }
 

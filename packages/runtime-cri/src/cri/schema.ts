@@ -124,6 +124,16 @@ message StoredContainer {
   Body container = 1; Mask updateMask = 2;
 }
 
+// From containerd.services.tasks.v1.
+message Task { string containerId = 1; string execId = 2; }
+message TaskExec {
+  string containerId = 1; string stdin = 2; string stdout = 3; string stderr = 4; bool terminal = 5; StoredContainer.Spec spec = 6; string execId = 7;
+}
+message TaskKill { string containerId = 1; string execId = 2; uint32 signal = 3; }
+message TaskResize { string containerId = 1; string execId = 2; uint32 width = 3; uint32 height = 4; }
+message TaskClose { string containerId = 1; string execId = 2; bool stdin = 3; }
+message TaskExit { uint32 exitStatus = 1; }
+
 // From containerd.services.content.v1.
 message Chunk { bytes data = 2; }
 `;

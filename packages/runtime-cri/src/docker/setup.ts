@@ -52,7 +52,7 @@ export class DockerSetup {
       await runHelper("docker/fill-main.ts", [JSON.stringify(task)], { timeoutMs: fillTimeoutMs, signal });
       await writeFile(mark, "");
     }
-    const user = options.user && resolveUser(await imageVolumes.stageRoot(image), options.user);
+    const user = options.user && (await resolveUser(await imageVolumes.stageRoot(image), options.user));
     const fleeting = options.anonymousVolumes === undefined ? anonymous : [];
     const findings: Pick<RunStatus, "notes" | "healthCheck"> = {
       notes: fleeting.map(

@@ -5,11 +5,18 @@ import type { CriClient } from "../cri/client.ts";
 const unlimited = 2n ** 64n - 1n;
 
 interface OciSpec {
-  readonly process: { readonly user: object; readonly rlimits?: readonly { readonly type: string }[] };
+  readonly process: {
+ readonly user: object; readonly env?: readonly string[]; readonly rlimits?: readonly { readonly type: string }[] };
 }
 
 function keepLargeIntegers(_key: string, value: unknown, { source = "" }: { readonly source?: string } = {}): unknown {
   return /^-?\d{16,}$/.test(source) ? BigInt(source) : value;
+}
+
+/** The OCI spec of a container, and the name of its type. */
+export async function readStoredSpec(client: CriClient, id: string): Promise<{ readonly typeUrl: string; readonly stored: OciSpec }> {
+  const { typeUrl, value } = (await client.call("Get", { id })).container.spec;
+  return { typeUrl, stored: JSON.parse(value, keepLargeIntegers) as OciSpec };
 }
 
 /** Sets what CRI has no field for. containerd stores the OCI spec of a created container, and reads it again at the start. */
@@ -21,12 +28,11 @@ export async function amendStoredSpec(client: CriClient, id: string, { container
     hard: hard < 0 ? unlimited : hard,
   }));
   if (rlimits.length === 0 && user.gid === undefined) return;
-  const { spec } = (await client.call("Get", { id })).container;
-  const stored = JSON.parse(spec.value, keepLargeIntegers) as OciSpec;
+  const { typeUrl, stored } = await readStoredSpec(client, id);
   const others = (stored.process.rlimits ?? []).filter(({ type }) => !rlimits.some((one) => one.type === type));
   // With an explicit group, Docker leaves out the groups that the user has in the image.
   const groups = user.gid === undefined ? {} : { additionalGids: [user.gid, ...(user.groups ?? [])] };
   const amended = { ...stored.process, user: { ...stored.process.user, ...groups }, rlimits: [...others, ...rlimits] };
   const value = stringifyJson({ ...stored, process: amended });
-  await client.call("Update", { container: { id, spec: { ...spec, value } }, updateMask: { paths: ["spec"] } });
+  await client.call("Update", { container: { id, spec: { typeUrl, value } }, updateMask: { paths: ["spec"] } });
 }

@@ -4,6 +4,11 @@
 export const dockerOptionsAnnotation: string = "revoada.dev/docker-options";
 /** Among the `runtimeHandlers` of a Node that applies {@link DockerOptions}. Every release rewrites that list, so a downgrade removes it. */
 export const dockerOptionsHandler: string = "docker-options";
+/**
+ * As the first word of a command in a container that has {@link DockerOptions}: the second is the JSON of {@link DockerExecOptions}, and the rest is
+ * the command. Without one, it only succeeds. An earlier node finds no such program, so it cannot run the command without the options.
+ */
+export const dockerExecCommand: string = "/.revoada/exec";
 /** On a pod: a JSON list of {@link StartDependency}. */
 export const startAfterAnnotation: string = "revoada.dev/start-after";
 /** The reason of a container that waits for a {@link StartDependency}. */
@@ -36,6 +41,19 @@ export interface DockerOptions {
   readonly devices?: readonly string[];
   /** By name, such as `nofile`. -1 is unlimited. */
   readonly ulimits?: Readonly<Record<string, { readonly soft: number; readonly hard: number }>>;
+  /** Keeps all output for the first client that attaches, which must come within two minutes. The input ends with that client's. */
+  readonly awaitsAttach?: boolean;
+}
+
+/** The settings of one command in a container that runs. */
+export interface DockerExecOptions {
+  /** `USER` or `USER:GROUP`, each a number or a name in the container. `runAsNonRoot` applies. */
+  readonly user?: string;
+  readonly workingDirectory?: string;
+  /** Each as `NAME=VALUE`. */
+  readonly environment?: readonly string[];
+  /** Succeeds once the command has started, and drops its output. */
+  readonly detach?: boolean;
 }
 
 /** What a pod waits for before its first start, and again after a reboot. */

@@ -1,6 +1,9 @@
 import { type AgentCall, type AgentFrame, type AgentStream, isFabricError, type PodRuntime } from "@revoada/fabric";
 import { exitFrame } from "@revoada/fabric/runtime";
+import { dockerExecCommand } from "../../contract/docker-options.ts";
 import type { PodUsage } from "../../contract/pod-usage.ts";
+import { dockerExecOf } from "../../core/agent/docker-exec.ts";
+import { isUnresolved } from "../../core/agent/fields.ts";
 import { containersOf } from "../../helpers/pods.ts";
 import { AgentError } from "./call-errors.ts";
 import { FacePod } from "../pods/face-pod.ts";
@@ -60,6 +63,20 @@ function logsOf(call: PodCall & { readonly verb: "logs" }, worker: PodWorker, ru
   return readOnlyStream(framesOf(runtime.logs(worker.uid, container, options, stop.signal)), () => stop.abort());
 }
 
+async function exec(
+  { container, command, stdin, tty }: PodCall & { readonly verb: "exec" },
+  { pod, uid }: PodWorker,
+  runtime: PodRuntime,
+): Promise<AgentStream> {
+  const [first, json = "", ...rest] = command;
+  if (first !== dockerExecCommand || runtime.manifest.dockerOptions !== true)
+    return runtime.exec(uid, container, { command, stdin, tty });
+  const docker = dockerExecOf(pod, container, json);
+  if (isUnresolved(docker)) return oneFrame(exitFrame({ error: docker.problem }));
+  if (rest.length === 0) return oneFrame(exitFrame({ code: 0 }));
+  return runtime.exec(uid, container, { command: rest, stdin, tty, docker });
+}
+
 function callWorker(request: string, worker: PodWorker): AgentStream {
   if (!(worker instanceof FacePod))
     throw new AgentError("AGENT_NOT_RUNNING", `pod ${worker.pod.metadata.name} has no face worker`);
@@ -94,7 +111,7 @@ export async function callPod(call: PodCall, worker: PodWorker): Promise<AgentSt
       case "logs":
         return logsOf(call, worker, runtime);
       case "exec":
-        return await runtime.exec(uid, call.container, call);
+        return await exec(call, worker, runtime);
       case "attach":
         return await runtime.attach(uid, call.container, call);
       case "port-forward":

@@ -1,4 +1,5 @@
 import { isFabricError, type RunSpec, type RunStatus } from "@revoada/fabric";
+import { dockerOptionsAnnotation } from "../../contract/docker-options.ts";
 import {
   type ImagePin,
   inheritedPins,
@@ -28,9 +29,15 @@ function hasCrashed(pod: Pod, { program, run, cause }: RunStatus): boolean {
   );
 }
 
+/** Under Docker, a container restarts with its own image, also after a pull has moved the tag. */
+function keepsImage({ metadata, spec }: Pod, { program }: RunStatus): boolean {
+  const policy = spec.containers.find(({ name }) => name === program)?.imagePullPolicy;
+  return metadata.annotations?.[dockerOptionsAnnotation] !== undefined && policy === "IfNotPresent";
+}
+
 /**
  * Decides which starts of a pod's containers must run the same bytes as before: all those of a replacement, and all after a reboot or the end of a
- * session. A container that has only ever exited by itself follows its pull policy, as in Kubernetes.
+ * session. A container that has only ever exited by itself follows its pull policy, as in Kubernetes, unless it has Docker's options.
  */
 export class PodImages {
   readonly #interrupted = new Map<string, ImagePin>();
@@ -43,13 +50,13 @@ export class PodImages {
         this.#interrupted.set(name, pin);
     // These can be newer than the stored status, and a static pod has no other record.
     for (const run of held.values()) {
-      if (hasCrashed(pod, run)) this.#interrupted.delete(run.program);
+      if (hasCrashed(pod, run) && !keepsImage(pod, run)) this.#interrupted.delete(run.program);
       else if (run.state !== "running") this.#keep(run, run.image);
     }
   }
 
   onRun(pod: Pod, run: RunStatus): void {
-    if (run.cause === "session-ended") this.#keep(run, run.image ?? containerStatusOf(pod, run.program)?.image);
+    if (run.cause === "session-ended" || keepsImage(pod, run)) this.#keep(run, run.image ?? containerStatusOf(pod, run.program)?.image);
   }
 
   /** Calls `start` with the container's pin, if it has one. */

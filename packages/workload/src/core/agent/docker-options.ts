@@ -33,22 +33,25 @@ function between(least: number, most: number): Shape {
   return scalar(`an integer from ${least} to ${most}`, accepts);
 }
 
-function matching(expected: string, pattern: RegExp): Shape {
+export function matching(expected: string, pattern: RegExp): Shape {
   return scalar(expected, (value) => typeof value === "string" && pattern.test(value));
 }
 
 /** A record whose other fields are reported as unknown. */
-const closed = (required: Record<string, Shape>, optional: Record<string, Shape> = {}): Shape =>
+export const closed = (required: Record<string, Shape>, optional: Record<string, Shape> = {}): Shape =>
   record(required, optional, "");
 const keyedBy = (keys: readonly string[], shape: Shape): Shape =>
   closed({}, Object.fromEntries(keys.map((key) => [key, shape])));
 
 const limit = between(-1, Number.MAX_SAFE_INTEGER);
 const positive = between(1, 1_000_000);
+export const flag: Shape = scalar("true or false", (value) => typeof value === "boolean");
+export const userShape: Shape = matching("USER or USER:GROUP", /^[^:]*(:[^:]*)?$/);
 const optionsShape = closed(
   {},
   {
-    user: matching("USER or USER:GROUP", /^[^:]*(:[^:]*)?$/),
+    user: userShape,
+    awaitsAttach: flag,
     fill: listOf(text),
     devices: listOf(text),
     anonymousVolumes: closed({ name: text, subPath: matching("a directory", /./) }),
@@ -61,13 +64,13 @@ const dependencyShape = closed({
   condition: oneOf("started", "healthy", "completed"),
 });
 
-function parse<Value>(key: string, json: string, shape: Shape): { readonly value: Value } | Unresolved {
+export function parse<Value>(key: string, json: string, shape: Shape, source = "the annotation"): { readonly value: Value } | Unresolved {
   const value = withoutNulls(annotatedJson(json));
-  if (value === undefined) return { problem: `the annotation ${key} is not JSON` };
+  if (value === undefined) return { problem: `${source} ${key} is not JSON` };
   const findings: Findings = { faults: [], unknown: [] };
   shape(value, key, findings);
   const [fault] = [...findings.faults, ...findings.unknown.map((path) => `${path} is unknown`)];
-  return fault === undefined ? { value: value as Value } : { problem: `the annotation ${fault}` };
+  return fault === undefined ? { value: value as Value } : { problem: `${source} ${fault}` };
 }
 
 function refusalOf({ spec }: Pod, container: Container, options: DockerOptions): string | undefined {

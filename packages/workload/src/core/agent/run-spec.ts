@@ -16,7 +16,7 @@ export function portsOfPod({ spec }: Pod): readonly RunPort[] {
 }
 
 /** The requested user. The container's security context overrides the pod's. */
-function requestedUser(pod: Pod, { securityContext = {} }: Container): RequestedUser {
+export function requestedUser(pod: Pod, { securityContext = {} }: Container): RequestedUser {
   const { runAsUser, runAsGroup, supplementalGroups = [], fsGroup } = pod.spec.securityContext ?? {};
   const uid = securityContext.runAsUser ?? runAsUser;
   const gid = securityContext.runAsGroup ?? runAsGroup;
