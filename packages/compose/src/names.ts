@@ -6,6 +6,8 @@ export const projectLabel: string = "compose.revoada.dev/project";
 export const serviceLabel: string = "compose.revoada.dev/service";
 /** The ConfigMap that keeps a project's flags and the places of its data. It must last as long as the claims. */
 export const recordName: string = "revoada-compose";
+/** The ConfigMap that has the digests of the last pull. It outlasts `down`. */
+export const pulledName: string = "revoada-compose-pulled";
 /** The LoadBalancer Service that has all published ports. */
 export const publishedName: string = "revoada-published";
 

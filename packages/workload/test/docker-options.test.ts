@@ -5,6 +5,7 @@ import { virtualClock } from "@revoada/fabric/memory";
 import { dockerOptionsAnnotation, publishStartedAnnotation, startAfterAnnotation } from "@revoada/workload/conventions";
 import type { Node, Pod } from "@revoada/workload/objects";
 import { expect, onTestFinished, test } from "vitest";
+import { dockerExecOf } from "../src/core/agent/docker-exec.ts";
 import { dockerOptionsOf, withHostDevices } from "../src/core/agent/docker-options.ts";
 import { Backends } from "../src/core/controllers/endpoints/backends.ts";
 import { hasRuntimeFor } from "../src/core/scheduler/runtimes.ts";
@@ -35,6 +36,18 @@ test("a pod that must not run as root cannot have a volume filled", () => {
   expect(dockerOptionsOf({ ...pod, spec }, main)).toEqual({ fill: ["/host"] });
   const restricted = { ...pod, spec: { ...spec, securityContext: { runAsNonRoot: true } } };
   expect(dockerOptionsOf(restricted, main)).toEqual({ problem: expect.stringContaining("runAsNonRoot") });
+});
+
+test("a command gets another user only in a container with Docker's options, and cannot lift runAsNonRoot", () => {
+  const pod = podWith('{"main":{}}');
+  const restricted = { ...pod, spec: { ...pod.spec, securityContext: { runAsNonRoot: true } } };
+  expect(dockerExecOf(restricted, "main", '{"user":"0"}')).toEqual({ user: "0", runAsNonRoot: true, groups: [] });
+  expect(dockerExecOf(restricted, "main", '{"runAsNonRoot":false}')).toEqual({
+    problem: expect.stringContaining("is unknown"),
+  });
+  expect(dockerExecOf(podWith("{}"), "main", '{"user":"0"}')).toEqual({
+    problem: expect.stringContaining("needs a container with"),
+  });
 });
 
 test("only the mount of a hostPath becomes a device", () => {

@@ -15,7 +15,11 @@ export interface FlagSpec {
   readonly completes?: "file" | "directory";
   /** May be given several times; the values are kept in order. */
   readonly repeatable?: boolean;
+  readonly mayBeEmpty?: boolean;
 }
+
+/** What to do instead of words that a similar program takes, by each word as it is typed. */
+export type Refusals = Readonly<Record<string, string>>;
 
 /** A positional argument. */
 export interface ArgumentSpec {
@@ -58,6 +62,9 @@ export interface CommandSpec {
   readonly passesUnknownFlags?: boolean;
   /** Flags with a value that may also stand before the second word, as in `compose -f FILE up`. */
   readonly leadingFlags?: readonly FlagSpec[];
+  readonly refusedFlags?: Refusals;
+  /** Second words that no command of its family has. The family's first command lists them. */
+  readonly refusedCommands?: Refusals;
   /** Everything after the first argument is an argument too, as in `compose exec web ls -l`. */
   readonly hasTrailingCommand?: boolean;
   readonly examples: readonly ExampleSpec[];

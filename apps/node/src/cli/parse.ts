@@ -2,7 +2,7 @@ import { parseArgs } from "node:util";
 import { describeValue } from "@revoada/fabric";
 import { hint } from "@revoada/fabric/util";
 import { CliUsageError, CliValueError } from "../errors.ts";
-import { commandName, type CommandSpec, type FlagSpec } from "./command.ts";
+import { commandName, type CommandSpec, type FlagSpec, type Refusals } from "./command.ts";
 
 /** Flags that every command takes. */
 export const commonFlags: readonly FlagSpec[] = [{ name: "help", short: "h", summary: "show this help" }];
@@ -47,14 +47,14 @@ export function parseCommandLine(words: readonly string[], commands: readonly Co
 /** Moves leading flags behind the subcommand. They get their long form, because a letter can mean something else there. */
 function subcommandFirst(words: readonly string[], commands: readonly CommandSpec[]): readonly string[] {
   const [first = "", ...rest] = words;
-  const specs = commands.find(({ path }) => path[0] === first)?.leadingFlags;
+  const { leadingFlags: specs, refusedFlags = {} } = commands.find(({ path }) => path[0] === first) ?? {};
   if (specs === undefined) return words;
   const moved: string[] = [];
   for (const token of tokensOf([...specs, ...commonFlags], rest)) {
     if (token.kind === "positional") return [first, token.value, ...moved, ...rest.slice(token.index + 1)];
     if (token.kind !== "option" || token.name === "help") break;
     const spec = specs.find(({ name }) => name === token.name);
-    if (spec === undefined) throw unknownFlag({ path: [first] }, token.rawName, specs);
+    if (spec === undefined) throw unknownFlag({ path: [first], refusedFlags }, token.rawName, specs);
     moved.push(`--${spec.name}=${flagValue(spec, token)}`);
   }
   return [first];
@@ -93,6 +93,8 @@ function explainGroup(words: readonly string[], commands: readonly CommandSpec[]
     );
   }
   if (second === undefined || second === "--help" || second === "-h") return { type: "help", group: [first] };
+  const remedy = remedyFor(group[0]?.refusedCommands, second);
+  if (remedy !== undefined) throw new CliUsageError("CLI_UNKNOWN_COMMAND", `there is no ${first} ${second}: ${remedy}`);
   const known = group.map(({ path }) => path[1] ?? "");
   throw new CliUsageError(
     "CLI_UNKNOWN_COMMAND",
@@ -152,7 +154,18 @@ function parseFor(command: CommandSpec, words: readonly string[]): ParsedLine {
   return { type: "run", command, arguments: positional, flags };
 }
 
-function unknownFlag(command: Pick<CommandSpec, "path">, rawName: string, specs: readonly FlagSpec[]): CliUsageError {
+function remedyFor(refusals: Refusals = {}, word: string): string | undefined {
+  return Object.hasOwn(refusals, word) ? refusals[word] : undefined;
+}
+
+function unknownFlag(
+  command: Pick<CommandSpec, "path" | "refusedFlags">,
+  rawName: string,
+  specs: readonly FlagSpec[],
+): CliUsageError {
+  const remedy = remedyFor(command.refusedFlags, rawName);
+  if (remedy !== undefined)
+    return new CliUsageError("CLI_UNKNOWN_FLAG", `${commandName(command)} takes no ${rawName}: ${remedy}`);
   const known = specs.map(({ name }) => name);
   const meant = rawName.startsWith("--") ? hint(rawName.slice(2), known, "--") : "";
   return new CliUsageError(
@@ -171,7 +184,7 @@ function flagValue(
     return "true";
   }
   const swallowed = token.inlineValue !== true && value !== undefined && value.startsWith("-") && value !== "-";
-  if (value === undefined || value === "" || swallowed) {
+  if (value === undefined || (value === "" && spec.mayBeEmpty !== true) || swallowed) {
     throw new CliUsageError("CLI_MISSING_VALUE", `${rawName} needs a value: ${spec.value}`);
   }
   if (!spec.hasMoreChoices) checkChoice(rawName, spec.choices, value);

@@ -1,5 +1,13 @@
 import type { Flags } from "@revoada/compose";
 import type { Invocation } from "../cli/command.ts";
+import { CliValueError } from "../errors.ts";
+
+/** The value of `--filter KEY=VALUE`, for a command that knows one key. */
+export function filterOf(invocation: Invocation, key: string): string | undefined {
+  const text = invocation.value("filter");
+  if (text === undefined || text.startsWith(`${key}=`)) return text?.slice(key.length + 1);
+  throw new CliValueError(`--filter: expected ${key}=VALUE, got ${JSON.stringify(text)}`);
+}
 
 /** The settings of a project that the command line overrides. */
 export function flagsOf(invocation: Invocation): Flags {

@@ -16,11 +16,12 @@ export function warn(io: CliIo, text: string): void {
   note(io, `warning: ${text}`);
 }
 
-/** The user of a command, whose standard error gets the events. */
-export function callerOf(io: CliIo): Caller {
+/** The user of a command, whose standard error gets the events, or only the warnings. */
+export function callerOf(io: CliIo, isQuiet = false): Caller {
   const { environment, workingDirectory, signal } = io;
   let bar: ProgressBar | undefined;
   const report = (event: DeployEvent): void => {
+    if (isQuiet && event.type !== "warning") return;
     if (event.type === "transfer") {
       bar ??= new ProgressBar(io.stderr, event.subject);
       return bar.update(event.bytes, event.totalBytes);

@@ -41,7 +41,11 @@ export async function withTarget<T>(
   work: (target: ProjectTarget) => Promise<T>,
 ): Promise<T> {
   using client = await connectKubernetes(invocation);
-  const target = { client, name, caller: callerOf(invocation.io) };
+  const target = {
+    client,
+    name,
+    caller: callerOf(invocation.io, invocation.has("quiet") || invocation.has("quiet-pull")),
+  };
   return await work(target).catch((error: unknown) => explainRefusal(invocation, error));
 }
 

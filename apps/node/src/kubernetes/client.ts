@@ -89,7 +89,7 @@ export class KubernetesClient implements ClusterClient, Disposable {
 
   exec(podPath: string, command: RemoteCommand, signal: AbortSignal): Promise<CommandStream> {
     const server = {
-      targetOf: (query: URLSearchParams) => this.#targetOf(`${podPath}/exec`, query),
+      targetOf: (query: URLSearchParams) => this.#targetOf(`${podPath}/${command.command ? "exec" : "attach"}`, query),
       failure: (cause: unknown) => this.#failure(cause, signal),
     };
     return openCommand(server, command, signal);

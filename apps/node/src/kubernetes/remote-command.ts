@@ -1,4 +1,4 @@
-/** The client's side of `pods/exec`, over the WebSocket protocol `v5.channel.k8s.io`. */
+/** The client's side of `pods/exec` and `pods/attach`, over the WebSocket protocol `v5.channel.k8s.io`. */
 import { once } from "node:events";
 import type { Agent } from "node:https";
 import type { CommandStream, RemoteCommand } from "@revoada/compose/deploy";
@@ -49,7 +49,7 @@ export async function openCommand(
   signal: AbortSignal,
 ): Promise<CommandStream> {
   const query = new URLSearchParams({ container, stdin: `${stdin}`, stdout: "true", stderr: `${!tty}`, tty: `${tty}` });
-  for (const word of command) query.append("command", word);
+  for (const word of command ?? []) query.append("command", word);
   const { url, ...connection } = server.targetOf(query);
   const options = { ...connection, handshakeTimeout: answerTimeoutMs, perMessageDeflate: false };
   const socket = new WebSocket(url, "v5.channel.k8s.io", options);

@@ -16,7 +16,8 @@ export interface ApiCall {
 /** A command for a container that runs. */
 export interface RemoteCommand {
   readonly container: string;
-  readonly command: readonly string[];
+  /** Without it, the streams are those of the container itself. */
+  readonly command?: readonly string[];
   readonly stdin: boolean;
   readonly tty: boolean;
 }
@@ -37,7 +38,7 @@ export interface ClusterClient {
   call<T>(path: string, call: ApiCall): Promise<T>;
   /** Makes one attempt, and leaves the answer unread. */
   open(path: string, call: ApiCall): Promise<IncomingMessage>;
-  /** Starts a command in the pod at `podPath`. */
+  /** Starts a command in the pod at `podPath`, or attaches to its container. */
   exec(podPath: string, command: RemoteCommand, signal: AbortSignal): Promise<CommandStream>;
 }
 

@@ -1,9 +1,11 @@
-import type { Pod } from "@revoada/workload/objects";
-import { stateOfPod } from "@revoada/workload/unstable/programs";
-import { publishedName } from "../names.ts";
-import { selectServices } from "./members.ts";
+import { isPodReady, type Pod } from "@revoada/workload/objects";
+import { stateOfPod, statusOf } from "@revoada/workload/unstable/programs";
+import { publishedName, serviceLabel, serviceLabelValue } from "../names.ts";
+import { type ContainerState, stateOfContainer, stateWithoutPod } from "./container-states.ts";
+import { readMembers, selectServices } from "./members.ts";
 import { apiOf, type ProjectTarget } from "./project-api.ts";
 import { addressesOf, certificateProblems, type Exposed, hostsOf } from "./reach/addresses.ts";
+import { listOneOffs } from "./run/one-offs.ts";
 import { podsOf, restartsOf, stateOfService } from "./service-state.ts";
 import { containersIn, type Member } from "./workloads.ts";
 
@@ -16,6 +18,11 @@ export interface ContainerSummary {
   readonly restarts: number;
   /** In RFC 3339. */
   readonly created: string | null;
+  readonly state: ContainerState;
+  /** False while its health check fails, or it does not run. */
+  readonly isHealthy: boolean;
+  /** Null unless it has ended. */
+  readonly exitCode: number | null;
   /** For people. */
   readonly status: string;
   /** Such as `192.0.2.1:8080->80/tcp`. */
@@ -25,6 +32,8 @@ export interface ContainerSummary {
 /** What a project runs now. */
 export interface ContainerList {
   readonly containers: readonly ContainerSummary[];
+  /** Those of `run`. */
+  readonly oneOffs: readonly ContainerSummary[];
   readonly urls: readonly string[];
   /** What is wrong with the certificates of the URLs. */
   readonly warnings: readonly string[];
@@ -46,15 +55,41 @@ function rowOf(member: Member, pod: Pod | undefined, published: Exposed | undefi
     node: pod?.spec.nodeName ?? null,
     restarts: restartsOf(pod),
     created: pod?.metadata.creationTimestamp ?? null,
+    state: pod === undefined ? stateWithoutPod(member) : stateOfContainer(pod),
+    isHealthy: pod !== undefined && isPodReady(pod),
+    exitCode: (pod && statusOf(pod)?.state?.terminated?.exitCode) ?? null,
     status: (pod === undefined ? stateOfService(member) : stateOfPod(pod)).text,
     ports: ports ?? [],
+  };
+}
+
+function oneOffRow(pod: Pod): ContainerSummary {
+  const { metadata, spec } = pod;
+  return {
+    service: metadata.labels?.[serviceLabel] ?? "",
+    pod: metadata.name,
+    image: spec.containers[0]?.image ?? "",
+    node: spec.nodeName ?? null,
+    restarts: 0,
+    created: metadata.creationTimestamp ?? null,
+    state: stateOfContainer(pod),
+    isHealthy: isPodReady(pod),
+    exitCode: statusOf(pod)?.state?.terminated?.exitCode ?? null,
+    status: stateOfPod(pod).text,
+    ports: [],
   };
 }
 
 /** Lists the containers of the named services, or of all. Rejects with `FACE_RESOURCE_NOT_FOUND` for an unknown name. */
 export async function listContainers(target: ProjectTarget, names: readonly string[] = []): Promise<ContainerList> {
   const api = apiOf(target);
-  const services = await selectServices(api, names);
+  const isOf = (name: string, { service }: ContainerSummary): boolean => service === serviceLabelValue(name);
+  const runs = (await listOneOffs(api)).map(oneOffRow);
+  const oneOffs = runs.filter((row) => names.length === 0 || names.some((name) => isOf(name, row)));
+  // A service may have only containers of `run`.
+  const others = names.filter((name) => !oneOffs.some((row) => isOf(name, row)));
+  if (others.length > 0 || names.length === 0) await selectServices(api, others);
+  const services = await readMembers(api, names);
   const published = await api.get<Exposed>("Service", publishedName);
   const ingresses = await api.listOwn<Exposed>("Ingress");
   const urls = ingresses.flatMap(hostsOf).map((host) => `https://${host}`);
@@ -62,5 +97,5 @@ export async function listContainers(target: ProjectTarget, names: readonly stri
     const pods = podsOf(member);
     return (pods.length > 0 ? pods : [undefined]).map((pod) => rowOf(member, pod, published));
   });
-  return { containers, urls, warnings: ingresses.flatMap(certificateProblems) };
+  return { containers, oneOffs, urls, warnings: ingresses.flatMap(certificateProblems) };
 }

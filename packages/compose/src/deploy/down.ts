@@ -7,6 +7,7 @@ import { loginLabel } from "./local/logins.ts";
 import { apiOf, type ProjectApi, type ProjectTarget } from "./project-api.ts";
 import { refusal } from "./refusal.ts";
 import { awaitStopped, prune, stopServices } from "./removal.ts";
+import { isOneOff, removeOneOffs } from "./run/one-offs.ts";
 import { claimsOf, readRunning } from "./workloads.ts";
 
 const deletionMs = 120_000;
@@ -21,7 +22,7 @@ export interface DownOptions {
 
 async function describeDeletion(api: ProjectApi, claims: readonly KubernetesObject[]): Promise<string> {
   const names = claims.map(({ metadata }) => metadata.name);
-  const others = (await api.list<Pod>("Pod")).filter((pod) => !api.owns(pod) && !isHelper(pod));
+  const others = (await api.list<Pod>("Pod")).filter((pod) => !api.owns(pod) && !isHelper(pod) && !isOneOff(pod));
   const user = others.find(({ spec }) => claimsOf(spec).some((name) => names.includes(name)));
   if (user !== undefined) throw refusal(`the pod ${user.metadata.name} uses the project's data. Delete it first`);
   return `all data of the project ${api.namespace} at ${api.client.origin}, including that of mounts such as ./data (claims: ${names.join(", ")})`;
@@ -47,6 +48,7 @@ export async function takeDown(target: ProjectTarget, { local, confirmDeletion }
   const running = await readRunning(api);
   const exists = running.length + claims.length + (await api.listOwn("ConfigMap")).length > 0;
   await removeOldHelpers(api);
+  await removeOneOffs(api);
   await stopServices(api, running);
   await awaitStopped(
     api,

@@ -1,7 +1,11 @@
 import { FabricError } from "@revoada/fabric";
+import { dockerExecCommand, type DockerExecOptions } from "@revoada/workload/conventions";
+import type { Pod } from "@revoada/workload/objects";
+import { compact } from "../compact.ts";
 import type { CommandStream } from "./client.ts";
-import { selectServices } from "./members.ts";
-import { apiOf, type ProjectTarget } from "./project-api.ts";
+import { readMembers, selectServices } from "./members.ts";
+import { apiOf, type ProjectApi, type ProjectTarget } from "./project-api.ts";
+import { refusal } from "./refusal.ts";
 import { isRunning, podsOf, stateOfService } from "./service-state.ts";
 import { containerOf } from "./workloads.ts";
 
@@ -23,10 +27,12 @@ export interface ExecOptions {
   /** Each as `NAME=VALUE`. */
   readonly variables?: readonly string[] | undefined;
   readonly tty?: boolean | undefined;
+  /** The stream ends once the command has started. */
+  readonly detaches?: boolean | undefined;
 }
 
-/** The Kubernetes API takes only a command, so programs of the image set the user, directory and variables. */
-function commandOf({ command, user, directory, variables = [] }: ExecOptions): readonly string[] {
+/** For a node of an earlier release: programs of the image set the user, directory and variables. */
+function withImagePrograms({ command, user, directory, variables = [] }: ExecOptions): readonly string[] {
   return [
     ...(user === undefined ? [] : ["sh", "-c", asUser, "sh", user]),
     ...(directory === undefined ? [] : ["sh", "-c", 'cd -- "$1" && shift && exec "$@"', "sh", directory]),
@@ -35,18 +41,52 @@ function commandOf({ command, user, directory, variables = [] }: ExecOptions): r
   ];
 }
 
+/** The words before a command that make its node apply these options. */
+export function dockerExecWords(options: DockerExecOptions): readonly string[] {
+  return [dockerExecCommand, JSON.stringify(options)];
+}
+
+async function appliesOptions({ client, caller }: ProjectApi, path: string, container: string): Promise<boolean> {
+  const call = { container, command: dockerExecWords({}), stdin: false, tty: false };
+  using stream = await client.exec(path, call, caller.signal);
+  for await (const { channel, bytes } of stream.receive())
+    if (channel === "exit") return (JSON.parse(Buffer.from(bytes).toString()) as { code?: number }).code === 0;
+  throw new FabricError("AGENT_FAILED", "the connection to the pod was lost");
+}
+
+async function commandOf(api: ProjectApi, pod: Pod, options: ExecOptions): Promise<readonly string[]> {
+  const { command, user, directory: workingDirectory, variables: environment, detaches } = options;
+  const wanted = compact({ user, workingDirectory, environment, detach: detaches || undefined });
+  if (Object.keys(wanted).length === 0) return command;
+  if (await appliesOptions(api, api.pathOf("Pod", pod.metadata.name), containerOf(pod)))
+    return [...dockerExecWords(wanted), ...command];
+  if (detaches === true) throw refusal(`--detach needs a later release of Revoada on node ${pod.spec.nodeName}`);
+  return withImagePrograms(options);
+}
+
 /** Starts a command in a service's container. Rejects with `COMPOSE_SERVICE_FAILED` if that does not run. */
 export async function execInService(target: ProjectTarget, options: ExecOptions): Promise<CommandStream> {
   const api = apiOf(target);
   const { service: name, index = 1, tty = false } = options;
+  const remedy = `Use revoada compose run --rm ${name} COMMAND, or revoada compose cp for its files`;
+  if ((await readMembers(api, [])).length === 0)
+    throw new FabricError(
+      "FACE_RESOURCE_NOT_FOUND",
+      `the project ${api.namespace} is not up at ${api.client.origin}. ${remedy}`,
+    );
   const services = await selectServices(api, [name]);
   const running = services.flatMap(podsOf).filter(isRunning);
   const pod = running[index - 1];
   if (pod === undefined) {
     const state = services.map((service) => stateOfService(service).text).join("; ");
-    const why = running.length > 0 ? `has no container ${index}` : `is not running: ${state}`;
+    const why = running.length > 0 ? `has no container ${index}` : `is not running: ${state}. ${remedy}`;
     throw new FabricError("COMPOSE_SERVICE_FAILED", `${name} ${why}`);
   }
-  const call = { container: containerOf(pod), command: commandOf(options), stdin: true, tty };
+  const call = {
+    container: containerOf(pod),
+    command: await commandOf(api, pod, options),
+    stdin: options.detaches !== true,
+    tty,
+  };
   return api.client.exec(api.pathOf("Pod", pod.metadata.name), call, api.caller.signal);
 }

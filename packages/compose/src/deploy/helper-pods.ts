@@ -74,7 +74,7 @@ export function helperPod(
 }
 
 /** Creates the pod, and resolves with it once its container has started or ended, or evidently cannot start. */
-export async function startHelper(api: ProjectApi, pod: Pod): Promise<Pod> {
+export async function startHelper(api: ProjectApi, pod: Pod, isHopeless?: (state: string) => boolean): Promise<Pod> {
   const { name } = pod.metadata;
   await api.apply(pod);
   const progress = new Progress(api.caller);
@@ -87,7 +87,8 @@ export async function startHelper(api: ProjectApi, pod: Pod): Promise<Pod> {
     const { phase, text } = stateOfPod(live);
     const isSlow = performance.now() - startedMs > quietMs;
     if (isSlow && text !== "starting" && ["starting", "blocked"].includes(phase)) progress.show(name, text);
-    if (phase === "blocked") return (cannotPull(live) || performance.now() - unblockedMs > blockedMs) && live;
+    if (phase === "blocked")
+      return (cannotPull(live) || isHopeless?.(text) === true || performance.now() - unblockedMs > blockedMs) && live;
     unblockedMs = performance.now();
     return phase !== "starting" && live;
   });

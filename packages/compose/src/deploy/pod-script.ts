@@ -16,6 +16,8 @@ export type Failure = (why: string) => FabricError;
 export interface PodScript {
   readonly pod: Pod;
   readonly script: string;
+  /** Stands before `sh`. */
+  readonly prefix?: readonly string[];
   /** `$1` and so on. */
   readonly words?: readonly string[];
   /** If it throws, the script's input never ends, and the connection is closed. */
@@ -48,8 +50,8 @@ async function feed(stream: CommandStream, input: NonNullable<PodScript["input"]
   await isSent(new Uint8Array());
 }
 
-function start(api: ProjectApi, { pod, script, words = [], input }: PodScript): Promise<CommandStream> {
-  const command = ["sh", "-ec", script, "sh", ...words];
+function start(api: ProjectApi, { pod, prefix = [], script, words = [], input }: PodScript): Promise<CommandStream> {
+  const command = [...prefix, "sh", "-ec", script, "sh", ...words];
   const call = { container: containerOf(pod), command, stdin: input !== undefined, tty: false };
   return api.client.exec(api.pathOf("Pod", pod.metadata.name), call, api.caller.signal);
 }

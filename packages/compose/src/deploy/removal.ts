@@ -1,7 +1,7 @@
 /** Removes the objects of a project, except its data and settings. */
 import { controllerOf, durationMs, type KubernetesObject, type Pod } from "@revoada/workload/objects";
 import { stateIfLost } from "@revoada/workload/unstable/programs";
-import { recordName } from "../names.ts";
+import { pulledName, recordName } from "../names.ts";
 import { note, Progress } from "./caller.ts";
 import { importMarkName } from "./data/unfinished-import.ts";
 import { keyOf, type ProjectApi } from "./project-api.ts";
@@ -57,7 +57,7 @@ export async function prune(
   wanted: readonly KubernetesObject[],
   isSpared: (object: KubernetesObject) => boolean = () => false,
 ): Promise<void> {
-  const kept = new Set([...wanted.map(keyOf), `ConfigMap ${importMarkName}`]);
+  const kept = new Set([...wanted.map(keyOf), `ConfigMap ${importMarkName}`, `ConfigMap ${pulledName}`]);
   const objects = await api.listOwn(...replaceableKinds);
   // Another up may have written a workload meanwhile, which could not restart without its Secrets.
   const templates = (await api.listOwn<Workload>("Deployment")).map(({ spec }) => JSON.stringify(spec.template));

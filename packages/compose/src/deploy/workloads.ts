@@ -1,5 +1,10 @@
 /** The Deployments and Jobs that run a project's services. */
-import { type StartDependency, startAfterAnnotation } from "@revoada/workload/conventions";
+import {
+  type DockerOptions,
+  dockerOptionsAnnotation,
+  type StartDependency,
+  startAfterAnnotation,
+} from "@revoada/workload/conventions";
 import {
   type Container,
   controllerOf,
@@ -79,6 +84,11 @@ export function annotationOf(workload: Workload | undefined, name: string): stri
 /** A dependency has the name of its workload. */
 export function dependenciesOf(workload: Workload): readonly StartDependency[] {
   return JSON.parse(annotationOf(workload, startAfterAnnotation) ?? "[]") as StartDependency[];
+}
+
+export function dockerOptionsIn(workload: Workload, container: string): DockerOptions {
+  const all = JSON.parse(annotationOf(workload, dockerOptionsAnnotation) ?? "{}") as Record<string, DockerOptions>;
+  return all[container] ?? {};
 }
 
 /** The workload with further fields and annotations for its pods. */

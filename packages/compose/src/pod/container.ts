@@ -18,7 +18,7 @@ const signals = `HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV USR2 PIPE ALR
   TTOU URG XCPU XFSZ VTALRM PROF WINCH IO PWR SYS`.split(/\s+/);
 
 /** Pods expand `$(NAME)` and `$$` in commands and probes, but not in hooks or in values from Secrets. */
-const literal = (text: string): string => text.split("$").join("$$");
+export const literal = (text: string): string => text.split("$").join("$$");
 
 function imageOf(fields: Fields): Partial<Container> {
   const image = fields.text("image") ?? "";

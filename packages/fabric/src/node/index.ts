@@ -18,5 +18,5 @@ export { syncDirectory } from "./sync-directory.ts";
 export { systemClock } from "./system-clock.ts";
 export { systemRandom } from "./system-random.ts";
 export { replaceDurably, writeDurably } from "./durable-file.ts";
-export { readTar, type TarEntry } from "./tar.ts";
+export { readTar, readWholeTar, type TarEntry, type WholeTarEntry } from "./tar.ts";
 export { TaskThread, type TaskThreadOptions } from "./task-thread.ts";

@@ -6,6 +6,15 @@ export type TarEntry =
   | { readonly type: "file"; readonly path: string; readonly mode: number; readonly body: AsyncIterable<Uint8Array> }
   | { readonly type: "link" | "symlink"; readonly path: string; readonly target: string };
 
+/** Any entry of an archive. A `special` one is a device or a pipe. */
+export type WholeTarEntry = (TarEntry | { readonly type: "directory" } | { readonly type: "special" }) & {
+  readonly path: string;
+  readonly mode: number;
+  readonly uid: number;
+  readonly gid: number;
+  readonly modifiedSeconds: number;
+};
+
 const blockBytes = 512;
 const maxMetadataBytes = 1_048_576;
 
@@ -16,16 +25,29 @@ function textOf(bytes: Buffer, at: number, length: number): string {
     .join("");
 }
 
+/** GNU tar writes in base 256 what does not fit in octal. */
+function numberOf(block: Buffer, at: number, length: number): number {
+  return block[at] === 0x80 ? block.readUIntBE(at + length - 6, 6) : Number.parseInt(textOf(block, at, length), 8);
+}
+
 /** Parses a ustar or GNU header. `extended` holds the fields of a preceding pax or GNU long-name entry. */
 function parseHeader(
   block: Buffer,
   extended: ReadonlyMap<string, string>,
   invalid: (reason: string) => Error,
-): { type: string; path: string; link: string; mode: number; size: number } {
+): {
+  type: string;
+  path: string;
+  link: string;
+  mode: number;
+  size: number;
+  uid: number;
+  gid: number;
+  modifiedSeconds: number;
+} {
   const checksum = block.reduce((sum, byte, at) => sum + (at >= 148 && at < 156 ? 0x20 : byte), 0);
   if (checksum !== Number.parseInt(textOf(block, 148, 8), 8)) throw invalid("it is not a tar file, or is damaged");
-  const ownSize = block[124] === 0x80 ? block.readUIntBE(130, 6) : Number.parseInt(textOf(block, 124, 12), 8);
-  const size = Number(extended.get("size") ?? ownSize);
+  const size = Number(extended.get("size") ?? numberOf(block, 124, 12));
   if (!Number.isSafeInteger(size) || size < 0) throw invalid("an entry has no valid size");
   const prefix = textOf(block, 257, 6) === "ustar" ? textOf(block, 345, 155) : "";
   return {
@@ -34,6 +56,9 @@ function parseHeader(
     mode: Number.parseInt(textOf(block, 100, 8), 8),
     link: extended.get("linkpath") ?? textOf(block, 157, 100),
     size,
+    uid: Number(extended.get("uid") ?? numberOf(block, 108, 8)) || 0,
+    gid: Number(extended.get("gid") ?? numberOf(block, 116, 8)) || 0,
+    modifiedSeconds: numberOf(block, 136, 12) || 0,
   };
 }
 
@@ -42,22 +67,35 @@ function parseHeader(
  * damaged archive.
  */
 export async function* readTar(reader: ByteReader, invalid: (reason: string) => Error): AsyncGenerator<TarEntry> {
+  for await (const entry of readWholeTar(reader, invalid)) {
+    if (entry.type === "file") yield { type: entry.type, path: entry.path, mode: entry.mode, body: entry.body };
+    if (entry.type === "link" || entry.type === "symlink")
+      yield { type: entry.type, path: entry.path, target: entry.target };
+  }
+}
+
+/** As {@link readTar}, with directories, owners and times. */
+export async function* readWholeTar(
+  reader: ByteReader,
+  invalid: (reason: string) => Error,
+): AsyncGenerator<WholeTarEntry> {
   const extended = new Map<string, string>();
   let headers = 0;
   while ((await reader.peek(blockBytes)).some(Boolean)) {
-    const { type, path, link, mode, size } = parseHeader(await reader.read(blockBytes), extended, invalid);
+    const { type, link, size, ...facts } = parseHeader(await reader.read(blockBytes), extended, invalid);
     // Entries in memory are read without any I/O that would let other work run.
     if (++headers % 16 === 0) await setImmediate();
     if (!"xLK".includes(type)) extended.clear();
-    if (type === "0") yield { type: "file", path, mode, body: reader.stream(size) };
-    else if (size > maxMetadataBytes) throw invalid(`${path} has the unsupported type ${type}`);
+    if (type === "0") yield { type: "file", ...facts, body: reader.stream(size) };
+    else if (size > maxMetadataBytes) throw invalid(`${facts.path} has the unsupported type ${type}`);
     else {
       const text = (await reader.read(size)).toString();
       if (type === "x")
-        for (const [, key = "", value = ""] of text.matchAll(/^\d+ (path|linkpath|size)=(.*)$/gm))
+        for (const [, key = "", value = ""] of text.matchAll(/^\d+ (path|linkpath|size|uid|gid)=(.*)$/gm))
           extended.set(key, value);
       if (type === "L" || type === "K") extended.set(type === "L" ? "path" : "linkpath", text.replace(/\0.*/s, ""));
-      if (type === "1" || type === "2") yield { type: type === "1" ? "link" : "symlink", path, target: link };
+      if (type === "1" || type === "2") yield { type: type === "1" ? "link" : "symlink", ...facts, target: link };
+      if ("3456".includes(type)) yield { type: type === "5" ? "directory" : "special", ...facts };
     }
     const padding = await reader.peek((blockBytes - (size % blockBytes)) % blockBytes);
     await reader.read(padding.length);

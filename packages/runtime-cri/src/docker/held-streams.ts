@@ -14,7 +14,16 @@ import { exitFrame, FrameQueue, queuedStream } from "@revoada/fabric/runtime";
 import { ignore, unlessCode, unlessMissing } from "@revoada/fabric/unstable/failures";
 import { unlessAborted } from "@revoada/fabric/util";
 import type { CriClient } from "../cri/client.ts";
-import { awaitExit, closeShimInput, pipePaths, readPipe, type Task, TaskPipes, writePipe, writeTo } from "./task-pipes.ts";
+import {
+  awaitExit,
+  closeShimInput,
+  pipePaths,
+  readPipe,
+  type Task,
+  TaskPipes,
+  writePipe,
+  writeTo,
+} from "./task-pipes.ts";
 
 /** After this, the container goes on without a client. */
 const attachTimeoutMs = 120_000;
@@ -52,7 +61,8 @@ export async function releaseHeldStreams(runtime: Runtime, id: string): Promise<
 
 /** Outlasts a restart of containerd, which must not lift the bound on the queue. */
 async function untilExit(client: CriClient, task: Task): Promise<void> {
-  while ((await awaitExit(client, task).catch(exitIfGone)) === undefined) await sleep(retryMs, undefined, { ref: false });
+  while ((await awaitExit(client, task).catch(exitIfGone)) === undefined)
+    await sleep(retryMs, undefined, { ref: false });
 }
 
 function exitIfGone(error: unknown): true | undefined {
@@ -137,6 +147,8 @@ export class HeldStreams {
       await Promise.all([taken.catch(ignore("the frame stays queued")), log && writeTo(log, bytes)]);
     });
     for (const log of logs.values()) log?.destroy();
+    // A program that has closed its output may still read.
+    await exit;
     // As with CRI's attach, only the container's status has the exit code.
     void this.#queue.push(exitFrame({ code: 0 }));
     this.#queue.end();

@@ -6,7 +6,10 @@ const unlimited = 2n ** 64n - 1n;
 
 interface OciSpec {
   readonly process: {
- readonly user: object; readonly env?: readonly string[]; readonly rlimits?: readonly { readonly type: string }[] };
+    readonly user: object;
+    readonly env?: readonly string[];
+    readonly rlimits?: readonly { readonly type: string }[];
+  };
 }
 
 function keepLargeIntegers(_key: string, value: unknown, { source = "" }: { readonly source?: string } = {}): unknown {
@@ -14,7 +17,10 @@ function keepLargeIntegers(_key: string, value: unknown, { source = "" }: { read
 }
 
 /** The OCI spec of a container, and the name of its type. */
-export async function readStoredSpec(client: CriClient, id: string): Promise<{ readonly typeUrl: string; readonly stored: OciSpec }> {
+export async function readStoredSpec(
+  client: CriClient,
+  id: string,
+): Promise<{ readonly typeUrl: string; readonly stored: OciSpec }> {
   const { typeUrl, value } = (await client.call("Get", { id })).container.spec;
   return { typeUrl, stored: JSON.parse(value, keepLargeIntegers) as OciSpec };
 }

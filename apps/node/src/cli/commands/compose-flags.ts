@@ -48,3 +48,40 @@ export const services: ArgumentSpec = { name: "SERVICE", required: false, repeat
 export function implied(name: string, short?: string): FlagSpec {
   return { name, ...(short !== undefined && { short }), summary: "as in Compose; always on" };
 }
+
+/** The settings that a project keeps. */
+export const settingFlags: readonly FlagSpec[] = [
+  {
+    name: "host",
+    value: "SERVICE[:PORT]=HOST",
+    summary: "serve a service at https://HOST; repeatable",
+    repeatable: true,
+  },
+  {
+    name: "check",
+    value: "SERVICE=PATH",
+    summary: "the path at which its hosts are checked (default: /), or off; repeatable",
+    repeatable: true,
+  },
+  { name: "size", value: "SIZE", summary: "the room for the project's data, such as 20Gi" },
+  { name: "max-loss", value: "DURATION", summary: "copy the data to other machines; a failover may lose this much" },
+  { name: "storage-class", value: "NAME", summary: "keep the data in this class instead" },
+  {
+    name: "pull-secret",
+    value: "NAME",
+    summary: "a Secret with logins for registries (default: those of docker login)",
+  },
+  { name: "address", value: "IP", summary: "the floating address of the published ports" },
+  {
+    name: "node",
+    value: "[SERVICE=]NODE",
+    summary: "the node that has the absolute paths and devices; repeatable",
+    repeatable: true,
+  },
+  {
+    name: "volume",
+    value: "VOLUME:KEY=VALUE",
+    summary: "a setting of one volume, such as media:nfs=nas:/media; repeatable",
+    repeatable: true,
+  },
+];

@@ -1,5 +1,5 @@
 /** The commands are imported when they run, to keep the others fast. */
-import type { CommandSpec, FlagSpec } from "../command.ts";
+import type { CommandSpec } from "../command.ts";
 import { outputFlag } from "../output.ts";
 import {
   clusterFlags,
@@ -9,43 +9,12 @@ import {
   longFileFlag,
   projectFlags,
   services,
+  settingFlags,
 } from "./compose-flags.ts";
-
-const settingFlags: readonly FlagSpec[] = [
-  {
-    name: "host",
-    value: "SERVICE[:PORT]=HOST",
-    summary: "serve a service at https://HOST; repeatable",
-    repeatable: true,
-  },
-  {
-    name: "check",
-    value: "SERVICE=PATH",
-    summary: "the path at which its hosts are checked (default: /), or off; repeatable",
-    repeatable: true,
-  },
-  { name: "size", value: "SIZE", summary: "the room for the project's data, such as 20Gi" },
-  { name: "max-loss", value: "DURATION", summary: "copy the data to other machines; a failover may lose this much" },
-  { name: "storage-class", value: "NAME", summary: "keep the data in this class instead" },
-  {
-    name: "pull-secret",
-    value: "NAME",
-    summary: "a Secret with logins for registries (default: those of docker login)",
-  },
-  { name: "address", value: "IP", summary: "the floating address of the published ports" },
-  {
-    name: "node",
-    value: "[SERVICE=]NODE",
-    summary: "the node that has the absolute paths and devices; repeatable",
-    repeatable: true,
-  },
-  {
-    name: "volume",
-    value: "VOLUME:KEY=VALUE",
-    summary: "a setting of one volume, such as media:nfs=nas:/media; repeatable",
-    repeatable: true,
-  },
-];
+import { composeListCommands } from "./compose-lists.ts";
+import { composePullCommand } from "./compose-pull.ts";
+import { otherCommands, otherFlags, otherFlagsOfUp } from "./compose-refusals.ts";
+import { composeRunCommands } from "./compose-run.ts";
 
 /** `revoada compose`. */
 export const composeCommands: readonly CommandSpec[] = [
@@ -57,6 +26,8 @@ export const composeCommands: readonly CommandSpec[] = [
       "The settings from --host to --volume are kept for a later up. The value none removes one.",
     ],
     leadingFlags,
+    refusedCommands: otherCommands,
+    refusedFlags: otherFlagsOfUp,
     flags: [
       ...settingFlags,
       {
@@ -98,6 +69,7 @@ export const composeCommands: readonly CommandSpec[] = [
     path: ["compose", "down"],
     summary: "stop and remove an app; keeps its data and settings",
     leadingFlags,
+    refusedFlags: otherFlags,
     flags: [
       { name: "volumes", short: "v", summary: "also delete the data and the settings, after asking" },
       { name: "yes", short: "y", summary: "do not ask; needed without a terminal" },
@@ -107,20 +79,13 @@ export const composeCommands: readonly CommandSpec[] = [
     examples: [{ command: "revoada compose -p gitea down", meaning: "from any directory" }],
     run: async (invocation) => (await import("../../compose/down.ts")).down(invocation),
   },
-  {
-    path: ["compose", "ps"],
-    summary: "list the containers of an app, with their nodes and addresses",
-    arguments: [services],
-    leadingFlags,
-    flags: [implied("all", "a"), outputFlag, ...leadingFlags],
-    examples: [{ command: "revoada compose ps", meaning: "of the project in this directory" }],
-    run: async (invocation) => (await import("../../compose/ps.ts")).ps(invocation),
-  },
+  ...composeListCommands,
   {
     path: ["compose", "logs"],
     summary: "print the logs of an app's services",
     arguments: [services],
     leadingFlags,
+    refusedFlags: otherFlags,
     flags: [
       { name: "follow", short: "f", summary: "stream new output, also after restarts and failovers" },
       { name: "tail", short: "n", value: "LINES", summary: "only the last lines of each container" },
@@ -135,39 +100,14 @@ export const composeCommands: readonly CommandSpec[] = [
     examples: [{ command: "revoada compose logs -f --tail 20 web", meaning: "the last 20 lines, then new ones" }],
     run: async (invocation) => (await import("../../compose/logs.ts")).logs(invocation),
   },
-  {
-    path: ["compose", "exec"],
-    summary: "run a command in a service's container and exit with its status",
-    details: [
-      "Flags go before the service. --env needs env in the image, --workdir needs sh, and --user also gosu, su-exec or su.",
-    ],
-    arguments: [
-      { name: "SERVICE", required: true },
-      { name: "COMMAND", required: true, repeatable: true },
-    ],
-    hasTrailingCommand: true,
-    leadingFlags,
-    flags: [
-      { name: "no-tty", short: "T", summary: "allocate no terminal" },
-      { name: "user", short: "u", value: "USER", summary: "run as this user, in a container that runs as root" },
-      { name: "workdir", short: "w", value: "DIR", summary: "run in this directory" },
-      { name: "env", short: "e", value: "NAME=VALUE", summary: "set a variable; repeatable", repeatable: true },
-      { name: "index", value: "NUMBER", summary: "which of several replicas (default: 1)" },
-      implied("interactive", "i"),
-      { name: "tty", short: "t", summary: "as in Compose; terminals are detected automatically" },
-      ...leadingFlags,
-    ],
-    examples: [
-      { command: "revoada compose exec web sh", meaning: "a shell" },
-      { command: "revoada compose exec -T db psql -U gitea < dump.sql", meaning: "with input" },
-    ],
-    run: async (invocation) => (await import("../../compose/exec.ts")).exec(invocation),
-  },
+  ...composeRunCommands,
+  composePullCommand,
   {
     path: ["compose", "convert"],
     summary: "print the Kubernetes objects of a Compose file; needs no cluster",
     details: ["The output has the project's secrets, and none of the settings that an earlier up has kept."],
     leadingFlags,
+    refusedFlags: otherFlags,
     flags: [...settingFlags, outputFlag, fileFlag, ...projectFlags],
     examples: [{ command: "revoada compose convert --host web=git.example.org", meaning: "as YAML" }],
     run: async (invocation) => (await import("../../compose/convert.ts")).convert(invocation),

@@ -23,6 +23,8 @@ export interface ClaimPodOptions {
   /** Workloads that mount the claim, as `usersOf` lists them. They need not exist in the cluster. */
   readonly users: readonly Workload[];
   readonly failure: Failure;
+  /** Changes each pod that is tried. */
+  readonly adapt?: (pod: Pod) => Pod;
 }
 
 /** Where such a pod has a path of a claim. */
@@ -55,10 +57,13 @@ async function hasTools(api: ProjectApi, pod: Pod, failure: Failure): Promise<bo
 }
 
 /** Tries the images of the users, which have been pulled. The caller ends the pod with `removeHelper`. */
-export async function startClaimPod(api: ProjectApi, { purpose, users, failure }: ClaimPodOptions): Promise<Pod> {
+export async function startClaimPod(
+  api: ProjectApi,
+  { purpose, users, failure, adapt = (pod) => pod }: ClaimPodOptions,
+): Promise<Pod> {
   const own = users.flatMap((user) => containersIn(user).map(({ image = "" }) => claimPod(purpose, user, image)));
   const fallback = users.slice(0, 1).map((user) => claimPod(purpose, user, fallbackImage));
-  for (const pod of [...own, ...fallback]) {
+  for (const pod of [...own, ...fallback].map(adapt)) {
     let isFit = false;
     try {
       isFit = await hasTools(api, pod, failure);

@@ -4,7 +4,7 @@ import type { ComposeProject } from "../../types.ts";
 import { refusal } from "../refusal.ts";
 
 /** On the record: the directory and the repositories of the last `up`. */
-const directoryAnnotation = "compose.revoada.dev/directory";
+export const directoryAnnotation = "compose.revoada.dev/directory";
 const imagesAnnotation = "compose.revoada.dev/images";
 /** Two apps that share only these are not the same. */
 const commonImage =

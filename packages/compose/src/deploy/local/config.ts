@@ -7,8 +7,12 @@ interface Config {
   readonly services?: Readonly<Record<string, ServiceConfig>>;
 }
 
-interface ServiceConfig {
+export interface ServiceConfig {
   readonly image?: string;
+  readonly entrypoint?: readonly string[] | null;
+  readonly hostname?: string;
+  readonly build?: unknown;
+  readonly volumes?: readonly { readonly type: string; readonly source?: string; readonly target: string }[];
   readonly healthcheck?: HealthCheck;
   readonly depends_on?: Readonly<Record<string, unknown>>;
   readonly network_mode?: string;

@@ -22,7 +22,7 @@ import { rollOut } from "./rollout.ts";
 import { survey } from "./survey.ts";
 import { belongsTo } from "./untouched.ts";
 
-const defaultTimeoutMs = 600_000;
+export const defaultTimeoutMs = 600_000;
 const minUnhealthyMs = 30_000;
 
 /** A checked project, and what it takes to run it. It goes stale when the cluster's project changes. */
@@ -37,7 +37,7 @@ export interface DeploymentPlan {
 }
 
 /** When Docker would call each service unhealthy. */
-function unhealthyAfter(project: ComposeProject): ReadonlyMap<string, number> {
+export function unhealthyAfter(project: ComposeProject): ReadonlyMap<string, number> {
   const msOf = (text: string): number => Number(readDuration(text) ?? 0n) / 1e6;
   const limits = new Map<string, number>();
   for (const [name, { healthcheck }] of Object.entries(configOf(project).services ?? {})) {

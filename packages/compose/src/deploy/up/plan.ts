@@ -20,6 +20,7 @@ import {
 } from "../workloads.ts";
 import { isRecreated, recreated, withAdditionsOf } from "./additions.ts";
 import { unstableDependenciesOf } from "./early-pods.ts";
+import { withPulled } from "./pulled.ts";
 
 /** On a Job, which is immutable: the digest of its translated spec. */
 const digestAnnotation = "compose.revoada.dev/digest";
@@ -118,7 +119,7 @@ export async function plan(
     const step = await planService(api, annotated(workload, translation), live, isForced);
     steps.push({ ...step, unstableDependencies: unstableDependenciesOf(live, services) });
   }
-  return steps;
+  return withPulled(api, steps);
 }
 
 /** Restarts the services that restart with a dependency, also where the file has not changed. Dependencies come first. */

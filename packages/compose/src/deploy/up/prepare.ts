@@ -8,31 +8,24 @@ import { publish } from "../reach/client-address.ts";
 import type { DeployOptions } from "./options.ts";
 import { plan, type Step, withFollowers } from "./plan.ts";
 import { pullImages } from "./pull.ts";
+import { recordPulled } from "./pulled.ts";
 import type { Survey } from "./survey.ts";
 
 const accountMs = 10_000;
 
-/** The checks that need the namespace: dry runs, pulls, ports and volumes. A new namespace is removed again if one fails. */
-export async function prepare(
+/** Creates the namespace for `work`, unless it exists. A new one is removed again if that fails. */
+export async function withNamespace<T>(
   api: ProjectApi,
-  { translation, hasNamespace, running, nodes, classes }: Survey,
-  planned: readonly Step[] | undefined,
-  { pull, recreate }: DeployOptions,
-): Promise<readonly Step[]> {
+  { translation, hasNamespace }: Pick<Survey, "translation" | "hasNamespace">,
+  work: () => Promise<T>,
+): Promise<T> {
   const namespace = hasNamespace ? undefined : translation.objects.find(({ kind }) => kind === "Namespace");
   try {
     if (namespace !== undefined) {
       await api.apply(namespace);
       await api.poll(accountMs, () => api.get("ServiceAccount", "default"));
     }
-    const steps = planned ?? (await plan(api, translation, running, recreate === "always"));
-    await removeOldHelpers(api);
-    const pulled = await pullImages(api, steps, running, pull === "always");
-    const workloads = pulled.map(({ workload }) => workload);
-    await publish(api.uninterrupted(), translation, nodes);
-    for (const storageClass of classes) await api.apply(storageClass);
-    await applyClaims(api, claimsIn(translation), workloads);
-    return withFollowers(pulled);
+    return await work();
   } catch (error) {
     // After a conflict, another up is using it.
     if (namespace !== undefined && !isFabricError(error, "FACE_CONFLICT"))
@@ -43,4 +36,25 @@ export async function prepare(
 
 async function removeIfUnused(api: ProjectApi, namespace: KubernetesObject): Promise<void> {
   if ((await api.listOwn("ConfigMap", "PersistentVolumeClaim")).length === 0) await api.delete(namespace);
+}
+
+/** The checks that need the namespace: dry runs, pulls, ports and volumes. With `sparesHelpers`, other commands go on meanwhile. */
+export function prepare(
+  api: ProjectApi,
+  found: Survey,
+  planned: readonly Step[] | undefined,
+  { pull, recreate, sparesHelpers = false }: DeployOptions & { readonly sparesHelpers?: boolean },
+): Promise<readonly Step[]> {
+  const { translation, running, nodes, classes } = found;
+  return withNamespace(api, found, async () => {
+    const steps = planned ?? (await plan(api, translation, running, recreate === "always"));
+    if (!sparesHelpers) await removeOldHelpers(api);
+    const pulled = await pullImages(api, steps, running, pull === "always");
+    const workloads = pulled.map(({ workload }) => workload);
+    if (pull === "always") await recordPulled(api, workloads);
+    await publish(api.uninterrupted(), translation, nodes);
+    for (const storageClass of classes) await api.apply(storageClass);
+    await applyClaims(api, claimsIn(translation), workloads);
+    return withFollowers(pulled);
+  });
 }

@@ -4,7 +4,6 @@
  */
 import { FabricError } from "@revoada/fabric";
 import { type Container, isPodReady, type Pod } from "@revoada/workload/objects";
-import { pinsOf } from "@revoada/workload/unstable/images";
 import { stateOfPod } from "@revoada/workload/unstable/programs";
 import { note } from "../caller.ts";
 import { helperMetadata, helperPod, idleContainer, removeHelper, tryHelper } from "../helper-pods.ts";
@@ -22,6 +21,7 @@ import {
 } from "../workloads.ts";
 import { pinned, recreated, tagOf, withLogin } from "./additions.ts";
 import type { Step } from "./plan.ts";
+import { digestOf } from "./pulled.ts";
 
 const maxConcurrentPulls = 4;
 
@@ -75,10 +75,6 @@ function pullFailure(service: string, image: string, message: string): FabricErr
   const advice = `if it is private, run docker login ${registryOf(image)}, or pass --pull-secret`;
   const why = message.replace(/give the pod imagePullSecrets[^;]*/, advice);
   return new FabricError("COMPOSE_PULL_FAILED", `${service}: ${why}; no service was changed`);
-}
-
-function digestOf(pod: Pod, container: string): string | undefined {
-  return pinsOf(pod)?.containers[container]?.digest;
 }
 
 async function pullFor(

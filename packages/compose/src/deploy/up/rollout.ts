@@ -16,6 +16,7 @@ const settleMs = 3000;
 const settleAfterCrashMs = 15_000;
 /** Many apps exit until their database is up, so only restarts after the other services have started count. */
 const maxRestarts = 3;
+const mending = "To mend files on its volumes, use revoada compose cp or revoada compose run";
 
 export interface Patience {
   readonly timeoutMs: number;
@@ -127,7 +128,7 @@ export async function rollOut(api: ProjectApi, steps: readonly Step[], patience:
   const reasons = culprits.map(reasonOf);
   const unwritten = all.filter(({ isWritten }) => !isWritten).map(({ name }) => name);
   if (unwritten.length > 0) reasons.push(`not updated: ${unwritten.join(", ")}`);
-  if (failed !== undefined) throw new FabricError("COMPOSE_SERVICE_FAILED", reasons.join("; "));
+  if (failed !== undefined) throw new FabricError("COMPOSE_SERVICE_FAILED", `${reasons.join("; ")}. ${mending}`);
   const areCrashing = culprits.every(({ state }) => state.phase === "crashed");
   const remedy = areCrashing ? "See why with: revoada compose logs" : "To wait longer, repeat this command";
   const message = `after ${formatSpan(patience.timeoutMs)}, ${reasons.join("; ")}. ${remedy}`;

@@ -56,7 +56,8 @@ export class PodImages {
   }
 
   onRun(pod: Pod, run: RunStatus): void {
-    if (run.cause === "session-ended" || keepsImage(pod, run)) this.#keep(run, run.image ?? containerStatusOf(pod, run.program)?.image);
+    if (run.cause === "session-ended" || keepsImage(pod, run))
+      this.#keep(run, run.image ?? containerStatusOf(pod, run.program)?.image);
   }
 
   /** Calls `start` with the container's pin, if it has one. */

@@ -64,7 +64,12 @@ const dependencyShape = closed({
   condition: oneOf("started", "healthy", "completed"),
 });
 
-export function parse<Value>(key: string, json: string, shape: Shape, source = "the annotation"): { readonly value: Value } | Unresolved {
+export function parse<Value>(
+  key: string,
+  json: string,
+  shape: Shape,
+  source = "the annotation",
+): { readonly value: Value } | Unresolved {
   const value = withoutNulls(annotatedJson(json));
   if (value === undefined) return { problem: `${source} ${key} is not JSON` };
   const findings: Findings = { faults: [], unknown: [] };

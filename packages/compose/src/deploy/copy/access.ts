@@ -1,0 +1,120 @@
+/** Finds a container with `sh` and `tar` that has a path of a service. */
+import { posix } from "node:path";
+import { isFabricError } from "@revoada/fabric";
+import { unlessCode } from "@revoada/fabric/unstable/failures";
+import type { Pod } from "@revoada/workload/objects";
+import { recordName } from "../../names.ts";
+import type { ComposeProject } from "../../types.ts";
+import { dockerExecWords } from "../exec.ts";
+import { removeHelper } from "../helper-pods.ts";
+import type { ComposeProgram } from "../local/compose-program.ts";
+import { readMembers } from "../members.ts";
+import { type PodScript, runScript } from "../pod-script.ts";
+import type { ProjectApi } from "../project-api.ts";
+import { refusal } from "../refusal.ts";
+import { surroundingsOf } from "../run/surroundings.ts";
+import { isRunning, podsOf, recentCrash } from "../service-state.ts";
+import { containersIn } from "../workloads.ts";
+import { copyFailure } from "./rules.ts";
+import { imageVolumesOf, inImageVolume, type Mounter, sourceAt, startVolumePod } from "./volume-pod.ts";
+
+const findTools = "for tool in tar cat mkdir chmod chown stat readlink; do command -v $tool; done";
+
+/** A path in a service's container. */
+export interface ServicePath {
+  readonly service: string;
+  /** A relative one starts at `/`. */
+  readonly path: string;
+  /** Which of several replicas, from 1. */
+  readonly index?: number | undefined;
+  /** Reads the project's files. It is called only for a service that the cluster does not have, as after `down`. */
+  readonly readProject: () => Promise<{ readonly program: ComposeProgram; readonly project: ComposeProject }>;
+}
+
+/** Where scripts reach the path. */
+export interface Access extends AsyncDisposable {
+  readonly shell: Pick<PodScript, "pod" | "prefix" | "failure">;
+  /** Absolute and normalised, as that container has it. */
+  readonly path: string;
+}
+
+async function inContainer(
+  api: ProjectApi,
+  pod: Pod,
+  path: string,
+  prefix: readonly string[],
+): Promise<Access | undefined> {
+  const shell = { pod, prefix, failure: copyFailure };
+  const tools = await runScript(api, { ...shell, script: findTools }).catch(
+    unlessCode("COMPOSE_COPY_FAILED", "AGENT_FAILED", "KUBERNETES_FAILED"),
+  );
+  return tools === undefined ? undefined : { shell, path, [Symbol.asyncDispose]: async () => undefined };
+}
+
+/** A helper is safer for a container that is about to crash again, or in which root lacks its usual rights. */
+async function inRunning(api: ProjectApi, service: Mounter, pod: Pod, path: string): Promise<Access | undefined> {
+  const isOnVolume = sourceAt(service, path) === "volume";
+  const isUnfit = recentCrash([pod], Date.now()) ?? service.container.securityContext?.capabilities?.drop;
+  if (isOnVolume && isUnfit !== undefined) return undefined;
+  const asRoot = await inContainer(api, pod, path, dockerExecWords({ user: "0:0" }));
+  // A node of an earlier release has only the container's own user.
+  return asRoot ?? (isOnVolume ? undefined : inContainer(api, pod, path, []));
+}
+
+async function inHelper(api: ProjectApi, service: Mounter, path: string, obstacle: string): Promise<Access> {
+  const source = sourceAt(service, path);
+  const home = source === undefined ? imageVolumesOf(service) : undefined;
+  const notOnVolume = refusal(`${path} is not on a volume, and ${obstacle}`);
+  if (source === "shipped") throw refusal(`${path} comes from the project's files. Edit it there, and run up`);
+  if (source === undefined && home === undefined) throw notOnVolume;
+  const others = (await readMembers(api, [])).map(({ workload }) => workload);
+  const pod = await startVolumePod(api, service, others);
+  try {
+    const found = home === undefined ? path : await inImageVolume(api, pod, home, path);
+    if (found === undefined) throw notOnVolume;
+    return { shell: { pod, failure: copyFailure }, path: found, [Symbol.asyncDispose]: () => removeHelper(api, pod) };
+  } catch (error) {
+    await removeHelper(api, pod);
+    throw error;
+  }
+}
+
+/** Volumes that are new in the files get their first data before the copy, as they would at `up`. */
+async function fromFiles(api: ProjectApi, { service, readProject }: ServicePath): Promise<Mounter> {
+  if ((await api.get("ConfigMap", recordName)) === undefined)
+    throw refusal(`the project ${api.namespace} has no data at ${api.client.origin}. First run: revoada compose up`);
+  const { program, project } = await readProject().catch((error: unknown) => {
+    if (!isFabricError(error, "COMPOSE_INVALID")) throw error;
+    throw refusal(`the cluster has no service ${service} now, so its files are needed: ${error.message}`);
+  });
+  return (await surroundingsOf(api, program, project, service, { noDeps: true })).setUp();
+}
+
+/** Rejects with `COMPOSE_REFUSED` for a path that only a container has which does not run, or has no `tar`. */
+export async function openPath(api: ProjectApi, wanted: ServicePath): Promise<Access> {
+  const { service: name, index } = wanted;
+  const path = posix.resolve("/", wanted.path);
+  const members = await readMembers(api, [name]);
+  const [member] = members;
+  const container = member && containersIn(member.workload).find((one) => one.name === member.container);
+  if (member === undefined || container === undefined)
+    return inHelper(api, await fromFiles(api, wanted), path, `${name} has no container`);
+  const service = { workload: member.workload, container };
+  const running = members.flatMap(podsOf).filter(isRunning);
+  if ((index ?? 1) > Math.max(1, running.length)) throw refusal(`${name} has no container ${index}`);
+  const pod = running[(index ?? 1) - 1];
+  if (pod === undefined) return inHelper(api, service, path, `${name} is not running`);
+  return (
+    (await inRunning(api, service, pod, path)) ?? inHelper(api, service, path, `the image of ${name} lacks sh or tar`)
+  );
+}
+
+/** The indexes of the replicas that a copy into a service goes to: all, unless they share the path. */
+export async function replicasAt(api: ProjectApi, { service, path, index }: ServicePath): Promise<readonly number[]> {
+  if (index !== undefined) return [index];
+  const [member] = await readMembers(api, [service]);
+  const container = member && containersIn(member.workload).find((one) => one.name === member.container);
+  if (!member || !container || sourceAt({ ...member, container }, posix.resolve("/", path)) === "volume") return [1];
+  const count = podsOf(member).filter(isRunning).length;
+  return Array.from({ length: Math.max(1, count) }, (_unused, position) => position + 1);
+}

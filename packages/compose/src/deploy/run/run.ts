@@ -1,0 +1,130 @@
+import { randomBytes } from "node:crypto";
+import { FabricError } from "@revoada/fabric";
+import { ignore } from "@revoada/fabric/unstable/failures";
+import { messageOf } from "@revoada/fabric/util";
+import { type ConfigMap, isPodFinished, type KubernetesObject, type Pod } from "@revoada/workload/objects";
+import { stateOfPod, statusOf } from "@revoada/workload/unstable/programs";
+import { objectName } from "../../names.ts";
+import type { ComposeProject } from "../../types.ts";
+import { note, warn } from "../caller.ts";
+import { startHelper } from "../helper-pods.ts";
+import type { ComposeProgram } from "../local/compose-program.ts";
+import { apiOf, type ProjectApi, type ProjectTarget } from "../project-api.ts";
+import { refusal } from "../refusal.ts";
+import { containerOf } from "../workloads.ts";
+import { type OneOffObjects, oneOffObjects, type ServiceSource } from "./one-off-pod.ts";
+import { removeEndedOneOffs, removeOneOffs, runLabel } from "./one-offs.ts";
+import type { RunOptions } from "./options.ts";
+import { surroundingsOf } from "./surroundings.ts";
+
+/** From the end of the output to the status that has the exit code. */
+const exitMs = 120_000;
+const tooOld = /awaitsAttach is unknown/;
+const unknownUser = /the image has no "|is no valid id|expected USER/;
+
+/** A container of `run`. */
+export interface RunResult {
+  /** Of its pod. */
+  readonly name: string;
+  /** Undefined for one that runs in the background. */
+  readonly exitCode?: number;
+}
+
+function failure(message: string): FabricError {
+  return new FabricError("COMPOSE_SERVICE_FAILED", message);
+}
+
+async function check(api: ProjectApi, source: ServiceSource, name: string, options: RunOptions): Promise<void> {
+  const [, owner] = /^service:(.+)/.exec(source.config.network_mode ?? "") ?? [];
+  if (owner !== undefined)
+    throw refusal(`a new container cannot join the network of ${owner}. Use: revoada compose exec ${options.service}`);
+  // It refuses a container without a command.
+  oneOffObjects(source, name, options);
+  if (options.name === undefined) return;
+  const [pod, holder] = await Promise.all([api.get("Pod", name), api.get("ConfigMap", name)]);
+  if (pod !== undefined || (holder !== undefined && holder.metadata.labels?.[runLabel] !== name))
+    throw refusal(`the name ${name} is in use. Choose another, or see: revoada compose ps --all`);
+}
+
+async function start(api: ProjectApi, name: string, objects: OneOffObjects): Promise<Pod> {
+  const metadata = { name, labels: { [runLabel]: name } };
+  const { uid = "" } = (await api.apply<ConfigMap>({ apiVersion: "v1", kind: "ConfigMap", metadata })).metadata;
+  const ownerReferences = [{ apiVersion: "v1", kind: "ConfigMap", name, uid, controller: true }];
+  const owned = <T extends KubernetesObject>(object: T): T => {
+    const labels = { ...object.metadata.labels, ...metadata.labels };
+    return { ...object, metadata: { ...object.metadata, labels, ownerReferences } };
+  };
+  for (const object of objects.others) await api.apply(owned(object));
+  const pod = await startHelper(api, owned(objects.pod), (text) => tooOld.test(text) || unknownUser.test(text));
+  const { phase, text } = stateOfPod(pod);
+  if (tooOld.test(text))
+    throw failure(`node ${pod.spec.nodeName} has an earlier release of Revoada. Upgrade it, or add --detach`);
+  const exit = statusOf(pod)?.state?.terminated;
+  if (phase === "blocked" || exit?.reason === "StartError")
+    throw failure(`${name} cannot start: ${exit?.message ?? text}`);
+  return pod;
+}
+
+function awaitExit(api: ProjectApi, name: string): Promise<number> {
+  return api.waitFor(`the exit code of ${name}`, exitMs, async () => {
+    const pod = await api.get<Pod>("Pod", name);
+    if (pod === undefined) throw failure(`${name} was removed, by down or with its machine. It does not run again`);
+    const exitCode = statusOf(pod)?.state?.terminated?.exitCode;
+    if (exitCode === undefined && isPodFinished(pod)) throw failure(`${name}: ${stateOfPod(pod).text}`);
+    return exitCode;
+  });
+}
+
+/** As under Docker, the container outlasts a connection that breaks. */
+async function follow(api: ProjectApi, pod: Pod, { tty = false, attach }: RunOptions): Promise<number> {
+  const { name } = pod.metadata;
+  try {
+    const call = { container: containerOf(pod), stdin: true, tty };
+    using stream = await api.client.exec(api.pathOf("Pod", name), call, api.caller.signal);
+    await attach?.(stream);
+  } catch (error) {
+    api.caller.signal.throwIfAborted();
+    throw failure(`${messageOf(error)}. ${name} may still run; see: revoada compose ps --all`);
+  }
+  return awaitExit(api, name);
+}
+
+/** After an interrupt, a second one ends the wait. */
+async function remove(api: ProjectApi, name: string): Promise<void> {
+  await removeOneOffs(api.uninterrupted(), name).catch((error: unknown) =>
+    warn(api.caller, `${name} is not removed yet: ${messageOf(error)}`),
+  );
+}
+
+/**
+ * Runs one new container of a service, at most once, whether or not the app is up. An interrupt stops and removes it.
+ *
+ * Rejects with `COMPOSE_SERVICE_FAILED` if it cannot start or its end is not known, and as a deployment does.
+ */
+export async function runOneOff(
+  target: ProjectTarget,
+  program: ComposeProgram,
+  project: ComposeProject,
+  options: RunOptions,
+): Promise<RunResult> {
+  const api = apiOf(target);
+  const surroundings = await surroundingsOf(api, program, project, options.service, options);
+  const usual = `${surroundings.source.container.name}-run-${randomBytes(4).toString("hex")}`;
+  const name = options.name === undefined ? usual : objectName(options.name, 63);
+  await removeEndedOneOffs(api).catch(ignore("the next run or down removes them"));
+  await check(api, surroundings.source, name, options);
+  const objects = oneOffObjects(await surroundings.setUp(), name, options);
+  const pod = await start(api, name, objects).catch(async (error: unknown) => {
+    await remove(api, name);
+    throw error;
+  });
+  if (options.attach === undefined) return { name };
+  const exitCode = await follow(api, pod, options).catch(async (error: unknown) => {
+    if (!api.caller.signal.aborted) throw error;
+    note(api.caller, `${name}: stopping`);
+    await remove(api, name);
+    throw error;
+  });
+  if (options.removes === true) await remove(api, name);
+  return { name, exitCode };
+}

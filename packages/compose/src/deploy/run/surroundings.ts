@@ -1,0 +1,104 @@
+/** Does for one service all that `up` would, except to touch the service itself. */
+import { FabricError, InvariantError, isFabricError } from "@revoada/fabric";
+import type { ComposeProject } from "../../types.ts";
+import { warn } from "../caller.ts";
+import type { ComposeProgram } from "../local/compose-program.ts";
+import { configOf } from "../local/config.ts";
+import { keyOf, type ProjectApi } from "../project-api.ts";
+import { asPublished } from "../reach/client-address.ts";
+import { stateOfService } from "../service-state.ts";
+import { defaultTimeoutMs, unhealthyAfter } from "../up/deployment.ts";
+import { install } from "../up/install.ts";
+import type { DeployOptions } from "../up/options.ts";
+import type { Step } from "../up/plan.ts";
+import { prepare } from "../up/prepare.ts";
+import { digestOf } from "../up/pulled.ts";
+import { rollOut } from "../up/rollout.ts";
+import { type Survey, survey } from "../up/survey.ts";
+import { withoutUntouched } from "../up/untouched.ts";
+import { containersIn, dependenciesOf, isWorkload, readRunning, type Workload } from "../workloads.ts";
+import type { ServiceSource } from "./one-off-pod.ts";
+
+/** A service whose surroundings have been checked. */
+export interface Surroundings {
+  /** As translated. */
+  readonly source: ServiceSource;
+  /** Pulls, imports, records the settings and starts the dependencies. Resolves with the service as it is to run. */
+  setUp(): Promise<ServiceSource>;
+}
+
+function sourceOf({ project, translation }: Survey, service: string): ServiceSource {
+  const { objects, services } = translation;
+  const { kind, objectName, container: name } = services.find((one) => one.name === service) ?? {};
+  const workload = objects.filter(isWorkload).find((one) => keyOf(one) === `${kind} ${objectName}`);
+  const container = workload && containersIn(workload).find((one) => one.name === name);
+  const config = configOf(project).services?.[service];
+  if (!workload || !container || !config) throw new InvariantError(`the translation lacks the service ${service}`);
+  return { workload, container, config, objects };
+}
+
+/** The service keeps its names, hosts and ports. Its workload is listed only for the images and claims that it needs. */
+async function sparing(api: ProjectApi, found: Survey, workload: Workload): Promise<Survey> {
+  const members = found.translation.services.filter(({ objectName }) => objectName === workload.metadata.name);
+  const untouched = [...found.untouched, ...members.map(({ name }) => name)];
+  const others = await withoutUntouched(api, found.translation, untouched, found.running);
+  return { ...found, untouched, translation: { ...others, objects: [...others.objects, workload] } };
+}
+
+/** Under the service's tag, a node that has taken it over may find newer bytes than it runs. */
+function withImageOf({ workload, live }: Step, source: ServiceSource): ServiceSource {
+  const container = containersIn(workload).find(({ name }) => name === source.container.name) ?? source.container;
+  const { name, image = "", imagePullPolicy } = container;
+  const pod = live?.pods.find(({ spec }) => spec.containers.some((one) => one.name === name && one.image === image));
+  const digest = pod && digestOf(pod, name);
+  const isOpen = imagePullPolicy === "IfNotPresent" && !image.includes("@") && digest?.startsWith("@");
+  return { ...source, workload, container: isOpen ? { ...container, image: image + digest } : container };
+}
+
+async function areMet(api: ProjectApi, workload: Workload): Promise<boolean> {
+  const running = await readRunning(api);
+  return dependenciesOf(workload).every(({ name, condition }) => {
+    const live = running.find((one) => one.workload.metadata.name === name);
+    const enough = condition === "started" ? ["started", "crashed", "failed", "ready"] : ["ready"];
+    return live !== undefined && enough.includes(stateOfService(live).phase);
+  });
+}
+
+/** A dependency may fail until this very command has set up its database. Docker asks only for the conditions of `depends_on`. */
+async function startDependencies(api: ProjectApi, found: Survey, steps: readonly Step[], own: Step): Promise<void> {
+  const others = steps.filter((step) => step !== own);
+  if (others.length === 0) return;
+  try {
+    await rollOut(api, others, { timeoutMs: defaultTimeoutMs, unhealthyMs: unhealthyAfter(found.project) });
+  } catch (error) {
+    if (!isFabricError(error, "COMPOSE_SERVICE_FAILED")) throw error;
+    if (await areMet(api, own.workload)) return warn(api.caller, error.message);
+    throw new FabricError(error.code, `${error.message}. To run without dependencies, add --no-deps`, { cause: error });
+  }
+}
+
+/** Changes nothing. Rejects with `COMPOSE_REFUSED`. */
+export async function surroundingsOf(
+  api: ProjectApi,
+  program: ComposeProgram,
+  project: ComposeProject,
+  service: string,
+  options: DeployOptions,
+): Promise<Surroundings> {
+  const whole = await survey(api, program, project, { ...options, services: [service] });
+  const source = sourceOf(whole, service);
+  const found = await sparing(api, whole, source.workload);
+  // Commands may run side by side. Only an import must not.
+  const sparesHelpers = found.imports.every(({ isCopy }) => isCopy);
+  return {
+    source,
+    async setUp() {
+      const steps = await prepare(api, found, undefined, { ...options, sparesHelpers });
+      const own = steps.find(({ workload }) => keyOf(workload) === keyOf(source.workload));
+      if (own === undefined) throw new InvariantError(`the plan lacks the service ${service}`);
+      await install(api, { ...found, translation: await asPublished(api, found.translation) }, steps);
+      await startDependencies(api, found, steps, own);
+      return withImageOf(own, source);
+    },
+  };
+}

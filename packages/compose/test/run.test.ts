@@ -1,0 +1,79 @@
+import { translate } from "@revoada/compose";
+import { type ClusterClient, execInService, type RunOptions } from "@revoada/compose/deploy";
+import type { Container } from "@revoada/workload/objects";
+import { expect, test } from "vitest";
+import { oneOffObjects } from "../src/deploy/run/one-off-pod.ts";
+import { isWorkload, type Workload } from "../src/deploy/workloads.ts";
+import { callerWith } from "./callers.ts";
+
+function translated(service: object) {
+  const config = { image: "app", networks: { default: null }, ...service };
+  const { objects } = translate({ directory: "/shop", config: { name: "shop", services: { web: config } } });
+  const workload = objects.find(isWorkload) as Workload;
+  return { workload, container: workload.spec.template.spec.containers[0] as Container, config, objects };
+}
+
+const runOf = (service: object, options: Partial<RunOptions> = {}) =>
+  oneOffObjects(translated(service), "job", { service: "web", ...options });
+
+test.each<[object, Partial<RunOptions>, string[] | undefined, string[] | undefined]>([
+  [{ entrypoint: ["init"], command: ["serve"] }, {}, ["init"], ["serve"]],
+  [{ command: ["serve"] }, { command: ["$HOME"] }, undefined, ["$$HOME"]],
+  [{ command: ["serve"] }, { entrypoint: ["sh"] }, ["sh"], undefined],
+  [{ entrypoint: ["init"] }, { entrypoint: [], command: ["ls"] }, ["ls"], undefined],
+  [{ entrypoint: [], command: ["serve"] }, { command: ["ls"] }, ["ls"], undefined],
+])("the service %j with %j runs what Docker would", (service, options, command, args) => {
+  const [container] = runOf(service, options).pod.spec.containers;
+  expect([container?.command, container?.args]).toEqual([command, args]);
+});
+
+test("a container of run has the service's networks and policy, but not its name, nor its Secrets or anonymous volumes", () => {
+  const volumes = [{ type: "volume", target: "/var/lib/db" }];
+  const { pod, others } = runOf({ environment: { A: "1" }, volumes, user: "5:6" }, { user: "root" });
+  const [container] = pod.spec.containers;
+  expect(Object.keys(pod.metadata.labels ?? {})).toEqual([
+    "compose.revoada.dev/service",
+    "network.compose.revoada.dev/default",
+  ]);
+  expect(pod.spec.hostname).toBeUndefined();
+  expect(others.map(({ kind }) => kind).toSorted()).toEqual(["NetworkPolicy", "Secret"]);
+  expect(container?.envFrom).toEqual([
+    { secretRef: { name: others.find(({ kind }) => kind === "Secret")?.metadata.name } },
+  ]);
+  expect(pod.spec.volumes).toContainEqual({ name: container?.volumeMounts?.[0]?.name, emptyDir: {} });
+  expect(pod.metadata.annotations?.["revoada.dev/docker-options"]).not.toContain("anonymousVolumes");
+  expect(container?.securityContext).toEqual({});
+});
+
+/** A cluster with one pod of `web`, whose node answers each command with `exit`. */
+function clusterWith(exit: object) {
+  const { workload } = translated({});
+  const ownerReferences = [{ kind: "ReplicaSet", controller: true }];
+  const pod = {
+    metadata: { name: "web-1", labels: workload.metadata.labels, ownerReferences },
+    spec: { ...workload.spec.template.spec, nodeName: "attic" },
+    status: { containerStatuses: [{ name: "web", state: { running: {} } }] },
+  };
+  const lists: Record<string, object[]> = { deployments: [workload], pods: [pod] };
+  const commands: (readonly string[] | undefined)[] = [];
+  const stream = {
+    async *receive() {
+      yield { channel: "exit", bytes: Buffer.from(JSON.stringify(exit)) };
+    },
+    [Symbol.dispose]: () => undefined,
+  };
+  const client = {
+    call: async (path: string) => ({ items: lists[path.split("/").at(-1) ?? ""] ?? [] }),
+    exec: async (_path: string, { command }: { command: string[] }) => commands.push(command) && stream,
+  } as unknown as ClusterClient;
+  return { target: { client, name: "shop", caller: callerWith() }, commands };
+}
+
+test("on a node of an earlier release, exec sets the user with programs of the image, and refuses to detach", async () => {
+  const { target, commands } = clusterWith({ error: "stat /.revoada/exec: no such file or directory" });
+  await execInService(target, { service: "web", command: ["id"], user: "git" });
+  expect(commands.at(-1)).toEqual(["sh", "-c", expect.stringContaining("gosu"), "sh", "git", "id"]);
+  await expect(execInService(target, { service: "web", command: ["id"], detaches: true })).rejects.toThrow(
+    "node attic",
+  );
+});
