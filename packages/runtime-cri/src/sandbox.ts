@@ -59,7 +59,7 @@ export class Sandbox {
   readonly pod: RunPod;
   readonly containers: Map<string, Container> = new Map();
   /** Of the containers with `awaitsAttach`, by name. */
-  readonly heldStreams: Map<string, HeldStreams> = new Map();
+  readonly heldStreams: Map<string, Pick<HeldStreams, "attach">> = new Map();
   /** The runtime's id; empty until the sandbox exists. */
   id = "";
   address = "";
@@ -99,7 +99,6 @@ export class Sandbox {
   async recover({ id, metadata }: SandboxItem, containers: readonly ContainerItem[]): Promise<void> {
     await this.#adopt(id, metadata.attempt);
     await this.#recoverContainers(containers);
-    for (const container of this.running()) await releaseHeldStreams(this.#context, container.id);
   }
 
   /** Creates the sandbox unless a ready one exists. One that died, as after a reboot, is replaced. */
@@ -261,6 +260,10 @@ export class Sandbox {
     const own = all.filter(({ sandboxId }) => sandboxId === this.id);
     for (const { id, metadata } of own.toSorted((a, b) => a.metadata.attempt - b.metadata.attempt))
       if (metadata.attempt > (this.containers.get(metadata.name)?.status.run ?? -1)) await this.#track(id);
+    for (const { id, status } of this.running().filter((one) => !this.heldStreams.has(one.status.program))) {
+      const released = await releaseHeldStreams(this.#context, id);
+      if (released !== undefined) this.heldStreams.set(status.program, released);
+    }
     this.#isUncertain = false;
   }
 

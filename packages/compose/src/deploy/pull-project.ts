@@ -14,7 +14,7 @@ import { pullImages } from "./up/pull.ts";
 import { digestOf, recordPulled } from "./up/pulled.ts";
 import { select } from "./up/selection.ts";
 import type { Survey } from "./up/survey.ts";
-import { containersIn, isWorkload, readRunning, withTemplate } from "./workloads.ts";
+import { containersIn, isJob, isWorkload, readRunning, withTemplate } from "./workloads.ts";
 
 /** The flags of `revoada compose pull`. */
 export interface PullOptions {
@@ -64,7 +64,9 @@ function stepsOf({ project, translation, untouched, running }: Found, options: P
     if (named.length > 0 && !includesDependencies && !named.includes(name)) continue;
     if (skipsBuildable && configOf(project).services?.[name]?.build !== undefined) continue;
     const live = running.find(({ workload }) => keyOf(workload) === keyOf(wanted));
-    const whole = live === undefined ? wanted : withAdditionsOf(live.workload, wanted);
+    // A service without replicas is pulled too, for `run`.
+    const single = isJob(wanted) ? wanted : { ...wanted, spec: { ...wanted.spec, replicas: 1 } };
+    const whole = live === undefined ? single : withAdditionsOf(live.workload, single);
     const containers = containersIn(whole).filter((one) => one.name === container && one.imagePullPolicy !== "Never");
     if (containers.length > 0)
       steps.set(name, { workload: withTemplate(whole, { containers }), live, isChanged: true });

@@ -40,23 +40,34 @@ interface Runtime {
 async function pipeDirectory({ stateDirectories }: Runtime, id: string): Promise<string | undefined> {
   for (const state of stateDirectories) {
     const parent = join(state, "io.containerd.grpc.v1.cri", "containers", id, "io");
-    const names = (await readdir(parent).catch(unlessMissing)) ?? [];
+    const names = (await readdir(parent).catch(unlessCode("ENOENT", "EACCES"))) ?? [];
     const found = names.find((name) => existsSync(join(parent, name, `${id}-stdout`)));
     if (found !== undefined) return join(parent, found);
   }
   return undefined;
 }
 
-/** A container whose client was lost with the last daemon would block on a full pipe. Its further output is dropped. */
-export async function releaseHeldStreams(runtime: Runtime, id: string): Promise<void> {
+function refuseClient(): never {
+  throw new PodRuntimeError("RUNTIME_NOT_RUNNING", "the container takes only one client, right after its start");
+}
+
+/**
+ * A container whose streams were lost with the last daemon would block on a full pipe. Its further output is dropped. Resolves with what then stands
+ * for them, or with nothing for any other container.
+ */
+export async function releaseHeldStreams(
+  runtime: Runtime,
+  id: string,
+): Promise<Pick<HeldStreams, "attach"> | undefined> {
   const directory = await pipeDirectory(runtime, id);
-  if (directory === undefined || !existsSync(join(directory, `${id}-stdout${heldSuffix}`))) return;
+  if (directory === undefined || !existsSync(join(directory, `${id}-stdout${heldSuffix}`))) return undefined;
   for (const channel of ["stdout", "stderr"]) {
     const path = join(directory, `${id}-${channel}${heldSuffix}`);
     if (existsSync(path)) readPipe(path).unref().resume();
   }
   const isTerminal = !existsSync(join(directory, `${id}-stderr${heldSuffix}`));
   if (!isTerminal) await closeShimInput(runtime.client, { containerId: id });
+  return { attach: refuseClient };
 }
 
 /** Outlasts a restart of containerd, which must not lift the bound on the queue. */
@@ -125,8 +136,7 @@ export class HeldStreams {
 
   /** Throws `RUNTIME_NOT_RUNNING` for a second client, or one that is too late: it would miss output without knowing. */
   attach(wantsStdin: boolean): AgentStream {
-    if (this.#isClaimed)
-      throw new PodRuntimeError("RUNTIME_NOT_RUNNING", "the container takes only one client, right after its start");
+    if (this.#isClaimed) refuseClient();
     this.#isClaimed = true;
     const endInput = (): Promise<void> => this.#pipes.endInput();
     if (!wantsStdin) void endInput();
