@@ -111,7 +111,10 @@ describe.skipIf(obstacle !== undefined)("revoada compose", { concurrent: true },
     await sh("kill $(cat pid)");
     expect(await attached.code).toBe(130);
     expect(await sh("k get pods -o name")).not.toContain("brief");
+    const cut = start("revoada compose run -q web sh -c 'trap \"exit 0\" TERM; echo begun; sleep 3600 & wait'");
+    await eventually(() => expect(cut.output).toContain("begun"));
     await sh("revoada compose down");
+    expect(await cut.code, "its work was not finished").toBe(1);
     expect(await sh("k get pods,secrets,networkpolicies -o name; revoada compose ls -q --filter name=beside")).toBe("");
     expect(await sh("revoada compose ls -aq --filter name=beside")).toBe("beside\n");
   });

@@ -69,7 +69,10 @@ function awaitExit(api: ProjectApi, name: string): Promise<number> {
   return api.waitFor(`the exit code of ${name}`, exitMs, async () => {
     const pod = await api.get<Pod>("Pod", name);
     if (pod === undefined) throw failure(`${name} was removed, by down or with its machine. It does not run again`);
-    const exitCode = statusOf(pod)?.state?.terminated?.exitCode;
+    const { exitCode, reason } = statusOf(pod)?.state?.terminated ?? {};
+    // A program may answer SIGTERM with 0, which a script would take for finished work.
+    if (exitCode === 0 && (reason === "SessionEnded" || pod.metadata.deletionTimestamp !== undefined))
+      throw failure(`${name} was stopped by the cluster or by down. It does not run again`);
     if (exitCode === undefined && isPodFinished(pod)) throw failure(`${name}: ${stateOfPod(pod).text}`);
     return exitCode;
   });
