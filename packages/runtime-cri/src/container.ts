@@ -205,6 +205,11 @@ export class Container implements RunEnd {
     this.#context.onExit(this.status);
   }
 
+  /** Its coming exit is not its own doing. */
+  expectKill(): void {
+    this.#isStopping = true;
+  }
+
   /** The kill at the end of the grace period goes to the cgroup, so it happens even if the runtime hangs. */
   async stop(options: { readonly graceMs: number; readonly signal?: string }): Promise<void> {
     if (this.isOver()) return;

@@ -169,6 +169,7 @@ export class Sandbox {
   stop(id: string = this.id): Promise<void> {
     return this.#mutex.run(this.pod.id, async () => {
       if (this.isStopped || id === "" || id !== this.id) return;
+      for (const container of this.running()) container.expectKill();
       await this.#context.client.call("StopPodSandbox", { id }).catch(ignoreNotFound);
       this.isStopped = true;
     });

@@ -34,6 +34,15 @@ export {
 } from "./contract/docker-options.ts";
 export { awakened, dormant, dormantAnnotation, isDormant } from "./contract/dormant.ts";
 export {
+  endedAnnotation,
+  type Ending,
+  endingsHandler,
+  endingsOf,
+  isAtRest,
+  parseEndings,
+  restartAnnotation,
+} from "./contract/endings.ts";
+export {
   attachedVolumeAnnotation,
   fencingAnnotation,
   fencingModes,

@@ -7,6 +7,7 @@ export type { StartDependency } from "./contract/docker-options.ts";
 export type { ScheduledRun, SchedulingModule } from "./contract/scheduled-run.ts";
 export { withCountedPods } from "./core/admission/face-pods.ts";
 export { startDependenciesOf } from "./core/agent/docker-options.ts";
+export { excuses, excusingRefs } from "./core/agent/excused-dependencies.ts";
 export type { ObjectIndex } from "./core/engine/object-index.ts";
 export { missingImages } from "./core/images/availability.ts";
 export { externalUsesOf } from "./core/storage/external-uses.ts";

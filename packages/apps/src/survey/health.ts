@@ -1,11 +1,25 @@
 /** How a program of Kubernetes fares. */
+import { endedAnnotation, parseEndings } from "@revoada/workload/conventions";
 import { at, conditionIn, listAt, numberAt, textAt } from "@revoada/workload/unstable/programs";
 import type { Health, Trouble } from "./part.ts";
-import { crashesOf, failureOf, podTrouble, worstOf } from "./pod-trouble.ts";
+import { crashesOf, failureOf, howEnded, podTrouble, worstOf } from "./pod-trouble.ts";
 import { activeOf, error, isReady, lostTrouble, type Subject } from "./subject.ts";
 
-function replicated({ row, label, pods }: Subject): Health {
+/** Undefined unless all replicas have ended by themselves, as a service of a Compose project can. */
+function ended({ row, object, label, isVisited }: Subject): Health | undefined {
+  const endings = parseEndings(textAt(object, "metadata", "annotations", endedAnnotation));
+  if (row?.kind !== "Deployment" || endings.length < (row.wanted ?? 1)) return undefined;
+  const failure = endings.find(({ exitCode }) => exitCode !== 0);
+  if (failure === undefined && isVisited !== true) return { state: "stopped", isDone: true };
+  const remedy = `To start it, run: revoada compose -p ${row.namespace} start ${label}`;
+  return { state: "unready", trouble: error(`${label} ${howEnded(failure)}, and is not restarted. ${remedy}`) };
+}
+
+function replicated(subject: Subject): Health {
+  const { row, label, pods } = subject;
   if (row?.wanted === 0) return { state: "stopped" };
+  const end = ended(subject);
+  if (end !== undefined) return end;
   const active = activeOf(pods);
   const crashes = crashesOf(active.map(({ value }) => value));
   const stalled = row?.why ? error(`${label} cannot start a new pod: ${row.why}`) : undefined;
@@ -70,7 +84,7 @@ function scheduled(subject: Subject): Health {
 
 function oneShot(subject: Subject): Health {
   const { row, label, object } = subject;
-  if (row?.tone === "idle") return { state: "stopped" };
+  if (row?.tone === "idle" || at(object, "spec", "suspend") === true) return { state: "stopped" };
   const failure: Trouble = { type: "error", link: "job", message: `${label} ${howFailed(subject, object)}` };
   const trouble = row?.tone === "bad" ? failure : stuckRun(subject);
   return { state: trouble === undefined ? "ready" : "impaired", trouble };

@@ -27,6 +27,8 @@ export interface Health {
   readonly state: "ready" | "impaired" | "unready" | "stopped";
   /** Present if it is `impaired` or `unready`. */
   readonly trouble?: Trouble | undefined;
+  /** True if it is `stopped` because it has done its work, as an init service does. */
+  readonly isDone?: boolean | undefined;
   readonly crashes?: Crashes | undefined;
   /** Of a scheduled job whose last run has failed. */
   readonly failedRun?: { readonly atMs: number; readonly wasRetried: boolean; readonly how: string } | undefined;

@@ -41,6 +41,13 @@ function isLasting({ row }: StoredProgram): boolean {
   return row.kind !== "Job" || projectLabel in row.labels;
 }
 
+/** Compose names an Ingress after its service, and declares only the ports that it publishes. */
+function isVisited({ namespace, name }: ProgramName, object: unknown, cache: Cache): boolean {
+  const containers = listAt(object, "spec", "template", "spec", "containers");
+  const ingress = cache.get({ group: "networking.k8s.io", kind: "Ingress", namespace, name });
+  return ingress !== undefined || containers.some((container) => listAt(container, "ports").length > 0);
+}
+
 function claimsIn(spec: unknown): readonly string[] {
   return listAt(spec, "volumes").map((volume) => textAt(volume, "persistentVolumeClaim", "claimName"));
 }
@@ -51,12 +58,14 @@ function partOf({ id, face, kind, namespace, name }: ProgramName, subject: Subje
   const template = at(object, "spec", "template") ?? at(object, "spec", "jobTemplate", "spec", "template");
   const specs = [at(template, "spec"), ...active.map(({ value }) => at(value, "spec"))];
   const claimNamespace = namespace || textAt(active[0]?.value, "metadata", "namespace") || "default";
+  const health = faceHealthOf(subject) ?? healthOf(subject);
   return {
-    ...(faceHealthOf(subject) ?? healthOf(subject)),
+    ...health,
     id,
     program: { face, kind, namespace, name, pods: active.slice(0, maxListedPods).map(({ row }) => row.id) },
     label,
-    isJob: ["Job", "CronJob"].includes(kind) || subject.launches.length > 0 || subject.hasTimer,
+    isJob:
+      ["Job", "CronJob"].includes(kind) || subject.launches.length > 0 || subject.hasTimer || health.isDone === true,
     changedMs: pods.reduce((latest, pod) => Math.max(latest, changedMsOf(pod)), 0),
     createdMs: createdMsOf(object ?? pods[0]?.value) || Infinity,
     labels: labelsOf(template ?? active[0]?.value),
@@ -114,6 +123,7 @@ export async function readParts(surroundings: Surroundings): Promise<readonly Pa
         jobs: own,
         launches: children.get(row.id) ?? [],
         hasTimer: timed.has(row.id),
+        isVisited: isVisited(row, object, cache),
       }),
     );
     await pause();

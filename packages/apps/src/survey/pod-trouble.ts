@@ -14,7 +14,7 @@ function statusesOf(pod: unknown): readonly unknown[] {
   return ["initContainerStatuses", "containerStatuses"].flatMap((field) => listAt(pod, "status", field));
 }
 
-function howEnded(terminated: unknown): string {
+export function howEnded(terminated: unknown): string {
   const reason = textAt(terminated, "reason");
   if (reason === "OOMKilled") return "runs out of memory";
   if (reason === "StartError") return "cannot start its command";

@@ -21,6 +21,8 @@ export interface Subject {
   readonly launches: readonly Program[];
   /** True for a systemd service that an active timer starts. */
   readonly hasTimer: boolean;
+  /** True for a service of a Compose project that has a host or publishes a port. */
+  readonly isVisited?: boolean;
 }
 
 export function isReady({ row, isLost }: Pod): boolean {

@@ -1,5 +1,5 @@
-/** Programs that have no pod now: scheduled ones, and those that are scaled to zero. A loss moves nothing of them, but their next pod needs a place. */
-import { machinePathsOf } from "@revoada/workload/conventions";
+/** Programs that have no pod now: scheduled ones, and those that are scaled to zero or have ended. A loss moves nothing of them, but their next pod needs a place. */
+import { isAtRest, machinePathsOf } from "@revoada/workload/conventions";
 import {
   type CronJob,
   type Deployment,
@@ -55,7 +55,7 @@ function kubernetesPrograms(world: World): readonly IdleProgram[] {
   const cronJobs = Array.from(index.ofKind<CronJob>("CronJob", "batch"), ({ object }) => object);
   const stopped = ["Deployment", "StatefulSet"]
     .flatMap((kind) => Array.from(index.ofKind<Deployment>(kind, "apps"), ({ object }) => object))
-    .filter(({ spec }) => spec.replicas === 0);
+    .filter(isAtRest);
   return [
     ...cronJobs.map((one) => idle(one, one.spec.jobTemplate.spec.template, one.spec.suspend !== true)),
     ...stopped.map((one) => idle(one, one.spec.template, false)),

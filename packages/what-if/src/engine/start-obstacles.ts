@@ -8,6 +8,7 @@ import {
   volumeWaitAnnotation,
 } from "@revoada/workload/conventions";
 import {
+  type Deployment,
   hasLabels,
   isConditionTrue,
   isPodActive,
@@ -21,6 +22,8 @@ import {
 } from "@revoada/workload/objects";
 import {
   type ControllerDryRun,
+  excuses,
+  excusingRefs,
   externalUsesOf,
   missingImages,
   startDependenciesOf,
@@ -130,9 +133,16 @@ function isMet(world: World, namespace: string, { name, condition }: StartDepend
   return backends.length > 0 || index.podsMatching(namespace, { matchLabels: service.spec?.selector ?? {} }).some(runs);
 }
 
+function isExcused({ index }: World, pod: Pod, dependency: StartDependency): boolean {
+  const refs = excusingRefs(pod, dependency);
+  return refs !== undefined && excuses(index.usable(refs[0]), index.usable<Deployment>(refs[1]));
+}
+
 function missingDependency(world: World, pod: Pod): Obstacle | undefined {
   const { namespace = "default" } = pod.metadata;
-  const missing = startDependenciesOf(pod).dependencies.find((one) => !isMet(world, namespace, one));
+  const missing = startDependenciesOf(pod).dependencies.find(
+    (one) => !isExcused(world, pod, one) && !isMet(world, namespace, one),
+  );
   return (
     missing && {
       reason: "configuration",

@@ -25,6 +25,7 @@ import { systemClock } from "@revoada/fabric/node";
 import { updateObject } from "@revoada/fabric/objects";
 import { KeyedMutex, unlessAborted } from "@revoada/fabric/util";
 import { dockerOptionsHandler } from "../contract/docker-options.ts";
+import { endingsHandler } from "../contract/endings.ts";
 import { isSingletonPod, isStaticUid } from "../contract/pod-marks.ts";
 import { type NodeRegistration, registeredNode, runtimeProblemOf } from "../contract/registered-node.ts";
 import { type BackOffLimits, defaultBackOff } from "../core/agent/back-off.ts";
@@ -412,7 +413,7 @@ class RunningAgent implements NodeAgent {
       capacity: this.#capacity(),
       devices: await this.#devices.resources(),
       runtimes: runtimes.flatMap(({ manifest: { name, dockerOptions } }) =>
-        dockerOptions === true ? [name, dockerOptionsHandler] : [name],
+        dockerOptions === true ? [name, dockerOptionsHandler, endingsHandler] : [name],
       ),
       addresses: [
         { type: "InternalIP", address: node.address },

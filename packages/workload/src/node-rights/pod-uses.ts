@@ -1,6 +1,7 @@
 import type { CatalogObject, ObjectCatalog, ResourceRef } from "@revoada/fabric";
 import { isStaticUid } from "../contract/pod-marks.ts";
 import { startDependenciesOf } from "../core/agent/docker-options.ts";
+import { excusingRefs } from "../core/agent/excused-dependencies.ts";
 import { referencedSources } from "../core/agent/volume-files.ts";
 import { claimRefsOf } from "../core/engine/pod-claims.ts";
 import { Informer } from "../faces/informer.ts";
@@ -19,7 +20,7 @@ export interface PodUsesOptions extends TaskContext {
 }
 
 /**
- * Which Secrets, ConfigMaps, claims, Jobs and owners the pods of a node refer to. From the first question until the signal aborts, it keeps an index of all
+ * Which Secrets, ConfigMaps, claims, dependencies and owners the pods of a node refer to. From the first question until the signal aborts, it keeps an index of all
  * pods.
  */
 export class PodUses {
@@ -93,13 +94,15 @@ function keysOf(object: CatalogObject): readonly string[] {
     const named = (kind: string) => (name: string) => refTo({ apiVersion: "v1", kind }, name, namespace);
     // The worker of a face may need the object that its pod was made from.
     const owners = annotations[workerAnnotation] === undefined ? [] : ownerReferences;
-    const jobs = startDependenciesOf(pod).dependencies.filter(({ condition }) => condition === "completed");
+    const { dependencies } = startDependenciesOf(pod);
+    const jobs = dependencies.filter(({ condition }) => condition === "completed");
     const refs = [
       ...[...secrets].map(named("Secret")),
       ...[...configMaps].map(named("ConfigMap")),
       ...(pod.spec.volumes ?? []).flatMap(({ csi }) => csi?.nodePublishSecretRef?.name ?? []).map(named("Secret")),
       ...claimRefsOf(pod),
       ...jobs.map(({ name }) => refTo({ apiVersion: "batch/v1", kind: "Job" }, name, namespace)),
+      ...dependencies.flatMap((dependency) => excusingRefs(pod, dependency) ?? []),
       ...owners.flatMap((owner) => [refTo(owner, owner.name, namespace), refTo(owner, owner.name, undefined)]),
     ];
     return [nodeName, ...refs.map((ref) => useKey(nodeName, ref))];

@@ -1,3 +1,4 @@
+import { endedAnnotation, parseEndings } from "../conventions.ts";
 import type { Condition, Program } from "./rows.ts";
 import { at, conditionIn, labelsOf, listAt, numberAt, ownerOf, textAt } from "./fields.ts";
 import { type FaceReader, programName } from "./face-reader.ts";
@@ -29,6 +30,16 @@ function replicated(object: unknown, isDaemonSet: boolean): Condition & Pick<Pro
     failedPull(object) ?? conditionIn(object, "ReplicaFailure", "True") ?? conditionIn(object, "Progressing", "False");
   const counts = { wanted, ready, why: textAt(failure, "message") };
   if (wanted === 0) return { ...counts, state: isDaemonSet ? "No machine matches" : "Scaled to 0", tone: "idle" };
+  const endings = parseEndings(textAt(object, "metadata", "annotations", endedAnnotation));
+  const failed = endings.find(({ exitCode }) => exitCode !== 0);
+  if (failed !== undefined && endings.length >= wanted)
+    return {
+      ...counts,
+      state: "Exited",
+      tone: "bad",
+      why: `it exited with code ${failed.exitCode}, and is not restarted`,
+    };
+  if (endings.length >= wanted) return { ...counts, state: "Completed", tone: "idle" };
   if (ready === 0) return { ...counts, state: "Unavailable", tone: "bad" };
   if (ready < wanted) return { ...counts, state: "Degraded", tone: "warning" };
   if (failure !== undefined) return { ...counts, state: "Stalled", tone: "warning" };

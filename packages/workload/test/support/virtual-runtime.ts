@@ -115,6 +115,7 @@ export class VirtualRuntime implements PodRuntime {
     const run = this.#pods.get(id)?.runs.get(program);
     if (run?.status.state !== "running") return Promise.resolve();
     if (run.status.isPaused === true) return Promise.resolve(this.#end(run, 137));
+    run.status = { cause: "stopped", ...run.status };
     const delayMs = this.#ignoresTerm() ? graceMs : Math.min(graceMs, 20);
     return new Promise((resolve) => {
       run.waiting.push(resolve);
@@ -189,10 +190,10 @@ export class VirtualRuntime implements PodRuntime {
     for (const { runs } of this.#pods.values()) for (const run of runs.values()) this.#end(run);
   }
 
-  /** Lets a program exit with 0. */
-  finish(pod: string, program: string): void {
+  /** Lets a program exit by itself. */
+  finish(pod: string, program: string, exitCode = 0): void {
     const run = this.#pods.get(pod)?.runs.get(program);
-    if (run !== undefined) this.#end(run, 0);
+    if (run !== undefined) this.#end(run, exitCode);
   }
 
   #end(run: HeldRun, exitCode = 143): void {

@@ -1,6 +1,7 @@
 import type { RunStatus } from "@revoada/fabric";
 import { type BackOffLimits, nextPauseMs } from "../../core/agent/back-off.ts";
 import { type ContainerProgress, noProgress, type ObservedRun } from "../../core/agent/pod-plan.ts";
+import { isOwnExit } from "../../core/agent/restart-policy.ts";
 import { timeOf } from "../../helpers/time.ts";
 import type { ContainerStateTerminated, ContainerStatus } from "../../types/pod.ts";
 import type { ContainerHealth } from "../probes/container-probes.ts";
@@ -37,7 +38,16 @@ export class ContainerState {
     // An expired session is not the program's fault.
     const pauseMs =
       run.cause === "session-ended" ? 0 : nextPauseMs(this.progress.pauseMs, finishedMs - startedMs, limits);
-    this.progress = { ...this.progress, run, isStarted: false, isReady: false, pauseMs, notBeforeMs: nowMs + pauseMs };
+    const failures = (this.progress.failures ?? 0) + Number(isOwnExit(run) && run.exitCode !== 0);
+    this.progress = {
+      ...this.progress,
+      run,
+      isStarted: false,
+      isReady: false,
+      failures,
+      pauseMs,
+      notBeforeMs: nowMs + pauseMs,
+    };
   }
 
   block(obstacle: NonNullable<ContainerProgress["obstacle"]>, notBeforeMs: number): void {

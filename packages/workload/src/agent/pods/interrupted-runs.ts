@@ -21,10 +21,11 @@ export function recordInterrupted(directory: string, runs: readonly RunStatus[])
   replaceFile(join(directory, fileName), JSON.stringify({ ...read(directory), ...numbers }));
 }
 
-/** Gives the runs that a shutdown has ended the exit code of a failure. */
+/** Marks the recorded runs as stopped, and gives them the exit code of a failure. */
 export function withInterruptions(directory: string, pod: RecoveredPod): RecoveredPod {
-  const isInterrupted = ({ program, run, exitCode }: RunStatus): boolean =>
-    exitCode === 0 && read(directory)[program] === run;
-  const runs = pod.runs.map((run) => (isInterrupted(run) ? { ...run, exitCode: interruptedExitCode } : run));
+  const runs = pod.runs.map((run): RunStatus => {
+    if (run.state !== "exited" || read(directory)[run.program] !== run.run) return run;
+    return { cause: "stopped", ...run, exitCode: run.exitCode || interruptedExitCode };
+  });
   return { ...pod, runs };
 }

@@ -11,10 +11,11 @@ import { environmentOf, type PodSources } from "../../core/agent/environment.ts"
 import { isUnresolved, type PodFacts, type Unresolved } from "../../core/agent/fields.ts";
 import { isolationNotes, seLinuxNotes } from "../../core/agent/isolation-notes.ts";
 import { imageMountsOf } from "../../core/agent/image-mounts.ts";
-import { isSidecar, noProgress, planPod, type PodPlan } from "../../core/agent/pod-plan.ts";
+import { type ContainerProgress, isSidecar, noProgress, planPod, type PodPlan } from "../../core/agent/pod-plan.ts";
 import { podStatus, type Verdict } from "../../core/agent/pod-status.ts";
 import { processOptionsOf } from "../../core/agent/process-options.ts";
 import { oomScoreOf } from "../../core/agent/resize.ts";
+import { hasEnded, mayEnd } from "../../core/agent/restart-policy.ts";
 import { runSpecOf } from "../../core/agent/run-spec.ts";
 import { demandOf, doPortsClash } from "../../core/scheduler/demand.ts";
 import type { PodDirectory } from "../../faces/worker.ts";
@@ -27,6 +28,7 @@ import type { Pod, PodStatus } from "../../types/pod.ts";
 import { recordBoot, type RunsBeforeBoot, runsBeforeBoot } from "./boot-record.ts";
 import { ContainerWorker } from "./container-worker.ts";
 import { drain } from "./drain.ts";
+import { recordInterrupted } from "./interrupted-runs.ts";
 import { foreignClaimProblem } from "../volumes/ephemeral-claims.ts";
 import type { PodDependencies } from "./pod-dependencies.ts";
 import type { RecoveredPod } from "./pod-runs.ts";
@@ -104,7 +106,7 @@ export class KubernetesPod extends PodWorker {
     const { clock } = this.dependencies;
     const plan = this.#plan();
     const isSuccess = this.pod.spec.containers.every(({ name }) => this.runs.latest.get(name)?.exitCode === 0);
-    const hasEnded = plan.outcome !== undefined || this.runs.running().length === 0;
+    const isOver = plan.outcome !== undefined || this.runs.running().length === 0;
     return podStatus({
       pod,
       plan: this.isRemoved ? { outcome: isSuccess ? "Succeeded" : "Failed", ...plan } : plan,
@@ -121,7 +123,7 @@ export class KubernetesPod extends PodWorker {
       sizes: this.#sizes.facts,
       nowMs: clock.wallMs(),
       monotonicMs: clock.monotonicMs(),
-      ...(this.#verdict !== undefined && hasEnded ? { verdict: this.#verdict } : {}),
+      ...(this.#verdict !== undefined && isOver ? { verdict: this.#verdict } : {}),
     });
   }
 
@@ -151,6 +153,7 @@ export class KubernetesPod extends PodWorker {
   protected onRun(run: RunStatus): void {
     const container = this.#containers.get(run.program);
     container?.onRun(run);
+    if (mayEnd(this.pod) && !this.deleted.aborted) this.#recordIfInterrupted(run);
     if (run.state === "running" || container?.state.progress.pauseMs === 0) return;
     if (this.deleted.aborted || this.#verdict !== undefined || this.#plan().outcome !== undefined) return;
     const { name, namespace = "default" } = this.pod.metadata;
@@ -201,6 +204,16 @@ export class KubernetesPod extends PodWorker {
     await Promise.all(stops);
   }
 
+  /** A runtime forgets why a run has ended when the daemon restarts. */
+  #recordIfInterrupted(run: RunStatus): void {
+    if (run.cause !== "stopped" && run.cause !== "session-ended") return;
+    try {
+      recordInterrupted(this.directory, [run]);
+    } catch (error) {
+      this.dependencies.logger.warn("failed to record an interruption", { pod: this.pod.metadata.name, error });
+    }
+  }
+
   get #repeatsInitialization(): boolean {
     const { initContainers = [], restartPolicy } = this.pod.spec;
     return initContainers.length > 0 && restartPolicy !== "Never" && !isPodFinished(this.pod);
@@ -215,7 +228,7 @@ export class KubernetesPod extends PodWorker {
   }
 
   #findRunsBeforeBoot(): RunsBeforeBoot {
-    if (!this.#repeatsInitialization) return {};
+    if (!this.#repeatsInitialization && !mayEnd(this.pod)) return {};
     // Pods of older releases have no record. One that still runs has not seen a reboot.
     const containers = this.runs.running().length > 0 ? [] : [...this.#containers];
     const latest = Object.fromEntries(containers.map(([name, { state }]) => [name, state.nextRun - 1]));
@@ -434,7 +447,10 @@ export class KubernetesPod extends PodWorker {
   #plan(): PodPlan {
     const nowMs = this.dependencies.clock.monotonicMs();
     const isBeforeBoot = ({ program, run }: RunStatus): boolean => run <= (this.#runsBeforeBoot[program] ?? -1);
-    return planPod(this.pod.spec, (name) => this.#container(name).state.progress, nowMs, isBeforeBoot);
+    const progress = (name: string): ContainerProgress => this.#container(name).state.progress;
+    const { spec } = this.pod;
+    const isOver = spec.containers.some(({ name }) => hasEnded(this.pod, progress(name), isBeforeBoot));
+    return planPod(isOver ? { ...spec, restartPolicy: "Never" } : spec, progress, nowMs, isBeforeBoot);
   }
 
   #container(name: string): ContainerWorker {

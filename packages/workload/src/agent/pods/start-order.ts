@@ -1,11 +1,13 @@
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore, unlessCode } from "@revoada/fabric/unstable/failures";
 import { messageOf } from "@revoada/fabric/util";
 import type { StartDependency } from "../../contract/docker-options.ts";
+import { excuses, excusingRefs } from "../../core/agent/excused-dependencies.ts";
 import { serviceLabel } from "../../core/engine/lookups.ts";
 import { isConditionTrue } from "../../helpers/conditions.ts";
 import { objectOf } from "../../helpers/objects.ts";
 import { isPodReady } from "../../helpers/pods.ts";
 import { sleep } from "../../helpers/retry.ts";
+import type { Deployment } from "../../types/apps.ts";
 import type { Job } from "../../types/batch.ts";
 import type { EndpointSlice, EndpointSliceEndpoint } from "../../types/service.ts";
 import type { PodWorker } from "./pod-worker.ts";
@@ -54,14 +56,25 @@ export class StartOrder {
     const { namespace = "default" } = this.#worker.pod.metadata;
     const { items } = await objects.list({ group: "discovery.k8s.io", kind: "EndpointSlice", namespace });
     const slices = items.map((item) => objectOf<EndpointSlice>(item));
-    for (const { name, condition } of dependencies) {
+    for (const dependency of dependencies) {
+      const { name, condition } = dependency;
       const obstacle =
         condition === "completed"
           ? await this.#checkJob(namespace, name)
           : this.#checkService(slices, name, condition === "healthy");
-      if (obstacle !== undefined) return obstacle;
+      if (obstacle !== undefined && !(await this.#isExcused(dependency))) return obstacle;
     }
     return undefined;
+  }
+
+  async #isExcused(dependency: StartDependency): Promise<boolean> {
+    const refs = excusingRefs(this.#worker.pod, dependency);
+    if (refs === undefined) return false;
+    const { objects } = this.#worker.dependencies;
+    const service = await objects.get(refs[0]);
+    // Masters of earlier releases show a worker no Deployment.
+    const deployment = await objects.get(refs[1]).catch(unlessCode("CLUSTER_NODE_RESTRICTED"));
+    return excuses(service && objectOf(service), deployment && objectOf<Deployment>(deployment));
   }
 
   async #checkJob(namespace: string, name: string): Promise<string | undefined> {

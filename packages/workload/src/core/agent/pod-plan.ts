@@ -21,6 +21,8 @@ export interface ContainerProgress {
   /** The current back-off. `notBeforeMs` is its end, on the monotonic clock. */
   readonly pauseMs?: number;
   readonly notBeforeMs: number;
+  /** How many runs have failed by themselves since the agent started. */
+  readonly failures?: number;
   /** Why it could not be started. */
   readonly obstacle?: { readonly reason: string; readonly message: string };
 }

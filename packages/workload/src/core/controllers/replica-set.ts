@@ -1,3 +1,4 @@
+import { endingsOf } from "../../contract/endings.ts";
 import { createdMs } from "../../helpers/objects.ts";
 import { timeOf, timestamp } from "../../helpers/time.ts";
 import { conditionOf, withCondition } from "../../helpers/conditions.ts";
@@ -8,6 +9,7 @@ import type { ReplicaSet, ReplicaSetStatus } from "../../types/apps.ts";
 import type { Condition, LabelSelector } from "../../types/meta.ts";
 import type { Pod } from "../../types/pod.ts";
 import { compareCosts } from "../scheduler/scores.ts";
+import { concernsEndings, policyOf, recordEndings, withPolicy } from "./ended-pods.ts";
 import { podFromTemplate } from "./new-pod.ts";
 import { claimOwned, isStray } from "./owned.ts";
 import { Plan, type Moment } from "./plan.ts";
@@ -82,13 +84,14 @@ export function selectorOf({ kind, spec }: ReplicaSet): LabelSelector | undefine
 }
 
 export type ReplicaCounts = PodCounts<
-  "active" | "ready" | "fullyLabeled" | "deleted" | "terminating" | "evicted" | "stray"
+  "active" | "ready" | "fullyLabeled" | "deleted" | "terminating" | "evicted" | "stray" | "ending"
 >;
 
-/** The counts of no pods. They depend on the selector, the template's labels and `minReadySeconds`. */
+/** The counts of no pods. They depend on the selector, the template's labels, `minReadySeconds` and the restart policy. */
 export function replicaCounts(replicaSet: ReplicaSet): ReplicaCounts {
   const { minReadySeconds, template } = replicaSet.spec;
   const selector = selectorOf(replicaSet);
+  const policy = policyOf(replicaSet);
   return new PodCounts((pod) => {
     const active = isPodActive(pod);
     const deleted = pod.metadata.deletionTimestamp !== undefined;
@@ -100,6 +103,7 @@ export function replicaCounts(replicaSet: ReplicaSet): ReplicaCounts {
       terminating: deleted && !isPodFinished(pod),
       evicted: isEvicted(pod),
       stray: isStray(pod, selector),
+      ending: concernsEndings(pod, policy),
     };
   }, minReadySeconds);
 }
@@ -145,12 +149,18 @@ export function reconcileReplicaSet(view: ReplicaSetView, moment: Moment): Plan 
   const owned = (): readonly Pod[] => [...(kept ?? view.pods()), ...adopted];
   const counts = kept === undefined ? view.counts.with(adopted) : replicaCounts(replicaSet).with(owned());
   const active = counts.of("active");
-  const { replicas = 1, template } = replicaSet.spec;
+  const recorded = recordEndings(replicaSet, counts.of("ending") > 0 ? owned() : [], plan);
+  const { template } = replicaSet.spec;
+  const replicas = (replicaSet.spec.replicas ?? 1) - endingsOf(recorded).length;
   const created: Pod[] = [];
   const deleted = new Set<Pod>();
   if (replicaSet.metadata.deletionTimestamp === undefined && template !== undefined) {
     for (let count = Math.min(maxBurst, replicas - active); count > 0 && !plan.isFull; count -= 1) {
-      const pod = plan.createPod(podFromTemplate(template, replicaSet, moment), replicaSet, component);
+      const pod = plan.createPod(
+        podFromTemplate(withPolicy(template, replicaSet), replicaSet, moment),
+        replicaSet,
+        component,
+      );
       if (pod === undefined) break;
       created.push(pod);
     }
@@ -167,6 +177,6 @@ export function reconcileReplicaSet(view: ReplicaSetView, moment: Moment): Plan 
   for (const pod of deleted) tell("SuccessfulDelete", `Deleted pod: ${pod.metadata.name}`);
   for (const pod of deleted) counts.replace(pod, undefined);
   const status = statusOf(replicaSet, counts.with(created), plan);
-  if (!isSame(status, replicaSet.status)) plan.put({ ...replicaSet, status } as ReplicaSet);
+  if (recorded !== replicaSet || !isSame(status, replicaSet.status)) plan.put({ ...recorded, status } as ReplicaSet);
   return plan;
 }

@@ -18,6 +18,7 @@ import { reconcileNode } from "../controllers/nodes/node.ts";
 import { reconcilePatience } from "../controllers/nodes/patience.ts";
 import { reconcileTaints } from "../controllers/nodes/taint-eviction.ts";
 import { reconcileReplicaSet, type ReplicaCounts, replicaCounts, selectorOf } from "../controllers/replica-set.ts";
+import { policyOf } from "../controllers/ended-pods.ts";
 import { reconcileDisplacedPod } from "../controllers/displaced-pods.ts";
 import { BudgetPods, reconcileDisruptionBudget } from "../controllers/disruption-budget.ts";
 import { keepsClaim, reconcileVolumeClaim } from "../controllers/volume-claim.ts";
@@ -69,7 +70,8 @@ function ofObject<Type extends KubernetesObject>(
 
 function replicaCountsOf(set: ReplicaSet, index: ObjectIndex): ReplicaCounts {
   const { selector, template, minReadySeconds } = set.spec;
-  return index.summary(set, { inputs: [selector, template, minReadySeconds], create: () => replicaCounts(set) });
+  const inputs = [selector, template, minReadySeconds, policyOf(set)];
+  return index.summary(set, { inputs, create: () => replicaCounts(set) });
 }
 
 const deployment = ofObject<Deployment>("deployment", (object, cluster, moment) => {

@@ -1,3 +1,4 @@
+import { endedAnnotation } from "../../../contract/endings.ts";
 import { asSingleton } from "../../../contract/pod-marks.ts";
 import { isSame } from "../../../helpers/canonical.ts";
 import { conditionOf, withCondition } from "../../../helpers/conditions.ts";
@@ -5,6 +6,7 @@ import { counterOf } from "../../../helpers/int64.ts";
 import { timestamp } from "../../../helpers/time.ts";
 import type { Deployment, ReplicaSet } from "../../../types/apps.ts";
 import type { Condition } from "../../../types/meta.ts";
+import { withAnnotation } from "../ended-pods.ts";
 import { claimOwned } from "../owned.ts";
 import { Plan, type Moment } from "../plan.ts";
 import type { ReplicaCounts } from "../replica-set.ts";
@@ -176,8 +178,9 @@ function writeStatus(rollout: Parameters<typeof statusOf>[0], plan: Plan): void 
   const { deployment, current } = rollout;
   const status = statusOf(rollout, plan);
   const number = current?.replicaSet.metadata.annotations?.[revisionAnnotation];
+  const endings = current?.replicaSet.metadata.annotations?.[endedAnnotation];
   const annotations = {
-    ...deployment.metadata.annotations,
+    ...withAnnotation(deployment, endedAnnotation, endings).metadata.annotations,
     ...(number === undefined ? {} : { [revisionAnnotation]: number }),
   };
   if (isSame(status, deployment.status) && isSame(annotations, deployment.metadata.annotations)) return;

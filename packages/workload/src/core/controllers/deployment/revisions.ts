@@ -1,3 +1,4 @@
+import { endedAnnotation, restartAnnotation } from "../../../contract/endings.ts";
 import { canonicalText, nameHash } from "../../../helpers/canonical.ts";
 import { controllerReference, createdMs } from "../../../helpers/objects.ts";
 import { withTemplateDefaults } from "../../../defaults/pod.ts";
@@ -19,6 +20,7 @@ const ownAnnotations = new Set([
   historyAnnotation,
   desiredAnnotation,
   maxAnnotation,
+  endedAnnotation,
   "deprecated.deployment.rollback.to",
 ]);
 
@@ -69,7 +71,8 @@ export function currentAnnotations(
   others: readonly ReplicaSet[],
 ): Annotations {
   const copied = Object.entries(deployment.metadata.annotations ?? {}).filter(([key]) => !ownAnnotations.has(key));
-  const before = current?.metadata.annotations ?? {};
+  // Unlike other annotations, the restart policy must also go when the Deployment loses it.
+  const { [restartAnnotation]: _, ...before } = current?.metadata.annotations ?? {};
   const number = current === undefined ? 0n : revisionOf(current);
   const newest = others.map(revisionOf).reduce((one, other) => (one > other ? one : other), 0n) + 1n;
   const history = [before[historyAnnotation], number > 0 && number < newest ? String(number) : undefined]

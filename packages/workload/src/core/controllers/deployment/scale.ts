@@ -62,8 +62,9 @@ export function rollingSizes(deployment: Deployment, current: Release, old: read
   if (room > 0 && current.wanted < replicas)
     sizes.set(current, current.wanted + Math.min(room, replicas - current.wanted));
   const minAvailable = replicas - maxUnavailable;
-  // New pods count only once they are available.
-  let removable = total - minAvailable - Math.max(0, current.wanted - current.available);
+  // New pods count only once they are available, or have done their work.
+  const proven = current.available + current.succeeded;
+  let removable = total - minAvailable - Math.max(0, current.wanted - proven);
   const takeFrom = (release: Release, count: number): void => {
     if (count <= 0) return;
     sizes.set(release, (sizes.get(release) ?? release.wanted) - count);
@@ -72,7 +73,7 @@ export function rollingSizes(deployment: Deployment, current: Release, old: read
   // Unavailable pods go first, which costs no availability.
   for (const release of oldestFirst(old))
     takeFrom(release, Math.min(removable, Math.max(0, release.wanted - release.available)));
-  let spare = Math.min(removable, current.available + sum(old, "available") - minAvailable);
+  let spare = Math.min(removable, proven + sum(old, "available") - minAvailable);
   for (const release of oldestFirst(old)) {
     const count = Math.min(spare, sizes.get(release) ?? release.wanted);
     takeFrom(release, count);

@@ -1,4 +1,5 @@
 import { resolveIntOrPercent } from "../../../helpers/int-or-string.ts";
+import { endingsOf } from "../../../contract/endings.ts";
 import { singletonAnnotation } from "../../../contract/pod-marks.ts";
 import type { Deployment, ReplicaSet } from "../../../types/apps.ts";
 import type { Plan } from "../plan.ts";
@@ -18,10 +19,14 @@ export interface Release {
   readonly available: number;
   /** Pods that are being deleted. */
   readonly terminating: number;
+  /** Replicas that have ended for good, and those of them that have succeeded. */
+  readonly ended: number;
+  readonly succeeded: number;
 }
 
 /** Takes the counts of the pods themselves: the status of a ReplicaSet may be older. */
 export function releaseOf(replicaSet: ReplicaSet, counts: ReplicaCounts, plan: Plan): Release {
+  const endings = endingsOf(replicaSet);
   return {
     replicaSet,
     wanted: replicaSet.spec.replicas ?? 1,
@@ -29,6 +34,8 @@ export function releaseOf(replicaSet: ReplicaSet, counts: ReplicaCounts, plan: P
     ready: counts.of("ready"),
     available: counts.available(plan),
     terminating: counts.of("deleted"),
+    ended: endings.length,
+    succeeded: endings.filter(({ exitCode }) => exitCode === 0).length,
   };
 }
 

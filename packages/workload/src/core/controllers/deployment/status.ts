@@ -31,13 +31,14 @@ function countsOf({ current, old }: Rollout): Counts {
     updatedReplicas: current?.active ?? 0,
     readyReplicas: sum(all, "ready"),
     availableReplicas,
-    unavailableReplicas: sum(all, "wanted") - availableReplicas,
+    unavailableReplicas: sum(all, "wanted") - availableReplicas - (current?.succeeded ?? 0),
   };
 }
 
-function availableCondition({ deployment }: Rollout, counts: Counts, now: string): Condition {
+function availableCondition({ deployment, current }: Rollout, counts: Counts, now: string): Condition {
   const isAvailable =
-    counts.availableReplicas >= (deployment.spec.replicas ?? 1) - declaredLimitsOf(deployment).maxUnavailable;
+    counts.availableReplicas + (current?.succeeded ?? 0) >=
+    (deployment.spec.replicas ?? 1) - declaredLimitsOf(deployment).maxUnavailable;
   const status = isAvailable ? "True" : "False";
   const before = conditionOf(deployment.status?.conditions, "Available");
   return {
@@ -51,7 +52,7 @@ function availableCondition({ deployment }: Rollout, counts: Counts, now: string
 
 export function isComplete(rollout: Rollout): boolean {
   const counts = countsOf(rollout);
-  const { replicas = 1 } = rollout.deployment.spec;
+  const replicas = Math.max(0, (rollout.deployment.spec.replicas ?? 1) - (rollout.current?.ended ?? 0));
   return counts.updatedReplicas === replicas && counts.replicas === replicas && counts.availableReplicas >= replicas;
 }
 
