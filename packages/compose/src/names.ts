@@ -4,6 +4,10 @@ import { createHash } from "node:crypto";
 export const projectLabel: string = "compose.revoada.dev/project";
 /** On the objects and pods of one service. The value is {@link serviceLabelValue} of its name. */
 export const serviceLabel: string = "compose.revoada.dev/service";
+/** On a workload: a JSON list of its service's profiles. */
+export const profilesAnnotation: string = "compose.revoada.dev/profiles";
+/** On a workload: a JSON list of the workloads with which `restart` restarts it. */
+export const followsAnnotation: string = "compose.revoada.dev/follows";
 /** The ConfigMap that keeps a project's flags and the places of its data. It must last as long as the claims. */
 export const recordName: string = "revoada-compose";
 /** The ConfigMap that has the digests of the last pull. It outlasts `down`. */

@@ -53,7 +53,7 @@ function podOn(nodeName: string, ready: object): Pod {
 }
 
 test.each(["NodeLost", "WaitingForSessionEnd"])("a service says %s until it runs on another machine", (reason) => {
-  const workload = { kind: "Deployment", spec: { replicas: 1 } } as Workload;
+  const workload = { kind: "Deployment", metadata: {}, spec: { replicas: 1 } } as Workload;
   const textOf = (pods: Pod[], oldPods: Pod[]) => stateOfService({ workload, pods, oldPods }).text;
   const message = "node attic does not answer";
   const lost = podOn("attic", { status: "False", reason, message });

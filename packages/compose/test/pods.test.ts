@@ -1,4 +1,4 @@
-import { startAfterAnnotation } from "@revoada/workload/conventions";
+import { restartAnnotation, startAfterAnnotation } from "@revoada/workload/conventions";
 import { expect, test } from "vitest";
 import { containerOf, convert, dockerOptionsOf, find, podOf, secretValue } from "./projects.ts";
 
@@ -95,7 +95,7 @@ test.each([
   expect(containerOf(convert({ web }))).toMatchObject(expected);
 });
 
-test("services are ordered, and only those that are meant to end are Jobs", () => {
+test("services are ordered, and only those that others wait for are Jobs", () => {
   const waits = {
     db: { condition: "service_healthy" },
     migrate: { condition: "service_completed_successfully" },
@@ -113,13 +113,24 @@ test("services are ordered, and only those that are meant to end are Jobs", () =
     "Job migrate",
     "Deployment off",
     "Deployment app",
-    "Job seed",
+    "Deployment seed",
   ]);
   expect(find(result, "Job", "migrate")).toHaveProperty("spec.backoffLimit", 2);
   expect(JSON.parse(podOf(result, "app").metadata?.annotations?.[startAfterAnnotation] ?? "")).toEqual([
     { name: "db", condition: "healthy" },
     { name: "migrate", condition: "completed" },
   ]);
+});
+
+test.each([
+  [{}, "no"],
+  [{ restart: "on-failure:2" }, "on-failure:2"],
+  [{ restart: "unless-stopped" }, "unless-stopped"],
+  [{ restart: "always", deploy: { restart_policy: { condition: "on-failure", max_attempts: 4 } } }, "on-failure:4"],
+])("%j gives the policy %s, and does not change the pod", (web, policy) => {
+  const result = convert({ web });
+  expect(find(result, "Deployment", "web").metadata.annotations?.[restartAnnotation]).toBe(policy);
+  expect(podOf(result)).toEqual(podOf(convert({ web: { restart: "always" } })));
 });
 
 test("a service that shares another's network joins its pod", () => {

@@ -13,6 +13,7 @@ import { chainCheckpointCommand, chainProveCommand } from "./commands/chain-prov
 import { chainVerifyCommand } from "./commands/chain-verify.ts";
 import { chainCosignCommand, chainPendingCommand } from "./commands/cosign.ts";
 import { composeCommands } from "./commands/compose.ts";
+import { composeLifeCommands } from "./commands/compose-life.ts";
 import { configCommands } from "./commands/config.ts";
 import { doctorCommand } from "./commands/doctor.ts";
 import { dutyListCommand } from "./commands/duties.ts";
@@ -107,6 +108,7 @@ export const commands: readonly CommandSpec[] = [
   strategyApplyCommand,
   dutyListCommand,
   ...composeCommands,
+  ...composeLifeCommands,
   applyCommand,
   getCommand,
   listCommand,

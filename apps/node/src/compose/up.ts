@@ -1,22 +1,25 @@
 import { type DeploymentPlan, type DeployOptions, planDeployment } from "@revoada/compose/deploy";
 import type { Invocation } from "../cli/command.ts";
-import { parseDuration, show } from "../cli/commands/common.ts";
-import type { CliIo } from "../cli/io.ts";
+import { show } from "../cli/commands/common.ts";
 import { renderTable } from "../cli/output.ts";
+import { CliValueError } from "../errors.ts";
 import { flagsOf } from "./flags.ts";
+import { selectionOf, waitTimeoutOf } from "./life-flags.ts";
 import { note } from "./messages.ts";
 import { findProgram, nameOf, withTarget } from "./open-project.ts";
 
 function optionsOf(invocation: Invocation): DeployOptions {
-  // Compose takes a number of seconds.
-  const timeout = invocation.value("wait-timeout")?.replace(/^\d+$/, "$&s");
+  if (invocation.value("pull") === "never")
+    throw new CliValueError(
+      "--pull never: nodes also pull at a failover. Give the services pull_policy: never instead",
+    );
   return {
     flags: flagsOf(invocation),
     from: invocation.value("from"),
     pull: invocation.value("pull") === "always" ? "always" : "missing",
-    recreate: invocation.has("force-recreate") ? "always" : "changed",
+    ...selectionOf(invocation),
     removesOrphans: invocation.has("remove-orphans"),
-    timeoutMs: timeout === undefined ? undefined : parseDuration(timeout, "--wait-timeout"),
+    timeoutMs: waitTimeoutOf(invocation),
     skipsHostCheck: invocation.has("skip-host-check"),
   };
 }
@@ -27,13 +30,15 @@ function showPlan(invocation: Invocation, { changes }: DeploymentPlan): void {
   note(invocation.io, "dry run: nothing was changed, and no image was pulled");
 }
 
-async function deploy(io: CliIo, name: string, plan: DeploymentPlan): Promise<void> {
+async function deploy(invocation: Invocation, name: string, plan: DeploymentPlan): Promise<void> {
+  const { io } = invocation;
   const { isUp, ports, urls, failure } = await plan.deploy().catch((error: unknown) => {
     if (!io.signal.aborted) throw error;
     note(io, "interrupted. What has started keeps running; to finish, repeat this command");
     throw io.signal.reason;
   });
-  io.stdout.write([`${name} ${isUp ? "is up" : "has started"}`, ...ports, ...urls, ""].join("\n"));
+  const state = invocation.has("no-start") ? "is created" : "has started";
+  io.stdout.write([`${name} ${isUp ? "is up" : state}`, ...ports, ...urls, ""].join("\n"));
   if (failure !== undefined) throw failure;
 }
 
@@ -47,6 +52,6 @@ export async function up(invocation: Invocation): Promise<void> {
     note(invocation.io, `project ${name} at ${target.client.origin}`);
     const plan = await planDeployment(target, program, project, options);
     if (invocation.has("dry-run")) showPlan(invocation, plan);
-    else await deploy(invocation.io, name, plan);
+    else await deploy(invocation, name, plan);
   });
 }

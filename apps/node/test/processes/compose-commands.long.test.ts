@@ -137,7 +137,6 @@ describe.skipIf(obstacle !== undefined)("revoada compose", { concurrent: true },
     await interrupted.code;
     await sh("revoada compose up");
     const before = await pods();
-    expect(await sh("revoada compose up")).toContain("migrate: completed, unchanged");
 
     write({ migrate: job("echo no such table; exit 3"), web: server("echo 2", after) });
     expect(await sh("revoada compose up", 1)).toMatch(
@@ -148,7 +147,9 @@ describe.skipIf(obstacle !== undefined)("revoada compose", { concurrent: true },
 
   test("a service that keeps exiting ends up with its last lines", async () => {
     const { sh, write } = project("broken");
-    write({ web: job("echo no password; exit 7", { healthcheck: { test: "false", start_period: "10m" } }) });
+    write({
+      web: job("echo no password; exit 7", { restart: "always", healthcheck: { test: "false", start_period: "10m" } }),
+    });
     expect(await sh("revoada compose up", 1)).toMatch(
       /web \| no password\n.*COMPOSE_SERVICE_FAILED: web: exited with code 7/,
     );

@@ -7,7 +7,7 @@ import { apiOf, type ProjectTarget } from "./project-api.ts";
 import { addressesOf, certificateProblems, type Exposed, hostsOf } from "./reach/addresses.ts";
 import { listOneOffs } from "./run/one-offs.ts";
 import { podsOf, restartsOf, stateOfService } from "./service-state.ts";
-import { containersIn, type Member } from "./workloads.ts";
+import { containersIn, currentEndings, type Member } from "./workloads.ts";
 
 /** The container of a service. `pod`, `node` and `created` are null while it has none. */
 export interface ContainerSummary {
@@ -57,7 +57,7 @@ function rowOf(member: Member, pod: Pod | undefined, published: Exposed | undefi
     created: pod?.metadata.creationTimestamp ?? null,
     state: pod === undefined ? stateWithoutPod(member) : stateOfContainer(pod),
     isHealthy: pod !== undefined && isPodReady(pod),
-    exitCode: (pod && statusOf(pod)?.state?.terminated?.exitCode) ?? null,
+    exitCode: (pod ? statusOf(pod)?.state?.terminated : currentEndings(member.workload)[0])?.exitCode ?? null,
     status: (pod === undefined ? stateOfService(member) : stateOfPod(pod)).text,
     ports: ports ?? [],
   };

@@ -16,6 +16,8 @@ const deletionMs = 120_000;
 export interface DownOptions {
   /** The project whose files gave the name. Another app of that name is then refused. */
   readonly local?: ComposeProject | undefined;
+  /** Instead of each service's `stop_grace_period`. */
+  readonly graceSeconds?: number | undefined;
   /** With it, the data and the settings are deleted too. It gets a description of the data, and rejects to change nothing. */
   readonly confirmDeletion?: ((what: string) => Promise<void>) | undefined;
 }
@@ -39,7 +41,10 @@ async function deleteData(api: ProjectApi, claims: readonly KubernetesObject[]):
 }
 
 /** Stops and removes a project's services. Resolves with false if the cluster has nothing of it. */
-export async function takeDown(target: ProjectTarget, { local, confirmDeletion }: DownOptions = {}): Promise<boolean> {
+export async function takeDown(
+  target: ProjectTarget,
+  { local, confirmDeletion, graceSeconds }: DownOptions = {},
+): Promise<boolean> {
   const api = apiOf(target);
   if (local !== undefined)
     checkOrigin(await api.get("ConfigMap", recordName), local, `If you mean that one, add -p ${api.namespace}`);
@@ -49,7 +54,7 @@ export async function takeDown(target: ProjectTarget, { local, confirmDeletion }
   const exists = running.length + claims.length + (await api.listOwn("ConfigMap")).length > 0;
   await removeOldHelpers(api);
   await removeOneOffs(api);
-  await stopServices(api, running);
+  await stopServices(api, running, graceSeconds);
   await awaitStopped(
     api,
     (await api.listOwn<Pod>("Pod")).filter((pod) => controllerOf(pod)),

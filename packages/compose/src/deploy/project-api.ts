@@ -115,13 +115,23 @@ export class ProjectApi {
     return this.#patch(object, {});
   }
 
+  /** Sets some fields of an object that exists. Each call must name all that the last one did, or they are removed. */
+  async amend(fields: KubernetesObject): Promise<void> {
+    await this.#patch(fields, { fieldManager: `${fieldManager}-state` });
+  }
+
   /** What {@link apply} would store. */
   dryRun<T extends KubernetesObject>(object: T, onWarning?: (warning: string) => void): Promise<T> {
     return this.#patch(object, { dryRun: "All" }, onWarning);
   }
 
-  async delete({ kind, metadata }: KubernetesObject): Promise<void> {
-    const call = { method: "DELETE", query: { propagationPolicy: "Background" }, signal: this.caller.signal } as const;
+  async delete({ kind, metadata }: KubernetesObject, graceSeconds?: number): Promise<void> {
+    const grace = graceSeconds === undefined ? {} : { gracePeriodSeconds: String(graceSeconds) };
+    const call = {
+      method: "DELETE",
+      query: { propagationPolicy: "Background", ...grace },
+      signal: this.caller.signal,
+    } as const;
     await this.client.call(this.pathOf(kind, metadata.name), call).catch(unlessAbsent);
   }
 

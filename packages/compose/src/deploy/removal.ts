@@ -5,7 +5,7 @@ import { pulledName, recordName } from "../names.ts";
 import { note, Progress } from "./caller.ts";
 import { importMarkName } from "./data/unfinished-import.ts";
 import { keyOf, type ProjectApi } from "./project-api.ts";
-import { dependenciesOf, type Running, serviceOf, type Workload } from "./workloads.ts";
+import { dependenciesOf, isJob, type Running, serviceOf, type Workload } from "./workloads.ts";
 
 /** Beyond the grace period. */
 const stopMs = 120_000;
@@ -15,7 +15,7 @@ export function isRecordObject(object: KubernetesObject): boolean {
   return keyOf(object) === `ConfigMap ${recordName}`;
 }
 
-export async function awaitStopped(api: ProjectApi, pods: readonly Pod[]): Promise<void> {
+export async function awaitStopped(api: ProjectApi, pods: readonly Pod[], graceSeconds?: number): Promise<void> {
   const progress = new Progress(api.caller);
   for (const pod of pods) {
     const { nodeName, terminationGracePeriodSeconds = 30 } = pod.spec;
@@ -26,28 +26,69 @@ export async function awaitStopped(api: ProjectApi, pods: readonly Pod[]): Promi
       if (lost !== undefined) progress.show(serviceOf(pod), lost.text);
       return present === undefined;
     };
-    await api.waitFor(what, stopMs + durationMs(terminationGracePeriodSeconds), isGone);
+    await api.waitFor(what, stopMs + durationMs(graceSeconds ?? terminationGracePeriodSeconds), isGone);
   }
 }
 
-/** Stops each service before those that it depends on. */
-export async function stopServices(api: ProjectApi, services: readonly Running[]): Promise<void> {
+/** How to end the pods of a service. */
+export interface StopMethod {
+  /** Says what happens, such as `removing`. */
+  readonly verb: string;
+  /** Makes the controller delete the pods. */
+  readonly write: (api: ProjectApi, workload: Workload) => Promise<void>;
+  /** Instead of the service's `stop_grace_period`. */
+  readonly graceSeconds?: number | undefined;
+}
+
+/** A grace period of 0 would delete the object without waiting for the node. */
+export async function deletePods(
+  api: ProjectApi,
+  pods: readonly Pod[],
+  graceSeconds: number | undefined,
+): Promise<void> {
+  await Promise.all(
+    pods.map((pod) => api.delete(pod, graceSeconds === undefined ? undefined : Math.max(1, graceSeconds))),
+  );
+}
+
+async function end(
+  api: ProjectApi,
+  { workload, pods, oldPods }: Running,
+  { write, graceSeconds }: StopMethod,
+): Promise<void> {
+  if (graceSeconds === undefined) return write(api, workload);
+  // A later deletion can only shorten the period. A Job would count an earlier one as a failure.
+  const isLonger = graceSeconds > (workload.spec.template.spec.terminationGracePeriodSeconds ?? 30);
+  if (isLonger && !isJob(workload)) await deletePods(api, pods, graceSeconds);
+  await write(api, workload);
+  await deletePods(api, [...pods, ...oldPods], graceSeconds);
+}
+
+/** Removes each service before those that it depends on. */
+export function stopServices(api: ProjectApi, services: readonly Running[], graceSeconds?: number): Promise<void> {
+  return endInOrder(api, services, { verb: "removing", write: (own, workload) => own.delete(workload), graceSeconds });
+}
+
+/** Ends the pods of each service before those of the services that it depends on. */
+export async function endInOrder(api: ProjectApi, services: readonly Running[], method: StopMethod): Promise<void> {
   if (services.length === 0) return;
   const needed = new Set(services.flatMap(({ workload }) => dependenciesOf(workload).map(({ name }) => name)));
   const leaves = services.filter(({ workload }) => !needed.has(workload.metadata.name));
   // An interrupted update can leave a cycle.
   const first = leaves.length > 0 ? leaves : services;
-  for (const { workload } of first) {
-    note(api.caller, `${serviceOf(workload)}: removing`);
-    await api.delete(workload);
+  for (const service of first) {
+    note(api.caller, `${serviceOf(service.workload)}: ${method.verb}`);
+    await end(api.uninterrupted(), service, method);
   }
   await awaitStopped(
     api,
     first.flatMap(({ pods, oldPods }) => [...pods, ...oldPods]),
+    method.graceSeconds,
   );
-  await stopServices(
+  await endInOrder(
     api,
     services.filter((service) => !first.includes(service)),
+    method,
   );
 }
 

@@ -1,7 +1,7 @@
 /** Says in a user's words what a service is doing. */
 import { isConditionTrue, isPodFinished, isPodReady, type Pod } from "@revoada/workload/objects";
 import { describeExit, type State, stateIfLost, stateOfPod, statusOf } from "@revoada/workload/unstable/programs";
-import { isJob, type Member, replicasOf, type Running } from "./workloads.ts";
+import { currentEndings, isJob, isStopped, type Member, replicasOf, type Running, type Workload } from "./workloads.ts";
 
 const pullFailures = new Set(["ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull", "InvalidImageName"]);
 /** Longer than the longest pause between the restarts of a container that keeps crashing. */
@@ -44,28 +44,55 @@ export function recentCrash(pods: readonly Pod[], nowMs: number): string | undef
 function stateOfJob({ workload, pods: [pod] }: Running): State {
   const { conditions } = workload.status ?? {};
   if (isConditionTrue(conditions, "Complete")) return { phase: "ready", text: "completed", pod };
+  if (isStopped(workload)) return { phase: "ready", text: "stopped" };
   const state = pod && stateOfPod(pod);
   if (isConditionTrue(conditions, "Failed")) return { phase: "failed", text: state?.text ?? "failed", pod };
   if (state === undefined) return { phase: "starting", text: "starting" };
   return state.phase === "ready" ? { ...state, phase: "started" } : state;
 }
 
+export function hasCompleted(workload: Workload): boolean {
+  if (isJob(workload)) return isConditionTrue(workload.status?.conditions, "Complete");
+  const successes = currentEndings(workload).filter(({ exitCode }) => exitCode === 0);
+  return successes.length > 0 && successes.length >= replicasOf(workload);
+}
+
+/** True if it is stopped or has ended, wholly or in part, so that `start` and `up` start it. */
+export function needsStart(workload: Workload): boolean {
+  const hasFailed = isJob(workload) && isConditionTrue(workload.status?.conditions, "Failed");
+  return isStopped(workload) || hasCompleted(workload) || hasFailed || currentEndings(workload).length > 0;
+}
+
+function stateWithoutPods(workload: Workload): State {
+  if (hasCompleted(workload)) return { phase: "ready", text: "completed" };
+  return { phase: "ready", text: isStopped(workload) ? "stopped" : "scaled to 0" };
+}
+
 /** `ready` means that only pods of the present template run, and that all are healthy. */
 export function stateOfService(running: Running): State {
   const { workload, pods, oldPods } = running;
   if (isJob(workload)) return stateOfJob(running);
+  const endings = currentEndings(workload);
+  const failure = endings.find(({ exitCode }) => exitCode !== 0);
+  if (failure !== undefined)
+    return {
+      phase: "failed",
+      text: describeExit(failure),
+      pod: pods.find(({ metadata }) => metadata.name === failure.pod),
+    };
+  const replicas = replicasOf(workload) - endings.length;
   const states = pods.filter((pod) => !isPodFinished(pod)).map(stateOfPod);
   const unready = states.find(({ phase }) => phase !== "ready");
   const isStopping = oldPods.some((pod) => pod.metadata.deletionTimestamp !== undefined && !isPodFinished(pod));
   const stopping: State = { phase: "starting", text: "stopping the old container" };
   const lost = oldPods.map(stateIfLost).find((state) => state !== undefined);
-  const isPlaced = states.length >= replicasOf(workload) && states.every(({ pod }) => pod?.spec.nodeName);
+  const isPlaced = states.length >= replicas && states.every(({ pod }) => pod?.spec.nodeName);
   if (lost !== undefined && !isPlaced) return lost;
   if (unready !== undefined) return isStopping && ["blocked", "starting"].includes(unready.phase) ? stopping : unready;
-  if (states.length >= replicasOf(workload)) {
+  if (states.length >= replicas) {
     // A pod on a lost node can stay for long, but is not ready.
     if (oldPods.some(isPodReady)) return stopping;
-    return states[0] ?? { phase: "ready", text: "scaled to 0" };
+    return states[0] ?? stateWithoutPods(workload);
   }
   const obstacle = workload.status?.conditions?.find(
     ({ type, reason }) => type === "ReplicaFailure" || reason === "ErrImagePull",

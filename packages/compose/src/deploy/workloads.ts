@@ -2,6 +2,8 @@
 import {
   type DockerOptions,
   dockerOptionsAnnotation,
+  type Ending,
+  endingsOf,
   type StartDependency,
   startAfterAnnotation,
 } from "@revoada/workload/conventions";
@@ -22,6 +24,9 @@ const revisionAnnotation = "deployment.kubernetes.io/revision";
 
 /** On a workload: the name of the service in each container. `network_mode: service:X` puts several into one pod. */
 export const servicesAnnotation = "compose.revoada.dev/services";
+
+/** On a Deployment: its replicas while it is not stopped. */
+export const replicasAnnotation = "compose.revoada.dev/replicas";
 
 export type Workload = Deployment | Job;
 
@@ -65,6 +70,21 @@ export function replicasOf(workload: Workload): number {
   return isJob(workload) ? 1 : (workload.spec.replicas ?? 1);
 }
 
+export function runningReplicasOf(workload: Workload): number {
+  return replicasOf(workload) || Number(workload.metadata.annotations?.[replicasAnnotation] ?? 0);
+}
+
+/** True if its owner has stopped it. */
+export function isStopped(workload: Workload): boolean {
+  return isJob(workload) ? workload.spec.suspend === true : replicasOf(workload) < runningReplicasOf(workload);
+}
+
+/** The replicas that have ended by themselves. Until the controller has seen a change, the record is that of the old template. */
+export function currentEndings(workload: Workload): readonly Ending[] {
+  const isCurrent = !isJob(workload) && workload.status?.observedGeneration === workload.metadata.generation;
+  return isCurrent ? endingsOf(workload) : [];
+}
+
 export function containersIn({ spec }: Workload): readonly Container[] {
   return spec.template.spec.containers;
 }
@@ -89,6 +109,10 @@ export function dependenciesOf(workload: Workload): readonly StartDependency[] {
 export function dockerOptionsIn(workload: Workload, container: string): DockerOptions {
   const all = JSON.parse(annotationOf(workload, dockerOptionsAnnotation) ?? "{}") as Record<string, DockerOptions>;
   return all[container] ?? {};
+}
+
+export function dependsOn({ workload }: Running, other: Running): boolean {
+  return dependenciesOf(workload).some(({ name }) => name === other.workload.metadata.name);
 }
 
 /** The workload with further fields and annotations for its pods. */

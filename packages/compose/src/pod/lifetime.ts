@@ -2,7 +2,8 @@
 import type { StartDependency } from "@revoada/workload/conventions";
 import type { Context } from "../context.ts";
 import type { Fields } from "../fields.ts";
-import { podOwnerOf, replicasOf, type Service } from "../project.ts";
+import { followsAnnotation, profilesAnnotation } from "../names.ts";
+import { membersOf, podOwnerOf, replicasOf, type Service } from "../project.ts";
 import { healthCheckOf } from "./container.ts";
 
 const completed = "service_completed_successfully";
@@ -24,16 +25,37 @@ export function restartPolicyOf({ fields }: Service): RestartPolicy {
   return { when, maxAttempts: policy.number("max_attempts") || Number(attempts) || undefined };
 }
 
-/** Whether a service is meant to end. Many servers have no `restart`, so its absence says nothing. */
-export function isOneShot({ services, settings }: Context, service: Service): boolean {
-  const { name, fields } = service;
+/** Whether a service must end before anything goes on. `restart` says nothing of that: servers have `no` too. */
+export function isOneShot({ services, settings }: Context, { name }: Service): boolean {
   const stated = settings.get(`services.${name}.one-shot`);
   if (stated !== undefined) return stated === "true";
   const waits = [...services.values()].flatMap((other) => other.fields.named("depends_on").get(name) ?? []);
-  if (waits.length > 0) return waits.some((wait) => wait.text("condition") === completed);
-  const keysOfServers = ["ports", "expose", "healthcheck", "network_mode"];
-  const serves = keysOfServers.some((key) => fields.has(key)) || settings.has(`services.${name}.host`);
-  return restartPolicyOf(service).when === "no" && !serves;
+  return waits.some((wait) => wait.text("condition") === completed);
+}
+
+/** The value of the annotation `revoada.dev/restart`. The containers of a shared pod cannot end one by one. */
+export function restartOf(context: Context, owner: Service): string {
+  const members = membersOf(context, owner);
+  if (members.length === 1) {
+    const { when = "no", maxAttempts } = restartPolicyOf(owner);
+    return when === "on-failure" && maxAttempts !== undefined ? `${when}:${maxAttempts}` : when;
+  }
+  for (const member of members) {
+    const { when = "no" } = restartPolicyOf(member);
+    if (when === "no" || when === "on-failure")
+      member.fields.warn("restart", `${when} acts as always in a pod that network_mode shares`);
+  }
+  return "always";
+}
+
+/** What `start` and `restart` must know of a service without its file. */
+export function relationsOf(context: Context, owner: Service): Readonly<Record<string, string>> {
+  const waits = membersOf(context, owner).flatMap(({ fields }) => [...fields.named("depends_on")]);
+  const followed = waits.flatMap(([name, wait]) => (wait.flag("restart") && context.services.get(name)) || []);
+  return {
+    [profilesAnnotation]: JSON.stringify(owner.fields.texts("profiles")),
+    [followsAnnotation]: JSON.stringify(followed.map((service) => podOwnerOf(context, service).objectName)),
+  };
 }
 
 function dependencyOf(context: Context, service: Service, name: string, fields: Fields): StartDependency | undefined {

@@ -1,3 +1,4 @@
+import { restartAnnotation } from "@revoada/workload/conventions";
 import {
   type Deployment,
   type Job,
@@ -18,7 +19,7 @@ import {
   usesHostNetwork,
 } from "../project.ts";
 import type { Storage } from "../storage/storage.ts";
-import { isOneShot, restartPolicyOf } from "./lifetime.ts";
+import { isOneShot, relationsOf, restartOf, restartPolicyOf } from "./lifetime.ts";
 import { PodParts } from "./pod-parts.ts";
 import { templateOf } from "./template.ts";
 
@@ -70,7 +71,7 @@ function jobOf(context: Context, service: Service, template: PodTemplateSpec): J
   return {
     apiVersion: "batch/v1",
     kind: "Job",
-    metadata: metadataOf(context, service.objectName, service),
+    metadata: { ...metadataOf(context, service.objectName, service), annotations: relationsOf(context, service) },
     spec: {
       completions: replicasOf(service),
       parallelism: replicasOf(service),
@@ -85,18 +86,11 @@ function jobOf(context: Context, service: Service, template: PodTemplateSpec): J
 }
 
 function deploymentOf(context: Context, service: Service, template: PodTemplateSpec): Deployment {
-  for (const member of membersOf(context, service)) {
-    const { when } = restartPolicyOf(member);
-    if (when === "no" || when === "on-failure")
-      member.fields.warn(
-        "restart",
-        `${when} acts as always. If the service is meant to end, set x-revoada.one-shot: true`,
-      );
-  }
+  const annotations = { ...relationsOf(context, service), [restartAnnotation]: restartOf(context, service) };
   return {
     apiVersion: "apps/v1",
     kind: "Deployment",
-    metadata: metadataOf(context, service.objectName, service),
+    metadata: { ...metadataOf(context, service.objectName, service), annotations },
     spec: {
       replicas: replicasOf(service),
       selector: { matchLabels: labelsOf(context, service) },

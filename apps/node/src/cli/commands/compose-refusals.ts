@@ -12,7 +12,7 @@ export const otherCommands: Refusals = {
   build,
   commit: `copy what has changed with revoada compose cp. Otherwise ${build}`,
   config: "use docker compose config, which needs no daemon. revoada compose convert prints the Kubernetes objects",
-  create: "revoada compose up --dry-run checks the project, and run and cp work before its services start",
+  create: "use revoada compose up --no-start",
   events: "use kubectl -n PROJECT get events --watch, or revoada incidents",
   images: "revoada compose ps shows the image of each service",
   kill: "use revoada compose stop. To send a signal: revoada compose exec SERVICE kill -HUP 1",
@@ -20,14 +20,14 @@ export const otherCommands: Refusals = {
   port: "revoada compose ps shows the address and the ports",
   publish: "use docker compose publish",
   push: "use docker compose push, or load the image with revoada image import",
-  rm: "revoada compose down removes all containers, and revoada compose up --force-recreate SERVICE replaces one",
-  scale: "set scale in the file, and run revoada compose up",
+  rm: "use revoada compose down SERVICE. revoada compose up --force-recreate SERVICE replaces a container",
+  scale: "use revoada compose up --scale SERVICE=NUMBER, or set scale in the file",
   stats: "use kubectl -n PROJECT top pods",
   top: "use revoada compose exec SERVICE ps",
   unpause: "use revoada compose start",
   version: "use revoada version",
   volumes: "revoada volume ls lists the claims, which hold a project's volumes",
-  wait: "revoada compose run SERVICE exits with the code of its container, and up waits for services that are meant to end",
+  wait: "revoada compose run SERVICE exits with the code of its container, and up waits for a service with x-revoada.one-shot",
   watch: "run revoada compose up after an edit, or copy files with revoada compose cp",
 };
 
@@ -45,10 +45,7 @@ export const otherFlagsOfUp: Refusals = {
   ...otherFlags,
   "--abort-on-container-exit": "use revoada compose run SERVICE",
   "--abort-on-container-failure": "use revoada compose run SERVICE",
-  "--build": build,
   "--exit-code-from": "use revoada compose run SERVICE",
-  "--no-start": otherCommands["create"] ?? "",
-  "--scale": otherCommands["scale"] ?? "",
   "--watch": otherCommands["watch"] ?? "",
 };
 

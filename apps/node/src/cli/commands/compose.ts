@@ -11,6 +11,7 @@ import {
   services,
   settingFlags,
 } from "./compose-flags.ts";
+import { selectionFlags, timeoutFlag } from "./compose-life.ts";
 import { composeListCommands } from "./compose-lists.ts";
 import { composePullCommand } from "./compose-pull.ts";
 import { otherCommands, otherFlags, otherFlagsOfUp } from "./compose-refusals.ts";
@@ -24,7 +25,9 @@ export const composeCommands: readonly CommandSpec[] = [
     details: [
       "Checks the project and pulls its images before it stops anything. Restarts only what has changed, and deletes no data.",
       "The settings from --host to --volume are kept for a later up. The value none removes one.",
+      "It starts services that are stopped or have ended. With names, it leaves all but these and their dependencies alone.",
     ],
+    arguments: [services],
     leadingFlags,
     refusedCommands: otherCommands,
     refusedFlags: otherFlagsOfUp,
@@ -41,10 +44,11 @@ export const composeCommands: readonly CommandSpec[] = [
         name: "pull",
         value: "POLICY",
         summary: "always: update the services whose tags have moved",
-        choices: ["missing", "always"],
+        choices: ["missing", "always", "never"],
       },
       { name: "dry-run", summary: "check the project, and print what would change" },
       { name: "force-recreate", summary: "restart unchanged services too" },
+      ...selectionFlags,
       { name: "remove-orphans", summary: "go on even if none of the running services is in the file" },
       {
         name: "wait-timeout",
@@ -68,11 +72,14 @@ export const composeCommands: readonly CommandSpec[] = [
   {
     path: ["compose", "down"],
     summary: "stop and remove an app; keeps its data and settings",
+    details: ["With names, it removes only these services and those that depend on them."],
+    arguments: [services],
     leadingFlags,
     refusedFlags: otherFlags,
     flags: [
       { name: "volumes", short: "v", summary: "also delete the data and the settings, after asking" },
       { name: "yes", short: "y", summary: "do not ask; needed without a terminal" },
+      timeoutFlag,
       implied("remove-orphans"),
       ...leadingFlags,
     ],

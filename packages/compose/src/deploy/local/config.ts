@@ -16,6 +16,7 @@ export interface ServiceConfig {
   readonly healthcheck?: HealthCheck;
   readonly depends_on?: Readonly<Record<string, unknown>>;
   readonly network_mode?: string;
+  readonly deploy?: object;
 }
 
 interface HealthCheck {

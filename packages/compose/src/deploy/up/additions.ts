@@ -5,11 +5,17 @@ import { annotationOf, containersIn, withTemplate, type Workload } from "../work
 
 /** When the pods were last replaced although the file had not changed. */
 const recreatedAnnotation = "compose.revoada.dev/recreated";
+/** When a service that had ended was last started again. Unlike the above, this restarts no other service. */
+export const startedAnnotation = "compose.revoada.dev/started";
 /** With a container's name: its image in the file, to which `--pull always` has added a digest. */
 const tagPrefix = "tag.compose.revoada.dev/";
 
 export function recreated(workload: Workload, time: string = new Date().toISOString()): Workload {
   return withTemplate(workload, {}, { [recreatedAnnotation]: time });
+}
+
+export function startedAgain(workload: Workload, time: string = new Date().toISOString()): Workload {
+  return withTemplate(workload, {}, { [startedAnnotation]: time });
 }
 
 export function isRecreated(live: Workload, next: Workload): boolean {
@@ -35,6 +41,8 @@ export function withLogin(workload: Workload, name: string): Workload {
 export function withAdditionsOf(live: Workload, wanted: Workload): Workload {
   const time = annotationOf(live, recreatedAnnotation);
   let workload = time === undefined ? wanted : recreated(wanted, time);
+  const startTime = annotationOf(live, startedAnnotation);
+  if (startTime !== undefined) workload = startedAgain(workload, startTime);
   for (const container of containersIn(wanted)) {
     const image = containersIn(live).find(({ name }) => name === container.name)?.image;
     if (image !== undefined && annotationOf(live, tagPrefix + container.name) === container.image)

@@ -11,12 +11,13 @@ import { obsoleteOf, type Survey } from "./survey.ts";
 export interface Change {
   /** Such as `service web`, `claim data` or `volume ./data`. */
   readonly subject: string;
-  /** What happens to it, for people: `create`, `recreate`, `keep`, `remove`, `import 2.0 MiB`. */
+  /** What happens to it, for people: `create`, `recreate`, `start`, `keep`, `remove`, `import 2.0 MiB`. */
   readonly action: string;
 }
 
-function actionOf({ live, isChanged }: Step): string {
+function actionOf({ live, isChanged, isStart }: Step): string {
   if (live === undefined) return "create";
+  if (isStart) return "start";
   return isChanged ? "recreate" : "keep";
 }
 

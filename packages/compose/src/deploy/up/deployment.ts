@@ -4,6 +4,7 @@ import type { ComposeProject } from "../../types.ts";
 import { warn } from "../caller.ts";
 import { unconverted } from "../data/claims.ts";
 import { droppedCopies, restartOutdated, tidyFollowed } from "../followed/update.ts";
+import { startStep, withoutStarts } from "../life/steps.ts";
 import type { ComposeProgram } from "../local/compose-program.ts";
 import { configOf } from "../local/config.ts";
 import { apiOf, type ProjectTarget } from "../project-api.ts";
@@ -15,14 +16,13 @@ import { type Change, changesOf } from "./changes.ts";
 import { install } from "./install.ts";
 import { networkChangesOf } from "./network-changes.ts";
 import type { DeployOptions } from "./options.ts";
-import { plan, withFollowers } from "./plan.ts";
+import { plan, type Step, withFollowers } from "./plan.ts";
 import { gapsOfHosts } from "./preflight.ts";
 import { prepare } from "./prepare.ts";
-import { rollOut } from "./rollout.ts";
+import { defaultTimeoutMs, rollOut } from "./rollout.ts";
 import { survey } from "./survey.ts";
 import { belongsTo } from "./untouched.ts";
 
-export const defaultTimeoutMs = 600_000;
 const minUnhealthyMs = 30_000;
 
 /** A checked project, and what it takes to run it. It goes stale when the cluster's project changes. */
@@ -56,19 +56,22 @@ export async function planDeployment(
   options: DeployOptions = {},
 ): Promise<DeploymentPlan> {
   const api = apiOf(target);
-  const { timeoutMs = defaultTimeoutMs, skipsHostCheck: skipsVisit = false, recreate } = options;
+  const { timeoutMs = defaultTimeoutMs, skipsHostCheck: skipsVisit = false, noStart = false } = options;
   const found = await survey(api, program, project, options);
   const { translation, running, nodes } = found;
   const moves = await checkHosts(api, translation);
   const gaps = await gapsOfHosts(api, translation);
   for (const gap of Object.values(gaps)) warn(api.caller, gap);
   // The API checks an object only in a namespace that exists.
-  const planned = found.hasNamespace ? await plan(api, translation, running, recreate === "always") : undefined;
+  const planned = found.hasNamespace ? await plan(api, translation, running, found.forced) : undefined;
+  const resumed = running.filter(({ workload }) => belongsTo(found.resumed, workload)).map((live) => startStep(live));
+  const completed = (steps: readonly Step[]): readonly Step[] =>
+    noStart ? withoutStarts(steps) : [...resumed, ...steps];
   return {
     changes: [
       ...(await networkChangesOf(api, translation)),
       ...moves.map(({ host, from }) => ({ subject: `host ${host}`, action: `move from the project ${from}` })),
-      ...changesOf(found, planned && withFollowers(planned)),
+      ...changesOf(found, planned && completed(withFollowers(planned))),
     ],
     async deploy() {
       const steps = await prepare(api, found, planned, options);
@@ -78,7 +81,7 @@ export async function planDeployment(
         update,
         steps.flatMap(({ workload, isChanged }) => (isChanged ? [] : workload)),
       );
-      await rollOut(api, steps, { timeoutMs, unhealthyMs: unhealthyAfter(found.project) });
+      await rollOut(api, completed(steps), { timeoutMs, unhealthyMs: unhealthyAfter(found.project) });
       await prune(api, translation.objects, (object) => belongsTo(found.untouched, object));
       const dropped = droppedCopies(found.record, translation.objects.find(isRecordObject));
       await tidyFollowed(
@@ -87,6 +90,7 @@ export async function planDeployment(
         dropped,
         steps.map(({ workload }) => workload),
       );
+      if (noStart) return { isUp: false, ports: [], urls: [], failure: unconverted(translation) };
       const outcome = await awaitOutcome(api, translation, nodes, {
         gaps,
         timeoutMs,

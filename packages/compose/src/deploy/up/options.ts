@@ -11,8 +11,16 @@ export interface DeployOptions {
   readonly from?: string | undefined;
   /** `always` updates the services whose tags have moved. */
   readonly pull?: "missing" | "always" | undefined;
-  /** `always` restarts unchanged services too. */
-  readonly recreate?: "changed" | "always" | undefined;
+  /** `always` restarts unchanged services too, but not the dependencies of `services`. `never` only starts those that exist. */
+  readonly recreate?: "changed" | "always" | "never" | undefined;
+  /** Restarts the unchanged dependencies of `services`. */
+  readonly recreatesDeps?: boolean | undefined;
+  /** Leaves new and changed services stopped, and starts none. */
+  readonly noStart?: boolean | undefined;
+  /** Replicas by service, until the next deployment. */
+  readonly scale?: ReadonlyMap<string, number> | undefined;
+  /** The user wants images built, so a service with `build` is refused. */
+  readonly builds?: boolean | undefined;
   /** Goes on even if none of the running services is in the file. */
   readonly removesOrphans?: boolean | undefined;
   /** How long the services may take to start, and then to answer. Default: 10 minutes. */

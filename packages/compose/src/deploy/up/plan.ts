@@ -2,29 +2,34 @@
 import { createHash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { isFabricError } from "@revoada/fabric";
+import { restartAnnotation } from "@revoada/workload/conventions";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import type { Translation } from "../../types.ts";
 import { warn } from "../caller.ts";
 import { helperMetadata } from "../helper-pods.ts";
 import { keyOf, type ProjectApi } from "../project-api.ts";
 import { refusal } from "../refusal.ts";
-import { cannotPull, stateOfService } from "../service-state.ts";
+import { cannotPull, hasCompleted, needsStart, stateOfService } from "../service-state.ts";
 import {
   annotationOf,
+  currentEndings,
   dependenciesOf,
   isJob,
   isWorkload,
+  replicasAnnotation,
+  replicasOf,
   type Running,
   servicesAnnotation,
   type Workload,
 } from "../workloads.ts";
-import { isRecreated, recreated, withAdditionsOf } from "./additions.ts";
+import { isRecreated, recreated, startedAgain, withAdditionsOf } from "./additions.ts";
 import { unstableDependenciesOf } from "./early-pods.ts";
 import { withPulled } from "./pulled.ts";
+import { belongsTo } from "./untouched.ts";
 
 /** On a Job, which is immutable: the digest of its translated spec. */
 const digestAnnotation = "compose.revoada.dev/digest";
-const restartsWithAnnotation = "compose.revoada.dev/restarts-with";
+export const restartsWithAnnotation = "compose.revoada.dev/restarts-with";
 
 /** What `up` does for one service. */
 export interface Step {
@@ -34,6 +39,10 @@ export interface Step {
   readonly isChanged: boolean;
   /** The dependencies whose new pods it might not find. */
   readonly unstableDependencies?: readonly string[];
+  /** True if it gets them only because it is stopped or has ended. */
+  readonly isStart?: boolean;
+  /** Present if the service keeps what the cluster has. It is then called instead of writing `workload`. */
+  readonly start?: (api: ProjectApi) => Promise<void>;
 }
 
 function annotated(workload: Workload, { services }: Translation): Workload {
@@ -42,6 +51,7 @@ function annotated(workload: Workload, { services }: Translation): Workload {
   const annotations = {
     ...metadata.annotations,
     [servicesAnnotation]: JSON.stringify(Object.fromEntries(members.map(({ container, name }) => [container, name]))),
+    ...(!isJob(workload) && { [replicasAnnotation]: String(replicasOf(workload)) }),
     ...(isJob(workload) && { [digestAnnotation]: createHash("sha256").update(JSON.stringify(spec)).digest("hex") }),
   };
   return { ...workload, metadata: { ...metadata, annotations } };
@@ -90,10 +100,16 @@ async function planService(
 ): Promise<Step> {
   const workload = live === undefined ? wanted : withAdditionsOf(live.workload, wanted);
   const isEdited = await differs(api, workload, live?.workload);
+  const policy = live?.workload.metadata.annotations?.[restartAnnotation];
+  // The policy is not in the template. Projects of earlier releases get it without a restart.
+  const isRenewed = isForced || (policy !== undefined && policy !== wanted.metadata.annotations?.[restartAnnotation]);
+  if (live !== undefined && !isEdited && !isRenewed && needsStart(live.workload)) {
+    const hasEnded = currentEndings(live.workload).length > 0;
+    return { workload: hasEnded ? startedAgain(workload) : workload, live, isChanged: true, isStart: true };
+  }
   // A container that keeps failing would wait minutes for its next attempt, although its cause may just have been mended.
-  const isFailing =
-    live !== undefined && (["crashed", "failed"].includes(stateOfService(live).phase) || live.pods.some(cannotPull));
-  const isChanged = isEdited || isFailing || isForced;
+  const isFailing = live !== undefined && (stateOfService(live).phase === "crashed" || live.pods.some(cannotPull));
+  const isChanged = isEdited || isFailing || isRenewed;
   const step = { workload: isChanged && !isEdited ? recreated(workload) : workload, live, isChanged };
   if (isChanged) await checkPod(api, step);
   return step;
@@ -109,14 +125,14 @@ export async function plan(
   api: ProjectApi,
   translation: Translation,
   running: readonly Running[],
-  isForced: boolean,
+  forced: readonly string[],
 ): Promise<readonly Step[]> {
   for (const object of supportingObjects(translation)) await check(api, object);
   const services = await api.listOwn("Service");
   const steps: Step[] = [];
   for (const workload of translation.objects.filter(isWorkload)) {
     const live = running.find((one) => keyOf(one.workload) === keyOf(workload));
-    const step = await planService(api, annotated(workload, translation), live, isForced);
+    const step = await planService(api, annotated(workload, translation), live, belongsTo(forced, workload));
     steps.push({ ...step, unstableDependencies: unstableDependenciesOf(live, services) });
   }
   return withPulled(api, steps);
@@ -125,7 +141,11 @@ export async function plan(
 /** Restarts the services that restart with a dependency, also where the file has not changed. Dependencies come first. */
 export function withFollowers(steps: readonly Step[]): readonly Step[] {
   const recreations = new Set<string>();
-  const changed = new Set(steps.filter((step) => step.isChanged).map(({ workload }) => workload.metadata.name));
+  const changed = new Set(
+    steps
+      .filter(({ live, isChanged }) => isChanged && !(live && hasCompleted(live.workload)))
+      .map(({ workload }) => workload.metadata.name),
+  );
   return steps.map((step) => {
     const { workload, live, isChanged, unstableDependencies = [] } = step;
     const follows =

@@ -43,11 +43,11 @@ export function prepare(
   api: ProjectApi,
   found: Survey,
   planned: readonly Step[] | undefined,
-  { pull, recreate, sparesHelpers = false }: DeployOptions & { readonly sparesHelpers?: boolean },
+  { pull, sparesHelpers = false }: DeployOptions & { readonly sparesHelpers?: boolean },
 ): Promise<readonly Step[]> {
   const { translation, running, nodes, classes } = found;
   return withNamespace(api, found, async () => {
-    const steps = planned ?? (await plan(api, translation, running, recreate === "always"));
+    const steps = planned ?? (await plan(api, translation, running, found.forced));
     if (!sparesHelpers) await removeOldHelpers(api);
     const pulled = await pullImages(api, steps, running, pull === "always");
     const workloads = pulled.map(({ workload }) => workload);

@@ -90,7 +90,7 @@ async function pullFor(
   const isAlways = (imagePullPolicy === "Always" || (isAsked && imagePullPolicy !== "Never")) && !tag.includes("@");
   const pods = step.live?.pods ?? [];
   const { isChanged } = step;
-  if (replicasOf(step.workload) === 0 || !(isChanged || isAlways)) return step;
+  if (replicasOf(step.workload) === 0 || !((isChanged && !step.isStart) || isAlways)) return step;
   const isKnown = pods.some(({ spec }) => spec.containers.some((one) => one.image === image));
   if (isAlways || !isKnown) note(api.caller, `${service}: pulling ${tag}`);
   const wanted = isAlways ? ({ image: tag, imagePullPolicy: "Always" } as const) : { image, imagePullPolicy };
@@ -102,7 +102,7 @@ async function pullFor(
   if (!isChanged && digest !== undefined && pods.every((one) => digestOf(one, name) === digest)) return step;
   // The new pod may start on a node that has older bytes under the tag.
   const exact = digest?.startsWith("@") ? tag + digest : tag;
-  return { ...step, workload: recreated(pinned(workload, container, exact)), isChanged: true };
+  return { ...step, workload: recreated(pinned(workload, container, exact)), isChanged: true, isStart: false };
 }
 
 /** The steps with the logins and digests that the pulls have found. Rejects with `COMPOSE_PULL_FAILED`. */

@@ -17,6 +17,7 @@ interface Step {
   readonly workload: Workload;
   readonly live: Running | undefined;
   readonly isChanged: boolean;
+  readonly isStart?: boolean;
 }
 
 export function digestOf(pod: Pod, container: string): string | undefined {
@@ -50,7 +51,7 @@ function withImage(step: Step, container: Container, image: string | undefined):
   const workload = pinned(step.workload, container, image);
   if (live === undefined || (live.pods.length > 0 && live.pods.every(runsIt)))
     return isChanged ? { ...step, workload } : step;
-  return { ...step, workload: recreated(workload), isChanged: true };
+  return { ...step, workload: recreated(workload), isChanged: true, isStart: false };
 }
 
 /** Recreates the services whose tags a pull has moved, and gives the pulled bytes to all that get new containers. */

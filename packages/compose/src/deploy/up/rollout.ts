@@ -11,6 +11,7 @@ import { restartsOf, stateOfService } from "../service-state.ts";
 import { dependenciesOf, isJob, readRunning, serviceOf } from "../workloads.ts";
 import type { Step } from "./plan.ts";
 
+export const defaultTimeoutMs = 600_000;
 /** A container without a health check counts as ready at once, even if it is about to exit. */
 const settleMs = 3000;
 const settleAfterCrashMs = 15_000;
@@ -43,12 +44,13 @@ function awaitedBy({ step }: Tracked, all: readonly Tracked[]): Tracked | undefi
     if (dependency === undefined) return false;
     // Nodes keep the order themselves, unless an old pod or Job would satisfy them.
     if (step.live === undefined && other.step.live === undefined) return !other.isWritten;
-    const enough = dependency.condition === "started" ? ["started", "crashed", "ready"] : ["ready"];
+    const enough = dependency.condition === "started" ? ["started", "crashed", "failed", "ready"] : ["ready"];
     return !enough.includes(other.state.phase);
   });
 }
 
-async function write(api: ProjectApi, { workload, live, isChanged }: Step): Promise<void> {
+async function write(api: ProjectApi, { workload, live, isChanged, start }: Step): Promise<void> {
+  if (start !== undefined) return isChanged ? start(api) : undefined;
   if (live !== undefined && isJob(workload)) {
     if (!isChanged) return;
     await stopServices(api, [live]);
@@ -89,14 +91,14 @@ function hasFailed({ name, step, state, sinceMs, excusedRestarts }: Tracked, { u
 
 function isSettled({ step, state, sinceMs, hasChanged }: Tracked): boolean {
   if (state.phase !== "ready") return false;
-  if (!hasChanged || isJob(step.workload)) return true;
+  if (!hasChanged || isJob(step.workload) || state.pod === undefined) return true;
   return performance.now() - sinceMs >= (restartsOf(state.pod) > 0 ? settleAfterCrashMs : settleMs);
 }
 
 function reasonOf({ name, state: { phase, text, pod } }: Tracked): string {
   const { state, lastState } = (pod && statusOf(pod)) ?? {};
   const hasFinished = phase === "crashed" && (state?.terminated ?? lastState?.terminated)?.exitCode === 0;
-  return `${name}: ${text}${hasFinished ? " (if it is meant to end, give it x-revoada: { one-shot: true })" : ""}`;
+  return `${name}: ${text}${hasFinished ? " (if it is meant to end, give it restart: on-failure)" : ""}`;
 }
 
 /** Rejects with `COMPOSE_SERVICE_FAILED` or `COMPOSE_TIMEOUT`, after printing the last lines of the services at fault. */

@@ -11,6 +11,10 @@ export interface Selection {
   readonly project: ComposeProject;
   /** The services that are neither created, updated, started nor removed. */
   readonly untouched: readonly string[];
+  /** The selected services that are to be started as the cluster has them. They are among `untouched`. */
+  readonly resumed: readonly string[];
+  /** The services that are restarted although they have not changed. */
+  readonly forced: readonly string[];
 }
 
 const servicesIn = (project: ComposeProject): readonly string[] => Object.keys(configOf(project).services ?? {});
@@ -33,13 +37,33 @@ function withDependencies(project: ComposeProject, names: readonly string[], noD
   return found;
 }
 
+function scaled(project: ComposeProject, scale: ReadonlyMap<string, number>): ComposeProject {
+  const config = configOf(project);
+  const services = { ...config.services };
+  for (const [name, replicas] of scale) {
+    const service = services[name];
+    if (service === undefined)
+      throw refusal(`--scale: ${name} is not among the services ${servicesIn(project).join(", ")}`);
+    services[name] = { ...service, deploy: { ...service.deploy, replicas } };
+  }
+  return { ...project, config: { ...config, services } };
+}
+
+function refuseBuilds(project: ComposeProject, names: readonly string[]): void {
+  const built = names.filter((name) => configOf(project).services?.[name]?.build !== undefined);
+  if (built.length === 0) return;
+  const remedy = "Build with docker compose build, push the image or run revoada image import, and leave out --build";
+  throw refusal(`--build: nodes build no images, such as that of ${built.join(", ")}. ${remedy}`);
+}
+
 /** `given` has the services of the enabled profiles. Rejects with `COMPOSE_REFUSED` for an unknown name. */
 export async function select(
   program: ComposeProgram,
   given: ComposeProject,
   running: readonly Running[],
-  { services: named = [], noDeps = false, removesOrphans = false }: DeployOptions,
+  options: DeployOptions,
 ): Promise<Selection> {
+  const { services: named = [], noDeps = false, removesOrphans = false, recreate, scale } = options;
   const enabled = servicesIn(given);
   const existing = running.flatMap(membersOf).map(({ service }) => service);
   const others = [...new Set([...named, ...existing])].filter((name) => !enabled.includes(name));
@@ -51,5 +75,13 @@ export async function select(
   const touched =
     named.length === 0 ? withDependencies(project, enabled, true) : withDependencies(project, named, noDeps);
   const orphans = named.length === 0 || removesOrphans ? [] : existing.filter((name) => !inFile.includes(name));
-  return { project, untouched: [...servicesIn(project).filter((name) => !touched.has(name)), ...orphans] };
+  if (options.builds) refuseBuilds(project, [...touched]);
+  const resumed = recreate === "never" ? existing.filter((name) => touched.has(name)) : [];
+  const isNamed = (name: string): boolean => named.length === 0 || named.includes(name);
+  return {
+    project: scale === undefined ? project : scaled(project, scale),
+    untouched: [...servicesIn(project).filter((name) => !touched.has(name)), ...orphans, ...resumed],
+    resumed,
+    forced: [...touched].filter((name) => (isNamed(name) ? recreate === "always" : options.recreatesDeps)),
+  };
 }

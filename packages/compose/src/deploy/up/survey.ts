@@ -7,6 +7,7 @@ import { checkOrigin } from "../data/origin.ts";
 import { openSource, planImports } from "../data/planned-imports.ts";
 import { checkUnfinishedImport } from "../data/unfinished-import.ts";
 import { type Followed, inspectFollowed, withVersions } from "../followed/versions.ts";
+import { checkRestartPolicies } from "../life/node-support.ts";
 import type { ComposeProgram } from "../local/compose-program.ts";
 import type { LocalData } from "../local/local-data.ts";
 import { translateProject } from "../local/translation.ts";
@@ -15,16 +16,13 @@ import { checkLoopbackPorts } from "../reach/loopback-ports.ts";
 import { readRunning, type Running } from "../workloads.ts";
 import type { DeployOptions } from "./options.ts";
 import { checkNamespace, checkNodes, checkRoom, checkSameApp, containerNodes, missingClasses } from "./preflight.ts";
-import { select } from "./selection.ts";
-import { belongsTo, withoutUntouched } from "./untouched.ts";
+import { select, type Selection } from "./selection.ts";
+import { belongsTo, checkOrphans, withoutUntouched } from "./untouched.ts";
 
 /** What the checks have found. */
-export interface Survey {
-  readonly project: ComposeProject;
+export interface Survey extends Selection {
   /** Without the objects of `untouched`. */
   readonly translation: Translation;
-  /** The services that it leaves alone. */
-  readonly untouched: readonly string[];
   readonly hasNamespace: boolean;
   readonly running: readonly Running[];
   readonly nodes: readonly Node[];
@@ -66,7 +64,8 @@ export async function survey(
   ]);
   if (!removesOrphans)
     checkOrigin(record, given, "Choose a name with -p. To replace that app and use its data, add --remove-orphans");
-  const { project, untouched } = await select(program, given, running, options);
+  const selection = await select(program, given, running, options);
+  const { project, untouched } = selection;
   const facts = { record, claims, defaultNode: nodes && defaultNode(nodes) };
   const source = await openSource(api.caller, project, { record, claims, running }, options.from);
   const { provided } = source;
@@ -75,6 +74,8 @@ export async function survey(
   const followed = await inspectFollowed(api.caller, selected, running);
   const translation = withVersions(selected, followed);
   if (nodes !== undefined) checkNodes(api, translation, nodes);
+  if (nodes !== undefined) checkRestartPolicies(translation, nodes);
+  checkOrphans(translation, untouched, running);
   if (!removesOrphans) checkSameApp(translation, running);
   await checkLoopbackPorts(api, translation, running);
   const classes = await missingClasses(api, translation, claims);
@@ -82,9 +83,8 @@ export async function survey(
   await checkUnfinishedImport(api, project, imports, translation.volumes);
   checkRoom(translation, [...imports, ...followed]);
   return {
-    project,
+    ...selection,
     translation,
-    untouched,
     hasNamespace,
     running,
     nodes: nodes ?? [],

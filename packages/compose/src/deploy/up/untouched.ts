@@ -5,6 +5,7 @@ import type { Translation } from "../../types.ts";
 import { keyOf, type ProjectApi } from "../project-api.ts";
 import { type Exposed, hostsOf } from "../reach/addresses.ts";
 import { refusal } from "../refusal.ts";
+import { needsStart } from "../service-state.ts";
 import { containersIn, isWorkload, type Running, serviceOf, type Workload } from "../workloads.ts";
 
 export function belongsTo(services: readonly string[], { metadata }: KubernetesObject): boolean {
@@ -65,6 +66,39 @@ export async function withoutUntouched(
     ports: translation.ports.filter(({ service }) => !untouched.includes(service)),
     urls: hosts.map((host) => `https://${host}`),
   };
+}
+
+/** The load balancer with only the ports of `kept`. Undefined if they have none. */
+export async function publishedBy(api: ProjectApi, kept: readonly Workload[]): Promise<Service | undefined> {
+  const live = await api.get<Service>("Service", publishedName);
+  return mergedPorts(undefined, [], live && withOwnFields(live), kept);
+}
+
+function writtenPlacesOf(workload: Workload): readonly string[] {
+  const mounts = containersIn(workload).flatMap(({ volumeMounts = [] }) => volumeMounts);
+  return mounts
+    .filter(({ readOnly }) => readOnly !== true)
+    .flatMap(({ name, subPath = "" }) => {
+      const claim = workload.spec.template.spec.volumes?.find((one) => one.name === name)?.persistentVolumeClaim;
+      return claim === undefined ? [] : `${claim.claimName}/${subPath}`;
+    });
+}
+
+/** `up SERVICE` leaves the services that have left the file. A renamed one must not run twice on its data. */
+export function checkOrphans(
+  { services, objects }: Translation,
+  untouched: readonly string[],
+  running: readonly Running[],
+): void {
+  const orphans = untouched.filter((name) => !services.some((service) => service.name === name));
+  const live = running.map(({ workload }) => workload);
+  const added = objects.filter(isWorkload).filter((one) => !live.map(keyOf).includes(keyOf(one)));
+  for (const orphan of live.filter((one) => belongsTo(orphans, one) && !needsStart(one))) {
+    const heir = added.find((one) => writtenPlacesOf(one).some((place) => writtenPlacesOf(orphan).includes(place)));
+    if (heir === undefined) continue;
+    const conflict = `${serviceOf(orphan)} has left the file, but still writes to the data of ${serviceOf(heir)}`;
+    throw refusal(`${conflict}. To remove it first, add --remove-orphans`);
+  }
 }
 
 /** As `up` has written it, without what the cluster has added. */

@@ -1,0 +1,64 @@
+import {
+  type LifeOptions,
+  type ProjectTarget,
+  removeServices,
+  restartProject,
+  startProject,
+  stopProject,
+} from "@revoada/compose/deploy";
+import type { Invocation } from "../cli/command.ts";
+import { CliValueError } from "../errors.ts";
+import { graceSecondsOf, waitTimeoutOf } from "./life-flags.ts";
+import { withProject } from "./open-project.ts";
+
+/** As in Compose, the flag replaces the variable. */
+function profilesOf(invocation: Invocation): readonly string[] {
+  if (invocation.has("profile")) return invocation.values("profile");
+  return (invocation.io.environment["COMPOSE_PROFILES"] ?? "").split(",").map((name) => name.trim());
+}
+
+function optionsOf(invocation: Invocation): LifeOptions {
+  return {
+    services: invocation.arguments,
+    profiles: profilesOf(invocation),
+    noDeps: invocation.has("no-deps"),
+    graceSeconds: graceSecondsOf(invocation),
+    timeoutMs: waitTimeoutOf(invocation),
+  };
+}
+
+async function perform(
+  invocation: Invocation,
+  operation: (target: ProjectTarget, options: LifeOptions) => Promise<void>,
+  result: string,
+): Promise<void> {
+  const options = optionsOf(invocation);
+  await withProject(invocation, async (target, local) => {
+    await operation(target, { ...options, local });
+    invocation.io.stdout.write(`${result} ${invocation.arguments.join(", ") || target.name}\n`);
+  });
+}
+
+/** `revoada compose stop`. */
+export function stop(invocation: Invocation): Promise<void> {
+  return perform(invocation, stopProject, "stopped");
+}
+
+/** `revoada compose start`. */
+export function start(invocation: Invocation): Promise<void> {
+  return perform(invocation, startProject, "started");
+}
+
+/** `revoada compose restart`. */
+export function restart(invocation: Invocation): Promise<void> {
+  return perform(invocation, restartProject, "restarted");
+}
+
+/** `revoada compose down SERVICE`. */
+export async function remove(invocation: Invocation): Promise<void> {
+  if (invocation.has("volumes"))
+    throw new CliValueError("--volumes deletes the data of the whole project, so it takes no service");
+  const options = optionsOf(invocation);
+  const names = await withProject(invocation, (target, local) => removeServices(target, { ...options, local }));
+  invocation.io.stdout.write(`removed ${names.join(", ")}. The data and settings are kept\n`);
+}

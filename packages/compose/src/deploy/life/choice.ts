@@ -1,0 +1,74 @@
+/** Which services `stop`, `start`, `restart` and `down SERVICE` work on. */
+import { FabricError } from "@revoada/fabric";
+import { restartAnnotation } from "@revoada/workload/conventions";
+import { profilesAnnotation, recordName } from "../../names.ts";
+import type { ComposeProject } from "../../types.ts";
+import { checkOrigin } from "../data/origin.ts";
+import { configOf } from "../local/config.ts";
+import { selectServices } from "../members.ts";
+import type { ProjectApi } from "../project-api.ts";
+import { isJob, membersOf, readRunning, type Running } from "../workloads.ts";
+import { canEnd } from "./node-support.ts";
+
+/** What to stop, start, restart or remove. */
+export interface LifeOptions {
+  /** By default, those of the enabled profiles. */
+  readonly services?: readonly string[] | undefined;
+  /** The project whose files gave the name. It says which services are enabled, and another app of that name is refused. */
+  readonly local?: ComposeProject | undefined;
+  /** The enabled profiles, without `local`. */
+  readonly profiles?: readonly string[] | undefined;
+  /** `start` leaves out dependencies, and `restart` the services that restart with these. */
+  readonly noDeps?: boolean | undefined;
+  /** Instead of each service's `stop_grace_period`. */
+  readonly graceSeconds?: number | undefined;
+  /** How long the services may take to start. Default: 10 minutes. */
+  readonly timeoutMs?: number | undefined;
+}
+
+export function hasAny(running: Running, names: readonly string[]): boolean {
+  return membersOf(running).some(({ service }) => names.includes(service));
+}
+
+/** All workloads of the project. Rejects with `FACE_RESOURCE_NOT_FOUND` for an unknown name. */
+export async function readProject(api: ProjectApi, { services = [], local }: LifeOptions): Promise<readonly Running[]> {
+  if (local !== undefined)
+    checkOrigin(await api.get("ConfigMap", recordName), local, `If you mean that one, add -p ${api.namespace}`);
+  if (services.length > 0) await selectServices(api, services);
+  return readRunning(api);
+}
+
+export function notUp({ namespace, client }: ProjectApi): FabricError {
+  const message = `the project ${namespace} is not up at ${client.origin}. Run in its directory: revoada compose up`;
+  return new FabricError("FACE_RESOURCE_NOT_FOUND", message);
+}
+
+export function isInFiles(running: Running, local: ComposeProject): boolean {
+  return hasAny(running, Object.keys(configOf(local).services ?? {}));
+}
+
+/**
+ * Whether a command may start a service that it does not name. Without the files, Docker would start all. We leave out those of
+ * other profiles that can end, because such a service may be the restore of a backup.
+ */
+export function isEnabled(running: Running, { local, profiles = [] }: LifeOptions): boolean {
+  if (local !== undefined) return isInFiles(running, local);
+  const { workload } = running;
+  const { annotations = {} } = workload.metadata;
+  if (!isJob(workload) && !canEnd(annotations[restartAnnotation])) return true;
+  // Earlier releases have not recorded the profiles.
+  if (annotations[profilesAnnotation] === undefined) return false;
+  const own = JSON.parse(annotations[profilesAnnotation]) as readonly string[];
+  return own.length === 0 || profiles.includes("*") || own.some((profile) => profiles.includes(profile));
+}
+
+/** `chosen`, and all that `isDrawn` adds to one of those, directly or not. */
+export function closureOf(
+  chosen: readonly Running[],
+  all: readonly Running[],
+  isDrawn: (other: Running, by: Running) => boolean,
+): readonly Running[] {
+  const found = new Set(chosen);
+  for (const one of found) for (const other of all) if (isDrawn(other, one)) found.add(other);
+  return [...found];
+}

@@ -1,0 +1,38 @@
+/** Nodes of earlier releases restart every service, and wait for ever for one that is stopped. */
+import { endingsHandler, restartAnnotation } from "@revoada/workload/conventions";
+import type { Node } from "@revoada/workload/objects";
+import type { Translation } from "../../types.ts";
+import { type ProjectApi, unlessForbidden } from "../project-api.ts";
+import { refusal } from "../refusal.ts";
+import { containerNodes } from "../up/preflight.ts";
+import { dependenciesOf, type Running, serviceOf } from "../workloads.ts";
+
+function refuseOutdated(nodes: readonly Node[], consequence: string): void {
+  const names = containerNodes(nodes)
+    .filter(({ status }) => !status?.runtimeHandlers?.some(({ name }) => name === endingsHandler))
+    .map(({ metadata }) => metadata.name);
+  if (names.length > 0) throw refusal(`${consequence} on these nodes: ${names.join(", ")}. Upgrade Revoada there`);
+}
+
+/** True for the value of an annotation under which a service can end for good. */
+export function canEnd(policy: string | undefined): boolean {
+  return /^(no|on-failure)\b/.test(policy ?? "");
+}
+
+export function checkRestartPolicies({ objects }: Translation, nodes: readonly Node[]): void {
+  const ending = objects.find(({ metadata }) => canEnd(metadata.annotations?.[restartAnnotation]));
+  if (ending !== undefined) refuseOutdated(nodes, `${serviceOf(ending)} would be restarted after every exit`);
+}
+
+/** Refuses to end `ended` if a service that `stays` would wait for it at its next start. */
+export async function checkDependants(
+  api: ProjectApi,
+  ended: readonly Running[],
+  stays: readonly Running[],
+): Promise<void> {
+  const names = ended.map(({ workload }) => workload.metadata.name);
+  const dependant = stays.find(({ workload }) => dependenciesOf(workload).some(({ name }) => names.includes(name)));
+  if (dependant === undefined) return;
+  const nodes = await api.list<Node>("Node").catch(unlessForbidden);
+  refuseOutdated(nodes ?? [], `${serviceOf(dependant.workload)} could not start without its dependency`);
+}

@@ -1,0 +1,49 @@
+import { followsAnnotation } from "../../names.ts";
+import { note } from "../caller.ts";
+import { apiOf, type ProjectApi, type ProjectTarget } from "../project-api.ts";
+import { restartsWithAnnotation, type Step } from "../up/plan.ts";
+import { defaultTimeoutMs, rollOut } from "../up/rollout.ts";
+import { annotationOf, dependsOn, type Running, serviceOf } from "../workloads.ts";
+import { closureOf, hasAny, isEnabled, type LifeOptions, notUp, readProject } from "./choice.ts";
+import { restartStep, startStep } from "./steps.ts";
+
+/** Whether `depends_on` has `restart: true`. */
+function follows(running: Running, dependency: Running): boolean {
+  const { workload } = running;
+  const json = workload.metadata.annotations?.[followsAnnotation];
+  // Earlier releases have only recorded that it follows some dependency.
+  if (json === undefined)
+    return annotationOf(workload, restartsWithAnnotation) !== undefined && dependsOn(running, dependency);
+  return (JSON.parse(json) as readonly string[]).includes(dependency.workload.metadata.name);
+}
+
+async function run(
+  api: ProjectApi,
+  options: LifeOptions,
+  isDrawn: (other: Running, by: Running) => boolean,
+  stepOf: (live: Running) => Step,
+): Promise<void> {
+  const { services = [], local, noDeps, timeoutMs = defaultTimeoutMs } = options;
+  const all = await readProject(api, options);
+  if (all.length === 0) throw notUp(api);
+  const asked = all.filter((one) => (services.length === 0 ? isEnabled(one, options) : hasAny(one, services)));
+  const chosen = noDeps ? asked : closureOf(asked, all, isDrawn);
+  if (services.length === 0 && local === undefined)
+    for (const { workload } of all.filter((one) => !chosen.includes(one)))
+      note(api.caller, `${serviceOf(workload)}: left alone, as it may belong to a profile. To start it, name it`);
+  await rollOut(api, chosen.map(stepOf), { timeoutMs, unhealthyMs: new Map() });
+}
+
+/**
+ * Starts the services that are stopped or have ended, and their dependencies, in their order. It reads no edit of the files.
+ * Resolves once they run or have succeeded. Rejects with `COMPOSE_SERVICE_FAILED` or `COMPOSE_TIMEOUT`.
+ */
+export function startProject(target: ProjectTarget, options: LifeOptions = {}): Promise<void> {
+  return run(apiOf(target), options, (other, by) => dependsOn(by, other), startStep);
+}
+
+/** As {@link startProject}, but it also replaces running containers, and takes along the services that restart with these. */
+export function restartProject(target: ProjectTarget, options: LifeOptions = {}): Promise<void> {
+  const isDrawn = (other: Running, by: Running): boolean => follows(other, by) && isEnabled(other, options);
+  return run(apiOf(target), options, isDrawn, (live) => restartStep(live, options.graceSeconds));
+}

@@ -1,0 +1,101 @@
+/** Stops and starts a workload as the cluster has it, without the project's files. */
+import type { Deployment, Job } from "@revoada/workload/objects";
+import { projectLabel, serviceLabel } from "../../names.ts";
+import type { ProjectApi } from "../project-api.ts";
+import { deletePods, stopServices } from "../removal.ts";
+import { needsStart } from "../service-state.ts";
+import { startedAnnotation } from "../up/additions.ts";
+import type { Step } from "../up/plan.ts";
+import {
+  annotationOf,
+  currentEndings,
+  isJob,
+  replicasAnnotation,
+  type Running,
+  runningReplicasOf,
+  type Workload,
+} from "../workloads.ts";
+
+/** The labels that the API gives the pods of a Job. */
+const jobLabel = /^(batch\.kubernetes\.io\/)?(controller-uid|job-name)$/;
+
+function scale(api: ProjectApi, live: Deployment, replicas: number, started: string | undefined): Promise<void> {
+  const annotations = { [replicasAnnotation]: String(runningReplicasOf(live)) };
+  const template = started && { template: { metadata: { annotations: { [startedAnnotation]: started } } } };
+  const metadata = { name: live.metadata.name, annotations };
+  const fields = { apiVersion: "apps/v1", kind: "Deployment", metadata, spec: { replicas, ...template } };
+  return api.amend(fields);
+}
+
+/** The state is in the workload, so it outlasts a failover and is in every backup. */
+export function stopWorkload(api: ProjectApi, live: Workload): Promise<void> {
+  if (!isJob(live)) return scale(api, live, 0, annotationOf(live, startedAnnotation));
+  const fields = {
+    apiVersion: "batch/v1",
+    kind: "Job",
+    metadata: { name: live.metadata.name },
+    spec: { suspend: true },
+  };
+  return api.amend(fields);
+}
+
+/** A Job runs once, so another takes its place. */
+function copyOf({ metadata, spec }: Job): Job {
+  const { selector: _selector, suspend: _suspend, template, ...kept } = spec;
+  const { name, labels = {}, annotations = {} } = metadata;
+  const ownLabels = Object.entries(labels).filter(([key]) => key === projectLabel || key === serviceLabel);
+  const podLabels = Object.entries(template.metadata?.labels ?? {}).filter(([key]) => !jobLabel.test(key));
+  return {
+    apiVersion: "batch/v1",
+    kind: "Job",
+    metadata: { name, labels: Object.fromEntries(ownLabels), annotations },
+    spec: {
+      ...kept,
+      template: { ...template, metadata: { ...template.metadata, labels: Object.fromEntries(podLabels) } },
+    },
+  };
+}
+
+async function replaceJob(api: ProjectApi, live: Running, job: Job, graceSeconds: number | undefined): Promise<void> {
+  try {
+    await stopServices(api, [live], graceSeconds);
+  } catch (error) {
+    // Without the files, nothing could bring the Job back. Stopped, it cannot overlap the old pod.
+    const { spec, ...copy } = copyOf(job);
+    await api.uninterrupted().apply({ ...copy, spec: { ...spec, suspend: true } });
+    throw error;
+  }
+  await api.uninterrupted().apply(copyOf(job));
+}
+
+async function renew(api: ProjectApi, live: Running, graceSeconds: number | undefined): Promise<void> {
+  const { workload, pods, oldPods } = live;
+  if (isJob(workload)) return replaceJob(api, live, workload, graceSeconds);
+  // The replacement of a deleted pod keeps the version of its image.
+  if (!needsStart(workload)) return deletePods(api, [...pods, ...oldPods], graceSeconds);
+  const started =
+    currentEndings(workload).length > 0 ? new Date().toISOString() : annotationOf(workload, startedAnnotation);
+  return scale(api, workload, runningReplicasOf(workload), started);
+}
+
+/** Starts a service, unless it runs. */
+export function startStep(live: Running): Step {
+  const isChanged = needsStart(live.workload);
+  return { ...restartStep(live, undefined), isChanged, isStart: isChanged };
+}
+
+export function restartStep(live: Running, graceSeconds: number | undefined): Step {
+  return { workload: live.workload, live, isChanged: true, start: (api) => renew(api, live, graceSeconds) };
+}
+
+function stopped(workload: Workload): Workload {
+  if (isJob(workload)) return { ...workload, spec: { ...workload.spec, suspend: true } };
+  return { ...workload, spec: { ...workload.spec, replicas: 0 } };
+}
+
+/** The steps of `up --no-start`. */
+export function withoutStarts(steps: readonly Step[]): readonly Step[] {
+  return steps
+    .filter(({ isStart }) => !isStart)
+    .map((step) => (step.isChanged ? { ...step, workload: stopped(step.workload) } : step));
+}
