@@ -54,7 +54,7 @@ export const leftToFullRun: readonly string[] = [
     "workloads",
   ),
   ...daemons("beside-docker", "compose-upgrade"),
-  ...daemons("compose-addresses", "compose-life", "compose-names", "compose-run"),
+  ...daemons("compose-addresses", "compose-data", "compose-life", "compose-names", "compose-run"),
   // Further cases of volumes and backups.
   "apps/node/test/ways-back.long.test.ts",
   "apps/bench/test/nfs.long.test.ts",

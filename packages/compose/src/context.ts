@@ -9,4 +9,6 @@ export interface Context extends Project {
   readonly settings: Settings;
   /** That of the last `up`. The steps update it. */
   readonly record: ProjectRecord;
+  /** The earlier places of the volumes that `--abandon` lets move. The record no longer has them. */
+  readonly abandoned: Map<string, string>;
 }

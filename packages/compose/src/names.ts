@@ -58,3 +58,8 @@ export function serviceLabelValue(service: string): string {
 export function serviceObjectName(service: string): string {
   return objectName(service.startsWith("revoada-") ? `_${service}` : service);
 }
+
+/** An image's name without its tag and digest. */
+export function repositoryOf(image = ""): string {
+  return image.replace(/[:@][^/]*$/, "");
+}

@@ -15,9 +15,23 @@ export interface ProjectRecord {
   readonly network: Map<string, string>;
   /** For each relative bind mount that is data: a service that could write to it. */
   readonly written: Map<string, string>;
+  /** The name by which Docker knows each named volume. */
+  readonly names: Map<string, string>;
+  /** The volume at each `SERVICE:TARGET`. */
+  readonly mounts: Map<string, string>;
+  /** The same for volumes that have left the file. */
+  readonly formerMounts: Map<string, string>;
+  /** Each service's repository and digest. Those that have left the file stay if they have data or settings. */
+  readonly services: Map<string, string>;
+  /** The `VOLUME`s of each service's image, a line each. Absent until a pull has shown them. */
+  readonly imageVolumes: Map<string, string>;
+  /** Places whose data was abandoned, each with the name or path that finds it again, if any. */
+  readonly retired: Map<string, string>;
+  /** Set once a release that reads only version 1 would look for data in the wrong place. */
+  needsVersion2: boolean;
 }
 
-const version = "1";
+const versions = ["1", "2"];
 
 export function parseTexts(json = "{}"): Map<string, string> {
   const value: unknown = JSON.parse(json);
@@ -30,16 +44,17 @@ function write(texts: Map<string, string>): string {
   return JSON.stringify(Object.fromEntries(texts), [...texts.keys()].toSorted(), 1);
 }
 
-export function readRecord({ report }: Project, stored: ConfigMap | undefined): ProjectRecord {
-  const path = `ConfigMap ${recordName}`;
+/** What cannot be read is empty, and is told to `onFault`. */
+export function parseRecord(stored: ConfigMap | undefined, onFault?: (fault: string) => void): ProjectRecord {
   const data = stored?.data ?? {};
-  if (stored !== undefined && data["version"] !== version)
-    report.refuse(path, `has version ${data["version"] ?? "none"}, and this release reads ${version}`);
+  const { version = "none" } = data;
+  if (stored !== undefined && !versions.includes(version))
+    onFault?.(`has version ${version}, and this release reads ${versions.join(" and ")}`);
   const read = (key: string): Map<string, string> => {
     try {
       return parseTexts(data[key]);
     } catch (error) {
-      report.refuse(path, `its key ${key} is damaged: ${messageOf(error)}`);
+      onFault?.(`its key ${key} is damaged: ${messageOf(error)}`);
       return new Map();
     }
   };
@@ -49,19 +64,27 @@ export function readRecord({ report }: Project, stored: ConfigMap | undefined): 
     nodes: read("nodes"),
     network: read("network"),
     written: read("written"),
+    names: read("names"),
+    mounts: read("mounts"),
+    formerMounts: read("formerMounts"),
+    services: read("services"),
+    imageVolumes: read("imageVolumes"),
+    retired: read("retired"),
+    needsVersion2: version === "2",
   };
 }
 
-export function recordObject(project: Project, { flags, places, nodes, network, written }: ProjectRecord): ConfigMap {
-  const data = {
-    version,
-    flags: write(flags),
-    places: write(places),
-    nodes: write(nodes),
-    network: write(network),
-    written: write(written),
-  };
-  return { apiVersion: "v1", kind: "ConfigMap", metadata: metadataOf(project, recordName), data };
+export function readRecord({ report }: Project, stored: ConfigMap | undefined): ProjectRecord {
+  return parseRecord(stored, (fault) => report.refuse(`ConfigMap ${recordName}`, fault));
+}
+
+export function recordData({ needsVersion2, ...maps }: ProjectRecord): Readonly<Record<string, string>> {
+  const texts = Object.entries(maps).map(([key, map]) => [key, write(map)]);
+  return { version: needsVersion2 ? "2" : "1", ...Object.fromEntries(texts) };
+}
+
+export function recordObject(project: Project, record: ProjectRecord): ConfigMap {
+  return { apiVersion: "v1", kind: "ConfigMap", metadata: metadataOf(project, recordName), data: recordData(record) };
 }
 
 export function withNetworkEntry(record: ConfigMap, key: string, value: string): ConfigMap {

@@ -13,6 +13,8 @@ import { labelsOf, podOwnerOf, readProject, type Service } from "./project.ts";
 import { readRecord, recordObject } from "./record.ts";
 import { resolveSettings } from "./settings.ts";
 import { claimedVolumesOf } from "./storage/claimed-volumes.ts";
+import { followEdits } from "./storage/identity.ts";
+import { namesForImages } from "./storage/image-volumes.ts";
 import { isLasting, localPathOf, readMounts } from "./storage/mounts.ts";
 import { planStorage } from "./storage/storage.ts";
 import { withoutUntouchedVolumes } from "./storage/untouched.ts";
@@ -73,14 +75,17 @@ function skipUnusedDefinitions({ root }: Context): void {
 export function translate(input: ComposeProject, options: TranslateOptions = {}): Translation {
   const project = readProject(input);
   const { name, namespace, root, report } = project;
-  const mounts = readMounts(project);
   const record = readRecord(project, options.cluster?.record);
+  const history = { ...project, options, record, abandoned: new Map<string, string>() };
+  const mounts = followEdits(history, readMounts(project));
   const volumes = mounts.filter(isLasting).map(({ volume }) => volume);
-  const ofImages = Array.from(project.services.keys(), (service) => `${service}:image`);
-  const settings = resolveSettings(project, options.flags ?? {}, record.flags, [...volumes, ...ofImages]);
-  const context: Context = { ...project, options, settings, record };
+  const settings = resolveSettings(project, options.flags ?? {}, record.flags, [
+    ...volumes,
+    ...namesForImages(history),
+  ]);
+  const context: Context = { ...history, settings };
 
-  const earlierPlaces = new Map(record.places);
+  const earlierPlaces = new Map([...history.abandoned, ...record.places]);
   const storage = planStorage(context, mounts);
   const imports = withoutUntouchedVolumes(context, storage, earlierPlaces);
   const routes = routesOf(context);

@@ -57,6 +57,30 @@ export interface Flags {
   readonly volume?: readonly string[] | undefined;
   /** Volumes that may change their place without their data. It is not kept. */
   readonly abandon?: readonly string[] | undefined;
+  /** `OLD=NEW`: a volume or service that keeps the data and settings of an earlier one. It is not kept. */
+  readonly rename?: readonly string[] | undefined;
+  /** Lets new volumes start from the local files, or empty, although their data may be elsewhere. It is not kept. */
+  readonly fresh?: boolean | undefined;
+  /** Gives the services new anonymous volumes. It is not kept. */
+  readonly renewAnonymous?: boolean | undefined;
+}
+
+/** What the local path of a bind mount is to the project. A `place` is as the record has it. */
+export type LocalDirectory = { readonly realPath: string } & (
+  | { readonly type: "unknown" }
+  /** The project has imported a directory at this path, and this is another. */
+  | { readonly type: "replaced" }
+  | { readonly type: "imported"; readonly place: string }
+  /** It lies in an imported directory. `isRearranged` if it may have been made or moved there since. */
+  | { readonly type: "part"; readonly place: string; readonly isRearranged: boolean }
+);
+
+/** A service as it runs now. */
+export interface DeployedService {
+  readonly name: string;
+  readonly image: string;
+  /** By the path in the container: `claim NAME/SUBPATH`. */
+  readonly places: ReadonlyMap<string, string>;
 }
 
 /** What the cluster has now. */
@@ -67,6 +91,10 @@ export interface ClusterFacts {
   readonly claims: readonly KubernetesObject[];
   /** The node that absolute paths and devices mean: the caller's machine if it is a node, or the only node. */
   readonly defaultNode?: string | undefined;
+  /** They tell what the record of an earlier release does not. */
+  readonly services?: readonly DeployedService[] | undefined;
+  /** For each of {@link Needs.paths}. Without it, a renamed directory is refused instead of followed. */
+  readonly directories?: ReadonlyMap<string, LocalDirectory> | undefined;
 }
 
 /** The inputs of {@link translate} besides the project. */
@@ -80,6 +108,10 @@ export interface TranslateOptions {
   readonly untouched?: readonly string[] | undefined;
   /** Volumes whose data the caller has from elsewhere, such as Docker. They are in the project's claim, and no local files are. */
   readonly provided?: readonly string[] | undefined;
+  /** Services of the file that the project lacks, because their profiles are off. Their volumes have not left it. */
+  readonly inactive?: readonly string[] | undefined;
+  /** The `VOLUME`s of each service's image, where a pull has shown them. The record keeps them. */
+  readonly imageVolumes?: ReadonlyMap<string, readonly string[]> | undefined;
   /** Absent if the objects are only printed. */
   readonly cluster?: ClusterFacts | undefined;
 }

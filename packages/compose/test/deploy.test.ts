@@ -3,7 +3,6 @@ import { join } from "node:path";
 import { shippingLimits } from "@revoada/compose";
 import type { Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
-import { checkOrigin, withOrigin } from "../src/deploy/data/origin.ts";
 import { readLocalPath } from "../src/deploy/local/local-files.ts";
 import { localLogin, registryOf } from "../src/deploy/local/logins.ts";
 import { stateOfService } from "../src/deploy/service-state.ts";
@@ -31,19 +30,6 @@ test("only a path with nothing at it is missing", async () => {
   for (const name of ["large", "loop", "dangling"])
     expect(await readLocalPath(at(name))).toMatchObject({ type: "unread" });
   expect(await readLocalPath(at("absent"))).toEqual({ type: "missing" });
-});
-
-const appIn = (directory: string, image: string) => ({
-  directory,
-  config: { services: { app: { image }, db: { image: "postgres:17" } } },
-});
-
-test("another app with the same names is told from a second checkout and from a changed image", () => {
-  const empty = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "record" } };
-  const record = withOrigin(empty, appIn("/wiki/docker", "wiki:1"));
-  expect(() => checkOrigin(record, appIn("/shop/docker", "shop:1"), "")).toThrow("wiki, postgres from /wiki/docker");
-  expect(() => checkOrigin(record, appIn("/moved/docker", "wiki:2"), "")).not.toThrow();
-  expect(() => checkOrigin(record, appIn("/wiki/docker", "fork:1"), "")).not.toThrow();
 });
 
 function podOn(nodeName: string, ready: object): Pod {

@@ -36,7 +36,7 @@ test("a kept flag wins over the file, and says so", () => {
   expect(warningsOf(result)).toContain("services.web.host is b.org");
 });
 
-test("the record of version 1 is read, and no other", () => {
+test("the record of version 1 is read, and none of a later release", () => {
   const cluster = after(convert(app));
   const holding = (data: object) => ({ cluster: { ...cluster, record: { ...cluster.record, data } } });
   const data = {
@@ -45,7 +45,7 @@ test("the record of version 1 is read, and no other", () => {
     places: '{"media":"claim data/volumes/media"}',
   };
   expect(convert(app, holding(data)).urls).toEqual(["https://a.org"]);
-  expect(refusals(app, holding({ ...data, version: "2" }))).toContain("has version 2");
+  expect(refusals(app, holding({ ...data, version: "3" }))).toContain("has version 3");
   expect(refusals(app, holding({ ...data, places: "[" }))).toContain("places is damaged");
 });
 

@@ -86,8 +86,22 @@ test("a claim keeps its class and does not shrink", () => {
   expect(warningsOf(second)).toContain("revoada volume convert shop/data --class compose-standby-60s");
   expect(convert(app, { cluster: after(second) }).conversions).toMatchObject([{ claim: "data" }]);
   expect(convert(app, { cluster: after(convert(app, { flags: { maxLoss: "1m" } })) }).conversions).toEqual([]);
-  expect(refusals(app, { cluster, flags: { size: "1Gi" } })).toContain("cannot shrink");
+  expect(after(convert(app, { cluster, flags: { size: "1Gi" } })).claims).toEqual(cluster.claims);
   expect(refusals(app, { cluster, flags: { storageClass: "nas" } })).toContain("class cannot change");
+});
+
+test.each([
+  ["the project's", (size: string) => ({ maxLoss: "1m", size })],
+  ["a volume's", (size: string) => ({ volume: ["media:max-loss=1m", `media:size=${size}`] })],
+])("%s size can be taken back as far as its claim has not grown", (_, flagsWith) => {
+  const { record, claims } = after(convert({ web: app.web }, { flags: flagsWith("200Ti") }));
+  const cluster = { record, claims: claims.map((claim) => ({ ...claim, status: { capacity: { storage: "1Gi" } } })) };
+  const requestAfter = (size: string) => after(convert({ web: app.web }, { cluster, flags: flagsWith(size) })).claims;
+  expect(requestAfter("2Gi")).toMatchObject([{ spec: { resources: { requests: { storage: "2Gi" } } } }]);
+  for (const size of ["1Gi", "none"])
+    expect(requestAfter(size)).toMatchObject([{ spec: { resources: { requests: { storage: "1Gi" } } } }]);
+  expect(refusals({ web: app.web }, { cluster, flags: flagsWith("100Mi") })).toContain("has 1Gi, and cannot shrink");
+  expect(warningsOf(convert({ web: app.web }, { cluster }))).toContain("has not grown to 200Ti");
 });
 
 test.each(["size=1Ti", "nfs=nas:/media"])("setting or removing %s leaves data behind only with consent", (setting) => {
@@ -206,7 +220,9 @@ test("an absolute path ties all services of the claim to one machine for good, a
   };
   expect(podOf(convert(services, { cluster }), "db").spec.nodeSelector).toEqual({ "kubernetes.io/hostname": "attic" });
   expect(refusals(services, { cluster, flags: { node: ["shed"] } })).toContain("its data is in node attic:/srv/films");
-  expect(podOf(convert({ web: { volumes: [bind("/etc/localtime")] } }, { cluster })).spec.nodeSelector).toBeUndefined();
+  expect(
+    podOf(convert({ db: app.db, web: { volumes: [bind("/etc/localtime")] } }, { cluster })).spec.nodeSelector,
+  ).toBeUndefined();
 });
 
 test("the directory behind a named volume must exist on its node", () => {

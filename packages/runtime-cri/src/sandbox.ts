@@ -17,7 +17,7 @@ import { type ContainerItem, type Message, type SandboxItem, sandboxReady } from
 import { hostsFile, ownerLabel, type PodDns, sandboxConfig } from "./core/sandbox-config.ts";
 import { ignoreNotFound } from "./cri/client.ts";
 import { HeldStreams, releaseHeldStreams } from "./docker/held-streams.ts";
-import { DockerSetup } from "./docker/setup.ts";
+import { DockerSetup, notesOf } from "./docker/setup.ts";
 import { amendStoredSpec } from "./docker/stored-spec.ts";
 import { ImageVolumes, type PulledMount } from "./image-volumes.ts";
 import type { Images } from "./images.ts";
@@ -48,10 +48,14 @@ async function writeShared(path: string, text: string, mode: number): Promise<vo
   await chmod(path, mode);
 }
 
-function startError(error: unknown): unknown {
+/** A container that never ran has no status for its `notes`. */
+function startError(error: unknown, notes: readonly string[]): unknown {
   if (!isFabricError(error, "CRI_FAILED", "CRI_NOT_FOUND")) return error;
   const isMissing = /executable file .*not found|exec: .*no such file/.test(error.message);
-  return new PodRuntimeError(isMissing ? "RUNTIME_COMMAND_NOT_FOUND" : "RUNTIME_START_FAILED", error.message);
+  return new PodRuntimeError(
+    isMissing ? "RUNTIME_COMMAND_NOT_FOUND" : "RUNTIME_START_FAILED",
+    [error.message, ...notes].join("; "),
+  );
 }
 
 /** A pod's sandbox and the newest run of each of its containers. */
@@ -144,8 +148,10 @@ export class Sandbox {
         targetId: this.#targetId(spec),
         imageMounts: isContainerd ? [] : pulled,
       };
+      let notes: readonly string[] = [];
       try {
         const resolved = await this.#docker.apply(spec, image, options.signal);
+        notes = notesOf(resolved);
         const views = await this.#imageVolumes.stage(isContainerd ? pulled : []);
         const mounts = await stageMounts(this.#stage, [...resolved.mounts, ...views], options.signal);
         const id = await this.#create(spec, containerConfig(this.pod, { ...resolved, mounts }, image, files, setting));
@@ -157,7 +163,7 @@ export class Sandbox {
         return this.#existingRun(spec) as RunStatus;
       } catch (error) {
         this.#isUncertain = true;
-        throw startError(error);
+        throw startError(error, notes);
       } finally {
         await unstageMounts(this.#stage);
         await this.#imageVolumes.unstage();

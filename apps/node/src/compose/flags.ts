@@ -23,5 +23,8 @@ export function flagsOf(invocation: Invocation): Flags {
     node: list("node"),
     volume: list("volume"),
     abandon: list("abandon"),
+    rename: list("rename"),
+    fresh: invocation.has("fresh"),
+    renewAnonymous: invocation.has("renew-anon-volumes"),
   };
 }

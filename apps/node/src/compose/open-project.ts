@@ -1,5 +1,5 @@
 import type { ComposeProject } from "@revoada/compose";
-import { ComposeProgram, type ProjectTarget } from "@revoada/compose/deploy";
+import { checkDirectory, ComposeProgram, type ProjectTarget } from "@revoada/compose/deploy";
 import { maxDocumentBytes } from "@revoada/format";
 import type { Invocation } from "../cli/command.ts";
 import { readStdin } from "../cli/files.ts";
@@ -49,11 +49,14 @@ export async function withTarget<T>(
   return await work(target).catch((error: unknown) => explainRefusal(invocation, error));
 }
 
-/** `local` is the project whose files gave the name, if any did. */
+/** `local` is the project whose files gave the name, if any did. Another project of that name is then refused. */
 export async function withProject<T>(
   invocation: Invocation,
   work: (target: ProjectTarget, local?: ComposeProject) => Promise<T>,
 ): Promise<T> {
   const { name, local } = await identify(invocation);
-  return withTarget(invocation, name, (target) => work(target, local));
+  return withTarget(invocation, name, async (target) => {
+    if (local !== undefined) await checkDirectory(target, local);
+    return work(target, local);
+  });
 }

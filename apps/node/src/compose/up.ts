@@ -18,6 +18,7 @@ function optionsOf(invocation: Invocation): DeployOptions {
     from: invocation.value("from"),
     pull: invocation.value("pull") === "always" ? "always" : "missing",
     ...selectionOf(invocation),
+    adopts: invocation.has("adopt"),
     removesOrphans: invocation.has("remove-orphans"),
     timeoutMs: waitTimeoutOf(invocation),
     skipsHostCheck: invocation.has("skip-host-check"),

@@ -29,7 +29,9 @@ describe.skipIf(obstacle !== undefined)("revoada compose", { concurrent: true },
     await sh("revoada compose up --skip-host-check");
     // `up` has waited for the late listener.
     await sh("revoada compose exec -T web wget -qO- 127.0.0.1/hosts");
-    expect(await sh("revoada compose up -p copy --host web=shop.example.org", 2)).toContain("by the Ingress shop/");
+    expect(await sh("revoada compose up -p copy --fresh --host web=shop.example.org", 2)).toContain(
+      "by the Ingress shop/",
+    );
     const before = await pods();
     const logs = start("echo $$ >pid; exec revoada compose logs -f web");
     await eventually(() => expect(logs.output).toBe("web | web 1\n"));

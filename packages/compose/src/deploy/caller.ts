@@ -22,6 +22,17 @@ export function warn({ report }: Caller, text: string): void {
   report({ type: "warning", text });
 }
 
+/** For an operation that may check the same things again. */
+export function warningOnce(caller: Caller): Caller {
+  const shown = new Set<string>();
+  const report = (event: DeployEvent): void => {
+    if (event.type === "warning" && shown.has(event.text)) return;
+    if (event.type === "warning") shown.add(event.text);
+    caller.report(event);
+  };
+  return { ...caller, report };
+}
+
 /** Reports the state of each subject whenever it changes. */
 export class Progress {
   readonly #caller: Caller;

@@ -1,8 +1,7 @@
 import { controllerOf, type KubernetesObject, type Pod } from "@revoada/workload/objects";
-import { recordName } from "../names.ts";
 import type { ComposeProject } from "../types.ts";
-import { checkOrigin } from "./data/origin.ts";
 import { isHelper, removeOldHelpers } from "./helper-pods.ts";
+import { checkDirectory } from "./identity/own-directory.ts";
 import { loginLabel } from "./local/logins.ts";
 import { apiOf, type ProjectApi, type ProjectTarget } from "./project-api.ts";
 import { refusal } from "./refusal.ts";
@@ -14,7 +13,7 @@ const deletionMs = 120_000;
 
 /** How to take a project down. */
 export interface DownOptions {
-  /** The project whose files gave the name. Another app of that name is then refused. */
+  /** The project whose files gave the name. Its data is then deleted only if an `up` has come from there. */
   readonly local?: ComposeProject | undefined;
   /** Instead of each service's `stop_grace_period`. */
   readonly graceSeconds?: number | undefined;
@@ -46,8 +45,7 @@ export async function takeDown(
   { local, confirmDeletion, graceSeconds }: DownOptions = {},
 ): Promise<boolean> {
   const api = apiOf(target);
-  if (local !== undefined)
-    checkOrigin(await api.get("ConfigMap", recordName), local, `If you mean that one, add -p ${api.namespace}`);
+  if (local !== undefined && confirmDeletion !== undefined) await checkDirectory(target, local, { deletesData: true });
   const claims = await api.listOwn("PersistentVolumeClaim");
   if (confirmDeletion !== undefined && claims.length > 0) await confirmDeletion(await describeDeletion(api, claims));
   const running = await readRunning(api);

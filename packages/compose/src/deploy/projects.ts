@@ -3,7 +3,7 @@ import type { KubernetesObject } from "@revoada/workload/objects";
 import type { Caller } from "./caller.ts";
 import type { ClusterClient } from "./client.ts";
 import { type ContainerState, statesOf } from "./container-states.ts";
-import { directoryAnnotation } from "./data/origin.ts";
+import { originOf } from "./identity/origin.ts";
 import { readMembers } from "./members.ts";
 import { ProjectApi, unlessForbidden } from "./project-api.ts";
 import { refusal } from "./refusal.ts";
@@ -28,12 +28,12 @@ async function allRecords(client: ClusterClient, { signal }: Caller): Promise<re
 /** Lists the projects of a cluster by name. Rejects with `COMPOSE_REFUSED` for a user with rights in single namespaces. */
 export async function listProjects(client: ClusterClient, caller: Caller): Promise<readonly ProjectSummary[]> {
   const projects: ProjectSummary[] = [];
-  for (const { metadata } of await allRecords(client, caller)) {
-    const { namespace: name = "", annotations } = metadata;
+  for (const record of await allRecords(client, caller)) {
+    const { namespace: name = "" } = record.metadata;
     const states = (await readMembers(new ProjectApi(client, name, caller), [])).flatMap(statesOf);
     const containers: Partial<Record<ContainerState, number>> = {};
     for (const state of states.toSorted()) containers[state] = (containers[state] ?? 0) + 1;
-    projects.push({ name, containers, directory: annotations?.[directoryAnnotation] ?? null });
+    projects.push({ name, containers, directory: originOf(record).directory ?? null });
   }
   return projects.toSorted((one, other) => (one.name < other.name ? -1 : 1));
 }

@@ -1,7 +1,9 @@
 import { isFabricError } from "@revoada/fabric";
 import { recordName } from "../names.ts";
+import { parseRecord } from "../record.ts";
 import type { ComposeProject } from "../types.ts";
 import { note, warn } from "./caller.ts";
+import { checkDirectory } from "./identity/own-directory.ts";
 import type { ComposeProgram } from "./local/compose-program.ts";
 import { configOf } from "./local/config.ts";
 import { translateProject } from "./local/translation.ts";
@@ -49,7 +51,9 @@ async function read(
   const silent = { ...api.caller, report: () => undefined };
   const translation = await translateProject(silent, program, project, {
     cluster: record && { record, claims },
-    untouched,
+    // What an edit means for the data is decided by `up`.
+    untouched: Object.keys(configOf(project).services ?? {}),
+    inactive: [...parseRecord(record).services.keys()],
   });
   return { project, translation, untouched, running, hasNamespace };
 }
@@ -107,6 +111,7 @@ export async function pullProject(
   options: PullOptions = {},
 ): Promise<void> {
   const api = apiOf(target);
+  if (!program.isNamed) await checkDirectory(target, project);
   const found = await read(api, program, project, options);
   await withNamespace(api, found, () => pullAll(api, found, options));
 }

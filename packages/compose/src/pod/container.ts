@@ -6,7 +6,7 @@ import type { Fields } from "../fields.ts";
 import { shippingLimits } from "../limits.ts";
 import { digest } from "../names.ts";
 import type { Service } from "../project.ts";
-import { imageVolumesPathOf, mainClaim, type PlacedMount } from "../storage/place.ts";
+import { mainClaim, type PlacedMount } from "../storage/place.ts";
 import type { Storage } from "../storage/storage.ts";
 import type { PodParts } from "./pod-parts.ts";
 import { resourcesOf, ulimitsOf } from "./resources.ts";
@@ -125,12 +125,12 @@ export function dockerOptionsOf(service: Service, storage: Storage, parts: PodPa
   const { fields } = service;
   const { ofImage } = healthCheckOf(fields);
   const mounts = storage.mounts.filter((mount) => mount.service === service);
-  const subPath = imageVolumesPathOf(service);
+  const subPath = storage.imagePaths.get(service);
   return {
     ...compact({
       user: namedUserOf(fields),
       fill: mounts.flatMap(({ isFilled, target }) => (isFilled ? target : [])).toSorted(),
-      anonymousVolumes: storage.besideData.has(service) ? { name: claimVolume(parts, mainClaim), subPath } : undefined,
+      anonymousVolumes: subPath === undefined ? undefined : { name: claimVolume(parts, mainClaim), subPath },
       ulimits: ulimitsOf(fields),
       devices: mounts.flatMap(({ isDevice, target }) => (isDevice ? target : [])),
     }),

@@ -1,7 +1,7 @@
 /** Lists the volumes in claims, for a caller that can fill new ones from elsewhere. */
 import type { Context } from "../context.ts";
 import type { ClaimedVolume } from "../types.ts";
-import { dockerNameOf } from "./data-places.ts";
+import { dockerNameOf, ofImage } from "./history.ts";
 import { localPathOf } from "./mounts.ts";
 import { followsLocal } from "./place.ts";
 import type { Storage } from "./storage.ts";
@@ -29,9 +29,10 @@ export function claimedVolumesOf(
     kind: "image" as const,
     volume: `${service.name}:image`,
     service,
+    isOfImage: false,
   }));
   const found = new Map<string, ClaimedVolume>();
-  for (const { kind, volume, service } of [...mounts, ...ofImages]) {
+  for (const { kind, volume, service, isOfImage } of [...mounts, ...ofImages]) {
     const place = record.places.get(volume) ?? "";
     const [, claim, subPath = ""] = /^claim ([^/]+)\/?(.*)$/s.exec(place) ?? [];
     if (claim === undefined || followsLocal(place) || found.has(volume)) continue;
@@ -44,7 +45,9 @@ export function claimedVolumesOf(
       subPath,
       service: service.name,
       isNew: !isKnown || !claims.includes(claim),
-      startsEmpty: settings.get(`volumes.${volume}.content`) === "empty",
+      startsEmpty: [volume, ...(isOfImage ? [service.name + ofImage] : [])].some(
+        (name) => settings.get(`volumes.${name}.content`) === "empty",
+      ),
       ...(kind === "named" && { dockerName: dockerNameOf(context, volume) }),
       ...(from !== undefined && { from: localPathOf(context, from) }),
     });

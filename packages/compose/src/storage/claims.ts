@@ -33,6 +33,26 @@ function standbyClass(maxLoss: string): StorageClass {
   };
 }
 
+/** A request can be taken back as far as the volume has not grown to it. */
+function sizeOf(
+  { report }: Context,
+  subject: string,
+  existing: PersistentVolumeClaim | undefined,
+  wanted: string | undefined,
+  isLocal: boolean,
+): string {
+  const requested = existing?.spec?.resources?.requests?.["storage"]?.toString();
+  const present = existing?.status?.capacity?.["storage"]?.toString() ?? requested;
+  if (!isLocal && (wanted ?? present) === undefined) report.warn(subject, `holds ${defaultSize}, as no size is set`);
+  if (wanted === undefined) return (isLocal ? requested : present) ?? defaultSize;
+  if (!isLocal && wanted === requested && (parseQuantity(wanted) ?? 0) > (parseQuantity(present) ?? 0))
+    report.warn(subject, `has ${present}, and has not grown to ${wanted}. You can still give it a smaller size`);
+  if (present === undefined || (parseQuantity(wanted) ?? 0) >= (parseQuantity(present) ?? 0)) return wanted;
+  if (isLocal) report.warn(subject, `stays at ${present}. On one machine, that takes no room and is not enforced`);
+  else report.refuse(subject, `has ${present}, and cannot shrink to ${wanted}`);
+  return present;
+}
+
 function claimObjects(context: Context, name: string, settingsPrefix: string): Claims {
   const { settings, report, options, namespace } = context;
   const subject = `claim ${name}`;
@@ -62,18 +82,14 @@ function claimObjects(context: Context, name: string, settingsPrefix: string): C
     report.warn(subject, `its data is on one machine, and is lost with it. To keep a copy on another, ${setting}`);
   } else if (wantedClass === undefined && existing !== undefined && isStandby(existing))
     report.warn(subject, `keeps its class ${storageClassName}, although no max-loss is set`);
-  const present = existing?.spec?.resources?.requests?.["storage"];
-  const wanted = settings.get(`${settingsPrefix}size`);
-  const wouldShrink = (parseQuantity(wanted) ?? Infinity) < (parseQuantity(present) ?? 0);
-  if (wouldShrink) report.refuse(subject, `has ${present}, and cannot shrink to ${wanted}`);
-  if (!isLocal && (wanted ?? present) === undefined) report.warn(subject, `holds ${defaultSize}, as no size is set`);
+  const storage = sizeOf(context, subject, existing, settings.get(`${settingsPrefix}size`), isLocal);
   const claim: PersistentVolumeClaim = {
     apiVersion: "v1",
     kind: "PersistentVolumeClaim",
     metadata: metadataOf(context, name),
     spec: {
       accessModes: existing?.spec?.accessModes ?? ["ReadWriteOnce"],
-      resources: { requests: { storage: wanted ?? present ?? defaultSize } },
+      resources: { requests: { storage } },
       ...compact({ storageClassName }),
     },
   };
@@ -103,7 +119,7 @@ export function claimsFor(context: Context, mounts: readonly PlacedMount[]): Cla
     if (place?.type === "claim" && place.settingsPrefix !== undefined) prefixes.set(place.claim, place.settingsPrefix);
   for (const key of ["size", "max-loss", "storage-class"])
     if (context.settings.has(key) && !prefixes.has(mainClaim))
-      context.report.warn(key, "has no effect: no volume is in the project's claim");
+      context.report.warn(key, "has no effect while no volume is in the project's claim");
   const all = Array.from(prefixes, ([name, prefix]) => claimObjects(context, name, prefix));
   const objects = all.flatMap((one) => one.objects);
   const claims = objects.filter(({ kind }) => kind === "PersistentVolumeClaim");

@@ -3,22 +3,19 @@ import { posix } from "node:path";
 import type { Context } from "../context.ts";
 import type { Fields } from "../fields.ts";
 import { objectName, projectLabel } from "../names.ts";
+import { pathInMainClaim, pathInOwnClaim } from "./claim-paths.ts";
+import { dockerNameOf } from "./history.ts";
 import { localPathOf, type Mount } from "./mounts.ts";
 import { mainClaim, type Place } from "./place.ts";
 
 const definitionOf = ({ root }: Context, volume: string): Fields => root.child("volumes").child(volume, "*");
-
-export function dockerNameOf(context: Context, volume: string): string {
-  const definition = definitionOf(context, volume);
-  return definition.text("name") ?? (definition.flag("external") ? volume : `${context.name}_${volume}`);
-}
 
 /** Whether the caller has its data from elsewhere. */
 export function isProvided({ options, settings }: Context, volume: string): boolean {
   return options.provided?.includes(volume) === true || settings.has(`volumes.${volume}.from`);
 }
 
-/** The directory in a claim. This is a stored format. Bind mounts keep their paths, so nested ones share files. */
+/** The usual directory in a claim. This is a stored format. Bind mounts keep their paths, so nested ones share files. */
 function subPathOf(context: Context, { kind, volume }: Mount): string {
   if (kind === "named") {
     const usual = `${context.name}_${volume}`;
@@ -87,12 +84,11 @@ export function chosenPlace(context: Context, mount: Mount): Place | undefined {
   }
   if (claim !== undefined) return claim === mainClaim ? mainPlace(context, mount) : usersClaim(context, volume, claim);
   if (own === undefined) return undefined;
-  const subPath = subPathOf(context, mount);
-  return { type: "claim", claim: objectName(`${mainClaim}-${volume}`), subPath, settingsPrefix };
+  return { type: "claim", ...pathInOwnClaim(context, volume, subPathOf(context, mount)), settingsPrefix };
 }
 
 export function mainPlace(context: Context, mount: Mount): Place {
-  return { type: "claim", claim: mainClaim, subPath: subPathOf(context, mount), settingsPrefix: "" };
+  return { type: "claim", ...pathInMainClaim(context, mount.volume, subPathOf(context, mount)), settingsPrefix: "" };
 }
 
 /** The claim of its name. Without one, the project's claim takes the data that Docker or an export has for it. */

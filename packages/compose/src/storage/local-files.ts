@@ -15,9 +15,11 @@ export function filesOf(local: LocalPath): ReadonlyMap<string, LocalFile> {
 }
 
 /** Repositories keep an empty directory by a placeholder, which is no data. */
+export const isPlaceholder = (name: string): boolean => /^\.(gitkeep|gitignore|keep|DS_Store)$/.test(name);
+
 export function hasContent(local: LocalPath): boolean {
   if (local.type !== "directory") return local.type !== "missing";
-  return [...local.files.keys()].some((name) => !/^\.(gitkeep|gitignore|keep|DS_Store)$/.test(name));
+  return [...local.files.keys()].some((name) => !isPlaceholder(name));
 }
 
 export function whyNotShipped(local: LocalPath): string | undefined {

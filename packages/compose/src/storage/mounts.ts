@@ -15,6 +15,8 @@ export interface Mount {
   readonly target: string;
   readonly isReadOnly: boolean;
   readonly isFilled?: boolean;
+  /** A `VOLUME` of the image, which the file does not name. */
+  readonly isOfImage?: boolean;
   readonly isDevice?: boolean;
   readonly mustExist?: boolean;
   readonly subPath?: string | undefined;

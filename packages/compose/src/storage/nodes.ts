@@ -26,9 +26,11 @@ export function servicesBesideData(context: Context, mounts: readonly PlacedMoun
     const isTied = mounts.some((mount) => mount.service === service && (claimOf(mount) ?? machinePathOf(mount)));
     return needsHardware(service) || isTied || startsFirst(service) || context.settings.has(`services.${name}.node`);
   };
+  // The cache that an image happens to declare is no reason to tie the whole app to one machine.
+  const hasData = mounts.some((mount) => claimOf(mount) === mainClaim && !mount.isOfImage);
   const follows = (service: Service): boolean => {
     const members = membersOf(context, podOwnerOf(context, service));
-    return members.some((member) => users.has(member)) || (users.size > 0 && !members.some(hasOwnPlace));
+    return members.some((member) => users.has(member)) || (hasData && !members.some(hasOwnPlace));
   };
   return new Set([...context.services.values()].filter((service) => replicasOf(service) <= 1 && follows(service)));
 }

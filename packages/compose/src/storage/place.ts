@@ -1,5 +1,4 @@
 import { posix } from "node:path";
-import type { Service } from "../project.ts";
 import type { LocalPath } from "../types.ts";
 import type { Mount } from "./mounts.ts";
 
@@ -34,9 +33,6 @@ export function placeText(place: Place, node?: string): string | undefined {
 
 export const claimOf = ({ place }: PlacedMount): string | undefined =>
   place?.type === "claim" ? place.claim : undefined;
-
-/** Where the main claim keeps each `VOLUME` of a service's image that the file does not mount. */
-export const imageVolumesPathOf = ({ objectName }: Service): string => `anonymous/${objectName}`;
 
 /** The writable copy of a shipped file, in the main claim. */
 export interface Copy {

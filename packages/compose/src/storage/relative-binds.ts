@@ -4,6 +4,7 @@ import type { Context } from "../context.ts";
 import type { DataImport, FollowedPath, LocalPath } from "../types.ts";
 import { chosenPlace, isProvided, mainPlace } from "./data-places.ts";
 import { type ClaimPlace, follow, isFrozenCopy } from "./followed.ts";
+import { recordedPlaceOf } from "./history.ts";
 import { hasContent, localAt, whyNotShipped } from "./local-files.ts";
 import { isConfigurationTarget, isWithin, localPathOf, type Mount } from "./mounts.ts";
 import { followedAt, followsLocal, type Place, type PlacedMount, placeText } from "./place.ts";
@@ -53,7 +54,7 @@ export class RelativeBinds {
     const hasOwnClaim = asData.settingsPrefix !== "";
     if (context.options.cluster === undefined || isProvided(context, volume) || (content ?? "ship") !== "ship")
       return false;
-    if (!followsLocal(recorded) && this.#recordedPlace(path) !== undefined) {
+    if (!followsLocal(recorded) && this.#recordedPlace(path, volume) !== undefined) {
       const uses = this.#mounts.filter((one) => one.volume === volume);
       return writers.length === 0 && hasContent(local) && isFrozenCopy(context, uses, asData);
     }
@@ -84,7 +85,7 @@ export class RelativeBinds {
       context.report.refuse(origin, `${path} has no files, and the cluster's read-only copy would be deleted`);
     if (wasFollowed) context.record.places.delete(volume);
     const wasShipped = followsLocal(context.record.places.get(volume));
-    const earlier = wasShipped ? undefined : this.#recordedPlace(path);
+    const earlier = wasShipped ? undefined : this.#recordedPlace(path, volume);
     const wasData = earlier !== undefined;
     // The new mount of a part of earlier data must find it, too.
     if (wasData && content !== "ship") context.record.places.set(volume, earlier);
@@ -110,16 +111,11 @@ export class RelativeBinds {
   }
 
   /** Where earlier runs have put this path, by itself or as part of a parent. */
-  #recordedPlace(path: string): string | undefined {
-    const { record, options } = this.#context;
+  #recordedPlace(path: string, volume: string): string | undefined {
+    const { options } = this.#context;
     if (options.flags?.abandon?.some((one) => one.startsWith(".") && localPathOf(this.#context, one) === path))
       return undefined;
-    const [nearest] = [...record.places]
-      .filter(([volume, text]) => volume.startsWith(".") && !followsLocal(text))
-      .map(([volume, text]) => ({ parent: localPathOf(this.#context, volume), text }))
-      .filter(({ parent }) => isWithin(path, parent))
-      .toSorted((one, other) => other.parent.length - one.parent.length);
-    return nearest && nearest.text + path.slice(nearest.parent.length);
+    return recordedPlaceOf(this.#context, volume);
   }
 
   #placeInParent(path: string): Place | undefined {
@@ -147,7 +143,11 @@ export class RelativeBinds {
     const wanted = isOwn && { volume, source, claim: place.claim, subPath: place.subPath, service: service.name };
     if (this.#context.record.places.get(volume) === placeText(place)) {
       const remedy = `. If the app only reads them, pass ${flag}=ship --abandon ${volume}`;
-      if (hasContent(local)) report.warn(subject, `is data in the cluster, so the local files are not used${remedy}`);
+      if (hasContent(local))
+        report.warn(
+          subject,
+          `is data in the cluster, so the local files are not used. Send changes with: revoada compose cp${remedy}`,
+        );
     } else if (!hasContent(local)) {
       if (local.type === "missing" && posix.extname(source) !== "")
         report.warn(subject, "does not exist, so it becomes an empty directory");

@@ -16,13 +16,17 @@ function importOf(context: Context, { volume, service }: PlacedMount, file: Loca
   const isAbandoned = context.options.flags?.abandon?.map(volumeKey).includes(volume) === true;
   const attributes = `${file.mode & 0o100 ? "x" : "r"}-${sha256}`;
   const isKept = !isAbandoned && earlier?.subPath.endsWith(attributes) === true;
-  const version = (earlier?.version ?? 0) + (isKept ? 0 : 1);
+  const pathOf = (version: number): string => `copies/${objectName(volume)}/${version}-${attributes}`;
+  // A file that once had this name may have taken its copy along.
+  const taken = [...context.record.places.values()].map((place) => copyAt(place)?.subPath);
+  let version = (earlier?.version ?? 0) + 1;
+  while (taken.includes(pathOf(version))) version++;
   const replaces = isKept || isAbandoned ? undefined : earlier;
   return {
     volume,
     source: localPathOf(context, volume),
     claim: mainClaim,
-    subPath: `copies/${objectName(volume)}/${version}-${attributes}`,
+    subPath: isKept ? earlier.subPath : pathOf(version),
     service: service.name,
     isCopy: true,
     ...(replaces && { replaces: { subPath: replaces.subPath, digests: [replaces.sha256, sha256] } }),

@@ -98,7 +98,9 @@ export function claimUpdateErrors(next: KubeObject, previous: KubeObject): Field
   if (!equal(now, before)) errors.push(forbidden("spec", text));
   const capacity = scalarText(at(previous, "status", "capacity", "storage"), "0");
   const isSmaller = compareQuantities(sizeOf(next), sizeOf(previous)) < 0;
-  if (isSmaller && compareQuantities(sizeOf(next), capacity) <= 0)
+  // Kubernetes also refuses the capacity itself, at which a resizer would never clear what it has allocated. Without one, that is safe.
+  const hasResizer = at(previous, "status", "allocatedResources") !== undefined;
+  if (isSmaller && compareQuantities(sizeOf(next), capacity) < (hasResizer ? 1 : 0))
     errors.push(forbidden("spec.resources.requests.storage", "field can not be less than status.capacity"));
   return errors;
 }

@@ -120,6 +120,10 @@ test("a bound claim may grow and is otherwise immutable", () => {
     return { spec: { ...claim.spec, ...spec }, status: { phase: "Bound", capacity: { storage: "2Gi" } } };
   };
   expect(faultsOfChange("PersistentVolumeClaim", bound("2Gi"), bound("3Gi"))).toEqual([]);
+  expect(faultsOfChange("PersistentVolumeClaim", bound("200Ti"), bound("3Gi"))).toEqual([]);
+  expect(faultsOfChange("PersistentVolumeClaim", bound("200Ti"), bound("2Gi"))).toEqual([]);
+  const status = { phase: "Bound", capacity: { storage: "2Gi" }, allocatedResources: { storage: "200Ti" } };
+  expect(faultsOfChange("PersistentVolumeClaim", { ...bound("200Ti"), status }, bound("2Gi"))).toHaveLength(1);
   expect(faultsOfChange("PersistentVolumeClaim", bound("2Gi"), bound("1Gi"))).toEqual([
     "spec.resources.requests.storage: Forbidden: field can not be less than status.capacity",
   ]);

@@ -27,6 +27,11 @@ interface SetupContext {
   readonly directory: string;
 }
 
+/** What {@link DockerSetup.apply} has found worth saying. */
+export function notesOf({ container }: RunSpec): readonly string[] {
+  return (JSON.parse(container?.annotations?.[findingsAnnotation] ?? "{}") as Partial<RunStatus>).notes ?? [];
+}
+
 /** Turns the `RunDockerOptions` of a pod's containers into what CRI can express. */
 export class DockerSetup {
   readonly #context: SetupContext;

@@ -1,6 +1,7 @@
 /** The commands are imported when they run, to keep the others fast. */
 import type { CommandSpec } from "../command.ts";
 import { outputFlag } from "../output.ts";
+import { dataFlags } from "./compose-data.ts";
 import {
   clusterFlags,
   fileFlag,
@@ -33,12 +34,7 @@ export const composeCommands: readonly CommandSpec[] = [
     refusedFlags: otherFlagsOfUp,
     flags: [
       ...settingFlags,
-      {
-        name: "abandon",
-        value: "VOLUME",
-        summary: "let a volume change its place without its data; repeatable",
-        repeatable: true,
-      },
+      ...dataFlags,
       { name: "from", value: "DIR", summary: "take the data of new volumes from this export", completes: "directory" },
       {
         name: "pull",

@@ -9,6 +9,7 @@ import { warningsAbout } from "../evidence.ts";
 import { helperPod, idleContainer, tryHelper, usersOf, volumesOf } from "../helper-pods.ts";
 import type { ProjectApi } from "../project-api.ts";
 import { containersIn, type Workload } from "../workloads.ts";
+import { requestOf, resize } from "./size.ts";
 
 const deletionMs = 30_000;
 
@@ -44,9 +45,10 @@ export async function applyClaims(
   const created: PersistentVolumeClaim[] = [];
   try {
     for (const claim of claims) {
-      const isNew = (await api.get(claim.kind, claim.metadata.name)) === undefined;
-      const stored = await api.apply(claim);
-      if (isNew) created.push(stored);
+      const live = await api.get<PersistentVolumeClaim>(claim.kind, claim.metadata.name);
+      if (live === undefined) created.push(await api.apply(claim));
+      else if (!isLocal(claim) && requestOf(claim) !== requestOf(live)) await resize(api, claim, live);
+      else await api.apply(claim);
     }
     for (const claim of created) {
       const [user] = usersOf(claim.metadata.name, workloads);

@@ -3,6 +3,7 @@ import { createHash } from "node:crypto";
 import { type BigIntStats, createReadStream } from "node:fs";
 import { access, constants, lstat, readdir, readlink, realpath } from "node:fs/promises";
 import { unlessMissing } from "@revoada/fabric/unstable/failures";
+import { markName } from "../local/marks.ts";
 
 /** Up to this, files are compared by content, so a fresh checkout changes nothing. Beyond it, by size and time. */
 const maxHashedBytes = 256 * 2 ** 20;
@@ -38,7 +39,7 @@ async function* walk(root: string, path: string, signal: AbortSignal): AsyncGene
   if (stats.isFile() || stats.isDirectory() || stats.isSymbolicLink()) yield { path, stats };
   if (!stats.isDirectory()) return;
   for (const name of (await readdir(pathOfEntry(root, path), "latin1")).toSorted())
-    yield* walk(root, `${path}/${name}`, signal);
+    if (name !== markName) yield* walk(root, `${path}/${name}`, signal);
 }
 
 async function keyOf(root: string, { path, stats }: Omit<Entry, "key">, readsContent: boolean): Promise<string> {

@@ -1,9 +1,8 @@
 /** Which services `stop`, `start`, `restart` and `down SERVICE` work on. */
 import { FabricError } from "@revoada/fabric";
 import { restartAnnotation } from "@revoada/workload/conventions";
-import { profilesAnnotation, recordName } from "../../names.ts";
+import { profilesAnnotation } from "../../names.ts";
 import type { ComposeProject } from "../../types.ts";
-import { checkOrigin } from "../data/origin.ts";
 import { configOf } from "../local/config.ts";
 import { selectServices } from "../members.ts";
 import type { ProjectApi } from "../project-api.ts";
@@ -14,7 +13,7 @@ import { canEnd } from "./node-support.ts";
 export interface LifeOptions {
   /** By default, those of the enabled profiles. */
   readonly services?: readonly string[] | undefined;
-  /** The project whose files gave the name. It says which services are enabled, and another app of that name is refused. */
+  /** The project whose files gave the name. It says which services are enabled. See `checkDirectory`. */
   readonly local?: ComposeProject | undefined;
   /** The enabled profiles, without `local`. */
   readonly profiles?: readonly string[] | undefined;
@@ -31,9 +30,7 @@ export function hasAny(running: Running, names: readonly string[]): boolean {
 }
 
 /** All workloads of the project. Rejects with `FACE_RESOURCE_NOT_FOUND` for an unknown name. */
-export async function readProject(api: ProjectApi, { services = [], local }: LifeOptions): Promise<readonly Running[]> {
-  if (local !== undefined)
-    checkOrigin(await api.get("ConfigMap", recordName), local, `If you mean that one, add -p ${api.namespace}`);
+export async function readProject(api: ProjectApi, { services = [] }: LifeOptions): Promise<readonly Running[]> {
   if (services.length > 0) await selectServices(api, services);
   return readRunning(api);
 }

@@ -6,6 +6,7 @@ import { runProgram } from "@revoada/fabric/unstable/commands";
 import { parse as parseYaml } from "yaml";
 import type { ComposeProject } from "../../types.ts";
 import { type Caller, warn } from "../caller.ts";
+import { defaultNameOf, nameBeforeRename } from "./marks.ts";
 
 const candidates = [["docker", "compose"], ["docker-compose"]];
 const oldestMinor = 20;
@@ -63,14 +64,18 @@ function messagesIn(stderr: string): readonly string[] {
 /** Runs `compose config` with the user's flags. Its methods reject with `COMPOSE_INVALID`. */
 export class ComposeProgram {
   readonly #caller: Caller;
-  readonly #source: ProjectSource;
   readonly #words: readonly string[];
   readonly #shownWarnings = new Set<string>();
+  #source: ProjectSource;
+  #located: Promise<string> | undefined;
+  /** Whether a flag or the environment gives the project its name. */
+  readonly isNamed: boolean;
 
   private constructor(caller: Caller, source: ProjectSource, words: readonly string[]) {
     this.#caller = caller;
     this.#source = source;
     this.#words = words;
+    this.isNamed = Boolean(source.name ?? caller.environment["COMPOSE_PROJECT_NAME"]);
   }
 
   /** Rejects with `COMPOSE_PROGRAM_MISSING`. */
@@ -80,15 +85,17 @@ export class ComposeProgram {
 
   /** The project without its outline and warnings. */
   async summary(): Promise<ComposeProject> {
-    return { config: JSON.parse(await this.#run(["config", "--format", "json"])), directory: await this.#directory() };
+    const directory = await this.#locate();
+    return { config: JSON.parse(await this.#run(["config", "--format", "json"])), directory };
   }
 
   /** With `services`, the project has these, whatever their profiles. */
   async project(services: readonly string[] = []): Promise<ComposeProject> {
+    const directory = await this.#locate();
     const json = await this.#run(["config", "--format", "json", "--", ...services], true);
     const flags = ["--no-path-resolution", ...(await this.#ifKnown("--no-env-resolution"))];
     const yaml = await this.#run(["config", ...flags, "--", ...services]);
-    return { config: JSON.parse(json), outline: parseYaml(yaml), directory: await this.#directory() };
+    return { config: JSON.parse(json), outline: parseYaml(yaml), directory };
   }
 
   /** The services of all profiles. */
@@ -113,6 +120,22 @@ export class ComposeProgram {
     return Object.fromEntries(
       found.map(([name, text]) => [name, text ? text.slice(1).replaceAll("$$", "$") : undefined]),
     );
+  }
+
+  #locate(): Promise<string> {
+    this.#located ??= this.#directory().then(async (directory) => {
+      await this.#keepName(directory);
+      return directory;
+    });
+    return this.#located;
+  }
+
+  /** A project that is named after its directory keeps its name, and so its data, when that is renamed. */
+  async #keepName(directory: string): Promise<void> {
+    const earlier = this.isNamed ? undefined : await nameBeforeRename(directory);
+    if (earlier === undefined) return;
+    const { name } = JSON.parse(await this.#run(["config", "--format", "json"])) as { readonly name: string };
+    if (name === defaultNameOf(directory)) this.#source = { ...this.#source, name: earlier };
   }
 
   async #directory(): Promise<string> {

@@ -7,6 +7,7 @@ import { unlessMissing } from "@revoada/fabric/unstable/failures";
 import { messageOf } from "@revoada/fabric/util";
 import { shippingLimits } from "../../limits.ts";
 import type { LocalFile, LocalPath } from "../../types.ts";
+import { markName } from "./marks.ts";
 
 const maxDirectories = 10_000;
 
@@ -23,6 +24,7 @@ async function readDirectory(root: string): Promise<ReadonlyMap<string, LocalFil
   let bytes = 0;
   for (const directory of directories) {
     for (const name of (await readdir(directory)).toSorted()) {
+      if (name === markName) continue;
       const path = join(directory, name);
       const stats = await stat(path);
       if (stats.isDirectory()) {

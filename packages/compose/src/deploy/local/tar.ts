@@ -7,6 +7,7 @@ import { runProgram } from "@revoada/fabric/unstable/commands";
 import { messageOf } from "@revoada/fabric/util";
 import type { Caller } from "../caller.ts";
 import type { Failure } from "../pod-script.ts";
+import { markName } from "./marks.ts";
 import { refusal } from "../refusal.ts";
 
 /** Rejects with `COMPOSE_REFUSED` if it is not installed. */
@@ -28,7 +29,7 @@ export async function* archiveOf(
   const top = `./${basename(path)}`;
   const selection = only === undefined ? [top] : ["--no-recursion", "--null", "-T", "-"];
   // Without names in the archive, the image's own users cannot change the owners.
-  const words = ["-c", "-f", "-", "--numeric-owner", "-C", dirname(path), ...selection];
+  const words = ["-c", "-f", "-", "--numeric-owner", `--exclude=${markName}`, "-C", dirname(path), ...selection];
   // TAR_OPTIONS could exclude files, and macOS would add its own.
   const env = { PATH: environment["PATH"], COPYFILE_DISABLE: "1" };
   const tar = spawn("tar", words, { env, signal, stdio: "pipe" });

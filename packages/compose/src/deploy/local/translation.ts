@@ -12,7 +12,7 @@ export async function translateProject(
   {
     flags = {},
     ...facts
-  }: Pick<TranslateOptions, "cluster" | "untouched" | "provided"> & { readonly flags?: Flags | undefined },
+  }: Omit<TranslateOptions, "files" | "variables" | "flags"> & { readonly flags?: Flags | undefined },
 ): Promise<Translation> {
   const needs = needsOf(project);
   const files = new Map<string, LocalPath>();

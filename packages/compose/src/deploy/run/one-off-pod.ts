@@ -24,6 +24,8 @@ export interface ServiceSource {
   readonly config: ServiceConfig;
   /** Its Secrets and its NetworkPolicy are among these. */
   readonly objects: readonly KubernetesObject[];
+  /** Where it has anonymous volumes in a claim, also those of its image. */
+  readonly anonymousTargets?: readonly string[];
 }
 
 /** The pod of a run, and what it needs. */
@@ -56,10 +58,11 @@ function securityOf({ securityContext = {} }: Container, options: RunOptions): C
 }
 
 /** Under Docker each container has anonymous volumes of its own. A second database on the service's would destroy it. */
-function anonymousTargets({ config }: ServiceSource): readonly string[] {
-  return (config.volumes ?? []).flatMap(({ type, source, target }) =>
+function anonymousTargets({ config, anonymousTargets: placed = [] }: ServiceSource): readonly string[] {
+  const ofFile = (config.volumes ?? []).flatMap(({ type, source, target }) =>
     type === "volume" && !source ? target.replace(/(.)\/+$/, "$1") : [],
   );
+  return [...new Set([...ofFile, ...placed])];
 }
 
 function containerOf(source: ServiceSource, name: string, options: RunOptions): Container {

@@ -2,6 +2,7 @@
 import { FabricError, InvariantError, isFabricError } from "@revoada/fabric";
 import type { ComposeProject } from "../../types.ts";
 import { warn } from "../caller.ts";
+import type { ImageVolumes } from "../data/image-volumes.ts";
 import type { ComposeProgram } from "../local/compose-program.ts";
 import { configOf } from "../local/config.ts";
 import { keyOf, type ProjectApi } from "../project-api.ts";
@@ -34,7 +35,16 @@ function sourceOf({ project, translation }: Survey, service: string): ServiceSou
   const container = workload && containersIn(workload).find((one) => one.name === name);
   const config = configOf(project).services?.[service];
   if (!workload || !container || !config) throw new InvariantError(`the translation lacks the service ${service}`);
-  return { workload, container, config, objects };
+  const anonymous = translation.volumes
+    .map(({ volume }) => volume)
+    .filter((volume) => volume.startsWith(`${service}/`));
+  return {
+    workload,
+    container,
+    config,
+    objects,
+    anonymousTargets: anonymous.map((volume) => volume.slice(service.length)),
+  };
 }
 
 /** The service keeps its names, hosts and ports. Its workload is listed only for the images and claims that it needs. */
@@ -84,8 +94,9 @@ export async function surroundingsOf(
   project: ComposeProject,
   service: string,
   options: DeployOptions,
+  known: ImageVolumes = new Map(),
 ): Promise<Surroundings> {
-  const whole = await survey(api, program, project, { ...options, services: [service] });
+  const whole = await survey(api, program, project, { ...options, services: [service] }, known);
   const source = sourceOf(whole, service);
   const found = await sparing(api, whole, source.workload);
   // Commands may run side by side. Only an import must not.
@@ -93,10 +104,14 @@ export async function surroundingsOf(
   return {
     source,
     async setUp() {
-      const steps = await prepare(api, found, undefined, { ...options, sparesHelpers });
+      const { steps, imageVolumes } = await prepare(api, found, undefined, { ...options, sparesHelpers });
+      if (steps === undefined)
+        return (
+          await surroundingsOf(api, program, project, service, options, new Map([...known, ...imageVolumes]))
+        ).setUp();
       const own = steps.find(({ workload }) => keyOf(workload) === keyOf(source.workload));
       if (own === undefined) throw new InvariantError(`the plan lacks the service ${service}`);
-      await install(api, { ...found, translation: await asPublished(api, found.translation) }, steps);
+      await install(api, { ...found, translation: await asPublished(api, found.translation) }, steps, imageVolumes);
       await startDependencies(api, found, steps, own);
       return withImageOf(own, source);
     },

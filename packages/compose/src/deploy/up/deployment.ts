@@ -1,8 +1,9 @@
 import { readDuration } from "@revoada/fabric/util";
 import { serviceLabelValue } from "../../names.ts";
 import type { ComposeProject } from "../../types.ts";
-import { warn } from "../caller.ts";
+import { warn, warningOnce } from "../caller.ts";
 import { unconverted } from "../data/claims.ts";
+import { checkFleetingData, type ImageVolumes } from "../data/image-volumes.ts";
 import { droppedCopies, restartOutdated, tidyFollowed } from "../followed/update.ts";
 import { startStep, withoutStarts } from "../life/steps.ts";
 import type { ComposeProgram } from "../local/compose-program.ts";
@@ -13,12 +14,13 @@ import { checkHosts } from "../reach/host-owners.ts";
 import { awaitOutcome, type DeployOutcome } from "../reach/outcome.ts";
 import { isRecordObject, prune } from "../removal.ts";
 import { type Change, changesOf } from "./changes.ts";
+import { dataChangesOf } from "./data-changes.ts";
 import { install } from "./install.ts";
 import { networkChangesOf } from "./network-changes.ts";
 import type { DeployOptions } from "./options.ts";
 import { plan, type Step, withFollowers } from "./plan.ts";
 import { gapsOfHosts } from "./preflight.ts";
-import { prepare } from "./prepare.ts";
+import { prepare, replacedBy } from "./prepare.ts";
 import { defaultTimeoutMs, rollOut } from "./rollout.ts";
 import { survey } from "./survey.ts";
 import { belongsTo } from "./untouched.ts";
@@ -27,7 +29,7 @@ const minUnhealthyMs = 30_000;
 
 /** A checked project, and what it takes to run it. It goes stale when the cluster's project changes. */
 export interface DeploymentPlan {
-  /** Pulls can add restarts, for tags that have moved. */
+  /** Pulls can add restarts, for tags that have moved, and volumes that only the images declare. */
   readonly changes: readonly Change[];
   /**
    * Pulls the images, imports the data, starts the services in their order, and waits until the app answers. Rejects with a code
@@ -48,22 +50,23 @@ export function unhealthyAfter(project: ComposeProject): ReadonlyMap<string, num
   return limits;
 }
 
-/** Compares `project`, which `program` has read, with the cluster. Changes nothing. Rejects with `COMPOSE_REFUSED`. */
-export async function planDeployment(
+async function planWith(
   target: ProjectTarget,
   program: ComposeProgram,
   project: ComposeProject,
-  options: DeployOptions = {},
+  options: DeployOptions,
+  known: ImageVolumes,
 ): Promise<DeploymentPlan> {
   const api = apiOf(target);
   const { timeoutMs = defaultTimeoutMs, skipsHostCheck: skipsVisit = false, noStart = false } = options;
-  const found = await survey(api, program, project, options);
+  const found = await survey(api, program, project, options, known);
   const { translation, running, nodes } = found;
   const moves = await checkHosts(api, translation);
   const gaps = await gapsOfHosts(api, translation);
   for (const gap of Object.values(gaps)) warn(api.caller, gap);
   // The API checks an object only in a namespace that exists.
   const planned = found.hasNamespace ? await plan(api, translation, running, found.forced) : undefined;
+  if (planned !== undefined) await checkFleetingData(api, replacedBy(found, withFollowers(planned)), options.flags);
   const resumed = running.filter(({ workload }) => belongsTo(found.resumed, workload)).map((live) => startStep(live));
   const completed = (steps: readonly Step[]): readonly Step[] =>
     noStart ? withoutStarts(steps) : [...resumed, ...steps];
@@ -71,11 +74,19 @@ export async function planDeployment(
     changes: [
       ...(await networkChangesOf(api, translation)),
       ...moves.map(({ host, from }) => ({ subject: `host ${host}`, action: `move from the project ${from}` })),
+      ...dataChangesOf(found),
       ...changesOf(found, planned && completed(withFollowers(planned))),
     ],
     async deploy() {
-      const steps = await prepare(api, found, planned, options);
-      const update = await install(api, { ...found, translation: await asPublished(api, translation) }, steps);
+      const { steps, imageVolumes } = await prepare(api, found, planned, options);
+      if (steps === undefined)
+        return (await planWith(target, program, project, options, new Map([...known, ...imageVolumes]))).deploy();
+      const update = await install(
+        api,
+        { ...found, translation: await asPublished(api, translation) },
+        steps,
+        imageVolumes,
+      );
       await restartOutdated(
         api,
         update,
@@ -100,4 +111,14 @@ export async function planDeployment(
       return { ...outcome, failure: unconverted(translation) };
     },
   };
+}
+
+/** Compares `project`, which `program` has read, with the cluster. Changes nothing. Rejects with `COMPOSE_REFUSED`. */
+export function planDeployment(
+  target: ProjectTarget,
+  program: ComposeProgram,
+  project: ComposeProject,
+  options: DeployOptions = {},
+): Promise<DeploymentPlan> {
+  return planWith({ ...target, caller: warningOnce(target.caller) }, program, project, options, new Map());
 }

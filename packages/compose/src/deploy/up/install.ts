@@ -1,9 +1,11 @@
 import { controllerOf, type Pod } from "@revoada/workload/objects";
+import { handingOver } from "../data/hand-over.ts";
+import { type ImageVolumes, withImageVolumes } from "../data/image-volumes.ts";
 import { importData } from "../data/import-data.ts";
-import { withOrigin } from "../data/origin.ts";
 import { withTransferNotes } from "../data/transfer-notes.ts";
 import { markedAsImport } from "../data/unfinished-import.ts";
 import { type FollowedUpdate, updateFollowed } from "../followed/update.ts";
+import { writeRecord } from "../identity/leave-marks.ts";
 import type { ProjectApi } from "../project-api.ts";
 import { checkHosts, moveHosts } from "../reach/host-owners.ts";
 import { awaitStopped, isRecordObject, stopServices } from "../removal.ts";
@@ -11,9 +13,15 @@ import { stateOfService } from "../service-state.ts";
 import { isJob, type Running, serviceOf } from "../workloads.ts";
 import { type Step, supportingObjects } from "./plan.ts";
 import { obsoleteOf, type Survey } from "./survey.ts";
+import { belongsTo } from "./untouched.ts";
 
 /** Everything that the new containers need. The record follows the imports, because it says that they are done. */
-export async function install(api: ProjectApi, found: Survey, steps: readonly Step[]): Promise<FollowedUpdate> {
+export async function install(
+  api: ProjectApi,
+  found: Survey,
+  steps: readonly Step[],
+  imageVolumes: ImageVolumes,
+): Promise<FollowedUpdate> {
   const { project, translation, imports } = found;
   // Another project may have taken a host while the images were pulled.
   const moves = await checkHosts(api, translation);
@@ -23,17 +31,19 @@ export async function install(api: ProjectApi, found: Survey, steps: readonly St
   const update = await markedAsImport(api, project, imports, async () => {
     await importData(api, imports, workloads);
     const result = await updateFollowed(api, found.followed, workloads);
-    for (const record of objects.filter(isRecordObject))
-      await api
-        .uninterrupted()
-        .apply(withTransferNotes(withOrigin(record, project), found.record, workloads, hasImported));
+    const imported = imports.map(({ volume }) => volume);
+    for (const record of objects.filter(isRecordObject)) {
+      const noted = withTransferNotes(withImageVolumes(record, imageVolumes), found.record, workloads, hasImported);
+      await writeRecord(api.uninterrupted(), { project: found.given, stored: found.record }, noted, imported);
+    }
     return result;
   });
   // A renamed service must not run twice on its data. A completed Job stays for now, because old pods need it to restart.
   const isCompleted = (one: Running): boolean => isJob(one.workload) && stateOfService(one).phase === "ready";
+  const touched = found.running.filter(({ workload }) => !belongsTo(found.untouched, workload));
   await stopServices(
     api,
-    obsoleteOf(found).filter((one) => !isCompleted(one)),
+    [...obsoleteOf(found), ...handingOver(touched, workloads)].filter((one) => !isCompleted(one)),
   );
   await awaitStopped(api, await ownerlessPods(api));
   for (const object of objects)

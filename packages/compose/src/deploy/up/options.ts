@@ -23,6 +23,8 @@ export interface DeployOptions {
   readonly builds?: boolean | undefined;
   /** Goes on even if none of the running services is in the file. */
   readonly removesOrphans?: boolean | undefined;
+  /** Updates the cluster's project of this name although it came from other files. */
+  readonly adopts?: boolean | undefined;
   /** How long the services may take to start, and then to answer. Default: 10 minutes. */
   readonly timeoutMs?: number | undefined;
   /** Does not visit the hosts, for a machine that reaches only the API. */

@@ -37,6 +37,8 @@ export interface Step {
   readonly live: Running | undefined;
   /** Whether it gets new containers. */
   readonly isChanged: boolean;
+  /** By container: the `VOLUME`s of its image, once a pull has shown them. */
+  readonly imageVolumes?: Readonly<Record<string, readonly string[]>>;
   /** The dependencies whose new pods it might not find. */
   readonly unstableDependencies?: readonly string[];
   /** True if it gets them only because it is stopped or has ended. */

@@ -4,11 +4,11 @@ import { ignore } from "@revoada/fabric/unstable/failures";
 import { enableCommand, enabledRef } from "@revoada/https";
 import { dockerOptionsHandler } from "@revoada/workload/conventions";
 import { type KubernetesObject, type Node, parseQuantity, type PersistentVolumeClaim } from "@revoada/workload/objects";
-import { recordName } from "../../names.ts";
+import { recordName, repositoryOf } from "../../names.ts";
 import type { Translation } from "../../types.ts";
 import { warn } from "../caller.ts";
 import { claimsIn, isLocal } from "../data/claims.ts";
-import { repositoryOf } from "../data/origin.ts";
+import { checkLocalSize } from "../data/size.ts";
 import { isHelper } from "../helper-pods.ts";
 import type { LocalData } from "../local/local-data.ts";
 import { keyOf, ProjectApi, unlessForbidden } from "../project-api.ts";
@@ -120,6 +120,15 @@ export function checkRoom(translation: Translation, imports: readonly Pick<Local
     if (bytes > (parseQuantity(size) ?? Infinity))
       throw refusal(`${formatBytes(bytes)} of data do not fit the claim ${metadata.name} of ${size}. Raise --size`);
   }
+}
+
+export function checkLocalSizes(
+  translation: Translation,
+  live: readonly KubernetesObject[],
+  nodes: readonly Node[],
+): void {
+  for (const claim of claimsIn(translation).filter(isLocal))
+    if (!live.some(({ metadata }) => metadata.name === claim.metadata.name)) checkLocalSize(claim, nodes);
 }
 
 async function isHttpsOn({ client, caller }: ProjectApi): Promise<boolean> {

@@ -1,17 +1,46 @@
 import { isFabricError } from "@revoada/fabric";
 import { ignore } from "@revoada/fabric/unstable/failures";
 import type { KubernetesObject } from "@revoada/workload/objects";
+import type { Translation } from "../../types.ts";
 import { applyClaims, claimsIn } from "../data/claims.ts";
+import { changesTranslation, checkFleetingData, type ImageVolumes, succeededBy } from "../data/image-volumes.ts";
 import { removeOldHelpers } from "../helper-pods.ts";
 import type { ProjectApi } from "../project-api.ts";
 import { publish } from "../reach/client-address.ts";
+import { isRecordObject } from "../removal.ts";
+import type { Running } from "../workloads.ts";
 import type { DeployOptions } from "./options.ts";
 import { plan, type Step, withFollowers } from "./plan.ts";
 import { pullImages } from "./pull.ts";
 import { recordPulled } from "./pulled.ts";
-import type { Survey } from "./survey.ts";
+import { obsoleteOf, type Survey } from "./survey.ts";
+import { belongsTo } from "./untouched.ts";
 
 const accountMs = 10_000;
+
+interface Prepared {
+  readonly imageVolumes: ImageVolumes;
+  /** Absent if the pulls have shown volumes that call for a new plan. */
+  readonly steps?: readonly Step[];
+}
+
+function imageVolumesOf({ services }: Translation, steps: readonly Step[]): ImageVolumes {
+  const found = new Map<string, readonly string[]>();
+  for (const { name, objectName, container } of services) {
+    const paths = steps.find(({ workload }) => workload.metadata.name === objectName)?.imageVolumes?.[container];
+    if (paths !== undefined) found.set(name, paths);
+  }
+  return found;
+}
+
+/** The services whose pods will be replaced, also under another name. */
+export function replacedBy(found: Survey, steps: readonly Step[]): readonly Running[] {
+  const created = steps.filter(({ live }) => live === undefined).map(({ workload }) => workload);
+  return [
+    ...steps.flatMap(({ live, isChanged }) => (isChanged && live ? live : [])),
+    ...succeededBy(obsoleteOf(found), created),
+  ].filter(({ workload }) => !belongsTo(found.untouched, workload));
+}
 
 /** Creates the namespace for `work`, unless it exists. A new one is removed again if that fails. */
 export async function withNamespace<T>(
@@ -43,18 +72,22 @@ export function prepare(
   api: ProjectApi,
   found: Survey,
   planned: readonly Step[] | undefined,
-  { pull, sparesHelpers = false }: DeployOptions & { readonly sparesHelpers?: boolean },
-): Promise<readonly Step[]> {
+  { pull, flags, sparesHelpers = false }: DeployOptions & { readonly sparesHelpers?: boolean },
+): Promise<Prepared> {
   const { translation, running, nodes, classes } = found;
   return withNamespace(api, found, async () => {
     const steps = planned ?? (await plan(api, translation, running, found.forced));
     if (!sparesHelpers) await removeOldHelpers(api);
     const pulled = await pullImages(api, steps, running, pull === "always");
+    const imageVolumes = imageVolumesOf(translation, pulled);
+    if (changesTranslation(imageVolumes, found.record, translation.objects.find(isRecordObject)))
+      return { imageVolumes };
+    await checkFleetingData(api, replacedBy(found, withFollowers(pulled)), flags);
     const workloads = pulled.map(({ workload }) => workload);
     if (pull === "always") await recordPulled(api, workloads);
     await publish(api.uninterrupted(), translation, nodes);
     for (const storageClass of classes) await api.apply(storageClass);
     await applyClaims(api, claimsIn(translation), workloads);
-    return withFollowers(pulled);
+    return { imageVolumes, steps: withFollowers(pulled) };
   });
 }

@@ -3,9 +3,11 @@
  * template, and the other services would have been updated.
  */
 import { FabricError } from "@revoada/fabric";
+import { dockerOptionsAnnotation } from "@revoada/workload/conventions";
 import { type Container, isPodReady, type Pod } from "@revoada/workload/objects";
 import { stateOfPod } from "@revoada/workload/unstable/programs";
 import { note } from "../caller.ts";
+import { fleetingVolumesOf } from "../data/image-volumes.ts";
 import { helperMetadata, helperPod, idleContainer, removeHelper, tryHelper } from "../helper-pods.ts";
 import { localLogin, loginName, registryOf } from "../local/logins.ts";
 import type { ProjectApi } from "../project-api.ts";
@@ -43,7 +45,9 @@ function likelyNode(workload: Workload, running: readonly Running[]): string | u
 
 function probe(api: ProjectApi, { workload, node, ...image }: Pull): Promise<Pod> {
   const pod = helperPod("pull", workload, { ...idleContainer, ...image }, node ? { nodeName: node } : {});
-  return tryHelper(api, pod);
+  // With these, the node reports the image's volumes.
+  const annotations = { [dockerOptionsAnnotation]: JSON.stringify({ [containerOf(pod)]: {} }) };
+  return tryHelper(api, { ...pod, metadata: { ...pod.metadata, annotations } });
 }
 
 /** The user's login leaves this machine only if a pull fails without it, and stays in the cluster only if it helps. */
@@ -97,12 +101,20 @@ async function pullFor(
   const { pod, workload } = await probeWithLogins(api, { workload: step.workload, node, ...wanted });
   const { phase, text } = stateOfPod(pod);
   if (phase === "blocked") throw pullFailure(service, tag, text);
-  if (!isAlways) return { ...step, workload };
+  const paths = fleetingVolumesOf(pod);
+  const imageVolumes = { ...step.imageVolumes, ...(paths && { [name]: paths }) };
+  if (!isAlways) return { ...step, workload, imageVolumes };
   const digest = digestOf(pod, containerOf(pod));
   if (!isChanged && digest !== undefined && pods.every((one) => digestOf(one, name) === digest)) return step;
   // The new pod may start on a node that has older bytes under the tag.
   const exact = digest?.startsWith("@") ? tag + digest : tag;
-  return { ...step, workload: recreated(pinned(workload, container, exact)), isChanged: true, isStart: false };
+  return {
+    ...step,
+    imageVolumes,
+    workload: recreated(pinned(workload, container, exact)),
+    isChanged: true,
+    isStart: false,
+  };
 }
 
 /** The steps with the logins and digests that the pulls have found. Rejects with `COMPOSE_PULL_FAILED`. */

@@ -3,10 +3,12 @@ import { networkInterfaces } from "node:os";
 import type { KubernetesObject, Node } from "@revoada/workload/objects";
 import { recordName } from "../../names.ts";
 import type { ComposeProject, Translation } from "../../types.ts";
-import { checkOrigin } from "../data/origin.ts";
+import { deployedServices } from "../data/hand-over.ts";
+import type { ImageVolumes } from "../data/image-volumes.ts";
 import { openSource, planImports } from "../data/planned-imports.ts";
 import { checkUnfinishedImport } from "../data/unfinished-import.ts";
 import { type Followed, inspectFollowed, withVersions } from "../followed/versions.ts";
+import { localDirectoriesOf } from "../identity/local-directories.ts";
 import { checkRestartPolicies } from "../life/node-support.ts";
 import type { ComposeProgram } from "../local/compose-program.ts";
 import type { LocalData } from "../local/local-data.ts";
@@ -14,8 +16,17 @@ import { translateProject } from "../local/translation.ts";
 import { keyOf, type ProjectApi, unlessForbidden } from "../project-api.ts";
 import { checkLoopbackPorts } from "../reach/loopback-ports.ts";
 import { readRunning, type Running } from "../workloads.ts";
+import { checkLocalData, checkOwnDirectory, inactiveServices } from "./data-identity.ts";
 import type { DeployOptions } from "./options.ts";
-import { checkNamespace, checkNodes, checkRoom, checkSameApp, containerNodes, missingClasses } from "./preflight.ts";
+import {
+  checkLocalSizes,
+  checkNamespace,
+  checkNodes,
+  checkRoom,
+  checkSameApp,
+  containerNodes,
+  missingClasses,
+} from "./preflight.ts";
 import { select, type Selection } from "./selection.ts";
 import { belongsTo, checkOrphans, withoutUntouched } from "./untouched.ts";
 
@@ -23,6 +34,9 @@ import { belongsTo, checkOrphans, withoutUntouched } from "./untouched.ts";
 export interface Survey extends Selection {
   /** Without the objects of `untouched`. */
   readonly translation: Translation;
+  /** With only the services of the enabled profiles. */
+  readonly given: ComposeProject;
+  readonly claims: readonly KubernetesObject[];
   readonly hasNamespace: boolean;
   readonly running: readonly Running[];
   readonly nodes: readonly Node[];
@@ -53,6 +67,7 @@ export async function survey(
   program: ComposeProgram,
   given: ComposeProject,
   options: DeployOptions,
+  imageVolumes?: ImageVolumes,
 ): Promise<Survey> {
   const { flags, removesOrphans } = options;
   const hasNamespace = await checkNamespace(api);
@@ -62,21 +77,30 @@ export async function survey(
     api.list("PersistentVolumeClaim"),
     api.list<Node>("Node").catch(unlessForbidden),
   ]);
-  if (!removesOrphans)
-    checkOrigin(record, given, "Choose a name with -p. To replace that app and use its data, add --remove-orphans");
+  await checkOwnDirectory(record, given, program, options);
   const selection = await select(program, given, running, options);
   const { project, untouched } = selection;
-  const facts = { record, claims, defaultNode: nodes && defaultNode(nodes) };
+  const inactive = await inactiveServices(program, project, record);
+  const directories = await localDirectoriesOf(record, project);
+  const facts = {
+    record,
+    claims,
+    directories,
+    services: deployedServices(running),
+    defaultNode: nodes && defaultNode(nodes),
+  };
   const source = await openSource(api.caller, project, { record, claims, running }, options.from);
-  const { provided } = source;
-  const whole = await translateProject(api.caller, program, project, { flags, cluster: facts, untouched, provided });
+  const inputs = { flags, cluster: facts, untouched, inactive, imageVolumes, provided: source.provided };
+  const whole = await translateProject(api.caller, program, project, inputs);
   const selected = await withoutUntouched(api, whole, untouched, running);
   const followed = await inspectFollowed(api.caller, selected, running);
   const translation = withVersions(selected, followed);
   if (nodes !== undefined) checkNodes(api, translation, nodes);
   if (nodes !== undefined) checkRestartPolicies(translation, nodes);
   checkOrphans(translation, untouched, running);
-  if (!removesOrphans) checkSameApp(translation, running);
+  if (!removesOrphans && !options.adopts && !flags?.rename) checkSameApp(translation, running);
+  await checkLocalData(api, project, translation, facts, options);
+  checkLocalSizes(translation, claims, nodes ?? []);
   await checkLoopbackPorts(api, translation, running);
   const classes = await missingClasses(api, translation, claims);
   const imports = await planImports(api.caller, source, translation);
@@ -84,6 +108,8 @@ export async function survey(
   checkRoom(translation, [...imports, ...followed]);
   return {
     ...selection,
+    given,
+    claims,
     translation,
     hasNamespace,
     running,

@@ -1,0 +1,85 @@
+/** Learns the `VOLUME`s of images from pods, and keeps an update from deleting what a pod holds in one. */
+import { ignore } from "@revoada/fabric/unstable/failures";
+import type { KubernetesObject, Pod } from "@revoada/workload/objects";
+import { repositoryOf } from "../../names.ts";
+import { parseRecord, recordData } from "../../record.ts";
+import type { Flags } from "../../types.ts";
+import { runScript } from "../pod-script.ts";
+import type { ProjectApi } from "../project-api.ts";
+import { refusal } from "../refusal.ts";
+import { containersIn, isJob, type Running, serviceOf, type Workload } from "../workloads.ts";
+
+/** By service. */
+export type ImageVolumes = ReadonlyMap<string, readonly string[]>;
+
+/** The volumes of its images that the pod has no mount for, as its node reports them. Undefined if it has not looked. */
+export function fleetingVolumesOf({ status }: Pod): readonly string[] | undefined {
+  const ends = status?.containerStatuses?.flatMap(({ state }) => state?.terminated ?? []) ?? [];
+  const text = [status?.message, ...ends.map(({ message }) => message)].join("; ");
+  const paths = Array.from(
+    text.matchAll(/the image keeps data in (.+?), which is lost with this pod/g),
+    ([, path = ""]) => path,
+  );
+  const isUnknown = paths.length === 0 && ends.some(({ reason }) => reason === "StartError");
+  return isUnknown ? undefined : [...new Set(paths)].toSorted();
+}
+
+/** Whether a translation that knew of `found` could have other objects, or be refused. */
+export function changesTranslation(
+  found: ImageVolumes,
+  stored: KubernetesObject | undefined,
+  record: KubernetesObject | undefined,
+): boolean {
+  const { imageVolumes: assumed, mounts } = parseRecord(record);
+  return [...found].some(([service, paths]) => {
+    if (paths.join("\n") === (assumed.get(service) ?? "")) return false;
+    return stored !== undefined || paths.some((path) => !mounts.has(`${service}:${path}`));
+  });
+}
+
+export function withImageVolumes(record: KubernetesObject, found: ImageVolumes): KubernetesObject {
+  const parsed = parseRecord(record);
+  for (const [service, paths] of found) parsed.imageVolumes.set(service, paths.join("\n"));
+  return { ...record, data: recordData(parsed) } as KubernetesObject;
+}
+
+async function hasFiles(api: ProjectApi, pod: Pod, path: string): Promise<boolean> {
+  const listing = runScript(api, {
+    pod,
+    script: 'ls -A "$1" | head -n 1; test -r "$1"',
+    words: [path],
+    failure: refusal,
+  });
+  const output = await listing.catch(ignore("a pod that cannot be asked may have files"));
+  api.caller.signal.throwIfAborted();
+  return output !== "";
+}
+
+/** The services that have left the file, and whose image one of `created` runs. They may have been renamed. */
+export function succeededBy(obsolete: readonly Running[], created: readonly Workload[]): readonly Running[] {
+  const imagesOf = (workload: Workload): readonly string[] =>
+    containersIn(workload).map(({ image }) => repositoryOf(image));
+  return obsolete.filter(({ workload }) =>
+    imagesOf(workload).some((image) => created.flatMap(imagesOf).includes(image)),
+  );
+}
+
+/** Rejects with `COMPOSE_REFUSED` if a pod of these services has files that Docker would hand to the next container. */
+export async function checkFleetingData(
+  api: ProjectApi,
+  replaced: readonly Running[],
+  flags: Flags = {},
+): Promise<void> {
+  if (flags.renewAnonymous) return;
+  for (const { workload, pods } of replaced.filter((one) => !isJob(one.workload)))
+    for (const pod of pods)
+      for (const path of fleetingVolumesOf(pod) ?? []) {
+        const service = serviceOf(workload);
+        if (flags.abandon?.includes(service + path) || !(await hasFiles(api, pod, path))) continue;
+        const save = `To keep them, run: revoada compose cp ${service}:${path} ./${service}-data, and mount that directory there`;
+        const go = `Then, or to do without them, pass --abandon ${service + path}`;
+        throw refusal(
+          `${service} has files in ${path}, a VOLUME of its image, which would be lost with its pod. ${save}. ${go}`,
+        );
+      }
+}
