@@ -27,6 +27,7 @@ export const leftToFullRun: readonly string[] = [
   ...inPackage("face-etcd", "comparison"),
   ...inPackage("face-systemd", "analyze", "shim"),
   ...daemons("kubernetes-comparison", "supervisorctl"),
+  ...torture("docker-round-trip"),
   ...torture("docker-comparison", "etcd-clients", "patroni"),
   // Further cases of the formation and its faces.
   ...inPackage("cluster", "incidents", "key-spaces", "local-nodes", "returning"),
@@ -53,6 +54,7 @@ export const leftToFullRun: readonly string[] = [
     "wireguard",
     "workloads",
   ),
+  ...daemons("compose-transfer"),
   ...daemons("beside-docker", "compose-upgrade"),
   ...daemons("compose-addresses", "compose-data", "compose-life", "compose-names", "compose-run"),
   // Further cases of volumes and backups.

@@ -22,11 +22,13 @@ function pathOfUpload(id: string): string {
   return `/api/packages/${giteaUser}/generic/uploads/${id}/file`;
 }
 
-/** Stores packages over verified HTTPS. Gitea lists each in PostgreSQL, and keeps its bytes in another volume. */
+/** Stores packages, by default over verified HTTPS. Gitea lists each in PostgreSQL, and keeps its bytes in another volume. */
 export class GiteaClient {
   readonly uploads: Upload[] = [];
   readonly #machine: Machine;
   readonly #token: string;
+  /** Where Gitea answers now. */
+  origin: string = `https://${giteaHost}`;
 
   constructor(machine: Machine, token: string) {
     this.#machine = machine;
@@ -73,6 +75,6 @@ export class GiteaClient {
   #request(path: string, ...flags: readonly string[]): Promise<string> {
     const limits = ["--connect-timeout", "2", "--max-time", "5"];
     const login = `Authorization: token ${this.#token}`;
-    return this.#machine.run("curl", "-fsS", ...limits, "-H", login, ...flags, `https://${giteaHost}${path}`);
+    return this.#machine.run("curl", "-fsS", ...limits, "-H", login, ...flags, this.origin + path);
   }
 }

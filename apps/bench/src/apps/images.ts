@@ -82,7 +82,7 @@ function addEntryPoint(root: string, script: string): void {
 }
 
 /** The releases differ only in the variable `RELEASE`. */
-function gitea(release: number): ImageRecipe {
+export function gitea(release: number): ImageRecipe {
   return {
     name: `gitea/gitea:${release}`,
     config: {
@@ -126,7 +126,8 @@ export const postgres: ImageRecipe = {
   },
 };
 
-const redis: ImageRecipe = {
+/** Redis, whose image has a volume that no Compose file mounts. */
+export const redis: ImageRecipe = {
   name: "library/redis:latest",
   config: {
     User: "redis",

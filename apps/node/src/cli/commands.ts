@@ -12,6 +12,7 @@ import { chainShowCommand } from "./commands/chain.ts";
 import { chainCheckpointCommand, chainProveCommand } from "./commands/chain-prove.ts";
 import { chainVerifyCommand } from "./commands/chain-verify.ts";
 import { chainCosignCommand, chainPendingCommand } from "./commands/cosign.ts";
+import { composeExportCommand } from "./commands/compose-export.ts";
 import { composeCommands } from "./commands/compose.ts";
 import { composeLifeCommands } from "./commands/compose-life.ts";
 import { configCommands } from "./commands/config.ts";
@@ -109,6 +110,7 @@ export const commands: readonly CommandSpec[] = [
   dutyListCommand,
   ...composeCommands,
   ...composeLifeCommands,
+  composeExportCommand,
   applyCommand,
   getCommand,
   listCommand,

@@ -11,6 +11,8 @@ export type { ServicePath } from "./copy/access.ts";
 export { copyFromService, copyIntoService, type CopyOptions } from "./copy/copy.ts";
 export { type DownOptions, takeDown } from "./down.ts";
 export { execInService, type ExecOptions } from "./exec.ts";
+export { type ExportOptions, exportProject, type ExportResult } from "./export/export.ts";
+export type { ExportedVolume, ExportManifest } from "./export/manifest.ts";
 export { checkDirectory } from "./identity/own-directory.ts";
 export type { LifeOptions } from "./life/choice.ts";
 export { removeServices, stopProject } from "./life/stop.ts";

@@ -1,6 +1,7 @@
 /** Runs shell scripts in a container, with streams of any size in and out. */
 import { text } from "node:stream/consumers";
 import type { FabricError } from "@revoada/fabric";
+import { ignore } from "@revoada/fabric/unstable/failures";
 import type { Pod } from "@revoada/workload/objects";
 import { type CommandStream, exitCodeOf } from "./client.ts";
 import type { ProjectApi } from "./project-api.ts";
@@ -39,13 +40,13 @@ async function* outputOf(stream: CommandStream, failure: Failure): AsyncGenerato
 /** Rejects only if `input` does. If the connection has ended, its reader learns why. */
 async function feed(stream: CommandStream, input: NonNullable<PodScript["input"]>): Promise<void> {
   const isSent = (bytes: Uint8Array): Promise<boolean> =>
-    stream.send({ channel: "stdin", bytes }).then(
-      () => true,
-      () => false,
-    );
+    stream
+      .send({ channel: "stdin", bytes })
+      .then(() => true)
+      .catch(ignore("the reader learns why", false));
   for await (const bytes of input)
-    for (let start = 0; start < bytes.length; start += maxFrameBytes)
-      if (!(await isSent(bytes.subarray(start, start + maxFrameBytes)))) return;
+    for (let offset = 0; offset < bytes.length; offset += maxFrameBytes)
+      if (!(await isSent(bytes.subarray(offset, offset + maxFrameBytes)))) return;
   // An empty frame closes the input.
   await isSent(new Uint8Array());
 }

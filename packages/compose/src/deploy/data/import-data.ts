@@ -7,7 +7,7 @@ import type { Pod } from "@revoada/workload/objects";
 import { note, warn, withProgress } from "../caller.ts";
 import { importFailure, type LocalData, measure } from "../local/local-data.ts";
 import { archiveOf } from "../local/tar.ts";
-import { runScript } from "../pod-script.ts";
+import { type PodScript, runScript, shellWord } from "../pod-script.ts";
 import type { ProjectApi } from "../project-api.ts";
 import type { Workload } from "../workloads.ts";
 import { ClaimPods, pathInPod } from "./claim-pod.ts";
@@ -21,6 +21,8 @@ const scripts = {
   unpack: 'mkdir -p "$2"; tar -xpf - -C "$2"; cat >/dev/null; sync -f "$2" || sync',
   // The user's archive may have names of owners, which mean other numbers in this image.
   unpackGiven: 'mkdir -p "$2"; tar --numeric-owner -xpf - -C "$2"; cat >/dev/null; ls -d "$3"; sync -f "$2" || sync',
+  // BusyBox's tar gives links to root.
+  ownLinks: 'cd "$3"; sh -e',
   // rmdir fails if anything has been written there meanwhile. Later volumes inherit the mode of the parents.
   commit: '[ ! -e "$1" ] || rmdir "$1"; umask 0; mkdir -p "${1%/*}"; mv "$3" "$1"; sync -f "$1" || sync',
 };
@@ -31,14 +33,35 @@ interface Transfer {
   readonly id: number;
 }
 
+const linksPerCommand = 200;
+
+function* chownCommands({ links }: LocalData): Generator<Buffer> {
+  for (const [owner, all] of Map.groupBy(links, (link) => link.owner))
+    for (let start = 0; start < all.length; start += linksPerCommand) {
+      const paths = all.slice(start, start + linksPerCommand).map(({ path }) => shellWord(`.${path}`));
+      yield Buffer.from(`chown -h ${owner} ${paths.join(" ")}\n`, "latin1");
+    }
+}
+
+function inputOf({ caller }: ProjectApi, data: LocalData, name: keyof typeof scripts): PodScript["input"] {
+  const { volume, source, bytes } = data;
+  if (name === "ownLinks") return chownCommands(data);
+  if (name === "unpackGiven") return withProgress(caller, volume, bytes, createReadStream(source));
+  if (name !== "unpack") return undefined;
+  return withProgress(
+    caller,
+    volume,
+    bytes,
+    archiveOf(caller, source, (why) => importFailure(data, why)),
+  );
+}
+
 function run(api: ProjectApi, { data, pod, id }: Transfer, name: keyof typeof scripts): Promise<string> {
-  const { caller } = api;
-  const { volume, claim, source } = data;
+  const { claim, source } = data;
   const failure = (why: string) => importFailure(data, why);
   const staging = pathInPod(claim, `.revoada-import/${pod.metadata.name}-${id}`);
   const words = [pathInPod(claim, data.subPath), staging, posix.join(staging, data.archiveEntry ?? basename(source))];
-  const archive = () => (name === "unpack" ? archiveOf(caller, source, failure) : createReadStream(source));
-  const input = name.startsWith("unpack") ? withProgress(caller, volume, data.bytes, archive()) : undefined;
+  const input = inputOf(api, data, name);
   return runScript(api, { pod, script: scripts[name], words, input, failure });
 }
 
@@ -65,6 +88,7 @@ async function stage(api: ProjectApi, transfers: readonly Transfer[]): Promise<r
     }
     note(api.caller, `${volume}: importing ${formatBytes(bytes)}${origin === undefined ? "" : ` from ${origin}`}`);
     await run(api, transfer, archiveEntry === undefined ? "unpack" : "unpackGiven");
+    if (transfer.data.links.length > 0) await run(api, transfer, "ownLinks");
     staged.push(transfer);
   }
   for (const { data } of staged) {

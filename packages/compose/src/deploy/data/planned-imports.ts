@@ -4,10 +4,13 @@ import { ignore } from "@revoada/fabric/unstable/failures";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import type { ClaimedVolume, ComposeProject, DataImport, Translation } from "../../types.ts";
 import type { Caller } from "../caller.ts";
-import { openDocker } from "../docker/docker-source.ts";
+import { type ClusterState, openDocker } from "../docker/docker-source.ts";
 import { openExport } from "../export/export-source.ts";
+import { configOf } from "../local/config.ts";
 import { inspectData, type LocalData } from "../local/local-data.ts";
+import { markTimeMs, readMark } from "../local/marks.ts";
 import { isRunning } from "../service-state.ts";
+import type { DeployOptions } from "../up/options.ts";
 import type { Running } from "../workloads.ts";
 import { type DataSource, importInto } from "./source.ts";
 import { importedMsOf } from "./transfer-notes.ts";
@@ -18,16 +21,27 @@ interface Cluster {
   readonly running: readonly Running[];
 }
 
+/** What the mark of the project's directory says. The last `up` that changed the project's volumes has written it. */
+async function deployedFrom(project: ComposeProject): Promise<ClusterState["deployed"]> {
+  const entries = (await readMark(project.directory)).projects.filter((one) => one.project === configOf(project).name);
+  if (entries.length === 0) return undefined;
+  return { volumes: entries.flatMap(({ volumes }) => volumes), timeMs: await markTimeMs(project.directory) };
+}
+
 /** The export in `from`, or else the user's Docker. */
-export function openSource(
+export async function openSource(
   caller: Caller,
   project: ComposeProject,
   { record, claims, running }: Cluster,
-  from: string | undefined,
+  { from, flags }: DeployOptions,
 ): Promise<DataSource> {
   const importedMs = importedMsOf(record, claims);
   if (from !== undefined) return openExport(caller, from, importedMs);
-  return openDocker(caller, project, { importedMs, isRunning: running.some(({ pods }) => pods.some(isRunning)) });
+  return openDocker(caller, project, {
+    importedMs,
+    isRunning: running.some(({ pods }) => pods.some(isRunning)),
+    deployed: flags?.fresh ? undefined : await deployedFrom(project),
+  });
 }
 
 /** Only a bind mount can be a single file. */

@@ -26,6 +26,8 @@ export interface ClusterState {
   /** When it last got data, if it has any. */
   readonly importedMs: number | undefined;
   readonly isRunning: boolean;
+  /** The volumes that an earlier project from this directory had, and a time at which it had them. */
+  readonly deployed?: { readonly volumes: readonly string[]; readonly timeMs: number } | undefined;
 }
 
 /** A volume that Docker has too. */
@@ -64,6 +66,7 @@ class DockerSource implements DataSource {
     const binds = volumes.filter((one) => one.kind === "bind" && imports.some(({ volume }) => volume === one.volume));
     this.#checkStopped(wanted, binds);
     for (const match of wanted) await this.#checkReadable(match);
+    await this.#checkOld(wanted);
     await this.#checkNewer(matches, volumes);
     for (const { volume, stored } of matches)
       if (volume.isNew && volume.subPath === "" && !volume.startsEmpty)
@@ -151,6 +154,23 @@ class DockerSource implements DataSource {
     );
   }
 
+  async #isUsedSince({ stored }: Match, timeMs: number): Promise<boolean> {
+    for (const container of this.#usersOf(stored))
+      if (await hasRunSince(this.#caller, this.#docker, container, timeMs)) return true;
+    return hasChangedSince(this.#docker, stored, timeMs);
+  }
+
+  /** After `down --volumes`, Docker may still have the data of the day of the move. */
+  async #checkOld(wanted: readonly Match[]): Promise<void> {
+    const { volumes = [], timeMs = 0 } = this.#cluster.deployed ?? {};
+    const repeated = wanted.filter(({ volume }) => volumes.includes(volume.volume));
+    for (const match of repeated) if (await this.#isUsedSince(match, timeMs)) return;
+    if (repeated.length === 0) return;
+    const all = wanted.map(({ volume }) => volume);
+    const remedy = `To import it all the same, add --fresh. To start without it, add: ${ignoringFlags(all)}`;
+    throw refusal(`Docker has an old copy of ${namesOf(all)}, from before the app ran in a cluster. ${remedy}`);
+  }
+
   /** An app that has gone back to Docker must not return to the data that it had before. */
   async #checkNewer(matches: readonly Match[], volumes: readonly ClaimedVolume[]): Promise<void> {
     const { importedMs, isRunning } = this.#cluster;
@@ -161,9 +181,8 @@ class DockerSource implements DataSource {
       if (await hasRunSince(this.#caller, this.#docker, container, importedMs)) ran.add(container);
     const hasRun = (container: DockerContainer): boolean => ran.has(container);
     const newer = volumes.filter((one) => one.kind === "bind" && isKept(one) && this.#bindersOf(one).some(hasRun));
-    for (const { volume, stored } of matches.filter((match) => isKept(match.volume)))
-      if (this.#usersOf(stored).some(hasRun) || (await hasChangedSince(this.#docker, stored, importedMs)))
-        newer.push(volume);
+    for (const match of matches.filter(({ volume }) => isKept(volume)))
+      if (await this.#isUsedSince(match, importedMs)) newer.push(match.volume);
     if (newer.length === 0) return;
     const finding = `Docker has used ${namesOf(newer)} since the cluster got its own data, which an import never replaces`;
     const remedy = `To take Docker's, first delete the cluster's with: revoada compose down --volumes. To keep the cluster's, add: ${ignoringFlags(newer)}`;

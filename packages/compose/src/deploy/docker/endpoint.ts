@@ -1,6 +1,7 @@
 /** Finds the Docker that the `docker` command would use, and reads from its API. Nothing here changes Docker. */
 import { spawn } from "node:child_process";
 import { createHash } from "node:crypto";
+import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { get, type IncomingMessage } from "node:http";
 import { connect } from "node:net";
@@ -8,6 +9,7 @@ import { join, resolve } from "node:path";
 import { Duplex } from "node:stream";
 import { text } from "node:stream/consumers";
 import { unlessCode } from "@revoada/fabric/unstable/failures";
+import { messageOf, unlessAborted } from "@revoada/fabric/util";
 import type { Caller } from "../caller.ts";
 
 export const defaultHost = "unix:///var/run/docker.sock";
@@ -40,23 +42,7 @@ export function socketOf(host: string): string | undefined {
   return /^unix:\/\/(.+)/.exec(host)?.[1];
 }
 
-/** Docker's own command knows SSH and the user's certificates. */
-function dial({ environment }: Caller, signal: AbortSignal): Duplex {
-  const child = spawn("docker", ["system", "dial-stdio"], { env: environment, signal });
-  const complaint = text(child.stderr).catch(String);
-  async function* answer(): AsyncGenerator<Buffer> {
-    yield* child.stdout;
-    throw new Error((await complaint).trim() || "it needs the program docker");
-  }
-  child.on("error", () => child.stdout.push(null));
-  return Duplex.from({ readable: answer(), writable: child.stdin }).on("close", () => child.kill());
-}
-
-/** Resolves with the JSON at a path of the API. A failed connection rejects with the system's error. */
-export async function askDocker<T>(caller: Caller, host: string, path: string): Promise<T> {
-  const signal = AbortSignal.any([caller.signal, AbortSignal.timeout(timeoutMs)]);
-  const socket = socketOf(host);
-  const connection = socket === undefined ? dial(caller, signal) : connect(socket);
+async function getJson<T>(connection: Duplex, path: string, signal: AbortSignal): Promise<T> {
   try {
     const response = await new Promise<IncomingMessage>((answer, reject) => {
       get({ host: "docker", path, signal, createConnection: () => connection }, answer).on("error", reject);
@@ -67,4 +53,28 @@ export async function askDocker<T>(caller: Caller, host: string, path: string): 
   } finally {
     connection.destroy();
   }
+}
+
+/** Docker's own command knows SSH and the user's certificates. */
+async function getThroughCommand<T>({ environment }: Caller, path: string, signal: AbortSignal): Promise<T> {
+  const child = spawn("docker", ["system", "dial-stdio"], { env: environment });
+  await once(child, "spawn").catch((cause: unknown) => {
+    throw new Error("that needs the program docker", { cause });
+  });
+  const complaint = text(child.stderr);
+  try {
+    return await getJson(Duplex.from({ readable: child.stdout, writable: child.stdin }), path, signal);
+  } catch (cause) {
+    child.kill();
+    throw new Error((await unlessAborted(complaint, signal)).trim() || messageOf(cause), { cause });
+  } finally {
+    child.kill();
+  }
+}
+
+/** Resolves with the JSON at a path of the API. A failed connection to a socket rejects with the system's error. */
+export function askDocker<T>(caller: Caller, host: string, path: string): Promise<T> {
+  const signal = AbortSignal.any([caller.signal, AbortSignal.timeout(timeoutMs)]);
+  const socket = socketOf(host);
+  return socket === undefined ? getThroughCommand(caller, path, signal) : getJson(connect(socket), path, signal);
 }

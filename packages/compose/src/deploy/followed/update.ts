@@ -3,10 +3,10 @@ import { posix } from "node:path";
 import { ignore } from "@revoada/fabric/unstable/failures";
 import { messageOf } from "@revoada/fabric/util";
 import { controllerOf, type KubernetesObject, type Pod } from "@revoada/workload/objects";
+import { parseRecord } from "../../record.ts";
 import { followedAt } from "../../storage/place.ts";
 import { note, warn } from "../caller.ts";
 import { ClaimPods, pathInPod } from "../data/claim-pod.ts";
-import { placesIn } from "../data/recorded-places.ts";
 import { importFailure } from "../local/local-data.ts";
 import { runScript } from "../pod-script.ts";
 import type { ProjectApi } from "../project-api.ts";
@@ -105,8 +105,8 @@ export function droppedCopies(
   earlier: KubernetesObject | undefined,
   present: KubernetesObject | undefined,
 ): readonly { readonly volume: string; readonly claim: string; readonly subPath: string }[] {
-  const kept = new Set(placesIn(present).values());
-  return [...placesIn(earlier)].flatMap(([volume, text]) => {
+  const kept = new Set(parseRecord(present).places.values());
+  return [...parseRecord(earlier).places].flatMap(([volume, text]) => {
     const place = kept.has(text) ? undefined : followedAt(text);
     return place === undefined ? [] : { volume, ...place };
   });

@@ -13,20 +13,28 @@ export interface LocalData extends DataImport {
   readonly bytes: number;
   /** Changes whenever a file does. */
   readonly fingerprint: string;
+  /** Each symbolic link, with its path below `source` in Latin-1, and its owner as `UID:GID`. */
+  readonly links: readonly { readonly path: string; readonly owner: string }[];
 }
 
 export function importFailure({ volume }: Pick<DataImport, "volume">, why: string): FabricError {
   return new FabricError("COMPOSE_IMPORT_FAILED", `cannot import ${volume}: ${why.trim()}`);
 }
 
-export async function measure(root: string, signal: AbortSignal): Promise<Pick<LocalData, "bytes" | "fingerprint">> {
+export async function measure(
+  root: string,
+  signal: AbortSignal,
+): Promise<Pick<LocalData, "bytes" | "fingerprint" | "links">> {
   const hash = createHash("sha256");
+  const links: { path: string; owner: string }[] = [];
   let bytes = 0;
   // Names need not be UTF-8.
   const visit = async (path: Buffer): Promise<void> => {
     signal.throwIfAborted();
     const stats = await lstat(path);
     hash.update(path).update(` ${stats.size} ${stats.ctimeMs}\n`);
+    if (stats.isSymbolicLink())
+      links.push({ path: path.toString("latin1", Buffer.byteLength(root)), owner: `${stats.uid}:${stats.gid}` });
     if (stats.isFile()) {
       await access(path, constants.R_OK);
       bytes += stats.size / stats.nlink;
@@ -35,7 +43,7 @@ export async function measure(root: string, signal: AbortSignal): Promise<Pick<L
       await visit(Buffer.concat([path, Buffer.from("/"), name]));
   };
   await visit(Buffer.from(root));
-  return { bytes, fingerprint: hash.digest("hex") };
+  return { bytes, links, fingerprint: hash.digest("hex") };
 }
 
 /** Rejects with `COMPOSE_REFUSED` if the data could not be sent. */

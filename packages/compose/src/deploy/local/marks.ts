@@ -97,6 +97,11 @@ export async function readMark(directory: string): Promise<Mark> {
   return parse((await file?.readFile("utf8")) ?? "");
 }
 
+/** When a mark that exists was last changed. */
+export async function markTimeMs(directory: string): Promise<number> {
+  return (await lstat(await fileOf(directory))).mtimeMs;
+}
+
 /** Changes a mark, if `change` does. It runs again once the file exists, so a time that it takes is later than the directory's. */
 export async function updateMark(
   directory: string,

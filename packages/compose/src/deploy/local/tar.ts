@@ -45,3 +45,34 @@ export async function* archiveOf(
     tar.kill();
   }
 }
+
+/** Unpacks as root, with numeric owners, modes and times. When it settles, tar has ended. */
+export async function unpackWithOwners(
+  { environment }: Caller,
+  archive: AsyncIterable<Uint8Array>,
+  directory: string,
+  failure: Failure,
+): Promise<void> {
+  const words = ["-x", "-p", "--same-owner", "--numeric-owner", "-f", "-", "-C", directory];
+  const tar = spawn("tar", words, { env: { PATH: environment["PATH"] }, stdio: ["pipe", "ignore", "pipe"] });
+  let errors = "";
+  tar.stderr.on("data", (bytes: Buffer) => {
+    const isFull = /No space left|quota exceeded|Wrote only/.test(bytes.toString());
+    errors ||= isFull ? "the disk of the directory is full" : bytes.toString();
+    // tar would go on to the end of the archive.
+    if (isFull) tar.kill();
+  });
+  const ended = once(tar, "close");
+  // It need not read the padding after the archive's end, and its exit code says whether it had a reason to stop before.
+  tar.stdin.on("error", () => undefined);
+  try {
+    for await (const bytes of archive) {
+      if (tar.signalCode !== null || (tar.exitCode ?? 0) !== 0) break;
+      await new Promise((written) => tar.stdin.write(bytes, written));
+    }
+  } finally {
+    tar.stdin.end();
+    await ended;
+  }
+  if (tar.exitCode !== 0) throw failure(errors.split("\n")[0] || "tar was killed");
+}

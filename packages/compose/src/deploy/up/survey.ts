@@ -89,7 +89,7 @@ export async function survey(
     services: deployedServices(running),
     defaultNode: nodes && defaultNode(nodes),
   };
-  const source = await openSource(api.caller, project, { record, claims, running }, options.from);
+  const source = await openSource(api.caller, project, { record, claims, running }, options);
   const inputs = { flags, cluster: facts, untouched, inactive, imageVolumes, provided: source.provided };
   const whole = await translateProject(api.caller, program, project, inputs);
   const selected = await withoutUntouched(api, whole, untouched, running);
