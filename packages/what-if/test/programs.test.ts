@@ -246,3 +246,21 @@ test.each([
     expect(downIn(await cluster.lose("a")).includes(`${web} configuration`)).toBe(blocks);
   },
 );
+
+test("a service of a project survives although its dependency is stopped", async () => {
+  const cluster = await TestCluster.of();
+  const dependant = app("web");
+  const { template } = dependant.spec;
+  const annotations = { "revoada.dev/start-after": JSON.stringify([{ name: "init", condition: "started" }]) };
+  const labels = { ...template.metadata.labels, "compose.revoada.dev/project": "default" };
+  Object.assign(template.metadata, { annotations, labels });
+  const metadata = { name: "init", namespace: "default" };
+  const spec = { clusterIP: "None", selector: { app: "init" } };
+  const init = app("init");
+  await cluster.apply(
+    dependant,
+    { ...init, spec: { ...init.spec, replicas: 0 } },
+    { apiVersion: "v1", kind: "Service", metadata, spec },
+  );
+  expect(downIn(await cluster.lose("a"))).toEqual([]);
+});

@@ -65,13 +65,14 @@ describe.skipIf(obstacle !== undefined)("how the services of a Compose project e
         restore: step("restore", {
           ...more,
           profiles: ["restore"],
+          env_file: "restore.env",
           depends_on: { db: { condition: "service_started", restart: true } },
         }),
         tools: counted("tools", { ...more, profiles: ["tools"], restart: "always", ports: [`820${version}:80`] }),
       };
     };
     write(services(1), volumes);
-    await sh("COMPOSE_PROFILES=restore,tools revoada compose up --skip-host-check");
+    await sh("touch restore.env; COMPOSE_PROFILES=restore,tools revoada compose up --skip-host-check");
     const before = await pods();
     write(services(2), volumes);
     await sh("revoada compose up --force-recreate; revoada compose restart; revoada compose -p profiles restart db");
@@ -80,7 +81,7 @@ describe.skipIf(obstacle !== undefined)("how the services of a Compose project e
     await sh("revoada compose restart tools");
     expect(await sh("revoada compose exec -T tools sh -c 'echo $VERSION'")).toBe("1\n");
     expect(await sh("revoada compose ps")).toContain(":8201->80");
-    await sh("revoada compose up restore");
+    await sh("mv restore.env away; revoada compose up; mv away restore.env; revoada compose up restore");
     await expectRuns("4 db 2 restore 2 tools");
   });
 

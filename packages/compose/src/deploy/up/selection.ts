@@ -1,4 +1,5 @@
 /** Which services an `up` works on. It leaves the others entirely alone. */
+import { unlessCode } from "@revoada/fabric/unstable/failures";
 import type { ComposeProject } from "../../types.ts";
 import type { ComposeProgram } from "../local/compose-program.ts";
 import { configOf } from "../local/config.ts";
@@ -71,16 +72,22 @@ export async function select(
   const unknown = named.find((name) => !inFile.includes(name));
   if (unknown !== undefined) throw refusal(`there is no service ${unknown}, known: ${inFile.join(", ")}`);
   const added = others.filter((name) => inFile.includes(name));
-  const project = added.length === 0 ? given : await program.project([...enabled, ...added]);
+  const read = async (more: readonly string[]): Promise<ComposeProject> =>
+    more.length === 0 ? given : program.project([...enabled, ...more]);
+  // The files of another profile, such as its env_file, may be gone since it has run.
+  const project =
+    (await read(added).catch(unlessCode("COMPOSE_INVALID"))) ??
+    (await read(added.filter((name) => named.includes(name))));
   const touched =
     named.length === 0 ? withDependencies(project, enabled, true) : withDependencies(project, named, noDeps);
+  const unselected = [...new Set([...servicesIn(project), ...added])].filter((name) => !touched.has(name));
   const orphans = named.length === 0 || removesOrphans ? [] : existing.filter((name) => !inFile.includes(name));
   if (options.builds) refuseBuilds(project, [...touched]);
   const resumed = recreate === "never" ? existing.filter((name) => touched.has(name)) : [];
   const isNamed = (name: string): boolean => named.length === 0 || named.includes(name);
   return {
     project: scale === undefined ? project : scaled(project, scale),
-    untouched: [...servicesIn(project).filter((name) => !touched.has(name)), ...orphans, ...resumed],
+    untouched: [...unselected, ...orphans, ...resumed],
     resumed,
     forced: [...touched].filter((name) => (isNamed(name) ? recreate === "always" : options.recreatesDeps)),
   };
