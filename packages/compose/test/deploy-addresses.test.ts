@@ -1,9 +1,10 @@
 import { publishedName, type Translation } from "@revoada/compose";
 import type { ClusterClient } from "@revoada/compose/deploy";
 import { FabricError } from "@revoada/fabric";
-import { addressOfAnnotation, apiAddressReason } from "@revoada/workload/conventions";
+import { addressOfAnnotation, apiAddressReason, endingsHandler } from "@revoada/workload/conventions";
 import type { KubernetesObject, Node, Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
+import { checkStableAddresses } from "../src/deploy/life/node-support.ts";
 import { ProjectApi } from "../src/deploy/project-api.ts";
 import type { Exposed } from "../src/deploy/reach/addresses.ts";
 import { asPublished, publish, seesClients } from "../src/deploy/reach/client-address.ts";
@@ -122,4 +123,16 @@ test("a pod from before its dependency had a stable address follows that one's u
   };
   expect([restarts(true), restarts(true, "2027-01-03")]).toEqual([true, true]);
   expect([restarts(false), restarts(true, "2027-01-02")]).toEqual([false, false]);
+});
+
+test("a node of an earlier release is refused a service that depends on another", () => {
+  const nodeWith = (...handlers: string[]) =>
+    ({
+      metadata: { name: "attic" },
+      status: { runtimeHandlers: handlers.map((name) => ({ name })) },
+    }) as unknown as Node;
+  const proxied = convert({ api: {}, front: { depends_on: { api: {} } } });
+  expect(() => checkStableAddresses(proxied, [nodeWith("cri")])).toThrow(/front could keep a dead address.*attic/);
+  checkStableAddresses(proxied, [nodeWith("cri", endingsHandler)]);
+  checkStableAddresses(convert({ api: {} }), [nodeWith("cri")]);
 });

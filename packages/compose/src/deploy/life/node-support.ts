@@ -1,4 +1,4 @@
-/** Nodes of earlier releases restart every service, and wait for ever for one that is stopped. */
+/** Nodes of earlier releases restart every service, wait for ever for one that is stopped, and know no stable addresses. */
 import { endingsHandler, restartAnnotation } from "@revoada/workload/conventions";
 import type { Node } from "@revoada/workload/objects";
 import type { Translation } from "../../types.ts";
@@ -22,6 +22,13 @@ export function canEnd(policy: string | undefined): boolean {
 export function checkRestartPolicies({ objects }: Translation, nodes: readonly Node[]): void {
   const ending = objects.find(({ metadata }) => canEnd(metadata.annotations?.[restartAnnotation]));
   if (ending !== undefined) refuseOutdated(nodes, `${serviceOf(ending)} would be restarted after every exit`);
+}
+
+/** The releases with that handler are also those with stable addresses. Earlier ones restarted a proxy with its backend instead. */
+export function checkStableAddresses({ services }: Translation, nodes: readonly Node[]): void {
+  const isServer = (name: string): boolean => services.some((one) => one.name === name && one.kind === "Deployment");
+  const client = services.find(({ name, dependsOn }) => isServer(name) && dependsOn.some(isServer));
+  if (client !== undefined) refuseOutdated(nodes, `${client.name} could keep a dead address of a dependency`);
 }
 
 /** Refuses to end `ended` if a service that `stays` would wait for it at its next start. */

@@ -9,7 +9,7 @@ import { openSource, planImports } from "../data/planned-imports.ts";
 import { checkUnfinishedImport } from "../data/unfinished-import.ts";
 import { type Followed, inspectFollowed, withVersions } from "../followed/versions.ts";
 import { localDirectoriesOf } from "../identity/local-directories.ts";
-import { checkRestartPolicies } from "../life/node-support.ts";
+import { checkRestartPolicies, checkStableAddresses } from "../life/node-support.ts";
 import type { ComposeProgram } from "../local/compose-program.ts";
 import type { LocalData } from "../local/local-data.ts";
 import { translateProject } from "../local/translation.ts";
@@ -97,6 +97,7 @@ export async function survey(
   const translation = withVersions(selected, followed);
   if (nodes !== undefined) checkNodes(api, translation, nodes);
   if (nodes !== undefined) checkRestartPolicies(translation, nodes);
+  if (nodes !== undefined) checkStableAddresses(translation, nodes);
   checkOrphans(translation, untouched, running);
   if (!removesOrphans && !options.adopts && !flags?.rename) checkSameApp(translation, running);
   await checkLocalData(api, project, translation, facts, options);
