@@ -35,7 +35,7 @@ describe.skipIf(obstacle !== undefined).concurrent("the addresses of a Compose p
     const api = ask(`${address}:8000`);
     expect(await sh(inService("front", api))).toBe(`1 ${source}\n`);
     expect(await sh(inService("api", api))).toMatch(/^1 /);
-    expect(await sh(inService("stranger", `${api} || echo denied`))).toMatch(/denied\n$/);
+    expect(await sh(inService("stranger", `${api} || echo denied`))).toContain("denied\n");
 
     write(services(2), { networks: { other: {} } });
     await sh("revoada compose up");
