@@ -1,6 +1,9 @@
 import type { Translation } from "@revoada/compose";
-import { dnsAliasesAnnotation, dnsScopesAnnotation } from "@revoada/workload/conventions";
+import { dnsAliasesAnnotation, dnsScopesAnnotation, endingsHandler } from "@revoada/workload/conventions";
+import type { Node } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
+import { warnOfOlderNames } from "../src/deploy/up/older-names.ts";
+import { callerWith } from "./callers.ts";
 import { convert, find, warningsOf } from "./projects.ts";
 
 const annotationsOf = (result: Translation, name: string) => find(result, "Service", name).metadata.annotations ?? {};
@@ -51,4 +54,13 @@ test("a service without a network has no name, and one in the host's network kee
   const result = convert({ lone: { network_mode: "none" }, hub: { network_mode: "host" } });
   expect(scopesOf(result, "lone")).toEqual([]);
   expect(scopesOf(result, "hub")).toBeNull();
+});
+
+test("up warns of the nodes whose release has no such names, and of no others", () => {
+  const node = (name: string, ...handlers: string[]) =>
+    ({ metadata: { name }, status: { runtimeHandlers: handlers.map((one) => ({ name: one })) } }) as unknown as Node;
+  const caller = callerWith();
+  warnOfOlderNames(caller, [node("attic", "cri", endingsHandler), node("router", "process")]);
+  warnOfOlderNames(caller, [node("attic", "cri", endingsHandler), node("cellar", "cri")]);
+  expect(caller.events).toEqual([{ type: "warning", text: expect.stringMatching(/127\.0\.0\.11.* nodes: cellar\./) }]);
 });

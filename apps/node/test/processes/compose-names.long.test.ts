@@ -69,7 +69,7 @@ describe.skipIf(obstacle !== undefined || !hasNginx)("the names of Compose servi
         web: site("shop", { container_name: "storefront", networks }, "storefront"),
         status: site("shop status", { networks: ["proxy"] }),
         db: site("db", { hostname: "rows" }, "db"),
-        hole: server("httpd -p 53"),
+        hole: server("httpd -p 53", { links: ["db:sql"] }),
         beside: site("beside", { network_mode: "service:web" }, "beside", 8001),
       },
       { networks: { proxy: { external: true } } },
@@ -84,6 +84,14 @@ describe.skipIf(obstacle !== undefined || !hasNginx)("the names of Compose servi
       expect(await edge.sh(fetch("proxy", `127.0.0.1/${name}`), 1), name).toContain("502 Bad Gateway");
     expect(await shop.sh(fetch("web", "rows:8000"))).toBe("db\n");
     expect(await shop.sh(fetch("db", "inner:8001"))).toBe("beside\n");
+  });
+
+  test("a one-off container has the names of its service, whose own name leads to the running one", async () => {
+    expect(await shop.sh("revoada compose run --rm -T web wget -qO- http://storefront:8000")).toMatch(/^shop$/m);
+    expect(await shop.sh("revoada compose run --rm -T db wget -qO- http://db:8000")).toMatch(/^db$/m);
+    const script = "nslookup -type=a sql. 127.0.0.11; wget -qO- http://sql:8000";
+    expect(await shop.sh(`revoada compose run --rm -T hole sh -ec '${script}'`)).toMatch(/^db$/m);
+    expect(await shop.sh(fetch("web", "sql:8000"), 1)).toContain("bad address");
   });
 
   test("a service that listens on port 53 itself still gets answers at 127.0.0.11, by UDP and TCP", async () => {

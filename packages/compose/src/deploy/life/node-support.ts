@@ -7,10 +7,15 @@ import { refusal } from "../refusal.ts";
 import { containerNodes } from "../up/preflight.ts";
 import { dependenciesOf, type Running, serviceOf } from "../workloads.ts";
 
-function refuseOutdated(nodes: readonly Node[], consequence: string): void {
-  const names = containerNodes(nodes)
+/** The names of those that run containers under a release before 0.6.0. */
+export function outdatedNodes(nodes: readonly Node[]): readonly string[] {
+  return containerNodes(nodes)
     .filter(({ status }) => !status?.runtimeHandlers?.some(({ name }) => name === endingsHandler))
     .map(({ metadata }) => metadata.name);
+}
+
+function refuseOutdated(nodes: readonly Node[], consequence: string): void {
+  const names = outdatedNodes(nodes);
   if (names.length > 0) throw refusal(`${consequence} on these nodes: ${names.join(", ")}. Upgrade Revoada there`);
 }
 

@@ -17,6 +17,7 @@ import { keyOf, type ProjectApi, unlessForbidden } from "../project-api.ts";
 import { checkLoopbackPorts } from "../reach/loopback-ports.ts";
 import { readRunning, type Running } from "../workloads.ts";
 import { checkLocalData, checkOwnDirectory, inactiveServices } from "./data-identity.ts";
+import { warnOfOlderNames } from "./older-names.ts";
 import type { DeployOptions } from "./options.ts";
 import {
   checkLocalSizes,
@@ -98,6 +99,7 @@ export async function survey(
   if (nodes !== undefined) checkNodes(api, translation, nodes);
   if (nodes !== undefined) checkRestartPolicies(translation, nodes);
   if (nodes !== undefined) checkStableAddresses(translation, nodes);
+  if (nodes !== undefined) warnOfOlderNames(api.caller, nodes);
   checkOrphans(translation, untouched, running);
   if (!removesOrphans && !options.adopts && !flags?.rename) checkSameApp(translation, running);
   await checkLocalData(api, project, translation, facts, options);
