@@ -82,4 +82,10 @@ describe.skipIf(!canRun)("a project of the earlier release", { timeout: 300_000 
     expect(await readData()).toBe(data);
     expect(await shop.sh(visit)).toBe("2\n");
   });
+
+  test("has its large read-only directory follow local edits, and its data in an export", async () => {
+    await shop.sh("echo edited >site/page; revoada compose up; revoada compose -p shop export out");
+    expect(await shop.sh("revoada compose exec -T api cat /site/page")).toBe("edited\n");
+    expect(await shop.sh("cat out/anonymous/*of-image/rows")).toBe("a month of /of-image/rows\n");
+  });
 });

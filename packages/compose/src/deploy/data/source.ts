@@ -30,7 +30,7 @@ export function anonymousVolume(volumes: readonly ClaimedVolume[], name: string)
 }
 
 /** The name by which flags know it. The volumes of an image have their settings together. */
-export function settingName({ kind, service, volume }: ClaimedVolume): string {
+function settingName({ kind, service, volume }: ClaimedVolume): string {
   return kind === "image" ? `${service}:image` : volume;
 }
 

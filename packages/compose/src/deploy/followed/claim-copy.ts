@@ -31,8 +31,12 @@ const scripts = {
   activate: `cd "$1"; [ -L current ] || [ ! -e current ] || mv current "empty-$2"
     ln -s "$2/files" "$2/current"; mv -f "$2/current" .; sync -f . || sync; sleep 1`,
   move: '[ ! -e "$2" ] || { mkdir -p "${3%/*}"; mv "$2" "$3"; }',
+  // Another command may be writing one of them. After the rename, it cannot make a half-deleted one the present one.
   prune: `[ -d "$1" ] || exit 0; cd "$1"; link=$(readlink current || true)
-    for name in *; do [ "$name" = current ] || [ "$name" = "\${link%/*}" ] || rm -rf "./$name"; done`,
+    for name in *; do
+      [ "$name" != current ] && [ "$name" != "\${link%/*}" ] && [ -e "$name" ] || continue
+      mv "./$name" "./$name-old"; rm -rf "./$name-old"
+    done`,
   discard: 'cd "$1"; [ "$(readlink current)" = "$2/files" ] || rm -rf "./$2"',
 };
 

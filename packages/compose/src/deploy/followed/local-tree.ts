@@ -24,7 +24,7 @@ export interface LocalTree {
   readonly bytes: number;
 }
 
-export function pathOfEntry(root: string, path: string): Buffer {
+function pathOfEntry(root: string, path: string): Buffer {
   return Buffer.concat([Buffer.from(root), Buffer.from(path, "latin1")]);
 }
 
