@@ -69,6 +69,7 @@ async function optionsOf(invocation: Invocation): Promise<RunOptions> {
     droppedCapabilities: invocation.values("cap-drop"),
     removes: invocation.has("rm"),
     flags: flagsOf(invocation),
+    adopts: invocation.has("adopt"),
     noDeps: invocation.has("no-deps"),
     pull: invocation.value("pull") === "always" ? "always" : "missing",
     removesOrphans: invocation.has("remove-orphans"),

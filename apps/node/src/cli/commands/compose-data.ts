@@ -1,6 +1,6 @@
 import type { FlagSpec } from "../command.ts";
 
-/** The flags by which `revoada compose up` is told what an edit means for the data. None is kept for a later run. */
+/** The flags by which `revoada compose up` and `run` are told what an edit means for the data. None is kept for a later run. */
 export const dataFlags: readonly FlagSpec[] = [
   {
     name: "rename",

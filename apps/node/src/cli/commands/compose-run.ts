@@ -1,5 +1,6 @@
 /** The commands of `revoada compose` that work inside containers. */
 import type { CommandSpec, FlagSpec } from "../command.ts";
+import { dataFlags } from "./compose-data.ts";
 import { implied, leadingFlags, settingFlags } from "./compose-flags.ts";
 import { otherFlagsOfCopy, otherFlagsOfExec, otherFlagsOfRun } from "./compose-refusals.ts";
 
@@ -76,6 +77,7 @@ export const composeRunCommands: readonly CommandSpec[] = [
       { name: "quiet-pull", summary: "the same" },
       { name: "remove-orphans", summary: "remove the services that have left the file" },
       ...settingFlags.map((flag) => (flag.name === "volume" ? { ...flag, short: "v" } : flag)),
+      ...dataFlags.filter(({ name }) => name !== "renew-anon-volumes"),
       // After run, Compose's -p publishes a port.
       ...leadingFlags.map(({ short, ...flag }) => (short === undefined || short === "p" ? flag : { ...flag, short })),
     ],

@@ -2,7 +2,7 @@ import type { CommandStream } from "../client.ts";
 import type { DeployOptions } from "../up/options.ts";
 
 /** The flags of `revoada compose run`. */
-export interface RunOptions extends Pick<DeployOptions, "flags" | "noDeps" | "pull" | "removesOrphans"> {
+export interface RunOptions extends Pick<DeployOptions, "adopts" | "flags" | "noDeps" | "pull" | "removesOrphans"> {
   readonly service: string;
   /** In place of the service's. */
   readonly command?: readonly string[] | undefined;
