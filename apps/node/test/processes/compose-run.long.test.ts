@@ -143,6 +143,10 @@ describe.skipIf(obstacle !== undefined)("revoada compose", { concurrent: true },
     expect(await sh(`stat -c %u back/sub/a; stat -c %F followed; ${cp} app:/opt/sub - | tar -t | sort`)).toBe(
       "5\nregular file\nsub/\nsub/a\nsub/empty/\n",
     );
+    await sh("revoada compose stop -t 0");
+    expect(await sh("revoada compose exec app ls", 1)).toContain("revoada compose cp");
+    await sh(`${cp} fixed app:/config/stopped; revoada compose run --rm app cat /config/stopped`);
+    expect(await sh("revoada compose ps --services --status exited")).toBe("app\n");
     await sh("revoada compose down");
     expect(await sh("revoada compose exec app ls", 4)).toContain("revoada compose run");
     expect(await sh("revoada compose cp app:/etc/passwd .", 2)).toContain("/etc/passwd is not on a volume");

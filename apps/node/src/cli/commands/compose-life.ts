@@ -1,6 +1,7 @@
 /** The commands that stop and start the services of a Compose project. */
 import type { CommandSpec, FlagSpec } from "../command.ts";
 import { implied, leadingFlags, services } from "./compose-flags.ts";
+import { otherFlags } from "./compose-refusals.ts";
 
 export const timeoutFlag: FlagSpec = {
   name: "timeout",
@@ -33,6 +34,7 @@ export const composeLifeCommands: readonly CommandSpec[] = [
     summary: "stop an app or some of its services; they stay stopped through a failover",
     arguments: [services],
     leadingFlags,
+    refusedFlags: otherFlags,
     flags: [timeoutFlag, ...leadingFlags],
     examples: [{ command: "revoada compose stop -t 60 db", meaning: "with a minute to finish" }],
     run: async (invocation) => (await import("../../compose/life.ts")).stop(invocation),
@@ -42,6 +44,7 @@ export const composeLifeCommands: readonly CommandSpec[] = [
     summary: "start the services that are stopped or have ended, and wait until they run",
     arguments: [services],
     leadingFlags,
+    refusedFlags: otherFlags,
     flags: [{ name: "no-deps", summary: "do not start their dependencies" }, ...waitFlags, ...leadingFlags],
     examples: [{ command: "revoada compose -p gitea start", meaning: "from any directory" }],
     run: async (invocation) => (await import("../../compose/life.ts")).start(invocation),
@@ -51,6 +54,7 @@ export const composeLifeCommands: readonly CommandSpec[] = [
     summary: "restart services, and wait until they run; applies no edit",
     arguments: [services],
     leadingFlags,
+    refusedFlags: otherFlags,
     flags: [
       timeoutFlag,
       { name: "no-deps", summary: "not the dependants that have restart: true" },

@@ -71,7 +71,6 @@ async function replaceJob(api: ProjectApi, live: Running, job: Job, graceSeconds
 async function renew(api: ProjectApi, live: Running, graceSeconds: number | undefined): Promise<void> {
   const { workload, pods, oldPods } = live;
   if (isJob(workload)) return replaceJob(api, live, workload, graceSeconds);
-  // The replacement of a deleted pod keeps the version of its image.
   if (!needsStart(workload)) return deletePods(api, [...pods, ...oldPods], graceSeconds);
   const started =
     currentEndings(workload).length > 0 ? new Date().toISOString() : annotationOf(workload, startedAnnotation);
