@@ -56,8 +56,10 @@ describe.skipIf(obstacle !== undefined)("revoada compose", { concurrent: true },
     const { sh, write } = project("bare");
     write({ app: { image: await bareImage("bare"), stop_grace_period: "1s", group_add: ["77"] } });
     const run = "revoada compose run --rm -q";
-    expect(await sh(`${run} app seq 30000 | (sleep 15; md5sum)`)).toBe(await sh("seq 30000 | md5sum"));
-    expect(await sh(`${run} -u www-data --entrypoint "printf '%s|' 'a b'" app '$(HOME)'`)).toBe("a b|$(HOME)|");
+    expect(await sh(`${run} app seq 30000 2>/dev/null | (sleep 15; md5sum)`)).toBe(await sh("seq 30000 | md5sum"));
+    expect(await sh(`${run} -u www-data --entrypoint "printf '%s|' 'a b'" app '$(HOME)' 2>/dev/null`)).toBe(
+      "a b|$(HOME)|",
+    );
     expect(await sh(`${run} --entrypoint '' app absent`, 1)).toMatch(/cannot start: .*absent/);
     expect(await sh(`${run} -u anna app id`, 1)).toContain('the image has no "anna"');
     expect(await sh(`script -qec "${run} app tty" /dev/null`)).toContain("/dev/pts/0");
@@ -145,7 +147,7 @@ describe.skipIf(obstacle !== undefined)("revoada compose", { concurrent: true },
     );
     await sh("revoada compose stop -t 0");
     expect(await sh("revoada compose exec app ls", 1)).toContain("revoada compose cp");
-    await sh(`${cp} fixed app:/config/stopped; revoada compose run --rm app cat /config/stopped`);
+    await sh(`${cp} fixed app:/config/stopped; revoada compose run --rm -u root app cat /config/stopped`);
     expect(await sh("revoada compose ps --services --status exited")).toBe("app\n");
     await sh("revoada compose down");
     expect(await sh("revoada compose exec app ls", 4)).toContain("revoada compose run");
