@@ -65,6 +65,11 @@ async function startDocker() {
 
 const empty = (...names: readonly string[]): Flags => ({ volume: names.map((name) => `${name}:content=empty`) });
 
+test("with -V, Docker's anonymous volumes are left there", async () => {
+  const { imports } = await (await startDocker()).up({ flags: { renewAnonymous: true } });
+  expect(imports.map(({ volume: name }) => name)).toEqual(["rows", "media"]);
+});
+
 test("a stopped project's named, external, anonymous and image volumes are imported once", async () => {
   const { directory, up, events } = await startDocker();
   const { translation, imports } = await up();

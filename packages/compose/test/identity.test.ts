@@ -452,6 +452,17 @@ describe("a bind mount", () => {
       },
     ],
     [
+      "gets a new part that is mounted too",
+      {
+        first: bound,
+        sh: `sleep 0.02; ${part}`,
+        next: web("./data:/d", "./data/db:/p"),
+        refused: /to import it, --abandon .\/data\/db/,
+        remedy: { abandon: ["./data/db"] },
+        seen: { ...kept, "web/p": "part" },
+      },
+    ],
+    [
       "is moved into a directory of its name",
       { first: bound, sh: "cd app; mkdir t; mv data t/db; mv t data", next: web("./data/db:/d"), seen: kept },
     ],
@@ -575,6 +586,19 @@ describe("a named volume", () => {
         seen: { ...empty, "tool/t": "web/d" },
       },
     ],
+    [
+      "is renamed in one of two services, and takes its data along",
+      {
+        first: { services: { web: { volumes: ["db:/d"] }, tool: { volumes: ["db:/t:ro"] } } },
+        next: { services: { web: { volumes: ["rows:/d"] }, tool: { volumes: ["db:/t:ro"] } } },
+        ...renamed,
+        seen: { ...kept, "tool/t": "empty" },
+      },
+    ],
+    [
+      "is renamed, and its key used again at once",
+      { first: db, next: web("rows:/d", "db:/new"), ...renamed, seen: { ...kept, "web/new": "empty" } },
+    ],
     ["on NFS is renamed", { first: { ...db, volume: ["db:nfs=nas:/db"] }, next: rows, ...renamed, seen: {} }],
     ["is renamed, and keeps its name", { first: db, next: named({ rows: { name: "app_db" } }, "rows:/d"), seen: kept }],
     [
@@ -618,6 +642,19 @@ describe("a named volume", () => {
       { first: db, next: only("wiki", { image: "wiki:1", volumes: ["pages:/p"] }), seen: { "wiki/p": "empty" } },
     ],
   ])("%s", play);
+
+  test("that is abandoned, and stays as it is, is said to keep its data", async () => {
+    const world = await begin({ first: db });
+    await world.up({ ...db, abandon: ["db"] });
+    expect(world.seen()).toEqual(kept);
+    expect(world.warnings).toContain("volume db: keeps its data");
+  });
+
+  test("that starts anew does not get the archive of its first day", async () => {
+    const world = await begin({ first: { ...db, volume: ["db:from=db.tar"] } });
+    await world.up({ ...named({ db: { name: "rows" } }, "db:/d"), abandon: ["db"] });
+    expect(world.translation?.volumes.filter(({ from }) => from !== undefined)).toEqual([]);
+  });
 
   test("makes the record one that the last release refuses only once it is not where its name says", async () => {
     const world = await begin({ first: db });

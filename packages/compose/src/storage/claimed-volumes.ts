@@ -1,8 +1,8 @@
 /** Lists the volumes in claims, for a caller that can fill new ones from elsewhere. */
 import type { Context } from "../context.ts";
 import type { ClaimedVolume } from "../types.ts";
-import { dockerNameOf, ofImage } from "./history.ts";
-import { localPathOf } from "./mounts.ts";
+import { dockerNameOf, isLeftAlone, ofImage } from "./history.ts";
+import { isWithin, localPathOf } from "./mounts.ts";
 import { followsLocal } from "./place.ts";
 import type { Storage } from "./storage.ts";
 
@@ -23,7 +23,7 @@ export function claimedVolumesOf(
   { mounts }: Storage,
   earlier: ReadonlyMap<string, string>,
 ): readonly ClaimedVolume[] {
-  const { record, settings, options, services } = context;
+  const { record, settings, options, services, abandoned } = context;
   const claims = options.cluster?.claims.map(({ metadata }) => metadata.name) ?? [];
   const ofImages = Array.from(services.values(), (service) => ({
     kind: "image" as const,
@@ -37,7 +37,10 @@ export function claimedVolumesOf(
     const [, claim, subPath = ""] = /^claim ([^/]+)\/?(.*)$/s.exec(place) ?? [];
     if (claim === undefined || followsLocal(place) || found.has(volume)) continue;
     const from = settings.get(`volumes.${volume}.from`);
-    const isKnown = earlier.has(volume) || [...earlier.values()].some((one) => `${place}/`.startsWith(`${one}/`));
+    const isKnown =
+      (earlier.has(volume) && !abandoned.has(volume)) || [...earlier.values()].some((one) => isWithin(place, one));
+    const isAnonymous = kind === "anonymous" || kind === "image";
+    const isRenewed = isAnonymous && options.flags?.renewAnonymous === true && !isLeftAlone(context, service.name);
     found.set(volume, {
       volume,
       kind: kind === "named" || kind === "anonymous" || kind === "image" ? kind : "bind",
@@ -45,9 +48,11 @@ export function claimedVolumesOf(
       subPath,
       service: service.name,
       isNew: !isKnown || !claims.includes(claim),
-      startsEmpty: [volume, ...(isOfImage ? [service.name + ofImage] : [])].some(
-        (name) => settings.get(`volumes.${name}.content`) === "empty",
-      ),
+      startsEmpty:
+        (isRenewed && from === undefined) ||
+        [volume, ...(isOfImage ? [service.name + ofImage] : [])].some(
+          (name) => settings.get(`volumes.${name}.content`) === "empty",
+        ),
       ...(kind === "named" && { dockerName: dockerNameOf(context, volume) }),
       ...(from !== undefined && { from: localPathOf(context, from) }),
     });

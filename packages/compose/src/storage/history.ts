@@ -95,6 +95,11 @@ export function renameVolumes(record: ProjectRecord, rename: (volume: string) =>
     for (const [site, volume] of mounts) mounts.set(site, rename(volume));
 }
 
+/** Its `from` has the data of its first day, which a new start must not get. */
+export function forgetSource({ record }: History, volume: string): void {
+  record.flags.delete(`volumes.${volume}.from`);
+}
+
 /** Forgets a volume. Its files stay in the claim, where no new volume may find them. */
 export function retire(history: History, volume: string): void {
   const { record, name } = history;
@@ -104,6 +109,7 @@ export function retire(history: History, volume: string): void {
   if (place !== undefined && isClaimedData(place)) record.retired.set(place, successor ?? "");
   record.places.delete(volume);
   record.names.delete(volume);
+  forgetSource(history, volume);
 }
 
 /** A record of an earlier release knows neither services nor mounts. The workloads do, unless the project is down. */

@@ -2,6 +2,7 @@
 import { volumeKey } from "../settings.ts";
 import {
   askedRenames,
+  forgetSource,
   type History,
   isLeftAlone,
   isUnedited,
@@ -16,7 +17,9 @@ import type { Mount } from "./mounts.ts";
 import { followServices } from "./service-renames.ts";
 import { followVolumes, standsForOtherData } from "./volume-renames.ts";
 
-function forgetDeletedClaims({ options: { cluster }, record, report }: History): void {
+function forgetDeletedClaims(history: History): void {
+  const { record, report } = history;
+  const { cluster } = history.options;
   const claimIn = (place: string): string | undefined => /^claim ([^/]+)/.exec(place)?.[1];
   const isGone = (place: string): boolean =>
     claimIn(place) !== undefined && !cluster?.claims.some(({ metadata }) => metadata.name === claimIn(place));
@@ -24,6 +27,7 @@ function forgetDeletedClaims({ options: { cluster }, record, report }: History):
   for (const [volume, place] of record.places) {
     if (!isGone(place)) continue;
     record.places.delete(volume);
+    forgetSource(history, volume);
     report.warn(`claim ${claimIn(place)}`, "has been deleted since the last up, so its volumes start anew");
   }
 }
@@ -46,6 +50,7 @@ function abandonVolumes(history: History, mounts: readonly Mount[], abandonedSer
     if (stays && !renamed.includes(volume)) {
       abandoned.set(volume, place);
       record.places.delete(volume);
+      forgetSource(history, volume);
     } else retire(history, volume);
   }
 }

@@ -4,6 +4,7 @@ import type { Context } from "../context.ts";
 import { replicasOf } from "../project.ts";
 import { volumeKey } from "../settings.ts";
 import {
+  askedRenames,
   type History,
   isClaimedData,
   isLeftAlone,
@@ -160,7 +161,8 @@ export function refuseLostData(context: Context, mounts: readonly PlacedMount[])
   for (const mount of added) {
     const earlier = record.mounts.get(siteOf(mount));
     if (earlier === undefined || !isClaimedData(record.places.get(earlier))) continue;
-    if (mounts.some(({ volume }) => volume === earlier))
+    const isVacated = askedRenames(context).some(([from, to]) => from === mount.volume && to === earlier);
+    if (!isVacated && mounts.some(({ volume }) => volume === earlier))
       report.refuse(
         mount.origin,
         `had ${earlier} at ${mount.target}, and would lose that data to the new volume ${mount.volume}. To move it, pass --rename ${earlier}=${mount.volume}; to start anew, --fresh`,

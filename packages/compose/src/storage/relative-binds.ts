@@ -101,6 +101,10 @@ export class RelativeBinds {
     const inherited = chosen === undefined ? this.#placeInParent(path) : undefined;
     if (inherited !== undefined) {
       if (content !== undefined) context.report.warn(`volume ${volume}`, "content has no effect: its parent's applies");
+      // With --abandon, a part gets its local files although its parent has been imported before.
+      const isLate = !wasData && content !== "empty" && recordedPlaceOf(context, volume) !== undefined;
+      if (isLate && !hasSource && !this.imports.some(({ source }) => isWithin(path, source)))
+        this.#import(path, mount, local, inherited);
       return inherited;
     }
     const isData = content || chosen || wasData || whyNotShipped(local) || looksLikeData(local, writable);

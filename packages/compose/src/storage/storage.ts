@@ -59,11 +59,15 @@ function recordPlaces(context: Context, { mounts, nodes }: Storage): void {
   }
 }
 
-function retireAbandoned({ record, abandoned }: Context): void {
+function retireAbandoned({ record, abandoned, report }: Context): void {
   const used = [...record.places.values()];
-  for (const [volume, place] of abandoned)
-    if (isClaimedData(place) && !used.some((other) => overlaps(place, other)))
+  for (const [volume, place] of abandoned) {
+    if (!isClaimedData(place)) continue;
+    if (record.places.get(volume) === place)
+      report.warn(`volume ${volume}`, "keeps its data despite --abandon, since it has the same name and place");
+    else if (!used.some((other) => overlaps(place, other)))
       record.retired.set(place, volume.startsWith(".") ? volume : "");
+  }
 }
 
 export function planStorage(context: Context, unplaced: readonly Mount[]): Storage {

@@ -157,6 +157,10 @@ export function followVolumes(history: History, all: readonly Mount[], isRepeate
       renames.set(from, mount.volume);
   }
   apply(history, renames);
+  // Their old names must be free before another volume looks for its data.
+  for (const { kind, volume } of mounts)
+    if (kind === "named" && [...renames.values()].includes(volume))
+      record.names.set(volume, dockerNameOf(history, volume));
   for (const mount of mounts.toSorted((one, other) => one.volume.length - other.volume.length)) {
     const place = findPlace(history, mount);
     if (place !== undefined) {
