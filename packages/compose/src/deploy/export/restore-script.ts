@@ -73,6 +73,8 @@ restore_anonymous() {
 }
 
 restore_binds() {
+  # readlink needs the parents, which Docker makes only at the first start.
+  mkdir -p "$(dirname "$1")"
   case $directory/ in
     "$(readlink -f "$1")"/*) skip "$1" "it holds the project itself" "$2" ;;
     *) put "$2" "$3" "$1" ;;
