@@ -103,12 +103,17 @@ async function stage(api: ProjectApi, transfers: readonly Transfer[]): Promise<r
   return staged;
 }
 
-/** Imports all volumes or none, and never over data that a claim has. Rejects with `COMPOSE_IMPORT_FAILED`. */
-export async function importData(
+/**
+ * Imports all volumes or none, and never over data that a claim has. Rejects with `COMPOSE_IMPORT_FAILED`.
+ *
+ * `beforeCommit` is for other work that can fail. Data that a failed `up` left in place would be old by the next one.
+ */
+export async function importData<T>(
   api: ProjectApi,
   imports: readonly LocalData[],
   workloads: readonly Workload[],
-): Promise<void> {
+  beforeCommit: () => Promise<T>,
+): Promise<T> {
   await using pods = new ClaimPods(api, "import", workloads);
   const transfers: Transfer[] = [];
   try {
@@ -116,12 +121,15 @@ export async function importData(
       const remedy = data.isCopy ? ". If the app only reads the file, mount it with :ro" : "";
       transfers.push({ data, pod: await pods.on(data.claim, (why) => importFailure(data, why + remedy)), id });
     }
-    for (const transfer of await stage(api, transfers)) {
+    const staged = await stage(api, transfers);
+    const outcome = await beforeCommit();
+    for (const transfer of staged) {
       await run(api.uninterrupted(), transfer, "commit");
       const { volume, isCopy, origin } = transfer.data;
       const result = `imported. ${origin === undefined ? "The local copy" : "The original"} is no longer used`;
       note(api.caller, `${volume}: ${isCopy ? "the app has a writable copy" : result}`);
     }
+    return outcome;
   } finally {
     const last = api.uninterrupted();
     for (const transfer of transfers) await run(last, transfer, "clear").catch(ignore("the next import clears it"));

@@ -29,8 +29,7 @@ export async function install(
   const workloads = steps.map(({ workload }) => workload);
   const hasImported = imports.some(({ isCopy }) => !isCopy);
   const update = await markedAsImport(api, project, imports, async () => {
-    await importData(api, imports, workloads);
-    const result = await updateFollowed(api, found.followed, workloads);
+    const result = await importData(api, imports, workloads, () => updateFollowed(api, found.followed, workloads));
     const imported = imports.map(({ volume }) => volume);
     for (const record of objects.filter(isRecordObject)) {
       const noted = withTransferNotes(withImageVolumes(record, imageVolumes), found.record, workloads, hasImported);
