@@ -13,7 +13,7 @@ export interface ProjectRecord {
   readonly nodes: Map<string, string>;
   /** How the published ports behave unless a setting says otherwise. Empty for a project of an earlier release. */
   readonly network: Map<string, string>;
-  /** For each relative bind mount that is data: a service that could write to it. */
+  /** For each relative bind mount that is data: a service that could write to it, or that got it from an export. */
   readonly written: Map<string, string>;
   /** The name by which Docker knows each named volume. */
   readonly names: Map<string, string>;

@@ -106,6 +106,8 @@ export interface TranslateOptions {
   readonly flags?: Flags;
   /** Services that the caller leaves as they are. Volumes that only they mount are neither imported nor recorded. */
   readonly untouched?: readonly string[] | undefined;
+  /** The caller only adds a container, and the services keep their mounts. So no directory of a claim may move. */
+  readonly isOneOff?: boolean | undefined;
   /** Volumes whose data the caller has from elsewhere, such as Docker. They are in the project's claim, and no local files are. */
   readonly provided?: readonly string[] | undefined;
   /** Services of the file that the project lacks, because their profiles are off. Their volumes have not left it. */

@@ -58,6 +58,17 @@ test("an earlier release's import is followed, but not by a checkout that lacks 
   expect(convert({ web: reader }, { local: large, cluster: importedEarlier(), flags }).followed).toEqual([]);
 });
 
+test("run leaves an earlier release's import where its service mounts it", () => {
+  const run = convert({ web: reader }, { local: large, cluster: importedEarlier(), isOneOff: true });
+  expect(run.followed).toEqual([]);
+  expect(convert({ web: reader }, { local: large, cluster: after(run) }).followed).toHaveLength(1);
+});
+
+test("a read-only directory from an export stays data at the next up", () => {
+  const first = convert({ web: reader }, { local: small, cluster: fresh, provided: ["./site"] });
+  expect(mountOf(convert({ web: reader }, { local: small, cluster: after(first) }))?.subPath).toBe("binds/site");
+});
+
 test("a followed directory can have a claim of its own, and gets the mount points of other volumes", () => {
   const web = { volumes: [...reader.volumes, volume("uploads", "/site/up/loads")] };
   expect(

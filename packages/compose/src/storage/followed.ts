@@ -34,6 +34,7 @@ export function isFrozenCopy(context: Context, uses: readonly Mount[], place: Cl
   const overlaps = ([other, at]: readonly [string, string]): boolean =>
     other !== volume && (isWithin(at, text) || isWithin(text, at));
   return (
+    options.isOneOff !== true &&
     record.places.get(volume) === text &&
     !record.written.has(volume) &&
     ![...record.places].some(overlaps) &&

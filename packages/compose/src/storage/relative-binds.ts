@@ -110,6 +110,8 @@ export class RelativeBinds {
     const isData = content || chosen || wasData || whyNotShipped(local) || looksLikeData(local, writable);
     // What is provided for a small text file becomes its writable copy.
     if (!isData && !(hasSource && local.type !== "file")) return this.#ship(mount, local);
+    // A later up lacks the source, and must not take this for an earlier release's copy of the local files.
+    if (hasSource && writer === undefined) context.record.written.set(volume, mount.service.name);
     if (content !== "empty" && !hasSource) this.#import(path, mount, local, asData);
     return asData;
   }

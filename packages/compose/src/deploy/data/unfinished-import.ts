@@ -3,6 +3,7 @@ import { hostname } from "node:os";
 import type { ConfigMap } from "@revoada/workload/objects";
 import { projectLabel } from "../../names.ts";
 import { parseTexts } from "../../record.ts";
+import { serviceOfVolume } from "../../storage/history.ts";
 import type { ClaimedVolume, ComposeProject } from "../../types.ts";
 import type { LocalData } from "../local/local-data.ts";
 import type { ProjectApi } from "../project-api.ts";
@@ -41,13 +42,18 @@ function checkOrigins(
   origins: string | undefined,
   imports: readonly LocalData[],
   volumes: readonly ClaimedVolume[],
+  isPartial: boolean,
+  forget: string,
 ): void {
   for (const [name, origin] of parseTexts(origins)) {
     const volume = anonymousVolume(volumes, name);
-    if (volume === undefined || !awaitsData(volume) || imports.some((one) => one.volume === name && one.origin))
-      continue;
-    const remedy = `Repeat that command. To do without that data, add: ${ignoringFlags([volume])}`;
-    throw refusal(`the import of ${name} from ${origin} has not finished. ${remedy}`);
+    if (imports.some((one) => one.volume === name && one.origin)) continue;
+    const finding = `the import of ${name} from ${origin} has not finished. Repeat that command`;
+    // Its success would delete the mark. The volumes of images may be unknown until the pull.
+    if (volume === undefined && isPartial && serviceOfVolume(name) === undefined)
+      throw refusal(`${finding}. ${forget}`);
+    if (volume !== undefined && awaitsData(volume))
+      throw refusal(`${finding}. To do without that data, add: ${ignoringFlags([volume])}`);
   }
 }
 
@@ -57,12 +63,13 @@ export async function checkUnfinishedImport(
   project: ComposeProject,
   imports: readonly LocalData[],
   claimed: readonly ClaimedVolume[],
+  untouched: readonly string[],
 ): Promise<void> {
   const { source, volumes = "", origins } = (await api.get<ConfigMap>("ConfigMap", importMarkName))?.data ?? {};
-  checkOrigins(origins, imports, claimed);
+  const forget = `To do without that data, run: kubectl -n ${api.namespace} delete configmap ${importMarkName}`;
+  checkOrigins(origins, imports, claimed, untouched.length > 0, forget);
   if (source === undefined || source === sourceOf(project)) return;
   const lacking = volumes.split("\n").filter((volume) => !volumesWithData(imports).includes(volume));
-  const remedy = `Repeat up there. To do without that data, run: kubectl -n ${api.namespace} delete configmap ${importMarkName}`;
   if (lacking.length > 0)
-    throw refusal(`the import of ${lacking.join(", ")} from ${source} has not finished. ${remedy}`);
+    throw refusal(`the import of ${lacking.join(", ")} from ${source} has not finished. Repeat up there. ${forget}`);
 }

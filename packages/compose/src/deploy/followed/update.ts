@@ -127,7 +127,9 @@ export async function tidyFollowed(
         new ClaimCopy(api, await pods.on(path.claim, (why) => importFailure(path, why)), path),
       );
     for (const { volume, claim, subPath } of dropped) {
-      const isUsed = (await api.list<Pod>("Pod")).some(({ spec }) => mountsPath(spec, subPath));
+      // A stopped service that this up has left alone has no pod.
+      const templates = (await api.listOwn<Workload>("Deployment", "Job")).map(({ spec }) => spec.template);
+      const isUsed = [...templates, ...(await api.list<Pod>("Pod"))].some(({ spec }) => mountsPath(spec, subPath));
       if (isUsed || (await api.get("PersistentVolumeClaim", claim)) === undefined) continue;
       const failure = (why: string) => importFailure({ volume }, why);
       const words = [pathInPod(claim, posix.dirname(subPath))];

@@ -96,7 +96,7 @@ export async function surroundingsOf(
   options: DeployOptions,
   known: ImageVolumes = new Map(),
 ): Promise<Surroundings> {
-  const whole = await survey(api, program, project, { ...options, services: [service] }, known);
+  const whole = await survey(api, program, project, { ...options, services: [service], isOneOff: true }, known);
   const source = sourceOf(whole, service);
   const found = await sparing(api, whole, source.workload);
   // Commands may run side by side. Only an import must not.

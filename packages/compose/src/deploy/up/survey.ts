@@ -2,7 +2,7 @@
 import { networkInterfaces } from "node:os";
 import type { KubernetesObject, Node } from "@revoada/workload/objects";
 import { recordName } from "../../names.ts";
-import type { ComposeProject, Translation } from "../../types.ts";
+import type { ComposeProject, TranslateOptions, Translation } from "../../types.ts";
 import { deployedServices } from "../data/hand-over.ts";
 import type { ImageVolumes } from "../data/image-volumes.ts";
 import { openSource, planImports } from "../data/planned-imports.ts";
@@ -67,10 +67,10 @@ export async function survey(
   api: ProjectApi,
   program: ComposeProgram,
   given: ComposeProject,
-  options: DeployOptions,
+  options: DeployOptions & Pick<TranslateOptions, "isOneOff">,
   imageVolumes?: ImageVolumes,
 ): Promise<Survey> {
-  const { flags, removesOrphans } = options;
+  const { flags, removesOrphans, isOneOff } = options;
   const hasNamespace = await checkNamespace(api);
   const [running, record, claims, nodes] = await Promise.all([
     readRunning(api),
@@ -91,7 +91,7 @@ export async function survey(
     defaultNode: nodes && defaultNode(nodes),
   };
   const source = await openSource(api.caller, project, { record, claims, running }, options);
-  const inputs = { flags, cluster: facts, untouched, inactive, imageVolumes, provided: source.provided };
+  const inputs = { flags, cluster: facts, untouched, inactive, isOneOff, imageVolumes, provided: source.provided };
   const whole = await translateProject(api.caller, program, project, inputs);
   const selected = await withoutUntouched(api, whole, untouched, running);
   const followed = await inspectFollowed(api.caller, selected, running);
@@ -107,7 +107,7 @@ export async function survey(
   await checkLoopbackPorts(api, translation, running);
   const classes = await missingClasses(api, translation, claims);
   const imports = await planImports(api.caller, source, translation);
-  await checkUnfinishedImport(api, project, imports, translation.volumes);
+  await checkUnfinishedImport(api, project, imports, translation.volumes, untouched);
   checkRoom(translation, [...imports, ...followed]);
   return {
     ...selection,
