@@ -1,6 +1,6 @@
 /** Learns the `VOLUME`s of images from pods, and keeps an update from deleting what a pod holds in one. */
 import { ignore } from "@revoada/fabric/unstable/failures";
-import type { KubernetesObject, Pod } from "@revoada/workload/objects";
+import { isPodFinished, type KubernetesObject, type Pod } from "@revoada/workload/objects";
 import { repositoryOf } from "../../names.ts";
 import { parseRecord, recordData } from "../../record.ts";
 import type { Flags } from "../../types.ts";
@@ -64,22 +64,22 @@ export function succeededBy(obsolete: readonly Running[], created: readonly Work
   );
 }
 
-/** Rejects with `COMPOSE_REFUSED` if a pod of these services has files that Docker would hand to the next container. */
-export async function checkFleetingData(
-  api: ProjectApi,
-  replaced: readonly Running[],
-  flags: Flags = {},
-): Promise<void> {
-  if (flags.renewAnonymous) return;
+/**
+ * Rejects with `COMPOSE_REFUSED` if a pod of these services has files that Docker would hand to the next container.
+ *
+ * `flags` are those of an `up`. The other commands that end pods have none.
+ */
+export async function checkFleetingData(api: ProjectApi, replaced: readonly Running[], flags?: Flags): Promise<void> {
+  if (flags?.renewAnonymous) return;
   for (const { workload, pods } of replaced.filter((one) => !isJob(one.workload)))
-    for (const pod of pods)
+    for (const pod of pods.filter((one) => !isPodFinished(one)))
       for (const path of fleetingVolumesOf(pod) ?? []) {
         const service = serviceOf(workload);
-        if (flags.abandon?.includes(service + path) || !(await hasFiles(api, pod, path))) continue;
+        if (flags?.abandon?.includes(service + path) || !(await hasFiles(api, pod, path))) continue;
         const save = `To keep them, run: revoada compose cp ${service}:${path} ./${service}-data, and mount that directory there`;
-        const go = `Then, or to do without them, pass --abandon ${service + path}`;
+        const go = flags === undefined ? `run: revoada compose down ${service}` : `pass --abandon ${service + path}`;
         throw refusal(
-          `${service} has files in ${path}, a VOLUME of its image, which would be lost with its pod. ${save}. ${go}`,
+          `${service} has files in ${path}, a VOLUME of its image, which would be lost with its pod. ${save}. Then, or to do without them, ${go}`,
         );
       }
 }

@@ -1,5 +1,6 @@
 import { followsAnnotation } from "../../names.ts";
 import { note } from "../caller.ts";
+import { checkFleetingData } from "../data/image-volumes.ts";
 import { apiOf, type ProjectApi, type ProjectTarget } from "../project-api.ts";
 import { restartsWithAnnotation, type Step } from "../up/plan.ts";
 import { defaultTimeoutMs, rollOut } from "../up/rollout.ts";
@@ -31,7 +32,10 @@ async function run(
   if (services.length === 0 && local === undefined)
     for (const { workload } of all.filter((one) => !chosen.includes(one)))
       note(api.caller, `${serviceOf(workload)}: left alone, as it may belong to a profile. To start it, name it`);
-  await rollOut(api, chosen.map(stepOf), { timeoutMs, unhealthyMs: new Map() });
+  const steps = chosen.map(stepOf);
+  const restarted = steps.filter(({ isChanged, isStart }) => isChanged && !isStart).flatMap(({ live }) => live ?? []);
+  await checkFleetingData(api, restarted);
+  await rollOut(api, steps, { timeoutMs, unhealthyMs: new Map() });
 }
 
 /**

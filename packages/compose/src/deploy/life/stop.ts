@@ -1,5 +1,6 @@
 import { isPodFinished } from "@revoada/workload/objects";
 import { publishedName } from "../../names.ts";
+import { checkFleetingData } from "../data/image-volumes.ts";
 import { apiOf, keyOf, type ProjectTarget } from "../project-api.ts";
 import { refusal } from "../refusal.ts";
 import { endInOrder, prune, stopServices } from "../removal.ts";
@@ -38,6 +39,7 @@ export async function stopProject(target: ProjectTarget, options: LifeOptions = 
     chosen,
     all.filter((one) => !isChosen(one)),
   );
+  await checkFleetingData(api, chosen);
   await endInOrder(api, chosen.map(withPodsToEnd), { verb: "stopping", write: stopWorkload, graceSeconds });
 }
 

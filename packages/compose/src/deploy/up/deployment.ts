@@ -66,7 +66,8 @@ async function planWith(
   for (const gap of Object.values(gaps)) warn(api.caller, gap);
   // The API checks an object only in a namespace that exists.
   const planned = found.hasNamespace ? await plan(api, translation, running, found.forced) : undefined;
-  if (planned !== undefined) await checkFleetingData(api, replacedBy(found, withFollowers(planned)), options.flags);
+  if (planned !== undefined)
+    await checkFleetingData(api, replacedBy(found, withFollowers(planned)), options.flags ?? {});
   const resumed = running.filter(({ workload }) => belongsTo(found.resumed, workload)).map((live) => startStep(live));
   const completed = (steps: readonly Step[]): readonly Step[] =>
     noStart ? withoutStarts(steps) : [...resumed, ...steps];

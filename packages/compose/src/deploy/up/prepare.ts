@@ -72,7 +72,7 @@ export function prepare(
   api: ProjectApi,
   found: Survey,
   planned: readonly Step[] | undefined,
-  { pull, flags, sparesHelpers = false }: DeployOptions & { readonly sparesHelpers?: boolean },
+  { pull, flags = {}, sparesHelpers = false }: DeployOptions & { readonly sparesHelpers?: boolean },
 ): Promise<Prepared> {
   const { translation, running, nodes, classes } = found;
   return withNamespace(api, found, async () => {

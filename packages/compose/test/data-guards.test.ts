@@ -1,0 +1,44 @@
+import { type ClusterClient, restartProject, stopProject } from "@revoada/compose/deploy";
+import { expect, test } from "vitest";
+import { checkUnfinishedImport } from "../src/deploy/data/unfinished-import.ts";
+import { apiOf } from "../src/deploy/project-api.ts";
+import { serviceLabel } from "../src/names.ts";
+import { callerWith } from "./callers.ts";
+
+/** A project in a cluster that has these answers, by the last part of the path, and takes no write. */
+function targetWith(answers: Readonly<Record<string, object>>) {
+  const unexpected = () => Promise.reject(new Error("not expected"));
+  const client: ClusterClient = {
+    origin: "https://cluster.invalid",
+    call: async (path, { method }) =>
+      method ? unexpected() : ((answers[path.split("/").at(-1) ?? ""] ?? { items: [] }) as never),
+    open: unexpected,
+    exec: unexpected,
+  };
+  return { client, name: "shop", caller: callerWith() };
+}
+
+test.each([stopProject, restartProject])("%o ends no pod that may have the only copy of a VOLUME", async (command) => {
+  const labels = { [serviceLabel]: "db" };
+  const spec = { containers: [{ name: "db" }] };
+  const object = (uid: string, kind?: string, owner?: string) => {
+    return { metadata: { name: "db", uid, labels, ownerReferences: [{ kind, uid: owner, controller: true }] } };
+  };
+  const template = { spec: { replicas: 1, template: { spec } } };
+  const message = "the image keeps data in /data, which is lost with this pod: mount a volume there";
+  const target = targetWith({
+    deployments: { items: [{ ...object("1"), ...template }] },
+    replicasets: { items: [{ ...object("2", "Deployment", "1"), ...template }] },
+    pods: { items: [{ ...object("3", "ReplicaSet", "2"), spec, status: { phase: "Running", message } }] },
+  });
+  await expect(command(target)).rejects.toThrow(/db has files in \/data.*run: revoada compose down db/);
+});
+
+test("a command for other services does not end an unfinished import", async () => {
+  const data = { origins: JSON.stringify({ db: "the export /mnt/shop" }) };
+  const api = apiOf(targetWith({ "revoada-compose-import": { data } }));
+  const check = (untouched: readonly string[]) =>
+    checkUnfinishedImport(api, { directory: "/shop", config: {} }, [], [], untouched);
+  await expect(check(["db"])).rejects.toThrow("the import of db from the export /mnt/shop has not finished");
+  await expect(check([])).resolves.toBeUndefined();
+});
