@@ -33,24 +33,23 @@ test("a certificate has the id that RFC 9773 gives for its example", () => {
   expect(parseCertificate(keyPair(dates))).toEqual({ ...dates, id: undefined });
 });
 
-test.for([20, 70])(
-  "a window in %d days sets the renewal, which names the certificate that it replaces",
-  async (days) => {
-    const world = await advised(days);
-    const { chain } = keyPairIn((await world.secret("shop")) ?? {});
-    await world.skipDays(days - 0.1);
-    expect(world.orders).toHaveLength(1);
-    expect(world.b.running?.problems()).toEqual([]);
-    await world.skipDays(2.1);
-    expect(world.orders).toMatchObject([{ replaces: undefined }, { replaces: chain }]);
-    expect(await new Store(world.hostOf(world.a)).advice()).toMatchObject([{ certificate: certificateId(2) }]);
-  },
-);
+test("an early window sets the renewal, which names the certificate that it replaces", async () => {
+  const world = await advised(20);
+  const { chain } = keyPairIn((await world.secret("shop")) ?? {});
+  await world.skipDays(19.9);
+  expect(world.orders).toHaveLength(1);
+  expect(world.b.running?.problems()).toEqual([]);
+  await world.skipDays(2.1);
+  expect(world.orders).toMatchObject([{ replaces: undefined }, { replaces: chain }]);
+  expect(await new Store(world.hostOf(world.a)).advice()).toMatchObject([{ certificate: certificateId(2) }]);
+});
 
-test("a window after the certificate's end leaves a sixth of its life", async () => {
-  const world = await advised(100);
-  await world.skipDays(75);
-  expect(world.orders).toHaveLength(2);
+test("a late window does not put the renewal off beyond two thirds, when earlier releases expect it", async () => {
+  const world = await advised(70);
+  await world.skipDays(59.9);
+  expect(world.orders).toHaveLength(1);
+  await world.skipDays(0.1);
+  expect(world.orders).toMatchObject([{}, { replaces: expect.any(String) }]);
 });
 
 test.for([
@@ -66,7 +65,7 @@ test.for([
 });
 
 test("another master keeps the time that was chosen", async () => {
-  const world = await advised(60);
+  const world = await advised(20);
   const before = await world.status("shop");
   world.a.end.abort();
   await world.pass(70);

@@ -21,7 +21,7 @@ export function chooseTimeMs(
   return Math.max(nowMs, Math.round(startMs + random * (endMs - startMs)));
 }
 
-/** Leaves a sixth of the lifetime for failures, and follows an authority that always wants a renewal at most twice a day. */
+/** Follows an authority that always wants a renewal at most twice a day. */
 export function advisedTimeMs(
   { atMs }: Advice,
   { notBeforeMs, notAfterMs }: Certificate,
@@ -30,6 +30,5 @@ export function advisedTimeMs(
 ): number {
   const lifetimeMs = notAfterMs - notBeforeMs;
   const previousMs = issued.filter((one) => !isFromFuture(one.atMs, nowMs)).at(-2)?.atMs ?? -Infinity;
-  const earliestMs = previousMs + Math.min(dayMs, lifetimeMs / 2);
-  return Math.round(Math.min(Math.max(atMs, earliestMs), notAfterMs - lifetimeMs / 6));
+  return Math.round(Math.max(atMs, previousMs + Math.min(dayMs, lifetimeMs / 2)));
 }

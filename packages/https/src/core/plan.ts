@@ -66,9 +66,9 @@ function isSatisfied(request: Request, { secrets, policy }: Facts): boolean {
 function assess(request: Request, history: History, facts: Facts, limits: Limits, nowMs: number): Assessment {
   const certificate = certificateIn(facts, request);
   const advice = facts.advice.get(certificate?.id ?? "");
-  const renewAtMs =
-    certificate &&
-    (advice ? advisedTimeMs(advice, certificate, history, nowMs) : renewalTimeMs(certificate, history, nowMs));
+  // Advice only brings a renewal forward. A master of an earlier release ignores it, and would call a later renewal overdue.
+  const advisedMs = certificate && advice ? advisedTimeMs(advice, certificate, history, nowMs) : Infinity;
+  const renewAtMs = certificate && Math.min(advisedMs, renewalTimeMs(certificate, history, nowMs));
   const known = {
     ...request,
     history,
