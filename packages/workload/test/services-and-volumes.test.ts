@@ -172,6 +172,26 @@ test("a new load balancer waits while a program uses its port, and a serving one
   });
 });
 
+test("a load balancer that keeps clients' addresses is only at its pod's node, also while that fails its probe", async () => {
+  await using cluster = await started();
+  for (const name of ["a", "b"] as const) await reportPorts(cluster, name, "");
+  const spec = { type: "LoadBalancer", externalTrafficPolicy: "Local", ports: [{ port: 80 }] };
+  const web = await apply<Service>(cluster, object("Service", "web", spec));
+  for (const [nodeName, ip] of [
+    ["b", "192.0.2.2"],
+    ["a", "192.0.2.1"],
+  ]) {
+    await cluster.apply({
+      apiVersion: "discovery.k8s.io/v1",
+      kind: "EndpointSlice",
+      metadata: { name: "own", namespace: "default", labels: { "kubernetes.io/service-name": "web" } },
+      endpoints: [{ addresses: ["10.244.0.2"], nodeName, conditions: { ready: true, serving: false } }],
+    } as KubernetesObject);
+    await cluster.clock.advanceAsync(50);
+    expect((await cluster.get<Service>(refOf(web)))?.status).toMatchObject({ loadBalancer: { ingress: [{ ip }] } });
+  }
+});
+
 test("a Service says which of its node ports and external IPs programs use", async () => {
   await using cluster = await started();
   const given = service("web", "NodePort");

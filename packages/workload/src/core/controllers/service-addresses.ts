@@ -153,9 +153,9 @@ function ingressNodes({ metadata, spec }: Service, routers: readonly Node[], vie
   const endpoints = view.index
     .find(slicesByService, nameKey(metadata.namespace, metadata.name))
     .flatMap(({ object }) => object.endpoints ?? []);
-  const serving = new Set(
-    endpoints.filter(({ conditions }) => conditions?.serving !== false).map(({ nodeName }) => nodeName),
-  );
+  // A Service may publish a pod that fails its probe. It is then ready, but not serving.
+  const forwarded = endpoints.filter(({ conditions }) => conditions?.ready === true || conditions?.serving !== false);
+  const serving = new Set(forwarded.map(({ nodeName }) => nodeName));
   // Without any pod the Service keeps its addresses, and with them its ports.
   const isLocal = spec?.externalTrafficPolicy === "Local" && serving.size > 0;
   return routers.filter(
