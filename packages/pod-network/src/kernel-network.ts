@@ -14,7 +14,7 @@ import { type Cidr, formatCidr, isLoopback, isWithin, overlaps, parseCidr } from
 import { layoutOf, type NetworkLayout } from "./core/layout.ts";
 import { gatewayOf, type NetworkNode, readNodes, type RoutingMode } from "./core/nodes.ts";
 import { type HostPort, type PortRules, RuleCache } from "./core/port-rules.ts";
-import { dnsPort, dnsServiceAddress, type RuleInput, serviceRules } from "./core/service-rules.ts";
+import { dnsPort, dnsServiceAddress, type RuleInput, serviceRules, shadowedHostPorts } from "./core/service-rules.ts";
 import { wireGuardPort } from "./core/wireguard.ts";
 import { type DnsClientLookup, DnsServer } from "./dns-server.ts";
 import { Firewall } from "./firewall.ts";
@@ -121,6 +121,7 @@ export class KernelNetwork implements AsyncDisposable {
   #directRoutes: DirectRoutes | undefined;
   #firewallCheck: Promise<void> | undefined;
   #droppingTable: string | undefined;
+  #shadowedPorts: readonly string[] = [];
   #rules: (RuleInput & NetworkState) | undefined;
   #ready: { readonly podRange: string; readonly nameServers: readonly string[] } | undefined;
 
@@ -151,6 +152,11 @@ export class KernelNetwork implements AsyncDisposable {
   /** The host ports that pods do not get, because Docker publishes them. */
   get portsOfDocker(): readonly number[] {
     return this.#docker.yielded;
+  }
+
+  /** The host ports on loopback, as `address:port`, that pods do not get, because programs of the host listen there. */
+  get shadowedPorts(): readonly string[] {
+    return this.#shadowedPorts;
   }
 
   /** What encrypts pod traffic; undefined while there is no WireGuard link. */
@@ -296,6 +302,7 @@ export class KernelNetwork implements AsyncDisposable {
     const usesLoopback = input.hostPorts.some(({ hostIp }) => hostIp === "" || isLoopback(hostIp));
     const loopbackListeners = usesLoopback ? await readLoopbackListeners() : [];
     await this.#firewall.apply(serviceRules(parts, { ...input, loopbackListeners }));
+    this.#shadowedPorts = shadowedHostPorts({ ...input, loopbackListeners });
     routeLoopback(usesLoopback);
   }
 

@@ -2,7 +2,7 @@ import { readServices, serviceEnvironment } from "@revoada/pod-network";
 import { expect, test } from "vitest";
 import { updateScript } from "../src/core/nft-table.ts";
 import { RuleCache } from "../src/core/port-rules.ts";
-import { serviceRules, staleFlows } from "../src/core/service-rules.ts";
+import { serviceRules, shadowedHostPorts, staleFlows } from "../src/core/service-rules.ts";
 import { backendsOf } from "../src/core/services.ts";
 import { service } from "./objects.ts";
 import { cidr, input, rulesOf, self } from "./rules.ts";
@@ -116,4 +116,17 @@ test("host ports answer on loopback, unless a program of the host does, and Serv
     "127.0.0.2 . tcp . 81",
     "127.0.0.1 . tcp . 82",
   ]);
+});
+
+test("a host port is reported if it asks for a loopback address at which a program of the host listens", () => {
+  const port = (hostIp: string, hostPort: number) =>
+    ({ protocol: "TCP", hostIp, hostPort, address: "10.244.0.2", containerPort: 80 }) as const;
+  const hostPorts = [port("127.0.0.1", 22), port("127.0.0.1", 53), port("127.0.0.1", 5432), port("", 7400)];
+  const loopbackListeners = [
+    { address: "", protocol: "tcp", port: 22 },
+    { address: "127.0.0.53", protocol: "tcp", port: 53 },
+    { address: "127.0.0.1", protocol: "tcp", port: 5432 },
+    { address: "127.0.0.1", protocol: "tcp", port: 7400 },
+  ];
+  expect(shadowedHostPorts({ ...input, hostPorts, loopbackListeners })).toEqual(["127.0.0.1:22", "127.0.0.1:5432"]);
 });

@@ -6,6 +6,7 @@ import {
   type ObjectCatalog,
   PodRuntimeError,
   type RunPod,
+  type ServiceProblem,
 } from "@revoada/fabric";
 import { TaskFailures } from "@revoada/fabric/unstable/failures";
 import { Notifier } from "@revoada/fabric/util";
@@ -181,6 +182,14 @@ export class NodeNetwork implements AsyncDisposable {
     const ports = this.#kernel?.portsOfDocker ?? [];
     if (ports.length === 0) return undefined;
     return `Docker publishes a pod's hostPort on this machine, and gets its visitors: change either port (${ports.join(", ")})`;
+  }
+
+  /** Health passes: any user can ask for such a port, and the node has nothing to mend. */
+  loopbackProblems(): readonly ServiceProblem[] {
+    const ports = this.#kernel?.shadowedPorts ?? [];
+    if (ports.length === 0) return [];
+    const message = `a program of this machine listens at a pod's hostPort, and gets its clients: change either port (${ports.join(", ")})`;
+    return [{ subject: "pods", message, failsHealth: false }];
   }
 
   /** Rejects while the pod cannot get an address. */

@@ -119,6 +119,7 @@ export class PodRunner implements AsyncDisposable {
       ...this.#addresses.problems(),
       ...announcedProblems(nodes.list(), nodes.formation(), node.id),
       ...own.filter((message) => message !== undefined).map(podsProblem),
+      ...(this.#network?.loopbackProblems() ?? []),
     ];
   }
 

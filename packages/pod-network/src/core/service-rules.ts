@@ -1,6 +1,6 @@
 import { visitorPorts } from "@revoada/fabric/unstable/paths";
 import { positiveInteger } from "./fields.ts";
-import { formatCidr, isAddress } from "./ipv4.ts";
+import { formatCidr, isAddress, isLoopback } from "./ipv4.ts";
 import { bridgeName, type Chain, type Table } from "./nft-table.ts";
 import { gatewayOf } from "./nodes.ts";
 import { type HostPort, masqueradeBit, type PortContext, PortRules } from "./port-rules.ts";
@@ -88,6 +88,16 @@ export function serviceRules(services: readonly PortRules[], input: RuleInput): 
     .set("node-ports", { kind: "map", type: "inet_proto . inet_service : verdict", elements: maps["node-ports"] })
     .set("hairpins", { kind: "set", type: "ipv4_addr . ipv4_addr", elements: hairpins });
   return { table, flows };
+}
+
+/** The host ports, as `address:port`, that ask for a loopback address and do not get it, because a program of the host listens there. */
+export function shadowedHostPorts(input: RuleInput): readonly string[] {
+  return input.hostPorts
+    .filter(({ hostIp }) => isLoopback(hostIp))
+    .filter(({ hostIp, protocol, hostPort }) =>
+      isListenedOn(`${hostIp} . ${protocol.toLowerCase()} . ${hostPort}`, input),
+    )
+    .map(({ hostIp, hostPort }) => `${hostIp}:${hostPort}`);
 }
 
 function isListenedOn(key: string, { loopbackListeners = [] }: RuleInput): boolean {
