@@ -6,9 +6,9 @@ import type { KubernetesObject, Node, Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { checkStableAddresses } from "../src/deploy/life/node-support.ts";
 import { ProjectApi } from "../src/deploy/project-api.ts";
-import type { Exposed } from "../src/deploy/reach/addresses.ts";
-import { asPublished, publish, seesClients } from "../src/deploy/reach/client-address.ts";
-import { checkLoopbackPorts } from "../src/deploy/reach/loopback-ports.ts";
+import { awaitAddress, type Exposed, seesClients } from "../src/deploy/reach/addresses.ts";
+import { asPublished, publish } from "../src/deploy/reach/client-address.ts";
+import { checkLoopbackPorts, warnIfTaken } from "../src/deploy/reach/loopback-ports.ts";
 import { unstableDependenciesOf } from "../src/deploy/up/early-pods.ts";
 import { withFollowers } from "../src/deploy/up/plan.ts";
 import type { Workload } from "../src/deploy/workloads.ts";
@@ -79,6 +79,20 @@ test.each<[string, Assign, () => Translation, number, string]>([
   expect(warningsOf(next)).toContain(why);
 });
 
+test("the repeat of a first up that failed keeps the clients' addresses on a single machine", async () => {
+  const { api, cluster } = clusterThat(() => floating(apiAddressReason));
+  await publish(api, stateless(), nodes(1));
+  await publish(api, stateless(), nodes(1));
+  expect(seesClients(cluster.live)).toBe(true);
+});
+
+test("without a pool, up says that a failover changes the address of ports that see their clients", async () => {
+  const { api, caller } = clusterThat(() => at("192.0.2.12"));
+  await publish(api, withData(), nodes(2));
+  expect(await awaitAddress(api, withData())).toBe("192.0.2.12");
+  expect(caller.events).toEqual([{ type: "warning", text: expect.stringContaining("a failover changes") }]);
+});
+
 test("ports that have seen their clients are refused an address on which they would not", async () => {
   const { api, cluster } = clusterThat(besideTraefik);
   const again = convert({ mail }, { cluster: after(stateless()) });
@@ -105,6 +119,31 @@ test("a port on loopback that another project has on the same machine is refused
     await expect(check("wiki", node)).rejects.toThrow("127.0.0.1:8080, which the pod wiki/web has on node attic");
   await check("wiki", ["cellar"]);
   await check("shop", ["attic"]);
+});
+
+test.for([
+  ["0100007F:1538", 1],
+  ["00000000:1538", 1],
+  ["00000000000000000000000000000000:1538", 1],
+  ["0000000000000000FFFF00000100007F:1538", 1],
+  ["3500007F:1538", 0],
+  ["00000000000000000000000001000000:1538", 0],
+  ["0100007F:0050", 0],
+] as const)("a program of the host at %s gives %d warnings about 127.0.0.1:5432", async ([socket, count]) => {
+  const translation = convert({ app: { network_mode: "host" }, db: { ports: [port("5432", 80)] } });
+  const running = ["app", "db"].map((name) => {
+    const pod = { ...podOf(translation, name), status: { phase: "Running" } } as Pod;
+    return { workload: find(translation, "Deployment", name) as Workload, pods: [pod], oldPods: [] };
+  });
+  const frames = [
+    { channel: "stdout", bytes: Buffer.from(`  sl  local_address\n   0: ${socket} 00000000:0000 0A \n`) },
+    { channel: "exit" },
+  ];
+  const exec = async () => ({ receive: () => frames, [Symbol.dispose]: () => undefined });
+  const caller = callerWith();
+  await warnIfTaken(new ProjectApi({ exec } as unknown as ClusterClient, "shop", caller), running);
+  const warning = { type: "warning", text: expect.stringMatching(/listens at 127.0.0.1:5432.*instead of db/) };
+  expect(caller.events).toEqual(Array.from({ length: count }, () => warning));
 });
 
 test("a pod from before its dependency had a stable address follows that one's update, and a later pod does not", () => {

@@ -85,4 +85,14 @@ describe.skipIf(obstacle !== undefined).concurrent("the addresses of a Compose p
     expect(await sh(`busybox ${ask("192.0.2.11:8080")}`, 1)).toContain("Connection refused");
     expect(await sh("revoada compose -p second up", 2)).toMatch(/needs 127.0.0.1:\d+, which the pod loopback\//);
   });
+
+  test("up warns if a program in the host's network has a port that a service wants on 127.0.0.1", async () => {
+    const { write, sh } = project("taken");
+    write({
+      rival: server("httpd -p 127.0.0.1:5432 -h /tmp", { network_mode: "host" }),
+      db: site({ ports: ["127.0.0.1:5432:8000"] }),
+    });
+    expect(await sh("revoada compose up")).toContain("listens at 127.0.0.1:5432, so rival reaches that instead of db");
+    await sh(until(`revoada status | grep -F "(127.0.0.1:5432)"`));
+  });
 });

@@ -18,7 +18,7 @@ export const clientAddressKey: string = "client-address";
 
 /** What only the cluster knows, once it has given the ports an address. */
 export const obstacles: Readonly<Record<"shared" | "no-pool", string>> = {
-  shared: `the pool had no address for this project alone. Add one with revoada address set, then set x-revoada.${setting}: true`,
+  shared: `the pool had no address for this project alone. Add one with revoada address set, pass it with --address, and set x-revoada.${setting}: true`,
   "no-pool": `without a floating address, theirs would change with every update. Add a pool with revoada address set, then set x-revoada.${setting}: true`,
 };
 

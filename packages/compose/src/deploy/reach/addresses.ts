@@ -14,6 +14,8 @@ const reassignMs = 10_000;
 const addressRemedy = "Publish others, or run on a master: revoada address set --pool FIRST-LAST";
 const noPool =
   "the app is at the nodes' own addresses, which do not move when a machine dies. Run on a master: revoada address set --pool FIRST-LAST";
+const followsWithoutPool =
+  "the ports answer only at the machine that runs them, so a failover changes their address. For one that stays, make a pool with an address for each project. Run on a master: revoada address set --pool FIRST-LAST";
 
 interface Rule {
   readonly host?: string;
@@ -54,6 +56,15 @@ function whyUnserved(service: Exposed | undefined): string | undefined {
   return service?.status?.conditions?.map(({ message }) => message).join("; ") || undefined;
 }
 
+export function seesClients(service: Exposed | undefined): boolean {
+  return service?.spec?.externalTrafficPolicy === "Local";
+}
+
+function withRemedy(why: string): string {
+  const sharing = ". To share that one, set x-revoada.keep-client-address: false";
+  return `${why}. ${addressRemedy}${why.includes("already follows") ? sharing : ""}`;
+}
+
 /** A dry run assigns no address, so this writes changed ports, and takes them back if they get none. Rejects with `COMPOSE_REFUSED`. */
 export async function publishPorts(api: ProjectApi, { objects }: Translation): Promise<void> {
   const wanted: Exposed | undefined = objects.find((object) => keyOf(object) === `Service ${publishedName}`);
@@ -76,10 +87,7 @@ export async function publishPorts(api: ProjectApi, { objects }: Translation): P
     );
     await api.apply({ ...wanted, spec: Object.fromEntries(own) });
   }
-  const sharing = why.includes("already follows")
-    ? ". To share that one, set x-revoada.keep-client-address: false"
-    : "";
-  throw refusal(`the published ports get no address: ${why}. ${addressRemedy}${sharing}`);
+  throw refusal(`the published ports get no address: ${withRemedy(why)}`);
 }
 
 /** The address of the published ports, if there are any. Rejects with `COMPOSE_NO_ADDRESS`. */
@@ -94,10 +102,11 @@ export async function awaitAddress(api: ProjectApi, { ports }: Translation): Pro
     const why = whyUnserved(service) ?? "no load balancer has assigned one";
     throw new FabricError(
       "COMPOSE_NO_ADDRESS",
-      `the services run, but their ports have no address: ${why}. ${addressRemedy}`,
+      `the services run, but their ports have no address: ${withRemedy(why)}`,
     );
   }
-  if (conditionOf(conditions, "FloatingAddress") === undefined) warn(api.caller, noPool);
+  if (conditionOf(conditions, "FloatingAddress") === undefined)
+    warn(api.caller, seesClients(service) ? followsWithoutPool : noPool);
   return address;
 }
 

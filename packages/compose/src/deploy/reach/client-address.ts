@@ -10,17 +10,13 @@ import { warn } from "../caller.ts";
 import { keyOf, type ProjectApi, unlessForbidden } from "../project-api.ts";
 import { isRecordObject } from "../removal.ts";
 import { membersOf, readRunning } from "../workloads.ts";
-import { addressesOf, type Exposed, publishPorts } from "./addresses.ts";
+import { addressesOf, type Exposed, publishPorts, seesClients } from "./addresses.ts";
 
 /** An address moves within a second or two. This leaves time for a node that first probes whether it is free. */
 const followMs = 20_000;
 
 const isPublished = (object: KubernetesObject): boolean => keyOf(object) === `Service ${publishedName}`;
 const readPublished = (api: ProjectApi): Promise<Exposed | undefined> => api.get("Service", publishedName);
-
-export function seesClients(service: Exposed | undefined): boolean {
-  return service?.spec?.externalTrafficPolicy === "Local";
-}
 
 function floatingOf(service: Exposed | undefined): Condition | undefined {
   return conditionOf(service?.status?.conditions, "FloatingAddress");
@@ -45,7 +41,12 @@ export async function publish(api: ProjectApi, translation: Translation, nodes: 
   if (translation.clientAddress?.isPromised !== false) return publishPorts(api, translation);
   const plain = { ...translation, objects: translation.objects.map(masqueraded) };
   const before = await readPublished(api);
-  if (before !== undefined) return publishPorts(api, mustNotFollow(before, translation, false) ? plain : translation);
+  const mayTakeApis = nodes.length === 1 && translation.urls.length === 0;
+  if (before !== undefined) {
+    // If it already sees them, an `up` has failed after this step.
+    const staysPlain = mustNotFollow(before, translation, mayTakeApis && seesClients(before));
+    return publishPorts(api, staysPlain ? plain : translation);
+  }
   try {
     await publishPorts(api, translation);
   } catch (error) {
@@ -53,7 +54,6 @@ export async function publish(api: ProjectApi, translation: Translation, nodes: 
     if (!isFabricError(error, "COMPOSE_REFUSED")) throw error;
     return publishPorts(api, plain);
   }
-  const mayTakeApis = nodes.length === 1 && translation.urls.length === 0;
   if (!mustNotFollow(await readPublished(api), translation, mayTakeApis)) return;
   for (const service of plain.objects.filter(isPublished)) await api.apply(service);
 }

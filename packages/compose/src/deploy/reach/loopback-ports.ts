@@ -1,4 +1,5 @@
-/** Ports on 127.0.0.1 belong to a machine, so two projects can ask for the same one. */
+/** Ports on 127.0.0.1 belong to a machine, so another project or a program of the host can have the same one. */
+import { ignore } from "@revoada/fabric/unstable/failures";
 import type { ContainerPort, Pod, PodSpec } from "@revoada/workload/objects";
 import { loopbackRemedy } from "../../network/loopback-ports.ts";
 import { togetherLabel } from "../../network/together.ts";
@@ -7,6 +8,7 @@ import { warn } from "../caller.ts";
 import { keyOf, type ProjectApi, unlessForbidden } from "../project-api.ts";
 import { refusal } from "../refusal.ts";
 import { isWorkload, type Running, serviceOf, type Workload } from "../workloads.ts";
+import { isListenedOn, readSockets } from "./listeners.ts";
 
 function hostPortsOf({ containers }: PodSpec): readonly ContainerPort[] {
   return containers.flatMap(({ ports = [] }) => ports).filter(({ hostPort = 0 }) => hostPort > 0);
@@ -55,4 +57,19 @@ export function warnIfApart({ caller }: ProjectApi, running: readonly Running[])
   if (new Set(pods.map(({ spec }) => spec.nodeName)).size < 2) return;
   const places = pods.map((pod) => `${serviceOf(pod)} on ${pod.spec.nodeName}`).join(", ");
   warn(caller, `some ports do not answer, as they need one machine: ${places}. Choose one with --node NODE`);
+}
+
+/** A host port has no socket. So one that a service in the host's network sees is another program's, and that gets the connections. */
+export async function warnIfTaken(api: ProjectApi, running: readonly Running[]): Promise<void> {
+  const pods = running.flatMap((service) => service.pods).filter(({ status }) => status?.phase === "Running");
+  const client = pods.find(({ spec }) => spec.hostNetwork === true);
+  const servers = pods.filter(({ spec }) => spec.hostNetwork !== true && hostPortsOf(spec).length > 0);
+  if (client === undefined || servers.length === 0) return;
+  const table = (await readSockets(api, client).catch(ignore("the node reports it too"))) ?? "";
+  for (const server of servers)
+    for (const { hostIP = "", hostPort = 0, protocol } of hostPortsOf(server.spec)) {
+      if (protocol !== "TCP" || !isListenedOn(table, hostIP, hostPort)) continue;
+      const problem = `a program of node ${client.spec.nodeName} listens at ${hostIP}:${hostPort}, so ${serviceOf(client)} reaches that instead of ${serviceOf(server)}`;
+      warn(api.caller, `${problem}. Stop it, or publish another port. ${loopbackRemedy}`);
+    }
 }

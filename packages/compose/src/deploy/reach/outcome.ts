@@ -9,7 +9,7 @@ import { awaitAddress, describeHosts, describePorts } from "./addresses.ts";
 import { awaitHolder } from "./client-address.ts";
 import { awaitHosts, type HostCheck } from "./hosts.ts";
 import { silentServices } from "./listeners.ts";
-import { warnIfApart } from "./loopback-ports.ts";
+import { warnIfApart, warnIfTaken } from "./loopback-ports.ts";
 
 const listenMs = 15_000;
 
@@ -40,6 +40,7 @@ export async function awaitOutcome(
   const { caller } = api;
   const running = await readRunning(api);
   warnIfApart(api, running);
+  await warnIfTaken(api, running);
   for (const { workload, pods } of running) {
     const crash = isJob(workload) ? undefined : recentCrash(pods, Date.now());
     for (const message of [pods[0]?.status?.message, crash])

@@ -4,7 +4,7 @@ import type { KubernetesObject } from "@revoada/workload/objects";
 import { publishedName } from "../../names.ts";
 import type { Translation } from "../../types.ts";
 import { keyOf, type ProjectApi } from "../project-api.ts";
-import { seesClients } from "../reach/client-address.ts";
+import { seesClients } from "../reach/addresses.ts";
 import { serviceOf } from "../workloads.ts";
 import type { Change } from "./changes.ts";
 
