@@ -36,6 +36,23 @@ async function podsWithData(namespace: string): Promise<readonly Pod[]> {
     .filter(({ metadata }) => /^(app|my)-/.test(metadata.name));
 }
 
+const ask = (target: string) => cluster.hub.run("curl", "-sm", "2", target).catch(() => "closed");
+
+async function floatingAddress(): Promise<string | undefined> {
+  const services = await cluster.servers[0].list<Service>("Service");
+  const published = services.find(
+    ({ metadata, spec }) => metadata.namespace === "shop" && spec?.type === "LoadBalancer",
+  );
+  const balancer = published?.status?.loadBalancer as { ingress?: { ip: string }[] } | undefined;
+  return balancer?.ingress?.[0]?.ip;
+}
+
+/** The address that the name `my_db` gives the app of `shop`, and what answers there. */
+function databaseOfShop(): Promise<string> {
+  const script = `ip=$(nslookup -type=a my_db. 127.0.0.11 | grep -oE "10[.][0-9.]+"); echo $ip; timeout 2 wget -qO- $ip:82`;
+  return inside(revoada, "shop", "app", script);
+}
+
 /** The project runs twice on each side. On Revoada, `shop` has a standby claim and `other` a local one, both on n2. */
 async function start(): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), "revoada-docker-"));
@@ -89,13 +106,7 @@ describe.skipIf(obstacle !== undefined)("a Compose project", { timeout }, () => 
   });
 
   test("opens only its published port, to the outside and to another project", async () => {
-    const services = await cluster.servers[0].list<Service>("Service");
-    const published = services.find(
-      ({ metadata, spec }) => metadata.namespace === "shop" && spec?.type === "LoadBalancer",
-    );
-    const balancer = published?.status?.loadBalancer as { ingress?: { ip: string }[] } | undefined;
-    const floating = balancer?.ingress?.[0]?.ip;
-    const ask = (target: string) => cluster.hub.run("curl", "-sm", "2", target).catch(() => "closed");
+    const floating = await floatingAddress();
     const check = async (side: Compose, address: string | undefined, machine: string): Promise<void> => {
       await expect.poll(() => ask(`${address}:8080`), patiently).toBe("app\n");
       const hidden = [address, machine].flatMap((host) => [18080, 81, 82].map((port) => `${host}:${port}`));
@@ -134,7 +145,7 @@ describe.skipIf(obstacle !== undefined)("a Compose project", { timeout }, () => 
     expect(await uids()).toEqual(before);
   });
 
-  test("starts in order and with its data after a failover, and after a reboot", async () => {
+  test("starts in order, with its data and its addresses after a failover, and after a reboot", async () => {
     const home = cluster.named("n2");
     await Promise.all(["shop", "other"].map((project) => inside(revoada, project, "app", ": >/shared/order")));
     const sinceMs = performance.now();
@@ -143,6 +154,12 @@ describe.skipIf(obstacle !== undefined)("a Compose project", { timeout }, () => 
       return (await cluster.claims()).some(({ copies }) => copies?.some(({ ageMs = Infinity }) => ageMs < maxAgeMs));
     };
     await expect.poll(isCopied, patiently).toBe(true);
+    const database = await databaseOfShop();
+    expect(database).toMatch(/^10\.96\.[\d.]+\ndb\n$/);
+    const who = `${await floatingAddress()}:8080/cgi-bin/who`;
+    const visitor = await ask(`${dockerAddress}:8080/cgi-bin/who`);
+    expect(visitor).toContain("192.0.2.");
+    await expect.poll(() => ask(who), patiently).toBe(visitor);
     await cluster.strike(home, "kill");
     const hasMoved = async () => (await podsWithData("shop")).filter(({ spec }) => spec.nodeName !== "n2").length === 2;
     await cluster.until("the failover", hasMoved, patiently.timeout);
@@ -151,5 +168,7 @@ describe.skipIf(obstacle !== undefined)("a Compose project", { timeout }, () => 
       await expect.poll(() => orderOf(revoada, project), patiently).toContain("app is up");
       expect(await inside(revoada, project, "app", "cat /shared/order /state/own")).toBe(`${restart}kept\n`);
     }
+    await expect.poll(databaseOfShop, patiently).toBe(database);
+    await expect.poll(() => ask(who), patiently).toBe(visitor);
   });
 });

@@ -1,5 +1,6 @@
 #!/bin/sh
 # Writes what a container sees at its start to /tmp/report, then answers with its role on ports 80 to 82.
+# At /cgi-bin/who it answers with the client's address.
 note() { echo "$ROLE $1" >>/shared/order; }
 trap 'note "got TERM"; exit' TERM
 trap 'note "got USR1"; exit' USR1
@@ -16,6 +17,9 @@ note starts
   for name in $NAMES; do echo "$name is $(wget -qO- "http://$name:82" 2>/dev/null || echo unknown)"; done
 } >/tmp/report 2>&1
 echo "$ROLE" >/tmp/index.html
+mkdir -p /tmp/cgi-bin
+printf '#!/bin/sh\necho; echo $REMOTE_ADDR\n' >/tmp/cgi-bin/who
+chmod +x /tmp/cgi-bin/who
 sleep "${DELAY:-0}"
 for port in 80 81 82; do httpd -p $port -h /tmp; done
 note "is up"
