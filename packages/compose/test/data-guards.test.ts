@@ -1,5 +1,6 @@
 import { type ClusterClient, restartProject, stopProject } from "@revoada/compose/deploy";
 import { expect, test } from "vitest";
+import { checkReplacedCopies } from "../src/deploy/data/shared-copies.ts";
 import { checkUnfinishedImport } from "../src/deploy/data/unfinished-import.ts";
 import { apiOf } from "../src/deploy/project-api.ts";
 import { serviceLabel } from "../src/names.ts";
@@ -41,4 +42,13 @@ test("a command for other services does not end an unfinished import", async () 
     checkUnfinishedImport(api, { directory: "/shop", config: {} }, [], [], untouched);
   await expect(check(["db"])).rejects.toThrow("the import of db from the export /mnt/shop has not finished");
   await expect(check([])).resolves.toBeUndefined();
+});
+
+test("an edited writable file gets no new copy while a service that is left alone runs on the earlier one", () => {
+  const spec = { containers: [{ name: "web", volumeMounts: [{ subPath: "copies/app/1" }] }] };
+  const metadata = { name: "web", labels: { [serviceLabel]: "web" } };
+  const running: any = [{ workload: { kind: "Deployment", metadata, spec: { replicas: 1, template: { spec } } } }];
+  const edited: any = [{ volume: "./app.ini", replaces: { subPath: "copies/app/1" } }];
+  expect(() => checkReplacedCopies(edited, running, ["web"])).toThrow(/app.ini was edited.*compose up web/);
+  expect(() => checkReplacedCopies(edited, running, ["db"])).not.toThrow();
 });

@@ -3,6 +3,7 @@ import { FabricError, InvariantError, isFabricError } from "@revoada/fabric";
 import type { ComposeProject } from "../../types.ts";
 import { warn } from "../caller.ts";
 import type { ImageVolumes } from "../data/image-volumes.ts";
+import { checkReplacedCopies } from "../data/shared-copies.ts";
 import type { ComposeProgram } from "../local/compose-program.ts";
 import { configOf } from "../local/config.ts";
 import { keyOf, type ProjectApi } from "../project-api.ts";
@@ -51,6 +52,7 @@ function sourceOf({ project, translation }: Survey, service: string): ServiceSou
 async function sparing(api: ProjectApi, found: Survey, workload: Workload): Promise<Survey> {
   const members = found.translation.services.filter(({ objectName }) => objectName === workload.metadata.name);
   const untouched = [...found.untouched, ...members.map(({ name }) => name)];
+  checkReplacedCopies(found.imports, found.running, untouched);
   const others = await withoutUntouched(api, found.translation, untouched, found.running);
   return { ...found, untouched, translation: { ...others, objects: [...others.objects, workload] } };
 }

@@ -108,6 +108,7 @@ export async function survey(
   const classes = await missingClasses(api, translation, claims);
   const imports = await planImports(api.caller, source, translation);
   await checkUnfinishedImport(api, project, imports, translation.volumes, untouched);
+  checkReplacedCopies(imports, running, untouched);
   checkRoom(translation, [...imports, ...followed]);
   return {
     ...selection,
