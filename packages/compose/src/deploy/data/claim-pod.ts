@@ -3,6 +3,7 @@ import { posix } from "node:path";
 import { unlessCode } from "@revoada/fabric/unstable/failures";
 import type { Pod } from "@revoada/workload/objects";
 import { stateOfPod } from "@revoada/workload/unstable/programs";
+import { recordName } from "../../names.ts";
 import { helperPod, removeHelper, startHelper, usersOf, volumesOf } from "../helper-pods.ts";
 import { type Failure, runScript } from "../pod-script.ts";
 import type { ProjectApi } from "../project-api.ts";
@@ -56,6 +57,13 @@ async function hasTools(api: ProjectApi, pod: Pod, failure: Failure): Promise<bo
   return (await runScript(api, { pod, script: findTools, failure }).catch(unlessLacking)) !== undefined;
 }
 
+/** A pod without a controller would keep the claim on a lost machine, also long after its command was killed. Before the first import there is no record. */
+async function ownersOf(api: ProjectApi): Promise<Pick<Pod["metadata"], "ownerReferences">> {
+  const uid = (await api.get("ConfigMap", recordName))?.metadata.uid;
+  if (uid === undefined) return {};
+  return { ownerReferences: [{ apiVersion: "v1", kind: "ConfigMap", name: recordName, uid, controller: true }] };
+}
+
 /** Tries the images of the users, which have been pulled. The caller ends the pod with `removeHelper`. */
 export async function startClaimPod(
   api: ProjectApi,
@@ -63,7 +71,9 @@ export async function startClaimPod(
 ): Promise<Pod> {
   const own = users.flatMap((user) => containersIn(user).map(({ image = "" }) => claimPod(purpose, user, image)));
   const fallback = users.slice(0, 1).map((user) => claimPod(purpose, user, fallbackImage));
-  for (const pod of [...own, ...fallback].map(adapt)) {
+  const owners = await ownersOf(api);
+  for (const candidate of [...own, ...fallback].map(adapt)) {
+    const pod = { ...candidate, metadata: { ...candidate.metadata, ...owners } };
     let isFit = false;
     try {
       isFit = await hasTools(api, pod, failure);
