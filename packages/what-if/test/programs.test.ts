@@ -157,6 +157,17 @@ test("a pod without a controller stays down", async () => {
   expect(downIn(await cluster.lose("a"))).toEqual(["program/pod/default/bare not-replaced"]);
 });
 
+test("the pod of a command, which a ConfigMap controls, gets no advice to run twice", async () => {
+  const cluster = await TestCluster.of();
+  const ownerReferences = [{ apiVersion: "v1", kind: "ConfigMap", name: "task", uid: "task", controller: true }];
+  const metadata = { name: "task", namespace: "default" };
+  await cluster.apply(
+    { apiVersion: "v1", kind: "ConfigMap", metadata: { ...metadata, uid: "task" } },
+    { apiVersion: "v1", kind: "Pod", metadata: { ...metadata, ownerReferences }, spec: app("task").spec.template.spec },
+  );
+  expect((await cluster.lose("a")).outages[0]?.remedy).toContain("wait for its end");
+});
+
 test("of two pods that need the same room one stays down, whichever loss was predicted before", async () => {
   const cluster = await TestCluster.of();
   await cluster.apply(

@@ -69,6 +69,8 @@ function whyNoneIsMade({ pod, program }: PlacedPod): Omit<Obstacle, "reason"> {
   switch (controllerOf(pod)?.kind) {
     case undefined:
       return { cause: "it has no controller that would replace it", remedy: "run it as a Deployment or a StatefulSet" };
+    case "ConfigMap":
+      return { cause: "it belongs to one command, which nothing repeats", remedy: "wait for its end, or delete it" };
     case "Job":
       return {
         cause: "the Job would count the loss as a failure, and not try again",

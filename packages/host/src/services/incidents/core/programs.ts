@@ -148,7 +148,9 @@ export function withPods(
       taken.add(metadata.uid ?? "");
       return isWaiting(replaced) ? replaced : { ...replaced, replacementUid: metadata.uid };
     }
-    if (family.split("/")[1] === "Pod") return next({ state: "ended", reason: "it has no controller" });
+    const [, kind] = family.split("/");
+    if (kind === "Pod") return next({ state: "ended", reason: "it has no controller" });
+    if (kind === "ConfigMap") return next({ state: "ended", reason: "it belonged to one command" });
     return Math.abs(now.wallMs - missingSinceMs) < replacementWaitMinutes * 60_000
       ? { ...next({ state: "waiting", reason: "its controller has created no other pod" }), missingSinceMs }
       : next({ state: "ended", reason: `no pod replaced it within ${replacementWaitMinutes} min` });
