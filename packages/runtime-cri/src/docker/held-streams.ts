@@ -28,6 +28,8 @@ import {
 /** After this, the container goes on without a client. */
 const attachTimeoutMs = 120_000;
 const retryMs = 500;
+/** Several times what the pipes of an ended container can hold. */
+const maxLateBytes = 8 * 2 ** 20;
 const heldSuffix = ".held";
 const asideSuffix = ".aside";
 
@@ -151,9 +153,13 @@ export class HeldStreams {
     // Two seconds after the exit, the shim drops what is still in its pipes. That much is queued without waiting for the client.
     const exited = new AbortController();
     void exit.then(() => exited.abort());
+    let lateBytes = 0;
     await this.#pipes.read(async (channel, bytes) => {
       const log = logs.get(channel);
-      const taken = unlessAborted(this.#queue.push({ channel, bytes }), exited.signal);
+      if (exited.signal.aborted) lateBytes += bytes.length;
+      const pushed = this.#queue.push({ channel, bytes });
+      // A failed wait looks like an exit, although the container may write on.
+      const taken = lateBytes > maxLateBytes ? pushed : unlessAborted(pushed, exited.signal);
       await Promise.all([taken.catch(ignore("the frame stays queued")), log && writeTo(log, bytes)]);
     });
     for (const log of logs.values()) log?.destroy();

@@ -1,5 +1,6 @@
-import { readFile } from "node:fs/promises";
+import { createReadStream } from "node:fs";
 import { relative } from "node:path";
+import { text as readText } from "node:stream/consumers";
 import { PodRuntimeError } from "@revoada/fabric";
 import { pinPath } from "@revoada/fabric/runtime";
 import { resolveInImage } from "./image-path.ts";
@@ -15,7 +16,9 @@ async function readTable(root: string, file: string): Promise<Table> {
   await using pinned = await pinPath(root, relative(root, path));
   // A pipe or a device would block the daemon.
   if (!pinned.stats.isFile() || pinned.stats.size === 0 || pinned.stats.size > maxTableBytes) return [];
-  return (await readFile(pinned.path, "utf8")).split("\n").map((line) => line.trim().split(":"));
+  // It can also grow meanwhile.
+  const content = await readText(createReadStream(pinned.path, { end: pinned.stats.size - 1 }));
+  return content.split("\n").map((line) => line.trim().split(":"));
 }
 
 function checkedId(id: string): number {
