@@ -34,6 +34,9 @@ export interface OneOffObjects {
   readonly others: readonly KubernetesObject[];
 }
 
+/** A user may have an object with the plain name of the run, which would be replaced and then deleted. */
+const ownName = (name: string): string => `${name}.run`;
+
 function commandOf({ container, config }: ServiceSource, options: RunOptions): Partial<Container> {
   const words = (options.command ?? []).map(literal);
   if (options.entrypoint === undefined && words.length === 0)
@@ -70,7 +73,10 @@ function containerOf(source: ServiceSource, name: string, options: RunOptions): 
   const names = Object.keys(options.variables ?? {});
   const env = [
     ...(container.env ?? []).filter((variable) => !names.includes(variable.name)),
-    ...names.map((one, index) => ({ name: one, valueFrom: { secretKeyRef: { name, key: `${index}` } } })),
+    ...names.map((one, index) => ({
+      name: one,
+      valueFrom: { secretKeyRef: { name: ownName(name), key: `${index}` } },
+    })),
   ];
   const anonymous = anonymousTargets(source);
   const volumeMounts = container.volumeMounts?.map((mount) => {
@@ -125,7 +131,7 @@ function podOf(source: ServiceSource, name: string, options: RunOptions): Pod {
 function variablesOf(name: string, { variables = {} }: RunOptions): readonly Secret[] {
   const data = Object.values(variables).map((value, index) => [index, Buffer.from(value).toString("base64")]);
   if (data.length === 0) return [];
-  return [{ apiVersion: "v1", kind: "Secret", metadata: { name }, data: Object.fromEntries(data) }];
+  return [{ apiVersion: "v1", kind: "Secret", metadata: { name: ownName(name) }, data: Object.fromEntries(data) }];
 }
 
 /** The pod has copies of the service's Secrets, because an `up` deletes those that its file no longer has. */
@@ -143,7 +149,7 @@ export function oneOffObjects(source: ServiceSource, name: string, options: RunO
       const rules = (object as KubernetesObject & { readonly spec: object }).spec;
       const policy = {
         ...object,
-        metadata: { name: `${name}.run` },
+        metadata: { name: ownName(name) },
         spec: { ...rules, podSelector: { matchLabels: { [runLabel]: name } } },
       };
       objects.push(policy);

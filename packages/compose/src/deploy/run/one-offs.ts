@@ -41,8 +41,7 @@ function isDue(pod: Pod): boolean {
   return removal === "detached" || Date.now() - finishedMs > abandonedMs;
 }
 
-/** Removes the runs with `--rm` that have ended without a client. The cluster deletes what their ConfigMaps own. */
+/** Removes the runs with `--rm` that have ended without a client. Their names are then free. */
 export async function removeEndedOneOffs(api: ProjectApi): Promise<void> {
-  for (const { metadata } of (await listOneOffs(api)).filter(isDue))
-    await api.delete({ apiVersion: "v1", kind: "ConfigMap", metadata });
+  for (const { metadata } of (await listOneOffs(api)).filter(isDue)) await removeOneOffs(api, metadata.name);
 }

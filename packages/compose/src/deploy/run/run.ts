@@ -6,7 +6,7 @@ import { type ConfigMap, isPodFinished, type KubernetesObject, type Pod } from "
 import { stateOfPod, statusOf } from "@revoada/workload/unstable/programs";
 import { objectName } from "../../names.ts";
 import type { ComposeProject } from "../../types.ts";
-import { note, warn } from "../caller.ts";
+import { note, warn, warningOnce } from "../caller.ts";
 import { startHelper } from "../helper-pods.ts";
 import type { ComposeProgram } from "../local/compose-program.ts";
 import { apiOf, type ProjectApi, type ProjectTarget } from "../project-api.ts";
@@ -110,7 +110,7 @@ export async function runOneOff(
   project: ComposeProject,
   options: RunOptions,
 ): Promise<RunResult> {
-  const api = apiOf(target);
+  const api = apiOf({ ...target, caller: warningOnce(target.caller) });
   const surroundings = await surroundingsOf(api, program, project, options.service, options);
   const usual = `${surroundings.source.container.name}-run-${randomBytes(4).toString("hex")}`;
   const name = options.name === undefined ? usual : objectName(options.name, 63);
