@@ -26,3 +26,7 @@ test.for([
 test.for(["secret", "KEY=", "KEY= # secret", "MY KEY=secret"])("%j is refused by its line, and not quoted", (line) => {
   expect(() => read(`# first\n${line}`)).toThrow(/^dns.env:2: expected NAME=VALUE$/);
 });
+
+test("the variables of a container may be empty", () => {
+  expect(parseVariables("A=\nB=a#b", "run.env", { allowsEmpty: true })).toEqual({ A: "", B: "a#b" });
+});

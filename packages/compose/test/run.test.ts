@@ -1,7 +1,9 @@
-import { translate } from "@revoada/compose";
+import { recordName, translate } from "@revoada/compose";
 import { type ClusterClient, execInService, type RunOptions } from "@revoada/compose/deploy";
-import type { Container } from "@revoada/workload/objects";
+import { type Container, controllerOf } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
+import { startVolumePod } from "../src/deploy/copy/volume-pod.ts";
+import { apiOf } from "../src/deploy/project-api.ts";
 import { oneOffObjects } from "../src/deploy/run/one-off-pod.ts";
 import { isWorkload, type Workload } from "../src/deploy/workloads.ts";
 import { callerWith } from "./callers.ts";
@@ -45,6 +47,13 @@ test("a container of run has the service's networks and policy, but not its name
   expect(container?.securityContext).toEqual({});
 });
 
+test("no object of a run but its pod has the plain name, which a Secret of the user may have", () => {
+  const { pod, others } = runOf({ environment: { A: "1" } }, { variables: { B: "2" } });
+  const names = others.map(({ metadata }) => metadata.name);
+  expect(names).not.toContain("job");
+  expect(names).toContain(pod.spec.containers[0]?.env?.[0]?.valueFrom?.secretKeyRef?.name);
+});
+
 /** A cluster with one pod of `web`, whose node answers each command with `exit`. */
 function clusterWith(exit: object) {
   const { workload } = translated({});
@@ -76,4 +85,19 @@ test("on a node of an earlier release, exec sets the user with programs of the i
   await expect(execInService(target, { service: "web", command: ["id"], detaches: true })).rejects.toThrow(
     "node attic",
   );
+});
+
+test("exec takes a relative directory, as it did in release 0.5.0", async () => {
+  const { target, commands } = clusterWith({ code: 0 });
+  await execInService(target, { service: "web", command: ["ls"], user: "git", directory: "logs" });
+  expect(commands.at(-1)?.join(" ")).toMatch(/^\/.revoada\/exec {"user":"git"} sh -c cd .* logs ls$/);
+});
+
+test("the project's record controls a helper, which so cannot hold up a failover", async () => {
+  const status = { containerStatuses: [{ name: "copy", state: { running: {} } }] };
+  const call = async () => ({ metadata: { uid: "record" }, spec: {}, status });
+  const { target } = clusterWith({ code: 0 });
+  const api = apiOf({ ...target, client: { ...target.client, call } as ClusterClient });
+  const pod = await startVolumePod(api, translated({}), []);
+  expect(controllerOf(pod)).toMatchObject({ kind: "ConfigMap", name: recordName, uid: "record" });
 });

@@ -1,4 +1,4 @@
-/** The format of `--variables-file`: what shells and Compose's env files have in common. Nothing is expanded, since secrets contain `$`. */
+/** The format of `--variables-file` and `--env-from-file`: what shells and Compose's env files have in common. Nothing is expanded, since secrets contain `$`. */
 import { CliValueError } from "../errors.ts";
 
 /** Undefined if there is none. Unlike in Node's `parseEnv`, only a `#` after a space begins a comment. */
@@ -12,11 +12,11 @@ function valueOf(text: string): string | undefined {
 }
 
 /** Throws `CliValueError`, whose message quotes nothing of `text`. */
-export function parseVariables(text: string, file: string): Record<string, string> {
+export function parseVariables(text: string, file: string, { allowsEmpty = false } = {}): Record<string, string> {
   const entries = text.split("\n").flatMap((line, index) => {
     if (/^\s*(#|$)/.test(line)) return [];
     const [, name, rest = ""] = /^(?:export\s+)?(\w+)=(.*)$/s.exec(line.trim()) ?? [];
-    const value = valueOf(rest);
+    const value = valueOf(rest) ?? (allowsEmpty ? "" : undefined);
     if (name === undefined || value === undefined) throw new CliValueError(`${file}:${index + 1}: expected NAME=VALUE`);
     return [[name, value] as const];
   });

@@ -21,8 +21,6 @@ export function processOf(invocation: Invocation): {
   const directory = invocation.value("workdir");
   if (user !== undefined && user.split(":").length > 2)
     throw new CliValueError(`--user: expected USER or USER:GROUP, got ${JSON.stringify(user)}`);
-  if (directory?.startsWith("/") === false)
-    throw new CliValueError(`--workdir: expected an absolute path, got ${JSON.stringify(directory)}`);
   const tty = invocation.io.terminal !== undefined && !invocation.has("no-tty") && !invocation.has("detach");
   return { user, directory, tty };
 }

@@ -1,15 +1,15 @@
-import { readFile } from "node:fs/promises";
-import { resolve } from "node:path";
-import { parseEnv } from "node:util";
 import { runOneOff, type RunOptions } from "@revoada/compose/deploy";
-import { CliFileError } from "@revoada/host/client";
 import type { Invocation } from "../cli/command.ts";
+import { readInput } from "../cli/files.ts";
 import { attach } from "../cli/remote-terminal.ts";
+import { parseVariables } from "../cli/variables-file.ts";
+import { textOf } from "../config/text-file.ts";
 import { CliValueError } from "../errors.ts";
 import { flagsOf } from "./flags.ts";
 import { findProgram, nameOf, withTarget } from "./open-project.ts";
 import { processOf, variablesOf } from "./process-flags.ts";
 
+const maxVariablesBytes = 1_048_576;
 const wordPart = /'([^']*)'|"((?:[^"\\]|\\.)*)"|\\(.)|([^\s'"\\]+)/gs;
 
 /** Splits a text into words as a shell does, but expands nothing. */
@@ -33,10 +33,8 @@ function pairsOf(texts: readonly string[]): Record<string, string> {
 async function variablesOfFiles(invocation: Invocation): Promise<Record<string, string>> {
   const variables = {};
   for (const file of invocation.values("env-from-file")) {
-    const text = await readFile(resolve(invocation.io.workingDirectory, file), "utf8").catch((error: Error) => {
-      throw new CliFileError("read", file, error);
-    });
-    Object.assign(variables, parseEnv(text));
+    const text = textOf(await readInput(invocation, file, maxVariablesBytes), file);
+    Object.assign(variables, parseVariables(text, file, { allowsEmpty: true }));
   }
   return variables;
 }
@@ -56,6 +54,8 @@ async function optionsOf(invocation: Invocation): Promise<RunOptions> {
   const [service = "", ...command] = invocation.arguments;
   const entrypoint = invocation.value("entrypoint");
   const { tty, ...others } = processOf(invocation);
+  if (others.directory?.startsWith("/") === false)
+    throw new CliValueError(`--workdir: expected an absolute path, got ${JSON.stringify(others.directory)}`);
   return {
     service,
     command,

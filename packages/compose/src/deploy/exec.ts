@@ -55,7 +55,11 @@ async function appliesOptions({ client, caller }: ProjectApi, path: string, cont
 }
 
 async function commandOf(api: ProjectApi, pod: Pod, options: ExecOptions): Promise<readonly string[]> {
-  const { command, user, directory: workingDirectory, variables: environment, detaches } = options;
+  const { service, user, directory, variables: environment, detaches } = options;
+  // Nodes take only absolute paths, as Docker does. Release 0.5.0 has accepted others.
+  const isRelative = directory?.startsWith("/") === false;
+  const command = withImagePrograms({ service, command: options.command, ...(isRelative && { directory }) });
+  const workingDirectory = isRelative ? undefined : directory;
   const wanted = compact({ user, workingDirectory, environment, detach: detaches || undefined });
   if (Object.keys(wanted).length === 0) return command;
   if (await appliesOptions(api, api.pathOf("Pod", pod.metadata.name), containerOf(pod)))
