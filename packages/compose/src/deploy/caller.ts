@@ -1,5 +1,3 @@
-import type { ProgramContext } from "@revoada/fabric/unstable/commands";
-
 /** What an operation says while it works. A text may quote a container's output. */
 export type DeployEvent =
   | { readonly type: "note" | "warning"; readonly text: string }
@@ -9,7 +7,11 @@ export type DeployEvent =
   | { readonly type: "transferred"; readonly subject: string };
 
 /** The user for whom an operation runs, on the machine that has the project's files. */
-export interface Caller extends ProgramContext {
+export interface Caller {
+  readonly environment: Readonly<Record<string, string | undefined>>;
+  readonly workingDirectory: string;
+  /** Aborts when the user interrupts. */
+  readonly signal: AbortSignal;
   /** Must not throw. */
   readonly report: (event: DeployEvent) => void;
 }
