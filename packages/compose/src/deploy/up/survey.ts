@@ -6,6 +6,7 @@ import type { ComposeProject, TranslateOptions, Translation } from "../../types.
 import { deployedServices } from "../data/hand-over.ts";
 import type { ImageVolumes } from "../data/image-volumes.ts";
 import { openSource, planImports } from "../data/planned-imports.ts";
+import { checkReplacedCopies } from "../data/shared-copies.ts";
 import { checkUnfinishedImport } from "../data/unfinished-import.ts";
 import { type Followed, inspectFollowed, withVersions } from "../followed/versions.ts";
 import { localDirectoriesOf } from "../identity/local-directories.ts";
