@@ -12,7 +12,11 @@ function valueOf(text: string): string | undefined {
 }
 
 /** Throws `CliValueError`, whose message quotes nothing of `text`. */
-export function parseVariables(text: string, file: string, { allowsEmpty = false } = {}): Record<string, string> {
+export function parseVariables(
+  text: string,
+  file: string,
+  { allowsEmpty = false }: { readonly allowsEmpty?: boolean } = {},
+): Record<string, string> {
   const entries = text.split("\n").flatMap((line, index) => {
     if (/^\s*(#|$)/.test(line)) return [];
     const [, name, rest = ""] = /^(?:export\s+)?(\w+)=(.*)$/s.exec(line.trim()) ?? [];
