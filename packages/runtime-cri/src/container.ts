@@ -199,6 +199,8 @@ export class Container implements RunEnd {
       finishedMs,
       ...(signal === undefined ? {} : { signal }),
       ...(cause === undefined ? {} : { cause }),
+      // containerd gives this reason to a container whose shim it has not found again.
+      ...((exit === undefined || reason === "Unknown") && { isLost: true }),
       ...(message === "" ? {} : { message }),
     };
     for (const listener of this.#exitListeners) listener();

@@ -1,5 +1,6 @@
 import { endedAnnotation, endingsOf, restartAnnotation, startAfterAnnotation } from "@revoada/workload/conventions";
 import {
+  afterDeletion,
   type Deployment,
   isPodActive,
   type Pod,
@@ -10,10 +11,14 @@ import {
 import { expect, test } from "vitest";
 import { hasEnded } from "../src/core/agent/restart-policy.ts";
 import { deployment, refOfDeployment } from "./support.ts";
+import { VirtualRegistry } from "./support/virtual-images.ts";
 import { VirtualMachines } from "./support/virtual-machines.ts";
 
+const image = "registry.test/shop:latest";
+
 function service(name: string, policy: string | undefined, after?: string): Deployment {
-  const { metadata, spec, ...type } = deployment(name, 1, { revisionHistoryLimit: 0 });
+  const pod = { containers: [{ name: "main", image }], automountServiceAccountToken: false };
+  const { metadata, spec, ...type } = deployment(name, 1, { revisionHistoryLimit: 0, pod });
   const labels = { app: name, "compose.revoada.dev/project": "default" };
   const order = after && { [startAfterAnnotation]: JSON.stringify([{ name: after, condition: "healthy" }]) };
   const template = { ...spec.template, metadata: { labels, annotations: { [singletonAnnotation]: "true", ...order } } };
@@ -22,8 +27,11 @@ function service(name: string, policy: string | undefined, after?: string): Depl
 }
 
 class Project extends VirtualMachines {
+  declare readonly registry: VirtualRegistry;
+
   static async of(...services: readonly Deployment[]): Promise<Project> {
-    const project = new Project([{ name: "one" }, { name: "two" }]);
+    const project = new Project([{ name: "one" }, { name: "two" }], { registry: new VirtualRegistry() });
+    project.registry.tags.set(image, 1);
     await project.takeDuty();
     for (const one of services) await project.add(one);
     await project.pass(5);
@@ -47,6 +55,11 @@ class Project extends VirtualMachines {
   runsOf(name: string): readonly [number, number] {
     const runs = this.runs.filter(({ pod }) => pod.startsWith(name));
     return [runs.length, runs.filter(({ toMs }) => toMs === undefined).length];
+  }
+
+  /** Removing a pod takes real time, for its directory. */
+  reach(name: string, runs: readonly number[]): Promise<unknown> {
+    return this.until(async () => this.runsOf(name).join() === runs.join(), { withinMs: 600_000, stepMs: 2000 });
   }
 
   async podOf(name: string): Promise<Pod> {
@@ -105,6 +118,63 @@ test("a running service starts again in its pod after a reboot", async () => {
   machine.boot();
   await project.pass(60);
   expect(project.runsOf("web")).toEqual([2, 1]);
+});
+
+test.each(["reboot", "failover"])("a server that fails at once after a %s is tried for five minutes", async (fault) => {
+  await using project = await Project.of(service("web", "no"));
+  const machine = project.machine((await project.podOf("web")).spec.nodeName ?? "");
+  machine.powerOff();
+  if (fault === "reboot") machine.boot();
+  for (let count = 2; count <= 8; count += 1) {
+    await project.reach("web", [count, 1]);
+    expect(await project.codesOf("web")).toEqual([]);
+    await project.exit("web", 1);
+  }
+  expect([project.runsOf("web"), await project.codesOf("web")]).toEqual([[8, 0], [1]]);
+});
+
+test.each([
+  ["runs", [1, 0]],
+  ["is away", [2, 1]],
+])("a server that fails while its dependency %s has the runs %j", async (state, runs) => {
+  await using project = await Project.of(service("db", "always"), service("web", "no", "db"));
+  await project.pass(15);
+  const placeDb = (nodeSelector: Record<string, string>) =>
+    project.edit("db", ({ spec }) => ({
+      spec: { ...spec, template: { ...spec.template, spec: { ...spec.template.spec, nodeSelector } } },
+    }));
+  if (state === "is away") await placeDb({ disk: "none" });
+  await project.exit("web", 1);
+  expect(project.runsOf("web")).toEqual([1, 0]);
+  await placeDb({});
+  await project.reach("web", runs);
+  expect(await project.codesOf("web")).toEqual(state === "runs" ? [1] : []);
+});
+
+test("a run that the runtime loses under the agent's eyes has not ended for good", () => {
+  const { metadata, spec } = service("web", "no");
+  const pod = { apiVersion: "v1", kind: "Pod", metadata, spec: spec.template.spec } as const;
+  const run = { pod: "web", program: "main", run: 0, state: "exited", startedMs: 0, exitCode: 255, notes: [] } as const;
+  const seen = { isStarted: false, isReady: false, notBeforeMs: 0, pauseMs: 0 };
+  const ends = (isLost: boolean) => hasEnded(pod, { ...seen, run: { ...run, isLost } }, () => false);
+  expect([ends(false), ends(true)]).toEqual([true, false]);
+});
+
+test("a service that is stopped, restarted or started after its end keeps its image, and gets no second try", async () => {
+  await using project = await Project.of(service("web", "no"));
+  const scale = (replicas: number) => project.edit("web", ({ spec }) => ({ spec: { ...spec, replicas } }));
+  project.registry.tags.set(image, 2);
+  await scale(0);
+  await scale(1);
+  await project.reach("web", [2, 1]);
+  await project.change<Pod>(refOf(await project.podOf("web")), (pod) => afterDeletion(pod, project.clock.wallMs()));
+  await project.reach("web", [3, 1]);
+  await project.exit("web", 1);
+  expect(await project.codesOf("web")).toEqual([1]);
+  await scale(0);
+  await scale(1);
+  await project.reach("web", [4, 1]);
+  expect(project.registry.starts).toEqual(["main 1", "main 1", "main 1", "main 1"]);
 });
 
 test("an exit during a restart of the daemon counts", async () => {

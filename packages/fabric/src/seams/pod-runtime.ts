@@ -163,6 +163,8 @@ export interface RunStatus {
   readonly signal?: string;
   /** Set if the program did not exit by itself. */
   readonly cause?: "stopped" | "out-of-memory" | "session-ended";
+  /** True if the runtime has lost the run, so that the exit code is not the program's. */
+  readonly isLost?: boolean;
   /** True while the run is paused for lack of a session: see {@link RuntimeWatchdog.allowPause}. */
   readonly isPaused?: boolean;
   /** The number of processes killed after the main process exited. */

@@ -23,6 +23,8 @@ export interface ImagePins {
   readonly architecture?: string;
   /** The nodes on which earlier replacements could not pull. */
   readonly failedOn?: readonly string[];
+  /** True if the replaced pod was deleted or had ended, and was not disrupted. */
+  readonly wasAsked?: boolean;
 }
 
 export const handoverKind: { readonly group: string; readonly kind: string } = {
@@ -81,12 +83,13 @@ function isPin(value: unknown): value is ImagePin {
 /** Undefined for anything but well-formed pins. */
 export function parsePins(value: unknown): ImagePins | undefined {
   if (!isRecord(value)) return undefined;
-  const { containers, architecture, failedOn } = value;
+  const { containers, architecture, failedOn, wasAsked } = value;
   if (!isRecord(containers) || !Object.values(containers).every(isPin)) return undefined;
   return {
     containers: containers as ImagePins["containers"],
     ...(typeof architecture === "string" && { architecture }),
     ...(Array.isArray(failedOn) && { failedOn: failedOn.filter((node) => typeof node === "string") }),
+    ...(wasAsked === true && { wasAsked }),
   };
 }
 

@@ -1,35 +1,35 @@
 /** Stops and starts a workload as the cluster has it, without the project's files. */
+import { endingsOf } from "@revoada/workload/conventions";
 import type { Deployment, Job } from "@revoada/workload/objects";
 import { projectLabel, serviceLabel } from "../../names.ts";
 import type { ProjectApi } from "../project-api.ts";
 import { deletePods, stopServices } from "../removal.ts";
 import { needsStart } from "../service-state.ts";
-import { startedAnnotation } from "../up/additions.ts";
 import type { Step } from "../up/plan.ts";
 import {
-  annotationOf,
   currentEndings,
   isJob,
   replicasAnnotation,
   type Running,
   runningReplicasOf,
+  serviceOf,
   type Workload,
 } from "../workloads.ts";
 
 /** The labels that the API gives the pods of a Job. */
 const jobLabel = /^(batch\.kubernetes\.io\/)?(controller-uid|job-name)$/;
+const forgetMs = 30_000;
 
-function scale(api: ProjectApi, live: Deployment, replicas: number, started: string | undefined): Promise<void> {
+function scale(api: ProjectApi, live: Deployment, replicas: number): Promise<void> {
   const annotations = { [replicasAnnotation]: String(runningReplicasOf(live)) };
-  const template = started && { template: { metadata: { annotations: { [startedAnnotation]: started } } } };
   const metadata = { name: live.metadata.name, annotations };
-  const fields = { apiVersion: "apps/v1", kind: "Deployment", metadata, spec: { replicas, ...template } };
+  const fields = { apiVersion: "apps/v1", kind: "Deployment", metadata, spec: { replicas } };
   return api.amend(fields);
 }
 
 /** The state is in the workload, so it outlasts a failover and is in every backup. */
 export function stopWorkload(api: ProjectApi, live: Workload): Promise<void> {
-  if (!isJob(live)) return scale(api, live, 0, annotationOf(live, startedAnnotation));
+  if (!isJob(live)) return scale(api, live, 0);
   const fields = {
     apiVersion: "batch/v1",
     kind: "Job",
@@ -68,13 +68,21 @@ async function replaceJob(api: ProjectApi, live: Running, job: Job, graceSeconds
   await api.uninterrupted().apply(copyOf(job));
 }
 
+/** A new template would start it too, but would not keep its images. */
+async function forgetEndings(api: ProjectApi, live: Deployment): Promise<void> {
+  await scale(api, live, 0);
+  await api.waitFor(`the cluster to reset ${serviceOf(live)}`, forgetMs, async () => {
+    const present = await api.get("Deployment", live.metadata.name);
+    return present === undefined || endingsOf(present).length === 0;
+  });
+}
+
 async function renew(api: ProjectApi, live: Running, graceSeconds: number | undefined): Promise<void> {
   const { workload, pods, oldPods } = live;
   if (isJob(workload)) return replaceJob(api, live, workload, graceSeconds);
   if (!needsStart(workload)) return deletePods(api, [...pods, ...oldPods], graceSeconds);
-  const started =
-    currentEndings(workload).length > 0 ? new Date().toISOString() : annotationOf(workload, startedAnnotation);
-  return scale(api, workload, runningReplicasOf(workload), started);
+  if (currentEndings(workload).length > 0) await forgetEndings(api.uninterrupted(), workload);
+  return scale(api.uninterrupted(), workload, runningReplicasOf(workload));
 }
 
 /** Starts a service, unless it runs. */

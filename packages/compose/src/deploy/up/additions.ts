@@ -5,8 +5,8 @@ import { annotationOf, containersIn, withTemplate, type Workload } from "../work
 
 /** When the pods were last replaced although the file had not changed. */
 const recreatedAnnotation = "compose.revoada.dev/recreated";
-/** When a service that had ended was last started again. Unlike the above, this restarts no other service. */
-export const startedAnnotation = "compose.revoada.dev/started";
+/** When `up` last started a service that had ended. Unlike the above, this restarts no other service. */
+const startedAnnotation = "compose.revoada.dev/started";
 /** With a container's name: its image in the file, to which `--pull always` has added a digest. */
 const tagPrefix = "tag.compose.revoada.dev/";
 

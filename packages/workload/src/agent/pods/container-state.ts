@@ -50,6 +50,12 @@ export class ContainerState {
     };
   }
 
+  /** Takes back the count of the newest failure, whose `reason` lies outside the program. */
+  excuse(reason: string): void {
+    const { run, failures = 1 } = this.progress;
+    if (run !== undefined) this.progress = { ...this.progress, run: { ...run, reason }, failures: failures - 1 };
+  }
+
   block(obstacle: NonNullable<ContainerProgress["obstacle"]>, notBeforeMs: number): void {
     this.progress = { ...this.progress, obstacle, notBeforeMs };
   }

@@ -15,7 +15,7 @@ import { type ContainerProgress, isSidecar, noProgress, planPod, type PodPlan } 
 import { podStatus, type Verdict } from "../../core/agent/pod-status.ts";
 import { processOptionsOf } from "../../core/agent/process-options.ts";
 import { oomScoreOf } from "../../core/agent/resize.ts";
-import { hasEnded, mayEnd } from "../../core/agent/restart-policy.ts";
+import { durationMsOf, hasEnded, mayEnd } from "../../core/agent/restart-policy.ts";
 import { runSpecOf } from "../../core/agent/run-spec.ts";
 import { demandOf, doPortsClash } from "../../core/scheduler/demand.ts";
 import type { PodDirectory } from "../../faces/worker.ts";
@@ -41,6 +41,8 @@ import { PodWorker, retryMs, staleMountsMessage } from "./pod-worker.ts";
 const tokenRefreshMs = 60_000;
 /** A pod that waits for others is woken when they change. This only catches a change of its own annotation. */
 const dependencyRetryMs = 10_000;
+/** A shorter run has hardly outlived a dependency that was there at its start. */
+const minServingMs = 10_000;
 
 const deadlineExceeded = {
   reason: "DeadlineExceeded",
@@ -59,6 +61,8 @@ export class KubernetesPod extends PodWorker {
   readonly #order: StartOrder = new StartOrder(this, () => this.refresh());
   #runsBeforeBoot: RunsBeforeBoot;
   #verdict: Verdict | undefined;
+  /** Resolves once it is known whether the last failure ends the pod. */
+  #failureJudged: Promise<void> | undefined;
   #conflictSinceMs: number | undefined;
   /** When the volumes must next be updated, on the monotonic clock. Their sources may have changed while the daemon was down. */
   #volumesDueMs = 0;
@@ -67,6 +71,7 @@ export class KubernetesPod extends PodWorker {
     super(pod, recovered, dependencies);
     this.#trackContainers(pod);
     this.#runsBeforeBoot = this.#findRunsBeforeBoot();
+    if (mayEnd(pod)) for (const run of this.runs.latest.values()) this.#recordIfInterrupted(run);
     const { phase, reason, message = "" } = pod.status ?? {};
     if (phase === "Failed" && reason !== undefined) this.#verdict = { reason, message };
   }
@@ -153,7 +158,11 @@ export class KubernetesPod extends PodWorker {
   protected onRun(run: RunStatus): void {
     const container = this.#containers.get(run.program);
     container?.onRun(run);
-    if (mayEnd(this.pod) && !this.deleted.aborted) this.#recordIfInterrupted(run);
+    if (mayEnd(this.pod) && !this.deleted.aborted) {
+      this.#recordIfInterrupted(run);
+      if (container !== undefined && durationMsOf(run) >= minServingMs && this.#plan().outcome === "Failed")
+        this.#failureJudged ??= this.#judgeFailure(container, run);
+    }
     if (run.state === "running" || container?.state.progress.pauseMs === 0) return;
     if (this.deleted.aborted || this.#verdict !== undefined || this.#plan().outcome !== undefined) return;
     const { name, namespace = "default" } = this.pod.metadata;
@@ -163,6 +172,8 @@ export class KubernetesPod extends PodWorker {
 
   protected async sync(): Promise<number> {
     const { clock, report } = this.dependencies;
+    if (this.#failureJudged !== undefined) await this.#failureJudged;
+    this.#failureJudged = undefined;
     const plan = this.#plan();
     const isFinished = isPodFinished(this.pod) || plan.outcome !== undefined || this.#verdict !== undefined;
     if (isFinished || this.#untilDeadlineMs() <= 0) {
@@ -202,6 +213,19 @@ export class KubernetesPod extends PodWorker {
     const stops = others.map((container) => container.stop(graceMs - drainMs));
     for (const sidecar of sidecars.toReversed()) stops.push(sidecar.stop(graceMs - drainMs, Promise.allSettled(stops)));
     await Promise.all(stops);
+  }
+
+  /** A server that fails while its database moves to another machine waits for that, and starts again. */
+  async #judgeFailure(container: ContainerWorker, run: RunStatus): Promise<void> {
+    const servers = startDependenciesOf(this.pod).dependencies.filter(({ condition }) => condition !== "completed");
+    if (servers.length === 0) return;
+    this.unfinishedStatuses += 1;
+    const areThere = await this.#order.areMet(servers);
+    this.unfinishedStatuses -= 1;
+    if (areThere) return;
+    container.state.excuse("DependencyLost");
+    container.hasStarted = false;
+    this.#recordIfInterrupted({ ...run, cause: "stopped" });
   }
 
   /** A runtime forgets why a run has ended when the daemon restarts. */
@@ -445,11 +469,12 @@ export class KubernetesPod extends PodWorker {
   }
 
   #plan(): PodPlan {
-    const nowMs = this.dependencies.clock.monotonicMs();
+    const { clock, backOff } = this.dependencies;
+    const nowMs = clock.monotonicMs();
     const isBeforeBoot = ({ program, run }: RunStatus): boolean => run <= (this.#runsBeforeBoot[program] ?? -1);
     const progress = (name: string): ContainerProgress => this.#container(name).state.progress;
     const { spec } = this.pod;
-    const isOver = spec.containers.some(({ name }) => hasEnded(this.pod, progress(name), isBeforeBoot));
+    const isOver = spec.containers.some(({ name }) => hasEnded(this.pod, progress(name), isBeforeBoot, backOff));
     return planPod(isOver ? { ...spec, restartPolicy: "Never" } : spec, progress, nowMs, isBeforeBoot);
   }
 

@@ -103,7 +103,7 @@ export class PodWorkers {
       const found = runsByPod
         .get(known.pod)
         ?.find(({ program, run }) => program === known.program && run === known.run);
-      const run = found ?? { ...known, state: "exited", exitCode: 137, finishedMs };
+      const run = found ?? { ...known, state: "exited", exitCode: 137, finishedMs, isLost: true };
       if (run.state === "exited" || run.isPaused !== known.isPaused) this.#workers.get(known.pod)?.runs.observe(run);
     }
   }

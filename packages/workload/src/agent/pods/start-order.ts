@@ -1,5 +1,5 @@
 import { ignore, unlessCode } from "@revoada/fabric/unstable/failures";
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf, waitAtMost } from "@revoada/fabric/util";
 import type { StartDependency } from "../../contract/docker-options.ts";
 import { excuses, excusingRefs } from "../../core/agent/excused-dependencies.ts";
 import { serviceLabel } from "../../core/engine/lookups.ts";
@@ -15,6 +15,7 @@ import type { PodWorker } from "./pod-worker.ts";
 /** The pause between two checks is a tenth of the time waited so far, within these bounds. */
 const minPollMs = 100;
 const maxPollMs = 2_000;
+const checkTimeoutMs = 10_000;
 
 /** Checks what a pod starts after. */
 export class StartOrder {
@@ -35,6 +36,13 @@ export class StartOrder {
     if (obstacle !== undefined && !this.#isPolling)
       this.#poll(async () => (await check()) !== obstacle).catch(ignore("the pod has ended"));
     return obstacle;
+  }
+
+  /** False also if the cluster does not answer. */
+  async areMet(dependencies: readonly StartDependency[]): Promise<boolean> {
+    const checked = this.#check(dependencies).then((obstacle) => obstacle === undefined);
+    const { clock } = this.#worker.dependencies;
+    return (await waitAtMost(checkTimeoutMs, checked.catch(ignore("in doubt they are not")), { clock })) === true;
   }
 
   async #poll(hasChanged: () => Promise<boolean>): Promise<void> {

@@ -5,7 +5,9 @@
  * never stored.
  */
 import type { ResourceRef } from "@revoada/fabric";
+import { restartAnnotation } from "../../contract/endings.ts";
 import {
+  cannotPull,
   handoverKind,
   type ImageHandover,
   type ImagePins,
@@ -20,6 +22,7 @@ import { controllerOf, createdMs } from "../../helpers/objects.ts";
 import { isPodActive } from "../../helpers/pods.ts";
 import { timeOf } from "../../helpers/time.ts";
 import type { Node } from "../../types/core.ts";
+import type { KubernetesObject } from "../../types/meta.ts";
 import type { Pod } from "../../types/pod.ts";
 import { type Moment, newIdentity, Plan } from "../controllers/plan.ts";
 import { revisionLabel } from "../controllers/revisions.ts";
@@ -40,6 +43,17 @@ export function isDisrupted(pod: Pod): boolean {
   );
 }
 
+/** Under Docker, a service that is stopped and started has the same container. So a ReplicaSet with Docker's restart policy keeps its images. */
+function keepsImages(owner: KubernetesObject | undefined): boolean {
+  return owner?.kind === "ReplicaSet" && owner.metadata.annotations?.[restartAnnotation] !== undefined;
+}
+
+/** True for a pod that is over, and whose replacement must run the same bytes. Deleting one that cannot get them gives them up. */
+export function passesOnPins({ index }: ClusterView, pod: Pod): boolean {
+  if (isDisrupted(pod)) return true;
+  return !isPodActive(pod) && !cannotPull(pod) && keepsImages(index.withUid(controllerOf(pod)?.uid ?? "")?.object);
+}
+
 /** The pins for a pod's replacement. */
 export function pinsAfter(pod: Pod, { dependents }: Moment): ImagePins | undefined {
   const node: Node | undefined = dependents?.get({ kind: "Node", name: pod.spec.nodeName ?? "" })?.object;
@@ -58,7 +72,7 @@ function slotOf(pod: Pod): string {
 }
 
 /** Leaves a pod's pins for its replacement. Faces replace their own pods, and a DaemonSet's do not move. */
-export function handOver(pod: Pod, plan: Plan): void {
+export function handOver(pod: Pod, plan: Plan, wasAsked = false): void {
   const owner = controllerOf(pod);
   if (owner === undefined || owner.kind === "DaemonSet" || pod.metadata.annotations?.[workerAnnotation]) return;
   const pins = pinsAfter(pod, plan.moment);
@@ -68,7 +82,7 @@ export function handOver(pod: Pod, plan: Plan): void {
     apiVersion: `${handoverKind.group}/v1`,
     kind: handoverKind.kind,
     metadata: { name, ...newIdentity(plan.moment, namespace) },
-    spec: { owner: owner.uid, slot: slotOf(pod), pins },
+    spec: { owner: owner.uid, slot: slotOf(pod), pins: wasAsked ? { ...pins, wasAsked } : pins },
   };
   plan.put(handover);
 }
@@ -82,13 +96,13 @@ export function wasReplaced({ index }: ClusterView, pod: Pod): boolean {
   return owner !== undefined && index.controlledBy<Pod>(owner, "/Pod").some(isSuccessor);
 }
 
-/** Creates the handover of a disrupted pod, which may be gone by now. */
+/** Creates the handover of a pod that passes on its pins, and may be gone by now. */
 export function reconcileDisrupted({ index }: ClusterView, pod: Pod, moment: Moment): Plan {
   const plan = new Plan(moment);
   const current = index.withUid(pod.metadata.uid ?? "")?.object as Pod | undefined;
   // The transaction that disrupted it may have been rolled back.
   if ((current === undefined || !isPodActive(current)) && index.get(handoverRef(pod)) === undefined)
-    handOver(pod, plan);
+    handOver(pod, plan, !isDisrupted(pod));
   return plan;
 }
 
@@ -110,6 +124,7 @@ export function reconcileHandover(handover: ImageHandover, { index, kinds }: Clu
     // An older pod that has a node is still pulling for its own first start.
     .find((pod) => !pod.spec.nodeName || createdMs(pod) >= createdMs(handover));
   if (successor !== undefined) plan.put(withPins(successor, parsePins(pins)));
+  else if (keepsImages(owner)) return plan;
   const lengthMs = owner?.kind === "StatefulSet" ? statefulLifetimeMs : lifetimeMs;
   const isUnwanted = owner !== undefined && kinds.replicasOf(owner) === 0;
   if (successor !== undefined || isUnwanted || plan.hasWaited(createdMs(handover) + lengthMs, lengthMs))

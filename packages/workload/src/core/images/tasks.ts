@@ -11,7 +11,7 @@ import type { ClusterView } from "../engine/cluster-view.ts";
 import { handoversByOwner, pullingDeployments } from "../engine/lookups.ts";
 import { type IndexChange, kindKey, usable } from "../engine/object-index.ts";
 import type { Task } from "../engine/tasks.ts";
-import { handoverRef, isDisrupted, mayInherit } from "./handover.ts";
+import { handoverRef, mayInherit, passesOnPins } from "./handover.ts";
 import { isUnpulled } from "./unpulled-pods.ts";
 
 const copying: Task = { controller: "image-copies", ref: { kind: "Node", name: "all" } };
@@ -32,7 +32,7 @@ function podTasks({ before, after }: IndexChange, view: ClusterView): readonly T
   const tasks = isSame(copiedPart(former), copiedPart(next)) ? [] : [copying];
   if (after === undefined || next === undefined) return tasks;
   const isNew = former?.metadata.uid !== next.metadata.uid;
-  if (isDisrupted(next) && pinsOf(next) !== undefined) {
+  if (passesOnPins(view, next) && pinsOf(next) !== undefined) {
     const task = { ref: handoverRef(next), subject: next };
     if (former !== undefined && !isNew && isPodActive(former)) tasks.push({ ...task, controller: "disrupted-pod" });
     // An evicted pod stays for days, long after its replacement.
