@@ -7,6 +7,7 @@ import { FailureLog } from "./failures.ts";
 import { isFaulty, withChange } from "./history.ts";
 import { type Evidence, judge, type Verdict } from "./judge.ts";
 import type { Machines } from "./machines.ts";
+import { StopLog } from "./stops.ts";
 
 /** How long a state must last before it is shown. An answer counts at once, but a program that crashes is ready for a moment too. */
 const lastingMs: Partial<Record<AppState, number>> = { down: 5_000, failing: 10_000, running: 5_000 };
@@ -36,6 +37,7 @@ export class AppTracker {
   /** When time alone will change the standing. */
   dueMs: number = Infinity;
   readonly #failures = new Map<string, FailureLog>();
+  readonly #stopLog = new StopLog();
   /** The first of the latest verdicts that were all faulty, or all not. */
   #streak: { readonly isFaulty: boolean; readonly sinceMs: number } | undefined;
   /** The last time that it worked, or was on its way. */
@@ -62,6 +64,8 @@ export class AppTracker {
     const trouble = this.#steadied(verdict, nowMs);
     const own = app.parts.flatMap(({ nodes }) => nodes);
     const state = this.#isStarting(verdict, nowMs) ? "starting" : verdict.state;
+    this.#stopLog.observe(app.parts, nowMs);
+    if (state === "stopped") this.#stopLog.clear();
     if (!isFaulty(state)) this.#nodes = [];
     this.#nodes = [...new Set([...this.#nodes, ...own])].toSorted();
     this.isSettled = state !== "unknown" && this.#hasLasted(state, verdict, nowMs);
@@ -185,14 +189,26 @@ export class AppTracker {
   #excuse(app: Surveyed, { nowMs, machines: { away, restart }, changes }: Moment): string | undefined {
     const { state, fault, planned } = this.standing;
     const endMs = this.#workedMs + plannedMs;
-    if (fault === undefined || !isFaulty(state) || nowMs >= endMs) return undefined;
+    if (fault === undefined || !isFaulty(state)) return undefined;
     const node = fault.cause?.replace(/^node\//, "") ?? "";
     if (away.get(node)?.isPlanned === false) return undefined;
+    const stop = this.#excuseOfStop(nowMs);
+    if (stop !== undefined || nowMs >= endMs) return stop;
     this.#wakeAt(endMs);
     if (this.#beganMs !== undefined) return "its start";
     const isUnderWay = away.get(restart.node)?.isPlanned === true;
     if (restart.atMs >= this.#workedMs - (isUnderWay ? plannedMs : changeMs)) return `a restart of ${restart.node}`;
     return changes.latestMs(app, fault) >= this.#workedMs - changeMs ? "an update" : planned;
+  }
+
+  /** An outage that has begun with the stop of a program is the owner's own doing, until that program has had time to start again. */
+  #excuseOfStop(nowMs: number): string | undefined {
+    const stop = this.#stopLog.stops.find(
+      ({ fromMs, toMs }) => Math.abs(fromMs - this.#workedMs) < causeMs && nowMs < toMs + plannedMs,
+    );
+    if (stop === undefined) return undefined;
+    this.#wakeAt(stop.toMs + plannedMs);
+    return `a stop of ${stop.label}`;
   }
 
   #wakeAt(dueMs: number): void {

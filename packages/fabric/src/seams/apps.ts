@@ -85,7 +85,7 @@ export interface App {
   readonly sinceMs?: number | undefined;
   /** Of an app that is `down` or `failing`. For one that is `starting`, what it waits for. */
   readonly fault?: AppFault | undefined;
-  /** Present while the fault follows a planned change that may still end well, for at most three minutes. Such as `an update`. */
+  /** Present while the fault follows a planned change that may still end well, for at most three minutes beyond the stop of a program. Such as `an update`. */
   readonly planned?: string | undefined;
   /** What could not be checked and why, one phrase each. */
   readonly unchecked: readonly string[];
