@@ -209,6 +209,7 @@ test("configs and secrets come from files, text and variables", () => {
     "/run/secrets/p": [0o400, "1$$"],
   });
   expect(refusals({ web }, { top, cluster: { claims: [] } })).toMatch(/\/key does not exist\n.*PIN is not set/);
+  expect(refusals({ web }, { top, cluster: { claims: [] }, untouched: ["web"] })).toBe("");
 });
 
 test("an absolute path ties all services of the claim to one machine for good, and a system path does not", () => {

@@ -56,6 +56,14 @@ describe.skipIf(obstacle !== undefined)("how the services of a Compose project e
     expect(await sh("revoada compose up", 1)).toMatch(/app \| no password\n.*app: exited with code 7/);
   });
 
+  test("a service does not start if its dependency ends before it is healthy", async () => {
+    const { sh, write, pods } = project("unhealthy");
+    const db = job("exit 7", { healthcheck: { test: ["CMD-SHELL", "exit 1"] } });
+    write({ db, web: server(":", { depends_on: { db: { condition: "service_healthy" } } }) });
+    expect(await sh("revoada compose up", 1)).toContain("db: exited with code 7; not updated: web");
+    expect(Object.keys(await pods())).toEqual(["db"]);
+  });
+
   test("a service of another profile is neither run again nor changed, and can still restart", async () => {
     const { sh, write, expectRuns, pods } = counting("profiles", "db");
     const services = (version: number) => {

@@ -43,18 +43,19 @@ function modeOf(use: Fields): number | undefined {
   return use.refuse("mode", "expected an octal number");
 }
 
-function contentOf(context: Context, { use, definition }: FileObject): LocalPath {
+/** Unless it `isNeeded`, a missing file or variable is no obstacle. */
+function contentOf(context: Context, { use, definition }: FileObject, isNeeded: boolean): LocalPath {
   const path = definition.text("file");
   if (path !== undefined) {
     for (const key of ["uid", "gid", "mode"])
       if (use.has(key)) use.warn(key, "has no effect on a file, as under Docker");
     const local = localAt(context, path);
-    if (local.type === "missing") definition.refuse("file", `${path} does not exist`);
+    if (isNeeded && local.type === "missing") definition.refuse("file", `${path} does not exist`);
     return local;
   }
   const variable = definition.text("environment");
   const text = definition.text("content") ?? (variable === undefined ? "" : context.options.variables?.[variable]);
-  if (text === undefined) definition.refuse("environment", `the variable ${variable} is not set`);
+  if (isNeeded && text === undefined) definition.refuse("environment", `the variable ${variable} is not set`);
   const uid = use.number("uid") ?? 0;
   const gid = use.number("gid") ?? 0;
   if (uid !== 0 || gid !== 0)
@@ -91,13 +92,15 @@ export function fileObjectMounts(context: Context, service: Service, parts: PodP
     const mountPath = posix.resolve(section === "secrets" ? "/run/secrets" : "/", use.text("target") ?? source);
     if (definition.flag("external") === true) return externalMount(object, parts, mountPath, "is external");
     const variable = definition.text("environment");
-    const { cluster, variables = {} } = context.options;
+    const { cluster, variables = {}, untouched = [] } = context.options;
     // Objects are often printed where the secrets are not at hand.
     if (cluster === undefined && variable !== undefined && variables[variable] === undefined)
       return externalMount(object, parts, mountPath, `the variable ${variable} is not set`);
-    const local = contentOf(context, object);
+    // A service that is left alone keeps the files that it has.
+    const isNeeded = !untouched.includes(service.name);
+    const local = contentOf(context, object, isNeeded);
     const obstacle = whyNotShipped(local);
-    if (obstacle !== undefined) definition.refuse("", `cannot be shipped: ${obstacle}`);
+    if (isNeeded && obstacle !== undefined) definition.refuse("", `cannot be shipped: ${obstacle}`);
     return parts.ship(shippedFiles(local), mountPath);
   });
 }

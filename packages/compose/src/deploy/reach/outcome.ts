@@ -1,10 +1,10 @@
-import type { FabricError } from "@revoada/fabric";
+import { FabricError } from "@revoada/fabric";
 import type { Node } from "@revoada/workload/objects";
 import type { Translation } from "../../types.ts";
 import { note, warn } from "../caller.ts";
 import type { ProjectApi } from "../project-api.ts";
-import { recentCrash } from "../service-state.ts";
-import { isJob, readRunning, serviceOf } from "../workloads.ts";
+import { hasCompleted, recentCrash } from "../service-state.ts";
+import { isJob, readRunning, type Running, serviceOf } from "../workloads.ts";
 import { awaitAddress, describeHosts, describePorts } from "./addresses.ts";
 import { awaitHolder } from "./client-address.ts";
 import { awaitHosts, type HostCheck } from "./hosts.ts";
@@ -30,6 +30,17 @@ async function warnOfSilence(api: ProjectApi, { ports }: Translation): Promise<v
     warn(api.caller, `${service}: ${why}. If it is not still starting, see why with: revoada compose logs ${service}`);
 }
 
+/** An exit with 0 is no finished work for a service that has a host. One that publishes a port may be either, as certbot shows. */
+function checkEndedServers(api: ProjectApi, { objects, ports }: Translation, running: readonly Running[]): void {
+  for (const { workload } of running.filter((one) => !isJob(one.workload) && hasCompleted(one.workload))) {
+    const service = serviceOf(workload);
+    const message = `${service}: exited with code 0, so it serves nobody. See why with: revoada compose logs ${service}`;
+    if (objects.some((object) => object.kind === "Ingress" && serviceOf(object) === service))
+      throw new FabricError("COMPOSE_SERVICE_FAILED", message);
+    if (ports.some((port) => port.service === service)) warn(api.caller, message);
+  }
+}
+
 /** Waits until the app answers, and reports what was not checked. */
 export async function awaitOutcome(
   api: ProjectApi,
@@ -39,6 +50,7 @@ export async function awaitOutcome(
 ): Promise<DeployOutcome> {
   const { caller } = api;
   const running = await readRunning(api);
+  checkEndedServers(api, translation, running);
   warnIfApart(api, running);
   await warnIfTaken(api, running);
   for (const { workload, pods } of running) {

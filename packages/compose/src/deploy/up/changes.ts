@@ -26,7 +26,8 @@ export function changesOf(found: Survey, steps: readonly Step[] | undefined): re
   const { translation, imports } = found;
   const workloads = translation.objects.filter(isWorkload);
   const all = steps ?? workloads.map((workload) => ({ workload, live: undefined, isChanged: true }));
-  const gone = obsoleteOf(found);
+  const obsolete = obsoleteOf(found).map(({ workload }) => serviceOf(workload));
+  const names = all.map(({ workload }) => serviceOf(workload));
   return [
     ...imports.flatMap(({ volume, bytes, isCopy, origin }) =>
       isCopy
@@ -38,7 +39,13 @@ export function changesOf(found: Survey, steps: readonly Step[] | undefined): re
       subject: `volume ${volume}`,
       action: "delete its read-only copy",
     })),
-    ...gone.map(({ workload }) => ({ subject: `service ${serviceOf(workload)}`, action: "remove" })),
-    ...all.map((step) => ({ subject: `service ${serviceOf(step.workload)}`, action: actionOf(step) })),
+    ...obsolete
+      .filter((name) => !names.includes(name))
+      .map((name) => ({ subject: `service ${name}`, action: "remove" })),
+    ...all.map((step) => {
+      const name = serviceOf(step.workload);
+      // It has changed its kind, as from a Job of an earlier release.
+      return { subject: `service ${name}`, action: obsolete.includes(name) ? "recreate" : actionOf(step) };
+    }),
   ];
 }

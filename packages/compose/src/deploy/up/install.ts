@@ -10,7 +10,7 @@ import type { ProjectApi } from "../project-api.ts";
 import { checkHosts, moveHosts } from "../reach/host-owners.ts";
 import { awaitStopped, isRecordObject, stopServices } from "../removal.ts";
 import { stateOfService } from "../service-state.ts";
-import { isJob, type Running, serviceOf } from "../workloads.ts";
+import { dependsOn, isJob, type Running, serviceOf } from "../workloads.ts";
 import { type Step, supportingObjects } from "./plan.ts";
 import { obsoleteOf, type Survey } from "./survey.ts";
 import { belongsTo } from "./untouched.ts";
@@ -37,12 +37,13 @@ export async function install(
     }
     return result;
   });
-  // A renamed service must not run twice on its data. A completed Job stays for now, because old pods need it to restart.
-  const isCompleted = (one: Running): boolean => isJob(one.workload) && stateOfService(one).phase === "ready";
+  // A renamed service must not run twice on its data. A completed Job stays for now if old pods need it to restart.
+  const isNeeded = (one: Running): boolean =>
+    isJob(one.workload) && stateOfService(one).phase === "ready" && found.running.some((by) => dependsOn(by, one));
   const touched = found.running.filter(({ workload }) => !belongsTo(found.untouched, workload));
   await stopServices(
     api,
-    [...obsoleteOf(found), ...handingOver(touched, workloads)].filter((one) => !isCompleted(one)),
+    [...obsoleteOf(found), ...handingOver(touched, workloads)].filter((one) => !isNeeded(one)),
   );
   await awaitStopped(api, await ownerlessPods(api));
   for (const object of objects)

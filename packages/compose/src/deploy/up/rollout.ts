@@ -1,10 +1,12 @@
 /** Writes the workloads in the order of their dependencies, and waits until they run. */
 import { FabricError } from "@revoada/fabric";
 import { formatSpan } from "@revoada/fabric/unstable/commands";
+import { restartAnnotation } from "@revoada/workload/conventions";
 import { type State, statusOf } from "@revoada/workload/unstable/programs";
 import { Progress } from "../caller.ts";
 import { showEvidence } from "../evidence.ts";
 import { blockedMs } from "../helper-pods.ts";
+import { canEnd } from "../life/node-support.ts";
 import { keyOf, type ProjectApi } from "../project-api.ts";
 import { stopServices } from "../removal.ts";
 import { restartsOf, stateOfService } from "../service-state.ts";
@@ -42,8 +44,10 @@ function awaitedBy({ step }: Tracked, all: readonly Tracked[]): Tracked | undefi
   return all.find((other) => {
     const dependency = dependenciesOf(step.workload).find(({ name }) => name === other.step.workload.metadata.name);
     if (dependency === undefined) return false;
-    // Nodes keep the order themselves, unless an old pod or Job would satisfy them.
-    if (step.live === undefined && other.step.live === undefined) return !other.isWritten;
+    // Nodes keep the order themselves, unless an old pod or Job would satisfy them. They do not wait for one that has ended, even before it was healthy.
+    const mayEndFirst =
+      dependency.condition === "healthy" && canEnd(other.step.workload.metadata.annotations?.[restartAnnotation]);
+    if (step.live === undefined && other.step.live === undefined && !mayEndFirst) return !other.isWritten;
     const enough = dependency.condition === "started" ? ["started", "crashed", "failed", "ready"] : ["ready"];
     return !enough.includes(other.state.phase);
   });
