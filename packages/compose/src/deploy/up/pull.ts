@@ -43,28 +43,39 @@ function likelyNode(workload: Workload, running: readonly Running[]): string | u
   return (withData ?? pods.find((pod) => serviceOf(pod) === serviceOf(workload)))?.spec.nodeName;
 }
 
-function probe(api: ProjectApi, { workload, node, ...image }: Pull): Promise<Pod> {
-  const pod = helperPod("pull", workload, { ...idleContainer, ...image }, node ? { nodeName: node } : {});
-  // With these, the node reports the image's volumes.
-  const annotations = { [dockerOptionsAnnotation]: JSON.stringify({ [containerOf(pod)]: {} }) };
-  return tryHelper(api, { ...pod, metadata: { ...pod.metadata, annotations } });
+/** Starts a pod of the image, and resolves with it as it was before its removal. */
+type Probe = (pull: Pull) => Promise<Pod>;
+
+/** Services often share an image, and then share a pod. */
+function probesOf(api: ProjectApi): Probe {
+  const results = new Map<string, Promise<Pod>>();
+  return ({ workload, node, ...image }) => {
+    const pod = helperPod("pull", workload, { ...idleContainer, ...image }, node ? { nodeName: node } : {});
+    // With these, the node reports the image's volumes.
+    const annotations = { [dockerOptionsAnnotation]: JSON.stringify({ [containerOf(pod)]: {} }) };
+    const key = JSON.stringify(pod.spec);
+    const result = results.get(key) ?? tryHelper(api, { ...pod, metadata: { ...pod.metadata, annotations } });
+    results.set(key, result);
+    return result;
+  };
 }
 
 /** The user's login leaves this machine only if a pull fails without it, and stays in the cluster only if it helps. */
 async function probeWithLogins(
   api: ProjectApi,
+  probe: Probe,
   pull: Pull,
 ): Promise<{ readonly pod: Pod; readonly workload: Workload }> {
   const registry = registryOf(pull.image);
   const loggedIn = withLogin(pull.workload, loginName(registry));
   const workload = (await api.get("Secret", loginName(registry))) === undefined ? pull.workload : loggedIn;
-  const first = await probe(api, { ...pull, workload });
+  const first = await probe({ ...pull, workload });
   const login = cannotPull(first) ? await localLogin(api.caller, registry) : undefined;
   if (login === undefined) return { pod: first, workload };
   const trial = { ...login, metadata: helperMetadata("login") };
   try {
     await api.apply(trial);
-    const pod = await probe(api, { ...pull, workload: withLogin(workload, trial.metadata.name) });
+    const pod = await probe({ ...pull, workload: withLogin(workload, trial.metadata.name) });
     if (stateOfPod(pod).phase === "blocked") return { pod, workload };
     await api.apply(login);
     note(api.caller, `${serviceOf(workload)}: your login for ${registry} is now in the Secret ${login.metadata.name}`);
@@ -83,6 +94,7 @@ function pullFailure(service: string, image: string, message: string): FabricErr
 
 async function pullFor(
   api: ProjectApi,
+  probe: Probe,
   step: Step,
   container: Container,
   node: string | undefined,
@@ -98,7 +110,7 @@ async function pullFor(
   const isKnown = pods.some(({ spec }) => spec.containers.some((one) => one.image === image));
   if (isAlways || !isKnown) note(api.caller, `${service}: pulling ${tag}`);
   const wanted = isAlways ? ({ image: tag, imagePullPolicy: "Always" } as const) : { image, imagePullPolicy };
-  const { pod, workload } = await probeWithLogins(api, { workload: step.workload, node, ...wanted });
+  const { pod, workload } = await probeWithLogins(api, probe, { workload: step.workload, node, ...wanted });
   const { phase, text } = stateOfPod(pod);
   if (phase === "blocked") throw pullFailure(service, tag, text);
   const paths = fleetingVolumesOf(pod);
@@ -126,13 +138,14 @@ export async function pullImages(
 ): Promise<readonly Step[]> {
   const failure = new AbortController();
   const untilFailure = api.withSignal(AbortSignal.any([api.caller.signal, failure.signal]));
+  const probe = probesOf(untilFailure);
   const queue = steps.entries();
   const pulled = [...steps];
   const work = async (): Promise<void> => {
     for (const [index, step] of queue) {
       const node = likelyNode(step.workload, running);
       for (const container of containersIn(step.workload))
-        pulled[index] = await pullFor(untilFailure, pulled[index] ?? step, container, node, isAlways);
+        pulled[index] = await pullFor(untilFailure, probe, pulled[index] ?? step, container, node, isAlways);
     }
   };
   await Promise.all(
