@@ -33,8 +33,8 @@ async function perform(
   result: string,
 ): Promise<void> {
   const options = optionsOf(invocation);
-  await withProject(invocation, async (target, local) => {
-    await operation(target, { ...options, local });
+  await withProject(invocation, async (target, local, program) => {
+    await operation(target, { ...options, local, program });
     invocation.io.stdout.write(`${result} ${invocation.arguments.join(", ") || target.name}\n`);
   });
 }

@@ -24,11 +24,14 @@ export function nameOf({ config }: ComposeProject): string {
 }
 
 /** With a name, neither the project's files nor Compose are needed. */
-async function identify(invocation: Invocation): Promise<{ readonly name: string; readonly local?: ComposeProject }> {
+async function identify(
+  invocation: Invocation,
+): Promise<{ readonly name: string; readonly local?: ComposeProject; readonly program?: ComposeProgram }> {
   const name = invocation.value("project-name") ?? invocation.io.environment["COMPOSE_PROJECT_NAME"];
   if (!name) {
-    const local = await (await findProgram(invocation)).summary();
-    return { name: nameOf(local), local };
+    const program = await findProgram(invocation);
+    const local = await program.summary();
+    return { name: nameOf(local), local, program };
   }
   if (/^[a-z\d][a-z\d_-]*$/.test(name)) return { name };
   throw new CliValueError(`a project's name has only lower-case letters, digits, - and _, got ${JSON.stringify(name)}`);
@@ -52,11 +55,11 @@ export async function withTarget<T>(
 /** `local` is the project whose files gave the name, if any did. Another project of that name is then refused. */
 export async function withProject<T>(
   invocation: Invocation,
-  work: (target: ProjectTarget, local?: ComposeProject) => Promise<T>,
+  work: (target: ProjectTarget, local?: ComposeProject, program?: ComposeProgram) => Promise<T>,
 ): Promise<T> {
-  const { name, local } = await identify(invocation);
+  const { name, local, program } = await identify(invocation);
   return withTarget(invocation, name, async (target) => {
     if (local !== undefined) await checkDirectory(target, local);
-    return work(target, local);
+    return work(target, local, program);
   });
 }

@@ -113,6 +113,16 @@ describe.skipIf(obstacle !== undefined)("how the services of a Compose project e
     expect(await sh("k get deployments,services,secrets -o name")).toBe("");
   });
 
+  test("start and restart refuse to run a service on files that have been edited since", async () => {
+    const { sh, write } = project("edited");
+    write({ web: server(":", { volumes: ["./site:/site:ro"] }), db: server() });
+    await sh("mkdir site; echo 1 >site/page; revoada compose up; echo 2 >site/page; revoada compose start");
+    expect(await sh("revoada compose restart", 2)).toMatch(/web:\/site\. Run: revoada compose up web\./);
+    await sh("revoada compose stop web; revoada compose start db");
+    expect(await sh("revoada compose start", 2)).toContain("web:/site");
+    expect(await sh("revoada compose -p edited start; revoada compose exec -T web cat /site/page")).toMatch(/^1$/m);
+  });
+
   test("up SERVICE leaves the others alone, also those that it depends on with --no-deps", async () => {
     const { sh, write, pods } = project("parts");
     const services = (version: number) => ({

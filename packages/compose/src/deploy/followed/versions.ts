@@ -8,7 +8,7 @@ import type { FollowedPath, Translation } from "../../types.ts";
 import type { Caller } from "../caller.ts";
 import { requireTar } from "../local/tar.ts";
 import { refusal } from "../refusal.ts";
-import { annotationOf, isWorkload, type Running, withTemplate } from "../workloads.ts";
+import { annotationOf, isWorkload, type Running, withTemplate, type Workload } from "../workloads.ts";
 import { type LocalTree, readTree } from "./local-tree.ts";
 
 /** A followed path, as this `up` has found it. */
@@ -22,9 +22,15 @@ export interface Followed extends FollowedPath {
 }
 
 /** The directory in the claim that has its versions. */
-export const homeOf = ({ subPath }: FollowedPath): string => posix.dirname(subPath);
+export const homeOf = ({ subPath }: Pick<FollowedPath, "subPath">): string => posix.dirname(subPath);
 
-const annotationFor = (path: FollowedPath): string => `followed.compose.revoada.dev/${posix.basename(homeOf(path))}`;
+const annotationFor = (path: Pick<FollowedPath, "subPath">): string =>
+  `followed.compose.revoada.dev/${posix.basename(homeOf(path))}`;
+
+/** Undefined if no followed path is at `subPath`. */
+export function followedVersionAt(workload: Workload, subPath: string): string | undefined {
+  return annotationOf(workload, annotationFor({ subPath }));
+}
 
 export function mountsPath({ containers }: PodSpec, path: string): boolean {
   return containers.some(({ volumeMounts = [] }) => volumeMounts.some(({ subPath }) => subPath === path));

@@ -3,6 +3,7 @@ import { FabricError } from "@revoada/fabric";
 import { restartAnnotation } from "@revoada/workload/conventions";
 import { profilesAnnotation } from "../../names.ts";
 import type { ComposeProject } from "../../types.ts";
+import type { ComposeProgram } from "../local/compose-program.ts";
 import { configOf } from "../local/config.ts";
 import { selectServices } from "../members.ts";
 import type { ProjectApi } from "../project-api.ts";
@@ -15,6 +16,8 @@ export interface LifeOptions {
   readonly services?: readonly string[] | undefined;
   /** The project whose files gave the name. It says which services are enabled. See `checkDirectory`. */
   readonly local?: ComposeProject | undefined;
+  /** The reader of those files. With it, a service whose mounted files have been edited is not started with the old ones. */
+  readonly program?: ComposeProgram | undefined;
   /** The enabled profiles, without `local`. */
   readonly profiles?: readonly string[] | undefined;
   /** `start` leaves out dependencies, and `restart` the services that restart with these. */

@@ -6,6 +6,7 @@ import { restartsWithAnnotation, type Step } from "../up/plan.ts";
 import { defaultTimeoutMs, rollOut } from "../up/rollout.ts";
 import { annotationOf, dependsOn, type Running, serviceOf } from "../workloads.ts";
 import { closureOf, hasAny, isEnabled, type LifeOptions, notUp, readProject } from "./choice.ts";
+import { checkEditedFiles } from "./edited-files.ts";
 import { restartStep, startStep } from "./steps.ts";
 
 /** Whether `depends_on` has `restart: true`. */
@@ -24,7 +25,7 @@ async function run(
   isDrawn: (other: Running, by: Running) => boolean,
   stepOf: (live: Running) => Step,
 ): Promise<void> {
-  const { services = [], local, noDeps, timeoutMs = defaultTimeoutMs } = options;
+  const { services = [], local, program, noDeps, timeoutMs = defaultTimeoutMs } = options;
   const all = await readProject(api, options);
   if (all.length === 0) throw notUp(api);
   const asked = all.filter((one) => (services.length === 0 ? isEnabled(one, options) : hasAny(one, services)));
@@ -35,12 +36,14 @@ async function run(
   const steps = chosen.map(stepOf);
   const restarted = steps.filter(({ isChanged, isStart }) => isChanged && !isStart).flatMap(({ live }) => live ?? []);
   await checkFleetingData(api, restarted);
+  const starting = steps.flatMap(({ live, isChanged }) => (isChanged && live ? live : []));
+  if (program !== undefined) await checkEditedFiles(api, program, starting);
   await rollOut(api, steps, { timeoutMs, unhealthyMs: new Map() });
 }
 
 /**
- * Starts the services that are stopped or have ended, and their dependencies, in their order. It reads no edit of the files.
- * Resolves once they run or have succeeded. Rejects with `COMPOSE_SERVICE_FAILED` or `COMPOSE_TIMEOUT`.
+ * Starts the services that are stopped or have ended, and their dependencies, in their order. It applies no edit of the files.
+ * Resolves once they run or have succeeded. Rejects with `COMPOSE_REFUSED`, `COMPOSE_SERVICE_FAILED` or `COMPOSE_TIMEOUT`.
  */
 export function startProject(target: ProjectTarget, options: LifeOptions = {}): Promise<void> {
   return run(apiOf(target), options, (other, by) => dependsOn(by, other), startStep);
