@@ -28,7 +28,7 @@ export const leftToFullRun: readonly string[] = [
   ...inPackage("face-systemd", "analyze", "shim"),
   ...daemons("kubernetes-comparison", "supervisorctl"),
   ...torture("docker-round-trip"),
-  ...torture("docker-comparison", "etcd-clients", "patroni"),
+  ...torture("compose-histories", "docker-comparison", "etcd-clients", "patroni"),
   // Further cases of the formation and its faces.
   ...inPackage("cluster", "incidents", "key-spaces", "local-nodes", "returning"),
   ...inPackage("host", "thread/restarts"),

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { runGitea } from "../apps/campaign.ts";
+import { runHistories } from "../histories/campaign.ts";
 import { runBreaks } from "../home/breaks-campaign.ts";
 import { runQuiet } from "../home/quiet-campaign.ts";
 import { say } from "../host.ts";
@@ -31,6 +32,7 @@ const kinds = [
   "apps",
   "breaks",
   "quiet",
+  "histories",
 ] as const;
 
 const usage = `usage: pnpm torture kills [--kills N] [--all N] [--seed N]
@@ -44,6 +46,7 @@ const usage = `usage: pnpm torture kills [--kills N] [--all N] [--seed N]
        pnpm torture apps [--kills N] [--logs DIRECTORY]
        pnpm torture breaks [--only NAME,...] [--logs DIRECTORY]
        pnpm torture quiet [--minutes N] [--logs DIRECTORY]
+       pnpm torture histories [--seeds N] [--seed N] [--parallel N] [--logs DIRECTORY]
        pnpm torture disk [${diskFaults.join(" | ")}]...`;
 
 const options = {
@@ -60,13 +63,14 @@ const options = {
   large: { type: "string", default: "4" },
   rounds: { type: "string", default: "3" },
   busy: { type: "string", default: "2" },
-  seed: { type: "string", default: String(Date.now() % 2 ** 32) },
+  seed: { type: "string" },
+  seeds: { type: "string" },
   "election-timeout-ms": { type: "string", default: "150" },
   "snapshot-entries": { type: "string", default: "1000" },
   "max-minutes": { type: "string", default: "90" },
   rewrites: { type: "string", default: "20" },
   clusters: { type: "string", default: "20" },
-  parallel: { type: "string", default: "2" },
+  parallel: { type: "string" },
   only: { type: "string" },
   minutes: { type: "string", default: "60" },
   from: { type: "string" },
@@ -82,6 +86,10 @@ function verdictOf(findings: readonly string[]): void {
   say(findings.length === 0 ? "verdict: nothing lost, nothing doubled" : `verdict: ${findings.length} findings`);
 }
 
+function seedOf(flags: Flags, byDefault = Date.now() % 2 ** 32): number {
+  return wholeNumber("seed", flags.seed ?? String(byDefault), { from: 0, to: 2 ** 32 - 1 });
+}
+
 function killCount(flags: Flags, byDefault: number): number {
   return wholeNumber("kills", flags.kills ?? String(byDefault), { from: 0, to: 100_000 });
 }
@@ -89,7 +97,7 @@ function killCount(flags: Flags, byDefault: number): number {
 async function kills(flags: Flags, signal: AbortSignal): Promise<boolean> {
   const count = (name: keyof Flags, to: number, from = 0): number =>
     wholeNumber(name, String(flags[name]), { from, to });
-  const seed = count("seed", 2 ** 32 - 1);
+  const seed = seedOf(flags);
   const electionTimeoutMs = count("election-timeout-ms", 60_000, 50);
   const snapshotIntervalEntries = count("snapshot-entries", 1_000_000, 10);
   say(`seed ${seed}, election timeout ${electionTimeoutMs} ms`);
@@ -114,7 +122,7 @@ async function kills(flags: Flags, signal: AbortSignal): Promise<boolean> {
 
 /** A fault that this host cannot make is named and counted, and proves nothing. */
 async function disk(wanted: readonly string[], flags: Flags, signal: AbortSignal): Promise<boolean> {
-  const seed = wholeNumber("seed", flags.seed, { from: 0, to: 2 ** 32 - 1 });
+  const seed = seedOf(flags);
   const clients = wholeNumber("clients", flags.clients, { from: 1, to: 1000 });
   say(`seed ${seed}`);
   const verdicts: DiskVerdict[] = [];
@@ -178,7 +186,7 @@ async function patroni(flags: Flags, signal: AbortSignal): Promise<boolean> {
 }
 
 async function volumes(flags: Flags, signal: AbortSignal): Promise<boolean> {
-  const seed = wholeNumber("seed", flags.seed, { from: 0, to: 2 ** 32 - 1 });
+  const seed = seedOf(flags);
   const count = (name: "cuts" | "power-cuts" | "moves" | "damages" | "blackouts"): number =>
     wholeNumber(name, flags[name], { from: 0, to: 1000 });
   const counts = {
@@ -232,7 +240,7 @@ async function switchOutages(flags: Flags, signal: AbortSignal): Promise<boolean
 }
 
 async function rewriteDatabases(flags: Flags, signal: AbortSignal): Promise<boolean> {
-  const seed = wholeNumber("seed", flags.seed, { from: 0, to: 2 ** 32 - 1 });
+  const seed = seedOf(flags);
   const rewrites = wholeNumber("rewrites", flags.rewrites, { from: 1, to: 10_000 });
   const failovers = killCount(flags, 5);
   say(`seed ${seed}`);
@@ -265,9 +273,9 @@ async function poolUpgrade({ from, keep }: Flags, signal: AbortSignal): Promise<
 }
 
 async function whatIf(flags: Flags, signal: AbortSignal): Promise<boolean> {
-  const seed = wholeNumber("seed", flags.seed, { from: 0, to: 2 ** 32 - 1 });
+  const seed = seedOf(flags);
   const clusters = wholeNumber("clusters", flags.clusters, { from: 1, to: 1000 });
-  const parallel = wholeNumber("parallel", flags.parallel, { from: 1, to: 8 });
+  const parallel = wholeNumber("parallel", flags.parallel ?? "2", { from: 1, to: 8 });
   const logs = flags.logs ?? (await mkdtemp(join(tmpdir(), "revoada-what-if-logs-")));
   say(`the logs will be kept in ${logs}`);
   return testPredictions({ logs, seed, clusters, parallel, signal, say });
@@ -325,6 +333,15 @@ function quiet(flags: Flags, signal: AbortSignal): Promise<boolean> {
   return atHome("quiet", flags, (directory) => runQuiet({ directory, signal, say, minutes }));
 }
 
+/** `--seed` is the first seed. Without `--seeds`, it is the only one. */
+function histories(flags: Flags, signal: AbortSignal): Promise<boolean> {
+  const first = seedOf(flags, 1);
+  const length = wholeNumber("seeds", flags.seeds ?? (flags.seed === undefined ? "50" : "1"), { from: 1, to: 1000 });
+  const seeds = Array.from({ length }, (_, index) => first + index);
+  const parallel = wholeNumber("parallel", flags.parallel ?? "8", { from: 1, to: 12 });
+  return atHome("histories", flags, (directory) => runHistories({ directory, seeds, parallel, signal, say }));
+}
+
 async function main(): Promise<void> {
   const { values, positionals } = parseArgs({ allowPositionals: true, options });
   if (values.help) return say(usage);
@@ -343,6 +360,7 @@ async function main(): Promise<void> {
     if (kind === "apps") return apps(values, signal);
     if (kind === "breaks") return breaks(values, signal);
     if (kind === "quiet") return quiet(values, signal);
+    if (kind === "histories") return histories(values, signal);
     if (kind === "burst") return bursts(values, signal);
     return kind === "kills" ? kills(values, signal) : disk(rest, values, signal);
   });
