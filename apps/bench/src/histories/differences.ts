@@ -11,6 +11,7 @@ export const differences = {
   "kept services": "Docker replaces containers because a directory or volume has a new name",
   orphans: "Docker leaves services running that are no longer in the project",
   "applied files": "Docker's up does not restart a service whose read-only files have changed",
+  "applied order": "Docker's up does not restart a service whose depends_on has changed",
   "unsent files": "under Docker, a crashed service restarts with local edits that no command has applied",
   "cp while down": "Docker has no container to copy to",
 } as const;
@@ -42,4 +43,12 @@ function withDependencies(project: Project, role: Role): readonly Role[] {
 export function updatedBy(action: Action, project: Project): readonly Role[] {
   if (action.type !== "up") return [];
   return action.role === undefined ? project.roles : withDependencies(project, action.role);
+}
+
+export function hasOtherDependencies(earlier: Project, project: Project, role: Role): boolean {
+  const namesIn = (one: Project): string =>
+    dependenciesOf(one, role)
+      .map(([other]) => one.names[other])
+      .join();
+  return namesIn(earlier) !== namesIn(project);
 }

@@ -8,7 +8,7 @@ import { type IncomingMessage, request } from "node:http";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { isDeepStrictEqual } from "node:util";
-import { type Difference, keptFiles, updatedBy } from "./differences.ts";
+import { type Difference, hasOtherDependencies, keptFiles, updatedBy } from "./differences.ts";
 import type { Expectation, Files } from "./judge.ts";
 import { configOf, type Project, type Role, type Store, storesOf } from "./project.ts";
 import { type HeldDirectory, readFiles, roleOf, type Side } from "./side.ts";
@@ -60,15 +60,16 @@ export class Reference {
   async play(step: Step, project: Project, record: string): Promise<ReferenceOutcome> {
     const side = this.#side;
     this.#differences = new Set();
+    const earlier = side.project;
     const earlierStores = new Map(side.stores);
     const wasRunning = side.look().running;
-    if (!project.hasOwnName && project.names.directory !== side.project.names.directory)
+    if (!project.hasOwnName && project.names.directory !== earlier.names.directory)
       this.#differences.add("kept name");
     this.edit(project);
     const hasSucceeded = await this.#act(step, record);
     await this.#settle();
     this.#keepData(earlierStores);
-    await this.#applyFiles(updatedBy(step.action, project));
+    await this.#update(updatedBy(step.action, project), earlier);
     const answer = await this.#visit();
     const seen = side.look();
     side.accept(seen);
@@ -127,11 +128,15 @@ export class Reference {
     }
   }
 
-  async #applyFiles(roles: readonly Role[]): Promise<void> {
+  /** Restarts those of `roles` that run with earlier files or dependencies. */
+  async #update(roles: readonly Role[], earlier: Project): Promise<void> {
+    const side = this.#side;
     for (const role of (["app", "worker", "front"] as const).filter((one) => roles.includes(one))) {
-      const run = this.#side.find(role)?.run;
-      if (run === undefined || run.endsWith(`config=${configOf(this.#side.project, role)}`)) continue;
-      this.#differences.add("applied files");
+      const run = side.find(role)?.run;
+      if (run === undefined || side.look().started.includes(run)) continue;
+      if (!run.endsWith(`config=${configOf(side.project, role)}`)) this.#differences.add("applied files");
+      else if (hasOtherDependencies(earlier, side.project, role)) this.#differences.add("applied order");
+      else continue;
       await this.#restart(role);
     }
   }
