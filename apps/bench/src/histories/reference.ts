@@ -63,8 +63,7 @@ export class Reference {
     const earlier = side.project;
     const earlierStores = new Map(side.stores);
     const wasRunning = side.look().running;
-    if (!project.hasOwnName && project.names.directory !== earlier.names.directory)
-      this.#differences.add("kept name");
+    if (!project.hasOwnName && project.names.directory !== earlier.names.directory) this.#differences.add("kept name");
     this.edit(project);
     const hasSucceeded = await this.#act(step, record);
     await this.#settle();
