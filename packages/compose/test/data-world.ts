@@ -33,6 +33,7 @@ export interface Run extends Flags {
   readonly name?: string;
   readonly adopts?: boolean;
   readonly inactive?: readonly string[];
+  readonly untouched?: readonly string[];
   readonly cluster?: Cluster;
   /** Leaves no more behind than release 0.5.0 did. */
   readonly isOld?: boolean;
@@ -189,7 +190,7 @@ export class World {
     );
     const imageVolumes = new Map(run.isOld ? [] : images.map(([key, image]) => [key, declared[image] ?? []]));
     const program = { variables: async () => ({}) } as unknown as ComposeProgram;
-    const inputs = { flags: run, cluster: facts, inactive: run.inactive, imageVolumes };
+    const inputs = { flags: run, cluster: facts, inactive: run.inactive, untouched: run.untouched, imageVolumes };
     const translation = await translateProject(this.caller, program, project, inputs);
     if (!run.isOld) await checkLocalData(api, project, translation, facts, options);
 

@@ -534,6 +534,27 @@ describe("a bind mount", () => {
       },
     ],
     [
+      "is renamed, and also used by a profile that is off",
+      {
+        first: { services: { tool: { volumes: ["db:/t"] }, web: { volumes: ["db:/d"] } } },
+        next: { ...web("store:/d"), inactive: ["tool"] },
+        refused: /--rename db=store/,
+        remedy: { rename: ["db=store"] },
+        seen: kept,
+      },
+    ],
+    [
+      "is renamed before an up that leaves its service alone",
+      {
+        first: db,
+        meanwhile: (world) => world.up({ ...web("store:/d"), untouched: ["web"] }),
+        next: web("store:/d"),
+        refused: /--rename db=store/,
+        remedy: { rename: ["db=store"], abandon: ["store"] },
+        seen: kept,
+      },
+    ],
+    [
       "is a writable file, and is renamed",
       {
         first: web("db:/d", "./data/rows:/f"),

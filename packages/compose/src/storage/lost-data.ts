@@ -105,7 +105,9 @@ export function placeParents(context: Context, mounts: readonly Mount[]): void {
 /** Whether the new volume may be meant to continue the one that has left the file. */
 function mayReplace(context: Context, volume: string, place: string, added: PlacedMount): boolean {
   const { record, services } = context;
-  const sites = sitesOf(record.mounts, volume).map(splitSite);
+  const sites = sitesOf(record.mounts, volume)
+    .map(splitSite)
+    .filter(({ service }) => !isLeftAlone(context, service));
   const former = sitesOf(record.formerMounts, volume).map(splitSite);
   const takesSite = [...sites, ...former].some(
     ({ service, target }) => target === added.target && (service === added.service.name || !services.has(service)),
@@ -131,9 +133,12 @@ function refuseGoneVolumes(context: Context, mounts: readonly PlacedMount[], add
     if (volume.endsWith(ofImage) || (followsLocal(place) && copyAt(place) === undefined)) continue;
     if (mounts.some((mount) => mount.volume === volume) || used.some((other) => overlaps(place, other))) continue;
     const sites = sitesOf(record.mounts, volume);
-    if (sites.some((site) => isLeftAlone(context, splitSite(site).service))) continue;
+    const active = sites.filter((site) => !isLeftAlone(context, splitSite(site).service));
+    if (sites.length > 0 && active.length === 0) continue;
     const owner = services.get(serviceOfVolume(volume) ?? "");
-    const heir = added.find((mount) => mayReplace(context, volume, place, mount));
+    // An up of other services may have recorded the new volume already.
+    const successors = mounts.filter((mount) => mount.place !== undefined && active.includes(siteOf(mount)));
+    const heir = [...added, ...successors].find((mount) => mayReplace(context, volume, place, mount));
     const abandon = `--abandon ${volume}`;
     if (heir !== undefined) {
       const keep = place.startsWith("node ") ? "undo the change" : `pass --rename ${volume}=${heir.volume}`;
