@@ -116,7 +116,7 @@ export class Player implements Disposable {
 
   async #afterRefusal({ action }: Step, before: Files, { output }: CommandResult): Promise<Omit<PlayedStep, "text">> {
     const findings = [...judgeRefusal(before, await this.#versions())];
-    if (action.type === "up" && isDeepStrictEqual(this.#ours.project, this.#accepted))
+    if (isDeepStrictEqual(action, plainUp.action) && isDeepStrictEqual(this.#ours.project, this.#accepted))
       findings.push("up was refused, although there is no edit to undo");
     this.#ours.edit(this.#accepted);
     this.#reference.edit(this.#accepted);

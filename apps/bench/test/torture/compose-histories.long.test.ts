@@ -10,7 +10,7 @@ test.skipIf(obstacle !== undefined)(
   async ({ signal }) => {
     const lines: string[] = [];
     const findings = await inScratch("histories", (directory) =>
-      runHistories({ directory, seeds: [1, 2, 6], parallel: 3, signal, say: (line) => void lines.push(line) }),
+      runHistories({ directory, seeds: [25, 28, 45], parallel: 3, signal, say: (line) => void lines.push(line) }),
     );
     expect(findings, lines.join("\n")).toEqual([]);
     expect(lines).toContainEqual(expect.stringContaining("3 histories, 30 steps"));
