@@ -1,9 +1,14 @@
 import { execInService } from "@revoada/compose/deploy";
+import { isFabricError } from "@revoada/fabric";
 import type { Invocation } from "../cli/command.ts";
 import { numberFlag } from "../cli/commands/common.ts";
 import { attach } from "../cli/remote-terminal.ts";
+import { note } from "./messages.ts";
 import { withProject } from "./open-project.ts";
 import { processOf, variablesOf } from "./process-flags.ts";
+
+/** As in a shell. */
+const notFoundCode = 127;
 
 /** `revoada compose exec`. */
 export function exec(invocation: Invocation): Promise<number> {
@@ -18,6 +23,12 @@ export function exec(invocation: Invocation): Promise<number> {
   };
   return withProject(invocation, async (target) => {
     using stream = await execInService(target, options);
-    return await attach(invocation.io, stream, { stdin: !options.detaches, tty: options.tty });
+    return await attach(invocation.io, stream, { stdin: !options.detaches, tty: options.tty }).catch(
+      (error: unknown) => {
+        if (!isFabricError(error, "AGENT_FAILED") || !error.message.includes("executable file not found")) throw error;
+        note(invocation.io, `${service} has no program ${command[0]}`);
+        return notFoundCode;
+      },
+    );
   });
 }

@@ -5,7 +5,8 @@ import { withProject } from "./open-project.ts";
 
 const quoted = (path: string): string => (/^[\w@%+=:,./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`);
 
-function linesOf({ directory, script, manifest, hasArchives, hasRestarted }: ExportResult): readonly string[] {
+function linesOf(result: ExportResult): readonly string[] {
+  const { directory, script, manifest, hasArchives, hasRestarted, stopped } = result;
   const { project, time, volumes, leftOut } = manifest;
   const form = hasArchives ? ", in tar archives that keep the owners" : "";
   return [
@@ -13,6 +14,9 @@ function linesOf({ directory, script, manifest, hasArchives, hasRestarted }: Exp
     ...leftOut.map(({ volume, why }) => `left out: ${volume}, because ${why}`),
     ...(hasRestarted
       ? ["The app was started again, so the export lacks later writes. To move it, first run: revoada compose stop"]
+      : []),
+    ...(stopped.length > 0
+      ? [`Still stopped: ${stopped.join(", ")}. To start them here, run: revoada compose start`]
       : []),
     `To run it under Docker, in the project's directory: sudo sh ${quoted(script)} && docker compose up -d`,
     `To run it in another cluster, in the project's directory: revoada compose up --from ${quoted(directory)}`,

@@ -76,6 +76,7 @@ describe.skipIf(obstacle !== undefined)("revoada compose", { concurrent: true },
     );
     await sh(`${exec} -u root app grep -q absent /data/file`, 1);
     expect(await sh(`${exec} -u anna app id`, 1)).toContain('no "anna"');
+    expect(await sh("revoada compose exec -T app nosuch", 127)).toContain("app has no program nosuch");
     expect(await sh(`script -qec "revoada compose exec -u root app tty" /dev/null`)).toContain("/dev/pts/");
     expect(await sh(`${exec} -d app sleep 1234; ${exec} app ps`)).toContain("sleep 1234");
   });

@@ -35,6 +35,8 @@ describe.skipIf(obstacle !== undefined)("the data of a Compose project", { concu
     for (const path of ["volumes/rows", "volumes/apart", "binds/data"])
       expect(await sh(describeTree(`out/${path}`))).toBe(tree);
     expect(await sh("stat -c %u out/volumes/rows/link")).toBe("999\n");
+    expect(await sh("mkdir -p killed/incomplete; revoada compose export killed", 2)).toContain("unfinished export");
+    expect(await sh("revoada compose stop; revoada compose export again")).toContain("Still stopped: app.");
     await sh(
       `revoada compose down; cd /; ${withoutChown} revoada compose -p origin export ~/packed; ls ~/packed/volumes/rows.tar`,
     );

@@ -148,7 +148,7 @@ export class RelativeBinds {
     const isOwn = place.type === "claim" && place.subPath !== "";
     const wanted = isOwn && { volume, source, claim: place.claim, subPath: place.subPath, service: service.name };
     if (this.#context.record.places.get(volume) === placeText(place)) {
-      const remedy = `. If the app only reads them, pass ${flag}=ship --abandon ${volume}`;
+      const remedy = `. If the app only reads them, pass ${flag}=ship`;
       if (hasContent(local))
         report.warn(
           subject,

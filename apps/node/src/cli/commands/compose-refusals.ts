@@ -41,6 +41,11 @@ export const otherFlags: Refusals = {
   "--progress": plain,
 };
 
+export const otherFlagsOfDown: Refusals = {
+  ...otherFlags,
+  "--rmi": "leave it out: nodes delete unused images when they need the room",
+};
+
 export const otherFlagsOfUp: Refusals = {
   ...otherFlags,
   "--abort-on-container-exit": "use revoada compose run SERVICE",

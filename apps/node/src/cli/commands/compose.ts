@@ -15,7 +15,7 @@ import {
 import { selectionFlags, timeoutFlag } from "./compose-life.ts";
 import { composeListCommands } from "./compose-lists.ts";
 import { composePullCommand } from "./compose-pull.ts";
-import { otherCommands, otherFlags, otherFlagsOfUp } from "./compose-refusals.ts";
+import { otherCommands, otherFlags, otherFlagsOfDown, otherFlagsOfUp } from "./compose-refusals.ts";
 import { composeRunCommands } from "./compose-run.ts";
 
 /** `revoada compose`. */
@@ -71,7 +71,7 @@ export const composeCommands: readonly CommandSpec[] = [
     details: ["With names, it removes only these services and those that depend on them."],
     arguments: [services],
     leadingFlags,
-    refusedFlags: otherFlags,
+    refusedFlags: otherFlagsOfDown,
     flags: [
       { name: "volumes", short: "v", summary: "also delete the data and the settings, after asking" },
       { name: "yes", short: "y", summary: "do not ask; needed without a terminal" },

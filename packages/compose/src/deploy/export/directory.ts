@@ -1,7 +1,7 @@
 /** The directory of an export. All is written into `incomplete` first, and the manifest leaves that last. */
 import { createWriteStream } from "node:fs";
 import { chown, mkdir, readdir, rename, rm, rmdir, stat, writeFile } from "node:fs/promises";
-import { dirname, join, resolve } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { runProgram } from "@revoada/fabric/unstable/commands";
 import { ignore, unlessCode } from "@revoada/fabric/unstable/failures";
@@ -50,7 +50,10 @@ export class ExportDirectory implements AsyncDisposable {
   async prepare(): Promise<void> {
     try {
       await mkdir(this.path, 0o700).then(() => (this.#isCreated = true), unlessCode("EEXIST"));
-      if ((await readdir(this.path)).length > 0) throw new Error("it is not empty");
+      const names = await readdir(this.path);
+      if (names.includes(basename(this.#work)))
+        throw new Error("it has an unfinished export. If that was killed, delete it, and run: revoada compose start");
+      if (names.length > 0) throw new Error("it is not empty");
       await mkdir(this.#work, 0o700);
       this.#written.push(this.#work);
       this.#isUnpacked = await canKeepOwners(this.#work);

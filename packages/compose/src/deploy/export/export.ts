@@ -13,7 +13,7 @@ import { pullsOf } from "../data/transfer-notes.ts";
 import { configOf } from "../local/config.ts";
 import { runScript, streamScript } from "../pod-script.ts";
 import { apiOf, type ProjectApi, type ProjectTarget } from "../project-api.ts";
-import { readRunning, serviceOf } from "../workloads.ts";
+import { isStopped, readRunning, serviceOf } from "../workloads.ts";
 import { type Contents, contentsOf, type StoredVolume } from "./contents.ts";
 import { ExportDirectory } from "./directory.ts";
 import { type ExportedVolume, type ExportManifest, manifestVersion } from "./manifest.ts";
@@ -39,7 +39,9 @@ export interface ExportResult {
   readonly hasArchives: boolean;
   /** Whether services were stopped for it, and started again. */
   readonly hasRestarted: boolean;
-  /** Why one of those has not come back. */
+  /** The services that were stopped before, as by an export that was killed, and stay so. */
+  readonly stopped: readonly string[];
+  /** Why a restarted service has not come back. */
   readonly failure?: FabricError | undefined;
 }
 
@@ -158,6 +160,7 @@ export async function exportProject(target: ProjectTarget, options: ExportOption
   const claims = [...contents.volumes, ...contents.ofImages].map(({ claim }) => claim);
   const leftOut = [...contents.leftOut, ...(await fleetingIn(api))];
   const pause = new Pause(api, claims);
+  const workloads = (await readRunning(api)).map(({ workload }) => workload);
   await using directory = new ExportDirectory(api.caller, options.directory);
   await directory.prepare();
   let manifest: ExportManifest;
@@ -184,6 +187,7 @@ export async function exportProject(target: ProjectTarget, options: ExportOption
     manifest,
     hasArchives: !directory.isUnpacked,
     hasRestarted: pause.hasStopped,
+    stopped: workloads.filter(isStopped).map(serviceOf),
     failure,
   };
 }

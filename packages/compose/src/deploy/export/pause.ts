@@ -15,13 +15,15 @@ import { claimsOf, isJob, isStopped, readRunning, type Running, serviceOf, type 
 const mountsAny = (spec: Pod["spec"], claims: readonly string[]): boolean =>
   claimsOf(spec).some((claim) => claims.includes(claim));
 
-/** The pods that can write to the claims, except those of the export itself. */
+/** A pod of an export, or one whose command is done with it. */
+function isHarmless(pod: Pod): boolean {
+  return isHelper(pod) && (pod.spec.containers[0]?.name === "export" || pod.metadata.deletionTimestamp !== undefined);
+}
+
+/** The pods that can write to the claims. */
 async function writersOf(api: ProjectApi, claims: readonly string[]): Promise<readonly Pod[]> {
   return (await api.list<Pod>("Pod")).filter(
-    (pod) =>
-      mountsAny(pod.spec, claims) &&
-      !isPodFinished(pod) &&
-      !(isHelper(pod) && pod.spec.containers[0]?.name === "export"),
+    (pod) => mountsAny(pod.spec, claims) && !isPodFinished(pod) && !isHarmless(pod),
   );
 }
 

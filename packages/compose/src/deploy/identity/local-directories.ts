@@ -73,7 +73,7 @@ export async function warnOfLocalEdits(
     const command = `revoada compose cp ${file} ${posix.join(sites.get(volume) ?? "", change)}`;
     const remedy = (await hasFiles(resolve(directory, file)))
       ? "Send files with: revoada compose cp"
-      : `To send it, run: ${command}`;
-    warn(caller, `${file} has changed here since the import, and the app does not see that. ${remedy}`);
+      : `To replace the app's file with it, run: ${command}`;
+    warn(caller, `${file} has changed here since the import. The app sees that only if you have sent it. ${remedy}`);
   }
 }

@@ -135,8 +135,8 @@ export async function rollOut(api: ProjectApi, steps: readonly Step[], patience:
   const unwritten = all.filter(({ isWritten }) => !isWritten).map(({ name }) => name);
   if (unwritten.length > 0) reasons.push(`not updated: ${unwritten.join(", ")}`);
   if (failed !== undefined) throw new FabricError("COMPOSE_SERVICE_FAILED", `${reasons.join("; ")}. ${mending}`);
-  const areCrashing = culprits.every(({ state }) => state.phase === "crashed");
-  const remedy = areCrashing ? "See why with: revoada compose logs" : "To wait longer, repeat this command";
+  const isCrashing = culprits.some(({ state }) => state.phase === "crashed");
+  const remedy = isCrashing ? `See why with: revoada compose logs. ${mending}` : "To wait longer, repeat this command";
   const message = `after ${formatSpan(patience.timeoutMs)}, ${reasons.join("; ")}. ${remedy}`;
   throw new FabricError("COMPOSE_TIMEOUT", message, { retryable: true });
 }
