@@ -231,8 +231,8 @@ export interface Translation {
   /** Each after those that it depends on. */
   readonly services: readonly TranslatedService[];
   readonly imports: readonly DataImport[];
-  readonly volumes: readonly ClaimedVolume[];
-  readonly followed: readonly FollowedPath[];
+  readonly volumes?: readonly ClaimedVolume[];
+  readonly followed?: readonly FollowedPath[];
   readonly conversions: readonly ClaimConversion[];
   readonly ports: readonly PublishedPort[];
   readonly clientAddress?: ClientAddressPlan | undefined;

@@ -17,7 +17,7 @@ interface Exit {
 }
 
 /** The exit code in an exit frame, by shell convention. */
-export function exitCodeOf(frame: Uint8Array): number {
+function exitCodeOf(frame: Uint8Array): number {
   const { code, signal, error } = JSON.parse(Buffer.from(frame).toString("utf8")) as Exit;
   if (error !== undefined) throw new CliUsageError("AGENT_FAILED", error);
   if (code !== undefined) return code;

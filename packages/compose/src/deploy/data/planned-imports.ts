@@ -58,7 +58,7 @@ export async function planImports(
   translation: Translation,
 ): Promise<readonly LocalData[]> {
   const imports = [...(await source.importsFor(translation))];
-  for (const volume of translation.volumes)
+  for (const volume of translation.volumes ?? [])
     if (volume.isNew && volume.from !== undefined) imports.push(await importFromSetting(volume, volume.from));
   return Promise.all(imports.map((one) => inspectData(caller, one)));
 }

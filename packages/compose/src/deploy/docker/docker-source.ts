@@ -58,7 +58,7 @@ class DockerSource implements DataSource {
     this.provided = Object.keys(volumes).filter((key) => this.#stored(volumes[key]?.name ?? key));
   }
 
-  async importsFor({ volumes, imports }: Translation): Promise<readonly DataImport[]> {
+  async importsFor({ volumes = [], imports }: Translation): Promise<readonly DataImport[]> {
     const awaiting = volumes.filter((one) => one.kind === "named" && awaitsData(one));
     this.#checkAnswer(awaiting);
     const matches = [...this.#named(volumes), ...this.#anonymous(volumes)];

@@ -38,7 +38,7 @@ function importsOf(
   directory: string,
   { volumes: exported, time }: ExportManifest,
   importedMs: number | undefined,
-  { volumes, imports }: Translation,
+  { volumes = [], imports }: Translation,
 ): readonly DataImport[] {
   const all = new Map(imports.map((one) => [one.volume, one]));
   const taken: ClaimedVolume[] = [];

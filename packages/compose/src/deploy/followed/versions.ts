@@ -51,7 +51,7 @@ async function inspect(caller: Caller, path: FollowedPath, running: readonly Run
 /** Those that the translation's workloads mount. Rejects with `COMPOSE_REFUSED` if one could not be sent. */
 export function inspectFollowed(
   caller: Caller,
-  { followed, objects }: Translation,
+  { followed = [], objects }: Translation,
   running: readonly Running[],
 ): Promise<readonly Followed[]> {
   const specs = objects.filter(isWorkload).map(({ spec }) => spec.template.spec);

@@ -36,7 +36,7 @@ function sourceOf({ project, translation }: Survey, service: string): ServiceSou
   const container = workload && containersIn(workload).find((one) => one.name === name);
   const config = configOf(project).services?.[service];
   if (!workload || !container || !config) throw new InvariantError(`the translation lacks the service ${service}`);
-  const anonymous = translation.volumes
+  const anonymous = (translation.volumes ?? [])
     .map(({ volume }) => volume)
     .filter((volume) => volume.startsWith(`${service}/`));
   return {

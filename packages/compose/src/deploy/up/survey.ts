@@ -108,7 +108,7 @@ export async function survey(
   await checkLoopbackPorts(api, translation, running);
   const classes = await missingClasses(api, translation, claims);
   const imports = await planImports(api.caller, source, translation);
-  await checkUnfinishedImport(api, project, imports, translation.volumes, untouched);
+  await checkUnfinishedImport(api, project, imports, translation.volumes ?? [], untouched);
   checkReplacedCopies(imports, running, untouched);
   checkRoom(translation, [...imports, ...followed]);
   return {

@@ -35,7 +35,7 @@ const lifetimeMs = 3_600_000;
 const statefulLifetimeMs = 30 * 86_400_000;
 
 /** True for a pod that was ended by an eviction, a preemption, a move of its volume or the loss of its node. A user's deletion sets no such condition. */
-export function isDisrupted(pod: Pod): boolean {
+function isDisrupted(pod: Pod): boolean {
   return (
     !isPodActive(pod) &&
     pod.status?.phase !== "Succeeded" &&
