@@ -108,6 +108,8 @@ export interface TranslateOptions {
   readonly untouched?: readonly string[] | undefined;
   /** The caller only adds a container, and the services keep their mounts. So no directory of a claim may move. */
   readonly isOneOff?: boolean | undefined;
+  /** The caller keeps the copies of {@link Translation.followed} up to date. Otherwise a large read-only path is imported once. */
+  readonly updatesFollowed?: boolean | undefined;
   /** Volumes whose data the caller has from elsewhere, such as Docker. They are in the project's claim, and no local files are. */
   readonly provided?: readonly string[] | undefined;
   /** Services of the file that the project lacks, because their profiles are off. Their volumes have not left it. */

@@ -1,4 +1,5 @@
 import { type ClusterClient, restartProject, stopProject } from "@revoada/compose/deploy";
+import { FabricError } from "@revoada/fabric";
 import { expect, test } from "vitest";
 import { checkReplacedCopies } from "../src/deploy/data/shared-copies.ts";
 import { checkUnfinishedImport } from "../src/deploy/data/unfinished-import.ts";
@@ -17,6 +18,11 @@ function targetWith(answers: Readonly<Record<string, object>>) {
     exec: unexpected,
   };
   return { client, name: "shop", caller: callerWith() };
+}
+
+async function lackingRecord(path: string): Promise<never> {
+  if (path.endsWith("/revoada-compose")) throw new FabricError("FACE_RESOURCE_NOT_FOUND", "not found");
+  return { items: [] } as never;
 }
 
 test.each([stopProject, restartProject])("%o ends no pod that may have the only copy of a VOLUME", async (command) => {
@@ -51,4 +57,12 @@ test("an edited writable file gets no new copy while a service that is left alon
   const edited: any = [{ volume: "./app.ini", replaces: { subPath: "copies/app/1" } }];
   expect(() => checkReplacedCopies(edited, running, ["web"])).toThrow(/app.ini was edited.*compose up web/);
   expect(() => checkReplacedCopies(edited, running, ["db"])).not.toThrow();
+});
+
+test("stop succeeds for a project that is down, but not for one that the cluster lacks", async () => {
+  const down = targetWith({ "revoada-compose": { metadata: { name: "revoada-compose" } } });
+  await stopProject(down);
+  expect(down.caller.events).toEqual([{ type: "note", text: "the project shop is down" }]);
+  const absent = { ...down, client: { ...down.client, call: lackingRecord } };
+  await expect(stopProject(absent)).rejects.toThrow("is not up");
 });

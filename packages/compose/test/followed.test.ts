@@ -81,3 +81,8 @@ test("a large file is followed only if it is read-only", () => {
   expect(mountOf(convert({ web: reader }, { local, cluster: fresh }))).toMatchObject(followedMount);
   expect(convert({ web: writer }, { local, cluster: fresh })).toMatchObject({ followed: [], imports: [{}] });
 });
+
+test("a caller that does not update copies gets a large directory as an import", () => {
+  const translation = convert({ web: reader }, { local: large, cluster: fresh, updatesFollowed: false });
+  expect(translation).toMatchObject({ imports: [{ subPath: "binds/site" }], followed: [] });
+});

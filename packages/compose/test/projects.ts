@@ -28,7 +28,7 @@ export function convert(services: Services, { top, outline, local, ...options }:
   const config = { name: "shop", services: Object.fromEntries(withImages), ...top };
   const project = { config, outline, directory: "/shop" };
   const files = new Map(needsOf(project).paths.map((path) => [path, local?.[path] ?? ({ type: "missing" } as const)]));
-  return translate(project, { files, ...options });
+  return translate(project, { files, updatesFollowed: true, ...options });
 }
 
 const linesOf = (problems: readonly Problem[]): string =>

@@ -54,6 +54,7 @@ export class RelativeBinds {
     const hasOwnClaim = asData.settingsPrefix !== "";
     if (context.options.cluster === undefined || isProvided(context, volume) || (content ?? "ship") !== "ship")
       return false;
+    if (context.options.updatesFollowed !== true && followedAt(recorded) === undefined) return false;
     if (!followsLocal(recorded) && this.#recordedPlace(path, volume) !== undefined) {
       const uses = this.#mounts.filter((one) => one.volume === volume);
       return writers.length === 0 && hasContent(local) && isFrozenCopy(context, uses, asData);

@@ -1,5 +1,6 @@
 import { isPodFinished } from "@revoada/workload/objects";
-import { publishedName } from "../../names.ts";
+import { publishedName, recordName } from "../../names.ts";
+import { note } from "../caller.ts";
 import { checkFleetingData } from "../data/image-volumes.ts";
 import { apiOf, keyOf, type ProjectTarget } from "../project-api.ts";
 import { refusal } from "../refusal.ts";
@@ -28,7 +29,11 @@ export async function stopProject(target: ProjectTarget, options: LifeOptions = 
   const api = apiOf(target);
   const { services = [], local, graceSeconds } = options;
   const all = await readProject(api, options);
-  if (all.length === 0) throw notUp(api);
+  if (all.length === 0) {
+    // As under Compose, so that a script can stop an app in any state. A misspelt project is still an error.
+    if ((await api.get("ConfigMap", recordName)) === undefined) throw notUp(api);
+    return note(api.caller, `the project ${api.namespace} is down`);
+  }
   const isChosen = (one: Running): boolean =>
     services.length > 0 ? hasAny(one, services) : local === undefined || isInFiles(one, local);
   if (services.length > 0) refuseParts(all.filter(isChosen), services);

@@ -18,7 +18,7 @@ export async function translateProject(
   const files = new Map<string, LocalPath>();
   for (const path of needs.paths) files.set(path, await readLocalPath(path));
   const variables = await program.variables(needs.variables, project.directory);
-  const translation = translate(project, { files, variables, flags, ...facts });
+  const translation = translate(project, { files, variables, flags, updatesFollowed: true, ...facts });
   for (const { path, message } of translation.warnings) warn(caller, `${path}: ${message}`);
   return translation;
 }
