@@ -102,7 +102,7 @@ test("a volume that cannot be copied from its directory is refused, with the way
   }
   const { translation, imports } = await up({ flags: { volume: ["rows:from=shop_rows.tar"] } });
   expect(imports.map((one) => one.volume)).not.toContain("rows");
-  expect(translation.volumes[0]).toMatchObject({ volume: "rows", from: "/shop/shop_rows.tar" });
+  expect(translation.volumes?.[0]).toMatchObject({ volume: "rows", from: "/shop/shop_rows.tar" });
   const again = await up({ cluster: after(translation), flags: { volume: ["rows:from=shop_rows.tar"] } });
   expect(warningsOf(again.translation)).toContain("shop_rows.tar is not imported");
   answers["/info"] = { SecurityOptions: ["name=rootless"] };

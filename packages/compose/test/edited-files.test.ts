@@ -38,7 +38,7 @@ test("an edit of a large directory is found", () => {
   const at = (version: string): Translation =>
     withVersions(
       large,
-      large.followed.map((path) => ({ ...path, version }) as Followed),
+      (large.followed ?? []).map((path) => ({ ...path, version }) as Followed),
     );
   expect(editsBetween(at("1"), at("2"))).toEqual(["/site"]);
   expect(editsBetween(at("1"), at("1"))).toEqual([]);

@@ -674,7 +674,7 @@ describe("a named volume", () => {
   test("that starts anew does not get the archive of its first day", async () => {
     const world = await begin({ first: { ...db, volume: ["db:from=db.tar"] } });
     await world.up({ ...named({ db: { name: "rows" } }, "db:/d"), abandon: ["db"] });
-    expect(world.translation?.volumes.filter(({ from }) => from !== undefined)).toEqual([]);
+    expect(world.translation?.volumes?.filter(({ from }) => from !== undefined)).toEqual([]);
   });
 
   test("makes the record one that the last release refuses only once it is not where its name says", async () => {

@@ -98,7 +98,9 @@ export class Player implements Disposable {
     if (action.type === "crash") await this.#ours.crash(action.role);
     const words = wordsOf(action, project, record);
     const before = words && (await this.#versions());
-    const result = words && (await this.#ours.compose(words));
+    // All histories have the same nginx and volumes, so a new one looks like another whose directory has just been renamed.
+    const fresh = this.played.length === 0 ? ["--fresh"] : [];
+    const result = words && (await this.#ours.compose([...words, ...fresh]));
     if (before && result?.output.includes("error COMPOSE_REFUSED")) return this.#afterRefusal(step, before, result);
     if (action.type === "up") this.#accepted = project;
     const { expected, differences, hasSucceeded } = await this.#reference.play(step, project, record);

@@ -60,6 +60,14 @@ describe.skipIf(obstacle !== undefined)("the data of a Compose project", { concu
     expect(await inside("app", "cat /store/rows; ls /tmp/own")).toBe("kept\n");
   });
 
+  test("in an image's VOLUME has a new project refused after the pull, which leaves no namespace", async () => {
+    const { sh, write, image } = await withStore("ledger");
+    write({ web: server(":", { image }) });
+    await sh("revoada compose up; mkdir ../ledger-moved; mv compose.yaml ../ledger-moved");
+    expect(await sh("cd ../ledger-moved; revoada compose up", 2)).toContain("this may be the project ledger");
+    await sh("k wait --for=delete namespace/ledger-moved --timeout=60s");
+  });
+
   test("that replicas hold in their image's VOLUME is given up only with consent", async () => {
     const { sh, write, image, inside } = await withStore("workers");
     write({ web: server("echo 1", { image, scale: 2 }) });

@@ -13,7 +13,7 @@ import { unhealthyAfter } from "../up/deployment.ts";
 import { install } from "../up/install.ts";
 import type { DeployOptions } from "../up/options.ts";
 import type { Step } from "../up/plan.ts";
-import { prepare } from "../up/prepare.ts";
+import { prepare, withNamespace } from "../up/prepare.ts";
 import { digestOf } from "../up/pulled.ts";
 import { defaultTimeoutMs, rollOut } from "../up/rollout.ts";
 import { type Survey, survey } from "../up/survey.ts";
@@ -108,9 +108,9 @@ export async function surroundingsOf(
     async setUp() {
       const { steps, imageVolumes } = await prepare(api, found, undefined, { ...options, sparesHelpers });
       if (steps === undefined)
-        return (
-          await surroundingsOf(api, program, project, service, options, new Map([...known, ...imageVolumes]))
-        ).setUp();
+        return withNamespace(api, found, async () =>
+          (await surroundingsOf(api, program, project, service, options, new Map([...known, ...imageVolumes]))).setUp(),
+        );
       const own = steps.find(({ workload }) => keyOf(workload) === keyOf(source.workload));
       if (own === undefined) throw new InvariantError(`the plan lacks the service ${service}`);
       await install(api, { ...found, translation: await asPublished(api, found.translation) }, steps, imageVolumes);

@@ -20,7 +20,7 @@ import { networkChangesOf } from "./network-changes.ts";
 import type { DeployOptions } from "./options.ts";
 import { plan, type Step, withFollowers } from "./plan.ts";
 import { gapsOfHosts } from "./preflight.ts";
-import { prepare, replacedBy } from "./prepare.ts";
+import { prepare, replacedBy, withNamespace } from "./prepare.ts";
 import { defaultTimeoutMs, rollOut } from "./rollout.ts";
 import { survey } from "./survey.ts";
 import { belongsTo } from "./untouched.ts";
@@ -80,8 +80,11 @@ async function planWith(
     ],
     async deploy() {
       const { steps, imageVolumes } = await prepare(api, found, planned, options);
+      // The second plan takes a new namespace for one that was there before.
       if (steps === undefined)
-        return (await planWith(target, program, project, options, new Map([...known, ...imageVolumes]))).deploy();
+        return withNamespace(api, found, async () =>
+          (await planWith(target, program, project, options, new Map([...known, ...imageVolumes]))).deploy(),
+        );
       const update = await install(
         api,
         { ...found, translation: await asPublished(api, translation) },
