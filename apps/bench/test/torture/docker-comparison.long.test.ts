@@ -125,7 +125,7 @@ describe.skipIf(obstacle !== undefined)("a Compose project", { timeout }, () => 
   test("is updated alike: the old container gets its signal and ends first, and the image's volume stays", async () => {
     const update = async (side: Compose, project: string, port: number): Promise<void> => {
       await inside(side, project, "app", ": >/shared/order; echo kept >/state/own");
-      await side(`-p ${project} up ${side === docker ? "--wait --no-deps app" : ""}`, `PORT=${port} RELEASE=2`);
+      await side(`-p ${project} up --wait --no-deps app`, `PORT=${port} RELEASE=2`);
       expect(await inside(side, project, "app", "cat /shared/order /state/own")).toBe(
         "app got USR1\napp starts\napp is up\nkept\n",
       );

@@ -35,8 +35,8 @@ export function buildProbeImage(archive: string): void {
 }
 
 /** Adds the files whose owners and modes a repository cannot hold. */
-function copyProject({ directory }: Machine): string {
-  const cwd = join(directory, "project");
+function copyProject({ directory }: Machine, name = "project"): string {
+  const cwd = join(directory, name);
   cpSync(join(import.meta.dirname, "project"), cwd, { recursive: true });
   const script = `echo true >hook.sh; chmod 755 hook.sh
     mkdir data; head -c 2000000 /dev/zero >data/old.db; chown -R 1000:50 data; chmod 750 data; chmod 640 data/old.db`;
@@ -63,9 +63,11 @@ export async function prepareRevoada(cluster: StandbyCluster, archive: string): 
   await Promise.all(cluster.servers.map((server) => server.importImage(archive)));
   await cluster.servers[0].revoada("address", "set", "--pool", "192.0.2.100-192.0.2.110");
   await cluster.until("the API", () => cluster.onWorkstation("kubectl get serviceaccount default"));
-  const project = copyProject(cluster.hub);
+  // Two projects cannot share ./data.
+  const shop = copyProject(cluster.hub, "shop");
+  const other = copyProject(cluster.hub, "other");
   return (words, variables = "") =>
     cluster.onWorkstation(
-      `cd ${project}; set -o pipefail; ${variables} revoada compose ${words} </dev/null 2>&1 | tee >(cat >&2)`,
+      `cd ${words.startsWith("-p other ") ? other : shop}; set -o pipefail; ${variables} revoada compose ${words} </dev/null 2>&1 | tee >(cat >&2)`,
     );
 }
