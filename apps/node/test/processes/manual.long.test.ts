@@ -115,6 +115,11 @@ const settings: Record<string, Setting> = {
   },
   "credentials.md": { before: solo, output: /anna[^]*revoked/ },
   "dns.md": { before: solo, after: "revoada apply -f example.yaml", output: /coredns-custom/ },
+  "docker-behaviour.md": {
+    before: `${solo} --face kubernetes; revoada kubeconfig >kubeconfig; export KUBECONFIG=kubeconfig`,
+    after: "kubectl apply -f example.yaml; kubectl get service db-address",
+    output: /^db-address +ClusterIP +\d+\./m,
+  },
   "duties.md": {
     edit: (example) => `${example} console.log(reportsDuty(1).name);`,
     after: "node example.ts",
