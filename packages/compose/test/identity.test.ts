@@ -41,7 +41,7 @@ const empty = { "web/d": "empty" };
 const edited = { services: { web: { volumes: ["./data:/d"], command: ["other"] } } };
 const checkout = "mkdir -p other/app; touch other/app/compose.yaml";
 const otherData = `${checkout}; mkdir other/app/data; echo theirs >other/app/data/rows`;
-const shared = "mkdir shared wiki; touch wiki/compose.yaml";
+const common = "mkdir common wiki; touch wiki/compose.yaml";
 const wiki = (...volumes: readonly string[]): Run => ({ in: "wiki", ...only("web", { image: "wiki:1", volumes }) });
 
 async function begin({ first, given = ":" }: Pick<Story, "first" | "given">): Promise<World> {
@@ -252,20 +252,20 @@ describe("a project", () => {
     [
       "shares a directory",
       {
-        first: web("../shared:/d"),
-        given: `${shared}; cp app/data/rows shared`,
-        next: wiki("../shared:/d"),
+        first: web("../common:/d"),
+        given: `${common}; cp app/data/rows common`,
+        next: wiki("../common:/d"),
         refused: /in the project app\b.*NFS/,
-        remedy: { volume: ["../shared:nfs=nas:/s", "../shared:content=empty"] },
+        remedy: { volume: ["../common:nfs=nas:/s", "../common:content=empty"] },
         seen: {},
       },
     ],
     [
       "shares an empty directory",
       {
-        first: web("../shared:/d"),
-        given: shared,
-        next: wiki("../shared:/d"),
+        first: web("../common:/d"),
+        given: common,
+        next: wiki("../common:/d"),
         refused: /in the project app\b/,
         remedy: { fresh: true },
         seen: empty,
@@ -275,7 +275,7 @@ describe("a project", () => {
       "of the last release shares a directory",
       {
         first: old(bound),
-        given: shared,
+        given: common,
         next: wiki("../app/data:/d"),
         refused: /in the project app\b/,
         remedy: { fresh: true },
@@ -286,7 +286,7 @@ describe("a project", () => {
       "lets another read its directory",
       {
         first: bound,
-        given: shared,
+        given: common,
         next: wiki("../app/data:/d:ro"),
         refused: /in the project app\b/,
         remedy: { fresh: true },
@@ -297,7 +297,7 @@ describe("a project", () => {
       "lets another mount its parent",
       {
         first: bound,
-        given: shared,
+        given: common,
         next: wiki("../app:/d"),
         refused: /in the project app\b/,
         remedy: { fresh: true },
@@ -308,7 +308,7 @@ describe("a project", () => {
       "shares a named volume",
       {
         first: named({ db: { name: "rows" } }, "db:/d"),
-        given: shared,
+        given: common,
         next: wiki("db:/d"),
         refused: /volume rows has its data in the project app\b/,
         remedy: { fresh: true },
@@ -319,7 +319,7 @@ describe("a project", () => {
       "lends another the name of its volume",
       {
         first: db,
-        given: shared,
+        given: common,
         next: { ...wiki("db:/d"), volumes: { db: { name: "app_db" } } },
         refused: /project app\b/,
         remedy: { fresh: true },
