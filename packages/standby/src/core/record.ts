@@ -1,4 +1,5 @@
 import type { StandbySettings } from "@revoada/workload/conventions";
+import type { HistoryPoint, PastRollback } from "@revoada/workload/unstable/history";
 import { amount, fieldsOf, listOf, type Parser, text, volumeId } from "./parsers.ts";
 import { compareSnapshots, parseSnapshotName, sinceOf } from "./snapshot-name.ts";
 
@@ -36,6 +37,16 @@ export interface Move {
   readonly isReady: boolean;
   /** The wall time at which it is given up, unless its command renews it. */
   readonly untilMs: number;
+}
+
+/** A point of the history. Points between which nothing was written share a snapshot. */
+export interface KeptPoint extends HistoryPoint {
+  readonly snapshot: string;
+}
+
+/** The last rollback, and the id of its order. */
+export interface RecordedRollback extends PastRollback {
+  readonly id: string;
 }
 
 /** A line of `revoada health`. */
@@ -76,6 +87,9 @@ export interface VolumeRecord {
   /** An operator has accepted the loss of the present outage or search. */
   readonly isLossAccepted: boolean;
   readonly move?: Move | undefined;
+  /** The oldest first. All holders keep their snapshots. */
+  readonly history?: readonly KeptPoint[] | undefined;
+  readonly lastRollback?: RecordedRollback | undefined;
   /** All nodes are to delete all that they have of it. */
   readonly isDeleted: boolean;
   readonly problems: readonly Problem[];
@@ -163,6 +177,21 @@ const parseMove = fieldsOf((fields) => ({
   untilMs: fields.read("untilMs", amount),
 }));
 
+const parsePoint = fieldsOf((fields) => ({
+  number: fields.read("number", amount),
+  atMs: fields.read("atMs", amount),
+  reason: fields.oneOf("reason", ["schedule", "update", "rollback", "manual"]),
+  note: fields.optional("note", text),
+  snapshot: fields.read("snapshot", parseSnapshotName),
+}));
+
+const parseRollback = fieldsOf((fields) => ({
+  id: fields.read("id", text),
+  atMs: fields.read("atMs", amount),
+  to: fields.read("to", amount),
+  undo: fields.read("undo", amount),
+}));
+
 const parseProblem = fieldsOf((fields) => ({
   message: fields.read("message", text),
   failsHealth: fields.boolean("failsHealth"),
@@ -188,6 +217,8 @@ export const parseRecord: Parser<VolumeRecord> = fieldsOf((fields) => ({
   isSearching: fields.boolean("isSearching"),
   isLossAccepted: fields.boolean("isLossAccepted"),
   move: fields.optional("move", parseMove),
+  history: fields.optional("history", listOf(parsePoint)),
+  lastRollback: fields.optional("lastRollback", parseRollback),
   isDeleted: fields.boolean("isDeleted"),
   problems: fields.read("problems", listOf(parseProblem)),
 }));

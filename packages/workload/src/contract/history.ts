@@ -1,0 +1,30 @@
+/** What a claim or an app can go back to. `@revoada/standby` keeps the files, and `@revoada/history` the objects of a Compose project. */
+
+/** Why a point was taken: by the hour, before an update, before a rollback, or on request. */
+export type PointReason = "schedule" | "update" | "rollback" | "manual";
+
+/** One instant of a history. */
+export interface HistoryPoint {
+  /** Rises with each point, and is never used again. */
+  readonly number: number;
+  readonly atMs: number;
+  readonly reason: PointReason;
+  /** For people, such as what an update was about to change. */
+  readonly note?: string | undefined;
+}
+
+/** A rollback that has been committed. */
+export interface PastRollback {
+  readonly atMs: number;
+  /** The number of the point that it brought back. */
+  readonly to: number;
+  /** The number of the point that has what it set aside. */
+  readonly undo: number;
+}
+
+/** The points that are kept. */
+export interface History<Point extends HistoryPoint = HistoryPoint> {
+  /** The oldest first. */
+  readonly points: readonly Point[];
+  readonly lastRollback?: PastRollback | undefined;
+}

@@ -1,0 +1,15 @@
+/**
+ * The histories of claims and apps.
+ *
+ * @packageDocumentation
+ */
+export {
+  type AppHistory,
+  type AppPoint,
+  historyGroup,
+  type HistoryOrder,
+  historyPointAnnotation,
+  type HistoryRequest,
+  type HistoryRequestStatus,
+} from "./contract/app-history.ts";
+export type { History, HistoryPoint, PastRollback, PointReason } from "./contract/history.ts";
