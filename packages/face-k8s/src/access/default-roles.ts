@@ -115,6 +115,10 @@ const extensionsEditRules = rules(
   "write / extensions / replicasets,replicasets/scale,replicationcontrollers/scale",
 );
 
+const historyViewRules = rules("read / history.revoada.dev / apphistories,historyrequests");
+/** Only the cluster changes a request. */
+const historyEditRules = rules("create,delete / history.revoada.dev / historyrequests");
+
 const recordEvents = "create,patch,update / core,events.k8s.io / events";
 const approver = (signer: string): string => `approve / certificates.k8s.io / signers / kubernetes.io/${signer}`;
 
@@ -256,6 +260,8 @@ export const defaultRoles: readonly KubeObject[] = [
   // Roles of their own, so that an upgraded cluster gets them without a change to one that its operator may have edited.
   role("system:aggregate-to-view:extensions", extensionsViewRules, { [aggregateTo("view")]: "true" }),
   role("system:aggregate-to-edit:extensions", extensionsEditRules, { [aggregateTo("edit")]: "true" }),
+  role("system:aggregate-to-view:history", historyViewRules, { [aggregateTo("view")]: "true" }),
+  role("system:aggregate-to-edit:history", historyEditRules, { [aggregateTo("edit")]: "true" }),
   role(
     "system:aggregate-to-admin",
     rules(

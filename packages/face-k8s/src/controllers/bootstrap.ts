@@ -8,6 +8,7 @@ import { type KubeObject, listAt, typed, untyped } from "../api/object.ts";
 import { builtinKind } from "../kinds/builtin.ts";
 import { automanagedLabel, builtinApiServices } from "./local-api-services.ts";
 import { formationKinds } from "./formation-kinds.ts";
+import { historyKinds } from "./history-kinds.ts";
 import { refOf } from "../kinds/kind.ts";
 import type { KindRegistry } from "../kinds/registry.ts";
 import type { Store } from "../store/store.ts";
@@ -39,6 +40,7 @@ const initialObjects: readonly KubeObject[] = [
   ...defaultRoles,
   ...defaultBindings,
   ...formationKinds,
+  ...historyKinds,
   priority("system-cluster-critical", 2_000_000_000, "For pods without which the cluster does not work"),
   priority("system-node-critical", 2_000_001_000, "For pods without which their node does not work"),
 ];

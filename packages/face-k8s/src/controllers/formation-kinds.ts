@@ -1,54 +1,14 @@
-import type { Json, KubeObject } from "../api/object.ts";
+import type { KubeObject } from "../api/object.ts";
+import { definition, fields, text, whole } from "./builtin-definition.ts";
 
 /** Revoada's own API group. */
-const group = "revoada.dev";
-
-interface Column {
-  readonly name: string;
-  readonly type: "string" | "integer" | "date";
-  readonly jsonPath: string;
-  readonly priority?: number;
-}
-
-const text = (description: string): Json => ({ type: "string", description });
-const whole = (description: string): Json => ({ type: "integer", format: "int64", description });
-const fields = (properties: Json): Json => ({ type: "object", properties });
+const place = { group: "revoada.dev", scope: "Cluster" } as const;
 
 /** One block of the chain. */
 const tip = fields({ height: whole("The block's height."), hash: text("Its BLAKE3 hash, as hexadecimal digits.") });
 
-function definition(
-  names: { readonly kind: string; readonly plural: string; readonly shortNames: readonly string[] },
-  columns: readonly Column[],
-  schema: { readonly description: string; readonly spec: Json; readonly status: Json },
-): KubeObject {
-  const { kind, plural, shortNames } = names;
-  const { description, spec, status } = schema;
-  const version = {
-    name: "v1",
-    served: true,
-    storage: true,
-    additionalPrinterColumns: columns,
-    subresources: { status: {} },
-    schema: { openAPIV3Schema: { description, ...fields({ spec, status }) } },
-  };
-  return {
-    apiVersion: "apiextensions.k8s.io/v1",
-    kind: "CustomResourceDefinition",
-    metadata: { name: `${plural}.${group}`, generation: 1 },
-    spec: {
-      group,
-      scope: "Cluster",
-      names: { kind, plural, singular: kind.toLowerCase(), listKind: `${kind}List`, shortNames },
-      conversion: { strategy: "None" },
-      versions: [version],
-    },
-    status: { conditions: [], acceptedNames: { plural: "", kind: "" }, storedVersions: ["v1"] },
-  };
-}
-
 const formation = definition(
-  { kind: "Formation", plural: "formations", shortNames: ["fm"] },
+  { ...place, kind: "Formation", plural: "formations", shortNames: ["fm"] },
   [
     { name: "Generation", type: "integer", jsonPath: ".status.generation" },
     { name: "Members", type: "integer", jsonPath: ".status.members" },
@@ -84,7 +44,7 @@ const formation = definition(
 );
 
 const roleShift = definition(
-  { kind: "RoleShift", plural: "roleshifts", shortNames: ["shift", "shifts"] },
+  { ...place, kind: "RoleShift", plural: "roleshifts", shortNames: ["shift", "shifts"] },
   [
     { name: "Verb", type: "string", jsonPath: ".spec.verb" },
     { name: "Node", type: "string", jsonPath: ".spec.node" },

@@ -4,10 +4,11 @@ import type { Difference } from "./differences.ts";
 /** Matched against {@link Difference.where}. */
 const knownDifferences: Readonly<Record<string, readonly RegExp[]>> = {
   "it is built in here": [
-    /^extra (Formation|RoleShift|CustomResourceDefinition \w+\.revoada\.dev|APIService v1\.revoada\.dev)/,
+    /^extra (Formation|RoleShift|CustomResourceDefinition [\w.]+\.revoada\.dev|APIService v1\.(history\.)?revoada\.dev)/,
+    /^extra (AppHistory|HistoryRequest|ClusterRole system:aggregate-to-(edit|view):history$)/,
     /^extra (NodeMetrics|PodMetrics|StorageClass local-path$|IPAddress of-one$)/,
     /^extra ((Service|Endpoints|EndpointSlice) kube-system\/kube-dns|IPAddress of-kube-dns$)/,
-    /^ClusterRole \S+: allows\.\w+ (metrics\.k8s\.io|revoada\.dev)\//,
+    /^ClusterRole \S+: allows\.\w+ (metrics\.k8s\.io|(history\.)?revoada\.dev)\//,
     /: metadata\.annotations\.revoada\.dev\//,
     /^Node one: (spec\.providerID|metadata\.labels\.topology\.kubernetes\.io\/zone|status\.runtimeHandlers\..*)$/,
     /^EndpointSlice \S+: endpoints\.\d\.zone$/,
