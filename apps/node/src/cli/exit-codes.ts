@@ -33,6 +33,7 @@ const byCode: Readonly<Record<string, number>> = {
   CONTENT_INVALID_IMAGE: exitCodes.usage,
   CONTENT_NOT_FOUND: exitCodes.notFound,
   FABRIC_INVALID_VALUE: exitCodes.usage,
+  HISTORY_NO_POINT: exitCodes.notFound,
   FORMAT_INVALID: exitCodes.usage,
   FORMAT_UNSUPPORTED: exitCodes.usage,
   TOKEN_INVALID: exitCodes.usage,
