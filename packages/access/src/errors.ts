@@ -33,5 +33,5 @@ export function describeKey(key: Uint8Array): string {
 
 /** What to do once a node that held the keys has left the cluster. */
 export const rotationAdvice: string =
-  "a former master knows the cluster's keys: unless its disk is wiped, run revoada credential rotate and then " +
+  "a former master or replica knows the cluster's keys: unless its disk is wiped, run revoada credential rotate and then " +
   "revoada credential retire on a master, and change the passwords in Secrets";

@@ -9,8 +9,10 @@ import {
   type Random,
 } from "@revoada/fabric";
 import { writeDurably } from "@revoada/fabric/node";
+import { privateCatalog } from "@revoada/fabric/objects";
 import { Mutex } from "@revoada/fabric/unstable/failures";
 import { keyId, keyLength } from "./cipher.ts";
+import { accessOwner } from "./encrypted-catalog.ts";
 import { KeysUnavailableError } from "./errors.ts";
 import { compareAndPut, decodeJson, encodeJson } from "./json-entry.ts";
 
@@ -22,6 +24,11 @@ interface KeyringRecord {
   readonly keyIds: readonly string[];
   /** The key file, sealed for each holder's node key, in base64. Empty for a removed voter. */
   readonly holders: Readonly<Record<string, string>>;
+  /**
+   * The same for {@link spareHolders}. They are listed apart, because a master of an earlier release would take them out of `holders` again and
+   * again. It drops this field only when it has a change of its own to write.
+   */
+  readonly spares?: Readonly<Record<string, string>>;
   /** The members that hold or once held the keys. Earlier releases do not keep it. */
   readonly everHeldBy?: readonly string[];
 }
@@ -70,18 +77,45 @@ export function keyHolders({ nodes }: Formation): readonly NodeId[] {
     .map(([id]) => id);
 }
 
+/** The other nodes with a log that may become masters. They serve no keys, but `revoada recover` can make each of them the whole cluster. */
+function spareHolders(formation: Formation): readonly NodeId[] {
+  const holders = keyHolders(formation);
+  return [...formation.nodes]
+    .filter(([id, { replica }]) => replica === "learner" && mayBecomeMaster(formation, id) && !holders.includes(id))
+    .map(([id]) => id);
+}
+
 /** True for members whose join token did not limit their role. */
 export function mayBecomeMaster({ nodes }: Formation, node: NodeId): boolean {
   const record = nodes.get(node);
   return record !== undefined && record.limitedTo === undefined;
 }
 
-/** Without a history, any member that may become a master may have been one. */
-function hasHeldKeys(record: KeyringRecord, formation: Formation, node: NodeId): boolean {
-  return node in record.holders || (record.everHeldBy?.includes(node) ?? mayBecomeMaster(formation, node));
+function sealedKeysOf(record: KeyringRecord | undefined, node: NodeId): string | undefined {
+  return record?.holders[node] ?? record?.spares?.[node];
 }
 
-/** The cluster's encryption keys, replicated in one catalog entry that only {@link keyHolders} can open. */
+/** Without a history, any member that may become a master may have been one. */
+function hasHeldKeys(record: KeyringRecord, formation: Formation, node: NodeId): boolean {
+  if (sealedKeysOf(record, node) !== undefined) return true;
+  return record.everHeldBy?.includes(node) ?? mayBecomeMaster(formation, node);
+}
+
+/** The keys in a node's file, if they are those of the record. */
+async function savedKeys(record: KeyringRecord, file: string): Promise<Keys | undefined> {
+  const saved = existsSync(file) ? parseKeys(await readFile(file, "utf8")) : undefined;
+  return saved?.map(keyId).join() === record.keyIds.join() ? saved : undefined;
+}
+
+/** True if the catalog of a stopped node has a keyring that neither its identity nor its key file opens. Changes nothing. */
+export async function lacksKeys(catalog: PrivateCatalog, node: NodeId, file: string): Promise<boolean> {
+  const entry = await privateCatalog(catalog, accessOwner).get(recordKey);
+  if (entry === undefined) return false;
+  const record = decodeJson(entry.value) as KeyringRecord;
+  return !sealedKeysOf(record, node) && (await savedKeys(record, file)) === undefined;
+}
+
+/** The cluster's encryption keys, replicated in one catalog entry that only {@link keyHolders} and {@link spareHolders} can open. */
 export class Keyring {
   readonly #options: KeyringOptions;
   #state: KeyringState = { revision: 0 };
@@ -95,6 +129,12 @@ export class Keyring {
     return keyHolders(this.#options.formation()).includes(this.#options.node);
   }
 
+  /** True if this master cannot open the keyring, as last read, and no member that could is left. */
+  get isLost(): boolean {
+    const { record, keys } = this.#state;
+    return this.isEntitled && record !== undefined && keys === undefined && !this.#isHeld(record);
+  }
+
   /** Returns the keys, creating the first one on first use. Rejects with `ACCESS_NOT_HELD` if this node does not hold them. */
   async keys(consistency: Consistency = "stale"): Promise<Keys> {
     const { keys } = await this.#read(consistency);
@@ -106,7 +146,7 @@ export class Keyring {
 
   async describe(): Promise<{ readonly keyIds: readonly string[]; readonly holders: readonly string[] }> {
     const { record } = await this.#read("linearizable");
-    return { keyIds: record?.keyIds ?? [], holders: Object.keys(record?.holders ?? {}) };
+    return { keyIds: record?.keyIds ?? [], holders: Object.keys({ ...record?.holders, ...record?.spares }) };
   }
 
   /** True if a member holds the keys or may have held them. */
@@ -122,14 +162,14 @@ export class Keyring {
 
   /** Reseals the keys for the current holders, and deletes the local copy once this node is no longer one of them. */
   async reconcile(): Promise<void> {
-    if (!this.isEntitled && !existsSync(this.#options.file)) return;
+    if (!this.#keepsCopy() && !existsSync(this.#options.file)) return;
     const { keys, record } = await this.#read("stale");
     if (record === undefined) return;
     if (keys !== undefined && !this.#isCurrent(record, keys)) await this.#update((state) => state.keys);
-    if (this.isEntitled) return;
+    if (this.#keepsCopy()) return;
     // A replica that is replaying its log sees old keyrings, so only a linearizable read may cause the deletion.
     const latest = await this.#read("linearizable");
-    if (this.isEntitled || latest.record?.holders[this.#options.node] !== undefined) return;
+    if (this.#keepsCopy() || sealedKeysOf(latest.record, this.#options.node) !== undefined) return;
     this.#state = { ...latest, keys: undefined };
     await rm(this.#options.file, { force: true });
   }
@@ -152,10 +192,22 @@ export class Keyring {
   /** A keyring that this node cannot open may be replaced only after all its holders are lost. */
   #keysToKeep({ keys, record }: KeyringState): readonly Uint8Array[] {
     if (keys !== undefined) return keys;
-    const { nodes } = this.#options.formation();
-    const isHeld = [...nodes].some(([id, { state }]) => state !== "failed" && record?.holders[id] !== undefined);
-    if (isHeld || !this.isEntitled) throw new KeysUnavailableError();
+    if (this.#isHeld(record) || !this.isEntitled) throw new KeysUnavailableError();
     return [];
+  }
+
+  #isHeld(record: KeyringRecord | undefined): boolean {
+    const { nodes } = this.#options.formation();
+    return [...nodes].some(([id, { state }]) => state !== "failed" && sealedKeysOf(record, id) !== undefined);
+  }
+
+  #keepsCopy(): boolean {
+    return this.isEntitled || this.#spares().includes(this.#options.node);
+  }
+
+  #spares(): readonly NodeId[] {
+    const { formation, isRemoved } = this.#options;
+    return spareHolders(formation()).filter((id) => isRemoved?.(id) !== true);
   }
 
   #newKey(): Uint8Array {
@@ -163,10 +215,12 @@ export class Keyring {
   }
 
   #isCurrent(record: KeyringRecord, keys: Keys): boolean {
-    const holders = keyHolders(this.#options.formation());
+    const isSealedFor = (ids: readonly NodeId[], sealed: KeyringRecord["holders"] = {}): boolean =>
+      ids.toSorted().join() === Object.keys(sealed).toSorted().join();
     return (
       keys.map(keyId).join() === record.keyIds.join() &&
-      holders.toSorted().join() === Object.keys(record.holders).toSorted().join()
+      isSealedFor(keyHolders(this.#options.formation()), record.holders) &&
+      isSealedFor(this.#spares(), record.spares)
     );
   }
 
@@ -181,15 +235,18 @@ export class Keyring {
       const seal = (id: NodeId): string => Buffer.from(sealFor(id, formatKeys(keys), random)).toString("base64");
       // A removed voter stays listed, or a master of an earlier release would add it again, with the keys.
       const holders = keyHolders(formation()).map((id) => [id, isRemoved?.(id) === true ? "" : seal(id)] as const);
+      const spares = this.#spares().map((id) => [id, seal(id)] as const);
       const { record: before } = state;
       const everHeldBy = [...formation().nodes.keys()].filter(
         (id) =>
-          holders.some(([holder]) => holder === id) || (before !== undefined && hasHeldKeys(before, formation(), id)),
+          [...holders, ...spares].some(([holder]) => holder === id) ||
+          (before !== undefined && hasHeldKeys(before, formation(), id)),
       );
       const record: KeyringRecord = {
         version: 1,
         keyIds: keys.map(keyId),
         holders: Object.fromEntries(holders),
+        spares: Object.fromEntries(spares),
         everHeldBy,
       };
       if (!(await compareAndPut(catalog, recordKey, state.revision, encodeJson(record)))) continue;
@@ -211,11 +268,8 @@ export class Keyring {
 
   async #open(record: KeyringRecord): Promise<Keys | undefined> {
     const { node, seed, file } = this.#options;
-    const sealed = record.holders[node];
-    if (sealed === undefined || sealed === "") {
-      const saved = existsSync(file) ? parseKeys(await readFile(file, "utf8")) : undefined;
-      return saved?.map(keyId).join() === record.keyIds.join() ? saved : undefined;
-    }
+    const sealed = sealedKeysOf(record, node);
+    if (sealed === undefined || sealed === "") return savedKeys(record, file);
     const { openSealed } = await import("./sealed-box.ts");
     const plain = openSealed(node, seed, Buffer.from(sealed, "base64"));
     await writeDurably(file, [plain], { mode: 0o600 });

@@ -10,6 +10,7 @@ import { createRequest } from "../src/request.ts";
 import { defaultFormats, storedObjectCodec } from "@revoada/format";
 import { encryptedCatalog, encryptValues } from "../src/encrypted-catalog.ts";
 import { compareAndPut } from "../src/json-entry.ts";
+import { lacksKeys } from "../src/keyring.ts";
 import { podTokenIssuer } from "../src/pod-tokens.ts";
 import { cluster, settled } from "./cluster.ts";
 
@@ -41,6 +42,62 @@ test("a promoted worker receives the keys, and the demoted master deletes its co
   expect([...(await access[1]!.keyring.keys())[0]]).toEqual([...keys[0]]);
   expect(["0.key", "1.key"].map((file) => existsSync(join(folder, file)))).toEqual([false, true]);
   await expect(access[0]!.keyring.keys()).rejects.toMatchObject({ code: "ACCESS_NOT_HELD" });
+});
+
+test("a learner that may become a master has the keys, and one with a worker token has not", async () => {
+  const { access, ids, nodes, record, folder, catalog } = await cluster(3, 1);
+  nodes.set(ids[1]!, { ...record(1), replica: "learner" });
+  nodes.set(ids[2]!, { ...record(2), replica: "learner", limitedTo: "worker" });
+  const lacks = (index: number) => lacksKeys(catalog, ids[index]!, join(folder, `${index}.key`));
+  expect(await lacks(2), "a cluster without keys").toBe(false);
+  const key = resourceKey({ kind: "Secret", name: "a" });
+  const encrypted = await access[0]!.encrypt(key, Uint8Array.of(7));
+  expect([await lacks(1), await lacks(2)]).toEqual([false, true]);
+  for (const { keyring } of access) await keyring.reconcile();
+  expect(["1.key", "2.key"].map((file) => existsSync(join(folder, file)))).toEqual([true, false]);
+  expect([await access[0]!.keyring.wasHeldBy(ids[1]!), await access[0]!.keyring.wasHeldBy(ids[2]!)]).toEqual([
+    true,
+    false,
+  ]);
+  nodes.delete(ids[0]!);
+  nodes.set(ids[1]!, record(0));
+  expect(await access[1]!.decrypt(key, encrypted)).toEqual(Uint8Array.of(7));
+  expect(access[1]!.keyring.isLost).toBe(false);
+});
+
+test("a learner that loses its replica deletes its keys, and does not get those of a rotation", async () => {
+  const { access, ids, nodes, record, folder, catalog } = await cluster(2, 1);
+  const file = join(folder, "1.key");
+  nodes.set(ids[1]!, { ...record(1), replica: "learner" });
+  await access[0]!.keyring.keys();
+  await access[1]!.keyring.reconcile();
+  nodes.set(ids[1]!, { ...record(1), replica: "none" });
+  await access[0]!.keyring.rotate();
+  expect(await lacksKeys(catalog, ids[1]!, file), "the file is outdated").toBe(true);
+  await access[1]!.keyring.reconcile();
+  expect(existsSync(file)).toBe(false);
+  expect(await access[0]!.keyring.wasHeldBy(ids[1]!)).toBe(true);
+});
+
+test("learners are not among the holders that a master of an earlier release compares with the voters", async () => {
+  const { access, ids, nodes, record, catalog } = await cluster(2, 1);
+  nodes.set(ids[1]!, { ...record(1), replica: "learner" });
+  await access[0]!.keyring.keys();
+  const stored = await catalog.get(privateKey("access", Buffer.from("keyring")));
+  expect(Object.keys(JSON.parse(Buffer.from(stored!.value).toString()).holders)).toEqual([ids[0]]);
+});
+
+test("the keys count as lost once no member has them, until they are imported", async () => {
+  const { access, ids, nodes, record } = await cluster(2, 1);
+  const backup = await access[0]!.keyring.keys();
+  const { keyring } = access[1]!;
+  nodes.set(ids[1]!, record(0));
+  await keyring.reconcile();
+  expect(keyring.isLost, "the other master can still seal them").toBe(false);
+  nodes.delete(ids[0]!);
+  expect(keyring.isLost).toBe(true);
+  await keyring.import(backup);
+  expect(keyring.isLost).toBe(false);
 });
 
 test("a keyring is replaced only after all its holders are lost, and an imported backup decrypts again", async () => {

@@ -37,7 +37,8 @@ export interface CoreContext extends ServiceHost {
       | "onChange"
       | "certificateProblems"
       | "credentials"
-    >;
+    > &
+    Partial<Pick<ClusterKeys, "keyring">>;
   readonly keys: EncryptionKeys;
   /** The messages of all problems that certificates and services have now. Not for a service's own `problems`. */
   readonly reportedProblems: () => readonly string[];

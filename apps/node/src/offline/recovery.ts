@@ -1,3 +1,6 @@
+import { join } from "node:path";
+import { lacksKeys } from "@revoada/access";
+import { localCatalog } from "@revoada/catalog";
 import { planRecovery, type RecoveryPlan } from "@revoada/formation";
 import type { NodeId } from "@revoada/fabric";
 import { auditOffline, DataDirectory, markRolledBack, readNodeFile } from "@revoada/host";
@@ -7,7 +10,7 @@ import { openStoppedNode } from "./stopped-node.ts";
 
 /** The result of a recovery, or of its dry run. */
 export interface RecoveryReport {
-  readonly outcome: "possible" | "majority lives" | "done";
+  readonly outcome: "possible" | "majority lives" | "no key" | "done";
   readonly done: boolean;
   readonly node: NodeId;
   readonly voters: readonly NodeId[];
@@ -18,15 +21,17 @@ export interface RecoveryReport {
   readonly commitIndex: number;
   /** The height of the recovery block. */
   readonly height: number;
+  /** True if the cluster has an encryption key, and this node does not. */
+  readonly lacksKey: boolean;
 }
 
 /**
- * Makes a stopped node the only voter, or previews that. Reports a refusal if a quorum is reachable. Rejects with
- * `CLUSTER_OFFLINE_REFUSED` if the node has no usable state.
+ * Makes a stopped node the only voter, or previews that. Reports a refusal if a quorum is reachable, or the Secrets would be
+ * lost. Rejects with `CLUSTER_OFFLINE_REFUSED` if the node has no usable state.
  */
 export async function recoverNode(
   directory: string,
-  options: { readonly dryRun: boolean; readonly evenIfAMajorityLives: boolean },
+  options: { readonly dryRun: boolean; readonly evenIfAMajorityLives: boolean; readonly withoutKey?: boolean },
 ): Promise<RecoveryReport> {
   await using node = await openStoppedNode(directory);
   const plan = await planRecovery(node.offline);
@@ -35,10 +40,14 @@ export async function recoverNode(
     .map(({ id }) => id)
     .filter((id) => id !== plan.node);
   const living = await livingAmong(node, [...new Set(others)]);
-  const facts = factsOf(plan, living);
+  // The plan has brought the copy of the state up to the end of the log.
+  using catalog = localCatalog({ store: node.offline.scratch });
+  const lacksKey = await lacksKeys(catalog, plan.node, join(directory, "encryption.key"));
+  const facts = { ...factsOf(plan, living), lacksKey };
   // Count this node too, since it could be started.
   const majorityLives = couldAgree(configuration, new Set([...living, plan.node]));
   if (majorityLives && !options.evenIfAMajorityLives) return { ...facts, outcome: "majority lives", done: false };
+  if (lacksKey && options.withoutKey !== true) return { ...facts, outcome: "no key", done: false };
   if (options.dryRun) return { ...facts, outcome: "possible", done: false };
   await node.log.append(plan.batch);
   await auditOffline(node.data.paths, "recover");
@@ -55,7 +64,7 @@ export async function recoverFromRollback(directory: string, options: { readonly
   await auditOffline(data.paths, "recover", "rolled-back");
 }
 
-function factsOf(plan: RecoveryPlan, living: readonly NodeId[]): Omit<RecoveryReport, "outcome" | "done"> {
+function factsOf(plan: RecoveryPlan, living: readonly NodeId[]): Omit<RecoveryReport, "outcome" | "done" | "lacksKey"> {
   const { node, voters, lost, lastIndex, commitIndex, formation } = plan;
   return { node, voters, living, lost, lastIndex, commitIndex, height: formation.generation + 1 };
 }

@@ -16,6 +16,7 @@ import { workloads } from "./factories.ts";
 import { failingFacesService } from "./failing-faces.ts";
 import { failingTasksService } from "./failing-tasks.ts";
 import { healthChecksService } from "./health-checks.ts";
+import { lostKeysService } from "./lost-keys.ts";
 import { incidentService } from "./incidents/service.ts";
 import { overviewService } from "./overview/service.ts";
 import { featureStatus, withFeatures, withProvided, withProvides } from "./released/bridge.ts";
@@ -80,6 +81,7 @@ export async function hostNode(options: NodeOptions, parts: HostParts): Promise<
         failingFacesService(),
         clockService(),
         healthChecksService(),
+        lostKeysService(),
         ...(options.services ?? []).map(withProvides),
       ]);
       // Faces need the controllers and the agents' calls.

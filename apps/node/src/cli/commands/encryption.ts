@@ -50,7 +50,7 @@ export const encryptionCommands: readonly CommandSpec[] = [
     path: ["encryption", "status"],
     summary: "show the keys that encrypt Secrets, and which nodes hold them",
     details: [
-      "Each master keeps the keys in DATA_DIR/encryption.key. Back that file up: snapshots are restored elsewhere with it.",
+      "Each master, and each replica that may become one, keeps the keys in DATA_DIR/encryption.key. Back that file up: snapshots are restored elsewhere with it.",
     ],
     flags: clientFlags,
     examples: [{ command: "revoada encryption status", meaning: "also lists Secrets that cannot be decrypted" }],

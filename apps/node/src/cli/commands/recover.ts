@@ -7,7 +7,9 @@ import { exitCodes } from "../exit-codes.ts";
 import { clientFlags, directoryOf, show } from "./common.ts";
 
 async function recoverRolledBack(invocation: Invocation): Promise<number> {
-  const other = ["lost-majority", "accept-data-loss", "even-if-a-majority-lives"].find((flag) => invocation.has(flag));
+  const other = ["lost-majority", "accept-data-loss", "even-if-a-majority-lives", "without-key"].find((flag) =>
+    invocation.has(flag),
+  );
   if (other !== undefined) throw new CliUsageError("CLI_INVALID_VALUE", `--rolled-back does not go with --${other}`);
   const { recoverFromRollback } = await import("../../offline/recovery.ts");
   const dryRun = invocation.has("dry-run");
@@ -26,6 +28,7 @@ async function recover(invocation: Invocation): Promise<number> {
   const report = await recoverNode(directoryOf(invocation), {
     dryRun: invocation.has("dry-run") || !invocation.has("accept-data-loss"),
     evenIfAMajorityLives: invocation.has("even-if-a-majority-lives"),
+    withoutKey: invocation.has("without-key"),
   });
   show(invocation, report, () => `${sentences(report).join("\n")}\n`);
   if (report.done || (report.outcome === "possible" && invocation.has("dry-run"))) return exitCodes.ok;
@@ -52,7 +55,18 @@ function sentences(report: RecoveryReport): readonly string[] {
       "start this node instead; to remove the other voters anyway, add --even-if-a-majority-lives",
     ];
   }
+  if (outcome === "no key") {
+    return [
+      ...facts,
+      "nothing was changed: this node lacks the encryption key, so no Secret could be read and no kubeconfig would work",
+      "recover on another survivor, or copy the latest encryption.key of a master into this node's data directory",
+      "to go on without it, add --without-key",
+    ];
+  }
   const risk = [
+    ...(report.lacksKey
+      ? ["this node lacks the encryption key: no Secret can be read until you run revoada encryption import"]
+      : []),
     "writes that were acknowledged may be gone: those that this node had not received",
     "if the removed nodes come back with their disks, they may form a second cluster of the same id: run revoada reset on them first",
     "programs that could not move may still run on their machines: switch those off, or reset them",
@@ -61,7 +75,7 @@ function sentences(report: RecoveryReport): readonly string[] {
     return [
       ...facts,
       ...risk,
-      "nothing was changed; to continue alone: revoada recover --lost-majority --accept-data-loss",
+      `nothing was changed; to continue alone: revoada recover --lost-majority --accept-data-loss${report.lacksKey ? " --without-key" : ""}`,
     ];
   return [
     ...facts,
@@ -97,6 +111,7 @@ export const recoverCommand: CommandSpec = {
       name: "even-if-a-majority-lives",
       summary: "recover even though a quorum responds; those nodes must be stopped and reset",
     },
+    { name: "without-key", summary: "recover even though this node lacks the encryption key, and so all Secrets" },
     ...clientFlags,
   ],
   examples: [
