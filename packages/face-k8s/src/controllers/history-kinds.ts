@@ -10,7 +10,7 @@ const listOf = (items: Json, description: string): Json => ({ type: "array", ite
 const point = fields({
   number: whole("Rises with each point."),
   atMs: whole("Its time, in milliseconds since 1970."),
-  reason: text("Why it was taken: schedule, update, rollback or manual."),
+  reason: text("Why it was taken: schedule, update, interim, rollback or manual."),
   note: text("For people."),
   images: { type: "object", additionalProperties: { type: "string" }, description: "The image of each service." },
   obstacle: text("Why the app cannot go back to it."),
@@ -37,7 +37,7 @@ const appHistory = definition(
 const order = {
   ...fields({
     action: { ...text("What the cluster is to do."), enum: ["take", "rollback"] },
-    reason: { ...text("Why a point is taken."), enum: ["update", "manual"] },
+    reason: { ...text("Why a point is taken."), enum: ["update", "interim", "manual"] },
     note: { ...text("Shown with the point."), maxLength: 1024 },
     to: { ...whole("The point that a rollback brings back."), minimum: 0 },
     dryRun: { type: "boolean", description: "Only reports what a rollback would change." },

@@ -180,7 +180,7 @@ const parseMove = fieldsOf((fields) => ({
 const parsePoint = fieldsOf((fields) => ({
   number: fields.read("number", amount),
   atMs: fields.read("atMs", amount),
-  reason: fields.oneOf("reason", ["schedule", "update", "rollback", "manual"]),
+  reason: fields.oneOf("reason", ["schedule", "update", "interim", "rollback", "manual"]),
   note: fields.optional("note", text),
   snapshot: fields.read("snapshot", parseSnapshotName),
 }));

@@ -31,7 +31,7 @@ export interface AppHistory extends KubernetesObject {
 
 /** What a request asks for. */
 export type HistoryOrder =
-  | { readonly action: "take"; readonly reason: "update" | "manual"; readonly note?: string | undefined }
+  | { readonly action: "take"; readonly reason: "update" | "interim" | "manual"; readonly note?: string | undefined }
   | { readonly action: "rollback"; readonly to: number; readonly dryRun?: boolean | undefined };
 
 /** How far a request has got. */

@@ -6,6 +6,7 @@ import type { History, HistoryPoint, PastRollback, PointReason } from "./history
 const reasonTexts: Readonly<Record<PointReason, string>> = {
   schedule: "scheduled",
   update: "before an update",
+  interim: "between updates",
   rollback: "before a rollback",
   manual: "on request",
 };

@@ -1,7 +1,10 @@
 /** What a claim or an app can go back to. `@revoada/standby` keeps the files, and `@revoada/history` the objects of a Compose project. */
 
-/** Why a point was taken: by the hour, before an update, before a rollback, or on request. */
-export type PointReason = "schedule" | "update" | "rollback" | "manual";
+/**
+ * Why a point was taken: by the hour, before an update, before a rollback, or on request. An `interim` one precedes a change that is no new
+ * update, such as the retry of a failed one. A rollback goes there only if it is named, and it must not displace a point of another kind.
+ */
+export type PointReason = "schedule" | "update" | "interim" | "rollback" | "manual";
 
 /** One instant of a history. */
 export interface HistoryPoint {
