@@ -25,6 +25,10 @@ export interface ImagePins {
   readonly failedOn?: readonly string[];
   /** True if the replaced pod was deleted or had ended, and was not disrupted. */
   readonly wasAsked?: boolean;
+  /** True if a restore has chosen the bytes. The tag may then name the version that ruined the data, so the pod never falls back to it. */
+  readonly isRestored?: boolean;
+  /** True while no replaced pod has passed on its own pins to these. */
+  readonly isOpen?: boolean;
 }
 
 export const handoverKind: { readonly group: string; readonly kind: string } = {
@@ -40,6 +44,8 @@ export interface ImageHandover extends KubernetesObject {
     /** Tells which of its pods can be the replacement. */
     readonly slot?: string;
     readonly pins?: ImagePins;
+    /** True if a restore has written it, for a pod of the backup. */
+    readonly isFromBackup?: boolean;
   };
 }
 
@@ -74,7 +80,7 @@ export function annotatedJson(text: string | undefined): unknown {
   }
 }
 
-function isPin(value: unknown): value is ImagePin {
+export function isPin(value: unknown): value is ImagePin {
   if (!isRecord(value)) return false;
   const { image, digest } = value;
   return typeof image === "string" && typeof digest === "string" && digestPattern.test(digest);
@@ -83,13 +89,15 @@ function isPin(value: unknown): value is ImagePin {
 /** Undefined for anything but well-formed pins. */
 export function parsePins(value: unknown): ImagePins | undefined {
   if (!isRecord(value)) return undefined;
-  const { containers, architecture, failedOn, wasAsked } = value;
+  const { containers, architecture, failedOn, wasAsked, isRestored, isOpen } = value;
   if (!isRecord(containers) || !Object.values(containers).every(isPin)) return undefined;
   return {
     containers: containers as ImagePins["containers"],
     ...(typeof architecture === "string" && { architecture }),
     ...(Array.isArray(failedOn) && { failedOn: failedOn.filter((node) => typeof node === "string") }),
     ...(wasAsked === true && { wasAsked }),
+    ...(isRestored === true && { isRestored }),
+    ...(isOpen === true && { isOpen }),
   };
 }
 
@@ -143,12 +151,14 @@ export function pinsOf(pod: Pod, ownArchitecture?: string): ImagePins | undefine
     containers: Object.fromEntries(entries),
     ...(architecture !== undefined && { architecture }),
     ...(failedOn.length > 0 && { failedOn }),
+    ...(inherited?.isRestored && { isRestored: true }),
   };
 }
 
 /** True if no volume outlasts the pod, so that another version finds no data there. Such a pod runs its tag once its pinned bytes are gone. */
-export function mayDropPins({ spec }: Pod): boolean {
-  return (spec.volumes ?? []).every(
+export function mayDropPins(pod: Pod): boolean {
+  if (inheritedPins(pod)?.isRestored) return false;
+  return (pod.spec.volumes ?? []).every(
     (one) => one.emptyDir ?? one.configMap ?? one.secret ?? one.downwardAPI ?? one.projected ?? one.image,
   );
 }

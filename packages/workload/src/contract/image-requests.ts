@@ -39,7 +39,7 @@ export function fitsInNode(request: ImageRequest): boolean {
   return JSON.stringify(request).length <= 1024;
 }
 
-function isRequest(value: unknown): value is ImageRequest {
+export function isRequest(value: unknown): value is ImageRequest {
   if (!isRecord(value)) return false;
   const { namespace, image, digest = "", pullPolicy = "", rollout = "", secrets = [] } = value;
   const isText = (one: unknown): boolean => typeof one === "string";

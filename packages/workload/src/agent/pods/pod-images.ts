@@ -1,4 +1,10 @@
-import { isFabricError, type RunSpec, type RunStatus } from "@revoada/fabric";
+import {
+  isFabricError,
+  PodRuntimeError,
+  type PodRuntimeErrorCode,
+  type RunSpec,
+  type RunStatus,
+} from "@revoada/fabric";
 import { dockerOptionsAnnotation } from "../../contract/docker-options.ts";
 import {
   type ImagePin,
@@ -8,6 +14,7 @@ import {
   pinOfRun,
   pinsOf,
 } from "../../contract/image-pins.ts";
+import { restoredImagesAnnotation } from "../../contract/restored-images.ts";
 import { containerStatusOf } from "../../helpers/pods.ts";
 import type { Pod } from "../../types/pod.ts";
 import { hostArchitecture } from "../host-info.ts";
@@ -19,6 +26,16 @@ const pinnedAttempts = 2;
 function isGone(error: unknown, digest: string): boolean {
   if (!isFabricError(error, "RUNTIME_IMAGE_NOT_FOUND")) return isFabricError(error, "RUNTIME_IMAGE_NEVER_PULL");
   return !digest.startsWith("@") || /^(\S+ has no such image|the image is not built for)/.test(error.message);
+}
+
+/** A runtime advises to delete the pod, which does not end the pins of a restore. */
+function withRestoreRemedy(error: unknown): unknown {
+  if (!isFabricError(error, "RUNTIME_IMAGE_NOT_FOUND", "RUNTIME_IMAGE_NEVER_PULL")) return error;
+  const remedy = `; a restore has chosen this version. To run what the tag names now, remove the annotation ${restoredImagesAnnotation} from the workload, and delete the pod`;
+  return new PodRuntimeError(
+    error.code as PodRuntimeErrorCode,
+    error.message.replace(/; the pod must go on .*$/, remedy),
+  );
 }
 
 /** True if the last agent saw this run crash, so that no reboot can have ended it. */
@@ -76,7 +93,7 @@ export class PodImages {
     if (failures < pinnedAttempts)
       return start({ ...spec, container: { ...spec.container, pinnedDigest: digest } }).catch((error: unknown) => {
         if (mayDropPins(pod) && isGone(error, digest)) this.#failures.set(spec.name, failures + 1);
-        throw error;
+        throw inheritedPins(pod)?.isRestored ? withRestoreRemedy(error) : error;
       });
     // If the tag fails too, the pin is tried again.
     this.#failures.delete(spec.name);

@@ -47,10 +47,12 @@ const unreviewedControllers: ReadonlySet<string> = new Set([
   "displaced-pod",
   "image-handover",
   "image-copies",
+  "restored-images",
 ]);
 /** Only the collectors' writes of these are reviewed. In Kubernetes, the API server writes them as a part of another request. */
 const bookkeepingKinds: ReadonlySet<string> = new Set([
   "ImageHandover",
+  "ImageHold",
   "IPAddress",
   "RangeAllocation",
   "ResourceQuota",

@@ -1,6 +1,7 @@
 import type { EventRecord } from "../../events/event-record.ts";
 import type { Revision } from "@revoada/fabric";
 import { isFromFuture } from "@revoada/fabric/unstable/time";
+import { restoredPinsOf, topOwnerOf, withRestoredPins } from "../../contract/restored-images.ts";
 import type { NodeSession, PodClaim } from "../../contract/session.ts";
 import { timestamp } from "../../helpers/time.ts";
 import type { Known } from "../engine/cluster-view.ts";
@@ -206,8 +207,9 @@ export class Plan {
       "refusal" in reviewed ? reviewed : admitPod(reviewed.object, this.#list, this.moment.admission?.canReview);
     if ("pod" in result) {
       this.#addedPods += 1;
-      for (const object of [result.pod, ...result.quotas]) this.#putAdmitted({ object, isGone: false });
-      return result.pod;
+      const pinned = withRestoredPins(result.pod, restoredPinsOf(topOwnerOf(owner, this.moment.dependents)));
+      for (const object of [pinned, ...result.quotas]) this.#putAdmitted({ object, isGone: false });
+      return pinned;
     }
     // A random name would change the owner's status on each attempt, and so trigger the next one.
     const { name, generateName = name } = pod.metadata;

@@ -32,6 +32,7 @@ import { adopted } from "../controllers/adoption.ts";
 import { controllerOf, createdMs, refOf, refText, refTo, valueOf } from "../../helpers/objects.ts";
 import { imageCopiesDelayMs, reconcileImageCopies } from "../images/copies.ts";
 import { reconcileDisrupted, reconcileHandover, wasReplaced } from "../images/handover.ts";
+import { reconcileRestoredImages } from "../images/restored-workloads.ts";
 import { reconcileUnpulledPod } from "../images/unpulled-pods.ts";
 import { pullCondition, updatePulls } from "../images/update-pulls.ts";
 import { hasRuntimeFor } from "../scheduler/runtimes.ts";
@@ -301,8 +302,10 @@ const displacedPod = ofObject<Pod>("displaced-pod", (pod, _view, moment) => reco
 
 const patience = ofObject<Pod>("patience", reconcilePatience);
 
-/** These three have the lowest rank, so that a replacement has its pins before the scheduler and the agent see it. */
+/** These four have the lowest rank, so that a replacement has its pins before the scheduler and the agent see it. */
 const imageHandover: Controller = { ...ofObject("image-handover", reconcileHandover), rank: 0 };
+
+const restoredImages: Controller = { ...ofObject("restored-images", reconcileRestoredImages), rank: 0 };
 
 const disruptedPod: Controller = {
   name: "disrupted-pod",
@@ -357,6 +360,7 @@ export const controllers: ReadonlyMap<string, Controller> = new Map(
     disruptedPod,
     foundDisruptedPod,
     imageHandover,
+    restoredImages,
     unpulledPod,
     imageCopies,
     ephemeralClaims,

@@ -1,4 +1,4 @@
-/** Asks nodes for the images that they would need in an update or a failover. */
+/** Asks nodes for the images that they would need in an update, a failover, a restore or a rollback. */
 import { pinsOf } from "../../contract/image-pins.ts";
 import {
   fitsInNode,
@@ -19,6 +19,7 @@ import type { ClusterView } from "../engine/cluster-view.ts";
 import { pullingDeployments } from "../engine/lookups.ts";
 import { externalUsesOf } from "../storage/external-uses.ts";
 import { architectureOf, requestsFor } from "./availability.ts";
+import { awaitedRequests, historyRequests } from "./holds.ts";
 import { type Program, SpareNodes } from "./spare-nodes.ts";
 import { type NodeRequest, updatePulls } from "./update-pulls.ts";
 
@@ -79,6 +80,7 @@ function allRequests(view: ClusterView, nodes: readonly Node[], plan: Plan): rea
     ...index
       .find(pullingDeployments)
       .flatMap(({ object }) => updatePulls(view, object, index.controlledBy<ReplicaSet>(object, "apps/ReplicaSet"))),
+    ...awaitedRequests(view, nodes, plan),
     ...programs.flatMap((one) =>
       ask(
         one,
@@ -86,6 +88,7 @@ function allRequests(view: ClusterView, nodes: readonly Node[], plan: Plan): rea
       ),
     ),
     ...programs.flatMap((one) => (one.standbys.size > 0 ? [] : ask(one, spares.choose(one)))),
+    ...historyRequests(view, nodes, plan),
   ];
 }
 

@@ -12,6 +12,7 @@ import {
   type ImageHandover,
   type ImagePins,
   imageContainers,
+  inheritedPins,
   parsePins,
   pinsOf,
   withPins,
@@ -22,16 +23,17 @@ import { controllerOf, createdMs } from "../../helpers/objects.ts";
 import { isPodActive } from "../../helpers/pods.ts";
 import { timeOf } from "../../helpers/time.ts";
 import type { Node } from "../../types/core.ts";
-import type { KubernetesObject } from "../../types/meta.ts";
+import type { KubernetesObject, ObjectMeta } from "../../types/meta.ts";
 import type { Pod } from "../../types/pod.ts";
 import { type Moment, newIdentity, Plan } from "../controllers/plan.ts";
 import { revisionLabel } from "../controllers/revisions.ts";
 import type { ClusterView } from "../engine/cluster-view.ts";
+import { handoversByOwner } from "../engine/lookups.ts";
 import { architectureOf } from "./availability.ts";
 
 /** A pod that its owner creates later than this is taken for a new one. */
 const lifetimeMs = 3_600_000;
-/** An ordered StatefulSet creates a pod only when those before it are ready, which can take an operator. */
+/** An ordered StatefulSet creates a pod only when those before it are ready, which can take an operator. So can the controller of a restored pod. */
 const statefulLifetimeMs = 30 * 86_400_000;
 
 /** True for a pod that was ended by an eviction, a preemption, a move of its volume or the loss of its node. A user's deletion sets no such condition. */
@@ -60,6 +62,16 @@ export function pinsAfter(pod: Pod, { dependents }: Moment): ImagePins | undefin
   return pinsOf(pod, architectureOf(node));
 }
 
+/** The handover that waits for the replacement of this pod, which must have a controller. */
+export function handoverOf(pod: Pod, pins: ImagePins, identity: Omit<ObjectMeta, "name">): ImageHandover {
+  return {
+    apiVersion: `${handoverKind.group}/v1`,
+    kind: handoverKind.kind,
+    metadata: { name: handoverRef(pod).name, ...identity },
+    spec: { owner: controllerOf(pod)?.uid ?? "", slot: slotOf(pod), pins },
+  };
+}
+
 export function handoverRef({ metadata: { namespace = "default", uid = "" } }: Pod): ResourceRef {
   return { ...handoverKind, namespace, name: uid };
 }
@@ -77,14 +89,9 @@ export function handOver(pod: Pod, plan: Plan, wasAsked = false): void {
   if (owner === undefined || owner.kind === "DaemonSet" || pod.metadata.annotations?.[workerAnnotation]) return;
   const pins = pinsAfter(pod, plan.moment);
   if (pins === undefined) return;
-  const { name, namespace } = handoverRef(pod);
-  const handover: ImageHandover = {
-    apiVersion: `${handoverKind.group}/v1`,
-    kind: handoverKind.kind,
-    metadata: { name, ...newIdentity(plan.moment, namespace) },
-    spec: { owner: owner.uid, slot: slotOf(pod), pins: wasAsked ? { ...pins, wasAsked } : pins },
-  };
-  plan.put(handover);
+  plan.put(
+    handoverOf(pod, wasAsked ? { ...pins, wasAsked } : pins, newIdentity(plan.moment, handoverRef(pod).namespace)),
+  );
 }
 
 /** True if a pod that was found disrupted, as after a change of the leader, has been replaced already. */
@@ -106,15 +113,43 @@ export function reconcileDisrupted({ index }: ClusterView, pod: Pod, moment: Mom
   return plan;
 }
 
-/** True for a pod that has neither started nor got pins. */
+/** True for a pod that has neither started nor got the pins of another. */
 export function mayInherit(pod: Pod): boolean {
-  return isPodActive(pod) && (pod.status?.phase ?? "Pending") === "Pending" && pinsOf(pod) === undefined;
+  const isOpen = inheritedPins(pod)?.isOpen ?? pinsOf(pod) === undefined;
+  return isPodActive(pod) && (pod.status?.phase ?? "Pending") === "Pending" && isOpen;
+}
+
+/** The pins that the pod has from a restore have precedence: the replaced pod may have run the version that the restore takes back. */
+function inheriting(pod: Pod, pins: ImagePins | undefined): Pod {
+  const restored = inheritedPins(pod);
+  if (restored === undefined || pins === undefined) return withPins(pod, pins);
+  const { containers, architecture } = restored;
+  return withPins(pod, {
+    ...pins,
+    ...(architecture !== undefined && { architecture }),
+    containers: { ...pins.containers, ...containers },
+    isRestored: true,
+  });
+}
+
+/** True for a handover of a pod that a restore has replaced, if the restore has brought its own for that place. */
+function isOverruled({ index }: ClusterView, { metadata, spec = {} }: ImageHandover): boolean {
+  const overrules = ({ object: other }: { readonly object: ImageHandover }): boolean =>
+    other.metadata.namespace === metadata.namespace &&
+    other.spec?.slot === spec.slot &&
+    other.spec?.isFromBackup === true;
+  return spec.isFromBackup !== true && index.find(handoversByOwner, spec.owner).some(overrules);
 }
 
 /** Gives a handover's pins to a new pod of its owner, or deletes it once none will come. */
-export function reconcileHandover(handover: ImageHandover, { index, kinds }: ClusterView, moment: Moment): Plan {
+export function reconcileHandover(handover: ImageHandover, view: ClusterView, moment: Moment): Plan {
+  const { index, kinds } = view;
   const plan = new Plan(moment);
-  const { owner: uid = "", slot, pins } = handover.spec ?? {};
+  if (isOverruled(view, handover)) {
+    plan.drop(handover);
+    return plan;
+  }
+  const { owner: uid = "", slot, pins, isFromBackup } = handover.spec ?? {};
   const owner = index.withUid(uid)?.object;
   const successor = index
     .ownedBy(uid)
@@ -123,9 +158,9 @@ export function reconcileHandover(handover: ImageHandover, { index, kinds }: Clu
     .filter((pod) => pod.metadata.namespace === handover.metadata.namespace && mayInherit(pod) && slotOf(pod) === slot)
     // An older pod that has a node is still pulling for its own first start.
     .find((pod) => !pod.spec.nodeName || createdMs(pod) >= createdMs(handover));
-  if (successor !== undefined) plan.put(withPins(successor, parsePins(pins)));
+  if (successor !== undefined) plan.put(inheriting(successor, parsePins(pins)));
   else if (keepsImages(owner)) return plan;
-  const lengthMs = owner?.kind === "StatefulSet" ? statefulLifetimeMs : lifetimeMs;
+  const lengthMs = owner?.kind === "StatefulSet" || isFromBackup ? statefulLifetimeMs : lifetimeMs;
   const isUnwanted = owner !== undefined && kinds.replicasOf(owner) === 0;
   if (successor !== undefined || isUnwanted || plan.hasWaited(createdMs(handover) + lengthMs, lengthMs))
     plan.drop(handover);

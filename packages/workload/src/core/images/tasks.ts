@@ -1,6 +1,8 @@
 /** The tasks about images that a change triggers. */
+import { imageHoldKind } from "../../contract/image-hold.ts";
 import { handoverKind, pinsOf } from "../../contract/image-pins.ts";
 import { imagesPulledCondition, takesImageRequests } from "../../contract/image-requests.ts";
+import { restoredImagesAnnotation } from "../../contract/restored-images.ts";
 import { isSame } from "../../helpers/canonical.ts";
 import { conditionOf } from "../../helpers/conditions.ts";
 import { controllerOf } from "../../helpers/objects.ts";
@@ -44,7 +46,7 @@ function podTasks({ before, after }: IndexChange, view: ClusterView): readonly T
   return tasks;
 }
 
-export function imageTasks(change: IndexChange, view: ClusterView): readonly Task[] {
+function kindTasks(change: IndexChange, view: ClusterView): readonly Task[] {
   const { before, after } = change;
   const { ref, object } = after ?? before;
   switch (kindKey(ref)) {
@@ -56,6 +58,7 @@ export function imageTasks(change: IndexChange, view: ClusterView): readonly Tas
       return updates.length > 0 || takesImageRequests(object) ? [copying, ...updates] : [];
     }
     case "/PersistentVolume":
+    case kindKey(imageHoldKind):
       return [copying];
     case "apps/Deployment": {
       const versions = usable<Deployment>([before, after]);
@@ -69,4 +72,11 @@ export function imageTasks(change: IndexChange, view: ClusterView): readonly Tas
     default:
       return [];
   }
+}
+
+export function imageTasks(change: IndexChange, view: ClusterView): readonly Task[] {
+  const { after } = change;
+  const tasks = kindTasks(change, view);
+  const isRestored = after?.object.metadata.annotations?.[restoredImagesAnnotation] !== undefined;
+  return isRestored ? [...tasks, { controller: "restored-images", ref: after.ref }] : tasks;
 }
