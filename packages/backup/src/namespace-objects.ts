@@ -1,10 +1,12 @@
 /** Reads and writes the objects of one namespace. Ordinary transactions leave the rest of the cluster, and its watches, undisturbed. */
+import { isDeepStrictEqual } from "node:util";
 import {
   type CatalogObject,
   type CatalogOperation,
   type Fence,
   isFabricError,
   type ObjectListOptions,
+  type ResourceRef,
   type ResourceSelector,
   type RestoredEntry,
 } from "@revoada/fabric";
@@ -12,7 +14,7 @@ import { findResourceRef, formatResourceRef, objectCatalog, resourceKey, updateO
 import { toHex } from "@revoada/fabric/util";
 import { storedFault, usableObject } from "@revoada/workload/controller";
 import { type KubernetesObject, objectOf, refOf, refTo, valueOf } from "@revoada/workload/objects";
-import { kindOf, kindOfRef, selectorOf } from "./core/kinds.ts";
+import { kindOfRef, selectorOf } from "./core/kinds.ts";
 import { resourcesPart } from "./core/manifest.ts";
 import { idOf, type NamespacePlan, needsOf, relatedKinds, withOwners } from "./core/namespace-plan.ts";
 import { poolKind, serviceRangeKind } from "./core/network.ts";
@@ -23,8 +25,8 @@ import type { OpenedBackup } from "./opened-backup.ts";
 import { scanSnapshot } from "./snapshot-scan.ts";
 import { codec, entryOf, objectIn } from "./stored-entries.ts";
 
-/** Well within the limits of a transaction. */
-const maxBatch = { objects: 400, bytes: 2 * 2 ** 20 };
+/** Within the limits of a transaction. */
+const maxBatch = { objects: 1_000, bytes: 3 * 2 ** 20 };
 
 export interface SavedNamespace {
   readonly objects: readonly KubernetesObject[];
@@ -108,13 +110,41 @@ export function validObjects(
   });
 }
 
-function batchesOf({ groups }: NamespacePlan): readonly (readonly KubernetesObject[])[] {
-  const batches: KubernetesObject[][] = [];
-  let batch: KubernetesObject[] = [];
+type Present = ReadonlyMap<string, CatalogObject>;
+
+/** Without an object, it deletes. */
+interface Write {
+  readonly ref: ResourceRef;
+  readonly object?: KubernetesObject;
+  /** It rests on the present object, which must not have changed. */
+  readonly isGuarded: boolean;
+}
+
+/** Leaves out what would not change, so that most namespaces need one transaction. */
+function writesOf({ groups, stopped, deleted }: NamespacePlan, present: Present): readonly (readonly Write[])[] {
+  const isNew = (object: KubernetesObject): boolean => {
+    const now = present.get(idOf(object));
+    return now === undefined || storedFault(now) !== undefined || !isDeepStrictEqual(usableObject(now), object);
+  };
+  const restoring = (object: KubernetesObject): Write => {
+    const ref = refOf(object);
+    return { ref, object, isGuarded: /^(Namespace|PersistentVolume(Claim)?)$/.test(kindOfRef(ref)) };
+  };
+  return [
+    ...groups.filter((group) => group.some(isNew)).map((group) => group.map(restoring)),
+    ...deleted.map((ref) => [{ ref, isGuarded: ref.kind === "Pod" }]),
+    ...stopped.filter(isNew).map((object) => [{ ref: refOf(object), object, isGuarded: true }]),
+  ];
+}
+
+/** The transactions of a plan. */
+export function batchesOf(plan: NamespacePlan, present: Present): readonly (readonly Write[])[] {
+  const batches: Write[][] = [];
+  let batch: Write[] = [];
   let bytes = 0;
-  // From the end, so that claims and the programs that use them change together.
-  for (const group of groups.toReversed()) {
-    const size = group.reduce((sum, one) => sum + entryOf(one).value.length, 0);
+  // From the end, so that claims, the programs that use them and their pods change together.
+  for (const group of writesOf(plan, present).toReversed()) {
+    const size = group.reduce((sum, { object }) => sum + (object ? entryOf(object).value.length : 0), 0);
     if (batch.length >= maxBatch.objects || (batch.length > 0 && bytes + size > maxBatch.bytes)) {
       batches.unshift(batch);
       batch = [];
@@ -126,7 +156,7 @@ function batchesOf({ groups }: NamespacePlan): readonly (readonly KubernetesObje
   return [batch, ...batches];
 }
 
-/** Returns the last revision, or undefined if a claim, a volume or the namespace has changed since `present` was read. */
+/** Returns the last revision, or undefined if a claim, a volume, the namespace or what is stopped has changed since `present` was read. */
 export async function writePlan(
   { catalog, objects }: BackupHost,
   plan: NamespacePlan,
@@ -134,32 +164,31 @@ export async function writePlan(
     saved,
     present,
     fence,
-  }: { readonly saved: SavedNamespace; readonly present: ReadonlyMap<string, CatalogObject>; readonly fence: Fence },
+  }: { readonly saved: Pick<SavedNamespace, "entries">; readonly present: Present; readonly fence: Fence },
 ): Promise<number | undefined> {
-  const absent = new Set(plan.groups.flat().flatMap((one) => (present.has(idOf(one)) ? [] : (one.metadata.uid ?? []))));
+  const presentUids = new Set(
+    [...present.values()].flatMap((one) => (storedFault(one) ? [] : usableObject(one).metadata.uid)),
+  );
+  const absent = new Set(
+    plan.groups.flat().flatMap(({ metadata: { uid } }) => (presentUids.has(uid) ? [] : (uid ?? []))),
+  );
   const early: KubernetesObject[] = [];
-  const batches = batchesOf(plan);
   let revision = 0;
-  for (const batch of batches) {
-    for (const { metadata } of batch) absent.delete(metadata.uid ?? "");
-    const then = batch.map((object): CatalogOperation => {
+  for (const batch of batchesOf(plan, present)) {
+    for (const { object } of batch) absent.delete(object?.metadata.uid ?? "");
+    const then = batch.map(({ ref, object }): CatalogOperation => {
+      if (object === undefined) return { type: "delete", key: resourceKey(ref) };
       // The garbage collector would delete an object that comes before its owner.
       const isEarly = object.metadata.ownerReferences?.some(({ uid }) => absent.has(uid)) === true;
       if (isEarly) early.push(object);
       return { type: "put", ...entryOf(isEarly ? withOwners(object, []) : object, saved.entries.get(idOf(object))) };
     });
-    if (batch === batches.at(-1)) for (const ref of plan.deleted) then.push({ type: "delete", key: resourceKey(ref) });
     const compare = batch
-      .filter((one) => /^(Namespace|PersistentVolume(Claim)?)$/.test(kindOf(one)))
-      .map(
-        (one) =>
-          ({
-            key: resourceKey(refOf(one)),
-            target: "modRevision",
-            is: "=",
-            value: present.get(idOf(one))?.revision ?? 0,
-          }) as const,
-      );
+      .filter(({ isGuarded }) => isGuarded)
+      .map(({ ref }) => {
+        const value = present.get(formatResourceRef(ref))?.revision ?? 0;
+        return { key: resourceKey(ref), target: "modRevision", is: "=", value } as const;
+      });
     const result = await catalog.txn({ compare, then, else: [], fence });
     if (!result.succeeded) return undefined;
     revision = result.revision;

@@ -3,22 +3,16 @@ import { objectCatalog, resourceKey } from "@revoada/fabric/objects";
 import { localVolume } from "@revoada/workload/conventions";
 import { type KubernetesObject, refOf } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
-import { kindOf, selectorOf } from "../src/core/kinds.ts";
+import { kindOf } from "../src/core/kinds.ts";
 import { idOf, planNamespace } from "../src/core/namespace-plan.ts";
 import { omittedData, programKinds } from "../src/core/omitted.ts";
 import type { Place } from "../src/core/relocation.ts";
 import { adaptSnapshot } from "../src/core/snapshot-adaptation.ts";
 import { writePlan } from "../src/namespace-objects.ts";
 import { codec, objectIn } from "../src/stored-entries.ts";
+import { object } from "./objects.ts";
 
 type Objects = readonly KubernetesObject[];
-
-function object(type: string, path: string, rest: object = {}, metadata: object = {}): KubernetesObject {
-  const { group, kind } = selectorOf(type);
-  const [name = "", namespace] = path.split("/").toReversed();
-  const apiVersion = group === "" ? "v1" : `${group}/v1`;
-  return { apiVersion, kind, metadata: { name, uid: name, ...(namespace && { namespace }), ...metadata }, ...rest };
-}
 
 const newUid = () => "new";
 const node = (id: string, metadata = {}, spec = {}) =>
@@ -133,7 +127,7 @@ describe("the restore of a namespace", () => {
 
   function restore(saved: Objects, present: Objects, staged?: Place) {
     const places = new Map(staged && [["shop/data", staged]]);
-    const plan = planNamespace("shop", { saved, present, places, newUid, nodes: new Map() });
+    const plan = planNamespace("shop", { saved, present, places, newUid, nodes: new Map(), wallMs: 0 });
     return { ...plan, objects: plan.groups.flat(), notes: plan.notes.join("\n") };
   }
 
@@ -181,7 +175,7 @@ describe("the restore of a namespace", () => {
   });
 
   test("never lets the garbage collector see an object without its owner, also in several transactions", async () => {
-    const maps = Array.from({ length: 500 }, (_, at) => object("ConfigMap", `shop/map-${at}`, {}, ownedBy("web")));
+    const maps = Array.from({ length: 1_100 }, (_, at) => object("ConfigMap", `shop/map-${at}`, {}, ownedBy("web")));
     const plan = restore([...maps, object("apps/Deployment", "shop/web")], []);
     const catalog = memoryCatalog();
     const objects = objectCatalog(catalog, codec);
@@ -281,7 +275,8 @@ test("no malformed object that a user has stored fails a restore", () => {
       const saved = [...present, pool("192.0.2.9")];
       try {
         saved.forEach(adaptSnapshot(saved, present, surroundings).change);
-        planNamespace("shop", { ...surroundings, saved, present });
+        planNamespace("shop", { ...surroundings, saved, present, claims: ["data"], wallMs: 0 });
+        planNamespace("shop", { ...surroundings, saved: [], present, claims: ["data"], wallMs: 0 });
         omittedData(saved.filter((one) => programKinds.includes(kindOf(one))));
       } catch (error) {
         failures.push(`${String(error)} for ${JSON.stringify(value)}`);

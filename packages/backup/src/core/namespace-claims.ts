@@ -16,6 +16,9 @@ export interface NamespaceView extends Relocation {
   readonly saved: readonly KubernetesObject[];
   /** The same of this cluster, with all Services. */
   readonly present: readonly KubernetesObject[];
+  /** The names of the claims whose data goes back. Default: those that have a place. */
+  readonly claims?: readonly string[];
+  readonly wallMs: number;
 }
 
 export interface Restored {

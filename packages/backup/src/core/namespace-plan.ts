@@ -1,18 +1,23 @@
-/** What the restore of one namespace writes. Objects that were created after the backup stay. */
+/** What the restore of one namespace writes. Objects that were created after the backup stay, unless they would touch its data. */
 import type { ResourceRef } from "@revoada/fabric";
 import { formatResourceRef } from "@revoada/fabric/objects";
-import { localClass, storageClassRef } from "@revoada/workload/conventions";
+import { localClass, storageClassRef, volumeHoldKind } from "@revoada/workload/conventions";
 import {
   controllerOf,
   counterOf,
   type KubernetesObject,
   type OwnerReference,
+  type Pod,
   refOf,
   refTo,
   workerAnnotation,
 } from "@revoada/workload/objects";
+import { historyGroup } from "@revoada/workload/unstable/history";
 import { BackupError } from "../errors.ts";
+import { isProjectRecord } from "./compose-project.ts";
+import { isLaterRun, mustEnd, removedPod, restartedPod } from "./ending-pods.ts";
 import { kindOf, nameOf, selectorOf, someOf } from "./kinds.ts";
+import { type LaterPrograms, laterPrograms } from "./later-programs.ts";
 import { describesMachines } from "./machines.ts";
 import { guardedClaim, type NamespaceView, type Restored, restoredClaim } from "./namespace-claims.ts";
 import { restoredService } from "./namespace-services.ts";
@@ -34,6 +39,8 @@ export const relatedKinds: readonly string[] = [
 export interface NamespacePlan {
   /** In the order in which they are written. The objects of a group go into one transaction. */
   readonly groups: readonly (readonly KubernetesObject[])[];
+  /** Later programs that are stopped, and pods that end. Each is written only if it has not changed since it was read. */
+  readonly stopped: readonly KubernetesObject[];
   readonly deleted: readonly ResourceRef[];
   /** False if it overwrites only what every new namespace has. */
   readonly replaces: boolean;
@@ -47,6 +54,8 @@ function isDerived(object: KubernetesObject): boolean {
   const kind = kindOf(object);
   const { name, annotations } = object.metadata;
   if (describesMachines(object) || controllerOf(object)?.kind === "Pod") return true;
+  // A restored request would be carried out again.
+  if ([historyGroup, volumeHoldKind.group].includes(selectorOf(kind).group)) return true;
   if (kind === "discovery.k8s.io/EndpointSlice") return controllerOf(object) !== undefined;
   if (kind === "Pod") return annotations?.[workerAnnotation] !== undefined;
   if (kind === "ConfigMap")
@@ -108,6 +117,8 @@ function inPlaceOf(object: KubernetesObject, now: KubernetesObject | undefined):
   const { uid, generation, deletionTimestamp } = now.metadata;
   if (deletionTimestamp !== undefined)
     throw new BackupError("BACKUP_REFUSED", `${idOf(now)} is being deleted; try again once it is gone`);
+  // A Job that was replaced is another run, whose pods must go.
+  if (kindOf(object) === "batch/Job" && uid !== object.metadata.uid) return object;
   return {
     ...object,
     metadata: { ...object.metadata, ...(uid && { uid }), ...(generation && { generation: counterOf(generation) + 1 }) },
@@ -137,33 +148,80 @@ function restored(object: KubernetesObject, view: NamespaceView): Restored {
   return { objects: moved === undefined ? [] : [moved], notes: [] };
 }
 
+const isInitial = ({ kind, metadata }: KubernetesObject): boolean =>
+  kind === "Namespace" || kind === "PersistentVolume" || (kind === "ServiceAccount" && metadata.name === "default");
+
+/** The names of the claims whose data goes back. */
+export function restoredClaims(
+  namespace: string,
+  { claims, places }: Pick<NamespaceView, "claims" | "places">,
+): readonly string[] {
+  const own = [...places.keys()].filter((name) => name.startsWith(`${namespace}/`));
+  return claims ?? own.map((name) => name.slice(namespace.length + 1));
+}
+
+/** The writes that end the later programs and the present pods. They are in the commit, so its outcome does not depend on the command. */
+function endings(
+  namespace: string,
+  view: NamespaceView,
+  { removed, stopped }: LaterPrograms,
+  { written, replaces }: { readonly written: readonly KubernetesObject[]; readonly replaces: boolean },
+): Pick<NamespacePlan, "stopped" | "deleted"> {
+  const isPod = (one: KubernetesObject): one is Pod => kindOf(one) === "Pod";
+  const claims = restoredClaims(namespace, view);
+  const writtenIds = new Set(written.map(idOf));
+  const removedUids = new Set(removed.flatMap(({ metadata }) => metadata.uid ?? []));
+  const gated = new Map(stopped.filter(isPod).map((pod) => [idOf(pod), pod]));
+  const pods = view.present
+    .filter(isPod)
+    .filter((pod) => pod.metadata.namespace === namespace && !writtenIds.has(idOf(pod)));
+  const ends = pods.flatMap((pod) => {
+    const isRemoved =
+      removed.includes(pod) || removedUids.has(controllerOf(pod)?.uid ?? "") || isLaterRun(pod, written);
+    if (isRemoved) return { pod, next: removedPod(pod, view.wallMs) };
+    return mustEnd(pod, claims, replaces) ? { pod, next: restartedPod(gated.get(idOf(pod)) ?? pod, view.wallMs) } : [];
+  });
+  const gone = [...removed.filter((one) => !isPod(one)), ...ends.flatMap(({ pod, next }) => (next ? [] : pod))];
+  return {
+    stopped: [...stopped.filter((one) => !isPod(one)), ...ends.flatMap(({ next }) => next ?? [])],
+    deleted: gone.map(refOf),
+  };
+}
+
 /** Throws `BACKUP_REFUSED`. */
 export function planNamespace(namespace: string, given: NamespaceView): NamespacePlan {
   const view = { ...given, saved: given.saved.map(undeleted) };
   const belongs = (one: KubernetesObject): boolean =>
     (kindOf(one) === "Namespace" ? one.metadata.name : one.metadata.namespace) === namespace && !isDerived(one);
   const present = new Map(view.present.map((one) => [idOf(one), one]));
-  const saved = view.saved.filter(belongs).toSorted((one, other) => rankOf(one) - rankOf(other));
+  // If one transaction cannot take all, the first ones only add objects.
+  const orderOf = (one: KubernetesObject): number =>
+    2 * rankOf(one) + Number(rankOf(one) === 1 && present.has(idOf(one)));
+  const saved = view.saved.filter(belongs).toSorted((one, other) => orderOf(one) - orderOf(other));
   const savedIds = new Set(saved.map(idOf));
   const later = view.present.filter((one) => belongs(one) && !savedIds.has(idOf(one)));
   const laterClaims = later.filter((one) => kindOf(one) === "PersistentVolumeClaim");
   const results = [...laterClaims.map((one) => guardedClaim(one, view)), ...saved.map((one) => restored(one, view))];
   const groups = results.map(({ objects }) => objects.map((one) => inPlaceOf(one, present.get(idOf(one)))));
-  const written = new Map(groups.flat().map((one) => [idOf(one), one]));
-  const all = new Map([...present, ...written]);
-  const uids = new Set(groups.flat().flatMap(({ metadata }) => metadata.uid ?? []));
-  // During a rollout back, they would start the later version of a program on the earlier data.
-  const deleted = later.filter((one) => kindOf(one) === "apps/ReplicaSet" && uids.has(controllerOf(one)?.uid ?? ""));
-  const isInitial = ({ kind, metadata }: KubernetesObject): boolean =>
-    kind === "Namespace" || kind === "PersistentVolume" || (kind === "ServiceAccount" && metadata.name === "default");
-  const staying = later.filter((one) => controllerOf(one) === undefined && !isInitial(one)).map(idOf);
+  const written = groups.flat();
+  const all = new Map([...present, ...written.map((one) => [idOf(one), one] as const)]);
+  const programs = laterPrograms({
+    later,
+    restored: new Set(written.flatMap(({ metadata }) => metadata.uid ?? [])),
+    claims: restoredClaims(namespace, view),
+    isProject: saved.some(isProjectRecord),
+  });
+  const touched = new Set([...programs.removed, ...programs.stopped].map(idOf));
+  const replaces = touched.size > 0 || written.some((one) => present.has(idOf(one)) && !isInitial(one));
+  const staying = later.filter((one) => !controllerOf(one) && !isInitial(one) && !touched.has(idOf(one))).map(idOf);
   const lacking = [...new Set(needsOf(namespace, view.saved).map(formatResourceRef))].filter((id) => !present.has(id));
   return {
     groups: groups.map((group) => group.map((one) => reowned(one, all))),
-    deleted: deleted.map(refOf),
-    replaces: [...written].some(([id, one]) => present.has(id) && !isInitial(one)),
+    ...endings(namespace, view, programs, { written, replaces }),
+    replaces,
     notes: [
       ...results.flatMap(({ notes }) => notes),
+      ...programs.notes,
       ...lacking.map((id) => `not restored: ${id}, which belongs to the whole cluster`),
       ...(staying.length === 0 ? [] : [`created after the backup, and left in place: ${someOf(staying)}`]),
     ],

@@ -37,6 +37,8 @@ export function backupVolumes(context: VolumeNode): BackupVolumes | undefined {
       await hold.stopPods({ keepsData: true });
       await hold.switchTo([path]);
     },
+    hold: (claims, signal) =>
+      holdClaims(context, claims, { reason: "being restored", target: context.node.name, signal }),
     async fill(claim, hold, write) {
       await using copy = await newCopy(context, claim, hold);
       await write(copy.path);
