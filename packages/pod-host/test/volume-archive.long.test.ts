@@ -40,6 +40,15 @@ describe.skipIf(!canRun)("as root, with attr and acl", () => {
     expect(await digestOf(target)).toBe(await digestOf(source));
   });
 
+  test("a copy inherits no ACL from the directory in which it is made", async () => {
+    const source = temporaryDirectory();
+    const parent = temporaryDirectory();
+    sh(source, oddFiles);
+    sh(parent, "setfacl -d -m u:1234:rwx .; mkdir target");
+    await unpack(pack(source, signal), `${parent}/target`, signal);
+    expect(sh(`${parent}/target`, listing)).toBe(sh(source, listing));
+  });
+
   test.each([
     ["cp --sparse=never file copy; mv copy file", true],
     ["printf y | dd of=file bs=1 seek=70000 conv=notrunc", false],

@@ -113,6 +113,20 @@ async function requireRoom(directory: string, reserveBytes: number): Promise<voi
     throw new VolumeError("VOLUME_COPY_FAILED", `the disk of ${dirname(directory)} is full`);
 }
 
+/** A new directory may have inherited ACLs, and would pass them on to all files. With `--acls`, tar removes those that an archive lacks. */
+async function removeAcls(directory: string, signal: AbortSignal): Promise<void> {
+  const bare = ["--create", "--no-xattrs", "--no-recursion", "--mode=700", "--directory=/", "."];
+  await using source = startTar(bare, signal);
+  await using target = startTar(
+    ["--extract", "--acls", "--no-same-owner", "--touch", `--directory=${directory}`],
+    signal,
+  );
+  target.stdout.resume();
+  await pipeline(source.stdout, target.stdin)
+    .then(() => target.succeeded())
+    .catch(ignore("not every file system has ACLs, and the unpacking reports other faults"));
+}
+
 /**
  * Fills a directory, and gives it the owner and mode of the packed one. It must be empty: only then does tar follow no link out of it.
  * Fails once less than `reserveBytes` are free.
@@ -123,6 +137,7 @@ export async function unpack(
   signal: AbortSignal,
   reserveBytes = 0,
 ): Promise<void> {
+  await removeAcls(directory, signal);
   await using tar = startTar([...unpackFlags, `--directory=${directory}`], signal);
   tar.stdout.resume();
   let failure: { readonly error: unknown } | undefined;
