@@ -117,8 +117,8 @@ test.skipIf(!canRun)(
     await role.step();
     await offer();
     shell(pool.pathOf(1), "fallocate -l 600M ../ballast; sync -f .");
-    await expect(role.step()).rejects.toThrow(/too full for snapshots, and cannot grow: .* lacks room for a pool/);
-    await expect(offer()).rejects.toThrow("too full for snapshots");
+    await expect(role.step()).rejects.toThrow(/is full, .* cannot grow: .* lacks room for a pool.* Free room/);
+    await expect(offer()).rejects.toThrow("the volume is full");
     expect(store.state.snapshots).toEqual([]);
     shell(pool.pathOf(1), "head -c 8M /dev/zero >file; rm ../ballast; sync -f .");
     await role.step();

@@ -1,5 +1,15 @@
 /** Writes streams that `btrfs send` would not, in version 1 of its format. */
-const commands = { subvolume: 1, mkfile: 3, mknod: 5, symlink: 8, rename: 9, write: 15, clone: 16, end: 21 };
+const commands = {
+  subvolume: 1,
+  mkfile: 3,
+  mknod: 5,
+  symlink: 8,
+  rename: 9,
+  removeXattr: 14,
+  write: 15,
+  clone: 16,
+  end: 21,
+};
 const attributes = {
   uuid: 1,
   transid: 2,
@@ -7,6 +17,7 @@ const attributes = {
   mode: 5,
   device: 8,
   inode: 3,
+  xattrName: 13,
   path: 15,
   to: 16,
   link: 17,

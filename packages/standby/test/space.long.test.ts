@@ -41,7 +41,7 @@ describe.skipIf(!canRun).each(backings)("a primary with its pool in %s", { timeo
     const other = await make("other");
     await role.step();
     shell(pool.pathOf(1), "fallocate -l 600M big; sync -f .");
-    await expect(role.step()).rejects.toThrow("cannot grow: the files exceed the claim");
+    await expect(role.step()).rejects.toThrow("its files exceed the claim. Delete some");
     expect(() => shell(pool.pathOf(1), "fallocate -l 900M more")).toThrow(/No space left|quota exceeded/);
     expect(await other.isShort(sizeBytes)).toBe(false);
   });
@@ -150,8 +150,8 @@ describe.skipIf(!canRun)("a pool of 0.4.0", { timeout: 180_000 }, () => {
     ["link", `ln -s ${"d/".repeat(2_040)} link`],
   ])("with a large %s is copied to new pools, which keep their copy while they are widened", async (_, script) => {
     const { old, pool, pools, make } = await formerPool();
-    const listing = "getfattr -d file; find . -type l -printf %l; md5sum file";
-    shell(old.pathOf(1), "seq 9999 >file");
+    const listing = "getfattr -d -m - file; find . -type l -printf %l; md5sum file";
+    shell(old.pathOf(1), "seq 9999 >file; setfacl -d -m u:1234:rwx .");
     await old.snapshot(1, snapshot(1));
     await copy(old, pool, snapshot(1));
     const state = { term: 1, snapshots: [snapshot(1)], copy: { since: 1, snapshot: snapshot(1) } };

@@ -9,6 +9,8 @@ export interface PoolSpace {
   grow(poolBytes: number): Promise<void>;
   /** Moves data out of sparsely used block groups, whose room metadata can then take. */
   balance(): Promise<void>;
+  /** Runs a small change that must also succeed in a full pool. It may run several times. */
+  withReserve<Result>(work: () => Promise<Result>): Promise<Result>;
 }
 
 /** Where the pools of a node are stored. */

@@ -1,20 +1,21 @@
 /** Works in subvolumes `scratch-…` in the root of a pool. */
 import { randomUUID } from "node:crypto";
-import { constants, existsSync } from "node:fs";
-import { chown, copyFile, lstat, mkdir, readdir, rename } from "node:fs/promises";
+import { existsSync } from "node:fs";
+import { lstat, mkdir, readdir, rename } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { Clock } from "@revoada/fabric";
 import { freeBytesAt } from "@revoada/fabric/node";
 import { ignore, Mutex, unlessMissing } from "@revoada/fabric/unstable/failures";
 import { unlessAborted } from "@revoada/fabric/util";
 import { VolumeError } from "@revoada/pod-host/volumes";
-import type { Clone, Inspector, ScrubResult } from "../node/inspector.ts";
+import type { Clone, FileDigest, Inspector, ScrubResult } from "../node/inspector.ts";
 import { Pacer } from "../node/pacer.ts";
 import type { Pool } from "../node/pool.ts";
-import { fileDigests, rawPath } from "./file-digests.ts";
+import { attributeDigests } from "./attribute-digests.ts";
+import { fileDigests } from "./file-digests.ts";
 import { countErrors, fileSystemAt, limitScrubs, scrub } from "./scrub.ts";
 import { receiveStream } from "./streams.ts";
-import { btrfs, deleteTree, isSubvolume } from "./tools.ts";
+import { btrfs, deleteTree, isSubvolume, rawPath, startFilter } from "./tools.ts";
 
 const scratchPrefix = "scratch-";
 /** The room that a second copy must leave. */
@@ -67,11 +68,7 @@ class BtrfsInspector implements Inspector {
     // A read-only clone would inherit the received UUID, and `btrfs receive` could take it for the parent of a stream.
     const scratch = await this.#scratch("snapshot", from);
     return {
-      digests: (signal) =>
-        fileDigests(scratch.path, async (bytes) => {
-          signal.throwIfAborted();
-          await this.#limits.reading.take(bytes, signal);
-        }),
+      digests: (signal) => this.#digests(scratch.path, signal),
       setAside: (name, paths) =>
         paths === "all" ? this.#setAside(scratch, name) : this.#setFilesAside(scratch, name, paths),
       [Symbol.asyncDispose]: () => scratch[Symbol.asyncDispose](),
@@ -104,6 +101,16 @@ class BtrfsInspector implements Inspector {
     }
   }
 
+  async *#digests(clone: string, signal: AbortSignal): AsyncGenerator<FileDigest, void> {
+    const attributes = await attributeDigests(clone, signal).catch(
+      ignore("damage must not keep the files from being read, and the outcome says what was compared"),
+    );
+    yield* fileDigests(clone, attributes, async (bytes) => {
+      signal.throwIfAborted();
+      await this.#limits.reading.take(bytes, signal);
+    });
+  }
+
   async #fileSystem(): Promise<string | undefined> {
     this.#uuid ??= await fileSystemAt(this.#root);
     return this.#uuid;
@@ -132,8 +139,7 @@ class BtrfsInspector implements Inspector {
       const stats = await lstat(rawPath(clone.path, path)).catch(unlessMissing);
       if (stats?.isFile() !== true) continue;
       await mkdir(rawPath(kept.path, dirname(path)), { recursive: true });
-      await copyFile(rawPath(clone.path, path), rawPath(kept.path, path), constants.COPYFILE_FICLONE);
-      await chown(rawPath(kept.path, path), stats.uid, stats.gid);
+      await copyExactly(rawPath(clone.path, path), rawPath(kept.path, path));
     }
     if ((await readdir(kept.path)).length > 0) await this.#setAside(kept, name);
   }
@@ -144,6 +150,15 @@ class BtrfsInspector implements Inspector {
     await btrfs("property", "set", "-ts", target, "ro", "true");
     await btrfs("filesystem", "sync", this.#root);
   }
+}
+
+/** Arguments must be UTF-8, so `cp` gets the names from its input. */
+async function copyExactly(from: Buffer, to: Buffer): Promise<void> {
+  const copy = ["xargs", "--null", "cp", "--archive", "--reflink=auto", "--"];
+  const { child, ended } = startFilter(copy, new AbortController().signal);
+  child.stdin.end(Buffer.concat([from, Buffer.of(0), to]));
+  const failure = await ended;
+  if (failure !== undefined) throw failure;
 }
 
 /** A stream may have put anything at the path. */

@@ -5,6 +5,7 @@
  * - `live-SINCE`, the files that pods use, and `draft-…` while it is being made
  * - `set-aside-SINCE`, former live files
  * - `view-NAME`, for a backup
+ * - `reserve`, in a pool that has a file system of its own
  * - `copies/SNAPSHOT`. Streams can change anything in `copies`, so nothing there is used unless it is a subvolume.
  */
 import { randomUUID } from "node:crypto";
@@ -69,7 +70,8 @@ export class BtrfsPool implements Pool {
   }
 
   async write(state: PoolState): Promise<void> {
-    await writeDurably(join(this.#root, "state.json"), [encode({ version: stateVersion, ...state })], { mode: 0o600 });
+    const bytes = encode({ version: stateVersion, ...state });
+    await this.#space.withReserve(() => writeDurably(join(this.#root, "state.json"), [bytes], { mode: 0o600 }));
   }
 
   grow(sizeBytes: number): Promise<void> {
@@ -100,7 +102,8 @@ export class BtrfsPool implements Pool {
   async createLive(since: number, { snapshot, directory }: Origin, signal: AbortSignal): Promise<void> {
     // A received snapshot that is made writable is spoilt as the parent of later streams.
     if (snapshot !== undefined) {
-      await btrfs("subvolume", "snapshot", await this.#snapshotPath(snapshot), this.pathOf(since));
+      const from = await this.#snapshotPath(snapshot);
+      await this.#space.withReserve(() => btrfs("subvolume", "snapshot", from, this.pathOf(since)));
       return;
     }
     for (const unfinished of await this.#entries("draft-")) {
@@ -153,8 +156,8 @@ export class BtrfsPool implements Pool {
     let path = join(this.#root, `set-aside-${since}`);
     // A rolled-back log may give out a term twice.
     while (existsSync(path)) path += "-again";
-    await rename(this.pathOf(since), path);
-    await btrfs("property", "set", "-ts", path, "ro", "true");
+    await this.#space.withReserve(() => rename(this.pathOf(since), path));
+    await this.#space.withReserve(() => btrfs("property", "set", "-ts", path, "ro", "true"));
     await this.commit();
   }
 
@@ -216,7 +219,7 @@ export class BtrfsPool implements Pool {
     const nested = /\bpath (.*)/.exec(await btrfs("subvolume", "list", "-o", this.pathOf(since)))?.[1];
     if (nested !== undefined)
       throw new VolumeError("VOLUME_REFUSED", `a snapshot would leave out ${nested}, which is a subvolume of its own`);
-    await btrfs("subvolume", "snapshot", "-r", this.pathOf(since), path);
+    await this.#space.withReserve(() => btrfs("subvolume", "snapshot", "-r", this.pathOf(since), path));
   }
 
   async #snapshotPath(name: string): Promise<string> {

@@ -5,7 +5,7 @@ import { lstat, open, readdir, readlink } from "node:fs/promises";
 import { fieldOf } from "@revoada/fabric/util";
 import { VolumeError } from "@revoada/pod-host/volumes";
 import type { FileDigest } from "../node/inspector.ts";
-import { isDamageError, startFilter } from "./tools.ts";
+import { isDamageError, rawPath, startFilter } from "./tools.ts";
 
 const chunkBytes = 2 ** 20;
 /** Each entry counts as a read of this size. */
@@ -16,13 +16,10 @@ const maxHoleBytes = 16 * 2 ** 30;
 interface Reading {
   readonly root: string;
   readonly buffer: Buffer;
+  /** By inode. Undefined if they could not be read. */
+  readonly attributes: ReadonlyMap<number, number> | undefined;
   /** Waits until so many bytes are within the rate. Rejects to end the reading. */
   readonly pace: (bytes: number) => Promise<void>;
-}
-
-/** File names need not be UTF-8. */
-export function rawPath(root: string, path: string): Buffer {
-  return Buffer.concat([Buffer.from(`${root}/`), Buffer.from(path, "latin1")]);
 }
 
 async function hashContents({ buffer, pace }: Reading, file: Buffer, stats: Stats, hash: Hash): Promise<void> {
@@ -57,17 +54,20 @@ async function hasBadBlocks({ pace }: Reading, file: Buffer): Promise<boolean> {
   }
 }
 
-async function readEntry(reading: Reading, path: string): Promise<{ digest: string; names?: readonly string[] }> {
+type Entry = Omit<FileDigest, "path"> & { readonly names?: readonly string[] };
+
+async function readEntry(reading: Reading, path: string): Promise<Entry> {
   const file = rawPath(reading.root, path);
   try {
     const stats = await lstat(file);
+    const attributes = reading.attributes && (reading.attributes.get(stats.ino) ?? 0);
     if (stats.isFile() && stats.size - 512 * stats.blocks > maxHoleBytes)
-      return { digest: (await hasBadBlocks(reading, file)) ? "unreadable" : "skipped" };
+      return { digest: (await hasBadBlocks(reading, file)) ? "unreadable" : "skipped", attributes };
     const hash = createHash("sha256").update(`${stats.mode} ${stats.uid} ${stats.gid}\n`);
     if (stats.isFile()) await hashContents(reading, file, stats, hash);
     if (stats.isSymbolicLink()) hash.update(await readlink(file, "buffer"));
     const names = stats.isDirectory() ? await readdir(file, "latin1") : [];
-    return { digest: hash.digest("base64"), names };
+    return { digest: hash.digest("base64"), attributes, names };
   } catch (error) {
     if (fieldOf(error, "code") === "ENAMETOOLONG") return { digest: "skipped" };
     if (isDamageError(error)) return { digest: "unreadable" };
@@ -76,13 +76,17 @@ async function readEntry(reading: Reading, path: string): Promise<{ digest: stri
 }
 
 /** Follows no symbolic link. */
-export async function* fileDigests(root: string, pace: Reading["pace"]): AsyncGenerator<FileDigest, void> {
-  const reading = { root, pace, buffer: Buffer.allocUnsafe(chunkBytes) };
+export async function* fileDigests(
+  root: string,
+  attributes: Reading["attributes"],
+  pace: Reading["pace"],
+): AsyncGenerator<FileDigest, void> {
+  const reading = { root, attributes, pace, buffer: Buffer.allocUnsafe(chunkBytes) };
   const pending = [""];
   for (let path = pending.pop(); path !== undefined; path = pending.pop()) {
     await pace(entryBytes);
-    const { digest, names = [] } = await readEntry(reading, path);
-    yield { path, digest };
+    const { names = [], ...digests } = await readEntry(reading, path);
+    yield { path, ...digests };
     for (const name of names.toSorted().toReversed()) pending.push(path === "" ? name : `${path}/${name}`);
   }
 }

@@ -1,27 +1,31 @@
 import { existsSync } from "node:fs";
 import { readdir, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { pipeline } from "node:stream/promises";
 import { diskSpaceAt, replaceDurably } from "@revoada/fabric/node";
-import { runTool } from "@revoada/fabric/runtime";
-import { dayMs } from "@revoada/fabric/util";
 import { ignore, Mutex } from "@revoada/fabric/unstable/failures";
 import { VolumeError } from "@revoada/pod-host/volumes";
 import { reserveOf } from "@revoada/workload/unstable/volumes";
-import { headroomOf } from "../core/space.ts";
+import { headroomOf, mebibyte } from "../core/space.ts";
 import { type Backing, lacksRoom, mountFlags, type PoolSpace } from "./backing.ts";
+import { hasAcls, withoutInheritedAcls } from "./inherited-acls.ts";
 import { canReserveBlocks } from "./machine-check.ts";
+import { Reserve } from "./reserve.ts";
+import { sendStream } from "./streams.ts";
 import { deviceAt, setDiscards, spaceMeter } from "./sysfs.ts";
-import { btrfs, run } from "./tools.ts";
+import { btrfs, run, startFilter } from "./tools.ts";
 import { formatImage, hasSmallNodes, type NodeSize } from "./tree-nodes.ts";
 
 const suffix = ".img";
 /** A pool must not take the node to where it evicts pods. */
 const reserveFactor = 2;
+/** Enough for a block group, and for the pool's own reserve. */
+const extensionBytes = 32 * mebibyte;
 
-/** Copies the state and some snapshots of the pool at $0 into the image $1. */
+/** Gives the image $1 the state of the pool at $0, and the streams of its input if snapshots are named. */
 const carryOver = `cd "$0"; new=$(mktemp -d "$0/next-XXXXXX"); mount -t btrfs -o loop,nodiscard,${mountFlags} "$1" "$new"; shift
   btrfs -q subvolume create "$new/copies"
-  for name; do btrfs -q send "copies/$name" | btrfs -q receive "$new/copies"; done
+  [ $# = 0 ] || btrfs -q receive "$new/copies"
   cp -p state.json "$new"; btrfs filesystem sync "$new"; umount "$new"`;
 
 /** One file system for each pool, in a file. The file has all its blocks from the start, because Btrfs turns read-only if a write to it fails. */
@@ -54,9 +58,20 @@ export class ImageFiles implements Backing {
     const file = this.#fileOf(id);
     if (!(await hasSmallNodes(file))) return;
     const shell = ["unshare", "--mount", "--pid", "--kill-child", "bash", "-eo", "pipefail", "-c", carryOver];
-    await this.#build(id, (await stat(file)).size, "large", (draft) =>
-      runTool([...shell, target, draft, ...snapshots], { signal, timeoutMs: dayMs }),
-    );
+    async function* streams(): AsyncGenerator<Uint8Array, void> {
+      for (const name of snapshots) {
+        const stream = sendStream(join(target, "copies", name), undefined, signal);
+        yield* (await hasAcls(target)) ? withoutInheritedAcls(stream) : stream;
+      }
+    }
+    await this.#build(id, (await stat(file)).size, "large", async (draft) => {
+      const { child, ended } = startFilter([...shell, target, draft, ...snapshots], signal);
+      child.stdout.resume();
+      const [fed] = await Promise.allSettled([pipeline(streams, child.stdin)]);
+      const failure = await ended;
+      if (failure !== undefined) throw failure;
+      if (fed.status === "rejected") throw fed.reason;
+    });
   }
 
   /** Deletes the files that a killed daemon has not finished. */
@@ -80,14 +95,22 @@ export class ImageFiles implements Backing {
     // Btrfs refuses a resize during another, or during a balance.
     const exclusive = new Mutex();
     let mayHaveQuotas = true;
+    const resize = async (): Promise<void> => {
+      await run("losetup", "--set-capacity", device);
+      await btrfs("filesystem", "resize", "max", target);
+    };
+    const reserve = new Reserve(target, () => this.#extend(file).then(() => exclusive.run(resize)));
+    const keepReserve = async (): Promise<void> => {
+      if (reserve.isWhole) return;
+      const { freeBytes, metadataFreeBytes } = await measure();
+      if (Math.min(freeBytes, metadataFreeBytes) > extensionBytes / 4) await reserve.take();
+    };
     const grow = async (poolBytes: number): Promise<void> => {
       // Release 0.4.0 limited the live files by a quota.
       if (mayHaveQuotas) await btrfs("quota", "disable", target);
       mayHaveQuotas = false;
       await this.#allocate(file, poolBytes);
-      if ((await diskSpaceAt(target)).totalBytes >= poolBytes) return;
-      await run("losetup", "--set-capacity", device);
-      await btrfs("filesystem", "resize", "max", target);
+      if ((await diskSpaceAt(target)).totalBytes < poolBytes) await resize();
     };
     const balance = async (): Promise<void> => {
       await btrfs("balance", "start", "-dusage=75,limit=2", target);
@@ -95,8 +118,9 @@ export class ImageFiles implements Backing {
     return {
       reserveBytes: headroomOf(0) / 2,
       measure,
-      grow: (poolBytes) => exclusive.run(() => grow(poolBytes)),
+      grow: (poolBytes) => keepReserve().then(() => exclusive.run(() => grow(poolBytes))),
       balance: () => exclusive.run(balance),
+      withReserve: (work) => reserve.spendOn(work),
     };
   }
 
@@ -127,6 +151,16 @@ export class ImageFiles implements Backing {
     } finally {
       await rm(draft, { force: true });
     }
+  }
+
+  /** Extends a file a little, also into the room that the node keeps free. */
+  #extend(file: string): Promise<void> {
+    return this.#mutex.run(async () => {
+      const { size } = await stat(file);
+      if ((await diskSpaceAt(this.#directory)).freeBytes < 2 * extensionBytes)
+        throw new VolumeError("VOLUME_REFUSED", `its pool is full, and so is ${this.#directory}. Free 64 MiB there`);
+      await run("fallocate", "--offset", String(size), "--length", String(extensionBytes), file);
+    });
   }
 
   /** Extends a file, and fills its holes. */

@@ -1,4 +1,6 @@
 /** `btrfs send` and `btrfs receive`. */
+import { dirname } from "node:path";
+import { hasAcls, withoutInheritedAcls } from "./inherited-acls.ts";
 import { btrfs, startFilter } from "./tools.ts";
 
 /** A sync of gigabytes at the end would hold up the syncs of the Raft log on the same disk. */
@@ -27,17 +29,18 @@ export async function* sendStream(
   }
 }
 
-/** Applies a stream inside a subvolume, and syncs it. Nothing writes there once this has settled. `check` runs at times, and may reject. */
+/** Applies a stream inside a subvolume at the top of a pool, and syncs it. Nothing writes there once this has settled. `check` runs at times, and may reject. */
 export async function receiveStream(
   directory: string,
   chunks: AsyncIterable<Uint8Array>,
   { signal, check }: { readonly signal: AbortSignal; readonly check: () => Promise<void> },
 ): Promise<void> {
+  const exact = (await hasAcls(dirname(directory))) ? withoutInheritedAcls(chunks) : chunks;
   const { child, ended } = startFilter(["unshare", "--mount", "sh", "-c", confinedReceive, directory], signal);
   child.stdout.resume();
   let unsyncedBytes = 0;
   try {
-    for await (const chunk of chunks) {
+    for await (const chunk of exact) {
       const refusal = await new Promise((resolve) => child.stdin.write(chunk, resolve));
       if (refusal instanceof Error) throw (await ended) ?? refusal;
       unsyncedBytes += chunk.length;

@@ -87,6 +87,11 @@ class SubvolumeSpace implements PoolSpace {
 
   /** The block groups of this file system are left to its operator. */
   async balance(): Promise<void> {}
+
+  /** The quota of the live files does not limit the rest of the pool. */
+  withReserve<Result>(work: () => Promise<Result>): Promise<Result> {
+    return work();
+  }
 }
 
 /** One subvolume for each pool, on an operator's file system. No room is promised to two pools. */

@@ -29,6 +29,11 @@ export function isDamageError(error: unknown): boolean {
   return fieldOf(error, "code") === "EIO" || fieldOf(error, "errno") === uncleanErrno;
 }
 
+/** File names need not be UTF-8. */
+export function rawPath(root: string, path: string): Buffer {
+  return Buffer.concat([Buffer.from(`${root}/`), Buffer.from(path, "latin1")]);
+}
+
 /** Follows no symbolic link. */
 export async function isSubvolume(path: string): Promise<boolean> {
   const found = await lstat(path).catch(unlessMissing);

@@ -50,10 +50,11 @@ export async function verifyOn(
   }
 }
 
-function describeOutcome({ damage, failure, isCompared }: Outcome, isPrimary: boolean): string {
+function describeOutcome({ damage, failure, isCompared, lacksAttributes }: Outcome, isPrimary: boolean): string {
   if (damage !== undefined) return `damaged: ${describeDamage(damage)}`;
   if (failure !== undefined) return `not verified: ${failure}`;
   if (isPrimary) return "sound";
+  if (lacksAttributes === true) return "sound, and equal to the primary; ACLs and attributes were not compared";
   return isCompared ? "sound, and equal to the primary" : "sound, but not compared with the primary";
 }
 

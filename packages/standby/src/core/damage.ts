@@ -4,7 +4,7 @@ import { isCurrent, takesPods } from "./copies.ts";
 import { holdersOf, type Problem, type VolumeRecord } from "./record.ts";
 import type { Report } from "./report.ts";
 import { primaryState, type Situation } from "./situation.ts";
-import { countedErrors, describeDamage, strayBlocks } from "./verification.ts";
+import { countedErrors, describeDamage, inexactCopy, strayBlocks } from "./verification.ts";
 
 const maxNamedPaths = 3;
 /** The texts of a record are limited. */
@@ -138,7 +138,10 @@ export function damageProblems(record: VolumeRecord, situation: Situation): read
     problems.push(...keptFilesProblems(record, node, report), ...rescuedFilesProblems(record, node, report));
     if (record.retired.includes(node)) continue;
     const { damage, verification } = report;
-    if (damage !== undefined) {
+    if (damage?.reason === inexactCopy.reason && verification?.failure === undefined) {
+      const message = `the copy of ${nameOf(record)} on node ${node} is being rebuilt: ${damage.reason}`;
+      problems.push({ message, failsHealth: false });
+    } else if (damage !== undefined) {
       const message = `${damageSubject(record, node)}: ${describeDamage(damage)}. ${remedyFor(record, node, situation)}`;
       problems.push({ message, failsHealth: true });
     } else if (verification?.failure !== undefined) {
@@ -152,7 +155,7 @@ export function damageProblems(record: VolumeRecord, situation: Situation): read
 /** A node's own damage, if the record lacks it. A leader of an earlier release records none. */
 export function unrecordedDamage(record: VolumeRecord, node: string, { damage }: Report): readonly Problem[] {
   const subject = damageSubject(record, node);
-  if (damage === undefined || record.retired.includes(node)) return [];
+  if (damage === undefined || damage.reason === inexactCopy.reason || record.retired.includes(node)) return [];
   if (record.problems.some(({ message }) => message.startsWith(subject))) return [];
   return [{ message: `${subject}: ${describeDamage(damage)}`, failsHealth: true }];
 }

@@ -9,6 +9,9 @@ export const mebibyte: number = 2 ** 20;
 /** Above this share of a claim, health warns. */
 export const nearlyFull = 0.85;
 
+/** How a primary begins to say that its pool is short. Its standbys recognize it. */
+export const volumeIsFull = "the volume is full, and its copies have stopped";
+
 /** The space of a pool at one moment. */
 export interface Space {
   readonly capacityBytes: number;
@@ -38,6 +41,21 @@ export function headroomOf(sizeBytes: number): number {
 export function cloneFloorBytes(sizeBytes: number, freeAtStartBytes: number): number {
   const spareBytes = Math.max(0, freeAtStartBytes - headroomOf(sizeBytes));
   return headroomOf(sizeBytes) + Math.min(spareBytes, headroomOf(0)) / 2;
+}
+
+/** How full a volume is. */
+export interface Fill {
+  readonly fileBytes: number;
+  readonly freeBytes: number;
+}
+
+/**
+ * Whether a backup or a move may keep its snapshots in a pool that is short, given how full that was when they began. They go once they hold the
+ * blocks of deleted files, or have cost a program within its claim half of its room.
+ */
+export function maySpareSnapshots(before: Fill, now: Fill, sizeBytes: number): boolean {
+  if (now.fileBytes < before.fileBytes - 16 * mebibyte) return false;
+  return now.fileBytes > sizeBytes || now.freeBytes >= before.freeBytes / 2;
 }
 
 /** Bounds what is not counted as files, such as a deleted file that is still open. */

@@ -19,6 +19,9 @@ export const countedErrors: Damage = {
   files: [],
 };
 
+/** Earlier releases let received files inherit a default ACL. That says nothing about a disk, so the copy is rebuilt without an alarm. */
+export const inexactCopy: Damage = { reason: "an earlier release has given its files other ACLs", files: [] };
+
 /** The last verification that ran to its end. */
 export interface Verified {
   /** Wall time. */
@@ -27,6 +30,8 @@ export interface Verified {
   readonly since: number;
   /** The sum of Btrfs' error counters that it accounts for. */
   readonly errors: number;
+  /** It has compared attributes with those of the primary. Absent if an earlier release has verified. */
+  readonly hasAttributes?: boolean | undefined;
 }
 
 /** The result of a verification that a command has asked for. */
@@ -36,6 +41,8 @@ export interface Outcome {
   readonly failure?: string | undefined;
   /** The files were compared with those of the primary. */
   readonly isCompared: boolean;
+  /** So were their contents, but not their ACLs and attributes. */
+  readonly lacksAttributes?: boolean | undefined;
 }
 
 /** What a node's verifier is doing. */
@@ -64,12 +71,14 @@ export const parseVerified: Parser<Verified> = fieldsOf((fields) => ({
   atMs: fields.read("atMs", amount),
   since: fields.read("since", amount),
   errors: fields.read("errors", amount),
+  hasAttributes: fields.optional("hasAttributes", (value) => value === true),
 }));
 
 const parseOutcome = fieldsOf((fields) => ({
   damage: fields.optional("damage", parseDamage),
   failure: fields.optional("failure", shortText),
   isCompared: fields.boolean("isCompared"),
+  lacksAttributes: fields.boolean("lacksAttributes", false) || undefined,
 }));
 
 export const parseVerification: Parser<Verification> = fieldsOf((fields) => ({

@@ -21,6 +21,10 @@ export interface Findings {
   readonly unreadable: Paths;
   /** The primary has them otherwise, or not at all. */
   readonly different: Paths;
+  /** Only their ACLs or other attributes differ. */
+  readonly otherAttributes: Paths;
+  /** Both nodes have read the attributes. */
+  hasAttributes: boolean;
   /** Only the primary has them. */
   readonly missing: Paths;
   /** Only the copy can read them. */
@@ -28,7 +32,14 @@ export interface Findings {
 }
 
 function noFindings(): Findings {
-  return { unreadable: new Paths(), different: new Paths(), missing: new Paths(), rescued: new Paths() };
+  return {
+    unreadable: new Paths(),
+    different: new Paths(),
+    otherAttributes: new Paths(),
+    hasAttributes: false,
+    missing: new Paths(),
+    rescued: new Paths(),
+  };
 }
 
 function isUnknown({ digest }: FileDigest): boolean {
@@ -73,23 +84,28 @@ export async function compare(copy: AsyncIterable<FileDigest>, primary: AsyncIte
     }
     if (original.digest === "unreadable" && entry.digest !== "unreadable") findings.rescued.add(entry.path);
     if (isUnknown(entry) || isUnknown(original)) unknownPrefix = entry.path === "" ? "" : `${entry.path}/`;
-    else if (entry.digest !== original.digest) findings.different.add(entry.path);
+    const hasAttributes = entry.attributes !== undefined && original.attributes !== undefined;
+    findings.hasAttributes ||= hasAttributes;
+    if (!isUnknown(entry) && !isUnknown(original) && entry.digest !== original.digest)
+      findings.different.add(entry.path);
+    else if (hasAttributes && entry.attributes !== original.attributes) findings.otherAttributes.add(entry.path);
     original = await nextOf(originals);
   }
   await skipTo(undefined);
   return findings;
 }
 
-export function damageOf({ unreadable, different, missing }: Findings): Damage | undefined {
+export function damageOf({ unreadable, different, otherAttributes, missing }: Findings): Damage | undefined {
   const reasons: string[] = [];
   const say = ({ count }: Paths, ofOne: string, ofMany: string): void => {
     if (count > 0) reasons.push(count === 1 ? `1 file ${ofOne}` : `${count} files ${ofMany}`);
   };
   say(unreadable, "cannot be read", "cannot be read");
   say(different, "differs from the primary", "differ from the primary");
+  say(otherAttributes, "has other ACLs or attributes", "have other ACLs or attributes");
   say(missing, "is missing", "are missing");
   if (reasons.length === 0) return undefined;
-  const paths = [...unreadable.first, ...different.first, ...missing.first].slice(0, maxNamedFiles);
+  const paths = [unreadable, different, otherAttributes, missing].flatMap(({ first }) => first).slice(0, maxNamedFiles);
   const files = paths.map((path) => Buffer.from(path.slice(-maxNameLength) || ".", "latin1").toString());
   return { reason: reasons.join(", "), files };
 }

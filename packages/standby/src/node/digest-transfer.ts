@@ -43,6 +43,7 @@ const parseRequest: Parser<DigestRequest> = fieldsOf((fields) => ({
 const parseDigest: Parser<FileDigest> = fieldsOf((fields) => ({
   path: fields.read("path", (value, path) => text(value, path, maxPathLength)),
   digest: fields.read("digest", text),
+  attributes: fields.optional("attributes", amount),
 }));
 
 const parseBatch = fieldsOf((fields) => ({

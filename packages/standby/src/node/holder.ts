@@ -4,6 +4,7 @@ import { messageOf, Notifier, retryDelayMs } from "@revoada/fabric/util";
 import { claimText, VolumeError } from "@revoada/pod-host/volumes";
 import { standbyOn, type VolumeRecord } from "../core/record.ts";
 import { noPool, type Report } from "../core/report.ts";
+import { volumeIsFull } from "../core/space.ts";
 import type { NodeContext } from "./context.ts";
 import { PrimaryRole } from "./primary-role.ts";
 import type { Role, RoleContext } from "./role.ts";
@@ -156,8 +157,8 @@ export class Holder {
       return delayMs;
     } catch (error) {
       if (signal.aborted) return 0;
-      // The controller reports a primary that is away. Once it is back, it gets all attempts anew.
-      if (isRemote(error) && this.#isPrimaryAway()) {
+      // The controller reports a primary that is away or full. Once it is back, it gets all attempts anew.
+      if (isRemote(error) && (this.#isPrimaryAway() || messageOf(error).includes(volumeIsFull))) {
         this.#failure = undefined;
         this.#failures = 0;
         return primaryPollMs;

@@ -6,13 +6,15 @@ export interface FileDigest {
   readonly path: string;
   /** Covers type, mode, owner and contents. Or else `unreadable`, or `skipped`. */
   readonly digest: string;
+  /** Covers extended attributes, ACLs and capabilities. Absent if they could not be read, or the node's release does not read them. */
+  readonly attributes?: number | undefined;
 }
 
 /** A private snapshot. It shares no cache with its source, so reading it reads the disk and cannot disturb a stream. */
 export interface Clone extends AsyncDisposable {
   /** A directory comes before its entries, which are sorted by their bytes. */
   digests(signal: AbortSignal): AsyncIterable<FileDigest>;
-  /** Keeps the regular files among `paths`, or the whole clone, with what the pool has set aside. */
+  /** Keeps the regular files among `paths` with their attributes, or the whole clone, with what the pool has set aside. */
   setAside(name: string, paths: readonly string[] | "all"): Promise<void>;
 }
 

@@ -10,7 +10,6 @@ import type { CopyRequest, Offer, Offerer } from "./transfer.ts";
 const roomCheckMs = 1_000;
 const turnWaitMs = 3_000;
 const idleMs = 60_000;
-const poolIsFull = "its pool is too full for snapshots";
 
 interface Sending {
   readonly standby: string;
@@ -51,9 +50,10 @@ export class PrimaryRole implements Role {
     if (store.contents.live !== this.#since) await store.exclusively(() => this.#createLive());
     await this.#withLive(async () => {
       await this.#applySize();
-      await this.#keepRoom();
+      const hasRoom = await this.#keepRoom();
       if (!isBusy() && store.state.closed?.term !== record().term) await this.#close();
       await this.#prune();
+      if (!hasRoom && store.state.closed === undefined) throw this.#space.fullError();
     });
     if (this.#seed !== undefined && record().origin === undefined) {
       await node.seeds.release(this.#seed);
@@ -70,7 +70,12 @@ export class PrimaryRole implements Role {
       const { term } = record();
       if (!isOpen(record()) || (store.state.closed?.term ?? 0) >= term) return undefined;
       await this.#applySize();
-      await store.update({ term, closed: undefined });
+      // Programs that run in a full pool would take the room for this write.
+      if (store.state.term !== term || store.state.closed !== undefined) {
+        await store.update({ term, closed: undefined });
+        // A closed term keeps its snapshots, which may hold the blocks of what the last pod has deleted.
+        await this.#keepRoom();
+      }
       await register();
       return store.pool.pathOf(this.#since);
     });
@@ -103,12 +108,14 @@ export class PrimaryRole implements Role {
     const { store, node } = this.#context;
     const name = toHex(node.random.bytes(8));
     const release = async (): Promise<void> => {
-      if (!this.#views.delete(name)) throw this.#space.growth.explain(poolIsFull);
+      if (!this.#views.delete(name)) throw this.#space.fullError();
       await this.#prune();
     };
     return this.#withLive(async () => {
       const path = await store.pool.view(this.#since, name);
+      if (this.#views.size === 0) this.#space.endSparing();
       this.#views.add(name);
+      await this.#space.maySpare();
       return { path, [Symbol.asyncDispose]: () => this.#withLive(release) };
     });
   }
@@ -166,25 +173,34 @@ export class PrimaryRole implements Role {
     node.tellController(id);
   }
 
-  /** The program comes before its copies: gives up snapshots, the oldest first, until there is room. The standbys then need a full copy. */
-  async #keepRoom(): Promise<void> {
+  /** The program comes before its copies: gives up snapshots, the oldest first, until there is room. The standbys then need a full copy. False if that is not enough. */
+  async #keepRoom(): Promise<boolean> {
     const { store, record, node } = this.#context;
-    if (!(await this.#space.isShort())) return;
+    if (this.#views.size === 0 && record().move === undefined) this.#space.endSparing();
+    if (!(await this.#space.isShort()) || (await this.#isMovingOut())) return true;
     await store.pool.reclaim();
     while (store.state.closed === undefined && (await this.#space.isShort())) {
       const [oldest, ...others] = store.state.snapshots.toSorted(compareSnapshots);
-      if (oldest === undefined && this.#views.size === 0) throw this.#space.growth.explain(poolIsFull);
+      const dropsViews = others.length === 0 && this.#views.size > 0 && !(await this.#space.maySpare());
+      if (oldest === undefined && !dropsViews) return false;
       node.logger.warn("deleting a snapshot to keep room for a volume", {
         volume: record().id,
         snapshot: oldest,
         reason: this.#space.growth.obstacle,
       });
       for (const { snapshot, parent, abort } of this.#sending)
-        if (snapshot === oldest || parent === oldest) abort.abort(this.#space.growth.explain(poolIsFull));
-      if (others.length === 0) this.#views.clear();
+        if (snapshot === oldest || parent === oldest) abort.abort(this.#space.fullError());
+      if (dropsViews) this.#views.clear();
       await store.keepOnly(others, [...this.#views]);
       await store.pool.reclaim();
     }
+    return true;
+  }
+
+  /** A full disk is a reason to move a volume, and the target needs a copy. */
+  async #isMovingOut(): Promise<boolean> {
+    const { move, primary } = this.#context.record();
+    return move !== undefined && move.to !== primary && this.#space.maySpare();
   }
 
   /** A snapshot that had all writes at most `maxAgeMs` ago. */
@@ -209,7 +225,7 @@ export class PrimaryRole implements Role {
 
   async #takeSnapshot(): Promise<string> {
     const { store, node, isBusy } = this.#context;
-    if (isBusy() && (await this.#space.isShort())) throw this.#space.growth.explain(poolIsFull);
+    if (isBusy() && (await this.#space.isShort()) && !(await this.#isMovingOut())) throw this.#space.fullError();
     const name = nextSnapshotName(this.#since, store.state.newest, toHex(node.random.bytes(4)));
     await store.pool.snapshot(this.#since, name);
     await store.update({ newest: name, snapshots: [...store.state.snapshots, name] });

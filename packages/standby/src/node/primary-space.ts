@@ -1,6 +1,18 @@
 import { Mutex } from "@revoada/fabric/unstable/failures";
 import { dayMs, sleep, waitAtMost } from "@revoada/fabric/util";
-import { growthFor, headroomOf, isWasteful, mebibyte, nearlyFull, RewriteBudget, type Space } from "../core/space.ts";
+import { VolumeError } from "@revoada/pod-host/volumes";
+import {
+  type Fill,
+  growthFor,
+  headroomOf,
+  isWasteful,
+  maySpareSnapshots,
+  mebibyte,
+  nearlyFull,
+  RewriteBudget,
+  type Space,
+  volumeIsFull,
+} from "../core/space.ts";
 import { BackgroundTask } from "./background-task.ts";
 import { PoolGrowth } from "./pool-growth.ts";
 import type { RoleContext } from "./role.ts";
@@ -32,6 +44,8 @@ export class PrimarySpace {
   #isLow = false;
   #isCompactionDue = false;
   #failedPasses = 0;
+  /** From when a backup or a move began to need snapshots. */
+  #spared: Fill | undefined;
 
   constructor(context: RoleContext) {
     this.#context = context;
@@ -65,6 +79,30 @@ export class PrimarySpace {
     await this.#mutex.run(() => this.#check());
     void this.#watching.run();
     return this.growth.obstacle !== undefined && store.pool.isShort(record().sizeBytes);
+  }
+
+  /** Says that the pool is short, and what to do. */
+  fullError(): VolumeError {
+    const isOverfull = (this.#fileBytes ?? 0) > this.#context.record().sizeBytes;
+    const remedy = isOverfull
+      ? "its files exceed the claim. Delete some, or raise the claim's request"
+      : `its pool cannot grow: ${this.growth.obstacle}. Free room on that disk, or delete files of the volume`;
+    return new VolumeError("VOLUME_COPY_FAILED", `${volumeIsFull}: ${remedy}`);
+  }
+
+  /** True while the snapshots of a backup or a move may stay, though the pool is short. It compares with the first call since `endSparing`. */
+  async maySpare(): Promise<boolean> {
+    const { store, record } = this.#context;
+    const { freeBytes, pendingBytes } = await store.pool.space();
+    const now = { fileBytes: this.#fileBytes ?? 0, freeBytes: freeBytes + pendingBytes };
+    const { fileBytes: mostBytes = 0, freeBytes: firstBytes = now.freeBytes } = this.#spared ?? {};
+    this.#spared = { fileBytes: Math.max(mostBytes, now.fileBytes), freeBytes: firstBytes };
+    this.noteChange();
+    return maySpareSnapshots(this.#spared, now, record().sizeBytes);
+  }
+
+  endSparing(): void {
+    this.#spared = undefined;
   }
 
   async #watch(): Promise<void> {

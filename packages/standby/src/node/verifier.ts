@@ -5,6 +5,7 @@ import {
   countedErrors,
   type Damage,
   describeDamage,
+  inexactCopy,
   type Outcome,
   strayBlocks,
   type Verification,
@@ -162,8 +163,11 @@ export class Verifier {
     if (verified === undefined || this.#isUnverified() || this.#isRebuilt) return true;
     if (store.state.damage?.reason === countedErrors.reason) return true;
     if (hasNewErrors && node.clock.monotonicMs() >= this.#quietUntilMs) return true;
+    // An earlier release may have received the copy with wrong ACLs, and only an upgraded primary can tell.
+    if (!context.isPrimary && verified.hasAttributes === undefined) return true;
+    const isSettled = damage === undefined && (context.isPrimary || verified.hasAttributes === true);
     // The clock may have been set back. A program may have replaced its damaged files.
-    return Math.abs(node.clock.wallMs() - verified.atMs) >= (damage === undefined ? weekMs : dayMs);
+    return Math.abs(node.clock.wallMs() - verified.atMs) >= (isSettled ? weekMs : dayMs);
   }
 
   async #verifyIfDue(context: VerifyContext): Promise<void> {
@@ -201,7 +205,9 @@ export class Verifier {
     const before = await inspector.errors();
     // In a damaged pool these may fail, which must not hide the damage.
     const [tidied] = await Promise.allSettled([this.#tidy(context)]);
-    const found = await (isPrimary ? verifyPrimary(context) : verifyStandby(context, this.#isRequested));
+    const found = await (isPrimary
+      ? verifyPrimary(context)
+      : verifyStandby(context, this.#isRequested, this.#isRebuilt));
     const nowMs = node.clock.monotonicMs();
     if (isPrimary && (store.state.damage?.files.length ?? 0) > 0) this.#replacedUntilMs = nowMs + dayMs;
     const damage = found.damage === strayBlocks && nowMs < this.#replacedUntilMs ? undefined : found.damage;
@@ -214,8 +220,10 @@ export class Verifier {
       if (count > (store.state.verified?.errors ?? count)) this.#quietUntilMs = node.clock.monotonicMs() + hourMs;
       this.#repairer = new Repairer();
     }
+    // An inexact copy is excused until it has been rebuilt.
+    const hasAttributes = found.isCompared && found.lacksAttributes !== true && damage !== inexactCopy;
     this.#isRebuilt = false;
-    const verified = { atMs: node.clock.wallMs(), since: record().since, errors: count };
+    const verified = { atMs: node.clock.wallMs(), since: record().since, errors: count, hasAttributes };
     await this.#record(context, { damage, verified });
     node.metrics.count("revoada_standby_verifications_total", 1, { outcome: damage ? "damaged" : "sound" });
     return { ...found, damage };
@@ -245,7 +253,9 @@ export class Verifier {
   ): Promise<void> {
     const { logger, tellController } = node;
     const claim = claimText(record().claim);
-    if (change.damage !== undefined) logger.warn("a pool is damaged", { claim, damage: describeDamage(change.damage) });
+    if (change.damage === inexactCopy) logger.info("a copy has the wrong ACLs of an earlier release", { claim });
+    else if (change.damage !== undefined)
+      logger.warn("a pool is damaged", { claim, damage: describeDamage(change.damage) });
     else if (store.state.damage !== undefined) logger.info("a pool is sound again", { claim });
     await store
       .exclusively(() => store.note(change))

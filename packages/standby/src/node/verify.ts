@@ -7,8 +7,8 @@ import { VolumeError } from "@revoada/pod-host/volumes";
 import { keptFilesName, rescuedFilesName } from "../core/damage.ts";
 import { sinceOf } from "../core/snapshot-name.ts";
 import { cloneFloorBytes, headroomOf } from "../core/space.ts";
-import { badMetadata, type Damage, type Outcome, strayBlocks } from "../core/verification.ts";
-import { compare, damageOf, findUnreadable, type Paths } from "./comparison.ts";
+import { badMetadata, type Damage, inexactCopy, type Outcome, strayBlocks } from "../core/verification.ts";
+import { compare, damageOf, type Findings, findUnreadable, type Paths } from "./comparison.ts";
 import { fetchDigests } from "./digest-transfer.ts";
 import type { Clone, FileDigest, Inspector, ScrubResult } from "./inspector.ts";
 import type { RoleContext } from "./role.ts";
@@ -54,7 +54,9 @@ async function whileRoomLasts<Result>(
   const watch = async (): Promise<never> => {
     let freeBytes = await nextFreeBytes();
     // A standby has no live files, and its pool grows only below this.
-    const floorBytes = isPrimary ? cloneFloorBytes(record().sizeBytes, freeBytes) : headroomOf(0);
+    const usualBytes = isPrimary ? cloneFloorBytes(record().sizeBytes, freeBytes) : headroomOf(0);
+    // A full volume must be able to move.
+    const floorBytes = record().move !== undefined && freeBytes < usualBytes ? freeBytes / 2 : usualBytes;
     while (freeBytes >= floorBytes) freeBytes = await nextFreeBytes();
     throw new VolumeError("VOLUME_BUSY", "its pool is too full to keep a snapshot while it is read");
   };
@@ -109,15 +111,22 @@ export async function verifyPrimary(context: VerifyContext): Promise<Outcome> {
   }
 }
 
-/** Both versions match their checksums, so nothing proves that the primary's is the right one. */
-async function setDifferentAside({ store, record, node }: VerifyContext, clone: Clone, paths: Paths): Promise<void> {
-  if (paths.count === 0) return;
-  const { since } = record();
+/** True until a former primary has compared its own blocks with what it has sent. */
+function hasOriginals({ store, record }: VerifyContext): boolean {
   const { newest, verified } = store.state;
-  const wasPrimary = verified?.since !== since && sinceOf(newest) >= (verified?.since ?? 1);
-  const name = keptFilesName(since, wasPrimary, toHex(node.random.bytes(4)));
+  return verified?.since !== record().since && sinceOf(newest) >= (verified?.since ?? 1);
+}
+
+/** Both versions match their checksums, so nothing proves that the primary's is the right one. */
+async function setDifferentAside(context: VerifyContext, clone: Clone, findings: Findings): Promise<void> {
+  const { store, record, node } = context;
+  const { different, otherAttributes } = findings;
+  if (different.count + otherAttributes.count === 0) return;
+  const name = keptFilesName(record().since, hasOriginals(context), toHex(node.random.bytes(4)));
+  // Directories have attributes too, and only the whole clone keeps those.
+  const isWhole = different.count > different.first.length || otherAttributes.count > 0;
   await store.exclusively(async () => {
-    await clone.setAside(name, paths.count > paths.first.length ? "all" : paths.first);
+    await clone.setAside(name, isWhole ? "all" : different.first);
     await store.reread();
   });
 }
@@ -135,7 +144,13 @@ export async function rescueFiles({ store, record, inspector }: VerifyContext, p
   });
 }
 
-async function compareCopy(context: VerifyContext): Promise<Outcome> {
+/** True if only attributes differ, in a copy whose attributes were never compared. A former primary has the right ones. */
+function isOnlyInexact(context: VerifyContext, { unreadable, different, missing, otherAttributes }: Findings): boolean {
+  if (otherAttributes.count === 0 || unreadable.count + different.count + missing.count > 0) return false;
+  return context.store.state.verified?.hasAttributes !== true && !hasOriginals(context);
+}
+
+async function compareCopy(context: VerifyContext, isRebuilt: boolean): Promise<Outcome> {
   const { store, inspector, betweenSteps } = context;
   const started = await betweenSteps(async () => {
     const snapshot = store.state.copy?.snapshot;
@@ -151,20 +166,26 @@ async function compareCopy(context: VerifyContext): Promise<Outcome> {
       signal,
     ),
   );
+  if (!isRebuilt && isOnlyInexact(context, findings)) return { damage: inexactCopy, isCompared: true };
   const damage = damageOf(findings);
   // A copy that cannot be rebuilt shows the same differences each time.
-  if (!isDeepStrictEqual(damage, store.state.damage)) await setDifferentAside(context, clone, findings.different);
+  if (!isDeepStrictEqual(damage, store.state.damage)) await setDifferentAside(context, clone, findings);
   if (damage !== undefined) await rescueFiles(context, findings.rescued);
-  return { damage, isCompared: originals !== undefined };
+  const isCompared = originals !== undefined;
+  return { damage, isCompared, ...(isCompared && !findings.hasAttributes && { lacksAttributes: true }) };
 }
 
 /** A command gets a scrub even if the primary cannot be reached. */
-export async function verifyStandby(context: VerifyContext, isRequested: boolean): Promise<Outcome> {
+export async function verifyStandby(
+  context: VerifyContext,
+  isRequested: boolean,
+  isRebuilt: boolean,
+): Promise<Outcome> {
   const scrub = async (): Promise<Damage | undefined> =>
     blockDamage(context, await context.inspector.scrub(context.signal));
   let compared: Outcome;
   try {
-    compared = await compareCopy(context);
+    compared = await compareCopy(context, isRebuilt);
   } catch (error) {
     const damage = isRemote(error) && !isRequested ? undefined : await scrub();
     if (damage === undefined) throw error;

@@ -36,13 +36,13 @@ function visit(path: Buffer, group: number): void {
   }
 }
 
-/** As in kubelet, a file that is gone or cannot be changed, as on a server that squashes root, does not fail the pod. */
+/** As in kubelet, a file that is gone or cannot be changed, as on a server that squashes root or in a full volume, does not fail the pod. */
 function tolerantly(change: () => void): void {
   try {
     change();
   } catch (error) {
     const { code = "" } = error as NodeJS.ErrnoException;
-    if (!["ENOENT", "EPERM", "EACCES", "EROFS", "ENOTSUP", "ENOSYS"].includes(code)) throw error;
+    if (!["ENOENT", "EPERM", "EACCES", "EROFS", "ENOTSUP", "ENOSYS", "ENOSPC", "EDQUOT"].includes(code)) throw error;
   }
 }
 

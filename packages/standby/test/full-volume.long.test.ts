@@ -1,0 +1,107 @@
+import { statfsSync } from "node:fs";
+import { dirname } from "node:path";
+import { describe, expect, test } from "vitest";
+import type { VolumeRecord } from "../src/core/record.ts";
+import { mebibyte } from "../src/core/space.ts";
+import type { Pool } from "../src/node/pool.ts";
+import { PrimaryRole } from "../src/node/primary-role.ts";
+import { canRun, contextOf, machine, shell, signal } from "./real-pools.ts";
+
+/** The steps get smaller, so that no block is left. */
+const fillData = `for size in 512M 128M 32M 8M 1M 64K 4K; do n=0
+  while fallocate -l $size data-$size-$n; do n=$((n + 1)); done; sync -f .; done`;
+const fillMetadata = `mkdir links; for round in 1 2 3; do
+  perl -e 'for ($n = 0; symlink "x" x 3800, "links/$ARGV[0]-$n"; $n++) {}' $round; sync -f .; done`;
+const request = { id: "volume", since: 1, snapshots: [], isFull: false, maxAgeMs: 0 };
+
+/** A primary on a disk without room, whose program has run `script`. */
+async function fullVolume(script: string, backing = "files") {
+  const { pool, pools, fillDisk } = await machine(backing);
+  await pool.createLive(1, {}, signal);
+  const first = await contextOf(pool);
+  let record = first.record();
+  let isBusy = true;
+  const roleOn = (store: typeof first.store) =>
+    new PrimaryRole({ ...first, store, record: () => record, isBusy: () => isBusy });
+  let role = roleOn(first.store);
+  await role.admit(async () => undefined);
+  fillDisk();
+  shell(pool.pathOf(1), `echo kept >file; ${script}`);
+  const change = (fields: Partial<VolumeRecord>) => void (record = { ...record, ...fields });
+  return {
+    pool,
+    change,
+    role: () => role,
+    offer: () => role.offer("b", request, async () => undefined, signal),
+    async reboot() {
+      await pools.close("volume");
+      role = roleOn((await contextOf((await pools.open("volume")) as Pool)).store);
+    },
+    async replacePod() {
+      isBusy = false;
+      await role.step();
+      isBusy = true;
+      change({ term: record.term + 1 });
+      return role.admit(async () => undefined);
+    },
+  };
+}
+
+describe.skipIf(!canRun)("a full volume", { timeout: 180_000 }, () => {
+  test.each([
+    ["data", fillData, "files"],
+    ["data and metadata", `${fillData}; ${fillMetadata}`, "files"],
+    ["quota", fillData, "an operator's file system"],
+  ])("whose %s ran out mounts again and again, is backed up, and recovers", async (_, script, backing) => {
+    const { pool, role, offer, reboot, replacePod } = await fullVolume(script, backing);
+    const { capacityBytes } = await pool.space();
+    await expect(role().step()).rejects.toThrow("the volume is full, and its copies have stopped");
+    for (const round of [1, 2]) {
+      expect(await replacePod()).toBe(pool.pathOf(1));
+      shell(pool.pathOf(1), `head -c 9M /dev/zero >more-${round} || true`);
+    }
+    await reboot();
+    expect(await role().admit(async () => undefined)).toBe(pool.pathOf(1));
+    {
+      await using view = await role().view();
+      await expect(role().step()).rejects.toThrow("the volume is full");
+      expect(shell(view.path, "cat file")).toBe("kept\n");
+    }
+    expect((await pool.space()).capacityBytes).toBe(capacityBytes);
+
+    await replacePod();
+    shell(pool.pathOf(1), "rm -rf data-* more-* links");
+    await replacePod();
+    shell(pool.pathOf(1), "head -c 8M /dev/zero >new");
+    await role().step();
+    await offer();
+  });
+
+  test("of an earlier release, which has no reserve, grows a little once", async () => {
+    const { pool, reboot, replacePod } = await fullVolume(`rm -r ../reserve; ${fillData}; ${fillMetadata}`);
+    const capacityBytes = () => statfsSync(dirname(pool.pathOf(1))).blocks * 4_096;
+    const before = capacityBytes();
+    await reboot();
+    expect(await replacePod()).toBe(pool.pathOf(1));
+    const grown = capacityBytes();
+    expect(grown - before).toBeLessThanOrEqual(64 * mebibyte);
+    shell(pool.pathOf(1), "head -c 99M /dev/zero >more || true");
+    expect(await replacePod()).toBe(pool.pathOf(1));
+    expect(capacityBytes()).toBe(grown);
+  });
+
+  test("is copied for a move, and gives up a backup's snapshot once that holds deleted files", async () => {
+    const { pool, role, offer, change } = await fullVolume(fillData);
+    await expect(offer()).rejects.toThrow("the volume is full");
+    change({ move: { to: "b", isReady: false, untilMs: 0 } });
+    await offer();
+    await role().step();
+    expect(shell(pool.pathOf(1), "cat ../copies/*/file")).toBe("kept\n");
+
+    change({ move: undefined });
+    const view = await role().view();
+    shell(pool.pathOf(1), "rm data-*");
+    await expect.poll(() => role().step(), { timeout: 60_000, interval: 500 }).toBeGreaterThan(0);
+    await expect(view[Symbol.asyncDispose]()).rejects.toThrow("the volume is full");
+  });
+});
