@@ -4,6 +4,7 @@ import { isDefect } from "@revoada/fabric/unstable/failures";
 import { waitAtMost } from "@revoada/fabric/util";
 import { VolumeError } from "@revoada/pod-host/volumes";
 import { amount, fieldsOf, type Parser, volumeId } from "./core/parsers.ts";
+import { parseCause, type PointCause } from "./core/points.ts";
 import { noPool, parseReport, type Report } from "./core/report.ts";
 import type { StandbyHost } from "./host.ts";
 import { controlProtocol, decode, encode } from "./protocol.ts";
@@ -13,16 +14,19 @@ const orderMs = 120_000;
 
 /** Each is answered with a report. */
 export interface PeerRequest {
-  readonly verb: "report" | "verify" | "discard-set-aside" | "discard-pool";
+  readonly verb: "report" | "verify" | "discard-set-aside" | "discard-pool" | "take-point" | "copy-now";
   readonly id: string;
   /** A node without a pool tells whether it could make one for this size. */
   readonly sizeBytes: number;
+  /** For `take-point`. */
+  readonly cause?: PointCause | undefined;
 }
 
 export const parsePeerRequest: Parser<PeerRequest> = fieldsOf((fields) => ({
-  verb: fields.oneOf("verb", ["report", "verify", "discard-set-aside", "discard-pool"]),
+  verb: fields.oneOf("verb", ["report", "verify", "discard-set-aside", "discard-pool", "take-point", "copy-now"]),
   id: fields.read("id", volumeId),
   sizeBytes: fields.read("sizeBytes", amount),
+  cause: fields.optional("cause", parseCause),
 }));
 
 /** Its pods may still run from before a downgrade. */
@@ -38,7 +42,7 @@ export class Peers {
   }
 
   async ask(name: string, request: PeerRequest): Promise<Report> {
-    const timeoutMs = request.verb === "report" ? reportMs : orderMs;
+    const timeoutMs = request.verb === "report" || request.verb === "copy-now" ? reportMs : orderMs;
     const report = await waitAtMost(timeoutMs, this.#send(name, request, timeoutMs), this.#host);
     if (report === undefined) throw new VolumeError("VOLUME_INTERRUPTED", `node ${name} does not answer`);
     return report;

@@ -6,6 +6,9 @@ export const controlProtocol: Protocol = { name: "/revoada/standby/1", channel: 
 /** One stream for each copy. */
 export const copyProtocol: Protocol = { name: "/revoada/standby-copy/1", channel: "bulk" };
 
+/** One stream for each point, with the messages of a copy. An earlier release would answer that with its newest snapshot. */
+export const pointProtocol: Protocol = { name: "/revoada/standby-point/1", channel: "bulk" };
+
 /** One stream for each comparison of a copy with its primary. Since release 0.5.0. */
 export const digestProtocol: Protocol = { name: "/revoada/standby-digests/1", channel: "bulk" };
 

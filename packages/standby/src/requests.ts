@@ -2,6 +2,7 @@
 import { VolumeError } from "@revoada/pod-host/volumes";
 import { parseStandbySettings, type StandbySettings, type StorageClass } from "@revoada/workload/conventions";
 import { parseQuantity, type PersistentVolume, type PersistentVolumeClaim } from "@revoada/workload/objects";
+import { defaultTiers } from "./core/retention.ts";
 import type { StandbyHost } from "./host.ts";
 import { type Peers, unsupported } from "./peers.ts";
 
@@ -28,7 +29,12 @@ export function settingsFor({ spec = {} }: PersistentVolumeClaim, storageClass: 
   if (spec.dataSource || spec.dataSourceRef) refuse("a standby volume cannot have a data source");
   if (!spec.resources?.requests?.["storage"]) refuse("a standby volume needs resources.requests.storage");
   if (storageClass.mountOptions?.length) refuse("a standby volume takes no mountOptions");
-  return parseStandbySettings(storageClass.parameters);
+  return settingsFrom(storageClass.parameters);
+}
+
+/** They name the default history too, because its absence in a record means that an earlier release has written it. */
+export function settingsFrom(parameters: unknown): StandbySettings {
+  return { history: defaultTiers, ...parseStandbySettings(parameters) };
 }
 
 /** As the options of a PersistentVolume, which are texts. */

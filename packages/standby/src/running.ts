@@ -16,6 +16,7 @@ import {
   parseClaimName,
   type VolumeLine,
 } from "@revoada/pod-host/volumes";
+import type { History, HistoryPoint } from "@revoada/workload/unstable/history";
 import { btrfsInspectors } from "./btrfs/btrfs-inspector.ts";
 import { btrfsPools } from "./btrfs/btrfs-pools.ts";
 import { type CommandContext, requireRecord } from "./commands/context.ts";
@@ -25,8 +26,10 @@ import { discardPool, discardSetAside } from "./commands/discard.ts";
 import { failOver } from "./commands/failover.ts";
 import { HandOvers } from "./commands/hand-over.ts";
 import { moveStandby } from "./commands/move.ts";
+import { listPoints, openPoint, takePoint } from "./commands/points.ts";
 import { verifyClaim } from "./commands/verify.ts";
 import { volumeId } from "./core/parsers.ts";
+import { parseCause, type PointCause } from "./core/points.ts";
 import { standbyOn, type VolumeRecord } from "./core/record.ts";
 import { refuseLeaveWithWrites, sendLastChanges } from "./node/departure.ts";
 import { gaugeWriter } from "./node/gauges.ts";
@@ -104,6 +107,24 @@ export class RunningStandby implements StandbyAccess {
   async snapshot(id: string): Promise<AsyncDisposable & { readonly path: string }> {
     const primary = this.node.holders.all.get(id)?.primary;
     return primary?.view() ?? refuse(`node ${this.#host.node.name} is not its primary`);
+  }
+
+  listPoints(claim: ClaimName, signal: AbortSignal): Promise<History> {
+    return listPoints(this.#command(signal), claim);
+  }
+
+  takePoint(claim: ClaimName, cause: PointCause, signal: AbortSignal): Promise<HistoryPoint> {
+    return takePoint(this.#command(signal), claim, parseCause(cause, "point"));
+  }
+
+  /** Also on a worker, for the volumes of which it is the primary. */
+  openPoint(
+    claim: ClaimName,
+    number: number,
+    signal: AbortSignal,
+  ): Promise<AsyncDisposable & { readonly path: string }> {
+    const { peers, holders } = this.node;
+    return openPoint({ ...this.#host, signal, peers }, holders, claim, number);
   }
 
   /** The method `volume.failover`. Like the next three, it yields lines for the operator. */

@@ -1,12 +1,19 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { type ServiceHost, type ServiceInstance, type ServiceMethod, type VolumeMounter } from "@revoada/fabric";
+import {
+  FabricError,
+  type ServiceHost,
+  type ServiceInstance,
+  type ServiceMethod,
+  type VolumeMounter,
+} from "@revoada/fabric";
 import { ignore } from "@revoada/fabric/unstable/failures";
 import { auditedName, fieldOf, joinWords, retry, whenAborted } from "@revoada/fabric/util";
 import { standbyKey } from "@revoada/pod-host";
 import { untilFirstUse } from "./first-use.ts";
+import { historiesKey } from "./history.ts";
 import { standbyFolder, type StandbyOptions } from "./options.ts";
-import { controlProtocol, copyProtocol, digestProtocol } from "./protocol.ts";
+import { controlProtocol, copyProtocol, digestProtocol, pointProtocol } from "./protocol.ts";
 import { reportsKey } from "./reports.ts";
 import type { RunningStandby } from "./running.ts";
 import { unmountPools } from "./unmount.ts";
@@ -40,6 +47,12 @@ export class StandbyService {
       },
       offers: [
         reportsKey.offer(async (...call) => (await load()).node.peers.reports(...call)),
+        historiesKey.offer({
+          list: async (...call) => (await load()).listPoints(...call),
+          take: async (...call) => (await load()).takePoint(...call),
+          open: async (...call) => (await load()).openPoint(...call),
+          rollBack: () => Promise.reject(new FabricError("VOLUME_REFUSED", "this node cannot roll volumes back")),
+        }),
         standbyKey.offer({
           describe: async (id) => (await load()).describe(id),
           requireRoom: async (...call) => (await load()).requireRoom(...call),
@@ -70,7 +83,9 @@ export class StandbyService {
         onRequest: async (payload, { peer }) => (await this.#load()).node.answer(payload, peer),
         onMessage: (payload) => this.#running?.node.hear(payload),
       }),
-      transport.handle(copyProtocol, { onStream: async (stream) => (await this.#load()).node.holders.serve(stream) }),
+      ...[copyProtocol, pointProtocol].map((protocol) =>
+        transport.handle(protocol, { onStream: async (stream) => (await this.#load()).node.holders.serve(stream) }),
+      ),
       transport.handle(digestProtocol, {
         onStream: async (stream) => (await this.#load()).node.holders.serveDigests(stream),
       }),

@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { PassThrough } from "node:stream";
+import { isDeepStrictEqual } from "node:util";
 import { type Duplex, FabricError, type Protocol, silentLogger, silentMetrics } from "@revoada/fabric";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
 import { unmountBelow } from "@revoada/fabric/runtime";
@@ -11,14 +12,16 @@ import { Notifier } from "@revoada/fabric/util";
 import { onTestFinished } from "vitest";
 import { btrfsInspectors } from "../src/btrfs/btrfs-inspector.ts";
 import { btrfsPools } from "../src/btrfs/btrfs-pools.ts";
+import { withHistory } from "../src/core/history.ts";
 import type { VolumeRecord } from "../src/core/record.ts";
 import type { NodeContext } from "../src/node/context.ts";
 import { serveDigests } from "../src/node/digest-transfer.ts";
 import { Holder } from "../src/node/holder.ts";
 import { Pacer } from "../src/node/pacer.ts";
+import { offerPoint } from "../src/node/point-transfer.ts";
 import { serveCopy } from "../src/node/transfer.ts";
-import { copyProtocol } from "../src/protocol.ts";
-import { recordWith } from "./situations.ts";
+import { digestProtocol, pointProtocol } from "../src/protocol.ts";
+import { recordWith, situation } from "./situations.ts";
 
 export const verifyRate = 200 * 2 ** 20;
 
@@ -60,20 +63,16 @@ export async function holderPair(script: string, { isShared = false, makesDigest
     const { node = "", snapshot } = record.standbys[0] ?? {};
     const copy = holders.get(node)?.report().copy;
     if (copy !== undefined && copy.snapshot !== snapshot) publish({ origin: undefined, standbys: [{ node, ...copy }] });
+    const next = withHistory(record, situation(reportsOf(holders), { wallMs: clock.wallMs() }));
+    if (!isDeepStrictEqual(next, record)) publish(next);
     changed.notify();
   };
   const start = async (name: string) => {
     const home = join(folder, name);
     if (isShared) shell(home, "truncate -s 3G raw; mkfs.btrfs -q raw; mkdir disk; mount raw disk");
     const open = async (peer: string, protocol: Protocol) => {
-      const { primary, verifier } = holders.get(peer) as Holder;
-      if (primary === undefined) throw new FabricError("TRANSPORT_CLOSED", "not ready");
-      if (protocol !== copyProtocol && !makesDigests) throw new FabricError("TRANSPORT_UNSUPPORTED", "not offered");
-      return connect((stream) =>
-        protocol === copyProtocol
-          ? serveCopy(context, stream, (...call) => primary.offer(name, ...call))
-          : serveDigests(context, stream, (...call) => verifier.offer(...call)),
-      );
+      if (protocol === digestProtocol && !makesDigests) throw new FabricError("TRANSPORT_UNSUPPORTED", "not offered");
+      return connect(serverOn(holders.get(peer) as Holder, protocol, context));
     };
     const context: NodeContext = await contextOf(home, isShared, {
       node: { name },
@@ -99,7 +98,22 @@ export async function holderPair(script: string, { isShared = false, makesDigest
   const b = nodeOf("b");
   publish({});
   await until(() => [a, b].every((one) => one.report().verification?.isPending === false));
-  return { a, b, publish, until, skip: clock.skip };
+  return { a, b, publish, until, skip: clock.skip, record: () => record };
+}
+
+function reportsOf(holders: ReadonlyMap<string, Holder>) {
+  return Object.fromEntries(Array.from(holders, ([name, holder]) => [name, holder.report()]));
+}
+
+function serverOn({ primary, verifier, store }: Holder, protocol: Protocol, context: NodeContext) {
+  if (protocol === pointProtocol && store !== undefined)
+    return (stream: Duplex) =>
+      serveCopy(context, stream, (request, ...call) => offerPoint(store, request.point ?? "", request, ...call));
+  if (primary === undefined) throw new FabricError("TRANSPORT_CLOSED", "not ready");
+  return (stream: Duplex) =>
+    protocol === digestProtocol
+      ? serveDigests(context, stream, (...call) => verifier.offer(...call))
+      : serveCopy(context, stream, (...call) => primary.offer(context.node.name, ...call));
 }
 
 function hastyClock() {

@@ -59,7 +59,14 @@ export async function contextOf(pool: Pool, change: RecordChange = {}): Promise<
   onTestFinished(() => ended.abort());
   const clock = systemClock();
   const sending = new Pacer(clock, 2 ** 30);
-  const node = { clock, sending, random: systemRandom(), logger: silentLogger, tellController() {} };
+  const node = {
+    node: { name: "a" },
+    clock,
+    sending,
+    random: systemRandom(),
+    logger: silentLogger,
+    tellController() {},
+  };
   const record = recordWith({ sizeBytes, standbys: [{ node: "b" }], ...change });
   const store = new Store(pool, await pool.read());
   return {
@@ -67,6 +74,7 @@ export async function contextOf(pool: Pool, change: RecordChange = {}): Promise<
     store,
     record: () => record,
     isBusy: () => true,
+    wake() {},
     signal: ended.signal,
   };
 }

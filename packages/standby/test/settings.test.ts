@@ -1,8 +1,14 @@
 import { standbyVolumes } from "@revoada/standby";
-import { parseStandbySettings } from "@revoada/workload/conventions";
+import {
+  asStandbyVolume,
+  parseStandbySettings,
+  standbyParametersOf,
+  withStandbyParameters,
+} from "@revoada/workload/conventions";
 import { expect, test } from "vitest";
 import { parseRecord } from "../src/core/record.ts";
 import { parseReport } from "../src/core/report.ts";
+import { defaultTiers } from "../src/core/retention.ts";
 import { recordWith, standby } from "./situations.ts";
 
 test("a class without parameters has one standby, copies every 10 s, and loses nothing unasked", () => {
@@ -10,13 +16,29 @@ test("a class without parameters has one standby, copies every 10 s, and loses n
 });
 
 test.for([
-  [{ copies: "0" }, "from 1 to 8"],
+  [{ copies: "-1" }, "from 0 to 8"],
+  [{ copies: "" }, "from 0 to 8"],
+  [{ copies: "0", maxLoss: "1m" }, "a failover needs a copy"],
+  [{ history: "on" }, '"off", or periods and spans'],
+  [{ history: "1h for 1d," }, '"off", or periods and spans'],
+  [{ history: "1d for 1h" }, "a span that is no shorter"],
+  [{ history: "0s for 1h" }, "at least 1s"],
+  [{ history: "1h for 7d" }, "at most 100 points"],
   [{ interval: "10" }, "such as 30s"],
   [{ interval: "10ms" }, "from 1s"],
   [{ maxLoss: "5s" }, "more than the interval"],
-  [{ replicas: "2" }, "known: copies, interval, maxLoss"],
+  [{ replicas: "2" }, "known: copies, history, interval, maxLoss"],
 ] as const)("the parameters %j are refused", ([parameters, message]) => {
   expect(() => parseStandbySettings(parameters)).toThrow(message);
+});
+
+test("the parameter history stays out of the options of a volume, which earlier releases read strictly", () => {
+  const parameters = { copies: "2", history: "1d for 1w, 1h for 1d" };
+  const volume = asStandbyVolume({ metadata: { name: "pv" } } as never, { id: "pvc-1", primary: "a", parameters });
+  const moved = asStandbyVolume(volume, { id: "pvc-1", primary: "b" });
+  expect(moved.spec?.flexVolume?.options).toEqual({ id: "pvc-1", copies: "2" });
+  expect(parseStandbySettings(standbyParametersOf(moved)).history).toEqual(defaultTiers);
+  expect(standbyParametersOf(withStandbyParameters(moved, {}))).toEqual({});
 });
 
 test("a rate of 0 is refused", () => {

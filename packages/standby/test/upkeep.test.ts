@@ -61,7 +61,7 @@ test("a former primary sheds its wasted blocks only after it has compared them",
 test("a compaction that keeps failing is tried ever more rarely", async () => {
   const next = vi.fn<() => Promise<never>>().mockRejectedValue(new Error("Input/output error"));
   const { context, pass } = wastefulPool({ pool: { compact: () => ({ [Symbol.asyncIterator]: () => ({ next }) }) } });
-  const space = new PrimarySpace(context);
+  const space = new PrimarySpace(context, () => false);
   for (let minute = 0; minute < 60; minute += 1) {
     await space.isShort();
     await pass(minuteMs);
@@ -74,7 +74,10 @@ test("a compaction that has failed on a full volume is tried again once files ar
   let fileBytes = gibibyte;
   const compact = () => ({ [Symbol.asyncIterator]: () => ({ next }) });
   const { context, pass } = wastefulPool({ pool: { compact, usedBytes: async () => fileBytes } });
-  const space = new PrimarySpace({ ...context, node: { ...context.node, tellController: () => undefined } });
+  const space = new PrimarySpace(
+    { ...context, node: { ...context.node, tellController: () => undefined } },
+    () => false,
+  );
   const look = async (minutes: number) => {
     for (let minute = 0; minute < minutes; minute += 1) {
       space.noteChange();

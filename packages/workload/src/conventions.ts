@@ -131,7 +131,9 @@ export {
   standbyProvisioner,
   type StandbySettings,
   volumeWaitAnnotation,
+  withStandbyParameters,
 } from "./contract/standby-volume.ts";
+export type { HistoryTier } from "./contract/history-schedule.ts";
 export { holdAnnotation, holdRef, type VolumeHold, volumeHoldKind, whyHeld } from "./contract/volume-hold.ts";
 export { type MachinePath, machinePathsOf } from "./contract/host-paths.ts";
 export { activeSelectors } from "./contract/active-kinds.ts";

@@ -231,6 +231,7 @@ const otherPages = [
   "devices",
   "faces",
   "getting-started",
+  "history",
   "https",
   "images",
   "installing",

@@ -1,10 +1,10 @@
 /**
  * A mounted pool has:
  *
- * - `state.json`
+ * - `state.json`, and `history.json` with its ledger. That is large, and changes seldom.
  * - `live-SINCE`, the files that pods use, and `draft-…` while it is being made
  * - `set-aside-SINCE`, former live files
- * - `view-NAME`, for a backup
+ * - `view-NAME`, for a backup or a reader of a point
  * - `reserve`, in a pool that has a file system of its own
  * - `copies/SNAPSHOT`. Streams can change anything in `copies`, so nothing there is used unless it is a subvolume.
  */
@@ -15,8 +15,9 @@ import { join } from "node:path";
 import { freeBytesAt, writeDurably } from "@revoada/fabric/node";
 import { runTool } from "@revoada/fabric/runtime";
 import { dayMs, fieldOf } from "@revoada/fabric/util";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore, unlessMissing } from "@revoada/fabric/unstable/failures";
 import { VolumeError } from "@revoada/pod-host/volumes";
+import { type Ledger, parseLedger } from "../core/points.ts";
 import type { Origin } from "../core/record.ts";
 import { parsePoolState, type PoolState } from "../core/report.ts";
 import { headroomOf, poolBytesFor, type Space } from "../core/space.ts";
@@ -39,6 +40,7 @@ export class BtrfsPool implements Pool {
   readonly #copies: string;
   readonly #space: PoolSpace;
   readonly #widenNodes: WidenNodes;
+  #writtenLedger: Ledger | undefined;
 
   constructor(root: string, space: PoolSpace, widenNodes: WidenNodes) {
     this.#root = root;
@@ -63,15 +65,21 @@ export class BtrfsPool implements Pool {
     const copy = snapshots.includes(stored.copy?.snapshot ?? "") ? stored.copy : undefined;
     const live = (await this.#entries("live-")).at(-1)?.split("-").at(-1);
     return {
-      state: { ...stored, snapshots, copy, damage },
+      state: { ...stored, snapshots, copy, damage, ledger: await this.#readLedger() },
       live: live === undefined ? undefined : Number(live),
       setAside: await this.#entries("set-aside-"),
     };
   }
 
-  async write(state: PoolState): Promise<void> {
+  async write({ ledger, ...state }: PoolState): Promise<void> {
     const bytes = encode({ version: stateVersion, ...state });
     await this.#space.withReserve(() => writeDurably(join(this.#root, "state.json"), [bytes], { mode: 0o600 }));
+    // After the state, which names the snapshot of a new point.
+    if (ledger === undefined || ledger === this.#writtenLedger) return;
+    await this.#space.withReserve(() =>
+      writeDurably(join(this.#root, "history.json"), [encode(ledger)], { mode: 0o600 }),
+    );
+    this.#writtenLedger = ledger;
   }
 
   grow(sizeBytes: number): Promise<void> {
@@ -166,9 +174,14 @@ export class BtrfsPool implements Pool {
     await this.commit();
   }
 
-  async view(since: number, name: string): Promise<string> {
+  async view(since: number, name: string, snapshot?: string): Promise<string> {
     const path = join(this.#root, `view-${name}`);
-    await this.#snapshotTo(since, path);
+    if (snapshot === undefined) await this.#snapshotTo(since, path);
+    else {
+      // A reader of the snapshot itself could corrupt a stream. A clone that is read-only from the start could be taken for the parent of one.
+      await btrfs("subvolume", "snapshot", await this.#snapshotPath(snapshot), path);
+      await btrfs("property", "set", "-ts", path, "ro", "true");
+    }
     return path;
   }
 
@@ -192,13 +205,19 @@ export class BtrfsPool implements Pool {
     yield* sendStream(await this.#snapshotPath(snapshot), parent && (await this.#snapshotPath(parent)), signal);
   }
 
-  async receive(snapshot: string, chunks: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<void> {
+  async receive(
+    snapshot: string,
+    chunks: AsyncIterable<Uint8Array>,
+    signal: AbortSignal,
+    options?: { readonly isPoint: boolean },
+  ): Promise<void> {
     const check = async (): Promise<void> => {
       if ((await freeBytesAt(this.#root)) < this.#space.reserveBytes)
         throw new VolumeError("VOLUME_COPY_FAILED", "its pool is full");
     };
     await check();
-    await this.#importFiles(receiveStream(this.#copies, chunks, { signal, check }), signal);
+    const receiving = receiveStream(this.#copies, chunks, { signal, check });
+    await (options?.isPoint === true ? receiving : this.#importFiles(receiving, signal));
     await this.#snapshotPath(snapshot);
   }
 
@@ -213,6 +232,16 @@ export class BtrfsPool implements Pool {
     if (fieldOf(stored, "version") !== stateVersion)
       throw new VolumeError("VOLUME_REFUSED", `${file} was written by a later release`);
     return parsePoolState(stored, file);
+  }
+
+  /** The record has the same, so a pool whose ledger is damaged must still open. */
+  async #readLedger(): Promise<Ledger | undefined> {
+    const file = join(this.#root, "history.json");
+    const stored = await readFile(file).catch((error: unknown) =>
+      isDamageError(error) ? undefined : unlessMissing(error),
+    );
+    this.#writtenLedger = stored && parseLedger(decode(stored), file);
+    return this.#writtenLedger;
   }
 
   async #snapshotTo(since: number, path: string): Promise<void> {

@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { mkdir, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { freeBytesAt } from "@revoada/fabric/node";
-import { ignore, Mutex, unlessMissing } from "@revoada/fabric/unstable/failures";
+import { ignore, Mutex } from "@revoada/fabric/unstable/failures";
 import { VolumeError } from "@revoada/pod-host/volumes";
 import { headroomOf, type Space } from "../core/space.ts";
 import { type Backing, lacksRoom, mountFlags, type PoolSpace } from "./backing.ts";
@@ -24,18 +24,26 @@ async function liveIn(pool: string): Promise<string | undefined> {
   return name && join(pool, name);
 }
 
-/** The extents of the live files, or else of the largest copy. */
+/** The quota groups of the snapshots in a pool. Two commands, however long the history is. */
+async function quotasOfCopies(
+  pool: string,
+): Promise<readonly { readonly usedBytes: number; readonly ownBytes: number }[]> {
+  const copies = join(pool, "copies");
+  if (!(await isSubvolume(copies))) return [];
+  const listed = await btrfs("subvolume", "list", "-o", copies);
+  const ids = new Set(Array.from(listed.matchAll(/^ID (\d+) /gm), ([, id]) => id));
+  const rows = [...(await btrfs("qgroup", "show", "--raw", pool)).matchAll(/^0\/(\d+)\s+(\d+)\s+(\d+)/gm)];
+  return rows
+    .filter(([, id]) => ids.has(id))
+    .map(([, , used, own]) => ({ usedBytes: Number(used), ownBytes: Number(own) }));
+}
+
+/** The extents of the live files, or else of the largest copy, and those that one other snapshot alone has. No quota group counts the rest. */
 async function usedBytesOf(pool: string): Promise<number> {
   const live = await liveIn(pool);
-  if (live !== undefined) return (await quotaOf(live)).usedBytes;
-  let mostBytes = 0;
-  for (const name of (await readdir(join(pool, "copies")).catch(unlessMissing)) ?? []) {
-    const copy = join(pool, "copies", name);
-    if (!(await isSubvolume(copy))) continue;
-    const quota = await quotaOf(copy).catch(ignore("the copy was deleted meanwhile"));
-    mostBytes = Math.max(mostBytes, quota?.usedBytes ?? 0);
-  }
-  return mostBytes;
+  const copies = (await quotasOfCopies(pool)).toSorted((one, other) => one.usedBytes - other.usedBytes);
+  const main = live === undefined ? copies.pop() : await quotaOf(live);
+  return copies.reduce((sum, { ownBytes }) => sum + ownBytes, main?.usedBytes ?? 0);
 }
 
 /** A quota stands in for the end of the pool. That of the pool's own subvolume records the size, and that of the live files enforces it. */

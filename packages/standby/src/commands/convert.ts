@@ -8,10 +8,10 @@ import {
   nodeOfClaim,
   nodeOfVolume,
   pathOfVolume,
-  seedOf,
   standbyIdOf,
   standbyProvisioner,
   type StorageClass,
+  withStandbyParameters,
 } from "@revoada/workload/conventions";
 import { objectOf, type PersistentVolume, type PersistentVolumeClaim, valueOf } from "@revoada/workload/objects";
 import { type Change, commit } from "../controller/context.ts";
@@ -48,10 +48,8 @@ async function rebind(
 }
 
 function ofClass(volume: PersistentVolume, storageClass: StorageClass): PersistentVolume {
-  const seed = seedOf(volume);
-  const options = { ...parametersOf(storageClass), id: standbyIdOf(volume) ?? "", ...(seed && { seed }) };
-  const flexVolume = { driver: standbyProvisioner, options };
-  return { ...volume, spec: { ...volume.spec, flexVolume, storageClassName: storageClass.metadata.name } };
+  const next = withStandbyParameters(volume, parametersOf(storageClass));
+  return { ...next, spec: { ...next.spec, storageClassName: storageClass.metadata.name } };
 }
 
 /** Checks all that can be known before the pods stop. */

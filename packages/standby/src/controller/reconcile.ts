@@ -4,7 +4,6 @@ import { messageOf } from "@revoada/fabric/util";
 import { claimText } from "@revoada/pod-host/volumes";
 import {
   isStandbyReclaimable,
-  parseStandbySettings,
   type PersistentVolume,
   primaryOf,
   seedOf,
@@ -13,12 +12,13 @@ import {
 } from "@revoada/workload/conventions";
 import { handOverTarget } from "../core/damage.ts";
 import { decide, type Decision } from "../core/decide.ts";
+import { shorteningOf } from "../core/history.ts";
 import { checkIntervalMs } from "../core/loss-bound.ts";
 import { unusedPoolProblem } from "../core/problems.ts";
 import { asDeleted, newRecord, type VolumeRecord } from "../core/record.ts";
 import { hasNoPool } from "../core/report.ts";
 import { recordOf, recordRef, recordValue } from "../records.ts";
-import { sizeOf } from "../requests.ts";
+import { settingsFrom, sizeOf } from "../requests.ts";
 import { type Change, commit, type ControllerContext } from "./context.ts";
 import { podChanges, storageChanges, type Subject } from "./effects.ts";
 import type { Observer } from "./observer.ts";
@@ -33,7 +33,7 @@ type RecordChange = (next: VolumeRecord | undefined) => Change;
 /** An operator may have written the volume. */
 function settingsOf({ event }: ControllerContext, volume: PersistentVolume): StandbySettings | undefined {
   try {
-    return parseStandbySettings(standbyParametersOf(volume));
+    return settingsFrom(standbyParametersOf(volume));
   } catch (error) {
     event({ about: volume, type: "Warning", reason: "InvalidObject", message: messageOf(error) });
     return undefined;
@@ -99,6 +99,9 @@ async function steer(
   ];
   if (!(await commit(context, changes))) return conflictMs;
   if (decision.record.primary !== record.primary) announce(context, subject, record.primary, decision);
+  const shortening = decision.record.shortened === record.shortened ? undefined : shorteningOf(decision.record);
+  if (shortening !== undefined && subject.claim !== undefined)
+    context.event({ about: subject.claim.object, type: "Warning", reason: "HistoryShortened", message: shortening });
   const target = handOverTarget(decision.record, situation);
   if (target !== undefined) context.handOver?.(decision.record, target);
   const message = situation.reports.get(record.primary)?.growthFailure;

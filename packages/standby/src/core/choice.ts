@@ -1,6 +1,7 @@
 /** Which nodes keep the copies of a volume. */
 import { isCurrent, takesPods } from "./copies.ts";
 import { mayRetireCopies } from "./damage.ts";
+import { isNeededForHistory } from "./history.ts";
 import { holdersOf, standbyOn, type VolumeRecord } from "./record.ts";
 import { hasNoPool } from "./report.ts";
 import { isWilling, type Member, primaryState, type Situation } from "./situation.ts";
@@ -72,7 +73,10 @@ export function chooseStandbys(record: VolumeRecord, situation: Situation): read
   const zones = new Set([members.get(record.primary)?.zone ?? ""]);
   const costs = (member: Member): number[] => costsOf(record, member, zones, situation);
   const chosen: string[] = [];
-  while (chosen.length < record.settings.copies) {
+  // A volume without copies has one for the time of a move.
+  const target = record.move?.to ?? record.primary;
+  const hasTarget = candidates.some(({ name }) => name === target);
+  while (chosen.length < Math.max(record.settings.copies, Number(hasTarget))) {
     candidates.sort((one, other) => compareCosts(costs(one), costs(other)) || (one.name < other.name ? -1 : 1));
     const best = candidates.shift();
     if (best === undefined) break;
@@ -93,6 +97,7 @@ export function withStandbys(record: VolumeRecord, situation: Situation): Volume
     if (!members.has(node)) return false;
     // If a replacement whose first copy fails were dropped, it would be chosen again at once.
     const isWorthKeeping = snapshot !== undefined || (situation.lagging.has(node) && isWilling(situation, node));
+    if (isNeededForHistory(record, node, chosen, situation)) return true;
     return chosen.includes(node) || node === attachedTo || (isWorthKeeping && !isComplete);
   });
   const added = chosen.filter((node) => standbyOn(record, node) === undefined && isWilling(situation, node));

@@ -3,6 +3,7 @@ import { isFromFuture } from "@revoada/fabric/unstable/time";
 import { withoutFinished, withStandbys } from "./choice.ts";
 import { isDamaged, isFailing } from "./copies.ts";
 import { type Succession, withSuccession } from "./failover.ts";
+import { withHistory } from "./history.ts";
 import { inheritedBound, withLossBounds } from "./loss-bound.ts";
 import { problemsOf, whyWaiting } from "./problems.ts";
 import type { Standby, VolumeRecord } from "./record.ts";
@@ -87,7 +88,7 @@ function advance(before: VolumeRecord, situation: Situation): Succession {
   if (isOutdated(before, situation)) return { record: { ...before, isSearching: true, isLossAccepted: false } };
   const standbys = before.standbys.map((one) => withReportedCopy(before, one, situation));
   const reported = withTerm(withoutFinished({ ...before, standbys }, situation), situation);
-  const { record, lostMs } = withSuccession(withLossBounds(reported, situation), situation);
+  const { record, lostMs } = withSuccession(withLossBounds(withHistory(reported, situation), situation), situation);
   return { record: withStandbys(withoutEndedMove(record, situation), situation), lostMs };
 }
 

@@ -3,6 +3,7 @@ import { toAcceptLoss, toRestore } from "@revoada/workload/objects";
 import { isCurrent, isDamaged, isFailing, staleAfterMs, takesPods } from "./copies.ts";
 import { copiesPath, damageProblems, setAsideKind } from "./damage.ts";
 import { whyLossIsRefused } from "./failover.ts";
+import { historyNotices } from "./history.ts";
 import { awaitsPrimary, primaryWaitMs, provenLossMs } from "./loss-bound.ts";
 import { holdersOf, type Problem, type Standby, standbyOn, type VolumeRecord } from "./record.ts";
 import { newestHolder, whyUncertain } from "./search.ts";
@@ -130,7 +131,7 @@ function whyNoFailover({ settings }: VolumeRecord, situation: Situation): string
 
 function noticesOf(record: VolumeRecord, situation: Situation): readonly string[] {
   const name = nameOf(record);
-  const notices: string[] = [];
+  const notices = [...historyNotices(record, situation)];
   const obstacle = whyNoFailover(record, situation);
   if (obstacle !== undefined) notices.push(`a failover of ${name} may need an operator: ${obstacle}`);
   for (const { node } of record.standbys) {

@@ -1,6 +1,7 @@
 import type { StandbySettings } from "@revoada/workload/conventions";
-import type { HistoryPoint, PastRollback } from "@revoada/workload/unstable/history";
+import type { PastRollback } from "@revoada/workload/unstable/history";
 import { amount, fieldsOf, listOf, type Parser, text, volumeId } from "./parsers.ts";
+import { type KeptPoint, parsePoint } from "./points.ts";
 import { compareSnapshots, parseSnapshotName, sinceOf } from "./snapshot-name.ts";
 
 /** What a new primary makes its files from. With neither field they are empty. */
@@ -39,9 +40,12 @@ export interface Move {
   readonly untilMs: number;
 }
 
-/** A point of the history. Points between which nothing was written share a snapshot. */
-export interface KeptPoint extends HistoryPoint {
-  readonly snapshot: string;
+/** Points have gone before their time. */
+export interface Shortening {
+  /** When the last did. */
+  readonly atMs: number;
+  readonly count: number;
+  readonly cause: string;
 }
 
 /** The last rollback, and the id of its order. */
@@ -89,6 +93,9 @@ export interface VolumeRecord {
   readonly move?: Move | undefined;
   /** The oldest first. All holders keep their snapshots. */
   readonly history?: readonly KeptPoint[] | undefined;
+  /** The highest number that a recorded point has had. */
+  readonly lastPoint?: number | undefined;
+  readonly shortened?: Shortening | undefined;
   readonly lastRollback?: RecordedRollback | undefined;
   /** All nodes are to delete all that they have of it. */
   readonly isDeleted: boolean;
@@ -142,10 +149,16 @@ const parseClaim = fieldsOf((fields) => ({
   name: fields.read("name", text),
 }));
 
+const parseTier = fieldsOf((fields) => ({
+  everyMs: fields.read("everyMs", amount),
+  forMs: fields.read("forMs", amount),
+}));
+
 const parseSettings = fieldsOf((fields) => ({
   copies: fields.read("copies", amount),
   intervalMs: fields.read("intervalMs", amount),
   maxLossMs: fields.read("maxLossMs", amount),
+  history: fields.optional("history", listOf(parseTier)),
 }));
 
 const parseOrigin = fieldsOf((fields) => ({
@@ -177,12 +190,10 @@ const parseMove = fieldsOf((fields) => ({
   untilMs: fields.read("untilMs", amount),
 }));
 
-const parsePoint = fieldsOf((fields) => ({
-  number: fields.read("number", amount),
+const parseShortening = fieldsOf((fields) => ({
   atMs: fields.read("atMs", amount),
-  reason: fields.oneOf("reason", ["schedule", "update", "interim", "rollback", "manual"]),
-  note: fields.optional("note", text),
-  snapshot: fields.read("snapshot", parseSnapshotName),
+  count: fields.read("count", amount),
+  cause: fields.read("cause", text),
 }));
 
 const parseRollback = fieldsOf((fields) => ({
@@ -218,6 +229,8 @@ export const parseRecord: Parser<VolumeRecord> = fieldsOf((fields) => ({
   isLossAccepted: fields.boolean("isLossAccepted"),
   move: fields.optional("move", parseMove),
   history: fields.optional("history", listOf(parsePoint)),
+  lastPoint: fields.optional("lastPoint", amount),
+  shortened: fields.optional("shortened", parseShortening),
   lastRollback: fields.optional("lastRollback", parseRollback),
   isDeleted: fields.boolean("isDeleted"),
   problems: fields.read("problems", listOf(parseProblem)),

@@ -1,4 +1,5 @@
 import { amount, fieldsOf, listOf, type Parser, shortText } from "./parsers.ts";
+import { type HistoryReport, type KeptPoint, type Ledger, parseHistoryReport, parsePoint } from "./points.ts";
 import { parseSnapshotName } from "./snapshot-name.ts";
 import {
   type Damage,
@@ -23,6 +24,8 @@ export interface PoolState {
   /** Present from when damage is found until a verification finds none. */
   readonly damage?: Damage | undefined;
   readonly verified?: Verified | undefined;
+  /** It is left out of reports. */
+  readonly ledger?: Ledger | undefined;
 }
 
 /** What a node tells the controller about one volume. */
@@ -58,6 +61,10 @@ export interface Report extends PoolState {
   readonly setAside: readonly string[];
   /** Absent before release 0.5.0. */
   readonly verification?: Verification | undefined;
+  /** Absent if its release keeps no history. */
+  readonly history?: HistoryReport | undefined;
+  /** Only in the answer to `take-point`. Without it, `failure` says why. */
+  readonly taken?: KeptPoint | undefined;
 }
 
 export const noPool: Report = {
@@ -110,6 +117,8 @@ const parseActivity = fieldsOf((fields) => ({
   usedBytes: fields.optional("usedBytes", amount),
   setAside: fields.read("setAside", listOf(shortText)),
   verification: fields.optional("verification", parseVerification),
+  history: fields.optional("history", parseHistoryReport),
+  taken: fields.optional("taken", parsePoint),
 }));
 
 export function parseReport(value: unknown, path: string): Report {

@@ -63,6 +63,15 @@ export function maxPoolBytesFor(sizeBytes: number, setAsideCount: number): numbe
   return (5 + setAsideCount) * sizeBytes + 8_192 * mebibyte;
 }
 
+/** The use of a pool above which points give way, and that above which also the last ones do. The first leaves a primary's pool about as it was made. */
+export function historyLimitsFor(
+  sizeBytes: number,
+  setAsideCount: number,
+): { readonly bytes: number; readonly lastBytes: number } {
+  const bytes = (2 + setAsideCount) * sizeBytes + 1_024 * mebibyte;
+  return { bytes, lastBytes: bytes + sizeBytes + 1_024 * mebibyte };
+}
+
 export function lacksMetadataRoom({ metadataFreeBytes }: Space, sizeBytes: number): boolean {
   return metadataFreeBytes < headroomOf(sizeBytes) / 2;
 }

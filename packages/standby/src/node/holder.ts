@@ -6,6 +6,7 @@ import { standbyOn, type VolumeRecord } from "../core/record.ts";
 import { noPool, type Report } from "../core/report.ts";
 import { volumeIsFull } from "../core/space.ts";
 import type { NodeContext } from "./context.ts";
+import { historyReportOf } from "./point-keeper.ts";
 import { PrimaryRole } from "./primary-role.ts";
 import type { Role, RoleContext } from "./role.ts";
 import { StandbyRole } from "./standby-role.ts";
@@ -76,6 +77,10 @@ export class Holder {
     return this.#role instanceof PrimaryRole ? this.#role : undefined;
   }
 
+  get standby(): StandbyRole | undefined {
+    return this.#role instanceof StandbyRole ? this.#role : undefined;
+  }
+
   /** Resolves once its report tells what is on the disk. */
   get looked(): Promise<void> {
     return this.#looked.promise;
@@ -86,6 +91,8 @@ export class Holder {
     return {
       ...noPool,
       ...state,
+      ledger: undefined,
+      history: historyReportOf(this.#record, state),
       ...this.#role?.report(),
       verification: this.#context.inspect && this.verifier.report(),
       live,
@@ -278,7 +285,7 @@ export class Holder {
       return latest;
     };
     const isBusy = (): boolean => this.users.size + this.waiters > 0;
-    const context = { node: this.#context, store, record, isBusy, signal };
+    const context = { node: this.#context, store, record, isBusy, wake: () => this.wake(), signal };
     this.#startVerifier(context, part === "primary");
     return part === "primary" ? new PrimaryRole(context) : new StandbyRole(context);
   }

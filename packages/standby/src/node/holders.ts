@@ -1,9 +1,11 @@
 import type { CatalogObject, Duplex, Revision } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { mapAsync, waitAtMost, whenAborted } from "@revoada/fabric/util";
+import { ignore, isDefect } from "@revoada/fabric/unstable/failures";
+import { mapAsync, messageOf, waitAtMost, whenAborted } from "@revoada/fabric/util";
 import { VolumeError } from "@revoada/pod-host/volumes";
 import { changedRef, Informer, type InformerSource } from "@revoada/workload/controller";
 import { standbyKind } from "@revoada/workload/conventions";
+import { historyReportOf } from "./point-keeper.ts";
+import type { PointCause } from "../core/points.ts";
 import { holdersOf, standbyOn, type VolumeRecord } from "../core/record.ts";
 import { noPool, type Report } from "../core/report.ts";
 import type { PeerRequest } from "../peers.ts";
@@ -11,9 +13,11 @@ import { recordOf, recordRef } from "../records.ts";
 import type { NodeContext } from "./context.ts";
 import { serveDigests } from "./digest-transfer.ts";
 import { Holder } from "./holder.ts";
+import { offerPoint } from "./point-transfer.ts";
 import type { PoolUser } from "./pool.ts";
 import type { PrimaryRole } from "./primary-role.ts";
-import { serveCopy } from "./transfer.ts";
+import type { Store } from "./store.ts";
+import { type CopyRequest, serveCopy } from "./transfer.ts";
 
 /** How long a request waits for this node to learn what its sender knows. */
 const newsWaitMs = 2_000;
@@ -88,9 +92,21 @@ export class Holders {
     return condition();
   }
 
-  async answer({ verb, id, sizeBytes }: PeerRequest): Promise<Report> {
+  /** Waits a moment for a node that has just become the primary. */
+  async primaryOf(id: string): Promise<PrimaryRole> {
+    const holder = this.#holders.get(id);
+    const isReady = (): boolean => holder?.primary !== undefined && holder.report().live === holder.record?.since;
+    if (holder !== undefined) await this.until(holder, isReady, newsWaitMs);
+    if (holder?.primary === undefined)
+      throw new VolumeError("VOLUME_BUSY", "it is not the primary, or has not opened the volume yet");
+    return holder.primary;
+  }
+
+  async answer({ verb, id, sizeBytes, cause }: PeerRequest): Promise<Report> {
     const holder = this.#holders.get(id);
     await holder?.looked;
+    if (verb === "take-point" && cause !== undefined) return this.#takePoint(id, cause);
+    if (verb === "copy-now") holder?.standby?.hurry();
     if (verb === "verify") holder?.verifier.request();
     if (holder !== undefined && verb === "discard-set-aside") await this.#discardSetAside(id, holder);
     if (holder !== undefined && verb === "discard-pool") await this.#discardPool(id, holder);
@@ -98,13 +114,15 @@ export class Holders {
     // The pool that an assigned node is creating takes the very room that it would look for.
     const isCandidate = holder?.report().hasPool !== true && !isAssigned();
     const refusal = isCandidate ? await this.context.pools.refusal(sizeBytes) : undefined;
-    const report = holder?.report() ?? noPool;
+    const report = holder?.report() ?? { ...noPool, history: historyReportOf(undefined, undefined) };
     return { ...report, refusal: report.refusal ?? refusal, isStopping: this.isStopping };
   }
 
-  /** Sends a copy, to the standbys of the record only. */
+  /** Sends a copy or a point, to the holders of the record only. */
   serve(stream: Duplex): Promise<void> {
     return serveCopy(this.context, stream, async (request, send, signal) => {
+      if (request.point !== undefined)
+        return offerPoint(await this.#storeFor(stream, request), request.point, request, send, signal);
       const { peer, primary } = await this.#admit(stream, request);
       await primary.offer(peer, request, send, signal);
     });
@@ -132,6 +150,26 @@ export class Holders {
     if (peer === undefined || holder?.primary === undefined || !isAssigned())
       throw new VolumeError("VOLUME_REFUSED", "it does not keep this volume for this standby");
     return { peer, holder, primary: holder.primary };
+  }
+
+  /** A standby sends points to the primary, which may lack some after a move or a failover. */
+  async #storeFor(stream: Duplex, request: CopyRequest): Promise<Store> {
+    const { record, standby, store } = this.#holders.get(request.id) ?? {};
+    const isPrimary = this.context.nodes.list().some(({ id, name }) => id === stream.peer && name === record?.primary);
+    const isAsked = isPrimary && standby !== undefined && record?.since === request.since;
+    const source = isAsked ? store : (await this.#admit(stream, request)).holder.store;
+    if (source === undefined) throw new VolumeError("VOLUME_BUSY", "it has not opened the volume yet");
+    return source;
+  }
+
+  /** The transport would hide the cause of a failure from the node that has asked. */
+  async #takePoint(id: string, cause: PointCause): Promise<Report> {
+    try {
+      return { ...noPool, taken: await (await this.primaryOf(id)).takePoint(cause) };
+    } catch (error) {
+      if (isDefect(error)) throw error;
+      return { ...noPool, failure: messageOf(error) };
+    }
   }
 
   #isHolder(record: VolumeRecord): boolean {

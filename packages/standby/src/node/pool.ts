@@ -42,8 +42,8 @@ export interface Pool {
   deleteLive(since: number): Promise<void>;
   setAside(since: number): Promise<void>;
   discardSetAside(): Promise<void>;
-  /** Makes a read-only directory that lasts as long as `prune` keeps its name. */
-  view(since: number, name: string): Promise<string>;
+  /** Makes a read-only directory that lasts as long as `prune` keeps its name. It shows the live files, or else `snapshot`. */
+  view(since: number, name: string, snapshot?: string): Promise<string>;
   /** Deletes all other snapshots and views, also unfinished ones. */
   prune(kept: readonly string[]): Promise<void>;
   /** Waits until the room of what was deleted is free. */
@@ -53,8 +53,13 @@ export interface Pool {
    * has blocks of zeros, without an error.
    */
   send(snapshot: string, parent: string | undefined, signal: AbortSignal): AsyncIterable<Uint8Array>;
-  /** The stream is not trusted. */
-  receive(snapshot: string, chunks: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<void>;
+  /** The stream is not trusted. A point is not worth a new pool, which a current copy may need for its items. */
+  receive(
+    snapshot: string,
+    chunks: AsyncIterable<Uint8Array>,
+    signal: AbortSignal,
+    options?: { readonly isPoint: boolean },
+  ): Promise<void>;
 }
 
 /** A pod that has mounted a volume. */

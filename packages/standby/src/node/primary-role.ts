@@ -1,8 +1,13 @@
 import { messageOf, Notifier, toHex, waitAtMost } from "@revoada/fabric/util";
 import { VolumeError } from "@revoada/pod-host/volumes";
+import type { KeptPoint, PointCause } from "../core/points.ts";
 import { isAheadOf, isOpen } from "../core/record.ts";
 import type { Report } from "../core/report.ts";
+import { periodOf } from "../core/retention.ts";
 import { compareSnapshots, nextSnapshotName } from "../core/snapshot-name.ts";
+import { BackgroundTask } from "./background-task.ts";
+import { PointKeeper } from "./point-keeper.ts";
+import { PointFetcher } from "./point-transfer.ts";
 import { PrimarySpace } from "./primary-space.ts";
 import type { Role, RoleContext } from "./role.ts";
 import type { CopyRequest, Offer, Offerer } from "./transfer.ts";
@@ -17,19 +22,25 @@ interface Sending {
   /** Absent while it waits for its turn. */
   snapshot?: string;
   parent?: string | undefined;
+  turn?: Disposable;
 }
 
-/** Keeps the live files, and takes snapshots of them when a standby asks. */
+/** Keeps the live files, and takes snapshots of them when a standby asks and for the history. */
 export class PrimaryRole implements Role {
   readonly #context: RoleContext;
   readonly #since: number;
   readonly #space: PrimarySpace;
+  readonly #points: PointKeeper;
+  readonly #fetcher: PointFetcher;
+  readonly #scheduling: BackgroundTask;
   /** By standby, the last snapshot that it was offered. It becomes the parent of the next. */
   readonly #offered = new Map<string, string>();
   readonly #sending = new Set<Sending>();
   readonly #sent = new Notifier();
   readonly #views = new Set<string>();
   #currentAtMs = Number.NEGATIVE_INFINITY;
+  /** The wall time at which a scheduled point was last taken, or found needless. */
+  #scheduledAtMs: number;
   #limitBytes: number | undefined;
   #growthFailure: string | undefined;
   #seed: string | undefined;
@@ -37,11 +48,25 @@ export class PrimaryRole implements Role {
   constructor(context: RoleContext) {
     this.#context = context;
     this.#since = context.record().since;
-    this.#space = new PrimarySpace(context);
+    this.#space = new PrimarySpace(context, () => this.#points.holdsBlocks);
+    this.#points = new PointKeeper(context, {
+      lackOfRoom: () => this.#space.isShort().then(() => this.#space.growth.obstacle),
+      prune: () => this.#prune(),
+    });
+    this.#fetcher = new PointFetcher(context, this.#points);
+    this.#scheduling = new BackgroundTask("cannot take a point of a standby volume", context, () =>
+      this.#withLive(() => this.#takeScheduled()),
+    );
+    this.#scheduledAtMs = this.#points.wanted.at(-1)?.atMs ?? context.node.clock.wallMs();
   }
 
   report(): Partial<Report> {
-    return { limitBytes: this.#limitBytes, usedBytes: this.#space.fileBytes, growthFailure: this.#growthFailure };
+    return {
+      limitBytes: this.#limitBytes,
+      usedBytes: this.#space.fileBytes,
+      growthFailure: this.#growthFailure,
+      history: this.#points.report(),
+    };
   }
 
   async step(): Promise<number> {
@@ -54,12 +79,22 @@ export class PrimaryRole implements Role {
       if (!isBusy() && store.state.closed?.term !== record().term) await this.#close();
       await this.#prune();
       if (!hasRoom && store.state.closed === undefined) throw this.#space.fullError();
+      await this.#points.save();
     });
     if (this.#seed !== undefined && record().origin === undefined) {
       await node.seeds.release(this.#seed);
       this.#seed = undefined;
     }
-    return isBusy() ? roomCheckMs : idleMs;
+    void this.#points.makeRoom();
+    return Math.min(isBusy() ? roomCheckMs : idleMs, this.#keepSchedule(), this.#fetcher.step());
+  }
+
+  /** Adds a point with all writes so far. The controller has yet to record it. */
+  takePoint(cause: PointCause): Promise<KeptPoint> {
+    return this.#withLive(async () => {
+      const atMs = this.#context.node.clock.wallMs();
+      return this.#points.add(await this.#current(0), cause, atMs);
+    });
   }
 
   /** Lets a pod write if the term is open. Calls `register` before the term can be closed, and resolves with the directory. */
@@ -98,13 +133,14 @@ export class PrimaryRole implements Role {
       }
       await send(offer, signal);
     } finally {
+      sending.turn?.[Symbol.dispose]();
       this.#sending.delete(sending);
       this.#sent.notify();
     }
   }
 
-  /** A snapshot for a backup. Its disposal rejects if it had to be deleted while it was read. */
-  view(): Promise<AsyncDisposable & { readonly path: string }> {
+  /** A snapshot for a backup, or a clone of `snapshot`. Its disposal rejects if it had to be deleted while it was read. */
+  view(snapshot?: string): Promise<AsyncDisposable & { readonly path: string }> {
     const { store, node } = this.#context;
     const name = toHex(node.random.bytes(8));
     const release = async (): Promise<void> => {
@@ -112,7 +148,7 @@ export class PrimaryRole implements Role {
       await this.#prune();
     };
     return this.#withLive(async () => {
-      const path = await store.pool.view(this.#since, name);
+      const path = await store.pool.view(this.#since, name, snapshot);
       if (this.#views.size === 0) this.#space.endSparing();
       this.#views.add(name);
       await this.#space.maySpare();
@@ -138,9 +174,10 @@ export class PrimaryRole implements Role {
     const currentAtMs = this.#currentAtMs;
     this.#offered.set(sending.standby, snapshot);
     if (request.snapshots.includes(snapshot)) return { snapshot, currentAtMs, chunks: undefined };
-    if (this.#sending.values().some((other) => other.snapshot === snapshot)) return undefined;
+    if (store.isSending(snapshot)) return undefined;
     const shared = store.state.snapshots.filter((name) => !request.isFull && request.snapshots.includes(name));
     sending.snapshot = snapshot;
+    sending.turn = store.use([], { sends: snapshot });
     sending.parent = shared.toSorted(compareSnapshots).at(-1);
     return { snapshot, currentAtMs, chunks: store.pool.send(snapshot, sending.parent, signal) };
   }
@@ -173,14 +210,16 @@ export class PrimaryRole implements Role {
     node.tellController(id);
   }
 
-  /** The program comes before its copies: gives up snapshots, the oldest first, until there is room. The standbys then need a full copy. False if that is not enough. */
+  /** The program comes before its history and its copies: gives up snapshots, the oldest first, until there is room. The standbys then need a full copy. False if that is not enough. */
   async #keepRoom(): Promise<boolean> {
     const { store, record, node } = this.#context;
     if (this.#views.size === 0 && record().move === undefined) this.#space.endSparing();
     if (!(await this.#space.isShort()) || (await this.#isMovingOut())) return true;
     await store.pool.reclaim();
+    if (store.state.closed === undefined) await this.#shedPoints();
+    const spared = this.#points.snapshots;
     while (store.state.closed === undefined && (await this.#space.isShort())) {
-      const [oldest, ...others] = store.state.snapshots.toSorted(compareSnapshots);
+      const [oldest, ...others] = store.state.snapshots.filter((name) => !spared.includes(name)).sort(compareSnapshots);
       const dropsViews = others.length === 0 && this.#views.size > 0 && !(await this.#space.maySpare());
       if (oldest === undefined && !dropsViews) return false;
       node.logger.warn("deleting a snapshot to keep room for a volume", {
@@ -191,16 +230,48 @@ export class PrimaryRole implements Role {
       for (const { snapshot, parent, abort } of this.#sending)
         if (snapshot === oldest || parent === oldest) abort.abort(this.#space.fullError());
       if (dropsViews) this.#views.clear();
-      await store.keepOnly(others, [...this.#views]);
+      store.interrupt(oldest, this.#space.fullError());
+      await store.keepOnly([...others, ...spared], [...this.#views]);
       await store.pool.reclaim();
     }
     return true;
+  }
+
+  async #shedPoints(): Promise<void> {
+    const { store, record } = this.#context;
+    // Files that exceed their claim have no right to the room, and may be the very thing that a rollback is to undo.
+    const sparesLast = (this.#space.fileBytes ?? 0) > record().sizeBytes;
+    while ((await this.#space.isShort()) && this.#points.giveWay(this.#space.growth.obstacle ?? "", { sparesLast })) {
+      await this.#prune();
+      await store.pool.reclaim();
+    }
   }
 
   /** A full disk is a reason to move a volume, and the target needs a copy. */
   async #isMovingOut(): Promise<boolean> {
     const { move, primary } = this.#context.record();
     return move !== undefined && move.to !== primary && this.#space.maySpare();
+  }
+
+  /** Starts to take a point if a new period has begun. Returns the time until the next. */
+  #keepSchedule(): number {
+    const { record, node } = this.#context;
+    const shortest = record().settings.history?.[0];
+    if (shortest === undefined) return Number.POSITIVE_INFINITY;
+    const nowMs = node.clock.wallMs();
+    if (periodOf(nowMs, shortest) !== periodOf(this.#scheduledAtMs, shortest)) {
+      this.#scheduledAtMs = nowMs;
+      void this.#scheduling.run();
+    }
+    return shortest.everyMs - (nowMs % shortest.everyMs);
+  }
+
+  async #takeScheduled(): Promise<void> {
+    // The steps report that.
+    if (await this.#space.isShort()) return;
+    const atMs = this.#context.node.clock.wallMs();
+    const snapshot = await this.#current(0);
+    if (snapshot !== this.#points.snapshots.at(-1)) await this.#points.add(snapshot, { reason: "schedule" }, atMs);
   }
 
   /** A snapshot that had all writes at most `maxAgeMs` ago. */
@@ -244,6 +315,6 @@ export class PrimaryRole implements Role {
     const { store, record } = this.#context;
     const parents = record().standbys.flatMap(({ node, snapshot }) => [snapshot, this.#offered.get(node)]);
     const inUse = [...this.#sending].flatMap(({ snapshot, parent }) => [snapshot, parent]);
-    return store.keepOnly([store.state.newest, ...parents, ...inUse], [...this.#views]);
+    return store.keepOnly([store.state.newest, ...parents, ...inUse, ...this.#points.snapshots], [...this.#views]);
   }
 }

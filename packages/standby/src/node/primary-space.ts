@@ -28,6 +28,7 @@ const compactionRetryMs = 60_000;
 export class PrimarySpace {
   readonly growth: PoolGrowth;
   readonly #context: RoleContext;
+  readonly #holdsBlocks: () => boolean;
   readonly #since: number;
   readonly #budget = new RewriteBudget();
   readonly #mutex = new Mutex();
@@ -47,7 +48,9 @@ export class PrimarySpace {
   /** From when a backup or a move began to need snapshots. */
   #spared: Fill | undefined;
 
-  constructor(context: RoleContext) {
+  /** While `holdsBlocks`, the use of the pool says nothing about waste. Points give way first, and the files are rewritten if that was not enough. */
+  constructor(context: RoleContext, holdsBlocks: () => boolean) {
+    this.#holdsBlocks = holdsBlocks;
     this.#context = context;
     this.#since = context.record().since;
     this.growth = new PoolGrowth(context);
@@ -143,6 +146,7 @@ export class PrimarySpace {
 
   #isWorthCompacting(space: Space): boolean {
     const { sizeBytes } = this.#context.record();
+    if (this.#holdsBlocks()) return false;
     // A rewrite cannot help files that fill the pool themselves, and would separate those that share blocks.
     if (this.#fileBytes === undefined || 1.5 * this.#fileBytes > space.usedBytes) return false;
     if (this.growth.obstacle !== undefined) return this.#budget.allows(space, 0);

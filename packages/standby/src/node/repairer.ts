@@ -32,8 +32,9 @@ async function replaceCopy(context: VerifyContext, { snapshot, chunks }: Offer, 
     store.exclusively(async () => {
       signal.throwIfAborted();
       try {
+        store.interrupt(undefined, new VolumeError("VOLUME_BUSY", "its copy is being replaced"));
         await install();
-        // The other snapshots share the damaged blocks.
+        // The other snapshots share the damaged blocks. The points are fetched again.
         await store.update({ snapshots: [snapshot], copy: { since, snapshot } });
         await store.keepOnly([snapshot]);
       } finally {

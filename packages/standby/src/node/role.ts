@@ -17,6 +17,8 @@ export interface RoleContext {
   readonly record: () => VolumeRecord;
   /** True if a pod has mounted the volume, or waits to. */
   readonly isBusy: () => boolean;
+  /** Causes a step soon. */
+  readonly wake: () => void;
   /** Aborts when the role ends. */
   readonly signal: AbortSignal;
 }

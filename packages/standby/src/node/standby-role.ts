@@ -1,9 +1,12 @@
 import { isFabricError, type Metrics } from "@revoada/fabric";
-import { mapAsync, messageOf } from "@revoada/fabric/util";
+import { mapAsync, messageOf, Notifier } from "@revoada/fabric/util";
 import { VolumeError } from "@revoada/pod-host/volumes";
+import { lastNumberOf } from "../core/history.ts";
 import { standbyOn } from "../core/record.ts";
 import type { Report } from "../core/report.ts";
 import { compareSnapshots } from "../core/snapshot-name.ts";
+import { PointKeeper } from "./point-keeper.ts";
+import { PointFetcher } from "./point-transfer.ts";
 import type { Role, RoleContext } from "./role.ts";
 import { StandbySpace } from "./standby-space.ts";
 import { fetchCopy, type Offer } from "./transfer.ts";
@@ -16,14 +19,24 @@ const catchUp = { roundMs: 1_500, rounds: 5, intervalMs: 5_000 };
 /** After this many changes that could not be applied, the standby asks for all files. */
 const maxBadStreams = 3;
 
-/** Fetches a copy from the primary once in each interval. */
+/** Fetches a copy from the primary once in each interval, and between them the points that it lacks. */
 export class StandbyRole implements Role {
   readonly #context: RoleContext;
   readonly #space: StandbySpace;
+  readonly #points: PointKeeper;
+  readonly #fetcher: PointFetcher;
+  readonly #copied = new Notifier();
   readonly #startedMs: number;
   #currentAtMs: number | undefined;
   /** The `final` of the record when the last copy was asked for. */
   #askedFinal: string | undefined;
+  /** Likewise, the number of the last point. */
+  #askedPoint = 0;
+  #isHurried = false;
+  /** The snapshot of the copy that is under way. */
+  #arriving: string | undefined;
+  /** The size of the claim when the points were last wanted in full. Undefined after a full copy, which frees room. */
+  #triedBytes: number | undefined;
   #receivedBytes: number | undefined;
   #growthFailure: string | undefined;
   #badStreams = 0;
@@ -31,7 +44,11 @@ export class StandbyRole implements Role {
 
   constructor(context: RoleContext) {
     this.#context = context;
-    this.#space = new StandbySpace(context);
+    this.#points = new PointKeeper(context, { lackOfRoom: () => this.#space.reserve(), prune: () => this.#prune() });
+    this.#fetcher = new PointFetcher(context, this.#points, () =>
+      this.#copied.until(() => this.#arriving === undefined),
+    );
+    this.#space = new StandbySpace(context, this.#points);
     this.#startedMs = context.node.clock.monotonicMs();
   }
 
@@ -44,35 +61,68 @@ export class StandbyRole implements Role {
       ageMs: this.#currentAtMs === undefined ? undefined : lagMs,
       isCaughtUp: this.#moveRounds >= catchUp.rounds,
       receivedBytes: this.#receivedBytes,
+      history: this.#points.report(),
     };
   }
 
+  /** Asks for a copy now, instead of at the end of the interval. */
+  hurry(): void {
+    this.#isHurried = true;
+    this.#context.wake();
+  }
+
   async step(): Promise<number> {
-    const { node, store, signal } = this.#context;
+    const { node, store } = this.#context;
     const record = this.#context.record();
-    const { id, since, primary, settings, final, move } = record;
+    const { id, since, settings, final, move } = record;
     const { copy } = store.state;
     // Until then the former copy is the one that counts, and a third would need room of its own.
     if (copy?.since === since && copy.snapshot !== standbyOn(record, node.node.name)?.snapshot) {
       node.tellController(id);
       return recordWaitMs;
     }
-    await store.exclusively(() => this.#prune());
+    await store.exclusively(async () => {
+      await this.#prune();
+      await this.#points.save();
+    });
+    if (this.#triedBytes !== record.sizeBytes) this.#points.wantAllAgain();
+    this.#triedBytes = record.sizeBytes;
     const isTarget = move?.to === node.node.name;
     if (!isTarget) this.#moveRounds = 0;
     const lacksFinal = final !== undefined && final !== copy?.snapshot && final !== this.#askedFinal;
-    const isUrgent = lacksFinal || (isTarget && this.#moveRounds < catchUp.rounds);
+    const isUrgent = lacksFinal || this.#isHurried || (isTarget && this.#moveRounds < catchUp.rounds);
     const startedMs = node.clock.monotonicMs();
     const intervalMs = isTarget ? Math.min(settings.intervalMs, catchUp.intervalMs) : settings.intervalMs;
     const dueMs = (this.#currentAtMs ?? Number.NEGATIVE_INFINITY) + intervalMs - startedMs;
-    if (dueMs > 0 && !isUrgent) return dueMs;
+    const lacksPoint =
+      this.#askedPoint < lastNumberOf(record) && compareSnapshots(this.#points.snapshots.at(-1), copy?.snapshot) > 0;
+    const fetchMs = this.#fetcher.step();
+    if (dueMs > 0 && !isUrgent && !lacksPoint) return Math.min(dueMs, fetchMs);
 
+    this.#isHurried = false;
+    await this.#copy({ maxAgeMs: isUrgent ? 0 : reusedShare * intervalMs, isUrgent, isTarget });
+    this.#askedFinal = final;
+    this.#askedPoint = lastNumberOf(record);
+    if (isTarget) this.#moveRounds += node.clock.monotonicMs() - startedMs < catchUp.roundMs ? catchUp.rounds : 1;
+    return 0;
+  }
+
+  async #copy({
+    maxAgeMs,
+    isUrgent,
+    isTarget,
+  }: {
+    maxAgeMs: number;
+    isUrgent: boolean;
+    isTarget: boolean;
+  }): Promise<void> {
+    const { node, store, record, signal } = this.#context;
+    const { id, since, primary, sizeBytes } = record();
     // A deleted file works until the next reboot, and must not count as a copy.
     if (!(await node.pools.isSound(id))) throw new VolumeError("VOLUME_COPY_FAILED", "its pool is gone or read-only");
-    this.#growthFailure = await store.pool.grow(record.sizeBytes).then(() => undefined, messageOf);
+    this.#growthFailure = await store.pool.grow(sizeBytes).then(() => undefined, messageOf);
     // The pods of a move would wait for a full copy.
     const isWasteful = !isUrgent && (await this.#space.prepare()) && !isTarget;
-    const maxAgeMs = isUrgent ? 0 : reusedShare * intervalMs;
     const request = {
       id,
       since,
@@ -84,9 +134,7 @@ export class StandbyRole implements Role {
       const chunks = offer.chunks && this.#space.guard(offer.chunks, request.isFull);
       return this.#take({ ...offer, chunks }, stalled);
     });
-    this.#askedFinal = final;
-    if (isTarget) this.#moveRounds += node.clock.monotonicMs() - startedMs < catchUp.roundMs ? catchUp.rounds : 1;
-    return 0;
+    if (isWasteful) this.#triedBytes = undefined;
   }
 
   async #take({ snapshot, currentAtMs, chunks }: Offer, signal: AbortSignal): Promise<void> {
@@ -96,12 +144,28 @@ export class StandbyRole implements Role {
     const isKnown = copy?.since === since && copy.snapshot === snapshot;
     if (copy?.since === since && !isKnown && compareSnapshots(snapshot, copy.snapshot) <= 0)
       throw new VolumeError("VOLUME_REFUSED", "the primary has older data than this copy");
-    if (chunks !== undefined) await this.#receive(snapshot, chunks, signal);
-    const snapshots = [...new Set([...store.state.snapshots, snapshot])];
-    if (!isKnown) await store.exclusively(() => store.update({ snapshots, copy: { since, snapshot } }));
+    this.#arriving = snapshot;
+    try {
+      if (chunks !== undefined) await this.#receive(snapshot, chunks, signal);
+      if (!isKnown) await store.exclusively(() => this.#noteCopy(snapshot, chunks !== undefined));
+    } finally {
+      this.#arriving = undefined;
+      this.#copied.notify();
+    }
     const isFirst = this.#currentAtMs === undefined;
     this.#currentAtMs = currentAtMs;
     if (isFirst) node.tellController(id);
+  }
+
+  async #noteCopy(snapshot: string, isReceived: boolean): Promise<void> {
+    const { store, record } = this.#context;
+    const { snapshots } = store.state;
+    if (!isReceived && !snapshots.includes(snapshot))
+      throw new VolumeError("VOLUME_BUSY", "its snapshot has given way");
+    await store.update({
+      snapshots: [...new Set([...snapshots, snapshot])],
+      copy: { since: record().since, snapshot },
+    });
   }
 
   async #receive(snapshot: string, chunks: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<void> {
@@ -133,6 +197,10 @@ export class StandbyRole implements Role {
     const { store, node } = this.#context;
     const record = this.#context.record();
     const others = this.#badStreams > 0 ? [] : record.standbys.map(({ snapshot }) => snapshot);
-    return store.keepOnly([store.state.copy?.snapshot, standbyOn(record, node.node.name)?.snapshot, ...others]);
+    const own = [store.state.copy?.snapshot, standbyOn(record, node.node.name)?.snapshot];
+    return store.keepOnly(
+      [...own, ...others, ...this.#points.snapshots],
+      this.#arriving === undefined ? [] : [this.#arriving],
+    );
   }
 }

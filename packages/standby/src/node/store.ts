@@ -3,10 +3,18 @@ import type { VolumeRecord } from "../core/record.ts";
 import type { PoolState } from "../core/report.ts";
 import type { Pool, PoolContents } from "./pool.ts";
 
+/** A transfer of a point. */
+interface Use {
+  readonly names: readonly (string | undefined)[];
+  readonly sends: string | undefined;
+  readonly abort: AbortController;
+}
+
 /** An opened pool, with what it holds in memory so that a report never waits for the disk. */
 export class Store {
   readonly pool: Pool;
   readonly #mutex = new KeyedMutex();
+  readonly #uses = new Set<Use>();
   #contents: PoolContents;
 
   constructor(pool: Pool, contents: PoolContents) {
@@ -45,12 +53,31 @@ export class Store {
     this.#contents = { ...this.#contents, state };
   }
 
-  /** Deletes all other snapshots and views. The pool may be too full to write the state first; `read` leaves out what is gone. */
+  /** Keeps snapshots, also unfinished ones, until the disposal or until the signal aborts. */
+  use(names: Use["names"], { sends }: { readonly sends?: string } = {}): Disposable & { readonly signal: AbortSignal } {
+    const use = { names, sends, abort: new AbortController() };
+    this.#uses.add(use);
+    return { signal: use.abort.signal, [Symbol.dispose]: () => void this.#uses.delete(use) };
+  }
+
+  /** See `Pool.send`. */
+  isSending(snapshot: string): boolean {
+    return this.#uses.values().some(({ sends }) => sends === snapshot);
+  }
+
+  /** Ends the uses of a snapshot that must go, or those of all. */
+  interrupt(snapshot: string | undefined, reason: Error): void {
+    for (const { names, abort } of this.#uses)
+      if (snapshot === undefined || names.includes(snapshot)) abort.abort(reason);
+  }
+
+  /** Deletes all other snapshots and views that are not in use. `views` may name an unfinished snapshot too. The pool may be too full to write the state first; `read` leaves out what is gone. */
   async keepOnly(names: readonly (string | undefined)[], views: readonly string[] = []): Promise<void> {
-    const snapshots = this.state.snapshots.filter((name) => names.includes(name));
+    const used = this.#used();
+    const snapshots = this.state.snapshots.filter((name) => names.includes(name) || used.includes(name));
     const state = { ...this.state, snapshots };
     this.#contents = { ...this.#contents, state };
-    await this.pool.prune([...snapshots, ...views]);
+    await this.pool.prune([...snapshots, ...used, ...views]);
   }
 
   /** Ends live files that are no longer the volume. Deletes them only if the volume went on with all their writes. True if it set them aside. */
@@ -64,5 +91,10 @@ export class Store {
     await (hasOwnWrites ? this.pool.setAside(live) : this.pool.deleteLive(live));
     await this.reread();
     return hasOwnWrites;
+  }
+
+  #used(): readonly string[] {
+    const uses = [...this.#uses].filter(({ abort }) => !abort.signal.aborted);
+    return uses.flatMap(({ names }) => names).filter((name) => name !== undefined);
   }
 }

@@ -8,7 +8,7 @@ import { messageOf, unlessAborted, whenAborted } from "@revoada/fabric/util";
 import { VolumeError } from "@revoada/pod-host/volumes";
 import { amount, fieldsOf, listOf, type Parser, volumeId } from "../core/parsers.ts";
 import { parseSnapshotName } from "../core/snapshot-name.ts";
-import { copyProtocol, decode, encode } from "../protocol.ts";
+import { copyProtocol, decode, encode, pointProtocol } from "../protocol.ts";
 import type { NodeContext } from "./context.ts";
 
 const types = { header: 0, data: 1, end: 2, error: 3 } as const;
@@ -24,6 +24,8 @@ export interface CopyRequest {
   readonly isFull: boolean;
   /** A snapshot that had all writes this long ago will do. */
   readonly maxAgeMs: number;
+  /** Asks for this snapshot of the history instead, which any holder may do. */
+  readonly point?: string | undefined;
 }
 
 export interface Offer {
@@ -46,6 +48,7 @@ const parseRequest: Parser<CopyRequest> = fieldsOf((fields) => ({
   snapshots: fields.read("snapshots", listOf(parseSnapshotName)),
   isFull: fields.boolean("isFull"),
   maxAgeMs: fields.read("maxAgeMs", amount),
+  point: fields.optional("point", parseSnapshotName),
 }));
 
 const parseHeader = fieldsOf((fields) => ({
@@ -118,7 +121,7 @@ export async function fetchCopy(
   const { clock, nodes, transport } = context;
   const peer = nodes.list().find(({ name, isAlive }) => name === primary && isAlive);
   if (peer === undefined) throw new VolumeError("VOLUME_INTERRUPTED", `node ${primary} does not answer`);
-  const stream = await transport.open(peer.id, copyProtocol, { signal });
+  const stream = await transport.open(peer.id, request.point === undefined ? copyProtocol : pointProtocol, { signal });
   using watchdog = new Watchdog(context, stream, signal);
   const messages = stream.receive()[Symbol.asyncIterator]();
   const next = async (wanted: number): Promise<Uint8Array | undefined> => {

@@ -30,4 +30,6 @@ export interface History<Point extends HistoryPoint = HistoryPoint> {
   /** The oldest first. */
   readonly points: readonly Point[];
   readonly lastRollback?: PastRollback | undefined;
+  /** For people, such as that points have given way. */
+  readonly warnings?: readonly string[] | undefined;
 }

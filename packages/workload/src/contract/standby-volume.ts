@@ -7,6 +7,7 @@
 import { InvalidValueError } from "@revoada/fabric";
 import { FieldReader, readDuration } from "@revoada/fabric/util";
 import type { PersistentVolume } from "../types/storage.ts";
+import { type HistoryTier, parseHistoryTiers } from "./history-schedule.ts";
 
 /** The provisioner of a StorageClass with standby copies, and the `flexVolume` driver of its volumes. */
 export const standbyProvisioner: string = "revoada.dev/standby";
@@ -19,6 +20,8 @@ export const standbyKind: { readonly group: string; readonly kind: string } = {
 
 /** On a standby volume: the name of its primary. */
 const primaryAnnotation = "revoada.dev/primary";
+/** On a standby volume: the parameter `history`. Earlier releases refuse an option that they do not know. */
+const historyAnnotation = "revoada.dev/history";
 /** On a standby volume: why no pod can be placed for it now. */
 export const volumeWaitAnnotation: string = "revoada.dev/waits";
 /** On a pod that got its volume by a failover: the most milliseconds of writes that were lost. */
@@ -36,12 +39,15 @@ export interface StandbySettings {
   readonly intervalMs: number;
   /** The most that a failover may lose without an operator's consent. */
   readonly maxLossMs: number;
+  /** Absent for the default, and empty for no history. */
+  readonly history?: readonly HistoryTier[] | undefined;
 }
 
 function parseCopies(value: unknown, path: string): number {
-  const copies = typeof value === "string" || typeof value === "number" ? Number(value) : Number.NaN;
-  if (Number.isInteger(copies) && copies >= 1 && copies <= maxCopies) return copies;
-  throw new InvalidValueError(path, value, `a number from 1 to ${maxCopies}`);
+  const copies =
+    (typeof value === "string" && value.trim() !== "") || typeof value === "number" ? Number(value) : Number.NaN;
+  if (Number.isInteger(copies) && copies >= 0 && copies <= maxCopies) return copies;
+  throw new InvalidValueError(path, value, `a number from 0 to ${maxCopies}`);
 }
 
 function parseDurationMs(value: unknown, path: string): number {
@@ -56,7 +62,10 @@ export function parseStandbySettings(parameters: unknown): StandbySettings {
   const copies = fields.optional("copies", parseCopies) ?? 1;
   const intervalMs = fields.optional("interval", parseDurationMs) ?? 10_000;
   const maxLossMs = fields.optional("maxLoss", parseDurationMs) ?? 0;
+  const history = fields.optional("history", parseHistoryTiers);
   fields.finish();
+  if (copies === 0 && maxLossMs > 0)
+    throw new InvalidValueError(fields.at("maxLoss"), fields.take("maxLoss"), "none, as a failover needs a copy");
   if (intervalMs < 1_000 || intervalMs > 86_400_000)
     throw new InvalidValueError(fields.at("interval"), fields.take("interval"), "a duration from 1s to 24h");
   if (maxLossMs > 0 && maxLossMs <= intervalMs)
@@ -65,7 +74,7 @@ export function parseStandbySettings(parameters: unknown): StandbySettings {
       fields.take("maxLoss"),
       `more than the interval of ${intervalMs / 1000}s`,
     );
-  return { copies, intervalMs, maxLossMs };
+  return { copies, intervalMs, maxLossMs, ...(history && { history }) };
 }
 
 /**
@@ -117,9 +126,25 @@ export function standbyIdAt(place: string | undefined): string | undefined {
 }
 
 /** The parameters that a standby volume has from its class. */
-export function standbyParametersOf({ spec }: PersistentVolume): Readonly<Record<string, string>> {
+export function standbyParametersOf({ metadata, spec }: PersistentVolume): Readonly<Record<string, string>> {
   const { id: _id, seed: _seed, ...parameters } = spec?.flexVolume?.options ?? {};
-  return parameters;
+  const history = metadata.annotations?.[historyAnnotation];
+  return history === undefined ? parameters : { ...parameters, history };
+}
+
+/** Gives a standby volume the parameters of another class. */
+export function withStandbyParameters(
+  volume: PersistentVolume,
+  { history, ...parameters }: Readonly<Record<string, string>>,
+): PersistentVolume {
+  const { id = "", seed } = volume.spec?.flexVolume?.options ?? {};
+  const { [historyAnnotation]: _history, ...others } = volume.metadata.annotations ?? {};
+  const annotations = { ...others, ...(history !== undefined && { [historyAnnotation]: history }) };
+  const flexVolume = {
+    driver: standbyProvisioner,
+    options: { ...parameters, id, ...(seed !== undefined && { seed }) },
+  };
+  return { ...volume, metadata: { ...volume.metadata, annotations }, spec: { ...volume.spec, flexVolume } };
 }
 
 /** What the PersistentVolume of a standby volume shows. */
@@ -146,15 +171,16 @@ export function asStandbyVolume(volume: PersistentVolume, placement: StandbyPlac
     ...(wait !== undefined && { [volumeWaitAnnotation]: wait }),
   };
   const onNodes = { matchExpressions: [{ key: "kubernetes.io/hostname", operator: "In", values: nodes }] } as const;
-  return {
+  const placed = {
     ...volume,
     metadata: { ...volume.metadata, annotations },
     spec: {
       ...spec,
-      flexVolume: { driver: standbyProvisioner, options: { ...parameters, id, ...(seed !== undefined && { seed }) } },
+      flexVolume: { driver: standbyProvisioner, options: { id, ...(seed !== undefined && { seed }) } },
       nodeAffinity: { required: { nodeSelectorTerms: [onNodes] } },
     },
   };
+  return withStandbyParameters(placed, parameters);
 }
 
 /** The id for new data of a volume. `unique` must end in at least 12 random letters or digits. */

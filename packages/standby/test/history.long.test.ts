@@ -1,0 +1,171 @@
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { describe, expect, test } from "vitest";
+import type { KeptPoint } from "../src/core/points.ts";
+import { defaultTiers } from "../src/core/retention.ts";
+import { mebibyte } from "../src/core/space.ts";
+import type { PrimaryRole } from "../src/node/primary-role.ts";
+import type { Store } from "../src/node/store.ts";
+import { holderPair, shell } from "./holder-pair.ts";
+import { backings, canRun, primaryOf } from "./real-pools.ts";
+
+const hourMs = 3_600_000;
+const patiently = { timeout: 20_000, interval: 100 };
+const settings = { copies: 1, intervalMs: 200, maxLossMs: 0, history: defaultTiers };
+
+/** A pod runs on node a. Its files are 8 MiB that never change, and `version`. */
+async function withPod() {
+  const pair = await holderPair("head -c 8M /dev/urandom >large; echo 0 >version");
+  const { a, publish, record, until } = pair;
+  a.holder.users.add("pod");
+  publish({ settings, term: 2 });
+  const primary = a.holder.primary as PrimaryRole;
+  const live = (await primary.admit(async () => undefined)) as string;
+  const points = () => record().history ?? [];
+  const untilOnBoth = () => until(() => points().every(({ holders }) => holders?.length === 2));
+  const take = async (version: number) => {
+    shell(live, `echo ${version} >version`);
+    const point = await primary.takePoint({ reason: "manual" });
+    await until(() => record().lastPoint === point.number);
+    await untilOnBoth();
+    return point;
+  };
+  return { ...pair, primary, live, points, take, untilOnBoth };
+}
+
+const versionIn = ({ root }: { root: string }, { snapshot }: KeptPoint) =>
+  Number(readFileSync(join(root, "copies", snapshot, "version"), "utf8"));
+
+async function dataMebibytes({ pool }: Store) {
+  await pool.reclaim();
+  return (
+    Number(/^Data.*used=(\d+)/m.exec(shell(dirname(pool.pathOf(0)), "btrfs filesystem df --raw ."))?.[1]) / mebibyte
+  );
+}
+
+describe.skipIf(!canRun)("the history of a volume", { timeout: 120_000 }, () => {
+  test("gets a point in each hour with a write, on both nodes, and costs no write in the others", async () => {
+    const { a, b, live, skip, until, points, primary, untilOnBoth } = await withPod();
+    for (const version of [1, 2]) {
+      shell(live, `echo ${version} >version`);
+      skip(hourMs);
+      await until(() => points().length === version);
+    }
+    await untilOnBoth();
+    expect(points().map((point) => [point.reason, versionIn(a, point), versionIn(b, point)])).toEqual([
+      ["schedule", 1, 1],
+      ["schedule", 2, 2],
+    ]);
+    await primary.step();
+    const generation = () =>
+      shell(a.root, `sync -f .; btrfs inspect-internal dump-super ${a.image} | grep ^generation`);
+    await a.holder.store?.pool.reclaim();
+    const before = generation();
+    skip(hourMs);
+    await primary.step();
+    await a.holder.store?.exclusively(async () => undefined);
+    expect([generation(), a.holder.store?.state.ledger?.lastNumber]).toEqual([before, 2]);
+  });
+
+  test("comes back to a standby with a new pool, after its copy and as differences", async () => {
+    const { b, take, points, publish, until, untilOnBoth } = await withPod();
+    for (const version of [1, 2, 3]) await take(version);
+    publish({ standbys: [], retired: ["b"] });
+    await until(() => !b.report().hasPool);
+    publish({ standbys: [{ node: "b" }], retired: [] });
+    await until(() => b.report().copy !== undefined);
+    await untilOnBoth();
+    expect(points().map((point) => versionIn(b, point))).toEqual([1, 2, 3]);
+    expect(await dataMebibytes(b.holder.store as Store)).toBeLessThan(12);
+  });
+
+  test("goes from the former primary to a new one that lacks it, also for a record that has forgotten it", async () => {
+    const { a, b, take, points, publish, record, until, untilOnBoth } = await withPod();
+    const taken = [await take(1), await take(2), await take(3)];
+    publish({ history: undefined, lastPoint: undefined });
+    a.holder.users.clear();
+    await until(() => a.report().closed !== undefined && points().length === 3);
+    const { snapshot } = taken[2] as KeptPoint;
+    const former = [{ node: "a", snapshot }];
+    const store = b.holder.store as Store;
+    await store.exclusively(async () => {
+      await store.keepOnly([snapshot]);
+      const history = points().map((point) => ({ ...point, holders: ["a"] }));
+      publish({ primary: "b", term: 3, since: 3, origin: { snapshot }, standbys: former, forks: former, history });
+    });
+    await untilOnBoth();
+    expect(taken.map((point) => versionIn(b, point))).toEqual([1, 2, 3]);
+    expect(await dataMebibytes(store)).toBeLessThan(12);
+    await b.holder.primary?.takePoint({ reason: "manual" });
+    await until(() => points().length === 4);
+    expect(record().lastPoint).toBe(4);
+  });
+
+  test("shows a point read-only until the reader is done, also if the history is turned off", async () => {
+    const { a, b, take, primary, publish } = await withPod();
+    const { snapshot } = await take(1);
+    await take(2);
+    const view = await primary.view(snapshot);
+    publish({ settings: { ...settings, history: [] }, history: [] });
+    await expect
+      .poll(() => [a, b].map(({ root }) => readdirSync(join(root, "copies")).length), patiently)
+      .toEqual([1, 1]);
+    expect(shell(view.path, "cat version")).toBe("1\n");
+    expect(() => shell(view.path, "touch new")).toThrow("Read-only");
+    await view[Symbol.asyncDispose]();
+    expect(existsSync(view.path)).toBe(false);
+  });
+});
+
+/** Replaces a file by one that takes room and costs no write, and takes a point. */
+async function ballastPoints(
+  role: PrimaryRole,
+  live: string,
+  mebibytes: number,
+  reasons: readonly KeptPoint["reason"][],
+) {
+  for (const reason of reasons) {
+    shell(live, `rm -f ballast; fallocate -l ${mebibytes}M ballast; sync -f .`);
+    await role.takePoint({ reason });
+    await role.step();
+  }
+}
+
+describe.skipIf(!canRun).each(backings)(
+  "the points of a primary with its pool in %s",
+  { timeout: 180_000 },
+  (backing) => {
+    test("give way to the limit, the oldest first and the one before an update last, and cause no rewrite", async () => {
+      const { pool, role, store } = await primaryOf({ settings, sizeBytes: 256 * mebibyte }, backing);
+      await role.step();
+      await ballastPoints(role, pool.pathOf(1), 240, ["update", ...Array.from({ length: 7 }, () => "manual" as const)]);
+      const givenUp = () => role.step().then(() => role.report().history?.givenUp);
+      await expect.poll(givenUp, patiently).toEqual([2, 3]);
+      await expect.poll(() => store.state.snapshots.length, patiently).toBe(6);
+      expect(role.report().history?.whyGivenUp).toContain("lacks room");
+      expect(await pool.hasChanged(1, store.state.newest ?? "")).toBe(false);
+    });
+  },
+);
+
+describe.skipIf(!canRun)("in a pool that cannot grow", { timeout: 180_000 }, () => {
+  test("points give way before the program lacks room", async () => {
+    const { pool, role, fillDisk } = await primaryOf({ settings, sizeBytes: 128 * mebibyte });
+    await role.step();
+    fillDisk();
+    await ballastPoints(role, pool.pathOf(1), 120, ["update", ...Array.from({ length: 9 }, () => "manual" as const)]);
+    expect(await pool.isShort(128 * mebibyte)).toBe(false);
+    expect(role.report().history?.givenUp.slice(0, 4)).toEqual([2, 3, 4, 5]);
+    expect(role.report().history?.givenUp).not.toContain(1);
+  });
+
+  test("a program that fills its volume does not end the point before its update", async () => {
+    const { pool, role, store, fillDisk } = await primaryOf({ settings });
+    await role.step();
+    const { snapshot } = await role.takePoint({ reason: "update" });
+    fillDisk();
+    shell(pool.pathOf(1), "fallocate -l 600M big; sync -f .");
+    await expect.poll(() => role.step().catch(String), patiently).toMatch(/exceed the claim/);
+    expect([store.state.snapshots, role.report().history?.givenUp]).toEqual([[snapshot], []]);
+  });
+});
