@@ -390,6 +390,9 @@ importers:
       '@revoada/notify':
         specifier: workspace:^
         version: link:../../packages/notify
+      '@revoada/pod-host':
+        specifier: workspace:^
+        version: link:../../packages/pod-host
       '@revoada/pod-network':
         specifier: workspace:^
         version: link:../../packages/pod-network

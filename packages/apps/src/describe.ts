@@ -1,5 +1,6 @@
 /** The rows of a report. */
 import type { App, AppUrl } from "@revoada/fabric";
+import { copyLabel } from "@revoada/workload/conventions";
 import type { UrlResult } from "./ask/url-log.ts";
 import type { Standing } from "./judge/tracker.ts";
 import type { Identity, Surveyed } from "./survey/survey.ts";
@@ -35,6 +36,8 @@ export function describeApp(
   return {
     ...unknownApp(app, context.ids),
     ...standing,
+    // Without its network a copy may well fail, and nobody depends on it.
+    isMuted: app.parts.some(({ labels }) => copyLabel in labels),
     urls: app.urls.map((url) => urlOf(url, context.resultOf(url))),
     programs: app.parts.map(({ program }) => program),
     claims: [...new Set(app.parts.flatMap(({ claims }) => claims))],

@@ -3,6 +3,7 @@ import {
   type App,
   type AppsReport,
   FabricError,
+  InvalidValueError,
   isFabricError,
   type NodeId,
   NodeRestrictedError,
@@ -115,6 +116,8 @@ export class NodeApps {
       const names = apps.map((app) => app.name);
       throw new FabricError("APPS_NOT_FOUND", `there is no app ${JSON.stringify(name)}${hint(name, names)}`);
     }
+    if (mute === undefined && found?.isMuted === true && !muted.includes(id))
+      throw new InvalidValueError("APP", name, "an app that was muted by hand: a copy sends no messages");
     await this.#store.setMute(id, mute, signal);
     return { id, name: found?.name ?? name, isMuted: mute !== undefined, mutedUntilMs: mute?.untilMs };
   }

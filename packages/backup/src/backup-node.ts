@@ -5,12 +5,19 @@ import { KeyedMutex, unlessAborted, waitAtMost } from "@revoada/fabric/util";
 import { attemptBackup } from "./attempt.ts";
 import { answerOver, type Call, callOver, type Request } from "./calls.ts";
 import { notConfigured } from "./configure.ts";
-import { parseBackupOrder, parseDeleteOrder, parseRepositoryOrder, parseRestoreOrder } from "./core/orders.ts";
+import {
+  parseBackupOrder,
+  parseDeleteOrder,
+  parseFileOrder,
+  parseRepositoryOrder,
+  parseRestoreOrder,
+} from "./core/orders.ts";
 import { listed } from "./core/retention.ts";
 import type { BackupProgress, BackupSettings, RepositoryOrder } from "./core/types.ts";
 import { deleteBackups } from "./deletion.ts";
 import { BackupError } from "./errors.ts";
 import { ExclusiveWork, type StopOrder } from "./exclusive.ts";
+import { readFiles } from "./files.ts";
 import type { BackupHost } from "./host.ts";
 import { inventory } from "./inventory.ts";
 import { type Job, volumeVerbs } from "./job.ts";
@@ -127,6 +134,10 @@ export class BackupNode implements AsyncDisposable {
       case "verify": {
         const wanted = parseBackupOrder(order);
         return verifyBackup(await this.#job(wanted, call), wanted);
+      }
+      case "files": {
+        const wanted = parseFileOrder(order);
+        return readFiles(await this.#job(wanted, call), wanted, call);
       }
       case "create":
       case "create-if-due":

@@ -1,18 +1,22 @@
+import { PassThrough } from "node:stream";
 import { type Duplex, isFabricError, NodeRestrictedError, type OverviewRepository } from "@revoada/fabric";
 import { ignore } from "@revoada/fabric/unstable/failures";
-import { messageOf, sleep, waitAtMost } from "@revoada/fabric/util";
+import { messageOf, sleep, unlessAborted, waitAtMost } from "@revoada/fabric/util";
 import { BackupNode } from "./backup-node.ts";
+import type { Call } from "./calls.ts";
 import { configure, notConfigured, removeSettings } from "./configure.ts";
 import {
   parseBackupOrder,
   parseConfigureOrder,
   parseDeleteOrder,
+  parseFileOrder,
   parseRepositoryOrder,
   parseRestoreOrder,
   withoutUser,
 } from "./core/orders.ts";
 import { holdersOf, type Whereabouts } from "./core/file-server.ts";
 import type {
+  BackupFileOrder,
   BackupOrder,
   BackupProgress,
   BackupReport,
@@ -22,6 +26,7 @@ import type {
   BackupSummary,
   ConfigureOrder,
   DeleteOrder,
+  FileAnswer,
   ListedBackup,
   RepositoryOrder,
   RestoreOrder,
@@ -77,6 +82,8 @@ export interface Backups {
 export interface BackupService extends Backups, AsyncDisposable {
   /** Where the configured repository is, without opening it. */
   repository?(): Promise<OverviewRepository | undefined>;
+  /** Lists or fetches files of one volume. It reads only as fast as its answers are taken, and takes no lock. */
+  files?(order: BackupFileOrder, signal: AbortSignal): AsyncIterable<FileAnswer>;
   /** Answers a stream of {@link BackupHost.protocol}. */
   serve(stream: Duplex): Promise<void>;
   /** Runs the schedule and sets the metrics from now on. Call it once, on masters. Returns a function for the latest known status. */
@@ -86,6 +93,12 @@ export interface BackupService extends Backups, AsyncDisposable {
 /** Opens the backups of one node. */
 export function openBackups(host: BackupHost): BackupService {
   return new Service(host);
+}
+
+function answerOf(item: object): FileAnswer {
+  // The bytes of a call are valid only until they have been emitted.
+  if (item instanceof Uint8Array) return { bytes: Buffer.from(item) };
+  return "source" in item ? (item as FileAnswer) : { progress: item as BackupProgress };
 }
 
 class Service implements BackupService {
@@ -159,6 +172,22 @@ class Service implements BackupService {
     return this.#run("delete", parseDeleteOrder(order), options);
   }
 
+  async *files(order: BackupFileOrder, signal: AbortSignal): AsyncGenerator<FileAnswer, void> {
+    const over = new AbortController();
+    const call = { signal: AbortSignal.any([signal, over.signal]) };
+    const answers = new PassThrough({ objectMode: true });
+    const emit = (item: object): Promise<void> =>
+      unlessAborted(new Promise((resolve) => answers.write(answerOf(item), () => resolve())), call.signal);
+    const work = this.#ask("files", parseFileOrder(order), { ...call, emit });
+    void Promise.allSettled([work]).then(() => answers.end());
+    try {
+      yield* answers as AsyncIterable<FileAnswer>;
+      await work;
+    } finally {
+      over.abort();
+    }
+  }
+
   async cancel(): ReturnType<Backups["cancel"]> {
     this.#requireTrusted();
     return { cancelled: await this.#node.cancel() };
@@ -230,12 +259,16 @@ class Service implements BackupService {
     if (!isTrusted(this.#host, this.#host.transport.localId)) throw new NodeRestrictedError("use backups");
   }
 
-  async #run<T>(verb: string, order: RepositoryOrder, options: BackupCallOptions = {}): Promise<T> {
-    this.#requireTrusted();
+  #run<T>(verb: string, order: RepositoryOrder, options: BackupCallOptions = {}): Promise<T> {
     const { signal = this.#node.signal, onProgress } = options;
     const emit = async (item: object): Promise<void> => onProgress?.(item as BackupProgress);
+    return this.#ask(verb, order, { signal, emit });
+  }
+
+  async #ask<T>(verb: string, order: RepositoryOrder, call: Call): Promise<T> {
+    this.#requireTrusted();
     const runner = await this.#runnerFor(order);
-    return (await this.#node.ask(runner, { verb, order }, { signal, emit }).catch((error: unknown) => {
+    return (await this.#node.ask(runner, { verb, order }, call).catch((error: unknown) => {
       throw isUnknownVerb(error)
         ? new BackupError("BACKUP_REFUSED", `node ${runner} has an earlier release; upgrade it`)
         : error;

@@ -15,6 +15,7 @@ import type {
 } from "@revoada/fabric";
 import type { ByteSource } from "@revoada/fabric/util";
 import type { NodeAgent } from "@revoada/workload/agent";
+import type { FileOrder } from "./core/types.ts";
 
 /** The cluster's encryption keys and credentials. */
 export interface BackupKeys {
@@ -71,6 +72,9 @@ export interface BackupVolumes extends Pick<NodeAgent, "whileFrozen"> {
   fill(claim: ClaimName, hold: string, write: (directory: string) => Promise<void>): Promise<string>;
 }
 
+/** Answers an order from the archive of a volume, which it may open more than once. */
+export type ArchiveFiles = (open: () => AsyncIterable<Uint8Array>, order: FileOrder) => AsyncIterable<Uint8Array>;
+
 /** What backups need of the node that they run on. */
 export interface BackupHost {
   readonly clusterId: string;
@@ -89,6 +93,7 @@ export interface BackupHost {
   readonly keys: BackupKeys;
   readonly content: (() => Promise<BackupContent>) | undefined;
   readonly volumes: BackupVolumes | undefined;
+  readonly readArchiveFiles?: ArchiveFiles | undefined;
   /** True if this node could hold an IPv4 address. Default: any. */
   readonly isOnLink?: (address: string) => boolean;
   /** The value of an entry while its snapshot is being read: decrypted with a key file, or fetched if it is stored as a blob. Default: as stored. */

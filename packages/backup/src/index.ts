@@ -11,6 +11,7 @@ export {
   openBackups,
 } from "./backups.ts";
 export type {
+  BackupFileOrder,
   BackupOrder,
   BackupProgress,
   BackupReport,
@@ -22,11 +23,14 @@ export type {
   BackupSummary,
   ConfigureOrder,
   DeleteOrder,
+  FileAnswer,
+  FileOrder,
+  FileSource,
   ListedBackup,
   RepositoryOrder,
   RestoreOrder,
 } from "./core/types.ts";
 export { readClaimBackups } from "./coverage.ts";
-export type { BackupContent, BackupHost, BackupKeys, BackupVolumes, ClaimName } from "./host.ts";
+export type { ArchiveFiles, BackupContent, BackupHost, BackupKeys, BackupVolumes, ClaimName } from "./host.ts";
 export { readSnapshotNotes, restoreSnapshot } from "./restore-snapshot.ts";
 export { readBackupState } from "./store.ts";

@@ -22,7 +22,13 @@ import { openBackup, type OpenedBackup } from "./opened-backup.ts";
 import { chooseNodes, nodeFor, requireRoom, silentNodeNotes } from "./placement.ts";
 import { saveResources, stage, sweep, waitingNotes } from "./staging.ts";
 
-type Order = RestoreOrder & { readonly namespace: string };
+export type NamespaceOrder = RestoreOrder & { readonly namespace: string };
+type Order = NamespaceOrder;
+
+export interface OpenedNamespace {
+  readonly backup: OpenedBackup;
+  readonly saved: SavedNamespace;
+}
 
 interface Source {
   readonly order: Order;
@@ -35,18 +41,21 @@ interface Source {
   readonly volumes: readonly VolumeEntry[];
 }
 
-async function openSource(job: Job, order: Order): Promise<Source> {
+export async function openNamespace(job: Job, { id, namespace, skip }: Order): Promise<OpenedNamespace> {
+  const wants = (name: string): boolean => name.startsWith(`${namespace}/`) && !skip?.includes(name);
+  const backup = await openBackup(job, id, job.host.clusterId, wants);
+  const saved = await readSaved(job, backup, namespace);
+  if (saved.objects.some(({ metadata }) => metadata.namespace === namespace)) return { backup, saved };
+  const hint = backup.notes.at(-1) ?? "see revoada backup list";
+  throw new BackupError("BACKUP_NOT_FOUND", `backup ${backup.summary.id} has no namespace ${namespace}; ${hint}`);
+}
+
+async function openSource(job: Job, order: Order, { backup, saved }: OpenedNamespace): Promise<Source> {
   const { host } = job;
   const { namespace, skip } = order;
+  const { manifest } = backup;
   const isInside = (name: string): boolean => name.startsWith(`${namespace}/`);
-  const backup = await openBackup(job, order.id, host.clusterId, (name) => isInside(name) && !skip?.includes(name));
-  const { manifest, summary } = backup;
-  const saved = await readSaved(job, backup, namespace);
   const inside = saved.objects.filter(({ metadata }) => metadata.namespace === namespace);
-  if (inside.length === 0) {
-    const hint = backup.notes.at(-1) ?? "see revoada backup list";
-    throw new BackupError("BACKUP_NOT_FOUND", `backup ${summary.id} has no namespace ${namespace}; ${hint}`);
-  }
   const nodes = await chooseNodes(host, manifest, order);
   const homes = new Map((await listVolumes(host)).map(({ name, node }) => [name, node]));
   const own = withoutVolumes({ ...manifest, volumes: manifest.volumes.filter(({ name }) => isInside(name)) }, skip);
@@ -124,9 +133,14 @@ async function report(
   return reportOf({ ...summary, bytes }, { ...manifest, volumes, omitted, blobs: [], lostBlobs: [] }, notes);
 }
 
-export async function restoreNamespace(job: Job, order: Order, takeLock: () => Promise<Lock>): Promise<BackupReport> {
+export async function restoreOpened(
+  job: Job,
+  order: Order,
+  opened: OpenedNamespace,
+  takeLock: () => Promise<Lock>,
+): Promise<BackupReport> {
   const { host } = job;
-  const source = await openSource(job, order);
+  const source = await openSource(job, order, opened);
   const { volumes } = source;
   const intended = volumes
     .filter(({ copy }) => copy !== undefined)

@@ -4,12 +4,17 @@ import type { Job } from "./job.ts";
 import type { Lock } from "./lock.ts";
 import { restoreClaim } from "./restore-claim.ts";
 import { restoreCluster } from "./restore-cluster.ts";
-import { restoreNamespace } from "./restore-namespace.ts";
+import { restoreCopy } from "./restore-copy.ts";
+import { openNamespace, restoreOpened } from "./restore-namespace.ts";
 
 /** Taking the lock cancels a running backup, so a dry run or an unconfirmed restore does not. */
 export async function restore(job: Job, order: RestoreOrder, takeLock: () => Promise<Lock>): Promise<BackupReport> {
-  const { claim, namespace } = order;
+  const { claim, namespace, as } = order;
+  if (as !== undefined && (namespace === undefined || claim !== undefined))
+    throw new BackupError("BACKUP_REFUSED", "only a whole namespace can be restored under another name");
   if (namespace === undefined) return (claim === undefined ? restoreCluster : restoreClaim)(job, order, takeLock);
   if (claim !== undefined) throw new BackupError("BACKUP_REFUSED", "give either a claim or a namespace");
-  return restoreNamespace(job, { ...order, namespace }, takeLock);
+  const own = { ...order, namespace };
+  if (as !== undefined) return restoreCopy(job, { ...own, as }, takeLock);
+  return restoreOpened(job, own, await openNamespace(job, own), takeLock);
 }

@@ -1,4 +1,4 @@
-import { backupVolumesKey } from "@revoada/backup/service";
+import { archiveFilesKey, backupVolumesKey } from "@revoada/backup/service";
 import { podAccessKey, type ServiceInstance } from "@revoada/fabric";
 import { programsKey } from "./keys.ts";
 import type { NodePrograms } from "./programs.ts";
@@ -12,6 +12,9 @@ export function programMembers(
       programsKey.offer(programs),
       podAccessKey.offer(programs),
       backupVolumesKey.offer(async (host) => (await import("./volumes/backup-volumes.ts")).backupVolumes(host)),
+      archiveFilesKey.offer(async function* (open, order) {
+        yield* (await import("./volumes/files/from-archive.ts")).readArchiveFiles(open, order);
+      }),
     ],
     beforeLeave: async () => programs.prepareLeave?.(),
     async beforeStop(reason) {

@@ -13,6 +13,7 @@ export {
   apiPortsOf,
   readAddressPool,
 } from "./contract/address-pool.ts";
+export { copyLabel, copyPolicyName } from "./contract/app-copy.ts";
 export {
   type DnsScope,
   dnsScopesAnnotation,

@@ -1,12 +1,13 @@
 /** Calls of the backup service, for `revoada backup`. */
 import { resolve } from "node:path";
-import type { BackupProgress, BackupRepository, Backups } from "@revoada/backup";
+import type { BackupFileOrder, BackupProgress, BackupRepository, Backups, FileAnswer } from "@revoada/backup";
 import { FabricError } from "@revoada/fabric";
 import { formatBytes } from "@revoada/fabric/unstable/commands";
 import { toPlain } from "@revoada/host/client";
+import { connectNode } from "../client.ts";
 import { CliValueError } from "../errors.ts";
 import type { FlagSpec, Invocation } from "./command.ts";
-import { withNode } from "./commands/common.ts";
+import { daemonDirectoryOf, withNode } from "./commands/common.ts";
 import type { CliOutput } from "./io.ts";
 import { oneLine } from "./output.ts";
 import { ProgressBar } from "./progress.ts";
@@ -95,4 +96,25 @@ export async function callBackups<Verb extends keyof Backups>(
     signal.throwIfAborted();
     throw new FabricError("CONTROL_CLOSED", "the daemon ended the call without a result");
   }).finally(() => new ProgressBar(stderr, "").clear());
+}
+
+/** Shows progress only on a terminal: the files may be going to the same pipe as the messages. */
+export async function* readBackupFiles(invocation: Invocation, given: BackupFileOrder): AsyncGenerator<FileAnswer> {
+  const { signal, stderr, stdout } = invocation.io;
+  const order = { ...given, repository: await repositoryOf(invocation) };
+  const bar = new ProgressBar(stderr, "");
+  const show = stderr.isTerminal ? progressOn(stderr) : undefined;
+  await using node = await connectNode(daemonDirectoryOf(invocation), { signal });
+  const answers: AsyncIterable<unknown> = node.control.stream("backup", toPlain({ verb: "files", order }), { signal });
+  const isToTerminal = stdout.isTerminal && invocation.arguments.at(-1) === "-";
+  try {
+    for await (const answer of answers as AsyncIterable<FileAnswer>) {
+      if ("source" in answer) bar.clear();
+      if (!("progress" in answer)) yield answer;
+      else if (!isToTerminal) show?.(answer.progress);
+    }
+    signal.throwIfAborted();
+  } finally {
+    bar.clear();
+  }
 }

@@ -113,6 +113,31 @@ const settings: Record<string, Setting> = {
     after: "rm model.bin; revoada content get model.bin ./model.bin; cat model.bin",
     output: /weights$/,
   },
+  "copies.md": {
+    files: {
+      password: "correct horse",
+      "shop.yaml": `
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: { name: data, namespace: shop }
+spec: { volumeName: disk, storageClassName: "", accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } }
+---
+apiVersion: v1
+kind: PersistentVolume
+metadata: { name: disk }
+spec:
+  capacity: { storage: 1Gi }
+  accessModes: [ReadWriteOnce]
+  local: { path: /mnt/shop }
+  nodeAffinity:
+    required: { nodeSelectorTerms: [{ matchExpressions: [{ key: kubernetes.io/hostname, operator: In, values: [attic] }] }] }`,
+    },
+    before: `mount -t tmpfs mnt /mnt; mkdir -p /mnt/shop/uploads; echo cheap >/mnt/shop/uploads/offer.pdf
+      ${solo} --name attic; revoada apply -f shop.yaml; eventually sh -c 'revoada volume ls | grep bound'
+      revoada backup configure --repository "$PWD/backups" --password-file password; revoada backup create`,
+    after: "cat offer.pdf",
+    output: /^file .* uploads\/offer.pdf\n[^]*fetched .*\ncheap/m,
+  },
   "credentials.md": { before: solo, output: /anna[^]*revoked/ },
   "dns.md": { before: solo, after: "revoada apply -f example.yaml", output: /coredns-custom/ },
   "docker-behaviour.md": {

@@ -50,7 +50,7 @@ export interface NamespacePlan {
 export const idOf = (object: KubernetesObject): string => formatResourceRef(refOf(object));
 
 /** The cluster makes these anew. */
-function isDerived(object: KubernetesObject): boolean {
+export function isDerived(object: KubernetesObject): boolean {
   const kind = kindOf(object);
   const { name, annotations } = object.metadata;
   if (describesMachines(object) || controllerOf(object)?.kind === "Pod") return true;

@@ -2,6 +2,7 @@
 import { InvalidValueError } from "@revoada/fabric";
 import { dayMs, FieldReader, isRecord } from "@revoada/fabric/util";
 import type {
+  BackupFileOrder,
   BackupOrder,
   BackupRepository,
   ConfigureOrder,
@@ -84,6 +85,15 @@ export function parseBackupOrder(value: unknown): BackupOrder {
   return record(value, "backup", backupOf);
 }
 
+export function parseFileOrder(value: unknown): BackupFileOrder {
+  return record(value, "backup", (fields) => ({
+    ...backupOf(fields),
+    claim: fields.read("claim", text),
+    path: fields.read("path", text),
+    action: fields.oneOf("action", ["list", "list-all", "fetch"]),
+  }));
+}
+
 export function parseDeleteOrder(value: unknown): DeleteOrder {
   return record(value, "backup", (fields) => {
     const ids = fields.read("ids", textList);
@@ -108,6 +118,7 @@ export function parseRestoreOrder(value: unknown): RestoreOrder {
     claim: fields.optional("claim", text),
     // Absent unless given: the master that gets the order may run an earlier release.
     namespace: fields.optional("namespace", text),
+    as: fields.optional("as", text),
     allowUnsound: fields.boolean("allowUnsound", false) || undefined,
     skip: fields.optional("skip", textList),
     nodes: fields.optional("nodes", texts),

@@ -112,6 +112,8 @@ export interface BackupReport extends BackupSummary {
   }[];
   /** What is not included, and what else the operator must know. */
   readonly notes: readonly string[];
+  /** After a restore under another name: the commands to look at the copy, and to remove it. */
+  readonly copy?: { readonly namespace: string; readonly look: readonly string[]; readonly remove: string };
 }
 
 /** The step that is under way. */
@@ -160,6 +162,8 @@ export interface RestoreOrder extends BackupOrder {
   readonly claim?: string | undefined;
   /** Only the objects and claims of this namespace. Not with `claim`. */
   readonly namespace?: string | undefined;
+  /** Restores `namespace` under this name, as a copy that reaches nothing and that nothing reaches. With `replace`, an earlier copy is deleted first. */
+  readonly as?: string | undefined;
   /** Lets pods start on files that were copied under a running program. */
   readonly allowUnsound?: boolean | undefined;
   /** Volumes to treat as if the backup lacked them, by `namespace/claim`. Not with `claim`. */
@@ -170,3 +174,28 @@ export interface RestoreOrder extends BackupOrder {
   readonly replace?: boolean | undefined;
   readonly dryRun?: boolean | undefined;
 }
+
+/** What to read of a volume. */
+export interface FileOrder {
+  /** From the top of the volume. No symbolic link in it is followed. */
+  readonly path: string;
+  /** A `list` has what is directly in a directory, and `list-all` everything below it. Each message is a list in JSON. A `fetch` gives a tar archive. */
+  readonly action: "list" | "list-all" | "fetch";
+}
+
+/** What to read of a backup. */
+export interface BackupFileOrder extends BackupOrder, FileOrder {
+  /** As `namespace/claim`. */
+  readonly claim: string;
+}
+
+/** The backup that files come from. */
+export interface FileSource extends Pick<BackupSummary, "id" | "startedMs"> {
+  readonly notes: readonly string[];
+}
+
+/** The source comes before the first bytes. */
+export type FileAnswer =
+  | { readonly progress: BackupProgress }
+  | { readonly source: FileSource }
+  | { readonly bytes: Uint8Array };

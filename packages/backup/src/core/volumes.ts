@@ -17,7 +17,7 @@ import type { VolumeEntry } from "./manifest.ts";
 import type { BackupState } from "./types.ts";
 
 /** `"false"` on a claim or a volume leaves its data out. */
-const backupAnnotation = "revoada.dev/backup";
+export const backupAnnotation = "revoada.dev/backup";
 export const hookAnnotations = {
   before: "revoada.dev/backup-before",
   after: "revoada.dev/backup-after",

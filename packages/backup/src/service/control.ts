@@ -1,6 +1,6 @@
 import type { PlainValue } from "@revoada/fabric";
 import { FieldReader, Notifier } from "@revoada/fabric/util";
-import type { Backups } from "../backups.ts";
+import type { BackupService } from "../backups.ts";
 import type { BackupProgress } from "../core/types.ts";
 
 const verbs = [
@@ -13,11 +13,12 @@ const verbs = [
   "restore",
   "delete",
   "cancel",
+  "files",
 ] as const;
 
-/** Answers `{verb, order}` with any number of `{progress}` and one `{result}`. A slow client misses progress, and delays nothing. */
+/** Answers `{verb, order}` with any number of `{progress}` and one `{result}`. A slow client misses progress, and delays nothing. `files` has answers of its own. */
 export async function* answerBackup(
-  backups: Backups,
+  backups: BackupService,
   parameters: PlainValue,
   signal: AbortSignal,
 ): AsyncGenerator<object> {
@@ -25,6 +26,7 @@ export async function* answerBackup(
   const verb = fields.oneOf("verb", verbs);
   const order = fields.take("order");
   fields.finish();
+  if (verb === "files") return yield* backups.files?.(order as never, signal) ?? [];
   const changes = new Notifier();
   const news: { progress?: BackupProgress; isOver?: true } = {};
   const tell = (change: typeof news): void => {

@@ -2,7 +2,7 @@ import { type OverviewRepository, type ServiceHost, type ServiceKey, serviceKey 
 import { privateKey } from "@revoada/fabric/objects";
 import type { Backups } from "../backups.ts";
 import type { BackupStatus } from "../core/types.ts";
-import type { BackupContent, BackupVolumes } from "../host.ts";
+import type { ArchiveFiles, BackupContent, BackupVolumes } from "../host.ts";
 
 /** The backups of a node. */
 export interface NodeBackups {
@@ -23,6 +23,9 @@ export const backupContentKey: ServiceKey<() => Promise<BackupContent>> = servic
 /** The local volumes of a node. Without it, a backup holds none of that node. */
 export const backupVolumesKey: ServiceKey<(host: ServiceHost) => Promise<BackupVolumes | undefined>> =
   serviceKey("revoada.backup-volumes");
+
+/** Without it, no single files can be read from a backup. */
+export const archiveFilesKey: ServiceKey<ArchiveFiles> = serviceKey("revoada.archive-files");
 
 /** Tells whether a node could hold an IPv4 address. Without it, a restore keeps any floating address. */
 export const linkCheckKey: ServiceKey<(address: string) => boolean> = serviceKey("revoada.link-check");

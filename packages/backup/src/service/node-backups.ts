@@ -39,7 +39,9 @@ export function nodeBackups(restic: string): ServiceInstance<BackupNeeds> {
       {
         name: "backup",
         audit: {
-          input: auditVerb("backup", (call) => auditFields("id", "ids", "namespace", "claim")(fieldOf(call, "order"))),
+          input: auditVerb("backup", (call) =>
+            auditFields("id", "ids", "namespace", "as", "claim", "action", "path")(fieldOf(call, "order")),
+          ),
           result: (last) => auditFields("id")(fieldOf(last, "result")),
         },
         async *stream(parameters, call) {

@@ -1,9 +1,10 @@
 import { controllerOf, type KubernetesObject, type Pod } from "@revoada/workload/objects";
 import type { ComposeProject } from "../types.ts";
 import { isHelper, removeOldHelpers } from "./helper-pods.ts";
+import { isCopy } from "./identity/copies.ts";
 import { checkDirectory } from "./identity/own-directory.ts";
 import { loginLabel } from "./local/logins.ts";
-import { apiOf, type ProjectApi, type ProjectTarget } from "./project-api.ts";
+import { apiOf, type ProjectApi, type ProjectTarget, unlessForbidden } from "./project-api.ts";
 import { refusal } from "./refusal.ts";
 import { awaitStopped, prune, stopServices } from "./removal.ts";
 import { isOneOff, removeOneOffs } from "./run/one-offs.ts";
@@ -39,6 +40,14 @@ async function deleteData(api: ProjectApi, claims: readonly KubernetesObject[]):
   }
 }
 
+/** Its namespace has the rest of what was restored, and would keep the name from being used. */
+async function deleteCopy(api: ProjectApi): Promise<boolean> {
+  const namespace = await api.get("Namespace", api.namespace).catch(unlessForbidden);
+  if (namespace === undefined || !isCopy(namespace)) return false;
+  await api.delete(namespace).catch(unlessForbidden);
+  return true;
+}
+
 /** Stops and removes a project's services. Resolves with false if the cluster has nothing of it. */
 export async function takeDown(
   target: ProjectTarget,
@@ -58,6 +67,7 @@ export async function takeDown(
     (await api.listOwn<Pod>("Pod")).filter((pod) => controllerOf(pod)),
   );
   await prune(api, []);
-  if (confirmDeletion !== undefined) await deleteData(api, claims);
-  return exists;
+  if (confirmDeletion === undefined) return exists;
+  await deleteData(api, claims);
+  return (await deleteCopy(api)) || exists;
 }

@@ -1,10 +1,10 @@
-import { NodeRestrictedError, type PlainValue } from "@revoada/fabric";
+import { FabricError, NodeRestrictedError, type PlainValue } from "@revoada/fabric";
 import { privateKey } from "@revoada/fabric/objects";
 import { quietLogger } from "@revoada/fabric/unstable/failures";
 import { FieldReader, keyAfter } from "@revoada/fabric/util";
 import { workloadKeys } from "@revoada/workload";
 import { WorkQueue } from "@revoada/workload/controller";
-import { policyModeKey } from "@revoada/workload/conventions";
+import { copyPolicyName, policyModeKey } from "@revoada/workload/conventions";
 import type { PodHostNeeds } from "../needs.ts";
 import type { NetworkPolicyReport } from "../programs.ts";
 import { Mirror } from "./mirror.ts";
@@ -79,6 +79,12 @@ export class PolicyMode {
     const { catalog, objects } = this.#context;
     if (this.#isLimited()) throw new NodeRestrictedError("enforce or pause NetworkPolicies");
     const { items } = await objects.list(policies, { signal });
+    const copy = items.find(({ ref }) => ref.name === copyPolicyName)?.ref.namespace;
+    if (mode === "paused" && copy !== undefined)
+      throw new FabricError(
+        "BACKUP_REFUSED",
+        `a pause would let the copy ${copy} reach the live app and the world. First run: kubectl delete namespace ${copy}`,
+      );
     if (!dryRun) {
       await catalog.txn({ compare: [], then: [{ type: "put", key, value: Buffer.from(mode) }], else: [] }, { signal });
       await this.catchUp(signal);

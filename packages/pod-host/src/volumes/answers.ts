@@ -15,6 +15,8 @@ import { claimText, isTrusted, volumeDirectory, type VolumeNode } from "./contex
 import { requireHold, retireCopy } from "./copies.ts";
 import { VolumeError } from "./errors.ts";
 import { fetchCopy, spareBytes } from "./fetch.ts";
+import { readDirectoryFiles } from "./files/from-directory.ts";
+import { standbyKey } from "./standby-access.ts";
 
 const pollMs = 100;
 /** How long the programs of a pod that was deleted by force may take to end. */
@@ -77,6 +79,16 @@ async function idleDirectory(
   throw new VolumeError("VOLUME_REFUSED", `claim ${claimText(claim)} has no data on node ${node.name}: ${absence}`);
 }
 
+async function* filesOfPoint(
+  context: VolumeNode,
+  call: Extract<VolumeCall, { verb: "files" }>,
+  signal: AbortSignal,
+): AsyncGenerator<Uint8Array, void> {
+  await using point = await context.service(standbyKey)?.openPoint?.(call.claim, call.point, signal);
+  if (point === undefined) throw new VolumeError("VOLUME_REFUSED", `node ${context.node.name} keeps no history`);
+  yield* readDirectoryFiles(point.path, call, signal);
+}
+
 /** Only the target of a hold may read a volume, and only from its source: a worker chooses the paths of its own volumes. */
 async function mayCall(context: VolumeNode, call: VolumeCall, from: NodeId): Promise<boolean> {
   if (call.verb !== "send") return isTrusted(context, from);
@@ -93,6 +105,7 @@ async function* answer(
   if (!(await mayCall(context, call, from)))
     throw new VolumeError("VOLUME_REFUSED", `node ${context.node.name} does not ${call.verb} volumes for this node`);
   if (call.verb === "inspect") return yield toMessage(await inspect(context, call, signal));
+  if (call.verb === "files") return yield* filesOfPoint(context, call, signal);
   if (call.verb === "fetch") {
     for await (const progress of fetchCopy(context, call, signal)) yield toMessage(progress);
     return;

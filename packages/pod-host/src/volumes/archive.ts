@@ -44,6 +44,8 @@ interface PackOptions {
   readonly mayChange?: boolean;
   /** A file descriptor that gets the archive instead. */
   readonly into?: number | undefined;
+  /** The name of the only entry of the directory to take. */
+  readonly only?: string;
 }
 
 interface Tar extends AsyncDisposable {
@@ -97,8 +99,9 @@ export async function* pack(
   signal: AbortSignal,
   options: PackOptions = {},
 ): AsyncGenerator<Uint8Array, void> {
+  const member = options.only === undefined ? "." : `./${options.only}`;
   await using tar = startTar(
-    [...packFlags, ...(options.mayChange ? changeFlags : []), `--directory=${directory}`, "."],
+    [...packFlags, ...(options.mayChange ? changeFlags : []), `--directory=${directory}`, member],
     signal,
     options,
   );

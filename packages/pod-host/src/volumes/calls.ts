@@ -1,8 +1,10 @@
 /** The protocol between nodes: one request in JSON, then answers until the stream ends. The first byte of an answer is its type. */
+import type { FileOrder } from "@revoada/backup";
 import { type ClusterNode, type Duplex, FabricError, InvalidValueError, isFabricError } from "@revoada/fabric";
 import { FieldReader, messageOf, waitAtMost, whenAborted } from "@revoada/fabric/util";
 import { type ClaimName, type VolumeNode, volumeProtocol } from "./context.ts";
 import { VolumeError } from "./errors.ts";
+import { readFileOrder } from "./files/order.ts";
 
 const types = { heartbeat: 0, data: 1, error: 2 } as const;
 const heartbeatMs = 2_000;
@@ -16,6 +18,7 @@ export interface HeldClaim {
 
 export type VolumeCall =
   | { readonly verb: "inspect"; readonly paths: readonly string[]; readonly withinMs: number }
+  | ({ readonly verb: "files"; readonly claim: ClaimName; readonly point: number } & FileOrder)
   | ({ readonly verb: "release" | "send" | "fetch" } & HeldClaim);
 
 export function toMessage(value: object): Uint8Array {
@@ -34,7 +37,14 @@ export function parseClaimName(value: unknown, path: string): ClaimName {
 
 function parseCall(message: Uint8Array): VolumeCall {
   const fields = fieldsOf(message);
-  const verb = fields.oneOf("verb", ["inspect", "release", "send", "fetch"]);
+  const verb = fields.oneOf("verb", ["inspect", "release", "send", "fetch", "files"]);
+  if (verb === "files")
+    return {
+      verb,
+      claim: fields.read("claim", parseClaimName),
+      point: fields.number("point"),
+      ...readFileOrder(fields),
+    };
   if (verb === "inspect") {
     const paths = fields.take("paths");
     if (!Array.isArray(paths) || !paths.every((one) => typeof one === "string"))

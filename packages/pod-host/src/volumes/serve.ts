@@ -1,7 +1,7 @@
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import type { ServiceMethod } from "@revoada/fabric";
-import { auditedName, fieldOf, joinWords, whenAborted } from "@revoada/fabric/util";
+import { auditedName, auditFields, fieldOf, joinWords, whenAborted } from "@revoada/fabric/util";
 import { retry } from "@revoada/workload/controller";
 import { volumeDirectory, type VolumeNode, volumeProtocol } from "./context.ts";
 
@@ -22,6 +22,20 @@ export const volumeMethods: readonly ServiceMethod<VolumeNode>[] = [
     },
     async *stream(parameters, { host, signal }) {
       yield* (await import("./move.ts")).answerMove(host, parameters, signal);
+    },
+  },
+  {
+    name: "volume.files",
+    audit: {
+      input: (order) => ({
+        resource: joinWords([
+          auditedName(fieldOf(order, "claim")),
+          auditFields("point", "action", "path")(order).resource,
+        ]),
+      }),
+    },
+    async *stream(parameters, { host, signal }) {
+      yield* (await import("./files/of-point.ts")).answerFiles(host, parameters, signal);
     },
   },
 ];

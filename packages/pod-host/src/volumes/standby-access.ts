@@ -11,6 +11,12 @@ export interface StandbyAccess {
   requireRoom(id: string, node: string, signal: AbortSignal): Promise<void>;
   /** A read-only directory with the present files of a volume of which this node is the primary. */
   snapshot(id: string): Promise<AsyncDisposable & { readonly path: string }>;
+  /** The same for a point of a claim's history. */
+  openPoint?(
+    claim: ClaimName,
+    point: number,
+    signal: AbortSignal,
+  ): Promise<AsyncDisposable & { readonly path: string }>;
 }
 
 /** Offered by `@revoada/standby`. */

@@ -82,6 +82,13 @@ function doubtsOf(predictions: readonly Verdict[]): readonly RiskDoubt[] {
   );
 }
 
+/** Leaves out the programs and volumes of these namespaces. */
+export function withoutNamespaces(predictions: readonly Verdict[], names: readonly string[]): readonly Verdict[] {
+  const isInside = ({ id }: Outage): boolean =>
+    names.includes(/^(?:program\/[^/]+|volume)\/([^/]+)\//.exec(id)?.[1] ?? "");
+  return predictions.map((one) => ({ ...one, outages: one.outages.filter((outage) => !isInside(outage)) }));
+}
+
 /** One finding for each outage that no other causes. */
 export function assess(predictions: readonly Verdict[]): Assessment {
   const causes = predictions

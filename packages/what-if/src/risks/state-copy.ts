@@ -1,18 +1,25 @@
 /** Runs the predictions behind the risks. Loaded on first use. */
 import type { NodeId, ServiceHost } from "@revoada/fabric";
+import { fieldOf } from "@revoada/fabric/util";
 import { recordOf } from "@revoada/standby/unstable/reports";
-import { standbyKind } from "@revoada/workload/conventions";
+import { copyLabel, standbyKind } from "@revoada/workload/conventions";
 import { predictInThread, snapshotOf } from "../ask.ts";
 import { controlPlaneAfter } from "../engine/quorum.ts";
 import type { Snapshot } from "../snapshot.ts";
 import { readDataFacts } from "./data-facts.ts";
 import { digestOf } from "./digest.ts";
-import { assess, type Assessment } from "./report.ts";
+import { assess, type Assessment, withoutNamespaces } from "./report.ts";
 import type { StateCopy } from "./standing-answer.ts";
 import { unsavedPaths, warningsOf } from "./warnings.ts";
 
 function liveNames({ nodes }: Snapshot): readonly string[] {
   return nodes.flatMap(({ name, isAlive }) => (isAlive ? name : []));
+}
+
+/** A copy has local volumes, and nobody depends on it. */
+async function namesOfCopies({ objects, signal }: ServiceHost): Promise<readonly string[]> {
+  const { items } = await objects.list({ group: "", kind: "Namespace" }, { consistency: "stale", signal });
+  return items.flatMap((item) => (fieldOf(fieldOf(item.value["metadata"], "labels"), copyLabel) ? item.ref.name : []));
 }
 
 export async function copyState(host: ServiceHost): Promise<StateCopy> {
@@ -29,7 +36,10 @@ export async function copyState(host: ServiceHost): Promise<StateCopy> {
       const paths = predictions
         .flatMap(({ outages }) => outages)
         .flatMap(({ id, reason }) => (reason === "host-path" && /^path\/[^/]+(.*)/.exec(id)?.[1]) || []);
-      return { ...assess(predictions), warnings: [...warnings, ...unsavedPaths(paths)] };
+      return {
+        ...assess(withoutNamespaces(predictions, await namesOfCopies(host))),
+        warnings: [...warnings, ...unsavedPaths(paths)],
+      };
     },
   };
 }

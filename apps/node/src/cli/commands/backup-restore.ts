@@ -5,6 +5,7 @@ import { callBackups, repositoryFlags } from "../backup-client.ts";
 import { renderReport, showReport } from "../backup-report.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { checkApps, exitCodeAfter, renderOutcome, waitFlags, waitTimeoutOf } from "../restored-apps.ts";
+import { showCopy } from "../restored-copy.ts";
 import { clientFlags, defaultNamespace, namespaceFlag, show } from "./common.ts";
 
 type Scope = Pick<RestoreOrder, "claim" | "namespace">;
@@ -37,6 +38,7 @@ export const restoreCommand: CommandSpec = {
   flags: [
     { name: "claim", value: "NAME", summary: "only the data of this PersistentVolumeClaim" },
     { ...namespaceFlag, summary: "only this namespace; with --claim, the namespace of the claim" },
+    { name: "as", value: "NAME", summary: "restore the namespace under this name, as a copy without a way in or out" },
     { name: "skip", value: "NAMESPACE/CLAIM", repeatable: true, summary: "restore all but the data of this claim" },
     { name: "node", value: "OLD=NEW", repeatable: true, summary: "the node that takes the place of one in the backup" },
     { name: "replace", summary: "confirm that present resources or data are replaced" },
@@ -49,6 +51,7 @@ export const restoreCommand: CommandSpec = {
   examples: [
     { command: "revoada backup restore latest -r /mnt/backups --password-file password", meaning: "on new machines" },
     { command: "revoada backup restore latest --namespace shop", meaning: "a namespace that was deleted" },
+    { command: "revoada backup restore latest --namespace shop --as shop-test", meaning: "a copy beside the live app" },
     { command: "revoada backup restore latest --claim data-db-0 --replace", meaning: "one volume; its pods restart" },
   ],
   async run(invocation) {
@@ -66,12 +69,14 @@ export const restoreCommand: CommandSpec = {
     const report = await callBackups(invocation, "restore", {
       ...scope,
       id,
+      as: invocation.value("as"),
       nodes,
       dryRun,
       skip: invocation.values("skip"),
       replace: invocation.has("replace"),
       allowUnsound: invocation.has("allow-unsound") || undefined,
     });
+    if (report.copy !== undefined) return showCopy(invocation, report, timeoutMs);
     const isPart = (scope.claim ?? scope.namespace) !== undefined;
     const what = `${scope.namespace === undefined ? "" : ` namespace ${scope.namespace}`}${isPart ? " from" : ""}`;
     if (dryRun) return showReport(invocation, `would restore${what}`, report);

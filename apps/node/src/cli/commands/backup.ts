@@ -6,6 +6,7 @@ import { showReport, timeText } from "../backup-report.ts";
 import type { CommandSpec, FlagSpec } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type Cell, type Paint, renderFacts, renderTable } from "../output.ts";
+import { backupFileCommands } from "./backup-files.ts";
 import { restoreCommand } from "./backup-restore.ts";
 import { clientFlags, durationFlag, numberFlag, show } from "./common.ts";
 
@@ -163,6 +164,7 @@ export const backupCommands: readonly CommandSpec[] = [
     },
   },
   restoreCommand,
+  ...backupFileCommands,
   {
     path: ["backup", "delete"],
     summary: "delete backups and free their space",

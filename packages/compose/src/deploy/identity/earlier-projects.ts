@@ -12,6 +12,7 @@ import { configOf } from "../local/config.ts";
 import { hasComposeFile, type Holder, readMark, realPathOf } from "../local/marks.ts";
 import { ProjectApi, unlessForbidden } from "../project-api.ts";
 import { refusal } from "../refusal.ts";
+import { isCopy } from "./copies.ts";
 import { hasLocalData, type MarkedPath, marksAbout } from "./marked-paths.ts";
 import { dataVolumesOf, hasState, isSameApp, mayBeThisHost, type Origin, originOf, whereIs } from "./origin.ts";
 
@@ -63,6 +64,7 @@ async function neighboursOf({ client, caller, namespace }: ProjectApi): Promise<
   const list = client.call<{ readonly items: KubernetesObject[] }>("/api/v1/configmaps", call);
   return (await list.catch(unlessCode("KUBERNETES_FORBIDDEN")))?.items
     .filter(({ metadata }) => metadata.namespace !== namespace && metadata.deletionTimestamp === undefined)
+    .filter((one) => !isCopy(one))
     .map((one) => ({ name: one.metadata.namespace ?? "", origin: originOf(one), record: parseRecord(one) }));
 }
 

@@ -11,6 +11,7 @@ import { claimsIn, isLocal } from "../data/claims.ts";
 import { checkLocalSize } from "../data/size.ts";
 import { isHelper } from "../helper-pods.ts";
 import type { LocalData } from "../local/local-data.ts";
+import { refuseCopy } from "../identity/copies.ts";
 import { keyOf, ProjectApi, unlessForbidden } from "../project-api.ts";
 import { asksForCertificate } from "../reach/addresses.ts";
 import { refusal } from "../refusal.ts";
@@ -28,11 +29,15 @@ export async function checkNamespace(api: ProjectApi): Promise<boolean> {
     .waitFor(`the deletion of the namespace ${namespace}`, deletionMs, async () => {
       const live = await api.get("Namespace", namespace);
       if (live === undefined) return "absent";
+      if (live.metadata.deletionTimestamp === undefined) refuseCopy(live);
       return live.metadata.deletionTimestamp === undefined && (api.owns(live) ? "own" : "other");
     })
     .catch(unlessForbidden);
   if (state === "absent") return false;
-  if (state === "own" || (await api.get("ConfigMap", recordName)) !== undefined) return true;
+  const record = await api.get("ConfigMap", recordName);
+  // A user of one namespace may not see that.
+  refuseCopy(record);
+  if (state === "own" || record !== undefined) return true;
   for (const kind of ["Deployment", "StatefulSet", "DaemonSet", "Job", "Pod"]) {
     const objects = await api.list(kind).catch(unlessForbidden);
     const foreign = objects?.find((object) => !api.owns(object) && !isHelper(object));
