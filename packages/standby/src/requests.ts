@@ -42,17 +42,21 @@ export function parametersOf({ parameters = {} }: StorageClass): Readonly<Record
   return Object.fromEntries(Object.entries<unknown>(parameters).map(([key, value]) => [key, String(value)]));
 }
 
-/** Rejects while a node that may lead, or run the controllers, knows no standby volumes. */
-export async function requireSupport(
-  { nodes }: Pick<StandbyHost, "nodes">,
-  peers: Pick<Peers, "reports">,
-  id: string,
-): Promise<void> {
+/** The names of the nodes that may lead, or run the controllers. */
+export function decidingNodes({ nodes }: Pick<StandbyHost, "nodes">): readonly string[] {
   const deciding = nodes.list().filter((node) => {
     const { role, replica = "none" } = nodes.formation().nodes.get(node.id) ?? {};
     return role === "master" || replica !== "none";
   });
-  const names = deciding.map(({ name }) => name);
-  for (const [node, report] of await peers.reports(names, { id, sizeBytes: 0 }))
+  return deciding.map(({ name }) => name);
+}
+
+/** Rejects while a deciding node knows no standby volumes. */
+export async function requireSupport(
+  host: Pick<StandbyHost, "nodes">,
+  peers: Pick<Peers, "reports">,
+  id: string,
+): Promise<void> {
+  for (const [node, report] of await peers.reports(decidingNodes(host), { id, sizeBytes: 0 }))
     if (report === unsupported) refuse(`node ${node}: ${report.refusal}`);
 }

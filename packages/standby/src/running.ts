@@ -25,12 +25,16 @@ import { describe } from "./commands/describe.ts";
 import { discardPool, discardSetAside } from "./commands/discard.ts";
 import { failOver } from "./commands/failover.ts";
 import { HandOvers } from "./commands/hand-over.ts";
+import { answerHistory, answerSnapshot, streamRollback } from "./commands/history-methods.ts";
 import { moveStandby } from "./commands/move.ts";
 import { listPoints, openPoint, takePoint } from "./commands/points.ts";
+import { checkRollback } from "./commands/rollback-check.ts";
+import { rollBack } from "./commands/rollback.ts";
 import { verifyClaim } from "./commands/verify.ts";
 import { volumeId } from "./core/parsers.ts";
 import { parseCause, type PointCause } from "./core/points.ts";
 import { standbyOn, type VolumeRecord } from "./core/record.ts";
+import type { RollbackOrder } from "./history.ts";
 import { refuseLeaveWithWrites, sendLastChanges } from "./node/departure.ts";
 import { gaugeWriter } from "./node/gauges.ts";
 import { standbyMounter } from "./node/mounter.ts";
@@ -125,6 +129,29 @@ export class RunningStandby implements StandbyAccess {
   ): Promise<AsyncDisposable & { readonly path: string }> {
     const { peers, holders } = this.node;
     return openPoint({ ...this.#host, signal, peers }, holders, claim, number);
+  }
+
+  checkRollback(claim: ClaimName, to: number, signal: AbortSignal): Promise<void> {
+    return checkRollback(this.#command(signal), claim, to);
+  }
+
+  rollBack(claim: ClaimName, order: RollbackOrder, signal: AbortSignal): Promise<HistoryPoint> {
+    return rollBack(this.#command(signal), claim, order);
+  }
+
+  /** The method `volume.history`. */
+  requestHistory(parameters: PlainValue, signal: AbortSignal): Promise<History> {
+    return answerHistory(this.#command(signal), parameters);
+  }
+
+  /** The method `volume.snapshot`. */
+  requestPoint(parameters: PlainValue, signal: AbortSignal): Promise<HistoryPoint> {
+    return answerSnapshot(this.#command(signal), parameters);
+  }
+
+  /** The method `volume.rollback`. */
+  requestRollback(parameters: PlainValue, signal: AbortSignal): AsyncIterable<unknown> {
+    return streamRollback(this.#command(signal), parameters);
   }
 
   /** The method `volume.failover`. Like the next three, it yields lines for the operator. */

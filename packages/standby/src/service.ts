@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import {
-  FabricError,
+  type MethodAudit,
   type ServiceHost,
   type ServiceInstance,
   type ServiceMethod,
@@ -51,7 +51,8 @@ export class StandbyService {
           list: async (...call) => (await load()).listPoints(...call),
           take: async (...call) => (await load()).takePoint(...call),
           open: async (...call) => (await load()).openPoint(...call),
-          rollBack: () => Promise.reject(new FabricError("VOLUME_REFUSED", "this node cannot roll volumes back")),
+          checkRollback: async (...call) => (await load()).checkRollback(...call),
+          rollBack: async (...call) => (await load()).rollBack(...call),
         }),
         standbyKey.offer({
           describe: async (id) => (await load()).describe(id),
@@ -62,7 +63,10 @@ export class StandbyService {
           },
         }),
       ],
-      methods: (["failover", "convert", "discard", "verify"] as const).map((verb) => methodOf(verb, load)),
+      methods: [
+        ...(["failover", "convert", "discard", "verify"] as const).map((verb) => methodOf(verb, load)),
+        ...historyMethods(load),
+      ],
       status: () => this.#running?.status(),
       problems: () => this.#running?.node.problems() ?? [],
       beforeLeave: async () => this.#running?.beforeLeave(),
@@ -131,4 +135,30 @@ function methodOf(
       yield* (await load())[verb](parameters, signal);
     },
   };
+}
+
+function historyMethods(load: () => Promise<RunningStandby>): readonly ServiceMethod[] {
+  const audit: MethodAudit = {
+    input(order) {
+      const to = fieldOf(order, "to");
+      const target = typeof to === "number" ? `to point ${to}` : undefined;
+      const mode = fieldOf(order, "dryRun") === true ? "(dry run)" : undefined;
+      return { resource: joinWords([auditedName(fieldOf(order, "claim")), target, mode]) };
+    },
+  };
+  return [
+    {
+      name: "volume.history",
+      audit,
+      answer: async (order, { signal }) => (await load()).requestHistory(order, signal),
+    },
+    { name: "volume.snapshot", audit, answer: async (order, { signal }) => (await load()).requestPoint(order, signal) },
+    {
+      name: "volume.rollback",
+      audit,
+      async *stream(order, { signal }) {
+        yield* (await load()).requestRollback(order, signal);
+      },
+    },
+  ];
 }

@@ -63,6 +63,6 @@ export const familySummaries: ReadonlyMap<string, string> = new Map([
   ["snapshot", "save and restore all resources"],
   ["strategy", "show or change the timings and the number of voters"],
   ["token", "create, list and revoke join tokens"],
-  ["volume", "list and move volumes, and manage their standby copies"],
+  ["volume", "list, move and roll back volumes, and manage their standby copies"],
   ["wal", "inspect and repair the write-ahead log of a stopped node"],
 ]);

@@ -269,8 +269,8 @@ export async function holdClaims(
   claims: readonly ClaimName[],
   options: HoldOptions,
 ): Promise<ClaimHold> {
-  const { nodes, catalog, node } = context;
-  const { reason, target, signal } = options;
+  const { nodes } = context;
+  const { target, signal } = options;
   const homes = await Promise.all(
     claims.map(async (name) => nodeOfClaim((await readClaim(context, name)).claim.object)),
   );
@@ -280,6 +280,17 @@ export async function holdClaims(
     if (isAlive && (role === "master" || replica !== "none" || name === target || homes.includes(name)))
       await inspectNode(context, name, { paths: [], withinMs: 0, signal });
   }
+  return acquireHold(context, claims, options);
+}
+
+/** Like `holdClaims`, for a caller that has checked the releases of the nodes. */
+export async function acquireHold(
+  context: VolumeNode,
+  claims: readonly ClaimName[],
+  options: HoldOptions,
+): Promise<ClaimHold> {
+  const { catalog, node } = context;
+  const { reason } = options;
   const lease = await catalog.leases.grant({ ttlMs, holder: `${node.name}: a volume ${reason}`.slice(0, 128) });
   const hold = new ClaimHold(context, claims, options, lease.id);
   try {

@@ -10,7 +10,7 @@ export { whyDiskMissing } from "../pods/volume-disk.ts";
 export { inspectNode, type Inspection } from "./answers.ts";
 export { pack, unpack } from "./archive.ts";
 export { parseClaimName } from "./calls.ts";
-export { type ClaimHold, holdClaims, type HoldOptions } from "./claim-hold.ts";
+export { acquireHold, type ClaimHold, holdClaims, type HoldOptions } from "./claim-hold.ts";
 export { allStored, claimsOf, readClaim, type Stored, usersOf } from "./claims.ts";
 export { type ClaimName, claimText, isTrusted, volumeDirectory, type VolumeNode } from "./context.ts";
 export { newCopy, type NewCopy } from "./copies.ts";

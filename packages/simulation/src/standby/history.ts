@@ -12,11 +12,18 @@ export class History {
   losses = 0;
   /** The time span of the writes that were lost last. */
   lostMs = 0;
+  rollbacks = 0;
   /** A restore of the catalog may bring back any earlier primary, and an operator may accept any loss. */
   isExcused = false;
   readonly #monitor: Pick<Monitor, "fail">;
   readonly #maxLossMs: number;
   readonly #writes = [{ previous: 0, atMs: 0 }];
+  /** What the volume has, unless a failover has lost some of it. */
+  #head: Content = 0;
+  /** What the last rollback has brought back. */
+  #floor: Content = 0;
+  /** What the volume had before each rollback. */
+  readonly #rolledBack: Content[] = [];
   /** The most that a controller has stated since the last loss. */
   #statedMs: number | undefined;
 
@@ -41,17 +48,39 @@ export class History {
   }
 
   write(onto: Content, atMs: number): Content {
-    if (onto !== this.latest && !this.isExcused) this.#checkLoss(onto);
+    this.#goOnFrom(onto);
     this.#writes.push({ previous: onto, atMs });
+    this.#head = this.latest;
     return this.latest;
   }
 
+  /** A committed rollback. Its undo point must have all writes. */
+  rollBack(undo: Content, to: Content): void {
+    this.#goOnFrom(undo);
+    this.#rolledBack.push(undo);
+    this.#head = to;
+    this.#floor = to;
+    this.rollbacks += 1;
+  }
+
+  /** True for writes that a rollback has given up on purpose. */
+  wasRolledBack(content: Content): boolean {
+    return this.#rolledBack.some((undo) => this.includes(undo, content));
+  }
+
+  #goOnFrom(content: Content): void {
+    if (this.isExcused) this.#floor = 0;
+    else if (content !== this.#head) this.#checkLoss(content);
+  }
+
   #checkLoss(kept: Content): void {
-    if (!this.includes(this.latest, kept))
+    if (!this.includes(kept, this.#floor) || (!this.includes(this.#head, kept) && this.wasRolledBack(kept)))
+      return this.#monitor.fail("rollback", `write ${kept} is back after a rollback to write ${this.#floor}`);
+    if (!this.includes(this.#head, kept))
       return this.#monitor.fail("prefix", `write ${kept} is back, although the volume had gone on without it`);
-    let first = this.#writes[this.latest];
+    let first = this.#writes[this.#head];
     while (first !== undefined && first.previous !== kept) first = this.#writes[first.previous];
-    const lostMs = Math.round((this.#writes[this.latest]?.atMs ?? 0) - (first?.atMs ?? 0));
+    const lostMs = Math.round((this.#writes[this.#head]?.atMs ?? 0) - (first?.atMs ?? 0));
     if (this.#maxLossMs === 0 || lostMs > driftFactor * this.#maxLossMs)
       this.#monitor.fail("bounded-loss", `${lostMs} ms of writes were lost, and maxLoss is ${this.#maxLossMs} ms`);
     if (this.#statedMs === undefined || lostMs > driftFactor * this.#statedMs)

@@ -9,7 +9,7 @@ import { WorkloadWorld } from "../workloads/world.ts";
 import { Scenario } from "./scenario.ts";
 
 export type StandbyRunResult = Outcome<
-  Record<"writes" | "losses" | "setAside" | "powerLosses" | "cuts" | "resumed" | "killedPaused", number> &
+  Record<"writes" | "losses" | "rollbacks" | "setAside" | "powerLosses" | "cuts" | "resumed" | "killedPaused", number> &
     Scenario["totals"]
 >;
 
@@ -29,6 +29,7 @@ export async function runStandbySeed({
     const totals = {
       writes: history.latest,
       losses: history.losses,
+      rollbacks: history.rollbacks,
       setAside,
       powerLosses,
       cuts,

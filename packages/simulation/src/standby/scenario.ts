@@ -5,6 +5,7 @@ import type { WorkloadWorld } from "../workloads/world.ts";
 import { interruptSession } from "./interruptions.ts";
 import { VolumeOperator } from "./operator.ts";
 import { cutPower, fallBehind } from "./power-cut.ts";
+import { type Command, Rollbacks } from "./rollbacks.ts";
 import { Storage, writerPod } from "./storage.ts";
 
 const recoveryMs = 60_000;
@@ -18,18 +19,22 @@ const daemonWaitMs = 20_000;
 const resumeMs = 10_000;
 /** For two checks of the leader, and a copy. */
 const settleMs = 30_000;
+/** Of a command that is refused while machines boot or a standby takes over. */
+const maxAttempts = 12;
 
 /** A standby volume in the world of the workload simulation. */
 export class Scenario {
   readonly storage: Storage;
-  readonly totals = { fullStandbys: 0, cutPrimaries: 0, blackoutsProven: 0, blackoutsUnproven: 0 };
+  readonly totals = { crashedRollbacks: 0, fullStandbys: 0, cutPrimaries: 0, blackoutsProven: 0, blackoutsUnproven: 0 };
   readonly #world: WorkloadWorld;
   readonly #operator: VolumeOperator;
+  readonly #rollbacks: Rollbacks;
 
   constructor(world: WorkloadWorld) {
     this.#world = world;
     this.#operator = new VolumeOperator(world);
     this.storage = new Storage(world, this.#operator.maxLossMs);
+    this.#rollbacks = new Rollbacks(world, this.storage);
     world.startVolumes = (parts) => this.storage.start(parts);
     world.onRestore = () => (this.storage.history.isExcused = true);
   }
@@ -39,10 +44,12 @@ export class Scenario {
     await this.#operator.apply();
     await this.#injectFaults(chaosMs);
     await this.#heal();
+    for (let round = 0; round < 2; round += 1) await this.#crashRollback();
     await this.#pauseWriter();
     const ending = this.#world.random.pick(["loss", "cut", "full", "blackout", "blackout"] as const);
     if (ending === "full") await this.#fillStandbys();
     await (ending === "blackout" ? this.#losePrimaryInBlackout() : this.#losePrimary(ending === "cut"));
+    await this.#finish(this.#rollbacks.order());
   }
 
   get #writer(): Machine | undefined {
@@ -62,10 +69,55 @@ export class Scenario {
         this.storage.links.blocksCopies = !this.storage.links.blocksCopies;
       if (random.chance(0.15)) await this.#operator.move(random.pick(world.members).name);
       if (random.chance(0.1)) await this.#operator.deleteWriter({ withClaim: false });
+      this.#rollbacks.mayStart(random.pick(world.members));
       if (random.chance(0.03)) await this.#restartAll();
       const machine = (random.chance(0.5) ? this.#writer : undefined) ?? random.pick(world.members);
       await injectFault(world, machine, random.below(random.pick([8_000, 30_000, 30_000])));
     }
+  }
+
+  /** The program must run again by itself, before or after the rollback. The same order then finishes it. */
+  async #crashRollback(): Promise<void> {
+    const world = this.#world;
+    const { random, members } = world;
+    const runs = (): boolean => this.#writer !== undefined;
+    await this.#complete("no point was taken", (caller) => this.#rollbacks.take(caller));
+    await world.pass(1 + random.below(8_000));
+    await this.#require("runs-again", "the writer does not run", runs, recoveryMs);
+    const order = this.#rollbacks.order();
+    const { rollbacks } = this.storage.history;
+    const crash = this.#rollbacks.crash(order, this.#writer as Machine);
+    await this.#require("rolls-back", "a rollback is stuck", () => crash.outcome !== undefined, recoveryMs);
+    this.totals.crashedRollbacks += 1;
+    await world.pass(1 + random.below(random.pick([3_000, 60_000])));
+    for (const machine of members) {
+      if (!machine.isOn) machine.boot();
+      else if (!machine.hasDaemon) machine.startDaemon();
+    }
+    if (random.chance(0.5)) await this.#require("runs-again", "a rollback has left the writer down", runs, recoveryMs);
+    await this.#finish(order, rollbacks);
+    await this.#requireCopies(replacementMs);
+  }
+
+  /** Repeats an order until it has succeeded. It must have been committed once since there were `before` rollbacks. */
+  async #finish(order: (caller: Machine) => Command, before = this.storage.history.rollbacks): Promise<void> {
+    const { history } = this.storage;
+    await this.#complete("a rollback does not finish", order);
+    const { latest } = history;
+    await this.#require("runs-again", "no write follows a rollback", () => history.latest > latest, recoveryMs);
+    await this.#require("rolls-back", "an order was not committed once", () => history.rollbacks === before + 1, 0);
+  }
+
+  async #complete(failure: string, start: (caller: Machine) => Command): Promise<void> {
+    const world = this.#world;
+    let command: Command = {};
+    for (let attempt = 0; attempt < maxAttempts && command.outcome !== "done"; attempt += 1) {
+      if (attempt > 0) await world.pass(5_000);
+      const started = start(world.random.pick(world.members.filter(({ hasDaemon }) => hasDaemon)));
+      await this.#require("rolls-back", failure, () => started.outcome !== undefined, 2 * recoveryMs);
+      command = started;
+    }
+    await this.#require("rolls-back", failure, () => command.outcome === "done", 0);
   }
 
   async #pauseWriter(): Promise<void> {

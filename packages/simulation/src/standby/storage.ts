@@ -1,7 +1,7 @@
 import { type ObjectCatalog, type ObjectTransaction, silentMetrics, type VolumePlugin } from "@revoada/fabric";
 import { fieldOf, sleep } from "@revoada/fabric/util";
-import { standbyMounter, StandbyNode } from "@revoada/standby/unstable/testing";
-import { lostWritesAnnotation, sessionTtlMs } from "@revoada/workload/conventions";
+import { type CommandContext, standbyMounter, StandbyNode, type VolumeRecord } from "@revoada/standby/unstable/testing";
+import { lostWritesAnnotation, sessionTtlMs, standbyKind, volumeHoldKind } from "@revoada/workload/conventions";
 import type { DaemonParts, DaemonVolumes } from "../workloads/machine.ts";
 import type { WorkloadWorld } from "../workloads/world.ts";
 import { type Content, History } from "./history.ts";
@@ -26,6 +26,10 @@ export class Storage {
   readonly #world: WorkloadWorld;
   readonly #disks = new Map<string, MachineDisk>();
   readonly #nodes = new Map<string, Promise<StandbyNode>>();
+  readonly #commands = new Map<string, Promise<CommandContext>>();
+  readonly #proposed = new Map<string, { readonly undo: Content; readonly to: Content }>();
+  /** The ids of rollbacks. */
+  readonly #committed = new Set<string>();
 
   constructor(world: WorkloadWorld, maxLossMs: number) {
     this.#world = world;
@@ -46,6 +50,11 @@ export class Storage {
   /** The service in a machine's latest daemon. */
   nodeOn(machine: string): Promise<StandbyNode> {
     return this.#nodes.get(machine) as Promise<StandbyNode>;
+  }
+
+  /** What a command has in a machine's latest daemon. */
+  commandOn(machine: string): Promise<CommandContext> {
+    return this.#commands.get(machine) as Promise<CommandContext>;
   }
 
   /** Starts the service in a daemon. */
@@ -72,6 +81,11 @@ export class Storage {
     });
     const seeds = { check: async () => undefined, release: async () => undefined };
     node.resolve(StandbyNode.start(host, { pools, seeds, bytesPerSecond: Infinity, sessionTtlMs: () => sessionTtlMs }));
+    // Commands on a history use no other part of a service's host.
+    this.#commands.set(
+      name,
+      node.promise.then(({ peers }) => ({ ...host, peers }) as unknown as CommandContext),
+    );
     return {
       volumePlugins: [pluginOf(node.promise, disk)],
       volumeLedger: {
@@ -89,6 +103,8 @@ export class Storage {
         const annotations = write.type === "put" ? fieldOf(write.value["metadata"], "annotations") : undefined;
         const stated = fieldOf(annotations, lostWritesAnnotation);
         if (stated !== undefined) this.history.state(Number(stated));
+        if (write.type === "put" && write.ref.kind === standbyKind.kind)
+          this.#noteRollback(write.value["spec"] as unknown as VolumeRecord, writes);
       }
     };
     return {
@@ -103,6 +119,25 @@ export class Storage {
     };
   }
 
+  /** Its caller may never learn of the commit. But a pod gets the volume only after another write of the record, by somebody who has read it. */
+  #noteRollback(
+    { lastRollback: last, history = [], primary }: VolumeRecord,
+    writes: ObjectTransaction["writes"],
+  ): void {
+    if (last === undefined || this.#committed.has(last.id)) return;
+    const key = `${last.id} ${last.since} ${last.undo}`;
+    if (writes.some(({ ref }) => ref.kind === volumeHoldKind.kind)) {
+      const contentOf = (point: number): Content => {
+        const name = history.find(({ number }) => number === point)?.snapshot ?? "";
+        return this.#poolsOn([primary]).flatMap(({ snapshots }) => snapshots.get(name) ?? [])[0] ?? -1;
+      };
+      return void this.#proposed.set(key, { undo: contentOf(last.undo), to: contentOf(last.to) });
+    }
+    const { undo = -1, to = -1 } = this.#proposed.get(key) ?? {};
+    this.#committed.add(last.id);
+    this.history.rollBack(undo, to);
+  }
+
   #poolsOn(machines: Iterable<string>): readonly StoredPool[] {
     return [...machines].flatMap((name) => [...(this.#disks.get(name)?.pools.values() ?? [])]);
   }
@@ -113,7 +148,8 @@ export class Storage {
 
   #checkDeletion(machine: string, content: Content, pool: StoredPool): void {
     const others = this.#poolsOn(this.#disks.keys()).filter((other) => other !== pool);
-    if (!this.mayDelete && !others.some((other) => this.#isIn(other, content)))
+    const isInUndoPoint = this.#proposed.values().some(({ undo }) => this.history.includes(undo, content));
+    if (!this.mayDelete && !isInUndoPoint && !others.some((other) => this.#isIn(other, content)))
       this.#world.monitor.fail("set-aside", `${machine} deleted write ${content}, which no other machine has`);
   }
 

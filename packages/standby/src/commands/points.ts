@@ -22,10 +22,11 @@ export async function recordWithHistory(context: CommandContext, claim: ClaimNam
   const { volume } = await readClaim(context, claim);
   const id = volume && standbyIdOf(volume.object);
   if (volume === undefined) refuse(`claim ${name} has no data yet, and so no history`);
-  if (id === undefined)
-    refuse(
-      `claim ${name} keeps no history, because it has no standby volume. To see its backups, run: revoada backup list`,
-    );
+  if (id === undefined) {
+    const back = `To go back, choose one from revoada backup list, and run: revoada backup restore BACKUP --claim ${name} --replace`;
+    const start = `To keep a history from now on, run: revoada volume convert ${name} --class CLASS`;
+    refuse(`claim ${name} keeps no history, because it has no standby volume. ${back}. ${start}`);
+  }
   const record = await requireRecord(context, id);
   if (record.settings.history?.length === 0) refuse(`claim ${name} keeps no history: its class has history: "off"`);
   if (record.settings.history === undefined)
@@ -33,7 +34,7 @@ export async function recordWithHistory(context: CommandContext, claim: ClaimNam
   return record;
 }
 
-function isAlive({ nodes }: CommandContext, node: string): boolean {
+export function isAlive({ nodes }: CommandContext, node: string): boolean {
   return nodes.list().some((one) => one.name === node && one.isAlive);
 }
 
@@ -77,7 +78,11 @@ async function untilRecorded(context: CommandContext, id: string, { number, snap
 }
 
 /** Waits for the standbys that answer, have a current copy and want the point. */
-async function untilOnStandbys(context: CommandContext, id: string, { number, snapshot }: KeptPoint): Promise<void> {
+export async function untilOnStandbys(
+  context: CommandContext,
+  id: string,
+  { number, snapshot }: KeptPoint,
+): Promise<void> {
   const { clock, peers } = context;
   for (const endMs = clock.monotonicMs() + copyMs; clock.monotonicMs() < endMs; await sleepOrThrow(pollMs, context)) {
     const record = await requireRecord(context, id);

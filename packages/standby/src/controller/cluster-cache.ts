@@ -1,7 +1,14 @@
 import type { CatalogObject, ResourceRef } from "@revoada/fabric";
 import { type ClaimName, claimsOf, claimText, type Stored } from "@revoada/pod-host/volumes";
 import { Informer, type InformerContext, storedFault, usableObject } from "@revoada/workload/controller";
-import { attachedVolumeAnnotation, standbyIdOf, standbyKind, uniqueVolumeName } from "@revoada/workload/conventions";
+import {
+  attachedVolumeAnnotation,
+  holdRef,
+  standbyIdOf,
+  standbyKind,
+  uniqueVolumeName,
+  volumeHoldKind,
+} from "@revoada/workload/conventions";
 import {
   isPodFinished,
   type KubernetesObject,
@@ -15,6 +22,7 @@ import { recordOf } from "../records.ts";
 
 const selectors = [
   standbyKind,
+  volumeHoldKind,
   ...["Namespace", "Node", "PersistentVolume", "PersistentVolumeClaim", "Pod"].map((kind) => ({ group: "", kind })),
   ...["StorageClass", "VolumeAttachment"].map((kind) => ({ group: "storage.k8s.io", kind })),
   { group: "node.k8s.io", kind: "RuntimeClass" },
@@ -87,6 +95,12 @@ export class ClusterCache {
     return claim?.object.metadata.uid === uid ? claim : undefined;
   }
 
+  /** The uid of the claim's hold. One from a backup has no lease, and does not count. */
+  holdOn(name: ClaimName): string | undefined {
+    const stored = this.informer.get(holdRef(name));
+    return stored?.lease === undefined ? undefined : typed(stored).object.metadata.uid;
+  }
+
   idOfVolume(name: string | undefined): string | undefined {
     const volume = this.get({ kind: "PersistentVolume", name: name ?? "" });
     return volume && standbyIdOf(volume.object);
@@ -127,6 +141,8 @@ export class ClusterCache {
     switch (stored.ref.kind) {
       case standbyKind.kind:
         return [stored.ref.name];
+      case volumeHoldKind.kind:
+        return [this.idOfClaim({ namespace: stored.ref.namespace ?? "default", name: stored.ref.name })];
       case "PersistentVolume":
         return [standbyIdOf(typed(stored).object)];
       case "PersistentVolumeClaim":

@@ -17,6 +17,7 @@ import { checkIntervalMs } from "../core/loss-bound.ts";
 import { unusedPoolProblem } from "../core/problems.ts";
 import { asDeleted, newRecord, type VolumeRecord } from "../core/record.ts";
 import { hasNoPool } from "../core/report.ts";
+import { withoutEndedRollback } from "../core/rollback.ts";
 import { recordOf, recordRef, recordValue } from "../records.ts";
 import { settingsFrom, sizeOf } from "../requests.ts";
 import { type Change, commit, type ControllerContext } from "./context.ts";
@@ -141,7 +142,7 @@ export async function reconcile(
   const subject = { volume, claim: cache.claimOf(volume.object), pods: cache.podsOf(volume.object) };
   const settings = settingsOf(context, volume.object) ?? before?.settings;
   if (settings === undefined) return undefined;
-  const record = wanted(id, before, subject, settings);
+  const record = withoutEndedRollback(wanted(id, before, subject, settings), before && cache.holdOn(before.claim));
   if (isStandbyReclaimable(volume.object)) return finish(changeTo(asDeleted(record)), { ...volume, next: "delete" });
   return steer(context, observer, { record, subject, changeTo });
 }

@@ -116,6 +116,8 @@ export function withoutFinished(record: VolumeRecord, situation: Situation): Vol
   const retired = [...record.retired, ...formers.filter((node) => !holdersOf(record).includes(node))];
   const hasLiveFiles = (node: string): boolean => {
     const report = reports.get(node);
+    // After a rollback, the primary is its own former one.
+    if (node === record.primary && report?.live === record.since) return false;
     return report === undefined || report.refusal !== undefined || report.live !== undefined;
   };
   return {

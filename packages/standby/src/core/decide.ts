@@ -49,7 +49,8 @@ function withTerm(before: VolumeRecord, situation: Situation): VolumeRecord {
   const final = report.closed?.term === record.term ? report.closed.snapshot : record.final;
   if (final === undefined) return report.isInUse ? { ...record, untoldLossMs: undefined } : record;
   const isLeaving = record.move?.isReady === true && record.move.to !== record.primary;
-  if (report.isWanted && situation.attachedTo === record.primary && !isLeaving && !awaitsStandby(record, situation))
+  const isWanted = report.isWanted && record.pendingRollback === undefined;
+  if (isWanted && situation.attachedTo === record.primary && !isLeaving && !awaitsStandby(record, situation))
     return { ...record, term: record.term + 1, final: undefined, isStopping: false };
   return { ...record, final, isStopping: report.isStopping };
 }

@@ -51,6 +51,18 @@ export interface Shortening {
 /** The last rollback, and the id of its order. */
 export interface RecordedRollback extends PastRollback {
   readonly id: string;
+  /** The `since` that it gave the volume. */
+  readonly since: number;
+  /** That of the point `to`. */
+  readonly snapshot: string;
+}
+
+/** A rollback whose pods are being stopped. No pod gets the volume, and its point does not give way. */
+export interface PendingRollback {
+  /** The uid of the claim's hold. The controller ends the rollback when that is gone. */
+  readonly hold: string;
+  /** The number of its point. */
+  readonly to: number;
 }
 
 /** A line of `revoada health`. */
@@ -97,6 +109,7 @@ export interface VolumeRecord {
   readonly lastPoint?: number | undefined;
   readonly shortened?: Shortening | undefined;
   readonly lastRollback?: RecordedRollback | undefined;
+  readonly pendingRollback?: PendingRollback | undefined;
   /** All nodes are to delete all that they have of it. */
   readonly isDeleted: boolean;
   readonly problems: readonly Problem[];
@@ -135,8 +148,8 @@ export function asDeleted(record: VolumeRecord): VolumeRecord {
 }
 
 /** True if the primary may let a pod write. */
-export function isOpen({ origin, final, outage, isSearching, isDeleted }: VolumeRecord): boolean {
-  return origin === undefined && final === undefined && outage === undefined && !isSearching && !isDeleted;
+export function isOpen({ origin, final, outage, pendingRollback, isSearching, isDeleted }: VolumeRecord): boolean {
+  return (origin ?? final ?? outage ?? pendingRollback) === undefined && !isSearching && !isDeleted;
 }
 
 /** True if a standby has a later snapshot of this primary than the primary itself, whose disk must have been rolled back. */
@@ -201,6 +214,13 @@ const parseRollback = fieldsOf((fields) => ({
   atMs: fields.read("atMs", amount),
   to: fields.read("to", amount),
   undo: fields.read("undo", amount),
+  since: fields.read("since", amount),
+  snapshot: fields.read("snapshot", parseSnapshotName),
+}));
+
+const parsePendingRollback = fieldsOf((fields) => ({
+  hold: fields.read("hold", text),
+  to: fields.read("to", amount),
 }));
 
 const parseProblem = fieldsOf((fields) => ({
@@ -232,6 +252,7 @@ export const parseRecord: Parser<VolumeRecord> = fieldsOf((fields) => ({
   lastPoint: fields.optional("lastPoint", amount),
   shortened: fields.optional("shortened", parseShortening),
   lastRollback: fields.optional("lastRollback", parseRollback),
+  pendingRollback: fields.optional("pendingRollback", parsePendingRollback),
   isDeleted: fields.boolean("isDeleted"),
   problems: fields.read("problems", listOf(parseProblem)),
 }));

@@ -7,6 +7,7 @@ import type { HistoryTier } from "@revoada/workload/conventions";
 import type { PointReason } from "@revoada/workload/unstable/history";
 import type { KeptPoint } from "./points.ts";
 import type { VolumeRecord } from "./record.ts";
+import { isPinned } from "./rollback.ts";
 
 const hourMs = 3_600_000;
 
@@ -51,7 +52,7 @@ function keptBy(tier: HistoryTier, points: readonly KeptPoint[], nowMs: number):
 /** The points that `rollback` and its undo need. */
 export function lastToGo({ lastRollback }: VolumeRecord, points: readonly KeptPoint[]): readonly KeptPoint[] {
   const update = points.findLast(({ reason }) => reason === "update");
-  return points.filter((point) => point === update || point.number === lastRollback?.undo);
+  return points.filter((point) => point === update || [lastRollback?.to, lastRollback?.undo].includes(point.number));
 }
 
 /** Those of the points that the class keeps. All stay while the record does not say, as under a leader of an earlier release. */
@@ -68,5 +69,5 @@ export function retained(record: VolumeRecord, points: readonly KeptPoint[]): re
     .filter(({ reason, atMs }) => reason === "manual" || atMs >= oldestMs);
   const scheduled = tiers.flatMap((tier) => keptBy(tier, periodic(points, shortest), nowMs));
   const kept = new Set([...scheduled, ...requested, ...lastToGo(record, points)]);
-  return points.filter((point) => kept.has(point));
+  return points.filter((point) => kept.has(point) || isPinned(record, point));
 }

@@ -284,7 +284,8 @@ export class Holder {
       if (!signal.aborted) latest = this.#record ?? latest;
       return latest;
     };
-    const isBusy = (): boolean => this.users.size + this.waiters > 0;
+    // A pod that waits must not keep the term open for which a rollback waits.
+    const isBusy = (): boolean => this.users.size > 0 || (this.waiters > 0 && record().pendingRollback === undefined);
     const context = { node: this.#context, store, record, isBusy, wake: () => this.wake(), signal };
     this.#startVerifier(context, part === "primary");
     return part === "primary" ? new PrimaryRole(context) : new StandbyRole(context);

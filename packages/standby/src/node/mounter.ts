@@ -25,6 +25,7 @@ function idOf({ source, persistent }: VolumeRequest): string {
 function whyWaiting(holder: Holder, node: string): string {
   const { record } = holder;
   if (record === undefined) return "waiting for the leader to record the volume";
+  if (record.pendingRollback !== undefined) return "its volume is being rolled back";
   const fault = record.problems.find(({ failsHealth }) => failsHealth)?.message;
   if (record.primary === node) {
     if (record.outage !== undefined && fault !== undefined) return fault;

@@ -5,6 +5,7 @@ import type { HistoryReport, KeptPoint, PointCause } from "../core/points.ts";
 import type { VolumeRecord } from "../core/record.ts";
 import type { PoolState } from "../core/report.ts";
 import { lastToGo } from "../core/retention.ts";
+import { isPinned } from "../core/rollback.ts";
 import { historyLimitsFor } from "../core/space.ts";
 import { BackgroundTask } from "./background-task.ts";
 import type { RoleContext } from "./role.ts";
@@ -122,8 +123,9 @@ export class PointKeeper {
   }
 
   #next(sparesLast: boolean): KeptPoint | undefined {
-    const { wanted } = this;
-    const last = lastToGo(this.#context.record(), wanted);
+    const record = this.#context.record();
+    const wanted = this.wanted.filter((point) => !isPinned(record, point));
+    const last = lastToGo(record, this.wanted).filter((point) => wanted.includes(point));
     return wanted.find((point) => !last.includes(point)) ?? (sparesLast ? undefined : last[0]);
   }
 

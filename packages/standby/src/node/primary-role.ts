@@ -4,6 +4,7 @@ import type { KeptPoint, PointCause } from "../core/points.ts";
 import { isAheadOf, isOpen } from "../core/record.ts";
 import type { Report } from "../core/report.ts";
 import { periodOf } from "../core/retention.ts";
+import { parentAmong } from "../core/rollback.ts";
 import { compareSnapshots, nextSnapshotName } from "../core/snapshot-name.ts";
 import { BackgroundTask } from "./background-task.ts";
 import { PointKeeper } from "./point-keeper.ts";
@@ -178,7 +179,7 @@ export class PrimaryRole implements Role {
     const shared = store.state.snapshots.filter((name) => !request.isFull && request.snapshots.includes(name));
     sending.snapshot = snapshot;
     sending.turn = store.use([], { sends: snapshot });
-    sending.parent = shared.toSorted(compareSnapshots).at(-1);
+    sending.parent = parentAmong(this.#context.record(), shared);
     return { snapshot, currentAtMs, chunks: store.pool.send(snapshot, sending.parent, signal) };
   }
 

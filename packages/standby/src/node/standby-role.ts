@@ -4,6 +4,7 @@ import { VolumeError } from "@revoada/pod-host/volumes";
 import { lastNumberOf } from "../core/history.ts";
 import { standbyOn } from "../core/record.ts";
 import type { Report } from "../core/report.ts";
+import { copyAfterRollback } from "../core/rollback.ts";
 import { compareSnapshots } from "../core/snapshot-name.ts";
 import { PointKeeper } from "./point-keeper.ts";
 import { PointFetcher } from "./point-transfer.ts";
@@ -75,6 +76,7 @@ export class StandbyRole implements Role {
     const { node, store } = this.#context;
     const record = this.#context.record();
     const { id, since, settings, final, move } = record;
+    await this.#followRollback();
     const { copy } = store.state;
     // Until then the former copy is the one that counts, and a third would need room of its own.
     if (copy?.since === since && copy.snapshot !== standbyOn(record, node.node.name)?.snapshot) {
@@ -105,6 +107,12 @@ export class StandbyRole implements Role {
     this.#askedPoint = lastNumberOf(record);
     if (isTarget) this.#moveRounds += node.clock.monotonicMs() - startedMs < catchUp.roundMs ? catchUp.rounds : 1;
     return 0;
+  }
+
+  async #followRollback(): Promise<void> {
+    const { node, store, record } = this.#context;
+    const copy = copyAfterRollback(record(), standbyOn(record(), node.node.name), store.state);
+    if (copy !== store.state.copy) await store.exclusively(() => store.update({ copy }));
   }
 
   async #copy({

@@ -3,6 +3,9 @@
  *
  * @packageDocumentation
  */
+export type { CommandContext } from "../commands/context.ts";
+export { listPoints, takePoint } from "../commands/points.ts";
+export { rollBack } from "../commands/rollback.ts";
 export type { Origin, VolumeRecord } from "../core/record.ts";
 export type { PoolState } from "../core/report.ts";
 export type { Space } from "../core/space.ts";

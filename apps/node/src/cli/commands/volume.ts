@@ -6,6 +6,7 @@ import { type Cell, renderTable } from "../output.ts";
 import { ProgressBar } from "../progress.ts";
 import { parseClaim } from "./claim-argument.ts";
 import { clientFlags, namespaceFlag, onNode, outputOf, show, withNode } from "./common.ts";
+import { historyCommands } from "./volume-history.ts";
 import { standbyCommands } from "./volume-standby.ts";
 
 /** Between two lines of progress where there is no terminal. */
@@ -137,4 +138,9 @@ const moveCommand: CommandSpec = {
 };
 
 /** The commands of `revoada volume`. */
-export const volumeCommands: readonly CommandSpec[] = [listCommand, moveCommand, ...standbyCommands];
+export const volumeCommands: readonly CommandSpec[] = [
+  listCommand,
+  moveCommand,
+  ...historyCommands,
+  ...standbyCommands,
+];

@@ -1,0 +1,42 @@
+/** The control methods behind `revoada volume history`, `snapshot` and `rollback`. */
+import type { PlainValue } from "@revoada/fabric";
+import { FieldReader } from "@revoada/fabric/util";
+import { parseClaimName } from "@revoada/pod-host/volumes";
+import type { History, HistoryPoint, PastRollback } from "@revoada/workload/unstable/history";
+import { amount } from "../core/parsers.ts";
+import type { CommandContext } from "./context.ts";
+import { listPoints, takePoint } from "./points.ts";
+import { checkRollback } from "./rollback-check.ts";
+import { rollbackSteps } from "./rollback.ts";
+
+const limits = { maxLength: 200 };
+
+export function answerHistory(context: CommandContext, parameters: PlainValue): Promise<History> {
+  const fields = new FieldReader(parameters, "history");
+  const claim = fields.read("claim", parseClaimName);
+  fields.finish();
+  return listPoints(context, claim);
+}
+
+export function answerSnapshot(context: CommandContext, parameters: PlainValue): Promise<HistoryPoint> {
+  const fields = new FieldReader(parameters, "snapshot");
+  const claim = fields.read("claim", parseClaimName);
+  const note = fields.take("note") === undefined ? undefined : fields.string("note", limits);
+  fields.finish();
+  return takePoint(context, claim, { reason: "manual", note });
+}
+
+/** Yields lines for the operator, and then the rollback. A dry run yields nothing. */
+export async function* streamRollback(
+  context: CommandContext,
+  parameters: PlainValue,
+): AsyncGenerator<string | PastRollback, void> {
+  const fields = new FieldReader(parameters, "rollback");
+  const claim = fields.read("claim", parseClaimName);
+  const order = { to: fields.read("to", amount), id: fields.string("id", limits) };
+  const isDryRun = fields.boolean("dryRun", false);
+  fields.finish();
+  if (isDryRun) return checkRollback(context, claim, order.to);
+  const { atMs, to, undo } = yield* rollbackSteps(context, claim, order);
+  yield { atMs, to, undo };
+}
