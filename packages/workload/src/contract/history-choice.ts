@@ -1,7 +1,8 @@
 /** Which point a command means. */
 import { FabricError, InvalidValueError } from "@revoada/fabric";
+import { readSpanMs } from "./history-span.ts";
 import { describePoint } from "./history-text.ts";
-import { formatPointTime, readSpanMs, readTimeMs } from "./history-time.ts";
+import { formatPointTime, readTimeMs } from "./history-time.ts";
 import type { History, HistoryPoint, PastRollback } from "./history.ts";
 
 const maxNamedPoints = 40;

@@ -1,6 +1,6 @@
 /** The parameter `history` of a class of standby volumes. */
 import { InvalidValueError } from "@revoada/fabric";
-import { readSpanMs } from "./history-time.ts";
+import { readSpanMs } from "./history-span.ts";
 
 /** Each point is a line of the volume's record, which is written with every copy. */
 const maxPoints = 100;

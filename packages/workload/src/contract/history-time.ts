@@ -1,14 +1,6 @@
 /** Times as people type and read them. Without a zone they are in that of this machine, as for `journalctl` and `docker logs`. */
 
-const unitsMs: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 };
 const datePattern = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(:\d\d(?:\.\d{1,9})?)? ?(Z|UTC|[+-]\d\d:?\d\d)?)?$/;
-
-/** `2h`, `1d12h` or `90m ago`, in milliseconds. Undefined for other texts. */
-export function readSpanMs(text: string): number | undefined {
-  if (!/^(\d{1,6}[smhdw]){1,5}( ago)?$/.test(text)) return undefined;
-  const parts = [...text.matchAll(/(\d+)([smhdw])/g)];
-  return parts.reduce((sumMs, [, count, unit = ""]) => sumMs + Number(count) * (unitsMs[unit] ?? 0), 0);
-}
 
 /** The last millisecond of the given second, so that a time from a table finds its row. A time without a date is of today. */
 export function readTimeMs(text: string, nowMs: number): number | undefined {
