@@ -70,9 +70,10 @@ export class Monitor {
     const { machine, pod, run } = facts;
     if (this.isSteady) this.fail("left-alone", `${pod} was paused on ${machine} after a short fault`);
     this.#trace.record(this.#nowMs(), machine, `pauses ${pod}`);
+    // A machine that was frozen as a whole pauses its programs late. An earlier run on such a machine is no replacement.
+    const later = [...this.#running.values()].slice([...this.#running.keys()].indexOf(`${machine} ${run}`) + 1);
     this.#running.delete(`${machine} ${run}`);
-    // A machine that was frozen as a whole pauses its programs late.
-    const isReplaced = this.#running.values().some((other) => identityOf(other.pod) === identityOf(pod));
+    const isReplaced = later.some((other) => identityOf(other.pod) === identityOf(pod));
     this.#paused.set(`${machine} ${run}`, { facts, isReplaced });
   }
 
