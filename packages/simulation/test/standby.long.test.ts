@@ -5,4 +5,5 @@ test.each([1, 2])("seed %i: a standby volume loses no more than it may and says,
   const { violation, totals } = await runStandbySeed({ seed });
   expect(violation).toBeUndefined();
   expect(totals.writes).toBeGreaterThan(100);
+  expect(totals.points).toBeGreaterThan(10);
 });

@@ -104,6 +104,20 @@ const bugs: readonly Omit<PlantedBug, "number">[] = [
       },
     ],
   },
+  bug(
+    "the source of a move is retired before the target has the history",
+    ["history"],
+    "core/history.ts",
+    "history.some(isAwaited)",
+    "false",
+  ),
+  bug(
+    "a holder deletes the points that the record has forgotten",
+    ["history"],
+    "core/history.ts",
+    "...retained(record, unrecorded)",
+    "...unrecorded.filter(({ number }) => number === ledger?.lastNumber)",
+  ),
 ];
 
 /** The planted bugs of the simulator of standby volumes. */

@@ -34,7 +34,12 @@ export class VolumeOperator {
       metadata: { name: "standby" },
       provisioner: standbyProvisioner,
       volumeBindingMode: this.#bindingMode,
-      parameters: { copies: String(this.copies), interval: "3s", maxLoss: `${this.maxLossMs}ms` },
+      parameters: {
+        copies: String(this.copies),
+        interval: "3s",
+        maxLoss: `${this.maxLossMs}ms`,
+        history: "10s for 1m, 1m for 5m",
+      },
     };
     const labels = { app: "vault" };
     const spec = { terminationGracePeriodSeconds: 5, containers: [{ name: "main", command: ["vault"], resources }] };
@@ -85,6 +90,11 @@ export class VolumeOperator {
 
   cancelMove(): Promise<void> {
     return this.#change({ move: undefined });
+  }
+
+  /** As a node of an earlier release does whenever it writes the record. */
+  dropHistory(): Promise<void> {
+    return this.#change({ history: undefined, lastPoint: undefined });
   }
 
   acceptLoss(): Promise<void> {

@@ -41,7 +41,7 @@ export class Rollbacks {
     });
   }
 
-  /** Returns a function that gives the same order each time. Its point is any that the history has at the first. */
+  /** Returns a function that gives the same order each time. Its point is any that the history has at the first, or another if that has expired. */
   order(): (caller: Machine, onStep?: (step: Step) => void) => Command {
     this.#orders += 1;
     const id = `order-${this.#orders}`;
@@ -50,7 +50,8 @@ export class Rollbacks {
       this.#run(caller, async () => {
         const context = await this.#storage.commandOn(caller.name);
         const { points } = await listPoints(context, claim);
-        to ??= points.length === 0 ? undefined : this.#world.random.pick(points).number;
+        if (points.length > 0 && points.every(({ number }) => number !== to))
+          to = this.#world.random.pick(points).number;
         this.#world.note(caller.name, `rolls the volume back to point ${to} as ${id}`);
         onStep("start");
         await rollBack(context, claim, { id, to: to ?? 0, ...reporting(onStep) });

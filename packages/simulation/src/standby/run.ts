@@ -9,7 +9,10 @@ import { WorkloadWorld } from "../workloads/world.ts";
 import { Scenario } from "./scenario.ts";
 
 export type StandbyRunResult = Outcome<
-  Record<"writes" | "losses" | "rollbacks" | "setAside" | "powerLosses" | "cuts" | "resumed" | "killedPaused", number> &
+  Record<
+    "writes" | "losses" | "points" | "rollbacks" | "setAside" | "powerLosses" | "cuts" | "resumed" | "killedPaused",
+    number
+  > &
     Scenario["totals"]
 >;
 
@@ -30,6 +33,7 @@ export async function runStandbySeed({
       writes: history.latest,
       losses: history.losses,
       rollbacks: history.rollbacks,
+      points: scenario.points.count,
       setAside,
       powerLosses,
       cuts,

@@ -4,6 +4,7 @@ import type { Machine } from "../workloads/machine.ts";
 import type { WorkloadWorld } from "../workloads/world.ts";
 import { interruptSession } from "./interruptions.ts";
 import { VolumeOperator } from "./operator.ts";
+import { Points } from "./points.ts";
 import { cutPower, fallBehind } from "./power-cut.ts";
 import { type Command, Rollbacks } from "./rollbacks.ts";
 import { Storage, writerPod } from "./storage.ts";
@@ -25,6 +26,7 @@ const maxAttempts = 12;
 /** A standby volume in the world of the workload simulation. */
 export class Scenario {
   readonly storage: Storage;
+  readonly points: Points;
   readonly totals = { crashedRollbacks: 0, fullStandbys: 0, cutPrimaries: 0, blackoutsProven: 0, blackoutsUnproven: 0 };
   readonly #world: WorkloadWorld;
   readonly #operator: VolumeOperator;
@@ -35,6 +37,8 @@ export class Scenario {
     this.#operator = new VolumeOperator(world);
     this.storage = new Storage(world, this.#operator.maxLossMs);
     this.#rollbacks = new Rollbacks(world, this.storage);
+    this.points = new Points(world, this.storage);
+    this.storage.onRecord = (record) => this.points.observe(record);
     world.startVolumes = (parts) => this.storage.start(parts);
     world.onRestore = () => (this.storage.history.isExcused = true);
   }
@@ -44,11 +48,14 @@ export class Scenario {
     await this.#operator.apply();
     await this.#injectFaults(chaosMs);
     await this.#heal();
+    await this.#requireHistory();
     for (let round = 0; round < 2; round += 1) await this.#crashRollback();
     await this.#pauseWriter();
+    await this.#moveToNewMachine();
     const ending = this.#world.random.pick(["loss", "cut", "full", "blackout", "blackout"] as const);
     if (ending === "full") await this.#fillStandbys();
     await (ending === "blackout" ? this.#losePrimaryInBlackout() : this.#losePrimary(ending === "cut"));
+    await this.#requireHistory();
     await this.#finish(this.#rollbacks.order());
   }
 
@@ -70,6 +77,7 @@ export class Scenario {
       if (random.chance(0.15)) await this.#operator.move(random.pick(world.members).name);
       if (random.chance(0.1)) await this.#operator.deleteWriter({ withClaim: false });
       this.#rollbacks.mayStart(random.pick(world.members));
+      if (random.chance(0.05)) await this.#operator.dropHistory();
       if (random.chance(0.03)) await this.#restartAll();
       const machine = (random.chance(0.5) ? this.#writer : undefined) ?? random.pick(world.members);
       await injectFault(world, machine, random.below(random.pick([8_000, 30_000, 30_000])));
@@ -118,6 +126,33 @@ export class Scenario {
       command = started;
     }
     await this.#require("rolls-back", failure, () => command.outcome === "done", 0);
+  }
+
+  /** The target takes over as soon as it has the last changes, so it must get the history from the source. */
+  async #moveToNewMachine(): Promise<void> {
+    const world = this.#world;
+    const { primary, standbys = [] } = (await this.#operator.record()) ?? {};
+    const target = world.members.find(({ name }) => name !== primary && standbys.every(({ node }) => node !== name));
+    if (target === undefined || world.random.chance(0.5)) return;
+    await this.#complete("no point was taken", (caller) => this.#rollbacks.take(caller));
+    await world.pass(10_000);
+    await this.#operator.move(target.name);
+    await world.pass(settleMs);
+    await this.#require("runs-again", "the writer does not run", () => this.#writer !== undefined, recoveryMs);
+    await this.#requireHistory();
+    await this.#requireCopies(replacementMs);
+  }
+
+  async #requireHistory(): Promise<void> {
+    const world = this.#world;
+    let fault: string | undefined;
+    for (let waitedMs = 0; waitedMs < recoveryMs; waitedMs += 1_000) {
+      const record = await this.#operator.record();
+      fault = record === undefined ? "no pod has the volume" : this.points.faultOf(record);
+      if (fault === undefined) return;
+      await world.pass(1_000);
+    }
+    await this.#require("history", fault ?? "", () => false, 0);
   }
 
   async #pauseWriter(): Promise<void> {
@@ -203,6 +238,7 @@ export class Scenario {
     await world.pass(10_000);
     await this.#requireCopies(replacementMs);
     this.storage.history.isExcused = false;
+    if (world.totals.removals > 0) this.points.forgetPromises();
   }
 
   /** A primary that is only cut from the leader stays alive in gossip. */

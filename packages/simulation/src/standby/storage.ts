@@ -23,6 +23,8 @@ export class Storage {
   readonly links: Links;
   /** Once the claim is deleted, so is its data. */
   mayDelete = false;
+  /** Gets each record that a controller has committed. */
+  onRecord: (record: VolumeRecord) => void = () => undefined;
   readonly #world: WorkloadWorld;
   readonly #disks = new Map<string, MachineDisk>();
   readonly #nodes = new Map<string, Promise<StandbyNode>>();
@@ -45,6 +47,11 @@ export class Storage {
   /** True if a machine has this write in any form. */
   has(machine: string, content: Content): boolean {
     return this.#poolsOn([machine]).some((pool) => this.#isIn(pool, content));
+  }
+
+  snapshotOn(machine: string, id: string, snapshot: string): Content | undefined {
+    const pool = this.#disks.get(machine)?.pools.get(id);
+    return pool?.state.snapshots.includes(snapshot) === true ? pool.snapshots.get(snapshot) : undefined;
   }
 
   /** The service in a machine's latest daemon. */
@@ -112,9 +119,13 @@ export class Storage {
       get: (...call) => objects.get(...call),
       list: (...call) => objects.list(...call),
       watch: (...call) => objects.watch(...call),
-      write(transaction, options) {
+      write: async (transaction, options) => {
         note(transaction);
-        return objects.write(transaction, options);
+        const result = await objects.write(transaction, options);
+        for (const write of result.succeeded ? transaction.writes : [])
+          if (write.type === "put" && write.ref.kind === standbyKind.kind)
+            this.onRecord(write.value["spec"] as unknown as VolumeRecord);
+        return result;
       },
     };
   }
