@@ -72,9 +72,9 @@ function onDriver(fencing: string, ...others: readonly object[]): Promise<TestCl
 const snapshot = "1-1-0a0a0a0a";
 
 /** By default, node c has the copy. */
-function onStandby(maxLoss: string, standbys = [{ node: "c", snapshot }]): Promise<TestCluster> {
+function onStandby(maxLoss: string, standbys = [{ node: "c", snapshot }], copies = "1"): Promise<TestCluster> {
   const id = "0123456789abcdef";
-  const parameters = { interval: "10s", maxLoss };
+  const parameters = { interval: "10s", maxLoss, copies };
   const volume = volumeWith({ flexVolume: { driver: standbyProvisioner, options: { id, ...parameters } } });
   const spec = {
     ...{
@@ -159,6 +159,10 @@ test("a fresh standby takes over with its pod, a stale one needs consent, and a 
   // Within maxLoss now, but not once the session has ended.
   expect(downIn(await cluster.lose("a", copyOfAge(55_000)))).toEqual(bothDown("needs-consent"));
   expect(downIn(await cluster.lose("a"))).toEqual(bothDown("no-copy"));
+});
+
+test("a standby volume without copies stays down like a local one", async () => {
+  expect(downIn(await (await onStandby("0s", [], "0")).lose("a"))).toEqual(bothDown("local-volume"));
 });
 
 test("a copy that is within maxLoss only if the failover is punctual needs consent", async () => {

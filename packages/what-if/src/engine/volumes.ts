@@ -108,13 +108,12 @@ function consentRemedy(wait: string, path: string): string {
 }
 
 /** Undefined for a volume that only waits because no pod asks for it. */
-function standbyFate(
-  { world, standby, promotedMs }: DryRun,
-  { standbyId = "", volume, path }: AffectedVolume,
-): Fate | undefined {
+function standbyFate({ world, standby, promotedMs }: DryRun, affected: AffectedVolume): Fate | undefined {
+  const { standbyId = "", volume, path } = affected;
   const record = standby?.record(standbyId);
   const awayMs = promotedMs.get(standbyId);
   if (awayMs !== undefined) return { to: record?.primary, awayMs, lostWritesMs: record?.untoldLossMs ?? 0 };
+  if (record?.settings.copies === 0) return localFate(world, affected);
   const reports = world.baseline.snapshot.standbyReports.get(standbyId);
   const hasCopy = record?.standbys.some(
     ({ node, snapshot }) => snapshot !== undefined && world.isAlive(node) && reports?.has(node),
