@@ -1,4 +1,4 @@
-/** PostgreSQL and SQLite, each at 80 % of its own claim, rewrite all their rows many times. Between the rounds, their machine is killed. */
+/** PostgreSQL and SQLite, each at 80 % of its own claim, rewrite all their rows many times. Between the rounds, a point is taken and their machine is killed. */
 import { statSync } from "node:fs";
 import { join } from "node:path";
 import { type SeededRandom, seededRandom } from "@revoada/fabric/memory";
@@ -59,6 +59,10 @@ export interface RewriteOptions {
   readonly say: (line: string) => void;
 }
 
+function claimOf({ program }: Database): string {
+  return `data-${program.name}-0`;
+}
+
 async function shareOfClaim({ files, claimMebibytes }: Database, server: Server): Promise<number> {
   const script = `du -cm "$0"/standby/pools/*/live-*/${files} | tail -n 1`;
   return Number.parseInt(await server.run("sh", "-c", script, server.dataDirectory), 10) / claimMebibytes;
@@ -104,7 +108,7 @@ async function gather(cluster: StandbyCluster): Promise<Server> {
     const server = await serverOf(cluster, database);
     home ??= server;
     if (server === home) continue;
-    await home.revoada("volume", "move", `data-${database.program.name}-0`, "--to", home.name);
+    await home.revoada("volume", "move", claimOf(database), "--to", home.name);
     await serverOf(cluster, database);
   }
   return cluster.named(home?.name);
@@ -155,8 +159,13 @@ export async function runRewrites(options: RewriteOptions): Promise<void> {
     const shares = await Promise.all(tables.map(({ database, rows }) => audit(database, home, rows)));
     say(`${done} rewrites and ${round} failovers, on ${home.name}: ${shares.join(", ")}; ${describePools(cluster)}`);
     if (round === failovers) break;
+    const points = await Promise.all(databases.map((database) => cluster.takePoint(claimOf(database))));
     await cluster.strike(home, "kill");
     for (const database of databases) await serverOf(cluster, database);
+    const counts = await Promise.all(
+      databases.map((database, index) => cluster.requirePoint(claimOf(database), points[index] ?? 0)),
+    );
+    say(`${counts.join(" and ")} points have outlasted the failover`);
     await cluster.heal(home);
   }
   await cluster.untilCopied();

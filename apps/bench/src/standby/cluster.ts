@@ -76,6 +76,30 @@ export class StandbyCluster extends Cluster {
     return (await this.claims()).flatMap(({ setAside = [] }) => setAside.map(({ path }) => path));
   }
 
+  /** Resolves with its number, once the standbys have it too. */
+  async takePoint(name: string): Promise<number> {
+    await using node = await this.#connect();
+    const answer: unknown = await node.control.call(
+      "volume.snapshot",
+      { claim: { namespace: "default", name } },
+      { timeoutMs: 180_000 },
+    );
+    return (answer as { readonly number: number }).number;
+  }
+
+  /** Throws unless the history of a claim has this point, or says that points have given way. Resolves with its length. */
+  async requirePoint(name: string, number: number): Promise<number> {
+    await using node = await this.#connect();
+    const answer: unknown = await node.control.call("volume.history", { claim: { namespace: "default", name } });
+    const { points, warnings = [] } = answer as {
+      readonly points: readonly { readonly number: number }[];
+      readonly warnings?: readonly string[];
+    };
+    if (points.some((point) => point.number === number) || warnings.some((one) => one.includes("lacks room")))
+      return points.length;
+    throw new Error(`the history of ${name} has lost point ${number}: ${JSON.stringify(answer)}`);
+  }
+
   async incidents(): Promise<readonly Incident[]> {
     await using node = await this.#connect();
     return await node.incidents();

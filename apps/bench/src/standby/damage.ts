@@ -7,7 +7,7 @@ import type { StandbyCluster } from "./cluster.ts";
 import type { DamageKind } from "./plan.ts";
 import { imagesOf } from "./pools.ts";
 
-const claim = "data-db-0";
+export const claim = "data-db-0";
 
 /** Passes a send stream on with its argument in capitals. The CRC-32C of each command stays valid, as after a bug in `btrfs send`. */
 const alterStream = `$| = 1; read(STDIN, my $start, 17); print $start;

@@ -14,7 +14,7 @@ export interface Program {
   readonly user?: number;
 }
 
-/** The class `standby`, with a copy on both other machines. */
+/** The class `standby`, with a copy on both other machines. The hours of its history last 10 s. */
 export function standbyClass(interval?: string): object {
   return {
     apiVersion: "storage.k8s.io/v1",
@@ -22,7 +22,7 @@ export function standbyClass(interval?: string): object {
     metadata: { name: "standby" },
     provisioner: "revoada.dev/standby",
     volumeBindingMode: "WaitForFirstConsumer",
-    parameters: { copies: "2", maxLoss: `${maxLossMs / 1000}s`, interval },
+    parameters: { copies: "2", maxLoss: `${maxLossMs / 1000}s`, interval, history: "10s for 4m, 4m for 28m" },
   };
 }
 

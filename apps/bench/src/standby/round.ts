@@ -1,6 +1,6 @@
 /** One step of a campaign, with its verdict. */
 import { milliseconds } from "../table.ts";
-import { countLoggedDamage, untilSound } from "./damage.ts";
+import { claim, countLoggedDamage, untilSound } from "./damage.ts";
 import type { Commit } from "./history.ts";
 import { maxLossMs } from "./objects.ts";
 import { describeStep, type Step } from "./plan.ts";
@@ -33,12 +33,13 @@ async function reportedLossMs({ cluster }: Stage, earlier: ReadonlySet<string>):
   return losses.length === 0 ? undefined : losses.reduce((sum, lossMs) => sum + lossMs);
 }
 
-/** Plays a step, and waits until the cluster is whole. Throws if a database is damaged, has a gap, or had two writers. */
+/** Plays a step, and waits until the cluster is whole. Throws if a database is damaged, has a gap, or had two writers, or if a point is lost. */
 export async function runRound(stage: Stage, step: Step): Promise<Round> {
   const { cluster, clients } = stage;
   const earlier = new Set((await cluster.incidents()).map(({ id }) => id));
   const setAside = await cluster.setAside();
   const damageCount = await countLoggedDamage(cluster);
+  const point = await cluster.takePoint(claim);
   const startMs = performance.now();
   const from = await untilCommits(stage);
   await play(stage, step, from);
@@ -63,6 +64,7 @@ export async function runRound(stage: Stage, step: Step): Promise<Round> {
     reportedMs: await reportedLossMs(stage, earlier),
   };
   await untilSound(cluster);
+  await cluster.requirePoint(claim, point);
   if (step.kind !== "damage" && (await countLoggedDamage(cluster)) > damageCount)
     stage.onFinding("a node has logged damage that this step did not cause");
   const finding = findingOf(round);
