@@ -6,7 +6,7 @@ import { defaultTiers } from "../src/core/retention.ts";
 import { mebibyte } from "../src/core/space.ts";
 import type { PrimaryRole } from "../src/node/primary-role.ts";
 import type { Store } from "../src/node/store.ts";
-import { holderPair, shell } from "./holder-pair.ts";
+import { damage, holderPair, shell } from "./holder-pair.ts";
 import { backings, canRun, primaryOf } from "./real-pools.ts";
 
 const hourMs = 3_600_000;
@@ -99,6 +99,27 @@ describe.skipIf(!canRun)("the history of a volume", { timeout: 120_000 }, () => 
     await b.holder.primary?.takePoint({ reason: "manual" });
     await until(() => points().length === 4);
     expect(record().lastPoint).toBe(4);
+  });
+
+  test("gets a point again that is damaged on the primary, and all of them after a standby is rebuilt", async () => {
+    const { a, b, live, take, points, until, untilOnBoth } = await withPod();
+    await take(1);
+    shell(live, "(echo BEGIN-photo; seq 9999) >photo");
+    const { snapshot } = await take(2);
+    shell(live, "rm photo");
+    await take(3);
+    for (const node of [a, b]) {
+      damage(node, "BEGIN-photo");
+      expect((await node.verify())?.damage).toBeDefined();
+      if (node === b) await until(() => b.report().damage === undefined);
+      await expect
+        .poll(() => shell(node.root, `head -1 copies/${snapshot}/photo || true`), patiently)
+        .toBe("BEGIN-photo\n");
+      await untilOnBoth();
+      await node.holder.store?.pool.reclaim();
+      expect((await node.verify())?.damage).toBeUndefined();
+      expect(points().map((point) => versionIn(node, point))).toEqual([1, 2, 3]);
+    }
   });
 
   test("shows a point read-only until the reader is done, also if the history is turned off", async () => {

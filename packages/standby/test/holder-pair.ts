@@ -1,6 +1,6 @@
 /** Two holders on real pools. The test plays the controller and the network. */
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
+import { closeSync, fsyncSync, mkdtempSync, openSync, readSync, rmSync, writeSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { PassThrough } from "node:stream";
@@ -9,7 +9,7 @@ import { type Duplex, FabricError, type Protocol, silentLogger, silentMetrics } 
 import { systemClock, systemRandom } from "@revoada/fabric/node";
 import { unmountBelow } from "@revoada/fabric/runtime";
 import { Notifier } from "@revoada/fabric/util";
-import { onTestFinished } from "vitest";
+import { expect, onTestFinished } from "vitest";
 import { btrfsInspectors } from "../src/btrfs/btrfs-inspector.ts";
 import { btrfsPools } from "../src/btrfs/btrfs-pools.ts";
 import { withHistory } from "../src/core/history.ts";
@@ -27,6 +27,18 @@ export const verifyRate = 200 * 2 ** 20;
 
 export const shell = (cwd: string, script: string) =>
   execFileSync("sh", ["-ec", script], { cwd, encoding: "utf8", stdio: "pipe" });
+
+/** Changes a byte on the disk wherever the text stands. */
+export function damage({ root, image }: { root: string; image: string }, text: string): void {
+  shell(root, "sync -f .");
+  const disk = openSync(image, "r+");
+  const bytes = Buffer.alloc(2 ** 27);
+  readSync(disk, bytes);
+  expect(bytes.includes(text)).toBe(true);
+  for (let at = bytes.indexOf(text); at >= 0; at = bytes.indexOf(text, at + 1)) writeSync(disk, "?", at);
+  fsyncSync(disk);
+  closeSync(disk);
+}
 
 function streamEnd(incoming: PassThrough, outgoing: PassThrough): Duplex {
   const end = {

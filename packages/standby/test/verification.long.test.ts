@@ -1,9 +1,8 @@
-import { closeSync, fsyncSync, openSync, readSync, writeSync } from "node:fs";
 import { dayMs } from "@revoada/fabric/util";
 import { whyNoStandbyVolumes } from "@revoada/standby";
 import { describe, expect, test, vi } from "vitest";
 import { fileSystemAt } from "../src/btrfs/scrub.ts";
-import { holderPair, shell, verifyRate } from "./holder-pair.ts";
+import { damage, holderPair, shell, verifyRate } from "./holder-pair.ts";
 
 const canRun = process.getuid?.() === 0 && (await whyNoStandbyVolumes()) === undefined;
 const files = `for name in photo song; do (echo "BEGIN-$name"; seq 9999) >$name; done
@@ -13,18 +12,6 @@ const alterPhoto =
   "cd copies/*; btrfs property set -f -ts . ro false; echo wrong >photo; btrfs property set -ts . ro true";
 
 type Pair = Awaited<ReturnType<typeof holderPair>>;
-
-/** Changes a byte on the disk wherever the text stands. */
-function damage({ root, image }: Pair["a"], text: string): void {
-  shell(root, "sync -f .");
-  const disk = openSync(image, "r+");
-  const bytes = Buffer.alloc(2 ** 27);
-  readSync(disk, bytes);
-  expect(bytes.includes(text)).toBe(true);
-  for (let at = bytes.indexOf(text); at >= 0; at = bytes.indexOf(text, at + 1)) writeSync(disk, "?", at);
-  fsyncSync(disk);
-  closeSync(disk);
-}
 
 /** Opens a term on node a, and waits until b has what the script writes. */
 async function write(pair: Pair, script: string, before = pair.b.report().copy?.snapshot): Promise<void> {

@@ -31,10 +31,7 @@ export function nextLedger(record: VolumeRecord, ledger: Ledger | undefined): Le
 function withHolders(record: VolumeRecord, point: KeptPoint, situation: Situation): KeptPoint {
   const has = (node: string): boolean => {
     if (!isWilling(situation, node)) return point.holders?.includes(node) === true;
-    const { history, snapshots } = situation.reports.get(node) ?? {};
-    // Once it knows the point. Until then it would delete the snapshot with its next copy.
-    const isPending = history !== undefined && history.recorded < point.number && node === record.primary;
-    return (isPending ? snapshots : history?.kept)?.includes(point.snapshot) === true;
+    return situation.reports.get(node)?.history?.kept.includes(point.snapshot) === true;
   };
   return { ...point, holders: [record.primary, ...record.standbys.map(({ node }) => node)].filter(has) };
 }
@@ -55,7 +52,9 @@ export function withHistory(record: VolumeRecord, situation: Situation): VolumeR
     holders.some((node) => node === primary || !isLost(situation, node));
   const left = points.filter((point) => !isGivenUp(point) && canReturn(point));
   const count = points.length - left.length;
-  const cause = points.some(isGivenUp) ? `node ${primary} ${report?.whyGivenUp}` : "no node that is left has them";
+  const cause = points.some(isGivenUp)
+    ? `node ${primary} ${report?.whyGivenUp}`
+    : "the nodes that had them are lost or damaged";
   const last = situation.wallMs < (record.shortened?.atMs ?? 0) + noticeMs ? record.shortened : undefined;
   const shortened = count === 0 ? last : { atMs: situation.wallMs, count: count + (last?.count ?? 0), cause };
   return { ...record, history: retained(record, left), lastPoint, shortened };
@@ -77,6 +76,11 @@ export function isNeededForHistory(
     return holders.includes(node) && others.some((other) => !holders.includes(other) && fetches(other, point));
   };
   return !isLost(situation, node) && history.some(isAwaited);
+}
+
+/** True if the primary lacks a point, and can get it from no node but this one. */
+export function hasOnlyCopy({ primary, history = [] }: VolumeRecord, node: string): boolean {
+  return node !== primary && history.some(({ holders }) => holders?.length === 1 && holders[0] === node);
 }
 
 /** The points that the primary has, or can fetch from a node that is alive. While it is away, also those that come back with it. */

@@ -67,7 +67,8 @@ export function retained(record: VolumeRecord, points: readonly KeptPoint[]): re
   const requested = maxRequested
     .flatMap(([kind, count]) => points.filter(({ reason }) => reason === kind).slice(-count))
     .filter(({ reason, atMs }) => reason === "manual" || atMs >= oldestMs);
-  const scheduled = tiers.flatMap((tier) => keptBy(tier, periodic(points, shortest), nowMs));
+  const series = [points.filter(({ reason }) => reason === "schedule"), periodic(points, shortest)];
+  const scheduled = tiers.flatMap((tier) => series.flatMap((one) => keptBy(tier, one, nowMs)));
   const kept = new Set([...scheduled, ...requested, ...lastToGo(record, points)]);
   return points.filter((point) => kept.has(point) || isPinned(record, point));
 }

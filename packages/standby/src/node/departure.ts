@@ -1,5 +1,6 @@
 /** What a node does for its volumes before it stops or leaves. */
 import { claimText, VolumeError } from "@revoada/pod-host/volumes";
+import { hasOnlyCopy } from "../core/history.ts";
 import type { VolumeRecord } from "../core/record.ts";
 import type { Holders } from "./holders.ts";
 
@@ -32,9 +33,14 @@ export async function sendLastChanges(holders: Holders): Promise<void> {
   await Promise.all(waits);
 }
 
-/** Rejects while this node has writes that a standby could take over, and has not. */
+/** Rejects while this node has writes that a standby could take over, and has not, or points that the new primary is still fetching. */
 export function refuseLeaveWithWrites(holders: Holders): void {
   for (const { record } of holders.all.values()) {
+    if (record !== undefined && hasOnlyCopy(record, holders.context.node.name))
+      throw new VolumeError(
+        "VOLUME_BUSY",
+        `node ${record.primary} has yet to fetch the history of ${claimText(record.claim)} from this node. Try again later, or upgrade that node if it runs an earlier release`,
+      );
     const target = record?.standbys[0]?.node;
     if (record?.primary !== holders.context.node.name || target === undefined || isCopied(record)) continue;
     const claim = claimText(record.claim);

@@ -83,7 +83,7 @@ export class PointKeeper {
   async add(snapshot: string, { reason, note }: PointCause, atMs: number): Promise<KeptPoint> {
     const { record, store, node } = this.#context;
     const { lastNumber, points } = nextLedger(record(), store.state.ledger);
-    const point = { number: lastNumber + 1, atMs, reason, note, snapshot, holders: undefined };
+    const point = { number: lastNumber + 1, atMs: Math.floor(atMs), reason, note, snapshot, holders: undefined };
     await store.update({ ledger: { lastNumber: point.number, points: [...points, point] } });
     node.tellController(record().id);
     return point;

@@ -11,6 +11,7 @@ import { badMetadata, type Damage, inexactCopy, type Outcome, strayBlocks } from
 import { compare, damageOf, type Findings, findUnreadable, type Paths } from "./comparison.ts";
 import { fetchDigests } from "./digest-transfer.ts";
 import type { Clone, FileDigest, Inspector, ScrubResult } from "./inspector.ts";
+import { dropUnreadablePoints } from "./point-damage.ts";
 import type { RoleContext } from "./role.ts";
 
 const roomCheckMs = 1_000;
@@ -103,6 +104,9 @@ export async function verifyPrimary(context: VerifyContext): Promise<Outcome> {
   try {
     const ofFiles = damageOf(await readPrimary(context, undefined, findUnreadable));
     const isStray = ofBlocks !== undefined && ofBlocks !== badMetadata;
+    // A pool that is not scrubbed shows its damage only in the files, which a person may have replaced since.
+    const mayBeInPoints = isStray || context.store.state.damage !== undefined;
+    if (ofFiles === undefined && mayBeInPoints) await dropUnreadablePoints(context);
     return { damage: ofFiles ?? (isStray ? strayBlocks : ofBlocks), isCompared: false };
   } catch (error) {
     // The damage may be what keeps the files from being listed.
