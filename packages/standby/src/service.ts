@@ -58,6 +58,7 @@ export class StandbyService {
           describe: async (id) => (await load()).describe(id),
           requireRoom: async (...call) => (await load()).requireRoom(...call),
           snapshot: async (id) => (await load()).snapshot(id),
+          openPoint: async (...call) => (await load()).openPoint(...call),
           async *move(claim, to, signal) {
             yield* (await load()).move(claim, to, signal);
           },

@@ -1,6 +1,6 @@
 import type { OverviewRepository } from "@revoada/fabric";
 import { expect, test } from "vitest";
-import { assess, reportOf } from "../src/risks/report.ts";
+import { assess, reportOf, withoutNamespaces } from "../src/risks/report.ts";
 import { app, downIn, TestCluster } from "./cluster.ts";
 
 const onA = { nodeSelector: { "kubernetes.io/hostname": "a" } };
@@ -215,6 +215,12 @@ test("an accepted pin covers no hostPath, and an accepted hostPath no further pr
   expect(reportOf(withData, accepting(pinned)).state).toBe("at-risk");
   expect(reportOf(withData, accepting(withData)).state).toBe("survives");
   expect(reportOf(withTwo, accepting(withData)).state).toBe("at-risk");
+});
+
+test("the programs and volumes of a copy are no risk", async () => {
+  const predictions = [await (await clusterWith(app("web", { pod: onA }))).lose("a")];
+  expect(assess(withoutNamespaces(predictions, ["default"])).findings).toEqual([]);
+  expect(assess(withoutNamespaces(predictions, ["web"])).findings).toHaveLength(1);
 });
 
 test("a container that would be pulled from its registry leaves no doubt, and a process does", async () => {
