@@ -77,6 +77,17 @@ describe.skipIf(!canRun)("a full volume", { timeout: 180_000 }, () => {
     await offer();
   });
 
+  test("keeps its last point while its files fill it, and not once they are deleted", async () => {
+    const { pool, role, change } = await fullVolume("fallocate -l 500M log");
+    change({ settings: { copies: 1, intervalMs: 10_000, maxLossMs: 0, history: [{ everyMs: 1e12, forMs: 1e13 }] } });
+    await role().takePoint({ reason: "manual" });
+    shell(pool.pathOf(1), fillData);
+    await expect(role().step()).rejects.toThrow("the volume is full");
+    expect(shell(pool.pathOf(1), "cat ../copies/*/file")).toBe("kept\n");
+    shell(pool.pathOf(1), "rm log");
+    await expect.poll(() => role().step(), { timeout: 60_000, interval: 500 }).toBeGreaterThan(0);
+  });
+
   test("of an earlier release, which has no reserve, grows a little once", async () => {
     const { pool, reboot, replacePod } = await fullVolume(`rm -r ../reserve; ${fillData}; ${fillMetadata}`);
     const capacityBytes = () => statfsSync(dirname(pool.pathOf(1))).blocks * 4_096;

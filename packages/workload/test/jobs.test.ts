@@ -11,6 +11,8 @@ import {
   refOf,
   timestamp,
 } from "@revoada/workload/objects";
+import { asStandbyVolume } from "@revoada/workload/conventions";
+import { writesCopiedCondition } from "@revoada/workload/unstable/volumes";
 import { describe, expect, test } from "vitest";
 import { nextTime } from "../src/driver/next-time.ts";
 import { TestCluster } from "./support.ts";
@@ -66,6 +68,47 @@ test("a job runs as many pods at once as it may, until enough have succeeded", a
   expect(await cluster.get<Job>(jobRef)).toBeUndefined();
   expect(await cluster.list<Pod>("Pod")).toEqual([]);
   expect(cluster.errors).toEqual([]);
+});
+
+describe("a job in a namespace with a standby volume", () => {
+  async function succeeded(): Promise<TestCluster> {
+    const cluster = await started();
+    const spec = { accessModes: ["ReadWriteOnce"], capacity: { storage: "1Gi" } } as const;
+    const volume = { apiVersion: "v1", kind: "PersistentVolume", metadata: { name: "db" }, spec } as const;
+    const claim = {
+      apiVersion: "v1",
+      kind: "PersistentVolumeClaim",
+      metadata: { name: "db", namespace: "default" },
+      spec: { volumeName: "db", accessModes: spec.accessModes, resources: { requests: spec.capacity } },
+    };
+    for (const object of [asStandbyVolume(volume, { id: "db", primary: "one" }), claim, job()])
+      await cluster.apply(object);
+    await cluster.clock.advanceAsync(10);
+    await end(cluster, (await active(cluster))[0] as Pod, "Succeeded");
+    return cluster;
+  }
+
+  test("completes only once its writes are seen to, and starts anew if it loses its status", async () => {
+    await using cluster = await succeeded();
+    expect(await conditions(cluster)).toEqual(["SuccessCriteriaMet"]);
+    await cluster.change<Job>(jobRef, (now) => {
+      const copied = { type: writesCopiedCondition, status: "True" } as const;
+      return { ...now, status: { ...now.status, conditions: [...(now.status?.conditions ?? []), copied] } };
+    });
+    await cluster.clock.advanceAsync(10);
+    expect(await conditions(cluster)).toContain("Complete");
+    await cluster.change<Job>(jobRef, (now) => ({ ...now, status: {} }));
+    await cluster.clock.advanceAsync(10);
+    expect(await active(cluster)).toHaveLength(1);
+  });
+
+  test("completes after a minute under a leader of an earlier release", async () => {
+    await using cluster = await succeeded();
+    await cluster.clock.advanceAsync(58_000);
+    expect(await conditions(cluster)).not.toContain("Complete");
+    await cluster.clock.advanceAsync(3_000);
+    expect(await conditions(cluster)).toContain("Complete");
+  });
 });
 
 test("a job waits longer after each failure, and fails beyond its limit", async () => {

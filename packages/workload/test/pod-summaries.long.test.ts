@@ -79,7 +79,7 @@ function commit(view: ClusterState, { writes }: Plan): readonly string[] {
 function recomputed(view: ClusterState, name: Name, wallMs: number): Plan {
   if (name === "job") {
     const job = view.index.withUid(name)!.object as Job;
-    return reconcileJob(job, view.index.candidates(job, "/Pod", job.spec.selector), momentAt(wallMs));
+    return reconcileJob(job, view.index.candidates(job, "/Pod", job.spec.selector), () => false, momentAt(wallMs));
   }
   const copy = Object.assign(new ClusterState(), { members: view.members });
   for (const item of view.index.inNamespace("default")) copy.index.set(structuredClone(item));

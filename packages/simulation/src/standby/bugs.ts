@@ -118,6 +118,13 @@ const bugs: readonly Omit<PlantedBug, "number">[] = [
     "...retained(record, unrecorded)",
     "...unrecorded.filter(({ number }) => number === ledger?.lastNumber)",
   ),
+  bug(
+    "a Job stays complete after its writes were lost",
+    ["job-writes"],
+    "core/jobs.ts",
+    "!hasWrites(snapshot, job));\n}",
+    "false);\n}",
+  ),
 ];
 
 /** The planted bugs of the simulator of standby volumes. */

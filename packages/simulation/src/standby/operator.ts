@@ -3,13 +3,27 @@ import { jsonObjectCodec } from "@revoada/fabric/memory";
 import { objectCatalog, updateObject } from "@revoada/fabric/objects";
 import { toPlain } from "@revoada/fabric/util";
 import type { VolumeRecord } from "@revoada/standby/unstable/testing";
-import { standbyKind, standbyProvisioner, type StorageClass } from "@revoada/workload/conventions";
-import { type Pod, refOf, type StatefulSet, valueOf } from "@revoada/workload/objects";
+import {
+  lostWritesAnnotation,
+  standbyKind,
+  standbyProvisioner,
+  type StorageClass,
+} from "@revoada/workload/conventions";
+import {
+  isConditionTrue,
+  type Job,
+  objectOf,
+  type Pod,
+  refOf,
+  type StatefulSet,
+  valueOf,
+} from "@revoada/workload/objects";
 import type { WorkloadWorld } from "../workloads/world.ts";
 import { writerPod } from "./storage.ts";
 
 /** A machine has room for one such pod. */
 const resources = { requests: { memory: "5Gi" } };
+const jobRef = { group: "batch", kind: "Job", namespace: "default", name: "migrate" };
 
 /** Declares a StatefulSet on a standby volume, and gives the orders of `revoada volume`. */
 export class VolumeOperator {
@@ -86,6 +100,30 @@ export class VolumeOperator {
   move(to: string): Promise<void> {
     const untilMs = this.#world.operator.catalog.clock.wallMs() + 30_000;
     return this.#change({ move: { to, isReady: true, untilMs } });
+  }
+
+  /** A Job without pods, which stands for all writes so far. */
+  migrate(): Promise<void> {
+    const template = { spec: { restartPolicy: "Never", containers: [{ name: "main", command: ["none"] }] } } as const;
+    const job: Job = {
+      apiVersion: "batch/v1",
+      kind: "Job",
+      metadata: { name: jobRef.name, namespace: jobRef.namespace },
+      spec: { completions: 0, template },
+    };
+    return this.#world.do(() => this.#objects.write({ writes: [{ type: "put", ref: jobRef, value: valueOf(job) }] }));
+  }
+
+  async migration(): Promise<{ readonly isComplete: boolean; readonly wasRepeated: boolean }> {
+    let job: Job | undefined;
+    await this.#world.do(async () => {
+      const stored = await this.#objects.get(jobRef);
+      job = stored && objectOf<Job>(stored);
+    });
+    return {
+      isComplete: isConditionTrue(job?.status?.conditions, "Complete"),
+      wasRepeated: job?.metadata.annotations?.[lostWritesAnnotation] !== undefined,
+    };
   }
 
   cancelMove(): Promise<void> {

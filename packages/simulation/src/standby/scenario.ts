@@ -2,6 +2,7 @@ import { InvariantViolation } from "../violation.ts";
 import { cutPath, injectFault } from "../workloads/chaos.ts";
 import type { Machine } from "../workloads/machine.ts";
 import type { WorkloadWorld } from "../workloads/world.ts";
+import type { Content } from "./history.ts";
 import { interruptSession } from "./interruptions.ts";
 import { VolumeOperator } from "./operator.ts";
 import { Points } from "./points.ts";
@@ -27,7 +28,14 @@ const maxAttempts = 12;
 export class Scenario {
   readonly storage: Storage;
   readonly points: Points;
-  readonly totals = { crashedRollbacks: 0, fullStandbys: 0, cutPrimaries: 0, blackoutsProven: 0, blackoutsUnproven: 0 };
+  readonly totals = {
+    crashedRollbacks: 0,
+    fullStandbys: 0,
+    cutPrimaries: 0,
+    blackoutsProven: 0,
+    blackoutsUnproven: 0,
+    jobsRepeated: 0,
+  };
   readonly #world: WorkloadWorld;
   readonly #operator: VolumeOperator;
   readonly #rollbacks: Rollbacks;
@@ -247,9 +255,11 @@ export class Scenario {
     const primary = this.#writer;
     world.note("world", `loses the primary for good${isCut ? ", by a cut from the leader" : ""}`);
     const isDaemonOnly = !isCut && world.random.chance(0.3);
+    const migrated = isCut ? undefined : await this.#migrate();
     if (isCut && primary !== undefined) await this.#cutFromLeader(primary);
     else if (isDaemonOnly) primary?.killDaemon();
     else primary?.powerOff();
+    this.storage.links.blocksCopies = false;
     if (isDaemonOnly) await world.pass(daemonWaitMs);
     if (this.#operator.maxLossMs === 0) {
       await world.pass(failoverMs);
@@ -267,6 +277,28 @@ export class Scenario {
     // It finds a paused writer that was replaced.
     if (isDaemonOnly) primary?.startDaemon();
     await this.#requireCopies(settleMs);
+    if (migrated !== undefined) await this.#checkMigration(migrated);
+  }
+
+  /** Ends a Job just before the loss, in half of the runs with no copy to follow. Resolves with the last write before it. */
+  async #migrate(): Promise<Content> {
+    const { history, links } = this.storage;
+    const { random } = this.#world;
+    const content = history.latest;
+    links.blocksCopies = random.chance(0.5);
+    await this.#operator.migrate();
+    await this.#world.pass(random.below(2_000));
+    return content;
+  }
+
+  async #checkMigration(content: Content): Promise<void> {
+    const { history } = this.storage;
+    await this.#world.pass(recoveryMs);
+    const { isComplete, wasRepeated } = await this.#operator.migration();
+    const isKept = history.includes(history.latest, content);
+    this.totals.jobsRepeated += Number(wasRepeated);
+    await this.#require("job-writes", "the Job does not complete", () => isComplete, 0);
+    await this.#require("job-writes", "the Job is complete, and its writes are lost", () => isKept || wasRepeated, 0);
   }
 
   async #cutFromLeader({ name }: Machine): Promise<void> {

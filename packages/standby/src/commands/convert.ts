@@ -1,5 +1,5 @@
 /** `revoada volume convert`: gives a local claim a standby volume, or a standby volume another class. */
-import { messageOf, toHex } from "@revoada/fabric/util";
+import { messageOf, sleepOrThrow, toHex } from "@revoada/fabric/util";
 import { type ClaimName, claimText, holdClaims, inspectNode, readClaim, VolumeError } from "@revoada/pod-host/volumes";
 import {
   asStandbyVolume,
@@ -18,10 +18,11 @@ import { type Change, commit } from "../controller/context.ts";
 import { asDeleted, newRecord, type VolumeRecord } from "../core/record.ts";
 import { recordOf, recordRef, recordValue } from "../records.ts";
 import { parametersOf, refuse, requireSupport, settingsFor, sizeOf } from "../requests.ts";
-import type { CommandContext } from "./context.ts";
+import { type CommandContext, pollMs, requireRecord } from "./context.ts";
 import { untilFilled } from "./filling.ts";
 
 const measureMs = 120_000;
+const firstCopyMs = 30_000;
 const maxAttempts = 20;
 /** Btrfs counts metadata too, and a program needs room to start. */
 const fullestShare = 0.9;
@@ -134,6 +135,18 @@ async function* fill(
   }
 }
 
+/** The pods run meanwhile. No failover can come before the first copy, which has all converted files. */
+async function* awaitFirstCopy(context: CommandContext, { id, claim }: VolumeRecord): AsyncGenerator<string, void> {
+  const deadlineMs = context.clock.monotonicMs() + firstCopyMs;
+  yield "copying the files to a standby";
+  for (; context.clock.monotonicMs() < deadlineMs; await sleepOrThrow(pollMs, context)) {
+    const { standbys } = await requireRecord(context, id);
+    if (standbys.some(({ snapshot }) => snapshot !== undefined)) return;
+    if (standbys.length === 0) break;
+  }
+  yield `no standby has the files yet: ${claimText(claim)} cannot fail over until revoada volume ls shows a copy`;
+}
+
 /** Yields lines for the operator. */
 export async function* convert(
   context: CommandContext,
@@ -154,6 +167,7 @@ export async function* convert(
   if (standbyIdOf(volume.object) === undefined) {
     const record = await plan(context, name, { claim: claim.object, volume: volume.object, storageClass });
     yield* fill(context, record, volume.object, storageClass);
+    if (record.settings.copies > 0) yield* awaitFirstCopy(context, record);
   } else {
     await rebind(context, name, async (now) => {
       if (standbyIdOf(now) === undefined) refuse(`claim ${claimText(name)} has a local volume again`);

@@ -10,13 +10,17 @@ import {
   volumeHoldKind,
 } from "@revoada/workload/conventions";
 import {
+  controllerOf,
+  isConditionTrue,
   isPodFinished,
+  type Job,
   type KubernetesObject,
   type PersistentVolume,
   type PersistentVolumeClaim,
   type Pod,
   type VolumeAttachment,
 } from "@revoada/workload/objects";
+import { needsCopies } from "@revoada/workload/unstable/volumes";
 import { holdersOf, type VolumeRecord } from "../core/record.ts";
 import { recordOf } from "../records.ts";
 
@@ -25,6 +29,7 @@ const selectors = [
   volumeHoldKind,
   ...["Namespace", "Node", "PersistentVolume", "PersistentVolumeClaim", "Pod"].map((kind) => ({ group: "", kind })),
   ...["StorageClass", "VolumeAttachment"].map((kind) => ({ group: "storage.k8s.io", kind })),
+  { group: "batch", kind: "Job" },
   { group: "node.k8s.io", kind: "RuntimeClass" },
 ];
 
@@ -45,6 +50,11 @@ export function typed<Type extends KubernetesObject>(stored: CatalogObject): Sto
   return { ref: stored.ref, revision: stored.revision, object: object as Type };
 }
 
+function isOpenJob(stored: CatalogObject): boolean {
+  const { object } = typed<Job>(stored);
+  return object.metadata.deletionTimestamp === undefined && needsCopies(object);
+}
+
 /** The objects that the controller reads, all at one revision. */
 export class ClusterCache {
   readonly informer: Informer;
@@ -53,6 +63,9 @@ export class ClusterCache {
   readonly #podsByNode: (node: string) => readonly CatalogObject[];
   readonly #attachmentsByVolume: (uniqueName: string) => readonly CatalogObject[];
   readonly #recordsByNode: (node: string) => readonly CatalogObject[];
+  readonly #recordsByNamespace: (namespace: string) => readonly CatalogObject[];
+  readonly #openJobsByNamespace: (namespace: string) => readonly CatalogObject[];
+  readonly #podsByJob: (uid: string) => readonly CatalogObject[];
 
   constructor(host: InformerContext) {
     const informer = new Informer(host, selectors, undefined, isValid);
@@ -69,6 +82,12 @@ export class ClusterCache {
     this.#recordsByNode = index(standbyKind.kind, (stored) => {
       const record = recordOf(stored);
       return record && holdersOf(record);
+    });
+    this.#recordsByNamespace = index(standbyKind.kind, (stored) => recordOf(stored)?.claim.namespace);
+    this.#openJobsByNamespace = index("Job", (stored) => (isOpenJob(stored) ? stored.ref.namespace : undefined));
+    this.#podsByJob = index("Pod", (stored) => {
+      const owner = controllerOf(typed(stored).object);
+      return owner?.kind === "Job" ? owner.uid : undefined;
     });
   }
 
@@ -126,6 +145,19 @@ export class ClusterCache {
     return this.#recordsByNode(node).flatMap((stored) => recordOf(stored) ?? []);
   }
 
+  recordsIn(namespace: string): readonly VolumeRecord[] {
+    return this.#recordsByNamespace(namespace).flatMap((stored) => recordOf(stored) ?? []);
+  }
+
+  /** Those that will wait for copies, or do. */
+  openJobsIn(namespace: string): readonly Stored<Job>[] {
+    return this.#openJobsByNamespace(namespace).map((stored) => typed<Job>(stored));
+  }
+
+  podsOfJob({ metadata }: Job): readonly Stored<Pod>[] {
+    return this.#podsByJob(metadata.uid ?? "").map((stored) => typed<Pod>(stored));
+  }
+
   /** The nodes that have been granted the volume. Only a restore makes them more than one. */
   attachedTo(volume: PersistentVolume): readonly string[] {
     const attachments = this.#attachmentsByVolume(uniqueVolumeName(volume) ?? "");
@@ -151,6 +183,10 @@ export class ClusterCache {
         return [this.idOfVolume(typed<VolumeAttachment>(stored).object.spec.source.persistentVolumeName)];
       case "Pod":
         return claimsOf(typed<Pod>(stored).object).map((claim) => this.idOfClaim(claim));
+      case "Job":
+        return isOpenJob(stored) && isConditionTrue(typed<Job>(stored).object.status?.conditions, "SuccessCriteriaMet")
+          ? this.recordsIn(stored.ref.namespace ?? "").map(({ id }) => id)
+          : [];
       default:
         return [];
     }

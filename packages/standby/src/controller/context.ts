@@ -14,6 +14,8 @@ export interface ControllerContext extends Omit<StandbyHost, "node" | "transport
   readonly awayMs: (node: string) => number;
   /** Starts to move a volume off its damaged primary, unless that is under way. */
   readonly handOver?: ((record: VolumeRecord, to: string) => void) | undefined;
+  /** Asks a standby for a copy now. It may be lost. */
+  readonly hurry?: ((record: VolumeRecord, node: string) => void) | undefined;
   readonly event: (record: Omit<EventRecord, "component">) => void;
 }
 

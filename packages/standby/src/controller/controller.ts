@@ -1,4 +1,5 @@
 import type { CatalogObject } from "@revoada/fabric";
+import { ignore } from "@revoada/fabric/unstable/failures";
 import { whenAborted } from "@revoada/fabric/util";
 import { EventWriter, WorkQueue } from "@revoada/workload/controller";
 import { standbyKind, standbyProvisioner } from "@revoada/workload/conventions";
@@ -46,6 +47,8 @@ export class Controller {
       },
       sessionTtlMs,
       handOver,
+      hurry: ({ id, sizeBytes }, node) =>
+        void peers.ask(node, { verb: "copy-now", id, sizeBytes }).catch(ignore("it copies at the end of its interval")),
       awayMs: (node) => clock.monotonicMs() - (this.#awaySinceMs.get(node) ?? clock.monotonicMs()),
       event: (record) => events.record({ ...record, component: standbyProvisioner }),
     };

@@ -13,7 +13,7 @@ import { Observer } from "./observer.ts";
 import { reconcile } from "./reconcile.ts";
 
 /** A copy of the cluster. The monotonic time of its clock counts from the moment of the reports, at which the primaries died. */
-export type DryRunHost = Omit<ControllerContext, "cache" | "peers" | "awayMs" | "handOver" | "event">;
+export type DryRunHost = Omit<ControllerContext, "cache" | "peers" | "awayMs" | "handOver" | "hurry" | "event">;
 
 /** A real failover can come this much later, as when the controllers change hands. */
 const lateFailoverMs = 3_000;

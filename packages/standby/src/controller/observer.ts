@@ -1,10 +1,11 @@
 import { type PersistentVolume, type Pod, singletonAnnotation } from "@revoada/workload/objects";
 import { chooseStandbys, sharedNodes } from "../core/choice.ts";
-import { holdersOf, type VolumeRecord } from "../core/record.ts";
+import { holdersOf, type JobRun, type VolumeRecord } from "../core/record.ts";
 import type { Report } from "../core/report.ts";
-import type { Situation } from "../core/situation.ts";
+import type { Jobs, Situation } from "../core/situation.ts";
 import { recordOf, recordRef } from "../records.ts";
 import type { ControllerContext } from "./context.ts";
+import { endedJobs, storedJob } from "./jobs.ts";
 import { companionsOf, membersFor } from "./members.ts";
 import { hasSessionEnded, readEpoch, readSession } from "./session.ts";
 import { VolumeHistory } from "./volume-history.ts";
@@ -32,6 +33,7 @@ export class Observer {
     const history = this.#historyOf(record);
     const unfinished = cache.podsOf(volume).map(({ object }) => object);
     const pods = unfinished.filter(({ metadata }) => !metadata.deletionTimestamp);
+    const ended = { waiting: endedJobs(cache, record, false), all: endedJobs(cache, record, true) };
     const granted = cache.attachedTo(volume);
     const attachedTo = granted.includes(primary) ? primary : granted[0];
     const companions = companionsOf(cache, pods, id).flatMap(
@@ -70,6 +72,7 @@ export class Observer {
       epoch: await readEpoch(this.#context),
       sessionTtlMs: sessionTtlMs(),
       needsConsent: history.needsConsent,
+      jobs: this.#jobsOf(record, reports.has(primary) ? ended.waiting : ended.all, askedMs),
       wallMs,
     };
     history.noteAges(record, situation, askedMs);
@@ -87,6 +90,17 @@ export class Observer {
     const history = known?.since === since ? known : new VolumeHistory(since, this.#context.clock.monotonicMs());
     this.#histories.set(id, history);
     return history;
+  }
+
+  /** `ended` was read before `askedMs`. */
+  #jobsOf(record: VolumeRecord, ended: readonly JobRun[], askedMs: number): Jobs {
+    const keyOf = ({ uid, run }: JobRun): string => `${uid} ${run}`;
+    const agesMs = this.#historyOf(record).endedJobs.update([...ended, ...(record.jobs ?? [])].map(keyOf), askedMs);
+    return {
+      ended,
+      seenAgoMs: (job) => agesMs.get(keyOf(job)) ?? 0,
+      exists: (job) => storedJob(this.#context.cache, record, job) !== undefined,
+    };
   }
 
   /** Adds reports until the choice names only nodes that were asked. */

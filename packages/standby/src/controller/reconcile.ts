@@ -13,6 +13,7 @@ import {
 import { handOverTarget } from "../core/damage.ts";
 import { decide, type Decision } from "../core/decide.ts";
 import { shorteningOf } from "../core/history.ts";
+import { awaitedStandbys, maxRepeatedJobs } from "../core/jobs.ts";
 import { checkIntervalMs } from "../core/loss-bound.ts";
 import { unusedPoolProblem } from "../core/problems.ts";
 import { asDeleted, newRecord, type VolumeRecord } from "../core/record.ts";
@@ -22,11 +23,14 @@ import { recordOf, recordRef, recordValue } from "../records.ts";
 import { settingsFrom, sizeOf } from "../requests.ts";
 import { type Change, commit, type ControllerContext } from "./context.ts";
 import { podChanges, storageChanges, type Subject } from "./effects.ts";
+import { jobChanges, storedJob } from "./jobs.ts";
 import type { Observer } from "./observer.ts";
 
 /** Nodes say when something has happened, so these looks find only lost messages and what time alone changes. */
 const calmMs = checkIntervalMs;
 const urgentMs = 1_000;
+/** A standby does not speak up after a copy that has brought no change. */
+const jobWaitMs = 250;
 const conflictMs = 50;
 
 type RecordChange = (next: VolumeRecord | undefined) => Change;
@@ -70,13 +74,24 @@ async function afterDeletion(
   return retired.length === 0 ? undefined : { ...record, retired };
 }
 
-function announce(context: ControllerContext, subject: Subject, from: string, { record, lostMs }: Decision): void {
-  const { event, logger, metrics } = context;
+function announce(
+  context: ControllerContext,
+  subject: Subject,
+  from: string,
+  { record, lostMs, lostJobs = [] }: Decision,
+): void {
+  const { event, logger, metrics, cache } = context;
   const about = (subject.claim ?? subject.volume).object;
   const moved = `moved from node ${from} to node ${record.primary}`;
   if (lostMs === undefined) return event({ about, type: "Normal", reason: "VolumeMoved", message: moved });
   const message = `${moved}, and lost up to ${Math.ceil(lostMs / 1000)} s of writes`;
   event({ about, type: "Warning", reason: "VolumeFailedOver", message });
+  for (const [index, run] of lostJobs.toReversed().entries()) {
+    const job = storedJob(cache, record, run)?.object;
+    const loss = `the failover of ${claimText(record.claim)} may have lost the work of job ${run.name}`;
+    const outcome = job !== undefined && index < maxRepeatedJobs ? "which runs again" : "which you must repeat";
+    event({ about: job ?? about, type: "Warning", reason: "WritesLost", message: `${loss}, ${outcome}` });
+  }
   logger.warn("a volume has failed over", { claim: claimText(record.claim), from, to: record.primary, lostMs });
   metrics.count("revoada_standby_failovers_total");
 }
@@ -96,6 +111,7 @@ async function steer(
     changeTo(decision.record),
     ...(isFenced ? [grant] : []),
     ...storageChanges(subject, decision, situation),
+    ...jobChanges(context, decision),
     ...(await podChanges(context, subject, decision)),
   ];
   if (!(await commit(context, changes))) return conflictMs;
@@ -108,6 +124,10 @@ async function steer(
   const message = situation.reports.get(record.primary)?.growthFailure;
   if (message !== undefined && subject.claim !== undefined)
     context.event({ about: subject.claim.object, type: "Warning", reason: "VolumeResizeFailed", message });
+  const { jobs = [] } = decision.record;
+  const isAnswering = situation.reports.has(record.primary);
+  if (isAnswering) for (const node of awaitedStandbys(decision.record, jobs, situation)) context.hurry?.(record, node);
+  if (isAnswering && jobs.some(({ isReleased }) => !isReleased)) return jobWaitMs;
   const isUndecided = !situation.reports.has(record.primary) && decision.record.outage === undefined;
   const isTakingOver = situation.reports.has(record.primary) && situation.renewedAgoMs === undefined;
   return isUndecided || isTakingOver || record.move !== undefined ? urgentMs : calmMs;

@@ -22,6 +22,8 @@ export class VolumeHistory {
   readonly obstacles: Pick<Durations, "update"> = new Durations();
   /** As of the last check that found pods. */
   needsConsent: string | undefined;
+  /** Since when it has known that runs of Jobs have ended. */
+  readonly endedJobs: Pick<Durations, "update"> = new Durations();
   readonly #behind = new Durations();
   readonly #copies = new Map<string, { readonly snapshot: string; readonly currentAtMs: number }>();
   readonly #startedMs: number;

@@ -4,6 +4,7 @@ import { withoutFinished, withStandbys } from "./choice.ts";
 import { isDamaged, isFailing } from "./copies.ts";
 import { type Succession, withSuccession } from "./failover.ts";
 import { withHistory } from "./history.ts";
+import { withJobs } from "./jobs.ts";
 import { inheritedBound, withLossBounds } from "./loss-bound.ts";
 import { problemsOf, whyWaiting } from "./problems.ts";
 import type { Standby, VolumeRecord } from "./record.ts";
@@ -89,18 +90,20 @@ function advance(before: VolumeRecord, situation: Situation): Succession {
   if (isOutdated(before, situation)) return { record: { ...before, isSearching: true, isLossAccepted: false } };
   const standbys = before.standbys.map((one) => withReportedCopy(before, one, situation));
   const reported = withTerm(withoutFinished({ ...before, standbys }, situation), situation);
-  const { record, lostMs } = withSuccession(withLossBounds(withHistory(reported, situation), situation), situation);
-  return { record: withStandbys(withoutEndedMove(record, situation), situation), lostMs };
+  const noted = withJobs(withHistory(reported, situation), situation);
+  const { record, ...loss } = withSuccession(withLossBounds(noted, situation), situation);
+  return { record: withStandbys(withoutEndedMove(record, situation), situation), ...loss };
 }
 
 export function decide(before: VolumeRecord, situation: Situation): Decision {
-  const { record, lostMs } = advance(before, situation);
+  const { record, lostMs, lostJobs } = advance(before, situation);
   const wait = whyWaiting(record, situation);
   // A search stops no pod that runs.
   const waitingOn = record.isSearching ? (situation.attachedTo ?? record.primary) : record.primary;
   return {
     record: { ...record, problems: problemsOf(record, situation) },
     lostMs,
+    lostJobs,
     nodes: wait === undefined ? nodesFor(record, before.primary, situation) : [waitingOn],
     wait,
   };

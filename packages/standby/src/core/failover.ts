@@ -1,7 +1,8 @@
 /** When a standby becomes the primary. */
 import { isDamaged, reportedAgeMs, takesPods } from "./copies.ts";
+import { jobsLostBy, whyJobsNeedConsent } from "./jobs.ts";
 import { awaitsPrimary, provenLossMs } from "./loss-bound.ts";
-import { type Outage, type Standby, standbyOn, type VolumeRecord } from "./record.ts";
+import { type EndedJob, type Outage, type Standby, standbyOn, type VolumeRecord } from "./record.ts";
 import { isLost, isWilling, primaryState, type Situation } from "./situation.ts";
 import { compareSnapshots } from "./snapshot-name.ts";
 import { describeDamage } from "./verification.ts";
@@ -10,6 +11,8 @@ export interface Succession {
   readonly record: VolumeRecord;
   /** Present if the volume has changed hands with a loss. */
   readonly lostMs?: number | undefined;
+  /** The Jobs whose writes may be among the lost ones. */
+  readonly lostJobs?: readonly EndedJob[] | undefined;
 }
 
 /** The standbys that have answered and have the newest copy among those, the best first. Damaged copies count only if there is no other. */
@@ -103,7 +106,7 @@ export function whyLossIsRefused(record: VolumeRecord, situation: Situation): st
   if (maxLossMs === 0) return "its class has no maxLoss";
   if (record.isStopping) return "the node was shut down, and is expected back";
   if (lossMs === undefined || lossMs > maxLossMs) return `maxLoss is ${maxLossMs / 1000} s`;
-  return situation.needsConsent;
+  return situation.needsConsent ?? whyJobsNeedConsent(record, situation);
 }
 
 /** Hands the volume to a standby if that loses nothing, or no more than is allowed. Otherwise records what it would lose. */
@@ -124,8 +127,8 @@ export function withSuccession(before: VolumeRecord, situation: Situation): Succ
     situation.hasPods && whyLossIsRefused(record, situation) === undefined && !awaitsPrimary(record, situation);
   if (heir === undefined || !(isAllowed || isLossAccepted)) return { record };
   const lostMs = provenLossMs(record) ?? Math.max(1, Math.ceil(situation.wallMs - (heir.atMs ?? 0)));
-  return {
-    record: { ...promoted(record, heir, { isLost: true }), untoldLossMs: (record.untoldLossMs ?? 0) + lostMs },
-    lostMs,
-  };
+  const lostJobs = jobsLostBy(record, heir.snapshot);
+  const jobs = record.jobs?.filter((job) => !lostJobs.includes(job));
+  const untoldLossMs = (record.untoldLossMs ?? 0) + lostMs;
+  return { record: { ...promoted(record, heir, { isLost: true }), jobs, untoldLossMs }, lostMs, lostJobs };
 }

@@ -65,6 +65,22 @@ export interface PendingRollback {
   readonly to: number;
 }
 
+/** One run of a Job in the claim's namespace. */
+export interface JobRun {
+  readonly name: string;
+  readonly uid: string;
+  /** Changes when the Job does more work. */
+  readonly run: string;
+}
+
+/** A Job whose writes a copy may lack. */
+export interface EndedJob extends JobRun {
+  /** The first that is known to have them. */
+  readonly snapshot?: string | undefined;
+  /** This volume no longer keeps it from completing. */
+  readonly isReleased: boolean;
+}
+
 /** A line of `revoada health`. */
 export interface Problem {
   readonly message: string;
@@ -103,6 +119,8 @@ export interface VolumeRecord {
   /** An operator has accepted the loss of the present outage or search. */
   readonly isLossAccepted: boolean;
   readonly move?: Move | undefined;
+  /** The oldest first. */
+  readonly jobs?: readonly EndedJob[] | undefined;
   /** The oldest first. All holders keep their snapshots. */
   readonly history?: readonly KeptPoint[] | undefined;
   /** The highest number that a recorded point has had. */
@@ -223,6 +241,14 @@ const parsePendingRollback = fieldsOf((fields) => ({
   to: fields.read("to", amount),
 }));
 
+const parseJob = fieldsOf((fields) => ({
+  name: fields.read("name", text),
+  uid: fields.read("uid", text),
+  run: fields.read("run", text),
+  snapshot: fields.optional("snapshot", parseSnapshotName),
+  isReleased: fields.boolean("isReleased"),
+}));
+
 const parseProblem = fieldsOf((fields) => ({
   message: fields.read("message", text),
   failsHealth: fields.boolean("failsHealth"),
@@ -248,6 +274,7 @@ export const parseRecord: Parser<VolumeRecord> = fieldsOf((fields) => ({
   isSearching: fields.boolean("isSearching"),
   isLossAccepted: fields.boolean("isLossAccepted"),
   move: fields.optional("move", parseMove),
+  jobs: fields.optional("jobs", listOf(parseJob)),
   history: fields.optional("history", listOf(parsePoint)),
   lastPoint: fields.optional("lastPoint", amount),
   shortened: fields.optional("shortened", parseShortening),

@@ -1,4 +1,4 @@
-import { amount, fieldsOf, listOf, type Parser, shortText } from "./parsers.ts";
+import { amount, fieldsOf, listOf, type Parser, shortText, text } from "./parsers.ts";
 import { type HistoryReport, type KeptPoint, type Ledger, parseHistoryReport, parsePoint } from "./points.ts";
 import { parseSnapshotName } from "./snapshot-name.ts";
 import {
@@ -21,6 +21,8 @@ export interface PoolState {
   readonly closed?: { readonly term: number; readonly snapshot: string } | undefined;
   /** The last snapshot that it got as a standby, and the `since` of the primary that sent it. */
   readonly copy?: { readonly since: number; readonly snapshot: string } | undefined;
+  /** The directory from which its live files were filled, until that is released. */
+  readonly seed?: string | undefined;
   /** Present from when damage is found until a verification finds none. */
   readonly damage?: Damage | undefined;
   readonly verified?: Verified | undefined;
@@ -94,6 +96,7 @@ export const parsePoolState: Parser<PoolState> = fieldsOf((fields) => ({
   newest: fields.optional("newest", parseSnapshotName),
   closed: fields.optional("closed", parseClosed),
   copy: fields.optional("copy", parseCopy),
+  seed: fields.optional("seed", text),
   damage: fields.optional("damage", parseDamage),
   verified: fields.optional("verified", parseVerified),
 }));

@@ -1,4 +1,4 @@
-import { isAheadOf, type VolumeRecord } from "./record.ts";
+import { isAheadOf, type JobRun, type VolumeRecord } from "./record.ts";
 import type { Report } from "./report.ts";
 
 /** A reboot must not cause a full copy of every volume. */
@@ -22,6 +22,15 @@ export interface Member {
   readonly hasCompanion: boolean;
   /** The number of other standby volumes that it holds. */
   readonly load: number;
+}
+
+/** The Jobs of a claim's namespace. */
+export interface Jobs {
+  /** Their work is done, and they are not complete yet. */
+  readonly ended: readonly JobRun[];
+  /** For how long before the reports this leader has known of an end. */
+  seenAgoMs(job: JobRun): number;
+  exists(job: JobRun): boolean;
 }
 
 /** All that a decision about one volume rests on, beside its record. */
@@ -49,6 +58,7 @@ export interface Situation {
   readonly epoch: number;
   /** Why its pods need an operator's consent for any loss. */
   readonly needsConsent: string | undefined;
+  readonly jobs?: Jobs | undefined;
   readonly wallMs: number;
 }
 

@@ -205,6 +205,7 @@ export class Holder {
   async #step(signal: AbortSignal): Promise<number> {
     const record = this.#record;
     const part = partOf(record, this.#context.node.name);
+    if (record !== undefined && this.#store !== undefined) await this.#releaseSeed(this.#store, record);
     if (part === "retired" && record?.isDeleted === true) {
       await this.removePool();
       return idleMs;
@@ -253,6 +254,15 @@ export class Holder {
     } finally {
       this.#looked.resolve();
     }
+  }
+
+  /** Until a standby has the files, the directory that they came from is their only other copy. */
+  async #releaseSeed(store: Store, { origin, standbys, isSearching }: VolumeRecord): Promise<void> {
+    const { seed } = store.state;
+    const awaitsCopy = standbys.length > 0 && standbys.every(({ snapshot }) => snapshot === undefined);
+    if (seed === undefined || origin?.directory !== undefined || isSearching || awaitsCopy) return;
+    await this.#context.seeds.release(seed);
+    await store.exclusively(() => store.update({ seed: undefined }));
   }
 
   async #noteTerm(store: Store, { term }: VolumeRecord): Promise<void> {

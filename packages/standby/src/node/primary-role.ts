@@ -44,7 +44,6 @@ export class PrimaryRole implements Role {
   #scheduledAtMs: number;
   #limitBytes: number | undefined;
   #growthFailure: string | undefined;
-  #seed: string | undefined;
 
   constructor(context: RoleContext) {
     this.#context = context;
@@ -71,8 +70,7 @@ export class PrimaryRole implements Role {
   }
 
   async step(): Promise<number> {
-    const { store, record, isBusy, node } = this.#context;
-    this.#seed ??= record().origin?.directory;
+    const { store, record, isBusy } = this.#context;
     if (store.contents.live !== this.#since) await store.exclusively(() => this.#createLive());
     await this.#withLive(async () => {
       await this.#applySize();
@@ -82,10 +80,6 @@ export class PrimaryRole implements Role {
       if (!hasRoom && store.state.closed === undefined) throw this.#space.fullError();
       await this.#points.save();
     });
-    if (this.#seed !== undefined && record().origin === undefined) {
-      await node.seeds.release(this.#seed);
-      this.#seed = undefined;
-    }
     void this.#points.makeRoom();
     return Math.min(isBusy() ? roomCheckMs : idleMs, this.#keepSchedule(), this.#fetcher.step());
   }
@@ -191,7 +185,7 @@ export class PrimaryRole implements Role {
     if (snapshot !== undefined && !store.state.snapshots.includes(snapshot)) return;
     if (directory !== undefined) await node.seeds.check(directory, claim);
     const closed = snapshot === undefined ? undefined : { term: this.#since, snapshot };
-    await store.update({ newest: snapshot, closed, copy: undefined });
+    await store.update({ newest: snapshot, closed, copy: undefined, seed: directory ?? store.state.seed });
     await store.pool.createLive(this.#since, origin, signal);
     await store.reread();
     node.tellController(id);
@@ -222,7 +216,7 @@ export class PrimaryRole implements Role {
     while (store.state.closed === undefined && (await this.#space.isShort())) {
       const [oldest, ...others] = store.state.snapshots.filter((name) => !spared.includes(name)).sort(compareSnapshots);
       const dropsViews = others.length === 0 && this.#views.size > 0 && !(await this.#space.maySpare());
-      if (oldest === undefined && !dropsViews) return false;
+      if (oldest === undefined && !dropsViews) return this.#shedLastPoint();
       node.logger.warn("deleting a snapshot to keep room for a volume", {
         volume: record().id,
         snapshot: oldest,
@@ -246,6 +240,15 @@ export class PrimaryRole implements Role {
       await this.#prune();
       await store.pool.reclaim();
     }
+  }
+
+  /** Not even that may keep a volume full whose files have been deleted. True if there is room then. */
+  async #shedLastPoint(): Promise<boolean> {
+    if (this.#points.snapshots.length === 0 || !(await this.#space.holdsMoreThanClaim())) return false;
+    if (!this.#points.giveWay("it holds the blocks of deleted files", { sparesLast: false })) return false;
+    await this.#prune();
+    await this.#context.store.pool.reclaim();
+    return !(await this.#space.isShort());
   }
 
   /** A full disk is a reason to move a volume, and the target needs a copy. */

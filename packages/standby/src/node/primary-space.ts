@@ -104,6 +104,14 @@ export class PrimarySpace {
     return maySpareSnapshots(this.#spared, now, record().sizeBytes);
   }
 
+  /** True if the pool holds much more than its files and one version within the claim. */
+  async holdsMoreThanClaim(): Promise<boolean> {
+    const { store, record, signal } = this.#context;
+    const limitBytes = (await store.pool.space()).usedBytes - record().sizeBytes - headroomOf(0) / 2;
+    // The last measurement lags behind files that grow.
+    return (this.#fileBytes ?? 0) < limitBytes && (await store.pool.usedBytes(this.#since, signal)) < limitBytes;
+  }
+
   endSparing(): void {
     this.#spared = undefined;
   }

@@ -10,6 +10,7 @@ import { archiveOf } from "../local/tar.ts";
 import { type PodScript, runScript, shellWord } from "../pod-script.ts";
 import type { ProjectApi } from "../project-api.ts";
 import type { Workload } from "../workloads.ts";
+import { awaitCopies } from "./await-copies.ts";
 import { ClaimPods, pathInPod } from "./claim-pod.ts";
 
 /** Each gets the volume's place, a directory to unpack in, and where the volume is after that. */
@@ -129,6 +130,7 @@ export async function importData<T>(
       const result = `imported. ${origin === undefined ? "The local copy" : "The original"} is no longer used`;
       note(api.caller, `${volume}: ${isCopy ? "the app has a writable copy" : result}`);
     }
+    if (staged.length > 0) await awaitCopies(api.uninterrupted(), "import");
     return outcome;
   } finally {
     const last = api.uninterrupted();

@@ -6,6 +6,7 @@ import { controllerOf, type KubernetesObject, type Pod } from "@revoada/workload
 import { parseRecord } from "../../record.ts";
 import { followedAt } from "../../storage/place.ts";
 import { note, warn } from "../caller.ts";
+import { awaitCopies } from "../data/await-copies.ts";
 import { ClaimPods, pathInPod } from "../data/claim-pod.ts";
 import { importFailure } from "../local/local-data.ts";
 import { runScript } from "../pod-script.ts";
@@ -74,6 +75,7 @@ export async function updateFollowed(
     for (const copy of staged) await copy.discard().catch(ignore("the next up deletes it"));
     throw error;
   }
+  if (staged.length > 0) await awaitCopies(api, "import");
   const outdated: Pod[] = [];
   const untidy: Followed[] = [];
   for (const copy of copies) {

@@ -7,6 +7,7 @@ import { stateOfPod, statusOf } from "@revoada/workload/unstable/programs";
 import { objectName } from "../../names.ts";
 import type { ComposeProject } from "../../types.ts";
 import { note, warn, warningOnce } from "../caller.ts";
+import { awaitCopies } from "../data/await-copies.ts";
 import { startHelper } from "../helper-pods.ts";
 import type { ComposeProgram } from "../local/compose-program.ts";
 import { apiOf, type ProjectApi, type ProjectTarget } from "../project-api.ts";
@@ -128,6 +129,10 @@ export async function runOneOff(
     await remove(api, name);
     throw error;
   });
-  if (options.removes === true) await remove(api, name);
+  try {
+    if (exitCode === 0) await awaitCopies(api, "run");
+  } finally {
+    if (options.removes === true) await remove(api, name);
+  }
   return { name, exitCode };
 }

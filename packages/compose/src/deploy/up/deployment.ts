@@ -2,6 +2,7 @@ import { readDuration } from "@revoada/fabric/util";
 import { serviceLabelValue } from "../../names.ts";
 import type { ComposeProject } from "../../types.ts";
 import { warn, warningOnce } from "../caller.ts";
+import { awaitCopies } from "../data/await-copies.ts";
 import { unconverted } from "../data/claims.ts";
 import { checkFleetingData, type ImageVolumes } from "../data/image-volumes.ts";
 import { droppedCopies, restartOutdated, tidyFollowed } from "../followed/update.ts";
@@ -97,6 +98,8 @@ async function planWith(
         steps.flatMap(({ workload, isChanged }) => (isChanged ? [] : workload)),
       );
       await rollOut(api, completed(steps), { timeoutMs, unhealthyMs: unhealthyAfter(found.project) });
+      // An app may migrate its data at its own start.
+      if (!noStart && completed(steps).some(({ isChanged }) => isChanged)) await awaitCopies(api, "up");
       await prune(api, translation.objects, (object) => belongsTo(found.untouched, object));
       const dropped = droppedCopies(found.record, translation.objects.find(isRecordObject));
       await tidyFollowed(

@@ -25,6 +25,7 @@ import { keepsClaim, reconcileVolumeClaim } from "../controllers/volume-claim.ts
 import { volumeBinder } from "../controllers/persistent-volume.ts";
 import { serviceAddresses } from "../controllers/service-addresses.ts";
 import { Plan, type Moment } from "../controllers/plan.ts";
+import { wantsStandbys } from "../../contract/job-copies.ts";
 import { isMemberNode } from "../../contract/registered-node.ts";
 import { awakened } from "../../contract/dormant.ts";
 import { admitAppliedPod } from "../controllers/applied-pod.ts";
@@ -50,7 +51,7 @@ import type { PersistentVolumeClaim } from "../../types/volume.ts";
 import { unknownFields } from "./check-object.ts";
 import { nameKey, podsByClaim, schedulablePods, slicesByService, untriedPods, volumesByClaim } from "./lookups.ts";
 import { standingOf, type ClusterView } from "./cluster-view.ts";
-import type { ObjectIndex } from "./object-index.ts";
+import { type ObjectIndex, usable } from "./object-index.ts";
 import type { Controller } from "./tasks.ts";
 
 /** A controller that is only called for existing, valid objects with a uid. */
@@ -186,7 +187,11 @@ const daemonSet = ofObject<DaemonSet>("daemon-set", (set, view, moment) => {
 const job = ofObject<Job>("job", (object, { index }, moment) => {
   const { selector } = withJobSelector(object).spec;
   const open = index.summary(object, { inputs: [selector], create: () => new OpenPods(selector) });
-  return reconcileJob(object, [...open.list(), ...index.orphans<Pod>(object, "/Pod", selector)], moment);
+  const hasStandbys = (): boolean =>
+    usable<PersistentVolumeClaim>([...index.ofKind("PersistentVolumeClaim", "", object.metadata.namespace)])
+      .flatMap((claim) => usable([index.get({ kind: "PersistentVolume", name: claim.object.spec?.volumeName ?? "" })]))
+      .some((volume) => wantsStandbys(volume.object));
+  return reconcileJob(object, [...open.list(), ...index.orphans<Pod>(object, "/Pod", selector)], hasStandbys, moment);
 });
 
 const cronJob = ofObject<CronJob>("cron-job", (object, { index }, moment) =>

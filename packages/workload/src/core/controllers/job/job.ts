@@ -1,4 +1,5 @@
 import { unlessFromFuture } from "@revoada/fabric/unstable/time";
+import { maxCopyWaitMs, needsCopies } from "../../../contract/job-copies.ts";
 import { isSame } from "../../../helpers/canonical.ts";
 import { conditionOf, isConditionTrue, withCondition } from "../../../helpers/conditions.ts";
 import { isPodActive, isPodFinished, isPodReady } from "../../../helpers/pods.ts";
@@ -114,6 +115,16 @@ function expire(job: Job, plan: Plan): void {
   plan.remove({ ...job, metadata: { ...job.metadata, finalizers } });
 }
 
+/** True while a Job that has succeeded waits for the controller of standby volumes. */
+function awaitsCopies(job: Job, hasStandbys: () => boolean, plan: Plan): boolean {
+  if (!needsCopies(job) || !hasStandbys()) return false;
+  const { wallMs } = plan.moment;
+  const since = conditionOf(job.status?.conditions, "SuccessCriteriaMet")?.lastTransitionTime;
+  const untilMs = (since === undefined ? wallMs : (pastTimeOf(since, wallMs) ?? 0)) + maxCopyWaitMs;
+  plan.again(untilMs);
+  return wallMs < untilMs;
+}
+
 /** Computes the status. The terminal condition is added once all pods have stopped. */
 function statusOf(
   job: Job,
@@ -122,10 +133,11 @@ function statusOf(
     readonly running: readonly Pod[];
     readonly terminating: number;
     readonly verdict: Verdict | undefined;
+    readonly isHeld: boolean;
   },
   plan: Plan,
 ): JobStatus {
-  const { tally, running, terminating, verdict } = view;
+  const { tally, running, terminating, verdict, isHeld } = view;
   const now = timestamp(plan.moment.wallMs);
   const { suspend = false, completionMode } = job.spec;
   let { conditions } = job.status ?? {};
@@ -137,7 +149,7 @@ function statusOf(
     setCondition({ type: "Suspended", status: "True", reason: "JobSuspended", message: "Job suspended" });
   else if (wasSuspended && !suspend)
     setCondition({ type: "Suspended", status: "False", reason: "JobResumed", message: "Job resumed" });
-  const isOver = verdict !== undefined && !tally.isPartial && running.length + terminating === 0;
+  const isOver = verdict !== undefined && !tally.isPartial && running.length + terminating === 0 && !isHeld;
   if (verdict !== undefined) {
     const { type, reason, message } = verdict;
     setCondition({ type: type === "Failed" ? "FailureTarget" : "SuccessCriteriaMet", status: "True", reason, message });
@@ -160,8 +172,8 @@ function statusOf(
   };
 }
 
-/** Reconciles a Job. */
-export function reconcileJob(given: Job, candidates: readonly Pod[], moment: Moment): Plan {
+/** Reconciles a Job. `hasStandbys` tells whether a claim of its namespace has. */
+export function reconcileJob(given: Job, candidates: readonly Pod[], hasStandbys: () => boolean, moment: Moment): Plan {
   const plan = new Plan(moment);
   const job = withJobSelector(given);
   const pods = claimOwned(job, job.spec.selector, candidates, plan);
@@ -178,7 +190,8 @@ export function reconcileJob(given: Job, candidates: readonly Pod[], moment: Mom
   const running = isStopped ? remove(job, active, active, plan) : scale(job, pods, tally, plan);
   const kept = new Set(running);
   const terminating = pods.filter((pod) => !isPodFinished(pod) && !kept.has(pod) && !plan.drops(pod)).length;
-  const status = statusOf(job, { tally, running, terminating, verdict }, plan);
+  const isHeld = verdict?.type === "Complete" && awaitsCopies(job, hasStandbys, plan);
+  const status = statusOf(job, { tally, running, terminating, verdict, isHeld }, plan);
   if (isSame(status, job.status) && job === given) return plan;
   const next = { ...job, status } as Job;
   plan.put(next);

@@ -1,0 +1,53 @@
+/** Waits for the standbys of a project's claims. A Job completes only once they have all earlier writes, so one without work stands for those. */
+import { FabricError } from "@revoada/fabric";
+import { messageOf } from "@revoada/fabric/util";
+import { lostWritesAnnotation } from "@revoada/workload/conventions";
+import { conditionOf, isConditionTrue, type Job, type PersistentVolumeClaim } from "@revoada/workload/objects";
+import { writesCopiedCondition } from "@revoada/workload/unstable/volumes";
+import { warn } from "../caller.ts";
+import { helperMetadata, idleContainer, removeHelper } from "../helper-pods.ts";
+import type { ProjectApi } from "../project-api.ts";
+import { isLocal } from "./claims.ts";
+
+/** The cluster gives up on a standby sooner. */
+const waitMs = 50_000;
+
+function emptyJob(purpose: string): Job {
+  const containers = [{ ...idleContainer, name: "none", image: "none" }];
+  const template = { spec: { restartPolicy: "Never", containers } } as const;
+  // It also goes if this command is killed.
+  const spec = { completions: 0, ttlSecondsAfterFinished: 60, template };
+  return { apiVersion: "batch/v1", kind: "Job", metadata: helperMetadata(purpose), spec };
+}
+
+function isLost({ metadata }: Job): boolean {
+  return metadata.annotations?.[lostWritesAnnotation] !== undefined;
+}
+
+async function outcomeOf(api: ProjectApi, job: Job): Promise<Job> {
+  await api.apply(job);
+  return api.waitFor("the standbys", waitMs, async () => {
+    const live = await api.get<Job>("Job", job.metadata.name);
+    return live !== undefined && (isLost(live) || isConditionTrue(live.status?.conditions, "Complete")) && live;
+  });
+}
+
+/** Warns if a standby cannot be had. Rejects with `COMPOSE_WRITES_LOST` if a failover comes first. `command` names what has written. */
+export async function awaitCopies(api: ProjectApi, command: "import" | "up" | "run"): Promise<void> {
+  if ((await api.list<PersistentVolumeClaim>("PersistentVolumeClaim")).every(isLocal)) return;
+  const job = emptyJob(command);
+  const live = await outcomeOf(api, job).catch((error: unknown) => {
+    if (!api.caller.signal.aborted)
+      warn(api.caller, `cannot tell whether this ${command} is copied: ${messageOf(error)}`);
+  });
+  await removeHelper(api, job);
+  api.caller.signal.throwIfAborted();
+  if (live === undefined) return;
+  if (isLost(live)) {
+    const message = `a failover has lost the last writes of this ${command}. Repeat the command`;
+    throw new FabricError("COMPOSE_WRITES_LOST", message, { retryable: true });
+  }
+  const copied = conditionOf(live.status?.conditions, writesCopiedCondition);
+  if (copied?.status === "False")
+    warn(api.caller, `this ${command} is not copied yet: ${copied.message}. See: revoada volume ls`);
+}

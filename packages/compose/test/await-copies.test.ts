@@ -1,0 +1,44 @@
+import type { ApiCall, ClusterClient } from "@revoada/compose/deploy";
+import { lostWritesAnnotation } from "@revoada/workload/conventions";
+import { writesCopiedCondition } from "@revoada/workload/unstable/volumes";
+import { expect, test } from "vitest";
+import { awaitCopies } from "../src/deploy/data/await-copies.ts";
+import { apiOf } from "../src/deploy/project-api.ts";
+import { callerWith } from "./callers.ts";
+
+/** A project whose Jobs end as `job` says. */
+function project(storageClassName: string, job: object) {
+  const methods: string[] = [];
+  const call = async (path: string, { method }: ApiCall) => {
+    if (path.endsWith("/persistentvolumeclaims")) return { items: [{ spec: { storageClassName } }] };
+    methods.push(method ?? "GET");
+    return { metadata: {}, ...job };
+  };
+  const caller = callerWith();
+  return {
+    api: apiOf({ client: { call } as unknown as ClusterClient, name: "shop", caller }),
+    methods,
+    said: caller.events,
+  };
+}
+
+const complete = { type: "Complete", status: "True" };
+
+test("a project with only local claims waits for nothing", async () => {
+  const { api, methods } = project("local-path", {});
+  await awaitCopies(api, "up");
+  expect(methods).toEqual([]);
+});
+
+test("an import that no standby has gets a warning", async () => {
+  const uncopied = { type: writesCopiedCondition, status: "False", message: "a standby is behind" };
+  const { api, methods, said } = project("standby", { status: { conditions: [uncopied, complete] } });
+  await awaitCopies(api, "import");
+  expect(said).toEqual([{ type: "warning", text: expect.stringContaining("not copied yet: a standby is behind") }]);
+  expect(methods).toEqual(["PATCH", "GET", "DELETE"]);
+});
+
+test("an import that a failover has lost fails", async () => {
+  const { api } = project("standby", { metadata: { annotations: { [lostWritesAnnotation]: "9000" } } });
+  await expect(awaitCopies(api, "import")).rejects.toMatchObject({ code: "COMPOSE_WRITES_LOST" });
+});
