@@ -211,8 +211,13 @@ export class BackupNode implements AsyncDisposable {
       count(0);
       return count;
     };
+    const warn: Job["warn"] = (warning) => {
+      // A client of an earlier release shows it as a step.
+      const progress: BackupProgress = { step: warning, bytes: 0, totalBytes: 0, isWarning: true };
+      call.emit?.(progress).catch(ignore("the client has gone"));
+    };
     const ask: Job["ask"] = (node, verb, given, own) =>
       this.ask(node, { verb, order: given }, { signal, ...own }) as never;
-    return { host, signal, begin, ask, restic: new Restic(host, repository, signal) };
+    return { host, signal, begin, warn, ask, restic: new Restic(host, repository, signal) };
   }
 }

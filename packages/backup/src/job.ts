@@ -35,6 +35,8 @@ export interface Job {
   readonly signal: AbortSignal;
   /** Reports a step, and returns the function that counts its bytes. */
   begin(step: string, totalBytes?: number): (bytes: number) => void;
+  /** Tells the client at once what it must know before anything changes. */
+  warn(warning: string): void;
   ask<Verb extends keyof VolumeVerbs>(
     node: string,
     verb: Verb,

@@ -10,6 +10,7 @@ import type { Lock } from "./lock.ts";
 import { listVolumes, volumesOf } from "./objects.ts";
 import { openBackup } from "./opened-backup.ts";
 import { checkedDirectory, chooseNodes, nodeFor, requireRoom, silentNodeNotes } from "./placement.ts";
+import { checkClaimImages } from "./restore-images.ts";
 import { markIfUnsound, waitingNotes } from "./staging.ts";
 
 /** Replaces the data of one claim. Its pods run on the old data until all of the new is on disk. */
@@ -20,6 +21,11 @@ export async function restoreClaim(
 ): Promise<BackupReport> {
   const { host } = job;
   if (order.skip?.length) throw new BackupError("BACKUP_REFUSED", "give either --claim or --skip");
+  if (order.allowMissingImages)
+    throw new BackupError(
+      "BACKUP_REFUSED",
+      "the restore of a claim changes no image; leave out --allow-missing-images",
+    );
   const backup = await openBackup(job, order.id, host.clusterId, (name) => name === order.claim);
   const { summary, manifest } = backup;
   const volume = manifest.volumes.find(({ name }) => name === order.claim);
@@ -43,8 +49,10 @@ export async function restoreClaim(
   const volumes = [{ ...volume, node }];
   const places = new Map<string, Place>();
   const { bytes } = volume.copy;
+  const imageWarnings = await checkClaimImages(job, backup, claim, order);
   const report = (notes: readonly string[] = []): BackupReport =>
     reportOf({ ...summary, bytes }, { ...manifest, volumes, blobs: [], lostBlobs: [], omitted: [] }, [
+      ...imageWarnings,
       ...backup.notes,
       ...former.map(formerDataNote),
       ...waitingNotes(volumes, places, order),

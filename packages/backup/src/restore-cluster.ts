@@ -6,10 +6,13 @@ import { workloadKeys } from "@revoada/workload";
 import { uuidOf } from "@revoada/workload/controller";
 import { claimRange, patienceRange } from "@revoada/workload/conventions";
 import { ifGone, isPodFinished, mirrorAnnotation, type Pod } from "@revoada/workload/objects";
+import { imagesOfWorkloads, withRestoredImages, type WorkloadImages } from "@revoada/workload/unstable/images";
 import { requireReplace } from "./consent.ts";
 import { adapt, type Adaptation, adaptedKinds } from "./core/adaptation.ts";
+import { handoversFor } from "./core/images.ts";
 import { kindOf } from "./core/kinds.ts";
 import { contentPart, reportOf, resourcesPart, type VolumeEntry, withoutVolumes } from "./core/manifest.ts";
+import { idOf } from "./core/namespace-plan.ts";
 import { omittedData, programKinds } from "./core/omitted.ts";
 import { formerDataNote, isSameVolume, type Place, relocated, type Relocation } from "./core/relocation.ts";
 import type { BackupReport, BackupState, RestoreOrder } from "./core/types.ts";
@@ -20,6 +23,7 @@ import type { Lock } from "./lock.ts";
 import { listObjects, listVolumes } from "./objects.ts";
 import { openBackup, type OpenedBackup } from "./opened-backup.ts";
 import { chooseNodes, requireRoom } from "./placement.ts";
+import { prepareImages, previewImages } from "./restore-images.ts";
 import { isWithin, presentObjects, restoreTransform, type Survey, survey } from "./restored-entries.ts";
 import { scratchFile } from "./scratch.ts";
 import { saveResources, stage, sweep, waitingNotes } from "./staging.ts";
@@ -34,19 +38,26 @@ const droppedRanges = [claimRange, patienceRange].map(({ start, end }) => ({
 interface Plan {
   readonly backup: OpenedBackup;
   readonly surveyed: Survey;
+  readonly images: readonly WorkloadImages[];
   readonly nodes: Relocation["nodes"];
   /** With the nodes that get them. */
   readonly volumes: readonly VolumeEntry[];
 }
 
-async function requireConsent(
-  host: BackupHost,
-  { summary }: OpenedBackup,
-  order: RestoreOrder,
-): Promise<readonly string[]> {
+async function listPods(host: BackupHost): Promise<readonly Pod[]> {
   const all = await listObjects<Pod>(host, "Pod");
-  const pods = all.filter(({ metadata }) => metadata.annotations?.[mirrorAnnotation] === undefined);
-  const busy = new Set(pods.filter((pod) => !isPodFinished(pod)).map(({ spec }) => spec.nodeName));
+  return all.filter(({ metadata }) => metadata.annotations?.[mirrorAnnotation] === undefined);
+}
+
+async function isInUse(host: BackupHost, { summary }: OpenedBackup): Promise<boolean> {
+  const has = async (kind: string): Promise<boolean> =>
+    (await host.objects.list({ group: "", kind }, { limit: 1, count: false })).items.length > 0;
+  if (summary.cluster === host.clusterId || (await listPods(host)).length > 0) return true;
+  return (await has("PersistentVolume")) || has("Secret");
+}
+
+async function requireConsent(host: BackupHost, backup: OpenedBackup, order: RestoreOrder): Promise<readonly string[]> {
+  const busy = new Set((await listPods(host)).filter((pod) => !isPodFinished(pod)).map(({ spec }) => spec.nodeName));
   const silent = host.nodes.list().find(({ name, isAlive }) => !isAlive && busy.has(name));
   if (silent !== undefined)
     throw new BackupError(
@@ -54,11 +65,7 @@ async function requireConsent(
       `node ${silent.name} is down and may still run pods. ${ifGone(silent.name)}`,
     );
   if (order.replace === true) return [];
-  const has = async (kind: string): Promise<boolean> =>
-    (await host.objects.list({ group: "", kind }, { limit: 1, count: false })).items.length > 0;
-  const isInUse =
-    summary.cluster === host.clusterId || pods.length > 0 || (await has("PersistentVolume")) || (await has("Secret"));
-  return requireReplace(order, isInUse, "all resources of a cluster in use");
+  return requireReplace(order, await isInUse(host, backup), "all resources of a cluster in use");
 }
 
 async function stageContent({ host }: Job, backup: OpenedBackup, { lease }: Lock): Promise<void> {
@@ -105,7 +112,7 @@ async function adaptationOf(host: BackupHost, { backup, surveyed, nodes, volumes
 
 /** Replaces the catalog, and returns the notes. The cluster keeps its repository if it has one. */
 async function commit({ host, signal }: Job, plan: Plan, places: Relocation["places"]): Promise<readonly string[]> {
-  const { backup, surveyed, nodes } = plan;
+  const { backup, surveyed, images, nodes } = plan;
   const { catalog, keys } = host;
   await keys.importKeys(backup.manifest.keys);
   const state = await readBackupState(catalog);
@@ -116,8 +123,9 @@ async function commit({ host, signal }: Job, plan: Plan, places: Relocation["pla
   if (next.settings === undefined) dropped.add(toHex(secretKey));
   const { kept, change, notes } = await adaptationOf(host, plan);
   const relocation = { nodes, places, newUid: () => uuidOf(host.random.bytes(16)) };
+  const handovers = handoversFor(surveyed.saved, [], { ...relocation, wallMs: host.clock.wallMs() });
   const transform = await restoreTransform(catalog, surveyed, {
-    kept,
+    kept: [...kept.filter((one) => !handovers.some((other) => idOf(other) === idOf(one))), ...handovers],
     keptEntries: [
       { key: privateKey(backupOwner, stateKey), value: encodeJson(next) },
       ...(repository ? [repository] : []),
@@ -125,7 +133,7 @@ async function commit({ host, signal }: Job, plan: Plan, places: Relocation["pla
     drops: (key) => dropped.has(toHex(key)) || droppedRanges.some((range) => isWithin(range, key)),
     change(object) {
       const adapted = change(object);
-      return adapted && relocated(adapted, relocation);
+      return adapted && relocated(withRestoredImages(adapted, images), relocation);
     },
   });
   // Going back in time must not bring back a credential that was revoked since.
@@ -152,26 +160,30 @@ export async function restoreCluster(
     .filter(({ volume }) => volume !== "")
     .map((one) => ({ ...one, node: nodes.get(one.node ?? "") }));
   await using file = await scratchFile(host);
-  const kinds = [...adaptedKinds, ...programKinds];
+  const kinds = [...adaptedKinds, ...programKinds, "apps/ReplicaSet"];
   const surveyed = await survey(host.catalog, backup.read(resourcesPart(manifest.resourceBytes)), {
     file,
     kinds,
     signal,
   });
   const omitted = omittedData(surveyed.saved.filter((one) => programKinds.includes(kindOf(one))));
-  const plan = { backup, surveyed, nodes, volumes };
+  const plan = { backup, surveyed, images: imagesOfWorkloads(surveyed.saved), nodes, volumes };
+  const replaces = await isInUse(host, backup);
+  const programs = { ...plan, objects: surveyed.saved, contentKeys: surveyed.contentKeys, replaces };
   const places = new Map<string, Place>();
   const report = (notes: readonly string[]): BackupReport =>
     reportOf(backup.summary, { ...manifest, volumes, omitted }, [...notes, ...waitingNotes(volumes, places, order)]);
   if (order.dryRun === true) {
     await requireRoom(job, volumes);
-    return report([...(await adaptationOf(host, plan)).notes, ...warnings]);
+    return report([...(await previewImages(job, programs)), ...(await adaptationOf(host, plan)).notes, ...warnings]);
   }
 
   const lock = await takeLock();
   const notes: string[] = [];
   await sweep(job, lock);
   await requireRoom(job, volumes);
+  await using images = await prepareImages(job, programs, order);
+  notes.push(...images.notes);
   try {
     await stageContent(job, backup, lock);
     // Those without a copy come last: they keep their present place, which a move may change meanwhile.

@@ -1,7 +1,8 @@
 /** Restores one namespace. Its volumes are unpacked first; then one commit writes its objects and ends its pods. */
 import { uuidOf } from "@revoada/workload/controller";
 import { readAddressPool } from "@revoada/workload/conventions";
-import type { KubernetesObject, Pod } from "@revoada/workload/objects";
+import { type KubernetesObject, type Pod, workerAnnotation } from "@revoada/workload/objects";
+import { imagesOfWorkloads, withRestoredImages, type WorkloadImages } from "@revoada/workload/unstable/images";
 import { commitPlan, requireUnheld } from "./commit.ts";
 import { requireReplace } from "./consent.ts";
 import { kindOf, nameOf, ofKind, someOf } from "./core/kinds.ts";
@@ -20,6 +21,7 @@ import { batchesOf, readPresent, readSaved, type SavedNamespace, validObjects } 
 import { listObjects, listVolumes } from "./objects.ts";
 import { openBackup, type OpenedBackup } from "./opened-backup.ts";
 import { chooseNodes, nodeFor, requireRoom, silentNodeNotes } from "./placement.ts";
+import { prepareImages, previewImages } from "./restore-images.ts";
 import { saveResources, stage, sweep, waitingNotes } from "./staging.ts";
 
 export type NamespaceOrder = RestoreOrder & { readonly namespace: string };
@@ -36,6 +38,7 @@ interface Source {
   readonly saved: SavedNamespace;
   /** The saved objects that are in the namespace. */
   readonly inside: readonly KubernetesObject[];
+  readonly images: readonly WorkloadImages[];
   readonly nodes: Relocation["nodes"];
   /** With the nodes that get them. */
   readonly volumes: readonly VolumeEntry[];
@@ -44,7 +47,10 @@ interface Source {
 export async function openNamespace(job: Job, { id, namespace, skip }: Order): Promise<OpenedNamespace> {
   const wants = (name: string): boolean => name.startsWith(`${namespace}/`) && !skip?.includes(name);
   const backup = await openBackup(job, id, job.host.clusterId, wants);
-  const saved = await readSaved(job, backup, namespace);
+  const read = await readSaved(job, backup, namespace);
+  // Pinned here, because a copy leaves out the pods that tell the digests.
+  const images = imagesOfWorkloads(read.objects);
+  const saved = { ...read, objects: read.objects.map((one) => withRestoredImages(one, images)) };
   if (saved.objects.some(({ metadata }) => metadata.namespace === namespace)) return { backup, saved };
   const hint = backup.notes.at(-1) ?? "see revoada backup list";
   throw new BackupError("BACKUP_NOT_FOUND", `backup ${backup.summary.id} has no namespace ${namespace}; ${hint}`);
@@ -56,11 +62,12 @@ async function openSource(job: Job, order: Order, { backup, saved }: OpenedNames
   const { manifest } = backup;
   const isInside = (name: string): boolean => name.startsWith(`${namespace}/`);
   const inside = saved.objects.filter(({ metadata }) => metadata.namespace === namespace);
+  const images = imagesOfWorkloads(inside.filter(({ metadata }) => !metadata.annotations?.[workerAnnotation]));
   const nodes = await chooseNodes(host, manifest, order);
   const homes = new Map((await listVolumes(host)).map(({ name, node }) => [name, node]));
   const own = withoutVolumes({ ...manifest, volumes: manifest.volumes.filter(({ name }) => isInside(name)) }, skip);
   const volumes = own.volumes.map((one) => ({ ...one, node: nodeFor(host, one, homes.get(one.name), nodes, order) }));
-  return { order, backup, saved, inside, nodes, volumes };
+  return { order, backup, saved, inside, images, nodes, volumes };
 }
 
 /** Compares the backup with the cluster as it is now. */
@@ -148,14 +155,21 @@ export async function restoreOpened(
   const preview = await compare(host, source, new Map(intended));
   requireUnheld(preview.present);
   const warnings = requireConsent(preview.plan, order);
+  const programs = { ...source, objects: source.inside, replaces: preview.plan.replaces };
   if (order.dryRun === true) {
     await requireRoom(job, volumes);
-    return report(host, source, [...preview.notes, ...waitingNotes(volumes, new Map(), order), ...warnings]);
+    return report(host, source, [
+      ...(await previewImages(job, programs)),
+      ...preview.notes,
+      ...waitingNotes(volumes, new Map(), order),
+      ...warnings,
+    ]);
   }
 
   const lock = await takeLock();
   await sweep(job, lock);
   await requireRoom(job, volumes);
+  await using images = await prepareImages(job, programs, order);
   const prepare = async () => {
     const places = await stageVolumes(job, source);
     const { plan, present, notes } = await compare(host, source, places);
@@ -177,5 +191,5 @@ export async function restoreOpened(
   notes.push(...(await commitPlan(job, lock, { namespace, claims, saved: source.saved, plan })));
   host.logger.info("restored a namespace", { id: source.backup.summary.id, namespace: order.namespace });
   await sweep(job, lock);
-  return report(host, source, [...notes, ...waitingNotes(volumes, places, order)]);
+  return report(host, source, [...images.notes, ...notes, ...waitingNotes(volumes, places, order)]);
 }

@@ -16,15 +16,21 @@ function containerNode(name: string, names: string[] = []) {
   };
 }
 
-/** Runs the job on `a`, and returns the pod that replaces it after `end`. Of the other nodes, only `c` has the image. */
-async function replacement(end: (nomad: Simulated, pod: any) => Promise<unknown>) {
-  const nomad = await cluster("");
+/** Runs a job on `a`, and returns its pod. */
+async function started(nomad: Simulated, given: Parameters<Simulated["run"]>[0]) {
   await nomad.store(containerNode("a"));
-  await nomad.run(shop());
+  await nomad.run(given);
   await nomad.step();
   const [pod] = await nomad.objects("Pod");
   const containerStatuses = [{ name: "t", image, imageID: image + digest }];
   await nomad.store({ ...pod, status: { ...pod.status, containerStatuses } });
+  return pod;
+}
+
+/** Runs the job on `a`, and returns the pod that replaces it after `end`. Of the other nodes, only `c` has the image. */
+async function replacement(end: (nomad: Simulated, pod: any) => Promise<unknown>) {
+  const nomad = await cluster("");
+  const pod = await started(nomad, shop());
   await nomad.store(containerNode("b"));
   await nomad.store(containerNode("c", [image + digest]));
   await end(nomad, pod);
@@ -58,4 +64,14 @@ const requests: Ends = {
 
 test.for(Object.entries(requests))("%s resolves the tag anew", async ([, end]) => {
   expect(pinsOf(await replacement(end))).toBeUndefined();
+});
+
+test("a system job goes on with the same bytes on the node that takes the place of a lost one", async () => {
+  const nomad = await cluster("");
+  const pod = await started(nomad, { ...shop(), Type: "system" });
+  await moves["lost"]!(nomad, pod);
+  await nomad.store(containerNode("b"));
+  await nomad.settle();
+  const [next] = await nomad.objects("Pod");
+  expect(pinsOf(next)?.containers).toEqual({ t: { image, digest } });
 });

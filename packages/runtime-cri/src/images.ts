@@ -255,14 +255,16 @@ export class Images implements ImageStock {
 
   async #find({ image, pinnedDigest }: Ledger["kept"][number], listed?: readonly Image[]): Promise<Image | null> {
     const reference = referenceOf(image);
-    if (pinnedDigest !== undefined) {
+    const withDigest = async (digest: string): Promise<Image | null> => {
       const images = listed ?? (await this.#client.call("ListImages")).items;
-      const found = images.find((one) => matchesPin(one, reference, pinnedDigest));
-      return found ?? null;
-    }
+      return images.find((one) => matchesPin(one, reference, digest)) ?? null;
+    };
+    if (pinnedDigest !== undefined) return withDigest(pinnedDigest);
     const name = formatImage(reference);
     const source = this.#ledger.sources[name];
-    return (source === undefined ? null : await this.#status(source)) ?? this.#status(name);
+    const named = (source === undefined ? null : await this.#status(source)) ?? (await this.#status(name));
+    // After a pull of a tag through the mirror, the runtime has the digest only under the mirror's name.
+    return named ?? (reference.version.startsWith("@") ? withDigest(reference.version) : null);
   }
 
   async #status(image: string): Promise<Image | null> {

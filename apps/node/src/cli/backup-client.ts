@@ -66,7 +66,11 @@ async function repositoryOf(invocation: Invocation): Promise<BackupRepository | 
 /** A bar on a terminal, and otherwise a line for each step. */
 function progressOn(output: CliOutput): (progress: BackupProgress) => void {
   let last: { readonly step: string; readonly bar: ProgressBar; toldMs: number } | undefined;
-  return ({ step, bytes, totalBytes }) => {
+  return ({ step, bytes, totalBytes, isWarning }) => {
+    if (isWarning) {
+      last?.bar.clear();
+      return void output.write(`${oneLine(step)}\n`);
+    }
     if (last?.step !== step) last = { step, bar: new ProgressBar(output, step), toldMs: -Infinity };
     if (bytes === 0) last.bar.show("…");
     else last.bar.update(bytes, totalBytes);

@@ -22,6 +22,7 @@ const matchers = new Map<string, (object: KubernetesObject) => boolean>([
       metadata.namespace === "default" && metadata.labels?.["kubernetes.io/service-name"] === "kubernetes",
   ],
   ["images.revoada.dev/ImageHandover", all],
+  ["images.revoada.dev/ImageHold", all],
   ["networking.k8s.io/IPAddress", (one) => holderOf(one).startsWith("nodes/")],
   ["resource.k8s.io/ResourceSlice", all],
   ["revoada.dev/Formation", all],

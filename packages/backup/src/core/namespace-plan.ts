@@ -16,6 +16,7 @@ import { historyGroup } from "@revoada/workload/unstable/history";
 import { BackupError } from "../errors.ts";
 import { isProjectRecord } from "./compose-project.ts";
 import { isLaterRun, mustEnd, removedPod, restartedPod } from "./ending-pods.ts";
+import { handoversFor } from "./images.ts";
 import { kindOf, nameOf, selectorOf, someOf } from "./kinds.ts";
 import { type LaterPrograms, laterPrograms } from "./later-programs.ts";
 import { describesMachines } from "./machines.ts";
@@ -214,9 +215,10 @@ export function planNamespace(namespace: string, given: NamespaceView): Namespac
   const touched = new Set([...programs.removed, ...programs.stopped].map(idOf));
   const replaces = touched.size > 0 || written.some((one) => present.has(idOf(one)) && !isInitial(one));
   const staying = later.filter((one) => !controllerOf(one) && !isInitial(one) && !touched.has(idOf(one))).map(idOf);
+  const handovers = handoversFor(view.saved, written, view);
   const lacking = [...new Set(needsOf(namespace, view.saved).map(formatResourceRef))].filter((id) => !present.has(id));
   return {
-    groups: groups.map((group) => group.map((one) => reowned(one, all))),
+    groups: [...groups.map((group) => group.map((one) => reowned(one, all))), ...handovers.map((one) => [one])],
     ...endings(namespace, view, programs, { written, replaces }),
     replaces,
     notes: [

@@ -120,6 +120,7 @@ export function parseRestoreOrder(value: unknown): RestoreOrder {
     namespace: fields.optional("namespace", text),
     as: fields.optional("as", text),
     allowUnsound: fields.boolean("allowUnsound", false) || undefined,
+    allowMissingImages: fields.boolean("allowMissingImages", false) || undefined,
     skip: fields.optional("skip", textList),
     nodes: fields.optional("nodes", texts),
     replace: fields.boolean("replace", false),

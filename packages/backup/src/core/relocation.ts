@@ -10,6 +10,7 @@ import {
   pendingPod,
   type Pod,
 } from "@revoada/workload/objects";
+import { pinsOf, withPins } from "@revoada/workload/unstable/images";
 import { movedVolume } from "@revoada/workload/unstable/volumes";
 import { kindOf, nameOf } from "./kinds.ts";
 import type { VolumeEntry } from "./manifest.ts";
@@ -53,7 +54,7 @@ function renamed<T>(value: T, nodes: Relocation["nodes"], isName = false): T {
   return Object.fromEntries(fields) as T;
 }
 
-/** A pod that kept its uid could keep running on its old directory. Controllers replace theirs. */
+/** A pod that kept its uid could keep running on its old directory. The new one runs the same bytes. Controllers replace theirs. */
 function restarted(pod: Pod, { newUid, places }: Relocation): Pod | undefined {
   const { metadata } = pod;
   if (metadata.annotations?.[mirrorAnnotation] !== undefined) return undefined;
@@ -62,7 +63,9 @@ function restarted(pod: Pod, { newUid, places }: Relocation): Pod | undefined {
   const { nodeName, ...unbound } = pod.spec;
   const homes = claimRefsOf(pod).flatMap(({ namespace, name }) => places.get(`${namespace}/${name}`)?.node ?? []);
   const spec = homes.every((home) => home === nodeName) ? pod.spec : unbound;
-  return pendingPod({ ...pod, spec, metadata: { ...metadata, uid: newUid() } });
+  const pins = pinsOf(pod);
+  const next = pendingPod({ ...pod, spec, metadata: { ...metadata, uid: newUid() } });
+  return withPins(next, pins && { containers: pins.containers, isRestored: true });
 }
 
 /** A pod, a workload, a volume or a claim as it is restored; undefined if it is not. */

@@ -122,6 +122,8 @@ export interface BackupProgress {
   readonly bytes: number;
   /** 0 if it is not known. */
   readonly totalBytes: number;
+  /** True if `step` is no step, but what the operator must know before anything changes. The report repeats it. */
+  readonly isWarning?: boolean | undefined;
 }
 
 /** Changes of the settings. What is left out stays. */
@@ -166,6 +168,8 @@ export interface RestoreOrder extends BackupOrder {
   readonly as?: string | undefined;
   /** Lets pods start on files that were copied under a running program. */
   readonly allowUnsound?: boolean | undefined;
+  /** Goes on although a node cannot get an image. Its pods then wait for it. Not with `claim`. */
+  readonly allowMissingImages?: boolean | undefined;
   /** Volumes to treat as if the backup lacked them, by `namespace/claim`. Not with `claim`. */
   readonly skip?: readonly string[] | undefined;
   /** The nodes of this cluster that take the place of nodes in the backup, by the names of those. */

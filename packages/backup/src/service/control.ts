@@ -16,7 +16,10 @@ const verbs = [
   "files",
 ] as const;
 
-/** Answers `{verb, order}` with any number of `{progress}` and one `{result}`. A slow client misses progress, and delays nothing. `files` has answers of its own. */
+/**
+ * Answers `{verb, order}` with any number of `{progress}` and one `{result}`. A slow client misses progress, but no warning, and delays nothing. `files`
+ * has answers of its own.
+ */
 export async function* answerBackup(
   backups: BackupService,
   parameters: PlainValue,
@@ -33,13 +36,19 @@ export async function* answerBackup(
     Object.assign(news, change);
     changes.notify();
   };
+  const warnings: BackupProgress[] = [];
+  const onProgress = (progress: BackupProgress): void => {
+    if (progress.isWarning) warnings.push(progress);
+    tell(progress.isWarning ? {} : { progress });
+  };
   const work: Promise<unknown> = backups[verb](order as never, {
     signal,
-    onProgress: (progress) => tell({ progress }),
+    onProgress,
   });
   void Promise.allSettled([work]).then(() => tell({ isOver: true }));
-  for (let sent: BackupProgress | undefined; news.isOver !== true;) {
-    if (sent === news.progress) await changes.next();
+  for (let sent: BackupProgress | undefined; news.isOver !== true || warnings.length > 0;) {
+    if (warnings.length > 0) yield { progress: warnings.shift() };
+    else if (sent === news.progress) await changes.next();
     else yield { progress: (sent = news.progress) };
   }
   yield { result: await work };

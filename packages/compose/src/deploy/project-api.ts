@@ -115,9 +115,9 @@ export class ProjectApi {
     return this.#patch(object, {});
   }
 
-  /** Sets some fields of an object that exists. Each call must name all that the last one did, or they are removed. */
-  async amend(fields: KubernetesObject): Promise<void> {
-    await this.#patch(fields, { fieldManager: `${fieldManager}-state` });
+  /** Sets some fields of an object that exists. Each call must name all that the last one for this `purpose` did, or they are removed. */
+  async amend(fields: KubernetesObject, purpose: "state" | "images" = "state"): Promise<void> {
+    await this.#patch(fields, { fieldManager: `${fieldManager}-${purpose}` });
   }
 
   /** What {@link apply} would store. */

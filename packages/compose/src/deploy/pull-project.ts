@@ -13,7 +13,8 @@ import type { Step } from "./up/plan.ts";
 import { checkNamespace } from "./up/preflight.ts";
 import { withNamespace } from "./up/prepare.ts";
 import { pullImages } from "./up/pull.ts";
-import { digestOf, recordPulled } from "./up/pulled.ts";
+import { recordPulled } from "./up/pull-record.ts";
+import { digestOf } from "./up/pulled.ts";
 import { select } from "./up/selection.ts";
 import type { Survey } from "./up/survey.ts";
 import { containersIn, isJob, isWorkload, readRunning, withTemplate } from "./workloads.ts";
@@ -95,7 +96,7 @@ async function pullAll(api: ProjectApi, found: Found, options: PullOptions): Pro
       for (const [index, step] of pulled.entries())
         note(api.caller, `${batch[index]?.[0]}: pulled${hasMoved(step) ? ". The next up updates it" : ""}`);
       const workloads = pulled.map(({ workload }) => workload);
-      if (policy === "always") await recordPulled(api, workloads);
+      if (policy === "always") await recordPulled(api, workloads, found.running);
     } catch (error) {
       if (!ignoresFailures || !isFabricError(error, "COMPOSE_PULL_FAILED")) throw error;
       warn(api.caller, error.message);

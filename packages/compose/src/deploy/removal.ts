@@ -5,6 +5,7 @@ import { pulledName, recordName } from "../names.ts";
 import { note, Progress } from "./caller.ts";
 import { importMarkName } from "./data/unfinished-import.ts";
 import { keyOf, type ProjectApi } from "./project-api.ts";
+import { recordRestored } from "./up/pull-record.ts";
 import { dependenciesOf, isJob, type Running, serviceOf, type Workload } from "./workloads.ts";
 
 /** Beyond the grace period. */
@@ -65,8 +66,13 @@ async function end(
 }
 
 /** Removes each service before those that it depends on. */
-export function stopServices(api: ProjectApi, services: readonly Running[], graceSeconds?: number): Promise<void> {
-  return endInOrder(api, services, { verb: "removing", write: (own, workload) => own.delete(workload), graceSeconds });
+export async function stopServices(
+  api: ProjectApi,
+  services: readonly Running[],
+  graceSeconds?: number,
+): Promise<void> {
+  await recordRestored(api, services);
+  await endInOrder(api, services, { verb: "removing", write: (own, workload) => own.delete(workload), graceSeconds });
 }
 
 /** Ends the pods of each service before those of the services that it depends on. */

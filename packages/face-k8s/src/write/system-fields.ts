@@ -1,16 +1,32 @@
 /** The fields that a write sets whatever the client has sent. */
 import { counterOf } from "@revoada/workload/objects";
+import { restoredImagesAnnotation } from "@revoada/workload/unstable/images";
 import { equal, type KubeObject } from "../api/object.ts";
 import { behaviourOf } from "../kinds/behaviours.ts";
 import { hasSubresource, type Kind } from "../kinds/kind.ts";
 import { isStatus } from "./subresources.ts";
 import type { WriteTarget } from "./target.ts";
 
+/**
+ * The pins of a restore select bytes that admission has not seen, so a client can only remove or empty them. Another value is dropped instead of
+ * refused, because `kubectl rollout undo` and exported manifests carry old ones.
+ */
+function keepRestoredImages(next: KubeObject, previous: KubeObject | undefined): void {
+  const { [restoredImagesAnnotation]: given, ...others } = next.metadata.annotations ?? {};
+  if (!given) return;
+  const stored = previous?.metadata.annotations?.[restoredImagesAnnotation];
+  next.metadata = {
+    ...next.metadata,
+    annotations: stored ? { ...others, [restoredImagesAnnotation]: stored } : others,
+  };
+}
+
 /** Gives a new object its first status and generation, and what else its kind starts with. */
 export function initialize(kind: Kind, next: KubeObject): void {
   const behaviour = behaviourOf(kind);
   if (hasSubresource(kind, "status") && behaviour.prepare === undefined) delete next["status"];
   behaviour.prepare?.(next);
+  keepRestoredImages(next, undefined);
   if (behaviour.hasGeneration === true) next.metadata.generation = 1;
 }
 
@@ -30,6 +46,7 @@ export function keepSystemFields(next: KubeObject, previous: KubeObject): void {
   };
   for (const field of ["deletionTimestamp", "deletionGracePeriodSeconds", "generation"] as const)
     if (previous.metadata[field] === undefined) delete next.metadata[field];
+  keepRestoredImages(next, previous);
 }
 
 /** Any change outside of metadata and the status subresource increments the generation. */

@@ -221,3 +221,17 @@ test("a stored version can leave a definition only after it has left status.stor
   await patched(`${path}/status`, { status: { storedVersions: ["v2"] } });
   expect((await ask(path, removal)).status).toBe(200);
 });
+
+test("a client cannot give a workload the pins of a restore", async () => {
+  const metadata = { annotations: { "revoada.dev/restored-images": "[]", other: "kept" } };
+  const spec = {
+    selector: { matchLabels: labels },
+    template: { metadata: { labels }, spec: { containers: [container] } },
+  };
+  const path = await create("/apis/apps/v1/namespaces/default/deployments", {
+    metadata: { name: "pinned", ...metadata },
+    spec,
+  });
+  expect(at((await ask(path)).json, "metadata", "annotations")).toEqual({ other: "kept" });
+  expect(at(await patched(path, { metadata }), "metadata", "annotations")).toEqual({ other: "kept" });
+});

@@ -32,6 +32,8 @@ export interface AllocationRequest extends PlacementRequest {
   readonly slot: number;
   readonly deploymentId?: string;
   readonly isCanary?: boolean;
+  /** Without `previous`: a lost allocation whose bytes it runs. */
+  readonly lost?: Allocation | undefined;
 }
 
 /** The fields of an allocation that nothing has happened to yet. */
@@ -128,7 +130,7 @@ export class Plan {
     const ID = tx.uuid();
     const isRescheduled =
       previous?.versionId === job.versionId && (previous.ClientStatus === "failed" || this.#mayReturn(previous));
-    const images = inheritedImages(job, previous);
+    const images = inheritedImages(job, previous ?? request.lost);
     const allocation: Allocation = {
       ID,
       Name: `${job.ID}.${group.Name}[${slot}]`,

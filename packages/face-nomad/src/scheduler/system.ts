@@ -1,5 +1,5 @@
 import type { TaskGroup } from "../job/types.ts";
-import { type Allocation, hasEnded, type Job, stopReasons } from "../state/records.ts";
+import { type Allocation, type ClientNode, hasEnded, type Job, stopReasons } from "../state/records.ts";
 import { jobKey } from "../state/tables.ts";
 import { toMs } from "../time.ts";
 import { findPlacement, isInScope, isSchedulable, mismatch, taintAgainst } from "./placement.ts";
@@ -18,12 +18,19 @@ function updateLimit({ tx }: Plan, job: Job, { Update }: TaskGroup, holders: rea
   return Update.MaxParallel - recent.length;
 }
 
+/** After a restore or an outage, a node goes on with the bytes that ran there. A restore can also have put it in the place of another. */
+function lostBefore(all: readonly Allocation[], node: ClientNode): Allocation | undefined {
+  const newestFirst = all.toSorted((one, other) => other.placedMs - one.placedMs);
+  const last = newestFirst.find(({ NodeName }) => NodeName === node.Name);
+  const candidates = last === undefined ? newestFirst : [last];
+  return candidates.find(({ ClientStatus }) => ClientStatus === "lost");
+}
+
 /** Reconciles one group of a system or sysbatch job: one allocation on every node that matches. */
 export function reconcileSystemGroup(plan: Plan, job: Job, group: TaskGroup): void {
   const { tx } = plan;
-  const holders = tx
-    .by("allocations", "job", jobKey(job))
-    .filter((one) => one.TaskGroup === group.Name && holdsSlot(one, job));
+  const all = tx.by("allocations", "job", jobKey(job)).filter((one) => one.TaskGroup === group.Name);
+  const holders = all.filter((one) => holdsSlot(one, job));
   const matching = tx
     .all("nodes")
     .filter((node) => group.Count > 0 && isInScope(job, node) && mismatch(job, group, node) === undefined);
@@ -47,7 +54,7 @@ export function reconcileSystemGroup(plan: Plan, job: Job, group: TaskGroup): vo
   }
   for (const node of vacant.values())
     if (isSchedulable(node) && taintAgainst(group, node) === undefined)
-      plan.place({ job, group, slot: 0, node }, "Place");
+      plan.place({ job, group, slot: 0, node, lost: lostBefore(all, node) }, "Place");
   if (matching.length === 0 && holders.length === 0 && group.Count > 0)
     plan.failures.set(group.Name, findPlacement(tx, { job, group }).metrics);
 }

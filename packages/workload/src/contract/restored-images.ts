@@ -42,10 +42,14 @@ export function isWorkloadKind({ apiVersion, kind }: Pick<KubernetesObject, "api
   return workloadKinds.has(`${groupOf(apiVersion) ?? ""}/${kind}`);
 }
 
-export function podTemplateOf(workload: KubernetesObject): PodTemplateSpec | undefined {
+function templateIn(workload: KubernetesObject): PodTemplateSpec | undefined {
   type Spec = { readonly template?: PodTemplateSpec; readonly jobTemplate?: { readonly spec?: Spec } };
   const { spec } = workload as { readonly spec?: Spec };
-  return isWorkloadKind(workload) ? (spec?.jobTemplate?.spec ?? spec)?.template : undefined;
+  return (spec?.jobTemplate?.spec ?? spec)?.template;
+}
+
+export function podTemplateOf(object: KubernetesObject): PodTemplateSpec | undefined {
+  return isWorkloadKind(object) ? templateIn(object) : undefined;
 }
 
 export function restartOf(pod: PodLike | undefined): string | undefined {
@@ -96,7 +100,8 @@ export function pinsFor(pod: PodLike, pins: readonly RestoredPin[]): readonly Re
 
 /** By container: the digests to which a restore has pinned the present template of a workload. */
 export function restoredDigestsOf(workload: KubernetesObject): ReadonlyMap<string, string> {
-  const template = podTemplateOf(workload);
+  // An item of a list has no `apiVersion`.
+  const template = templateIn(workload);
   const pins = template === undefined ? [] : pinsFor(template, restoredPinsOf(workload));
   return new Map(pins.map(({ container, digest }) => [container, digest]));
 }

@@ -19,10 +19,11 @@ export async function keepImages(
   workloads: readonly WorkloadImages[],
   signal: AbortSignal,
 ): Promise<void> {
-  const requests = workloads.flatMap(({ containers, pins, secrets }) =>
-    [...containers, ...pins].flatMap(({ image, digest }): ImageRequest[] =>
-      digest === undefined ? [] : [{ namespace, image, digest, ...(secrets.length > 0 && { secrets }) }],
-    ),
+  const requests = workloads.flatMap(({ containers, secrets }) =>
+    containers.flatMap(({ image, digest, pullPolicy }): ImageRequest[] => {
+      if (digest === undefined) return [];
+      return [{ namespace, image, digest, ...(pullPolicy && { pullPolicy }), ...(secrets.length > 0 && { secrets }) }];
+    }),
   );
   const images = Array.from(Map.groupBy(requests, requestKey).values(), ([first]) => first as ImageRequest);
   const spec = { claim: name, images: images.slice(0, maxImages) };

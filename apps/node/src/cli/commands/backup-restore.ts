@@ -43,6 +43,7 @@ export const restoreCommand: CommandSpec = {
     { name: "node", value: "OLD=NEW", repeatable: true, summary: "the node that takes the place of one in the backup" },
     { name: "replace", summary: "confirm that present resources or data are replaced" },
     { name: "allow-unsound", summary: "start pods also on files that were copied without a freeze" },
+    { name: "allow-missing-images", summary: "go on although a node cannot get an image; its pods then wait" },
     { name: "dry-run", summary: "show what would go where" },
     ...waitFlags,
     ...repositoryFlags,
@@ -74,6 +75,7 @@ export const restoreCommand: CommandSpec = {
       dryRun,
       skip: invocation.values("skip"),
       replace: invocation.has("replace"),
+      allowMissingImages: invocation.has("allow-missing-images") || undefined,
       allowUnsound: invocation.has("allow-unsound") || undefined,
     });
     if (report.copy !== undefined) return showCopy(invocation, report, timeoutMs);

@@ -1,12 +1,16 @@
 /** Stops and starts a workload as the cluster has it, without the project's files. */
 import { endingsOf } from "@revoada/workload/conventions";
 import type { Deployment, Job } from "@revoada/workload/objects";
+import { restoredDigestsOf } from "@revoada/workload/unstable/images";
 import { projectLabel, serviceLabel } from "../../names.ts";
 import type { ProjectApi } from "../project-api.ts";
 import { deletePods, stopServices } from "../removal.ts";
 import { needsStart } from "../service-state.ts";
+import { pinned } from "../up/additions.ts";
 import type { Step } from "../up/plan.ts";
+import { digestOf } from "../up/pulled.ts";
 import {
+  containersIn,
   currentEndings,
   isJob,
   replicasAnnotation,
@@ -56,7 +60,20 @@ function copyOf({ metadata, spec }: Job): Job {
   };
 }
 
-async function replaceJob(api: ProjectApi, live: Running, job: Job, graceSeconds: number | undefined): Promise<void> {
+/** Under Docker, the same container would start again. A Job that takes the place of another can have its bytes only by their digest. */
+function withOwnImages({ workload, pods, oldPods }: Running): Workload {
+  const restored = restoredDigestsOf(workload);
+  return containersIn(workload).reduce((job, container) => {
+    const { name, image = "" } = container;
+    // A later `up` keeps the digest until the next pull, which never comes for an image that is loaded into the nodes.
+    const runs = container.imagePullPolicy === "Never" ? [] : [...pods, ...oldPods];
+    const digest = restored.get(name) ?? runs.map((pod) => digestOf(pod, name)).find(Boolean);
+    return digest?.startsWith("@") && !image.includes("@") ? pinned(job, container, image + digest) : job;
+  }, workload);
+}
+
+async function replaceJob(api: ProjectApi, live: Running, graceSeconds: number | undefined): Promise<void> {
+  const job = withOwnImages(live);
   try {
     await stopServices(api, [live], graceSeconds);
   } catch (error) {
@@ -79,7 +96,7 @@ async function forgetEndings(api: ProjectApi, live: Deployment): Promise<void> {
 
 async function renew(api: ProjectApi, live: Running, graceSeconds: number | undefined): Promise<void> {
   const { workload, pods, oldPods } = live;
-  if (isJob(workload)) return replaceJob(api, live, workload, graceSeconds);
+  if (isJob(workload)) return replaceJob(api, live, graceSeconds);
   if (!needsStart(workload)) return deletePods(api, [...pods, ...oldPods], graceSeconds);
   if (currentEndings(workload).length > 0) await forgetEndings(api.uninterrupted(), workload);
   return scale(api.uninterrupted(), workload, runningReplicasOf(workload));

@@ -24,6 +24,7 @@ import {
 } from "../workloads.ts";
 import { isRecreated, recreated, startedAgain, withAdditionsOf } from "./additions.ts";
 import { unstableDependenciesOf } from "./early-pods.ts";
+import { readPullRecord } from "./pull-record.ts";
 import { withPulled } from "./pulled.ts";
 import { belongsTo } from "./untouched.ts";
 
@@ -43,6 +44,8 @@ export interface Step {
   readonly unstableDependencies?: readonly string[];
   /** True if it gets them only because it is stopped or has ended. */
   readonly isStart?: boolean;
+  /** The containers that stay on the images of a restore or a rollback. */
+  readonly restored?: readonly string[];
   /** Present if the service keeps what the cluster has. It is then called instead of writing `workload`. */
   readonly start?: (api: ProjectApi) => Promise<void>;
 }
@@ -137,7 +140,7 @@ export async function plan(
     const step = await planService(api, annotated(workload, translation), live, belongsTo(forced, workload));
     steps.push({ ...step, unstableDependencies: unstableDependenciesOf(live, services) });
   }
-  return withPulled(api, steps);
+  return withPulled(await readPullRecord(api, running), steps);
 }
 
 /** Restarts the services that restart with a dependency, also where the file has not changed. Dependencies come first. */

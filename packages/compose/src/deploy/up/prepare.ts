@@ -12,7 +12,7 @@ import type { Running } from "../workloads.ts";
 import type { DeployOptions } from "./options.ts";
 import { plan, type Step, withFollowers } from "./plan.ts";
 import { pullImages } from "./pull.ts";
-import { recordPulled } from "./pulled.ts";
+import { recordPulled, recordRestored } from "./pull-record.ts";
 import { obsoleteOf, type Survey } from "./survey.ts";
 import { belongsTo } from "./untouched.ts";
 
@@ -84,7 +84,7 @@ export function prepare(
       return { imageVolumes };
     await checkFleetingData(api, replacedBy(found, withFollowers(pulled)), flags);
     const workloads = pulled.map(({ workload }) => workload);
-    if (pull === "always") await recordPulled(api, workloads);
+    await (pull === "always" ? recordPulled(api, workloads, running) : recordRestored(api, running));
     await publish(api.uninterrupted(), translation, nodes);
     for (const storageClass of classes) await api.apply(storageClass);
     await applyClaims(api, claimsIn(translation), workloads);

@@ -103,13 +103,21 @@ async function pullFor(
   const { name, image = "", imagePullPolicy = "IfNotPresent" } = container;
   const service = serviceOf(step.workload);
   const tag = tagOf(step.workload, container);
-  const isAlways = (imagePullPolicy === "Always" || (isAsked && imagePullPolicy !== "Never")) && !tag.includes("@");
+  const isHeld = imagePullPolicy === "Always" && !isAsked && step.restored?.includes(name) === true;
+  if (isHeld) note(api.caller, `${service}: stays on its restored image. To pull ${tag}, run up --pull always`);
+  const isAlways =
+    !isHeld && (imagePullPolicy === "Always" || (isAsked && imagePullPolicy !== "Never")) && !tag.includes("@");
+  // Nothing can be pulled for it, but the node may have been given another image under the tag.
+  if (isAsked && imagePullPolicy === "Never" && image !== tag)
+    return { ...step, workload: recreated(pinned(step.workload, container, tag)), isChanged: true, isStart: false };
   const pods = step.live?.pods ?? [];
   const { isChanged } = step;
   if (replicasOf(step.workload) === 0 || !((isChanged && !step.isStart) || isAlways)) return step;
   const isKnown = pods.some(({ spec }) => spec.containers.some((one) => one.image === image));
   if (isAlways || !isKnown) note(api.caller, `${service}: pulling ${tag}`);
-  const wanted = isAlways ? ({ image: tag, imagePullPolicy: "Always" } as const) : { image, imagePullPolicy };
+  const wanted = isAlways
+    ? ({ image: tag, imagePullPolicy: "Always" } as const)
+    : { image, imagePullPolicy: isHeld ? "IfNotPresent" : imagePullPolicy };
   const { pod, workload } = await probeWithLogins(api, probe, { workload: step.workload, node, ...wanted });
   const { phase, text } = stateOfPod(pod);
   if (phase === "blocked") throw pullFailure(service, tag, text);

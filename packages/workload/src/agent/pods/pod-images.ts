@@ -14,7 +14,8 @@ import {
   pinOfRun,
   pinsOf,
 } from "../../contract/image-pins.ts";
-import { restoredImagesAnnotation } from "../../contract/restored-images.ts";
+import { isWorkloadKind, restoredImagesAnnotation } from "../../contract/restored-images.ts";
+import { controllerOf } from "../../helpers/objects.ts";
 import { containerStatusOf } from "../../helpers/pods.ts";
 import type { Pod } from "../../types/pod.ts";
 import { hostArchitecture } from "../host-info.ts";
@@ -28,8 +29,10 @@ function isGone(error: unknown, digest: string): boolean {
   return !digest.startsWith("@") || /^(\S+ has no such image|the image is not built for)/.test(error.message);
 }
 
-/** A runtime advises to delete the pod, which does not end the pins of a restore. */
-function withRestoreRemedy(error: unknown): unknown {
+/** A runtime advises to delete the pod, which does not end the pins of a restored workload. */
+function withRestoreRemedy(pod: Pod, error: unknown): unknown {
+  const owner = controllerOf(pod);
+  if (!inheritedPins(pod)?.isRestored || owner === undefined || !isWorkloadKind(owner)) return error;
   if (!isFabricError(error, "RUNTIME_IMAGE_NOT_FOUND", "RUNTIME_IMAGE_NEVER_PULL")) return error;
   const remedy = `; a restore has chosen this version. To run what the tag names now, remove the annotation ${restoredImagesAnnotation} from the workload, and delete the pod`;
   return new PodRuntimeError(
@@ -93,7 +96,7 @@ export class PodImages {
     if (failures < pinnedAttempts)
       return start({ ...spec, container: { ...spec.container, pinnedDigest: digest } }).catch((error: unknown) => {
         if (mayDropPins(pod) && isGone(error, digest)) this.#failures.set(spec.name, failures + 1);
-        throw inheritedPins(pod)?.isRestored ? withRestoreRemedy(error) : error;
+        throw withRestoreRemedy(pod, error);
       });
     // If the tag fails too, the pin is tried again.
     this.#failures.delete(spec.name);

@@ -4,6 +4,7 @@ import { imageContainers } from "../../contract/image-pins.ts";
 import { fitsInNode, type ImageRequest, takesImageRequests } from "../../contract/image-requests.ts";
 import { workerAnnotation } from "../../contract/pod-marks.ts";
 import { podTemplateOf } from "../../contract/restored-images.ts";
+import { controllerOf } from "../../helpers/objects.ts";
 import { hasLabels } from "../../helpers/selectors.ts";
 import type { Deployment, StatefulSet } from "../../types/apps.ts";
 import type { Job } from "../../types/batch.ts";
@@ -92,14 +93,14 @@ export function imageNeeds(
     const program = `${images.kind} ${images.namespace}/${images.name}`;
     const mayHaveLogin = workload.metadata.annotations?.[workerAnnotation] !== undefined;
     const pod: Pod = { apiVersion: "v1", kind: "Pod", metadata: workload.metadata, spec };
-    // A face places its pods anew.
-    const fixed = mayHaveLogin ? undefined : spec.nodeName;
+    // Faces and operators place their pods anew.
+    const fixed = workload.kind === "Pod" && (mayHaveLogin || controllerOf(workload)) ? undefined : spec.nodeName;
     const open = surroundings.nodes.filter(
       (node) => hasLabels(node.metadata.labels, spec.nodeSelector ?? {}) && toleratesTaints(pod, node),
     );
     return podsOf(workload, spec).flatMap(({ name, claims }) => {
       const requests = requestsOf(images, spec, name).filter(fitsInNode);
-      const home = fixed || claims.map((claim) => surroundings.nodeOfClaim(images.namespace, claim)).find(Boolean);
+      const home = claims.map((claim) => surroundings.nodeOfClaim(images.namespace, claim)).find(Boolean) ?? fixed;
       const nodes = (
         home ? surroundings.nodes.filter(({ metadata }) => metadata.name === home) : open.filter(takesImageRequests)
       ).toSorted((one, other) => Number(hasAll(other, requests)) - Number(hasAll(one, requests)));

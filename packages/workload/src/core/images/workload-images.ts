@@ -43,8 +43,15 @@ export interface WorkloadImages {
   readonly kind: string;
   readonly namespace: string;
   readonly name: string;
-  /** The init and main containers of its template. `digest` is as in an `ImagePin`, and absent if it is not known. */
-  readonly containers: readonly { readonly name: string; readonly image: string; readonly digest?: string }[];
+  /** The init and main containers of its template. */
+  readonly containers: readonly {
+    readonly name: string;
+    readonly image: string;
+    /** As in an `ImagePin`. Absent if it is not known. */
+    readonly digest?: string;
+    /** Present if no node may pull it. */
+    readonly pullPolicy?: "Never";
+  }[];
   /** During a rollout, these cover its older pods too. */
   readonly pins: readonly RestoredPin[];
   /** The names of its pull secrets, with those of its service account. */
@@ -129,10 +136,15 @@ function imagesOf(
   ];
   const model = current[0] ?? template;
   const restartedAt = restartOf(template);
-  const containers = imageContainers(model.spec).map(({ name, image }) => {
+  const containers = imageContainers(model.spec).map(({ name, image, imagePullPolicy }) => {
     // Where a rollout has started no pod yet, the data belongs to what the older ones run under the same name.
     const same = [...live, ...past].filter((pin) => pin.container === name && pin.image === image);
-    return { name, image, pin: same.find((pin) => pin.restartedAt === restartedAt && live.includes(pin)) ?? same[0] };
+    return {
+      name,
+      image,
+      imagePullPolicy,
+      pin: same.find((pin) => pin.restartedAt === restartedAt && live.includes(pin)) ?? same[0],
+    };
   });
   const ofTemplate = containers.flatMap(({ pin }) => {
     if (pin === undefined) return [];
@@ -144,9 +156,9 @@ function imagesOf(
     kind: workload.kind,
     namespace: workload.metadata.namespace ?? "default",
     name: workload.metadata.name,
-    containers: containers.map(({ name, image, pin }) => {
+    containers: containers.map(({ name, image, imagePullPolicy: pullPolicy, pin }) => {
       const digest = /@.*/.exec(image)?.[0] ?? pin?.digest;
-      return { name, image, ...(digest !== undefined && { digest }) };
+      return { name, image, ...(digest !== undefined && { digest }), ...(pullPolicy === "Never" && { pullPolicy }) };
     }),
     pins: distinct([...ofTemplate, ...live]),
     secrets: [...new Set(secrets.flatMap(({ name }) => name || []))],
