@@ -38,6 +38,7 @@ import type { RollbackOrder } from "./history.ts";
 import { refuseLeaveWithWrites, sendLastChanges } from "./node/departure.ts";
 import { gaugeWriter } from "./node/gauges.ts";
 import { standbyMounter } from "./node/mounter.ts";
+import { PointMounts } from "./node/point-mounts.ts";
 import { localSeeds } from "./node/seeds.ts";
 import { standbyFolder, type StandbyOptions } from "./options.ts";
 import { refuse } from "./requests.ts";
@@ -76,7 +77,7 @@ export class RunningStandby implements StandbyAccess {
   private constructor(host: ServiceHost, node: StandbyNode) {
     this.#host = host;
     this.node = node;
-    this.mounter = standbyMounter(node.holders);
+    this.mounter = standbyMounter(node.holders, new PointMounts((...call) => this.openPoint(...call)));
     const withdraw = host.metrics.beforeRead?.(gaugeWriter(node.holders));
     if (withdraw !== undefined) whenAborted(host.signal, withdraw);
   }

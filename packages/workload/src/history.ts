@@ -13,6 +13,13 @@ export {
   type HistoryRequestStatus,
 } from "./contract/app-history.ts";
 export type { History, HistoryPoint, PastRollback, PointReason } from "./contract/history.ts";
-export { choosePoint, chooseRollback, type RollbackChoice, type RollbackWish } from "./contract/history-choice.ts";
+export {
+  choosePoint,
+  chooseRollback,
+  markedPoint,
+  type RollbackChoice,
+  type RollbackWish,
+} from "./contract/history-choice.ts";
 export { describePoint, describeRepeat, describeSetAside, pointTable, undoFlags } from "./contract/history-text.ts";
 export { formatPointTime } from "./contract/history-time.ts";
+export { historyPointVariable, isViewer } from "./contract/history-viewer.ts";

@@ -62,6 +62,8 @@ export interface VolumeRequest {
   readonly source: ObjectValue;
   /** True if the pod or the source's own `readOnly` asks for it. */
   readonly readOnly: boolean;
+  /** Asks a standby volume for the read-only files of this point of its history. No other plugin gets it. */
+  readonly historyPoint?: number | undefined;
   /** Absent for a volume that is declared in the pod. */
   readonly persistent?: {
     /** The name of the PersistentVolume. */

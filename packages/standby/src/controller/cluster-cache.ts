@@ -21,6 +21,7 @@ import {
   type VolumeAttachment,
 } from "@revoada/workload/objects";
 import { needsCopies } from "@revoada/workload/unstable/volumes";
+import { isViewer } from "@revoada/workload/unstable/history";
 import { holdersOf, type VolumeRecord } from "../core/record.ts";
 import { recordOf } from "../records.ts";
 
@@ -129,12 +130,12 @@ export class ClusterCache {
     return this.idOfVolume(this.claim(name)?.object.spec?.volumeName);
   }
 
-  /** The unfinished ones. */
+  /** The unfinished ones, except those that only view its history. */
   podsOf(volume: PersistentVolume): readonly Stored<Pod>[] {
     const { namespace = "default", name = "" } = this.claimOf(volume)?.ref ?? {};
     return this.#podsByClaim(claimText({ namespace, name }))
       .map((stored) => typed<Pod>(stored))
-      .filter(({ object }) => !isPodFinished(object));
+      .filter(({ object }) => !isPodFinished(object) && !isViewer(object));
   }
 
   podsOn(node: string): readonly Pod[] {

@@ -6,6 +6,7 @@ import { volumeId } from "../core/parsers.ts";
 import { isAheadOf, standbyOn, type VolumeRecord } from "../core/record.ts";
 import type { Holder } from "./holder.ts";
 import type { Holders } from "./holders.ts";
+import type { PointMounts } from "./point-mounts.ts";
 import type { PoolUser } from "./pool.ts";
 
 /** After this, the pod's status says what it waits for. */
@@ -104,13 +105,18 @@ async function mount(holders: Holders, request: VolumeRequest, signal: AbortSign
 }
 
 /** Gives pods the live files of the volumes of which this node is the primary. After the last unmount, the primary closes its term. */
-export function standbyMounter(holders: Holders): VolumeMounter {
+export function standbyMounter(holders: Holders, points?: PointMounts): VolumeMounter {
   return {
-    mount: (request, { signal }) => mount(holders, request, signal),
+    async mount(request, { signal }) {
+      if (request.historyPoint === undefined) return mount(holders, request, signal);
+      if (points === undefined) throw new VolumeError("VOLUME_REFUSED", "this node shows no points of a history");
+      return points.mount(request, request.historyPoint, signal);
+    },
     async unmount(podUid) {
+      await points?.unmount(podUid);
       for (const [id, holder] of holders.all) await release(holders, holder, { id, podUid });
     },
-    pods: async () => [...new Set(holders.all.values().flatMap(({ users }) => users))],
+    pods: async () => [...new Set([...holders.all.values().flatMap(({ users }) => users), ...(points?.pods() ?? [])])],
     [Symbol.asyncDispose]: async () => undefined,
   };
 }

@@ -26,6 +26,7 @@ import { updateObject } from "@revoada/fabric/objects";
 import { KeyedMutex, unlessAborted } from "@revoada/fabric/util";
 import { dockerOptionsHandler } from "../contract/docker-options.ts";
 import { endingsHandler } from "../contract/endings.ts";
+import { historyPointHandler } from "../contract/history-viewer.ts";
 import { isSingletonPod, isStaticUid } from "../contract/pod-marks.ts";
 import { type NodeRegistration, registeredNode, runtimeProblemOf } from "../contract/registered-node.ts";
 import { type BackOffLimits, defaultBackOff } from "../core/agent/back-off.ts";
@@ -406,15 +407,17 @@ class RunningAgent implements NodeAgent {
 
   async #writeNode(): Promise<Revision | undefined> {
     const { node, runtimes, objects, nodeInfo } = this.#options;
+    const handlers = runtimes.flatMap(({ manifest: { name, dockerOptions } }) =>
+      dockerOptions === true ? [name, dockerOptionsHandler, endingsHandler] : [name],
+    );
     const registration: NodeRegistration = {
       id: node.id,
       formerIds: node.formerIds,
       name: node.name,
       capacity: this.#capacity(),
       devices: await this.#devices.resources(),
-      runtimes: runtimes.flatMap(({ manifest: { name, dockerOptions } }) =>
-        dockerOptions === true ? [name, dockerOptionsHandler, endingsHandler] : [name],
-      ),
+      // An empty list says that the node runs no pods.
+      runtimes: handlers.length === 0 ? [] : [...handlers, historyPointHandler],
       addresses: [
         { type: "InternalIP", address: node.address },
         { type: "Hostname", address: node.name },

@@ -2,7 +2,7 @@
  * How a client of the Kubernetes API reaches the history of a Compose project. Both kinds are in the project's namespace, so RBAC decides who may.
  * The cluster carries out a request on its own, so a client that dies leaves nothing half done.
  */
-import type { KubernetesObject } from "../objects.ts";
+import type { KubernetesObject } from "../types/meta.ts";
 import type { History, HistoryPoint } from "./history.ts";
 
 /** The API group of both kinds, which have the version `v1`. */

@@ -66,6 +66,11 @@ export function choosePoint<Point extends HistoryPoint>(history: History<Point>,
   return pointAt(history, timeMs) ?? noPoint(`there is no point at or before ${time}; ${oldest}`);
 }
 
+/** The newest point that was taken before an update or on request. */
+export function markedPoint<Point extends HistoryPoint>({ points }: History<Point>): Point | undefined {
+  return points.findLast(({ reason }) => reason === "update" || reason === "manual");
+}
+
 function chooseUndo<Point extends HistoryPoint>(history: History<Point>): RollbackChoice<Point> {
   const { points, lastRollback: last = noPoint("there has been no rollback to undo") } = history;
   if (points.find(({ number }) => number === last.to)?.reason === "rollback") return { done: last };
@@ -94,7 +99,7 @@ export function chooseRollback<Point extends HistoryPoint>(
   if (undo && (to !== undefined || again))
     throw new FabricError("FABRIC_INVALID_VALUE", "--undo cannot be combined with --to or --again");
   if (undo) return chooseUndo(history);
-  const marked = history.points.findLast(({ reason }) => reason === "update" || reason === "manual");
+  const marked = markedPoint(history);
   const last = history.lastRollback;
   if (last !== undefined && !again && (marked?.number ?? 0) < last.undo) {
     const hasGivenWay = history.points.every(({ number }) => number !== last.to);

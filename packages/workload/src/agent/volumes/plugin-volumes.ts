@@ -6,12 +6,14 @@ import { KeyedMutex } from "@revoada/fabric/util";
 import { uniqueVolumeName } from "../../contract/external-volume.ts";
 import { mountOptionsOf } from "../../contract/local-volume.ts";
 import { workerAnnotation } from "../../contract/pod-marks.ts";
+import { standbyProvisioner } from "../../contract/standby-volume.ts";
 import { claimNameOf } from "../../core/engine/pod-claims.ts";
 import { objectOf } from "../../helpers/objects.ts";
 import type { Pod } from "../../types/pod.ts";
 import type { PersistentVolume } from "../../types/storage.ts";
 import type { PersistentVolumeClaim, Volume } from "../../types/volume.ts";
 import { bindSubPath, runHelper } from "./external-paths.ts";
+import { viewedPoint } from "./viewed-point.ts";
 import type { VolumePlugins } from "./volume-plugins.ts";
 
 export type TokenIssuer = (
@@ -100,8 +102,10 @@ export class PluginVolumes {
     const { plugin, uniqueName, ...resolved } = this.#resolved.get(name) as Resolved;
     const { uid = "", namespace = "default" } = pod.metadata;
     if (!fileName.test(uid)) throw new Error(`the pod's uid "${uid}" is invalid`);
+    const isStandby = plugin.kind === "flexVolume" && resolved.source["driver"] === standbyProvisioner;
+    const historyPoint = resolved.persistent && viewedPoint(pod, resolved.persistent.claimName, isStandby);
     const mounter = await plugins.open(plugin);
-    if (uniqueName !== undefined) await this.#acquire(uid, uniqueName, signal);
+    if (uniqueName !== undefined && historyPoint === undefined) await this.#acquire(uid, uniqueName, signal);
     // A pod may name one claim twice, and a plugin may mount it once.
     const isWritten =
       claim === undefined ||
@@ -110,7 +114,7 @@ export class PluginVolumes {
       ) === true;
     const readOnly = !isWritten || resolved.source["readOnly"] === true;
     const request: VolumeRequest = {
-      ...{ ...resolved, name, readOnly },
+      ...{ ...resolved, name, readOnly, historyPoint },
       pod: {
         ...{ uid, namespace, name: pod.metadata.name, isRunning: isRunning() },
         serviceAccount: pod.spec.serviceAccountName || "default",

@@ -6,6 +6,7 @@ import type { PodRuntime, MountedVolume, RunMount } from "@revoada/fabric";
 import { isMemoryMount, removeTree } from "@revoada/fabric/runtime";
 import { ignore } from "@revoada/fabric/unstable/failures";
 import { messageOf } from "@revoada/fabric/util";
+import { askedPointOf } from "../../contract/history-viewer.ts";
 import { isProvisioned, mountOptionsOf, type PersistentVolume } from "../../contract/local-volume.ts";
 import type { PodSources } from "../../core/agent/environment.ts";
 import { isUnresolved, type PodFacts, type Unresolved } from "../../core/agent/fields.ts";
@@ -21,6 +22,7 @@ import { writeFilesAtomically } from "./atomic-files.ts";
 import { hostPathSource, statOrUndefined } from "./host-path.ts";
 import type { PluginVolumes, TokenIssuer } from "./plugin-volumes.ts";
 import { resolveSubPath, subPathOf } from "./sub-path.ts";
+import { whyNoPoint } from "./viewed-point.ts";
 
 export interface VolumeDependencies {
   readonly directory: string;
@@ -209,6 +211,7 @@ export class PodVolumes {
   }
 
   async #setUpClaim(pod: Pod, volume: Volume, claimName: string): Promise<Unresolved | undefined> {
+    if (askedPointOf(pod) !== undefined) return { problem: whyNoPoint(claimName) };
     const { namespace = "default" } = pod.metadata;
     const create = (path: string): Promise<string> => openDirectory(path, pod.spec.securityContext?.fsGroup);
     let bound: PersistentVolume | undefined;

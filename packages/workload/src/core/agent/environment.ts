@@ -1,4 +1,5 @@
 import type { Container, EnvVar, KeySelector } from "../../types/container.ts";
+import { askedPointOf, historyPointVariable } from "../../contract/history-viewer.ts";
 import { fencingTokenAnnotation, fencingTokenVariable, isSingletonPod } from "../../contract/pod-marks.ts";
 import type { ConfigMap, Secret } from "../../types/core.ts";
 import { expander, maxTotalLength } from "./expand.ts";
@@ -84,10 +85,15 @@ function tokenVariables({ pod }: PodFacts): Values {
   return token === undefined || !isSingletonPod(pod) ? {} : { [fencingTokenVariable]: token };
 }
 
+function pointVariables({ pod }: PodFacts): Values {
+  const point = askedPointOf(pod);
+  return point === undefined ? {} : { [historyPointVariable]: point };
+}
+
 /**
  * The environment of a container. Later sources win: defaults, `HOSTNAME`, `envFrom`, `env`.
  *
- * Assigned ports and the fencing token cannot be overridden. Throws as `expand` does.
+ * Assigned ports, the fencing token and the point of a history cannot be overridden. Throws as `expand` does.
  */
 export function environmentOf(
   container: Container,
@@ -95,7 +101,11 @@ export function environmentOf(
   sources: PodSources,
   options: { readonly passesPorts: boolean; readonly defaults?: Values },
 ): Values | Unresolved {
-  const given = { ...(options.passesPorts ? portVariables(container, facts) : {}), ...tokenVariables(facts) };
+  const given = {
+    ...(options.passesPorts ? portVariables(container, facts) : {}),
+    ...tokenVariables(facts),
+    ...pointVariables(facts),
+  };
   const known: Record<string, string> = {
     ...options.defaults,
     HOSTNAME: facts.pod.spec.hostnameOverride ?? facts.pod.spec.hostname ?? facts.pod.metadata.name ?? "",

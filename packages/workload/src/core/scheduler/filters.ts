@@ -9,7 +9,7 @@ import { demandOf, doPortsClash, exceeds } from "./demand.ts";
 import type { Census } from "./census.ts";
 import type { NodeState } from "./node-state.ts";
 import { antiAffinityOf, labelKeys } from "./pod-search.ts";
-import { concernsOtherRuntime, hasRuntimeFor, lacksDockerOptions } from "./runtimes.ts";
+import { concernsOtherRuntime, hasRuntimeFor, lacksDockerOptions, lacksHistoryPoints } from "./runtimes.ts";
 
 /** Returns kube-scheduler's reasons why a pod does not fit on a node, or undefined if it fits. */
 type Filter = (pod: Pod, state: NodeState, census: Census) => string | readonly string[] | undefined;
@@ -79,6 +79,7 @@ function lacksRuntime(pod: Pod, { node, index }: NodeState): string | undefined 
   if (hasRuntimeFor(pod, node, index)) return undefined;
   const hasNone = (node.status?.runtimeHandlers ?? []).length === 0;
   if (!hasNone && lacksDockerOptions(pod, node)) return "node(s) didn't have containerd and Revoada 0.5 or newer";
+  if (!hasNone && lacksHistoryPoints(pod, node)) return "node(s) needed an upgrade to show a point of a history";
   return hasNone ? "node(s) had no runtime switched on" : `node(s) didn't have the runtime "${runtimeOfPod(pod)}"`;
 }
 

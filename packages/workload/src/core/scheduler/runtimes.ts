@@ -1,4 +1,6 @@
 import { dockerOptionsAnnotation, dockerOptionsHandler } from "../../contract/docker-options.ts";
+import { historyPointAnnotation } from "../../contract/app-history.ts";
+import { historyPointHandler } from "../../contract/history-viewer.ts";
 import { networkTaint } from "../../contract/network-fault.ts";
 import { notReadyTaint } from "../../contract/node-problems.ts";
 import { isBuiltInRuntime, runtimeOfPod } from "../../contract/pod-marks.ts";
@@ -12,9 +14,15 @@ export function lacksDockerOptions({ metadata }: PodTemplateSpec, { status }: No
   return status?.runtimeHandlers?.some((one) => one?.name === dockerOptionsHandler) !== true;
 }
 
+/** An earlier release would show the live files. */
+export function lacksHistoryPoints({ metadata }: PodTemplateSpec, { status }: Node): boolean {
+  if (metadata?.annotations?.[historyPointAnnotation] === undefined) return false;
+  return status?.runtimeHandlers?.some((one) => one?.name === historyPointHandler) !== true;
+}
+
 /** True if a node has the runtime that a pod names. A RuntimeClass stands for a handler of the container runtime. */
 export function hasRuntimeFor(pod: PodTemplateSpec, node: Node, index: Pick<ObjectIndex, "get">): boolean {
-  if (lacksDockerOptions(pod, node)) return false;
+  if (lacksDockerOptions(pod, node) || lacksHistoryPoints(pod, node)) return false;
   const { status } = node;
   // The status of a Node that was applied without the Kubernetes API is not validated.
   const has = (runtime: string): boolean => status?.runtimeHandlers?.some((one) => one?.name === runtime) === true;

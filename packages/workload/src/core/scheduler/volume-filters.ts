@@ -1,7 +1,8 @@
 /** Whether a node can have the volumes of a pod. */
 import { uniqueVolumeName } from "../../contract/external-volume.ts";
+import { askedPointOf } from "../../contract/history-viewer.ts";
 import { nodeOfClaim, nodeOfVolume, storageClassRef } from "../../contract/local-volume.ts";
-import { nodesOfStandby } from "../../contract/standby-volume.ts";
+import { nodesOfStandby, primaryOf } from "../../contract/standby-volume.ts";
 import { refOf } from "../../helpers/objects.ts";
 import { parseQuantity } from "../../helpers/quantity.ts";
 import { matchesLabels } from "../../helpers/selectors.ts";
@@ -179,6 +180,8 @@ export function volumeRefusal(
   const uses = externalUsesOf(view, pod);
   if (uses.some((use) => hasStaleMount(view, use, node)))
     return "node(s) had not cleaned up a former mount of the volume";
+  const isElsewhere = uses.some(({ volume }) => (primaryOf(volume) ?? node.metadata.name) !== node.metadata.name);
+  if (askedPointOf(pod) !== undefined && isElsewhere) return "node(s) were not the primary, which shows the history";
   const choice = chooseVolumes(view, claims, node);
   if (typeof choice === "string") return choice;
   // Not every external provisioner is a CSI driver.

@@ -1,4 +1,5 @@
 import { attachedVolumeAnnotation, grantedAnnotation } from "../../contract/external-volume.ts";
+import { isViewer } from "../../contract/history-viewer.ts";
 import { asSingleton, isSingletonPod } from "../../contract/pod-marks.ts";
 import { machineIdsOf } from "../../contract/registered-node.ts";
 import { standbyProvisioner } from "../../contract/standby-volume.ts";
@@ -55,7 +56,7 @@ class NodeVolumes {
     const { index } = this.#view;
     const uses = index
       .find(podsWithClaimsByNode, this.#nodeName)
-      .filter(({ object }) => !isPodFinished(object))
+      .filter(({ object }) => !isPodFinished(object) && !isViewer(object))
       .flatMap(({ object: pod }) => externalUsesOf(this.#view, pod).map((use) => ({ pod, use })));
     const wanted = Map.groupBy(uses, ({ use }) => use.name);
     const attached = index

@@ -1,4 +1,5 @@
 import { uniqueVolumeName } from "../../contract/external-volume.ts";
+import { isViewer } from "../../contract/history-viewer.ts";
 import { singletonAnnotation } from "../../contract/pod-marks.ts";
 import { isPodFinished } from "../../helpers/pods.ts";
 import type { Pod } from "../../types/pod.ts";
@@ -50,7 +51,7 @@ export function externalUsesOf({ index }: StorageView, pod: Pod): readonly Exter
 
 /** True if the pod has a single-writer volume that would pass to its replacement, and no annotation that says whether it is a singleton. */
 export function isSingletonByVolume(view: StorageView, pod: Pod): boolean {
-  if (pod.metadata.annotations?.[singletonAnnotation] !== undefined) return false;
+  if (pod.metadata.annotations?.[singletonAnnotation] !== undefined || isViewer(pod)) return false;
   return externalUsesOf(view, pod).some(({ claim, isEphemeral }) => !isEphemeral && isSingleWriter(claim));
 }
 
@@ -62,7 +63,7 @@ export function podsUsing({ index }: StorageView, name: string): readonly Pod[] 
       index.find(podsByClaim, nameKey(spec?.claimRef?.namespace, spec?.claimRef?.name)),
     )
     .map(({ object }) => object)
-    .filter((pod) => pod.spec.nodeName && !isPodFinished(pod));
+    .filter((pod) => pod.spec.nodeName && !isPodFinished(pod) && !isViewer(pod));
 }
 
 /** The object may be invalid, so its fields must only be compared. */
