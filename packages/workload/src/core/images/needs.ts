@@ -75,7 +75,7 @@ function requestsOf(images: WorkloadImages, spec: PodSpec, podName: string | und
 }
 
 /** True if the node lists the images, so that their pod needs no registry there. */
-export function hasAll(node: Node, requests: readonly ImageRequest[]): boolean {
+function hasAll(node: Node, requests: readonly ImageRequest[]): boolean {
   return requests.every((request) => request.pullPolicy !== "Always" && hasImage(node, request));
 }
 
