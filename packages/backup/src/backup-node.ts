@@ -39,7 +39,7 @@ const stopMs = 10_000;
 
 /** Work in one queue runs in turn, so that that of a caller who is gone has ended before a sweep or the next hook. No restore waits for a hook. */
 function queueOf({ verb, order }: Request): string | undefined {
-  if (verb === "check-volumes" || verb === "room") return undefined;
+  if (["check-volumes", "room", "pool-room"].includes(verb)) return undefined;
   if (verb === "export") return `export ${(order as ExportOrder).volumes[0]?.name}`;
   return verb === "try" ? "try" : "restore";
 }

@@ -15,6 +15,7 @@ import type { Job } from "./job.ts";
 import type { Lock } from "./lock.ts";
 import { type SavedNamespace, writePlan } from "./namespace-objects.ts";
 import { listObjects, listVolumes } from "./objects.ts";
+import { sweptOnFailure } from "./staging.ts";
 
 const maxAttempts = 16;
 const pollMs = 200;
@@ -99,10 +100,12 @@ async function untilStopped({ host, signal }: Job, pods: readonly Pod[]): Promis
 export async function commitPlan(job: Job, lock: Lock, commit: Commit): Promise<readonly string[]> {
   const { host } = job;
   const { namespace } = commit;
-  const bound = new Set((await listVolumes(host)).flatMap(({ name, path }) => (path === undefined ? [] : name)));
-  const held = commit.claims.filter((name) => bound.has(`${namespace}/${name}`)).map((name) => ({ namespace, name }));
-  await using _hold = held.length === 0 ? undefined : await host.volumes?.hold?.(held, lock.signal);
-  job.signal.throwIfAborted();
+  await using _hold = await sweptOnFailure(job, lock, async () => {
+    job.signal.throwIfAborted();
+    const bound = new Set((await listVolumes(host)).flatMap(({ name, path }) => (path === undefined ? [] : name)));
+    const held = commit.claims.filter((name) => bound.has(`${namespace}/${name}`)).map((name) => ({ namespace, name }));
+    return held.length === 0 ? undefined : host.volumes?.hold?.(held, lock.signal);
+  });
   job.begin("writing the objects");
   const ending = await write(host, commit, lock);
   job.begin("stopping its pods");

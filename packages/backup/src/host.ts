@@ -16,6 +16,7 @@ import type {
 import type { ByteSource } from "@revoada/fabric/util";
 import type { NodeAgent } from "@revoada/workload/agent";
 import type { FileOrder } from "./core/types.ts";
+import type { RestoredPools } from "./pools.ts";
 
 /** The cluster's encryption keys and credentials. */
 export interface BackupKeys {
@@ -56,6 +57,8 @@ export interface BackupVolumes extends Pick<NodeAgent, "whileFrozen"> {
   readonly checkFreezer?: ((selects: Parameters<NodeAgent["whileFrozen"]>[0]) => Promise<void>) | undefined;
   /** A read-only directory with the present files of the standby volume with this id. */
   readonly snapshot?: ((id: string) => Promise<AsyncDisposable & { readonly path: string }>) | undefined;
+  /** Loads the code of standby volumes. Absent on a node that runs without them. */
+  readonly pools?: (() => Promise<RestoredPools>) | undefined;
   /** A directory as a tar archive, which goes to the descriptor `into` if there is one. Throws if a file changes meanwhile, unless `mayChange`. */
   pack(
     directory: string,

@@ -27,10 +27,12 @@ export type {
   FileOrder,
   FileSource,
   ListedBackup,
+  PoolRoom,
   RepositoryOrder,
   RestoreOrder,
 } from "./core/types.ts";
 export { readClaimBackups } from "./coverage.ts";
 export type { ArchiveFiles, BackupContent, BackupHost, BackupKeys, BackupVolumes, ClaimName } from "./host.ts";
+export type { PoolOrder, RestoredPools } from "./pools.ts";
 export { readSnapshotNotes, restoreSnapshot } from "./restore-snapshot.ts";
 export { readBackupState } from "./store.ts";

@@ -2,7 +2,15 @@ import type { Call } from "./calls.ts";
 import type { BackupHost } from "./host.ts";
 import type { Restic } from "./restic.ts";
 import { exportVolumes } from "./volume-export.ts";
-import { fillClaim, markUnsound, roomForVolumes, stageVolume, sweepStaged } from "./volume-import.ts";
+import {
+  fillClaim,
+  fillPool,
+  markUnsound,
+  roomForPools,
+  roomForVolumes,
+  stageVolume,
+  sweepStaged,
+} from "./volume-import.ts";
 import { checkVolumes, tryUnpacking } from "./volume-trial.ts";
 
 interface VolumeVerbs {
@@ -10,6 +18,8 @@ interface VolumeVerbs {
   readonly try: typeof tryUnpacking;
   readonly export: typeof exportVolumes;
   readonly room: typeof roomForVolumes;
+  readonly "pool-room": typeof roomForPools;
+  readonly "fill-pool": typeof fillPool;
   readonly fill: typeof fillClaim;
   readonly stage: typeof stageVolume;
   readonly mark: typeof markUnsound;
@@ -22,6 +32,8 @@ export const volumeVerbs: VolumeVerbs = {
   try: tryUnpacking,
   export: exportVolumes,
   room: roomForVolumes,
+  "pool-room": roomForPools,
+  "fill-pool": fillPool,
   fill: fillClaim,
   stage: stageVolume,
   mark: markUnsound,

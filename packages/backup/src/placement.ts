@@ -1,17 +1,16 @@
 import { ifGone, type Node } from "@revoada/workload/objects";
-import { type Manifest, totalBytes, type VolumeEntry, volumePart } from "./core/manifest.ts";
+import type { Manifest, VolumeEntry } from "./core/manifest.ts";
 import { mapNodes } from "./core/node-map.ts";
 import type { RestoreOrder } from "./core/types.ts";
 import { BackupError } from "./errors.ts";
 import type { BackupHost } from "./host.ts";
-import type { Job } from "./job.ts";
 import { listObjects } from "./objects.ts";
 
 /** The live node that stands for each node of a backup. Those with a worker token come last. */
 export async function chooseNodes(
   host: BackupHost,
   manifest: Manifest,
-  order: RestoreOrder,
+  order: Pick<RestoreOrder, "nodes">,
 ): Promise<ReadonlyMap<string, string>> {
   const records = host.nodes.formation().nodes;
   const objects = new Map((await listObjects<Node>(host, "Node")).map((node) => [node.metadata.name, node]));
@@ -29,7 +28,7 @@ export function nodeFor(
   { node: before = "" }: VolumeEntry,
   home: string | undefined,
   nodes: ReadonlyMap<string, string>,
-  order: RestoreOrder,
+  order: Pick<RestoreOrder, "nodes">,
 ): string | undefined {
   const isAlive = host.nodes.list().some((one) => one.name === home && one.isAlive);
   return isAlive && order.nodes?.[before] === undefined ? home : nodes.get(before);
@@ -39,19 +38,6 @@ export function nodeFor(
 export function silentNodeNotes(host: BackupHost, names: readonly (string | undefined)[]): readonly string[] {
   const silent = host.nodes.list().filter(({ name, isAlive }) => !isAlive && names.includes(name));
   return silent.map(({ name }) => `pods may wait for node ${name}. ${ifGone(name)}`);
-}
-
-/** Rejects unless each node answers and has room for its volumes. */
-export async function requireRoom(job: Job, volumes: readonly VolumeEntry[]): Promise<void> {
-  const mebibytes = (bytes: number): string => `${Math.ceil(Math.max(0, bytes) / 2 ** 20)} MiB`;
-  const copies = volumes.filter(({ copy }) => copy !== undefined);
-  for (const [node, own] of Map.groupBy(copies, (volume) => volume.node ?? "")) {
-    const needed = totalBytes(own.map(volumePart));
-    const room = await job.ask(node, "room", undefined);
-    if (needed <= room) continue;
-    const sizes = `has room for ${mebibytes(room)}, and its volumes need ${mebibytes(needed)}`;
-    throw new BackupError("BACKUP_REFUSED", `node ${node} ${sizes}; free space, or choose another with --node`);
-  }
 }
 
 /** Checks the directory that a node says it has filled. The path outlives the node: a machine that takes its name over mounts it. */

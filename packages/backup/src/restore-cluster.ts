@@ -5,12 +5,13 @@ import { toHex } from "@revoada/fabric/util";
 import { workloadKeys } from "@revoada/workload";
 import { uuidOf } from "@revoada/workload/controller";
 import { claimRange, patienceRange } from "@revoada/workload/conventions";
-import { ifGone, isPodFinished, mirrorAnnotation, type Pod } from "@revoada/workload/objects";
+import { ifGone, isPodFinished, type KubernetesObject, mirrorAnnotation, type Pod } from "@revoada/workload/objects";
 import { imagesOfWorkloads, withRestoredImages, type WorkloadImages } from "@revoada/workload/unstable/images";
 import { requireReplace } from "./consent.ts";
 import { adapt, type Adaptation, adaptedKinds } from "./core/adaptation.ts";
+import { isProjectRecord, withClaimSettings } from "./core/compose-project.ts";
 import { handoversFor } from "./core/images.ts";
-import { kindOf } from "./core/kinds.ts";
+import { kindOf, ofKind } from "./core/kinds.ts";
 import { contentPart, reportOf, resourcesPart, type VolumeEntry, withoutVolumes } from "./core/manifest.ts";
 import { idOf } from "./core/namespace-plan.ts";
 import { omittedData, programKinds } from "./core/omitted.ts";
@@ -22,12 +23,13 @@ import type { Job } from "./job.ts";
 import type { Lock } from "./lock.ts";
 import { listObjects, listVolumes } from "./objects.ts";
 import { openBackup, type OpenedBackup } from "./opened-backup.ts";
-import { chooseNodes, requireRoom } from "./placement.ts";
+import { chooseNodes } from "./placement.ts";
 import { prepareImages, previewImages } from "./restore-images.ts";
 import { isWithin, presentObjects, restoreTransform, type Survey, survey } from "./restored-entries.ts";
 import { scratchFile } from "./scratch.ts";
-import { saveResources, stage, sweep, waitingNotes } from "./staging.ts";
+import { replicate, saveResources, stage, sweep, sweptOnFailure, waitingNotes } from "./staging.ts";
 import { backupOwner, encodeJson, readBackupState, repositoryKey, stateKey } from "./store.ts";
+import { chooseStorages, listClasses, planTargets, storageKinds } from "./targets.ts";
 
 /** They are about pods that are not restored. */
 const droppedRanges = [claimRange, patienceRange].map(({ start, end }) => ({
@@ -110,6 +112,17 @@ async function adaptationOf(host: BackupHost, { backup, surveyed, nodes, volumes
   return { ...adaptation, notes };
 }
 
+/** The present classes that the order has given to volumes, and that the backup lacks. */
+async function chosenClasses(
+  host: BackupHost,
+  { saved }: Survey,
+  places: Relocation["places"],
+): Promise<readonly KubernetesObject[]> {
+  const chosen = [...places.values()].flatMap(({ storage }) => (storage?.isClassChanged ? storage.className : []));
+  const own = ofKind(saved, "storage.k8s.io/StorageClass");
+  return (await listClasses(host)).filter(({ metadata: { name } }) => chosen.includes(name) && !own.has(name));
+}
+
 /** Replaces the catalog, and returns the notes. The cluster keeps its repository if it has one. */
 async function commit({ host, signal }: Job, plan: Plan, places: Relocation["places"]): Promise<readonly string[]> {
   const { backup, surveyed, images, nodes } = plan;
@@ -124,14 +137,21 @@ async function commit({ host, signal }: Job, plan: Plan, places: Relocation["pla
   const { kept, change, notes } = await adaptationOf(host, plan);
   const relocation = { nodes, places, newUid: () => uuidOf(host.random.bytes(16)) };
   const handovers = handoversFor(surveyed.saved, [], { ...relocation, wallMs: host.clock.wallMs() });
+  const claims = [...ofKind(surveyed.saved, "PersistentVolumeClaim").values()];
+  const fitted = claims.flatMap((claim) => relocated(claim, relocation) ?? []);
   const transform = await restoreTransform(catalog, surveyed, {
-    kept: [...kept.filter((one) => !handovers.some((other) => idOf(other) === idOf(one))), ...handovers],
+    kept: [
+      ...kept.filter((one) => !handovers.some((other) => idOf(other) === idOf(one))),
+      ...handovers,
+      ...(await chosenClasses(host, surveyed, places)),
+    ],
     keptEntries: [
       { key: privateKey(backupOwner, stateKey), value: encodeJson(next) },
       ...(repository ? [repository] : []),
     ],
     drops: (key) => dropped.has(toHex(key)) || droppedRanges.some((range) => isWithin(range, key)),
     change(object) {
+      if (isProjectRecord(object)) return withClaimSettings(object, claims, fitted);
       const adapted = change(object);
       return adapted && relocated(withRestoredImages(adapted, images), relocation);
     },
@@ -160,7 +180,7 @@ export async function restoreCluster(
     .filter(({ volume }) => volume !== "")
     .map((one) => ({ ...one, node: nodes.get(one.node ?? "") }));
   await using file = await scratchFile(host);
-  const kinds = [...adaptedKinds, ...programKinds, "apps/ReplicaSet"];
+  const kinds = [...adaptedKinds, ...programKinds, ...storageKinds, "apps/ReplicaSet"];
   const surveyed = await survey(host.catalog, backup.read(resourcesPart(manifest.resourceBytes)), {
     file,
     kinds,
@@ -173,36 +193,39 @@ export async function restoreCluster(
   const places = new Map<string, Place>();
   const report = (notes: readonly string[]): BackupReport =>
     reportOf(backup.summary, { ...manifest, volumes, omitted }, [...notes, ...waitingNotes(volumes, places, order)]);
+  const storages = await chooseStorages(host, volumes, { saved: surveyed.saved, replacesAll: true }, order);
   if (order.dryRun === true) {
-    await requireRoom(job, volumes);
-    return report([...(await previewImages(job, programs)), ...(await adaptationOf(host, plan)).notes, ...warnings]);
+    const { notes } = await planTargets(job, volumes, storages, order);
+    return report([
+      ...(await previewImages(job, programs)),
+      ...(await adaptationOf(host, plan)).notes,
+      ...notes,
+      ...warnings,
+    ]);
   }
 
   const lock = await takeLock();
-  const notes: string[] = [];
   await sweep(job, lock);
-  await requireRoom(job, volumes);
+  const targets = await planTargets(job, volumes, storages, order);
   await using images = await prepareImages(job, programs, order);
-  notes.push(...images.notes);
-  try {
+  const staging = { job, lock, backup, targets, order };
+  const notes = [...images.notes, ...targets.notes];
+  await sweptOnFailure(job, lock, async () => {
     await stageContent(job, backup, lock);
     // Those without a copy come last: they keep their present place, which a move may change meanwhile.
     for (const volume of volumes.toSorted((one, other) => Number(!one.copy) - Number(!other.copy))) {
       const isLocalGap = volume.copy === undefined && volume.path !== undefined;
       const present = isLocalGap ? (await listVolumes(host)).find((one) => isSameVolume(one, volume)) : undefined;
-      const place = await stage(job, backup, volume, present, order);
+      const place = await stage(staging, volume, present);
       if (place !== undefined) places.set(volume.volume, place).set(volume.name, place);
     }
+    notes.push(...(await replicate(staging, places)));
     await requireConsent(host, backup, order);
     notes.push(await saveResources(job));
     await lock.confirm();
-  } catch (error) {
-    await sweep(job, lock);
-    throw error;
-  }
+  });
 
-  // A commit that fails may still take effect, so from here on only the next restore deletes what was staged.
-  // Nor is it cancelled, which would leave its outcome open.
+  // The commit is not cancelled, which would leave its outcome open.
   job.begin("replacing the resources");
   notes.push(...(await commit({ ...job, signal: lock.signal }, plan, places)));
   host.logger.info("restored a backup", { id: backup.summary.id });

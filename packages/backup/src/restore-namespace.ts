@@ -1,4 +1,4 @@
-/** Restores one namespace. Its volumes are unpacked first; then one commit writes its objects and ends its pods. */
+/** Restores one namespace. Its volumes are prepared first; then one commit writes its objects and ends its pods. */
 import { uuidOf } from "@revoada/workload/controller";
 import { readAddressPool } from "@revoada/workload/conventions";
 import { type KubernetesObject, type Pod, workerAnnotation } from "@revoada/workload/objects";
@@ -20,9 +20,10 @@ import type { Lock } from "./lock.ts";
 import { batchesOf, readPresent, readSaved, type SavedNamespace, validObjects } from "./namespace-objects.ts";
 import { listObjects, listVolumes } from "./objects.ts";
 import { openBackup, type OpenedBackup } from "./opened-backup.ts";
-import { chooseNodes, nodeFor, requireRoom, silentNodeNotes } from "./placement.ts";
+import { chooseNodes, nodeFor, silentNodeNotes } from "./placement.ts";
 import { prepareImages, previewImages } from "./restore-images.ts";
-import { saveResources, stage, sweep, waitingNotes } from "./staging.ts";
+import { replicate, saveResources, stage, type Staging, sweep, sweptOnFailure, waitingNotes } from "./staging.ts";
+import { chooseStorages, planTargets } from "./targets.ts";
 
 export type NamespaceOrder = RestoreOrder & { readonly namespace: string };
 type Order = NamespaceOrder;
@@ -111,7 +112,8 @@ function requireConsent({ replaces }: NamespacePlan, order: Order): readonly str
   return requireReplace(order, replaces, `objects and data in namespace ${order.namespace}`);
 }
 
-async function stageVolumes(job: Job, { backup, volumes, order }: Source): Promise<ReadonlyMap<string, Place>> {
+async function stageVolumes(staging: Staging, { volumes }: Source): Promise<ReadonlyMap<string, Place>> {
+  const { job } = staging;
   const present = await listVolumes(job.host);
   const objects = await listObjects(job.host, "PersistentVolume");
   const places = new Map<string, Place>();
@@ -119,7 +121,7 @@ async function stageVolumes(job: Job, { backup, volumes, order }: Source): Promi
     if (volume.copy === undefined && present.some(({ name }) => name === volume.name)) continue;
     const isLeft = objects.some((one) => nameOf(one) === volume.volume && isLeftBy(volume.name, one));
     const left = isLeft ? present.find((one) => one.volume === volume.volume) : undefined;
-    const place = await stage(job, backup, volume, left, order);
+    const place = await stage(staging, volume, left);
     if (place !== undefined) places.set(volume.name, place);
   }
   return places;
@@ -149,18 +151,20 @@ export async function restoreOpened(
   const { host } = job;
   const source = await openSource(job, order, opened);
   const { volumes } = source;
+  const storages = await chooseStorages(host, volumes, { saved: source.saved.objects, replacesAll: false }, order);
   const intended = volumes
-    .filter(({ copy }) => copy !== undefined)
-    .map(({ name, node = "" }) => [name, { node, path: "" }] as const);
+    .filter(({ name }) => storages.has(name))
+    .map(({ name, node = "" }) => [name, { node, path: "", storage: storages.get(name) }] as const);
   const preview = await compare(host, source, new Map(intended));
   requireUnheld(preview.present);
   const warnings = requireConsent(preview.plan, order);
   const programs = { ...source, objects: source.inside, replaces: preview.plan.replaces };
   if (order.dryRun === true) {
-    await requireRoom(job, volumes);
+    const { notes } = await planTargets(job, volumes, storages, order);
     return report(host, source, [
       ...(await previewImages(job, programs)),
       ...preview.notes,
+      ...notes,
       ...waitingNotes(volumes, new Map(), order),
       ...warnings,
     ]);
@@ -168,23 +172,19 @@ export async function restoreOpened(
 
   const lock = await takeLock();
   await sweep(job, lock);
-  await requireRoom(job, volumes);
+  const targets = await planTargets(job, volumes, storages, order);
   await using images = await prepareImages(job, programs, order);
-  const prepare = async () => {
-    const places = await stageVolumes(job, source);
-    const { plan, present, notes } = await compare(host, source, places);
-    requireUnheld(present);
-    requireConsent(plan, order);
-    if (plan.replaces) notes.push(await saveResources(job));
-    job.signal.throwIfAborted();
-    return { places, notes };
-  };
-  const { places, notes } = await prepare().catch(async (error: unknown) => {
-    await sweep(job, lock);
-    throw error;
+  const staging = { job, lock, backup: source.backup, targets, order };
+  const { places, notes } = await sweptOnFailure(job, lock, async () => {
+    const staged = await stageVolumes(staging, source);
+    const ofCopies = await replicate(staging, staged);
+    const now = await compare(host, source, staged);
+    requireUnheld(now.present);
+    requireConsent(now.plan, order);
+    const ofSaving = now.plan.replaces ? [await saveResources(job)] : [];
+    return { places: staged, notes: [...now.notes, ...targets.notes, ...ofCopies, ...ofSaving] };
   });
 
-  // A write that fails may still take effect, so from here on only the next restore deletes what was staged.
   const { namespace } = order;
   const claims = restoredClaims(namespace, { places });
   const plan = () => compare(host, source, places);

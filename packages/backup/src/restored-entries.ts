@@ -5,6 +5,7 @@ import { findResourceRef, privateKey, resourceRange } from "@revoada/fabric/obje
 import { compareBytes, mapAsync, toHex } from "@revoada/fabric/util";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import { type Adaptation, adaptedKinds } from "./core/adaptation.ts";
+import { projectRecordName } from "./core/compose-project.ts";
 import { kindOfRef, selectorOf } from "./core/kinds.ts";
 import { relocatedKinds } from "./core/relocation.ts";
 import type { BackupState } from "./core/types.ts";
@@ -95,7 +96,9 @@ export async function restoreTransform(
     byKey,
   );
   const restored = (entry: RestoredEntry): readonly RestoredEntry[] => {
-    const before = objectAmong(changedKinds, entry);
+    // Of all ConfigMaps, only the record of a Compose project can change.
+    const isRecord = findResourceRef(entry.key)?.name === projectRecordName;
+    const before = isRecord ? objectIn(entry) : objectAmong(changedKinds, entry);
     const after = before && change(before);
     if (after === before) return [entry];
     return after === undefined ? [] : [entryOf(after, entry)];

@@ -4,22 +4,26 @@ import { join } from "node:path";
 import { FabricError, isFabricError } from "@revoada/fabric";
 import { freeBytesAt, writeDurably } from "@revoada/fabric/node";
 import { mapAsync, messageOf } from "@revoada/fabric/util";
+import { standbyIdAt, standbyKind, standbyPlace } from "@revoada/workload/conventions";
 import { unsoundMark } from "@revoada/workload/objects";
 import { isUnsound, type VolumeEntry, volumePart } from "./core/manifest.ts";
 import type { Place } from "./core/relocation.ts";
+import type { Storage } from "./core/storage.ts";
 import type { RestoreOrder } from "./core/types.ts";
 import { BackupError, isUnknownVerb } from "./errors.ts";
 import type { Job } from "./job.ts";
 import type { Lock } from "./lock.ts";
-import { listVolumes } from "./objects.ts";
+import { listVolumes, volumesOf } from "./objects.ts";
 import type { OpenedBackup } from "./opened-backup.ts";
 import { checkedDirectory } from "./placement.ts";
+import type { RestoredPools } from "./pools.ts";
+import { mustWait, type Targets } from "./targets.ts";
 
 /** The node of volumes that a partial backup lacks. No machine can have this name, so their pods wait. */
 const nowhere = "not.restored";
 const sweepMs = 600_000;
 
-/** Deletes what this or an earlier restore has unpacked in vain. It also runs after a cancellation. */
+/** Deletes what this or an earlier restore has prepared in vain. It also runs after a cancellation. */
 export async function sweep(job: Job, lock: Lock): Promise<void> {
   const { host } = job;
   const warn = (error: unknown): void => host.logger.warn("failed to clean up a restore", { error });
@@ -30,13 +34,13 @@ export async function sweep(job: Job, lock: Lock): Promise<void> {
     const used = volumes.flatMap(({ path }) => path ?? []);
     const live = host.nodes.list().filter(({ isAlive }) => isAlive);
     await Promise.all(live.map(({ name }) => job.ask(name, "sweep", used, { signal }).catch(warn)));
+    // A cluster without standby volumes does not load their code.
+    const { items } = await host.objects.list(standbyKind, { limit: 1, count: false });
+    if (items.length > 0) await (await host.volumes?.pools?.())?.sweep(signal);
   } catch (error) {
     warn(error);
   }
 }
-
-const mustWait = (volume: VolumeEntry, order: RestoreOrder): boolean =>
-  isUnsound(volume) && order.allowUnsound !== true;
 
 /** Keeps pods off files that were copied under a running program. */
 export async function markIfUnsound(
@@ -71,14 +75,49 @@ export function waitingNotes(
     });
 }
 
-/** A volume without a copy keeps the data that it has in this cluster. Otherwise it starts empty only if backups leave it out on purpose. */
-export async function stage(
-  job: Job,
-  backup: OpenedBackup,
+/** One restore that is being prepared. */
+export interface Staging {
+  readonly job: Job;
+  readonly lock: Lock;
+  readonly backup: OpenedBackup;
+  readonly targets: Targets;
+  readonly order: RestoreOrder;
+}
+
+async function poolsOf({ host }: Job): Promise<RestoredPools> {
+  const pools = await volumesOf(host).pools?.();
+  if (pools !== undefined) return pools;
+  throw new BackupError("BACKUP_REFUSED", `node ${host.nodeName} runs without standby volumes`);
+}
+
+async function fillPool(
+  { job, lock, backup }: Staging,
   volume: VolumeEntry,
-  present: VolumeEntry | undefined,
-  order: RestoreOrder,
-): Promise<Place | undefined> {
+  node: string,
+  storage: Storage,
+): Promise<string> {
+  const { sizeBytes, className, parameters = {} } = storage;
+  const [name = "", namespace = "default"] = volume.name.split("/").toReversed();
+  const pools = await poolsOf(job);
+  const order = { claim: { namespace, name }, node, sizeBytes, className, parameters, lease: lock.lease };
+  const id = await pools.record(order, job.signal);
+  const fill = (): Promise<boolean> =>
+    job.ask(node, "fill-pool", { id, isEmpty: volume.copy === undefined }, { input: backup.read(volumePart(volume)) });
+  if ((await fill()) || (await fill())) return standbyPlace(id);
+  throw new BackupError("BACKUP_FAILED", "its pool does not take the files");
+}
+
+async function fillDirectory({ job, backup, order }: Staging, volume: VolumeEntry, node: string): Promise<string> {
+  const { name, copy } = volume;
+  const input = backup.read(volumePart(volume));
+  const path = checkedDirectory(node, await job.ask(node, "stage", { name, isEmpty: copy === undefined }, { input }));
+  await markIfUnsound(job, volume, { node, path }, order);
+  return path;
+}
+
+/** A volume without a copy keeps the data that it has in this cluster. Otherwise it starts empty only if backups leave it out on purpose. */
+export async function stage(staging: Staging, volume: VolumeEntry, present?: VolumeEntry): Promise<Place | undefined> {
+  const { job, targets, order } = staging;
   const { name, node, path, copy } = volume;
   if (node === undefined || path === undefined) return undefined;
   if (copy === undefined) {
@@ -86,16 +125,43 @@ export async function stage(
     if (volume.excluded === undefined) return { node: nowhere, path };
     if (volume.isProvisioned !== true) return undefined;
   }
-  const input = backup.read(volumePart(volume));
+  const storage = targets.storages.get(name);
   try {
-    const staged = await job.ask(node, "stage", { name, isEmpty: copy === undefined }, { input });
-    const place = { node, path: checkedDirectory(node, staged) };
-    await markIfUnsound(job, volume, place, order);
-    return place;
+    const isPooled = storage !== undefined && targets.pooled.has(name);
+    const filling = isPooled ? fillPool(staging, volume, node, storage) : fillDirectory(staging, volume, node);
+    return { node, path: await filling, storage };
   } catch (error) {
     if (!isFabricError(error) || copy === undefined || job.signal.aborted) throw error;
-    const message = `volume ${name} on ${node}: ${error.message}; --skip ${name} restores the rest`;
+    const advice = order.claim === undefined ? `; --skip ${name} restores the rest` : "";
+    const message = `volume ${name} on ${node}: ${error.message}${advice}`;
     throw new FabricError(error.code, message, { retryable: error.retryable, cause: error });
+  }
+}
+
+/** Gives the new pools their standbys, and returns notes. This comes last, so that no copy takes the room of another volume's primary. */
+export async function replicate(
+  { job, targets }: Staging,
+  places: ReadonlyMap<string, Place>,
+): Promise<readonly string[]> {
+  const notes: string[] = [];
+  for (const name of targets.pooled) {
+    const { path, storage } = places.get(name) ?? {};
+    const id = standbyIdAt(path);
+    if (id === undefined || storage === undefined) continue;
+    job.begin(`copying ${name} to its standby`);
+    const lack = await (await poolsOf(job)).replicate(id, storage.formerPool, job.signal);
+    if (lack !== undefined) notes.push(`warning: ${name} has no standby copy: ${lack}`);
+  }
+  return notes;
+}
+
+/** Runs `prepare`, and deletes what it has made if it fails. Once a commit was tried, only the next restore may: one that fails can still take effect. */
+export async function sweptOnFailure<Result>(job: Job, lock: Lock, prepare: () => Promise<Result>): Promise<Result> {
+  try {
+    return await prepare();
+  } catch (error) {
+    await sweep(job, lock);
+    throw error;
   }
 }
 

@@ -1,7 +1,11 @@
 /** Does what a restore does, short of using the result. */
-import { FabricError, isFabricError } from "@revoada/fabric";
+import { FabricError, isFabricError, type RestoredEntry } from "@revoada/fabric";
+import { findResourceRef } from "@revoada/fabric/objects";
 import { ignore } from "@revoada/fabric/unstable/failures";
 import { messageOf } from "@revoada/fabric/util";
+import { standbyIdAt } from "@revoada/workload/conventions";
+import type { KubernetesObject } from "@revoada/workload/objects";
+import { kindOfRef } from "./core/kinds.ts";
 import { contentPart, gapsOf, reportOf, resourcesPart, type VolumeEntry, volumePart } from "./core/manifest.ts";
 import type { BackupOrder, BackupReport, BackupState } from "./core/types.ts";
 import { BackupError, isUnknownVerb } from "./errors.ts";
@@ -9,17 +13,54 @@ import type { Job } from "./job.ts";
 import { isTrusted } from "./nodes.ts";
 import { listVolumes } from "./objects.ts";
 import { openBackup, type OpenedBackup } from "./opened-backup.ts";
+import { chooseNodes, nodeFor } from "./placement.ts";
 import { scanSnapshot } from "./snapshot-scan.ts";
 import { maxErrorLength, readBackupState, updateState } from "./store.ts";
+import { objectIn } from "./stored-entries.ts";
+import { chooseStorages, planTargets, storageKinds } from "./targets.ts";
 
-/** Lets the catalog decode and check the snapshot, and stops it before it proposes anything. */
-async function verifyResources({ host, signal }: Job, backup: OpenedBackup): Promise<void> {
+/** Lets the catalog decode and check the snapshot, and stops it before it proposes anything. Returns its claims, volumes and classes. */
+async function verifyResources({ host, signal }: Job, backup: OpenedBackup): Promise<readonly KubernetesObject[]> {
   const chunks = backup.read(resourcesPart(backup.manifest.resourceBytes));
-  await scanSnapshot(host.catalog, chunks, () => undefined, signal).catch((error: unknown) => {
+  const saved: KubernetesObject[] = [];
+  const visit = (entry: RestoredEntry): void => {
+    const ref = findResourceRef(entry.key);
+    const object = ref !== undefined && storageKinds.includes(kindOfRef(ref)) ? objectIn(entry) : undefined;
+    if (object !== undefined) saved.push(object);
+  };
+  await scanSnapshot(host.catalog, chunks, visit, signal).catch((error: unknown) => {
     if (isFabricError(error, "CATALOG_SNAPSHOT_INVALID"))
       throw new BackupError("BACKUP_DAMAGED", `backup ${backup.summary.id} is damaged: ${error.message}`);
     throw error;
   });
+  return saved;
+}
+
+/** Files that unpack into a directory may still not fit into their claim, or its pool onto the disk. Returns a warning for each such namespace. */
+async function verifyPools(
+  job: Job,
+  { manifest }: OpenedBackup,
+  copies: readonly VolumeEntry[],
+  saved: readonly KubernetesObject[],
+): Promise<readonly string[]> {
+  const { host } = job;
+  const present = await listVolumes(host);
+  const warnings: string[] = [];
+  const ofClaims = copies.filter(({ name, volume }) => name !== volume);
+  for (const [namespace, own] of Map.groupBy(ofClaims, ({ name }) => name.split("/")[0])) {
+    const now = present.filter(({ name }) => own.some((one) => one.name === name));
+    if ([...own, ...now].every(({ path }) => standbyIdAt(path) === undefined)) continue;
+    try {
+      const nodes = await chooseNodes(host, manifest, {});
+      const homeOf = ({ name }: VolumeEntry): string | undefined => now.find((one) => one.name === name)?.node;
+      const volumes = own.map((one) => ({ ...one, node: nodeFor(host, one, homeOf(one), nodes, {}) }));
+      await planTargets(job, volumes, await chooseStorages(host, volumes, { saved, replacesAll: false }, {}), {});
+    } catch (error) {
+      if (!isFabricError(error) || job.signal.aborted) throw error;
+      warnings.push(`a restore of namespace ${namespace} would be refused now: ${error.message}`);
+    }
+  }
+  return warnings;
 }
 
 /** The volume's own node comes first. No other with a worker token may see its data. */
@@ -49,11 +90,11 @@ async function verifyVolume(job: Job, backup: OpenedBackup, volume: VolumeEntry)
 /** Returns the warnings. */
 async function verifyParts(job: Job, backup: OpenedBackup, volumes = backup.manifest.volumes): Promise<string[]> {
   const warnings: string[] = [];
-  await verifyResources(job, backup);
+  const saved = await verifyResources(job, backup);
+  const copies = volumes.filter(({ copy }) => copy !== undefined);
   for await (const _ of backup.read(contentPart(backup.manifest.blobs)));
-  for (const volume of volumes.filter(({ copy }) => copy !== undefined))
-    warnings.push(...(await verifyVolume(job, backup, volume)));
-  return warnings;
+  for (const volume of copies) warnings.push(...(await verifyVolume(job, backup, volume)));
+  return [...warnings, ...(await verifyPools(job, backup, copies, saved))];
 }
 
 function report({ summary, manifest, notes }: OpenedBackup, warnings: readonly string[]): BackupReport {

@@ -7,6 +7,8 @@ import { unlessMissing } from "@revoada/fabric/unstable/failures";
 import { toHex } from "@revoada/fabric/util";
 import { unsoundMark } from "@revoada/workload/objects";
 import type { Call } from "./calls.ts";
+import type { PoolRoom } from "./core/types.ts";
+import { BackupError } from "./errors.ts";
 import type { BackupHost, ClaimName } from "./host.ts";
 import { volumesOf } from "./objects.ts";
 import { run } from "./program.ts";
@@ -21,6 +23,23 @@ export async function roomForVolumes(host: BackupHost): Promise<number> {
   const { directory, reserveBytes } = volumesOf(host);
   await mkdir(directory, { recursive: true, mode: 0o700 });
   return (await freeBytesAt(directory)) - reserveBytes;
+}
+
+export async function roomForPools({ volumes }: BackupHost): Promise<PoolRoom> {
+  const room = await (await volumes?.pools?.())?.room();
+  return room ?? { spareBytes: 0, sharesDisk: false, obstacle: "it runs without standby volumes", formerPools: [] };
+}
+
+/** Unpacks an archive straight into a new pool. False if it is needed once more. */
+export async function fillPool(
+  host: BackupHost,
+  { id, isEmpty }: { readonly id: string; readonly isEmpty: boolean },
+  { input, signal }: Call,
+): Promise<boolean> {
+  const pools = await volumesOf(host).pools?.();
+  if (pools === undefined)
+    throw new BackupError("BACKUP_REFUSED", `node ${host.nodeName} runs without standby volumes`);
+  return pools.fill(id, isEmpty ? undefined : (input ?? []), signal);
 }
 
 async function unpack(host: BackupHost, directory: string, { input, signal }: Call): Promise<void> {

@@ -19,4 +19,5 @@ export type {
 } from "./pods/runtime-plugin.ts";
 export { programMembers } from "./program-members.ts";
 export type { NetworkPolicyReport, NodePrograms, RuntimeReport } from "./programs.ts";
+export type { RestoredPools } from "@revoada/backup";
 export { type StandbyAccess, standbyKey } from "./volumes/standby-access.ts";

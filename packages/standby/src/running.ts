@@ -8,9 +8,10 @@ import {
   type VolumeMounter,
 } from "@revoada/fabric";
 import { FieldReader, waitAtMost, whenAborted } from "@revoada/fabric/util";
-import { programsKey, type StandbyAccess } from "@revoada/pod-host";
+import { programsKey, type RestoredPools, type StandbyAccess } from "@revoada/pod-host";
 import {
   type ClaimName,
+  claimText,
   isTrusted,
   type MoveProgress,
   parseClaimName,
@@ -41,6 +42,7 @@ import { standbyMounter } from "./node/mounter.ts";
 import { PointMounts } from "./node/point-mounts.ts";
 import { localSeeds } from "./node/seeds.ts";
 import { standbyFolder, type StandbyOptions } from "./options.ts";
+import { replacedPools, restoredPools } from "./restored-pools.ts";
 import { refuse } from "./requests.ts";
 import { StandbyNode } from "./standby-node.ts";
 
@@ -84,12 +86,16 @@ export class RunningStandby implements StandbyAccess {
 
   status(): ServiceStatus | undefined {
     const { name } = this.#host.node;
-    const records = this.node.holders.records()?.filter(({ isDeleted }) => !isDeleted) ?? [];
-    if (records.length === 0) return undefined;
+    const records = this.node.holders.records()?.filter(({ isDeleted, isReplaced }) => !isDeleted && !isReplaced) ?? [];
+    const former = replacedPools(this.node.holders).map(
+      ({ id, claim }) =>
+        `; it has former data of ${claimText(claim)} until you run: revoada volume discard --pool ${id}`,
+    );
+    if (records.length + former.length === 0) return undefined;
     const primary = records.filter((record) => record.primary === name).length;
     const standby = records.filter((record) => standbyOn(record, name) !== undefined).length;
     return {
-      summary: `this node is the primary of ${primary} and a standby of ${standby}`,
+      summary: `this node is the primary of ${primary} and a standby of ${standby}${former.join("")}`,
       details: { primary, standby },
     };
   }
@@ -107,6 +113,10 @@ export class RunningStandby implements StandbyAccess {
     const { sizeBytes } = await requireRecord(this.#command(signal), id);
     const { refusal } = await this.node.peers.ask(node, { verb: "report", id: "next", sizeBytes });
     if (refusal !== undefined) refuse(`node ${node}: ${refusal}`);
+  }
+
+  async restoredPools(): Promise<RestoredPools> {
+    return restoredPools(this.node.holders, (signal) => this.#command(signal));
   }
 
   async snapshot(id: string): Promise<AsyncDisposable & { readonly path: string }> {

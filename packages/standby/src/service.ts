@@ -57,6 +57,7 @@ export class StandbyService {
         standbyKey.offer({
           describe: async (id) => (await load()).describe(id),
           requireRoom: async (...call) => (await load()).requireRoom(...call),
+          restoredPools: async () => (await load()).restoredPools(),
           snapshot: async (id) => (await load()).snapshot(id),
           openPoint: async (...call) => (await load()).openPoint(...call),
           async *move(claim, to, signal) {

@@ -123,16 +123,19 @@ export {
   nodesOfStandby,
   parseStandbySettings,
   primaryOf,
+  replacedPoolAnnotation,
   seedOf,
   standbyIdAt,
   standbyIdOf,
   standbyKind,
   standbyParametersOf,
+  standbyPlace,
   type StandbyPlacement,
   standbyProvisioner,
   type StandbySettings,
   volumeWaitAnnotation,
   withStandbyParameters,
+  withoutStandby,
 } from "./contract/standby-volume.ts";
 export type { HistoryTier } from "./contract/history-schedule.ts";
 export { holdAnnotation, holdRef, type VolumeHold, volumeHoldKind, whyHeld } from "./contract/volume-hold.ts";

@@ -187,7 +187,8 @@ describe.skipIf(!canRun)("a standby volume", () => {
       await expectNotes(`${saved} start c`);
       await expectCopy("c", "a");
       const discard = /volume discard --pool [\w-]+/.exec(out)?.[0] ?? out;
-      await expect.poll(health).toContain(discard);
+      await expect.poll(async () => (await a.run("status")).out).toContain(discard);
+      expect(await health()).not.toContain("only copy of its data");
       await a.run(discard);
       await expect.poll(() => [a, c].flatMap(poolsOn)).toHaveLength(2);
     }

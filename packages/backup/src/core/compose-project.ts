@@ -1,18 +1,75 @@
 /** What a restore knows of the objects that `revoada compose` writes. */
-import type { KubernetesObject } from "@revoada/workload/objects";
-import { kindOf } from "./kinds.ts";
+import { isRecord } from "@revoada/fabric/util";
+import { localClass, storageClassRef } from "@revoada/workload/conventions";
+import type { ConfigMap, KubernetesObject, PersistentVolumeClaim } from "@revoada/workload/objects";
+import { kindOf, ofKind } from "./kinds.ts";
 
+export const projectRecordName = "revoada-compose";
 const projectLabel = "compose.revoada.dev/project";
 /** Those of the project, of `compose run`, and of the pods that pull images and copy files. */
 const ownLabels = [projectLabel, "compose.revoada.dev/run", "compose.revoada.dev/helper"];
 
 /** True for the ConfigMap that has a project's settings and the places of its data. */
 export function isProjectRecord(object: KubernetesObject): boolean {
-  return kindOf(object) === "ConfigMap" && object.metadata.name === "revoada-compose";
+  return kindOf(object) === "ConfigMap" && object.metadata.name === projectRecordName;
 }
 
 /** True for what the next `up` can make again, which is all but the claims. */
 export function isMadeByCompose(object: KubernetesObject): boolean {
   const { labels = {} } = object.metadata;
   return kindOf(object) !== "PersistentVolumeClaim" && ownLabels.some((label) => label in labels);
+}
+
+/** Undefined for a damaged key, which the next `up` reports. */
+function textsOf({ data }: ConfigMap, key: string): Readonly<Record<string, unknown>> | undefined {
+  try {
+    const value: unknown = JSON.parse(data?.[key] ?? "{}");
+    return isRecord(value) ? value : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** What the paths of a claim's settings begin with. */
+function prefixesOf(record: ConfigMap, claim: string): readonly string[] {
+  if (claim === "data") return [""];
+  const places = Object.entries(textsOf(record, "places") ?? {});
+  return places.flatMap(([volume, place]) =>
+    `${String(place)}/`.startsWith(`claim ${claim}/`) ? `volumes.${volume}.` : [],
+  );
+}
+
+function classSettings(className: string): Readonly<Record<string, string>> {
+  const maxLoss = /^compose-standby-(\d+s)$/.exec(className)?.[1];
+  const isNamed = maxLoss === undefined && className !== localClass;
+  return { "max-loss": maxLoss ?? "none", "storage-class": isNamed ? className : "none" };
+}
+
+/**
+ * A project's record, with flags for the claims that a restore gives another size or class than the record was written for. Otherwise the next `up`
+ * would try to shrink, grow or convert them. Returns the same object if nothing changes.
+ */
+export function withClaimSettings(
+  record: ConfigMap,
+  before: readonly KubernetesObject[],
+  after: readonly KubernetesObject[],
+): ConfigMap {
+  const former = ofKind<PersistentVolumeClaim>(before, "PersistentVolumeClaim");
+  const sizeOf = ({ spec }: PersistentVolumeClaim): string => String(spec?.resources?.requests?.["storage"]);
+  const added = [...ofKind<PersistentVolumeClaim>(after, "PersistentVolumeClaim")].flatMap(([name, claim]) => {
+    const old = former.get(name);
+    if (old === undefined || claim.metadata.labels?.[projectLabel] !== record.metadata.namespace) return [];
+    const className = storageClassRef(claim).name;
+    const isSameClass = className === storageClassRef(old).name;
+    if (isSameClass && sizeOf(claim) === sizeOf(old)) return [];
+    // A volume has a claim of its own only while it has one of these settings, so the size is always set.
+    const settings = Object.entries({ size: sizeOf(claim), ...(!isSameClass && classSettings(className)) });
+    return prefixesOf(record, claim.metadata.name).flatMap((prefix) =>
+      settings.map(([key, value]) => [prefix + key, value]),
+    );
+  });
+  const flags = textsOf(record, "flags");
+  if (added.length === 0 || flags === undefined) return record;
+  const all = { ...flags, ...Object.fromEntries(added) } as object;
+  return { ...record, data: { ...record.data, flags: JSON.stringify(all, Object.keys(all).toSorted(), 1) } };
 }

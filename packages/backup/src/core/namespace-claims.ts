@@ -26,7 +26,10 @@ export interface Restored {
   readonly notes: readonly string[];
 }
 
-function volumeOf(claim: PersistentVolumeClaim, objects: readonly KubernetesObject[]): PersistentVolume | undefined {
+export function volumeOf(
+  claim: PersistentVolumeClaim,
+  objects: readonly KubernetesObject[],
+): PersistentVolume | undefined {
   const volume = ofKind<PersistentVolume>(objects, "PersistentVolume").get(
     claim.spec?.volumeName || localVolumeName(claim),
   );
@@ -34,10 +37,10 @@ function volumeOf(claim: PersistentVolumeClaim, objects: readonly KubernetesObje
 }
 
 /** The claim and its volume, in their new place if they have one. */
-function bound(
+export function bound(
   claim: PersistentVolumeClaim,
   volume: PersistentVolume,
-  view: NamespaceView,
+  view: Relocation,
 ): readonly KubernetesObject[] {
   const place = view.places.get(nameOf(claim));
   const pair = [

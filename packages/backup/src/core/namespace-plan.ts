@@ -14,7 +14,7 @@ import {
 } from "@revoada/workload/objects";
 import { historyGroup } from "@revoada/workload/unstable/history";
 import { BackupError } from "../errors.ts";
-import { isProjectRecord } from "./compose-project.ts";
+import { isProjectRecord, withClaimSettings } from "./compose-project.ts";
 import { isLaterRun, mustEnd, removedPod, restartedPod } from "./ending-pods.ts";
 import { handoversFor } from "./images.ts";
 import { kindOf, nameOf, selectorOf, someOf } from "./kinds.ts";
@@ -203,7 +203,10 @@ export function planNamespace(namespace: string, given: NamespaceView): Namespac
   const later = view.present.filter((one) => belongs(one) && !savedIds.has(idOf(one)));
   const laterClaims = later.filter((one) => kindOf(one) === "PersistentVolumeClaim");
   const results = [...laterClaims.map((one) => guardedClaim(one, view)), ...saved.map((one) => restored(one, view))];
-  const groups = results.map(({ objects }) => objects.map((one) => inPlaceOf(one, present.get(idOf(one)))));
+  const after = [...view.present, ...results.flatMap(({ objects }) => objects)];
+  const fitted = (one: KubernetesObject): KubernetesObject =>
+    inPlaceOf(isProjectRecord(one) ? withClaimSettings(one, saved, after) : one, present.get(idOf(one)));
+  const groups = results.map(({ objects }) => objects.map(fitted));
   const written = groups.flat();
   const all = new Map([...present, ...written.map((one) => [idOf(one), one] as const)]);
   const programs = laterPrograms({

@@ -1,6 +1,7 @@
 /** Validates orders. No error quotes a password or the value of a variable. */
 import { InvalidValueError } from "@revoada/fabric";
 import { dayMs, FieldReader, isRecord } from "@revoada/fabric/util";
+import { bytesOf, minStandbyBytes } from "./storage.ts";
 import type {
   BackupFileOrder,
   BackupOrder,
@@ -39,6 +40,13 @@ function texts(value: unknown, path: string): Readonly<Record<string, string>> {
 function textList(value: unknown, path: string): readonly string[] {
   if (!Array.isArray(value)) throw new InvalidValueError(path, typeof value, "a list");
   return value.map((one: unknown) => text(one, path));
+}
+
+function parseSizes(value: unknown, path: string): Readonly<Record<string, string>> {
+  const sizes = texts(value, path);
+  const bad = Object.values(sizes).find((size) => bytesOf(size) < minStandbyBytes || bytesOf(size) > 2 ** 48);
+  if (bad !== undefined) throw new InvalidValueError("size", bad, "a size from 16Mi to 256Ti, such as 20Gi");
+  return sizes;
 }
 
 function between(least: number, most: number): (value: unknown, path: string) => number {
@@ -121,6 +129,8 @@ export function parseRestoreOrder(value: unknown): RestoreOrder {
     as: fields.optional("as", text),
     allowUnsound: fields.boolean("allowUnsound", false) || undefined,
     allowMissingImages: fields.boolean("allowMissingImages", false) || undefined,
+    sizes: fields.optional("sizes", parseSizes),
+    classes: fields.optional("classes", texts),
     skip: fields.optional("skip", textList),
     nodes: fields.optional("nodes", texts),
     replace: fields.boolean("replace", false),

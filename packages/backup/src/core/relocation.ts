@@ -11,10 +11,10 @@ import {
   type Pod,
 } from "@revoada/workload/objects";
 import { pinsOf, withPins } from "@revoada/workload/unstable/images";
-import { movedVolume } from "@revoada/workload/unstable/volumes";
 import { kindOf, nameOf } from "./kinds.ts";
 import type { VolumeEntry } from "./manifest.ts";
 import { programKinds } from "./omitted.ts";
+import { claimOfRestoredVolume, type Place, restoredVolume } from "./restored-volume.ts";
 
 const hostnameLabel = "kubernetes.io/hostname";
 const nameFields: readonly unknown[] = ["nodeName", hostnameLabel, selectedNodeAnnotation];
@@ -29,10 +29,7 @@ export const relocatedKinds: readonly string[] = [
   "apps/ReplicaSet",
 ];
 
-export interface Place {
-  readonly node: string;
-  readonly path: string;
-}
+export type { Place };
 
 export interface Relocation {
   readonly nodes: ReadonlyMap<string, string>;
@@ -72,14 +69,12 @@ function restarted(pod: Pod, { newUid, places }: Relocation): Pod | undefined {
 export function relocated(stored: KubernetesObject, relocation: Relocation): KubernetesObject | undefined {
   if (!relocatedKinds.includes(kindOf(stored))) return stored;
   const object = renamed(stored, relocation.nodes);
-  const { kind, metadata } = object;
+  const { kind } = object;
   if (kind === "Pod") return restarted(object as Pod, relocation);
   const place = relocation.places.get(nameOf(object));
   if (place === undefined) return object;
-  if (kind === "PersistentVolume") return movedVolume(object, place);
-  if (kind !== "PersistentVolumeClaim") return object;
-  const annotations = { ...metadata.annotations, [selectedNodeAnnotation]: place.node };
-  return { ...object, metadata: { ...metadata, annotations } };
+  if (kind === "PersistentVolume") return restoredVolume(object, place);
+  return kind === "PersistentVolumeClaim" ? claimOfRestoredVolume(object, place) : object;
 }
 
 export function isSameVolume(one: VolumeEntry, other: VolumeEntry): boolean {

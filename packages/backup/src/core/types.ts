@@ -174,6 +174,10 @@ export interface RestoreOrder extends BackupOrder {
   readonly skip?: readonly string[] | undefined;
   /** The nodes of this cluster that take the place of nodes in the backup, by the names of those. */
   readonly nodes?: Readonly<Record<string, string>> | undefined;
+  /** Quantities such as `20Gi`, by `namespace/claim`. The key `*` stands for the only volume. */
+  readonly sizes?: Readonly<Record<string, string>> | undefined;
+  /** The names of local or standby classes, by `namespace/claim`. The key `*` stands for all other volumes. */
+  readonly classes?: Readonly<Record<string, string>> | undefined;
   /** Allows replacing a claim's data, or the resources of a namespace or a cluster that is in use. */
   readonly replace?: boolean | undefined;
   readonly dryRun?: boolean | undefined;
@@ -203,3 +207,15 @@ export type FileAnswer =
   | { readonly progress: BackupProgress }
   | { readonly source: FileSource }
   | { readonly bytes: Uint8Array };
+
+/** The room of a node for the pools of standby volumes. */
+export interface PoolRoom {
+  /** What all new pools together may take. */
+  readonly spareBytes: number;
+  /** They take it from the disk that has the local volumes. */
+  readonly sharesDisk: boolean;
+  /** Why it can make none. */
+  readonly obstacle?: string | undefined;
+  /** The ids of the pools that earlier restores have replaced. */
+  readonly formerPools: readonly string[];
+}

@@ -24,6 +24,7 @@ export function backupVolumes(context: VolumeNode): BackupVolumes | undefined {
     checkFreezer,
     pack,
     snapshot: standby && ((id) => standby.snapshot(id)),
+    pools: standby?.restoredPools?.bind(standby),
     unpack: (chunks, directory, signal) => unpack(chunks, directory, signal, reserveBytes),
     directory: volumeDirectory(context, "claims"),
     stagedMarks: stagedMarks(volumeDirectory(context, "claims")),
@@ -33,6 +34,7 @@ export function backupVolumes(context: VolumeNode): BackupVolumes | undefined {
       const path = await copy(hold.id);
       const { volume } = await readClaim(context, claim);
       const standbyId = volume && standbyIdOf(volume.object);
+      // The claim may have been converted since the restore was planned.
       if (standbyId !== undefined) await standby?.requireRoom(standbyId, target, signal);
       await hold.stopPods({ keepsData: true });
       await hold.switchTo([path]);

@@ -1,3 +1,4 @@
+import type { RestoredPools } from "@revoada/backup";
 import { type ServiceKey, serviceKey } from "@revoada/fabric";
 import type { ClaimName } from "./context.ts";
 import type { MoveProgress, VolumeLine } from "./reports.ts";
@@ -9,6 +10,8 @@ export interface StandbyAccess {
   move(claim: ClaimName, to: string, signal: AbortSignal): AsyncIterable<MoveProgress>;
   /** Rejects unless a node could make one more pool for the volume with this id. */
   requireRoom(id: string, node: string, signal: AbortSignal): Promise<void>;
+  /** Prepares the pools of a restore. */
+  restoredPools?(): Promise<RestoredPools>;
   /** A read-only directory with the present files of a volume of which this node is the primary. */
   snapshot(id: string): Promise<AsyncDisposable & { readonly path: string }>;
   /** The same for a point of a claim's history. */

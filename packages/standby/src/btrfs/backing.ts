@@ -18,6 +18,8 @@ export interface Backing {
   ids(): Promise<readonly string[]>;
   /** Why a new pool of this size does not fit. */
   refusal(poolBytes: number): Promise<string | undefined>;
+  /** What all new pools together may take. */
+  spareBytes(): Promise<number>;
   create(id: string, poolBytes: number): Promise<void>;
   mount(id: string, target: string): Promise<void>;
   spaceOf(id: string, target: string): Promise<PoolSpace>;

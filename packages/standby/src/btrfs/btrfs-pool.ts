@@ -107,7 +107,12 @@ export class BtrfsPool implements Pool {
     await btrfs("filesystem", "sync", this.#root);
   }
 
-  async createLive(since: number, { snapshot, directory }: Origin, signal: AbortSignal): Promise<void> {
+  async createLive(
+    since: number,
+    { snapshot, directory }: Origin,
+    signal: AbortSignal,
+    write?: (directory: string) => Promise<void>,
+  ): Promise<void> {
     // A received snapshot that is made writable is spoilt as the parent of later streams.
     if (snapshot !== undefined) {
       const from = await this.#snapshotPath(snapshot);
@@ -121,7 +126,8 @@ export class BtrfsPool implements Pool {
     // The `cp` of a killed daemon may still be writing to its own path.
     const draft = join(this.#root, `draft-${randomUUID()}`);
     await btrfs("subvolume", "create", draft);
-    if (directory === undefined) await chmod(draft, 0o777);
+    if (write !== undefined) await this.#importFiles(write(draft), signal);
+    else if (directory === undefined) await chmod(draft, 0o777);
     else {
       const copy = ["cp", "--archive", "--preserve=xattr", `${directory}/.`, draft];
       await this.#importFiles(runTool(copy, { signal, timeoutMs: dayMs }), signal);

@@ -42,8 +42,13 @@ class BtrfsPools implements Pools {
   }
 
   async refusal(sizeBytes: number): Promise<string | undefined> {
-    if (process.getuid?.() !== 0) return "its daemon does not run as root";
-    return (await whyNoPools(this.#poolDirectory)) ?? this.#forNew.refusal(poolBytesFor(sizeBytes));
+    return (await this.#obstacle()) ?? this.#forNew.refusal(poolBytesFor(sizeBytes));
+  }
+
+  async room(): ReturnType<Pools["room"]> {
+    const obstacle = await this.#obstacle();
+    const spareBytes = obstacle === undefined ? await this.#forNew.spareBytes() : 0;
+    return { spareBytes, obstacle, sharesDisk: this.#poolDirectory === undefined };
   }
 
   async create(id: string, sizeBytes: number): Promise<void> {
@@ -103,6 +108,10 @@ class BtrfsPools implements Pools {
 
   removeUser({ id, podUid }: PoolUser): Promise<void> {
     return rm(join(this.#users, `${id}.${podUid}`), { force: true });
+  }
+
+  async #obstacle(): Promise<string | undefined> {
+    return process.getuid?.() === 0 ? whyNoPools(this.#poolDirectory) : "its daemon does not run as root";
   }
 
   /** True if the mount still shows a file that `widenNodes` has replaced. */

@@ -49,6 +49,11 @@ export class ImageFiles implements Backing {
     return (await this.#fits(poolBytes)) ? undefined : lacksRoom(poolBytes, this.#directory);
   }
 
+  async spareBytes(): Promise<number> {
+    const { freeBytes, totalBytes } = await diskSpaceAt(this.#directory);
+    return freeBytes - reserveFactor * reserveOf(totalBytes, this.#reserveBytes());
+  }
+
   async create(id: string, poolBytes: number): Promise<void> {
     if (!existsSync(this.#fileOf(id))) await this.#build(id, poolBytes, "small");
   }
@@ -133,8 +138,7 @@ export class ImageFiles implements Backing {
   }
 
   async #fits(bytes: number): Promise<boolean> {
-    const { freeBytes, totalBytes } = await diskSpaceAt(this.#directory);
-    return freeBytes - bytes > reserveFactor * reserveOf(totalBytes, this.#reserveBytes());
+    return bytes < (await this.spareBytes());
   }
 
   /** Only a file that this call has made is formatted. */

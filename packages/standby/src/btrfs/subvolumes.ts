@@ -118,7 +118,7 @@ export class Subvolumes implements Backing {
   }
 
   async refusal(poolBytes: number): Promise<string | undefined> {
-    return (await this.#spareBytes()) > poolBytes ? undefined : lacksRoom(poolBytes, this.#root);
+    return (await this.spareBytes()) > poolBytes ? undefined : lacksRoom(poolBytes, this.#root);
   }
 
   create(id: string, poolBytes: number): Promise<void> {
@@ -156,12 +156,12 @@ export class Subvolumes implements Backing {
   }
 
   async #requireRoom(poolBytes: number, promisedBytes: number): Promise<void> {
-    if ((await this.#spareBytes()) <= poolBytes - promisedBytes)
+    if ((await this.spareBytes()) <= poolBytes - promisedBytes)
       throw new VolumeError("VOLUME_REFUSED", lacksRoom(poolBytes, this.#root));
   }
 
   /** The free space that no pool may still take. */
-  async #spareBytes(): Promise<number> {
+  async spareBytes(): Promise<number> {
     let spareBytes = await freeBytesAt(this.#root);
     for (const id of await this.ids()) {
       const pool = join(this.#directory, id);

@@ -20,10 +20,10 @@ export async function hasSmallNodes(file: string): Promise<boolean> {
   return Number(/^nodesize\s+(\d+)/m.exec(await btrfs("inspect-internal", "dump-super", file))?.[1]) < nodeBytes.large;
 }
 
-/** True for the errors of `btrfs receive` and `cp` about an item that does not fit into a node. */
+/** True for the errors of `btrfs receive`, `cp` and `tar` about an item that does not fit into a node. */
 export function isItemTooLarge(error: unknown): boolean {
   const message = messageOf(error);
-  return /(lsetxattr|setting attribute|preserving permissions).*No space left|(symlink|symbolic link).*name too long/s.test(
+  return /(setxattr|setting attribute|preserving permissions).*No space left|(symlink|symbolic link).*name too long|Cannot create symlink/s.test(
     message,
   );
 }

@@ -6,6 +6,7 @@ import {
   isStandbyReclaimable,
   type PersistentVolume,
   primaryOf,
+  replacedPoolAnnotation,
   seedOf,
   standbyParametersOf,
   type StandbySettings,
@@ -25,6 +26,7 @@ import { type Change, commit, type ControllerContext } from "./context.ts";
 import { podChanges, storageChanges, type Subject } from "./effects.ts";
 import { jobChanges, storedJob } from "./jobs.ts";
 import type { Observer } from "./observer.ts";
+import { advancePreparation } from "./prepared.ts";
 
 /** Nodes say when something has happened, so these looks find only lost messages and what time alone changes. */
 const calmMs = checkIntervalMs;
@@ -55,7 +57,7 @@ function wanted(
   const { namespace = "default", name = object.metadata.name } = object.spec?.claimRef ?? before?.claim ?? {};
   const askedBytes = sizeOf(claim?.object, object);
   const sizeBytes = Math.max(before?.sizeBytes ?? 0, sizeOf(undefined, object));
-  const given = { claim: { namespace, name }, sizeBytes, settings };
+  const given = { claim: { namespace, name }, sizeBytes, settings, preparation: undefined, isReplaced: undefined };
   if (before !== undefined)
     return { ...before, ...given, wantedBytes: askedBytes > sizeBytes ? askedBytes : undefined };
   const directory = seedOf(object);
@@ -72,6 +74,20 @@ async function afterDeletion(
   const members = new Set(nodes.list().map(({ name }) => name));
   const retired = record.retired.filter((node) => members.has(node) && !hasNoPool(reports.get(node)));
   return retired.length === 0 ? undefined : { ...record, retired };
+}
+
+/** Health warns of a pool that no volume names, unless a restore has replaced it and its claim still has data. */
+function asUnused({ cache }: ControllerContext, record: VolumeRecord): VolumeRecord {
+  const { id, claim } = record;
+  const name = cache.claim(claim)?.object.spec?.volumeName;
+  const successor = name ? cache.get({ kind: "PersistentVolume", name })?.object : undefined;
+  if (successor !== undefined && (record.isReplaced || successor.metadata.annotations?.[replacedPoolAnnotation] === id))
+    return { ...record, isReplaced: true, problems: [] };
+  return {
+    ...record,
+    isReplaced: undefined,
+    problems: [unusedPoolProblem(id, `the former data of ${claimText(claim)}`)],
+  };
 }
 
 function announce(
@@ -151,13 +167,14 @@ export async function reconcile(
     (await commit(context, changes)) ? calmMs : conflictMs;
   if (before?.isDeleted === true) return finish(changeTo(await afterDeletion(context, before)));
   const volume = cache.volumeWith(id);
+  if (volume === undefined && before?.preparation !== undefined)
+    return finish(changeTo(await advancePreparation(context, observer, before, before.preparation)));
   if (volume === undefined) {
     observer.forget(id);
     if (before === undefined) return undefined;
     // A search that has found nothing has nothing to remember.
     if (before.isSearching && before.term === 1) return finish(changeTo(undefined));
-    const problems = [unusedPoolProblem(id, `the former data of ${claimText(before.claim)}`)];
-    return finish(changeTo({ ...before, problems }));
+    return finish(changeTo(asUnused(context, before)));
   }
   const subject = { volume, claim: cache.claimOf(volume.object), pods: cache.podsOf(volume.object) };
   const settings = settingsOf(context, volume.object) ?? before?.settings;

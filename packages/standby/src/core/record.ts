@@ -1,3 +1,4 @@
+import { InvalidValueError, type LeaseId } from "@revoada/fabric";
 import type { StandbySettings } from "@revoada/workload/conventions";
 import type { PastRollback } from "@revoada/workload/unstable/history";
 import { amount, fieldsOf, listOf, type Parser, text, volumeId } from "./parsers.ts";
@@ -81,6 +82,17 @@ export interface EndedJob extends JobRun {
   readonly isReleased: boolean;
 }
 
+/** A restore that has made the pool, and has not committed yet. */
+export interface Preparation {
+  /** That of the restore's lock. */
+  readonly lease: LeaseId;
+  /** The class says which nodes may keep copies. */
+  readonly className: string;
+  readonly isFilled: boolean;
+  /** The wall time at which the leader found the lease gone. */
+  readonly abandonedMs?: number | undefined;
+}
+
 /** A line of `revoada health`. */
 export interface Problem {
   readonly message: string;
@@ -128,6 +140,9 @@ export interface VolumeRecord {
   readonly shortened?: Shortening | undefined;
   readonly lastRollback?: RecordedRollback | undefined;
   readonly pendingRollback?: PendingRollback | undefined;
+  readonly preparation?: Preparation | undefined;
+  /** A restore has given its claim other data, so no copy of this is missed. */
+  readonly isReplaced?: boolean | undefined;
   /** All nodes are to delete all that they have of it. */
   readonly isDeleted: boolean;
   readonly problems: readonly Problem[];
@@ -163,6 +178,11 @@ export function standbyOn({ standbys }: VolumeRecord, node: string | undefined):
 export function asDeleted(record: VolumeRecord): VolumeRecord {
   const retired = [...new Set([...holdersOf(record), ...record.forks.map(({ node }) => node)])];
   return { ...record, isDeleted: true, isSearching: false, standbys: [], retired, problems: [] };
+}
+
+/** True while a restore makes and fills the primary's pool. */
+export function awaitsFiles({ preparation, isDeleted }: VolumeRecord): boolean {
+  return preparation?.isFilled === false && !isDeleted;
 }
 
 /** True if the primary may let a pod write. */
@@ -249,6 +269,18 @@ const parseJob = fieldsOf((fields) => ({
   isReleased: fields.boolean("isReleased"),
 }));
 
+function parseLease(value: unknown, path: string): LeaseId {
+  if (Number.isSafeInteger(value)) return value as LeaseId;
+  throw new InvalidValueError(path, value, "the id of a lease");
+}
+
+const parsePreparation = fieldsOf((fields) => ({
+  lease: fields.read("lease", parseLease),
+  className: fields.read("className", text),
+  isFilled: fields.boolean("isFilled"),
+  abandonedMs: fields.optional("abandonedMs", amount),
+}));
+
 const parseProblem = fieldsOf((fields) => ({
   message: fields.read("message", text),
   failsHealth: fields.boolean("failsHealth"),
@@ -280,6 +312,8 @@ export const parseRecord: Parser<VolumeRecord> = fieldsOf((fields) => ({
   shortened: fields.optional("shortened", parseShortening),
   lastRollback: fields.optional("lastRollback", parseRollback),
   pendingRollback: fields.optional("pendingRollback", parsePendingRollback),
+  preparation: fields.optional("preparation", parsePreparation),
+  isReplaced: fields.boolean("isReplaced", false) || undefined,
   isDeleted: fields.boolean("isDeleted"),
   problems: fields.read("problems", listOf(parseProblem)),
 }));

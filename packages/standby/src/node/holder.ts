@@ -2,7 +2,7 @@ import { dirname } from "node:path";
 import { Mutex } from "@revoada/fabric/unstable/failures";
 import { messageOf, Notifier, retryDelayMs } from "@revoada/fabric/util";
 import { claimText, VolumeError } from "@revoada/pod-host/volumes";
-import { standbyOn, type VolumeRecord } from "../core/record.ts";
+import { awaitsFiles, standbyOn, type VolumeRecord } from "../core/record.ts";
 import { noPool, type Report } from "../core/report.ts";
 import { volumeIsFull } from "../core/space.ts";
 import type { NodeContext } from "./context.ts";
@@ -208,6 +208,12 @@ export class Holder {
     if (record !== undefined && this.#store !== undefined) await this.#releaseSeed(this.#store, record);
     if (part === "retired" && record?.isDeleted === true) {
       await this.removePool();
+      return idleMs;
+    }
+    if (record !== undefined && awaitsFiles(record)) {
+      // Otherwise a deletion would count as done while the restore makes the pool.
+      this.#hasPool = true;
+      this.#looked.resolve();
       return idleMs;
     }
     if (part === "standby" && this.#replacedSince === record?.since) await this.removePool();

@@ -28,8 +28,13 @@ export interface Pool {
   commit(): Promise<void>;
   /** Makes some free space available to metadata. */
   balance(): Promise<void>;
-  /** They appear whole or not at all. */
-  createLive(since: number, origin: Origin, signal: AbortSignal): Promise<void>;
+  /** They appear whole or not at all. `write` fills the directory of an empty origin. */
+  createLive(
+    since: number,
+    origin: Origin,
+    signal: AbortSignal,
+    write?: (directory: string) => Promise<void>,
+  ): Promise<void>;
   pathOf(since: number): string;
   /** The size of the live files. It walks them all. */
   usedBytes(since: number, signal: AbortSignal): Promise<number>;
@@ -73,6 +78,12 @@ export interface Pools {
   ids(): Promise<readonly string[]>;
   /** Why a pool for a volume of this size cannot be made. */
   refusal(sizeBytes: number): Promise<string | undefined>;
+  /** What all new pools together may take, whether from the disk of the data directory, and why none can be made. */
+  room(): Promise<{
+    readonly spareBytes: number;
+    readonly sharesDisk: boolean;
+    readonly obstacle?: string | undefined;
+  }>;
   create(id: string, sizeBytes: number): Promise<void>;
   /** Undefined if there is none. */
   open(id: string): Promise<Pool | undefined>;

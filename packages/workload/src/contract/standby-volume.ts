@@ -24,6 +24,8 @@ const primaryAnnotation = "revoada.dev/primary";
 const historyAnnotation = "revoada.dev/history";
 /** On a standby volume: why no pod can be placed for it now. */
 export const volumeWaitAnnotation: string = "revoada.dev/waits";
+/** On a restored volume: the id of the standby volume that its claim had before. */
+export const replacedPoolAnnotation: string = "revoada.dev/replaced-pool";
 /** On a pod that got its volume by a failover: the most milliseconds of writes that were lost. */
 export const lostWritesAnnotation: string = "revoada.dev/lost-writes-ms";
 
@@ -114,10 +116,15 @@ export function nodesOfStandby(volume: PersistentVolume): readonly string[] {
   return volume.spec?.nodeAffinity?.required?.nodeSelectorTerms?.[0]?.matchExpressions?.[0]?.values ?? [];
 }
 
+/** `standby:ID`, the place of the standby volume with this id. */
+export function standbyPlace(id: string): string {
+  return placePrefix + id;
+}
+
 /** What stands for a standby volume where a local one has its directory: its seed, or else `standby:ID`. */
 export function standbyPlaceOf(volume: PersistentVolume): string | undefined {
   const id = standbyIdOf(volume);
-  return id && (seedOf(volume) ?? placePrefix + id);
+  return id && (seedOf(volume) ?? standbyPlace(id));
 }
 
 /** The id in a result of `placeOfVolume`. Undefined for a directory. */
@@ -181,6 +188,14 @@ export function asStandbyVolume(volume: PersistentVolume, placement: StandbyPlac
     },
   };
   return withStandbyParameters(placed, parameters);
+}
+
+/** A standby volume without its pool and its marks, which can be given a directory. */
+export function withoutStandby(volume: PersistentVolume): PersistentVolume {
+  const { flexVolume: _flexVolume, ...spec } = volume.spec ?? {};
+  const marks = [primaryAnnotation, volumeWaitAnnotation, historyAnnotation];
+  const kept = Object.entries(volume.metadata.annotations ?? {}).filter(([key]) => !marks.includes(key));
+  return { ...volume, metadata: { ...volume.metadata, annotations: Object.fromEntries(kept) }, spec };
 }
 
 /** The id for new data of a volume. `unique` must end in at least 12 random letters or digits. */

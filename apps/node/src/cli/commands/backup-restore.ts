@@ -19,6 +19,26 @@ function scopeOf(invocation: Invocation): Scope {
   throw new CliValueError("give the namespace either in --claim or as --namespace");
 }
 
+/** The values of `--size` or `--class` by `namespace/claim`, or by `*`. Undefined without any, which an earlier master would refuse. */
+function choicesOf(
+  invocation: Invocation,
+  flag: string,
+  { claim, namespace }: Scope,
+): Record<string, string> | undefined {
+  const choices = new Map<string, string>();
+  const home = namespace ?? claim?.split("/")[0];
+  for (const text of invocation.values(flag)) {
+    const [, name = "*", value] = /^(?:([^=]+)=)?([^=]+)$/.exec(text) ?? [];
+    const key = name === "*" || name.includes("/") || home === undefined ? name : `${home}/${name}`;
+    if (value === undefined || choices.has(key))
+      throw new CliValueError(
+        `--${flag}: expected [CLAIM=]${flag.toUpperCase()}, each CLAIM once, got ${JSON.stringify(text)}`,
+      );
+    choices.set(key, value);
+  }
+  return choices.size === 0 ? undefined : Object.fromEntries(choices);
+}
+
 /** The programs of other faces have no namespace, but their claims have. */
 function isAffected(app: App, { claim, namespace }: Scope, { volumes }: BackupReport): boolean {
   if (claim === undefined && namespace === undefined) return true;
@@ -31,7 +51,8 @@ export const restoreCommand: CommandSpec = {
   summary: "restore a whole cluster, one namespace, or the data of one claim",
   details: [
     "BACKUP is an id or latest. On new machines, form a cluster first and give --repository.",
-    "Nothing changes until all data has been read. An interrupted restore can be repeated.",
+    "Nothing stops until all data is on the disks. A restore that cannot fit is refused, also by --dry-run.",
+    "An interrupted restore can be repeated.",
     "Then waits for the apps, and exits with 1 if one has started and does not answer. The data is back in any case.",
   ],
   arguments: [{ name: "BACKUP", required: true }],
@@ -41,6 +62,13 @@ export const restoreCommand: CommandSpec = {
     { name: "as", value: "NAME", summary: "restore the namespace under this name, as a copy without a way in or out" },
     { name: "skip", value: "NAMESPACE/CLAIM", repeatable: true, summary: "restore all but the data of this claim" },
     { name: "node", value: "OLD=NEW", repeatable: true, summary: "the node that takes the place of one in the backup" },
+    { name: "size", value: "[CLAIM=]SIZE", repeatable: true, summary: "another size for a claim, larger or smaller" },
+    {
+      name: "class",
+      value: "[CLAIM=]CLASS",
+      repeatable: true,
+      summary: "another class, such as local-path; without CLAIM, for all",
+    },
     { name: "replace", summary: "confirm that present resources or data are replaced" },
     { name: "allow-unsound", summary: "start pods also on files that were copied without a freeze" },
     { name: "allow-missing-images", summary: "go on although a node cannot get an image; its pods then wait" },
@@ -73,6 +101,8 @@ export const restoreCommand: CommandSpec = {
       as: invocation.value("as"),
       nodes,
       dryRun,
+      sizes: choicesOf(invocation, "size", scope),
+      classes: choicesOf(invocation, "class", scope),
       skip: invocation.values("skip"),
       replace: invocation.has("replace"),
       allowMissingImages: invocation.has("allow-missing-images") || undefined,

@@ -1,0 +1,165 @@
+/** Decides how each volume of a restore is prepared, and checks that all fit. Changes nothing. */
+import { ignore } from "@revoada/fabric/unstable/failures";
+import { parseStandbySettings } from "@revoada/workload/conventions";
+import type { KubernetesObject } from "@revoada/workload/objects";
+import { isUnsound, type VolumeEntry } from "./core/manifest.ts";
+import { bytesNeeded, type Need, type NodeRoom, overfullNotes, whyNoRoom } from "./core/room.ts";
+import { type Storage, storageNotes, storagesFor, type StorageView } from "./core/storage.ts";
+import type { PoolRoom, RestoreOrder } from "./core/types.ts";
+import { BackupError, isUnknownVerb } from "./errors.ts";
+import type { BackupHost } from "./host.ts";
+import type { Job } from "./job.ts";
+import { listObjects, listVolumes } from "./objects.ts";
+import type { RestoredPools } from "./pools.ts";
+
+export type Storages = ReadonlyMap<string, Storage>;
+
+export interface Targets {
+  /** By the names of the volumes that get new data. */
+  readonly storages: Storages;
+  /** The standby volumes whose pools are made before the commit. The others are filled from a directory after it. */
+  readonly pooled: ReadonlySet<string>;
+  readonly notes: readonly string[];
+}
+
+/** The kinds that decide on a volume's size and class. */
+export const storageKinds: readonly string[] = [
+  "PersistentVolume",
+  "PersistentVolumeClaim",
+  "storage.k8s.io/StorageClass",
+];
+
+export const mustWait = (volume: VolumeEntry, order: Pick<RestoreOrder, "allowUnsound">): boolean =>
+  isUnsound(volume) && order.allowUnsound !== true;
+
+export function listClasses(host: BackupHost): Promise<readonly KubernetesObject[]> {
+  return listObjects(host, "StorageClass", "storage.k8s.io");
+}
+
+/** For the volumes that have a copy, and the claims that start empty because backups leave them out. */
+export async function chooseStorages(
+  host: BackupHost,
+  volumes: readonly VolumeEntry[],
+  view: Omit<StorageView, "present">,
+  order: Pick<RestoreOrder, "sizes" | "classes">,
+): Promise<Storages> {
+  const existing = await listVolumes(host);
+  const startsEmpty = ({ name, volume, excluded, isProvisioned, node }: VolumeEntry): boolean => {
+    const isKept = existing.some((one) => one.name === name || one.volume === volume);
+    return excluded !== undefined && isProvisioned === true && node !== undefined && name !== volume && !isKept;
+  };
+  const present = [
+    ...(await listObjects(host, "PersistentVolume")),
+    ...(await listObjects(host, "PersistentVolumeClaim")),
+    ...(await listClasses(host)),
+  ];
+  return storagesFor(
+    volumes.filter((one) => one.copy !== undefined || startsEmpty(one)),
+    { ...view, present },
+    order,
+  );
+}
+
+/** By live node. `earlier` for one whose release prepares no pools. */
+async function askPoolRooms(job: Job, needed: ReadonlySet<string>): Promise<Map<string, PoolRoom | "earlier">> {
+  const ask = async (node: string): Promise<[string, PoolRoom | "earlier"][]> => {
+    try {
+      return [[node, await job.ask(node, "pool-room", undefined)]];
+    } catch (error) {
+      if (isUnknownVerb(error)) return [[node, "earlier"]];
+      throw error;
+    }
+  };
+  const live = job.host.nodes.list().flatMap(({ name, isAlive }) => (isAlive ? name : []));
+  const answers = live.map((node) => (needed.has(node) ? ask(node) : ask(node).catch(ignore("it gets no volume", []))));
+  return new Map((await Promise.all(answers)).flat());
+}
+
+/** An earlier leader would take a prepared pool for one that a volume has left behind. */
+function earlierLeaders({ nodes }: BackupHost, rooms: ReadonlyMap<string, unknown>): readonly string[] {
+  const mayLead = nodes.list().filter(({ id }) => (nodes.formation().nodes.get(id)?.replica ?? "none") !== "none");
+  return mayLead.flatMap(({ name }) => (rooms.get(name) === "earlier" ? name : []));
+}
+
+async function requireFit(job: Job, rooms: readonly NodeRoom[], pools: RestoredPools | undefined): Promise<void> {
+  const bytesFor = (sizeBytes: number): number => pools?.bytesFor(sizeBytes) ?? 2 * sizeBytes;
+  const fault = whyNoRoom(rooms, bytesFor);
+  if (fault !== undefined) throw new BackupError("BACKUP_REFUSED", fault);
+  for (const { node, needs } of rooms.filter((room) => room.pools === undefined)) {
+    const needed = bytesNeeded(needs, bytesFor);
+    const refusal = needed.pools > 0 && (await pools?.refusalOn(node, needed.pools + needed.staged, job.signal));
+    if (refusal)
+      throw new BackupError("BACKUP_REFUSED", `node ${node}: ${refusal}; free space, or use --size, --class or --node`);
+  }
+}
+
+/** Only a dry run needs them: a restore says how it went. */
+function standbyNotes(
+  rooms: readonly NodeRoom[],
+  all: ReadonlyMap<string, PoolRoom | "earlier">,
+  storages: Storages,
+  pools: RestoredPools,
+): readonly string[] {
+  const bytesFor = (sizeBytes: number): number => pools.bytesFor(sizeBytes);
+  const spare = new Map([...all].map(([node, room]) => [node, room === "earlier" ? Infinity : room.spareBytes]));
+  for (const { node, needs } of rooms) spare.set(node, (spare.get(node) ?? 0) - bytesNeeded(needs, bytesFor).pools);
+  return rooms.flatMap(({ node, needs }) =>
+    needs.flatMap(({ name, sizeBytes }) => {
+      if (sizeBytes === undefined || parseStandbySettings(storages.get(name)?.parameters).copies === 0) return [];
+      const found = [...spare].find(([other, bytes]) => other !== node && bytes > bytesFor(sizeBytes));
+      if (found === undefined) return `warning: ${name} would have no standby copy: no other node has room for one`;
+      spare.set(found[0], found[1] - bytesFor(sizeBytes));
+      return [];
+    }),
+  );
+}
+
+/** Rejects with `BACKUP_REFUSED` unless each node answers and has room for its volumes beside the present data. */
+export async function planTargets(
+  job: Job,
+  volumes: readonly VolumeEntry[],
+  storages: Storages,
+  order: Pick<RestoreOrder, "allowUnsound" | "dryRun">,
+): Promise<Targets> {
+  const filled = volumes.flatMap((volume) => {
+    const storage = storages.get(volume.name);
+    return storage === undefined ? [] : { volume, storage, node: volume.node ?? "" };
+  });
+  const standby = filled.filter(({ storage }) => storage.parameters !== undefined);
+  const pools = standby.length === 0 ? undefined : await job.host.volumes?.pools?.();
+  const poolRooms =
+    standby.length === 0 ? new Map<string, never>() : await askPoolRooms(job, new Set(standby.map(({ node }) => node)));
+  const earlier = [
+    ...earlierLeaders(job.host, poolRooms),
+    ...standby.flatMap(({ node }) => (poolRooms.get(node) === "earlier" ? node : [])),
+  ];
+  const canPrepare = pools !== undefined && earlier.length === 0;
+  const pooled = new Set(standby.flatMap(({ volume }) => (canPrepare && !mustWait(volume, order) ? volume.name : [])));
+  const rooms: NodeRoom[] = [];
+  for (const [node, own] of Map.groupBy(filled, (one) => one.node)) {
+    const needs = own.map(({ volume: { name, copy }, storage: { parameters, sizeBytes, isSizeGiven } }): Need => ({
+      name,
+      isSizeGiven,
+      fileBytes: copy?.bytes ?? 0,
+      sizeBytes: parameters && sizeBytes,
+      isStaged: !pooled.has(name),
+    }));
+    const poolRoom = poolRooms.get(node);
+    const freeBytes = await job.ask(node, "room", undefined);
+    rooms.push({ node, needs, freeBytes, pools: poolRoom === "earlier" ? undefined : poolRoom });
+  }
+  await requireFit(job, rooms, pools);
+  const why =
+    earlier.length > 0
+      ? `node ${earlier[0]} runs an earlier release`
+      : `node ${job.host.nodeName} runs no standby volumes`;
+  const notes = [
+    ...storageNotes(storages),
+    ...overfullNotes(rooms.flatMap(({ needs }) => needs)),
+    ...(standby.length === 0 || canPrepare
+      ? []
+      : [`warning: ${why}, so the new pools are made and copied only after the pods have stopped`]),
+    ...(order.dryRun === true && pools !== undefined ? standbyNotes(rooms, poolRooms, storages, pools) : []),
+  ];
+  return { storages, pooled, notes };
+}

@@ -1,0 +1,27 @@
+import type { RestoredPools } from "@revoada/pod-host";
+import type { CommandContext } from "./commands/context.ts";
+import { recordPool, refusalOn, replicatePool, sweepPools } from "./commands/prepare.ts";
+import { holdersOf, type VolumeRecord } from "./core/record.ts";
+import { poolBytesFor } from "./core/space.ts";
+import type { Holders } from "./node/holders.ts";
+import { fillPool } from "./node/restored-pool.ts";
+
+/** The volumes that restores have replaced, and of which this node still has a pool. */
+export function replacedPools(holders: Holders): readonly VolumeRecord[] {
+  const { name } = holders.context.node;
+  return (holders.records() ?? []).filter((one) => one.isReplaced && !one.isDeleted && holdersOf(one).includes(name));
+}
+
+/** What a restore asks of a node's standby volumes. */
+export function restoredPools(holders: Holders, command: (signal: AbortSignal) => CommandContext): RestoredPools {
+  const { pools } = holders.context;
+  return {
+    bytesFor: poolBytesFor,
+    room: async () => ({ ...(await pools.room()), formerPools: replacedPools(holders).map(({ id }) => id) }),
+    fill: (id, archive, signal) => fillPool(holders, id, archive, signal),
+    refusalOn: (node, bytes, signal) => refusalOn(command(signal), node, bytes),
+    record: (order, signal) => recordPool(command(signal), order),
+    replicate: (id, formerId, signal) => replicatePool(command(signal), id, formerId),
+    sweep: (signal) => sweepPools(command(signal)),
+  };
+}
