@@ -11,10 +11,13 @@ import { canRun } from "./real-pools.ts";
 
 const settings = { copies: 1, intervalMs: 200, maxLossMs: 0, history: defaultTiers };
 
+/** A standby tells the controller only of some changes. */
+const until = (condition: () => unknown) => expect.poll(condition, { timeout: 15_000, interval: 50 }).toBe(true);
+
 /** A pod runs on node a, and both nodes have a point of its files. The test takes the steps of the command and the controller. */
 async function withPoint() {
   const pair = await holderPair("head -c 8M /dev/urandom >large; echo good >version");
-  const { a, b, publish, record, until } = pair;
+  const { a, b, publish, record } = pair;
   const primary = () => a.holder.primary as PrimaryRole;
   const startPod = async () => {
     a.holder.users.add("pod");
@@ -23,7 +26,7 @@ async function withPoint() {
   };
   const take = async (reason: KeptPoint["reason"]) => {
     const point = await primary().takePoint({ reason });
-    await until(() => record().history?.find(({ number }) => number === point.number)?.holders?.length === 2);
+    await until(() => record().lastPoint === point.number && b.report().history?.kept.includes(point.snapshot));
     return point;
   };
   const rollBack = async (target: KeptPoint, whileStopping?: () => Promise<void>) => {
@@ -46,7 +49,7 @@ const versionIn = (directory: string) => readFileSync(join(directory, "version")
 
 describe.skipIf(!canRun)("a rollback of real pools", { timeout: 120_000 }, () => {
   test("brings back deleted files without sending them, passes verification, and can be undone", async () => {
-    const { a, b, live, point, startPod, rollBack, until, record } = await withPoint();
+    const { a, b, live, point, startPod, rollBack, record } = await withPoint();
     const digest = shell(live, "sha256sum large");
     shell(live, "rm large; echo ruined >version");
     const undo = await rollBack(point);
