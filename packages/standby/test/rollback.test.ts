@@ -71,6 +71,13 @@ describe("after its commit, a rollback", () => {
     expect(copyAfterRollback(record, record.standbys[0], later)).toBe(later.copy);
   });
 
+  test("runs no Job again whose writes it has set aside", () => {
+    const jobs = [{ name: "migrate", uid: "1", run: "1", snapshot: undo.snapshot, isReleased: true }];
+    const running = { ...commit({ a, b }, { ...stopped, jobs }), origin: undefined, final: undefined };
+    const { record, lostJobs } = decide(running, withoutPrimary({ ...b, copy: { since: 2, snapshot: snapshot(2) } }));
+    expect([record.primary, lostJobs]).toEqual(["b", []]);
+  });
+
   test("sends changes against its point, and then against the later snapshots", () => {
     const record = commit({ a, b });
     expect(parentAmong(record, [snapshot(1), ...snapshots])).toBe(target.snapshot);

@@ -26,6 +26,7 @@ import {
   volumeHoldKind,
   whyHeld,
 } from "@revoada/workload/conventions";
+import { isViewer } from "@revoada/workload/unstable/history";
 import { displacedPod, externalClaimAnnotation, movedVolume } from "@revoada/workload/unstable/volumes";
 import {
   durationMs,
@@ -110,7 +111,9 @@ export class ClaimHold implements AsyncDisposable {
     );
     for (const user of users) await this.#commit(async () => this.#displacing(await this.#current(user)));
     let isCertain = true;
-    for (const user of users) isCertain = (await this.#untilStopped(user)) && isCertain;
+    // One that shows a point of a history writes nothing, and must not keep the others down for its grace period.
+    for (const user of users.filter(({ object }) => !isViewer(object)))
+      isCertain = (await this.#untilStopped(user)) && isCertain;
     if (keepsData) return isCertain;
     for (const claim of this.#claims) {
       const node = nodeOfClaim((await this.#persist(() => readClaim(context, claim))).claim.object);

@@ -125,6 +125,17 @@ const bugs: readonly Omit<PlantedBug, "number">[] = [
     "!hasWrites(snapshot, job));\n}",
     "false);\n}",
   ),
+  {
+    title: "only the primary goes back, and the standbys follow later",
+    breaks: ["rollback"],
+    patches: [
+      {
+        file: "standby/src/core/rollback.ts",
+        text: "final: snapshot,\n    standbys: record.standbys.map((one) => standbyAfter(one, rewind, reports.get(one.node))),",
+        replacement: "",
+      },
+    ],
+  },
 ];
 
 /** The planted bugs of the simulator of standby volumes. */

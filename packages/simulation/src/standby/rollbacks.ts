@@ -63,8 +63,10 @@ export class Rollbacks {
   crash(order: ReturnType<Rollbacks["order"]>, primary: Machine): Command {
     const { random, time, members, log } = this.#world;
     const caller = random.pick(members);
-    const step = random.pick(steps);
-    const party = random.pick(parties);
+    // The worst moment: the commit is decided, and no disk has followed it yet.
+    const isWorst = random.chance(0.3);
+    const step = isWorst ? "committed" : random.pick(steps);
+    const party = isWorst ? "primary" : random.pick(parties);
     const victims = {
       caller: [caller],
       leader: members.filter(({ name }) => name === log.leader?.name),

@@ -46,6 +46,7 @@ async function check(context: CommandContext, record: VolumeRecord, to: string):
   const name = claimText(record.claim);
   if (move !== undefined && move.to !== to && move.to !== primary)
     throw new VolumeError("VOLUME_BUSY", `claim ${name} is moving to node ${move.to}`);
+  if (record.pendingRollback !== undefined) throw new VolumeError("VOLUME_BUSY", `claim ${name} is being rolled back`);
   if (record.isSearching || record.outage !== undefined)
     refuse(record.problems[0]?.message ?? `${name} has no primary`);
   for (const node of [primary, to]) {

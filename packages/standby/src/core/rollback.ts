@@ -48,6 +48,8 @@ export function rolledBack(record: VolumeRecord, rewind: Rewind, reports: Readon
     standbys: record.standbys.map((one) => standbyAfter(one, rewind, reports.get(one.node))),
     // So the primary deletes its present files, of which the undo point has every write.
     forks: [...record.forks.filter(({ node }) => node !== record.primary), former],
+    // A failover must not run a migration again whose writes were set aside on purpose.
+    jobs: undefined,
     lastRollback: { id, atMs, to: target.number, undo: undo.number, since, snapshot },
     pendingRollback: undefined,
   };
