@@ -74,7 +74,8 @@ export async function holderPair(script: string, { isShared = false, makesDigest
   const tellController = () => {
     const { node = "", snapshot } = record.standbys[0] ?? {};
     const copy = holders.get(node)?.report().copy;
-    if (copy?.since === record.since && copy.snapshot !== snapshot) publish({ origin: undefined, standbys: [{ node, ...copy }] });
+    if (copy?.since === record.since && copy.snapshot !== snapshot)
+      publish({ origin: undefined, standbys: [{ node, ...copy }] });
     const next = withHistory(record, situation(reportsOf(holders), { wallMs: clock.wallMs() }));
     if (!isDeepStrictEqual(next, record)) publish(next);
     changed.notify();
