@@ -145,6 +145,11 @@ describe("the controller", () => {
       expect(decision).toMatchObject({ nodes: ["a"], record: { standbys: [], problems: [] } });
     });
 
+    test("keeps the points while the primary does not find its pool", () => {
+      const only = { ...alone, history: [point(1, "a")] };
+      expect(decide(only, situation({ a: { ...noPool, ...keeping([]) } })).record.history).toEqual(only.history);
+    });
+
     test("makes a copy for a move", () => {
       const moving = { ...alone, move: { to: "c", isReady: false, untilMs: 110_000 } };
       const reports = { a: primary(5, keeping([1, 2])), b: noPool, c: noPool };

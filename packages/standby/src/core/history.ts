@@ -40,7 +40,9 @@ function withHolders(record: VolumeRecord, point: KeptPoint, situation: Situatio
 export function withHistory(record: VolumeRecord, situation: Situation): VolumeRecord {
   const { primary, history: before = [] } = record;
   const recorded = lastNumberOf(record);
-  const report = primaryState(record, situation) === "sound" ? situation.reports.get(primary)?.history : undefined;
+  // A primary that lacks its pool may find it again, as when its disk is mounted late.
+  if (primaryState(record, situation) !== "sound") return record;
+  const report = situation.reports.get(primary)?.history;
   // It has not yet seen that the record has forgotten points, and would name only the latest.
   if (report !== undefined && report.recorded > recorded) return record;
   const added = report?.unrecorded.filter(({ number }) => number > recorded) ?? [];
