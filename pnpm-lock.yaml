@@ -378,6 +378,9 @@ importers:
       '@revoada/formation':
         specifier: workspace:^
         version: link:../../packages/formation
+      '@revoada/history':
+        specifier: workspace:^
+        version: link:../../packages/history
       '@revoada/host':
         specifier: workspace:^
         version: link:../../packages/host
@@ -1263,6 +1266,31 @@ importers:
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/history:
+    dependencies:
+      '@revoada/backup':
+        specifier: workspace:^
+        version: link:../backup
+      '@revoada/https':
+        specifier: workspace:^
+        version: link:../https
+      '@revoada/standby':
+        specifier: workspace:^
+        version: link:../standby
+      '@revoada/workload':
+        specifier: workspace:^
+        version: link:../workload
+    devDependencies:
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../fabric
+      '@types/node':
+        specifier: 'catalog:'
+        version: 24.19.2
       vitest:
         specifier: 'catalog:'
         version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))

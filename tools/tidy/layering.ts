@@ -45,6 +45,7 @@ const tagOf: Readonly<Record<string, Tag>> = {
   "packages/pod-host": "feature",
   "packages/apps": "extension",
   "packages/compose": "extension",
+  "packages/history": "extension",
   "packages/https": "extension",
   "packages/notify": "extension",
   "packages/standby": "extension",
@@ -103,6 +104,8 @@ const narrowed: Readonly<Record<string, readonly string[]>> = {
   "packages/what-if": ["fabric", "format", "topology", "workload", "pod-host", "standby"],
   // Wider than its tag: its deployer checks hosts as the cluster does, and reads the state of their certificates.
   "packages/compose": ["fabric", "workload", "apps", "https"],
+  // Wider than its tag: it plans as a restore does, has the files rolled back, and asks who owns a host.
+  "packages/history": ["fabric", "workload", "backup", "standby", "https"],
   "examples/raft-alone": ["fabric", "consensus-raft", "transport-tls", "attest-blake3"],
   "examples/gossip-alone": ["fabric", "membership-gossip", "transport-tls", "attest-blake3"],
   "examples/content-share": ["fabric", "content-p2p", "transport-tls"],

@@ -21,5 +21,6 @@ export {
   type RollbackWish,
 } from "./contract/history-choice.ts";
 export { describePoint, describeRepeat, describeSetAside, pointTable, undoFlags } from "./contract/history-text.ts";
+export { isHeldWithProject, projectHoldRef } from "./contract/project-hold.ts";
 export { formatPointTime } from "./contract/history-time.ts";
 export { historyPointVariable, isViewer } from "./contract/history-viewer.ts";

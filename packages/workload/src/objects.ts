@@ -21,6 +21,7 @@ export { afterDeletion } from "./core/controllers/lifecycle.ts";
 export { pendingPod } from "./core/controllers/new-pod.ts";
 export { withDefaults } from "./defaults/with-defaults.ts";
 export { countedEvent, eventName, eventNamespace, type EventRecord } from "./events/event-record.ts";
+export { isSame } from "./helpers/canonical.ts";
 export { conditionOf, isConditionTrue, withCondition } from "./helpers/conditions.ts";
 export { type CronSchedule, parseCronSchedule } from "./helpers/cron-schedule.ts";
 export { resolveIntOrPercent } from "./helpers/int-or-string.ts";

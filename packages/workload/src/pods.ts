@@ -7,6 +7,7 @@
  * @packageDocumentation
  */
 export { capabilityName, capabilityNames, harmlessCapability } from "./core/agent/capabilities.ts";
+export { startDependenciesOf } from "./core/agent/docker-options.ts";
 export { isolationAnnotation, type UnenforcedField, unenforcedFields } from "./core/agent/isolation.ts";
 export { scratchDirectoryOf, userDirectories, type UserPlaces } from "./core/agent/user-directories.ts";
 export { referencedSources } from "./core/agent/volume-files.ts";

@@ -1,6 +1,7 @@
 /** Translates settings into options of `createNode`. */
 import { appChecks } from "@revoada/apps";
 import type { HistoryLimits } from "@revoada/formation";
+import { appHistories } from "@revoada/history";
 import { parseExpectedNodes, parseJoinToken, type AskedExpectation, type NodeOptions } from "@revoada/host";
 import { readBounded } from "@revoada/host/client";
 import {
@@ -113,6 +114,7 @@ export function servicesOf(config: NodeConfig): readonly NodeService[] {
     risks(),
     automaticHttps(),
     appChecks(),
+    appHistories(),
     notifications(),
   ];
 }

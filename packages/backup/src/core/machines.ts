@@ -21,6 +21,9 @@ const matchers = new Map<string, (object: KubernetesObject) => boolean>([
     ({ metadata }) =>
       metadata.namespace === "default" && metadata.labels?.["kubernetes.io/service-name"] === "kubernetes",
   ],
+  // A history follows the pools that the machines have, and a saved request must not run again.
+  ["history.revoada.dev/AppHistory", all],
+  ["history.revoada.dev/HistoryRequest", all],
   ["images.revoada.dev/ImageHandover", all],
   ["images.revoada.dev/ImageHold", all],
   ["networking.k8s.io/IPAddress", (one) => holderOf(one).startsWith("nodes/")],

@@ -113,7 +113,7 @@ export function needsOf(namespace: string, saved: readonly KubernetesObject[]): 
 }
 
 /** An object that exists keeps its uid: the garbage collector would otherwise delete what it has come to own. */
-function inPlaceOf(object: KubernetesObject, now: KubernetesObject | undefined): KubernetesObject {
+export function inPlaceOf(object: KubernetesObject, now: KubernetesObject | undefined): KubernetesObject {
   if (now === undefined || kindOf(object) === "Pod") return object;
   const { uid, generation, deletionTimestamp } = now.metadata;
   if (deletionTimestamp !== undefined)
@@ -132,7 +132,7 @@ export function withOwners(object: KubernetesObject, ownerReferences: readonly O
 }
 
 /** Refers to the owners by the uids that they will have, and not to missing ones. */
-function reowned(object: KubernetesObject, all: ReadonlyMap<string, KubernetesObject>): KubernetesObject {
+export function reowned(object: KubernetesObject, all: ReadonlyMap<string, KubernetesObject>): KubernetesObject {
   const { namespace, ownerReferences = [] } = object.metadata;
   const owners = ownerReferences.flatMap((reference) => {
     const find = (scope: string | undefined) => all.get(formatResourceRef(refTo(reference, reference.name, scope)));

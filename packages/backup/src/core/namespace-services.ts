@@ -12,7 +12,7 @@ function nodePortsOf({ spec }: Service): readonly number[] {
 }
 
 /** A Service keeps its present addresses, and takes no address or port from another. The Service controller fills the gaps. */
-export function restoredService(saved: Service, { present }: NamespaceView): Restored {
+export function restoredService(saved: Service, { present }: Pick<NamespaceView, "present">): Restored {
   const all = ofKind<Service>(present, "Service");
   const now = all.get(nameOf(saved));
   const others = [...all.values()].filter((one) => one !== now);

@@ -28,6 +28,7 @@ const appHistory = definition(
         to: whole("The point that it brought back."),
         undo: whole("The point that undoes it."),
       }),
+      warnings: listOf({ type: "string" }, "Such as that points have given way."),
       claim: text("The claim whose files the points have."),
       absence: text("Why the project has no history."),
     }),

@@ -1,4 +1,5 @@
 import { isSingletonPod } from "../../contract/pod-marks.ts";
+import { isHeldWithProject, projectHoldRef } from "../../contract/project-hold.ts";
 import { ifGone, toRestore } from "../../contract/remedies.ts";
 import { Plan, type Moment } from "../controllers/plan.ts";
 import type { ClusterView } from "../engine/cluster-view.ts";
@@ -127,6 +128,8 @@ class Placement {
     const gates = pod.spec.schedulingGates ?? [];
     if (gates.length > 0)
       return { reason: "SchedulingGated", message: "Scheduling is blocked due to non-empty scheduling gates" };
+    if (this.#view.index.get(projectHoldRef(pod.metadata.namespace)) !== undefined && isHeldWithProject(pod))
+      return { reason: "WaitingForVolume", message: "its project is being rolled back" };
     const claims = claimsOfPod(this.#view, pod);
     if (typeof claims === "string") {
       const message = `0/${this.#states.length} nodes are available: ${claims}.`;

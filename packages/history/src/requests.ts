@@ -1,0 +1,164 @@
+/** Carries out a project's requests, one at a time. The journal, and not a status, says which one has begun. */
+import { FabricError, isFabricError } from "@revoada/fabric";
+import { isDefect } from "@revoada/fabric/unstable/failures";
+import { FieldReader, messageOf, sleepOrThrow } from "@revoada/fabric/util";
+import { refOf, timeOf } from "@revoada/workload/objects";
+import {
+  historyGroup,
+  type HistoryOrder,
+  type HistoryRequest,
+  type HistoryRequestStatus,
+} from "@revoada/workload/unstable/history";
+import { refuse } from "./core/refusal.ts";
+import { type RevisionAt, syncPoints, takePoint } from "./points.ts";
+import { type Job, readSource, type Source } from "./project.ts";
+import { listStored, validObjects } from "./reader.ts";
+import { rollBack } from "./rollback.ts";
+import { hasEnded, StatusWriter } from "./status-writer.ts";
+import type { Journal } from "./store.ts";
+import { unstage } from "./transaction.ts";
+
+/** Its client has given up by then, and a rollback must not come as a surprise. */
+const beginMs = 60_000;
+/** For this long after its beginning, a new leader resumes a request. */
+const resumeMs = 10 * 60_000;
+/** Outlasts the failover of a volume. */
+const retryMs = 90_000;
+const retryPauseMs = 1_000;
+const keptMs = 3_600_000;
+
+/** `revoada apply` stores a request without its schema. */
+function parseOrder(spec: unknown): HistoryOrder {
+  const fields = new FieldReader(spec, "spec");
+  const action = fields.oneOf("action", ["take", "rollback"]);
+  const order: HistoryOrder =
+    action === "take"
+      ? {
+          action,
+          reason: fields.oneOf("reason", ["update", "interim", "manual"]),
+          note: fields.optional("note", () => fields.string("note", { maxLength: 4096 })),
+        }
+      : { action, to: fields.number("to"), dryRun: fields.boolean("dryRun", false) };
+  fields.finish();
+  return order;
+}
+
+function ageMsOf({ host }: Job, { metadata }: HistoryRequest): number {
+  return Math.abs(host.clock.wallMs() - (timeOf(metadata.creationTimestamp) ?? 0));
+}
+
+function expired(cause: string): FabricError {
+  return new FabricError("HISTORY_EXPIRED", `${cause}, so nothing was changed; repeat the command`);
+}
+
+async function requireSource(job: Job): Promise<Source> {
+  const source = (await readSource(job)) ?? refuse(`the namespace ${job.namespace} has no Compose project`);
+  return "absence" in source ? refuse(source.absence) : source;
+}
+
+/** The point that undoes the rollback of this request, if that has been committed. */
+async function undoPointOf(job: Job, { request }: Journal): Promise<number | undefined> {
+  const source = await readSource(job);
+  if (source === undefined || "absence" in source || source.rollbackId !== request) return undefined;
+  return source.history.lastRollback?.undo;
+}
+
+async function attempt(job: Job, request: HistoryRequest, journal: Journal, status: StatusWriter) {
+  const order = parseOrder(request.spec);
+  if (Math.abs(job.host.clock.wallMs() - journal.beganMs) > resumeMs) throw expired("it was interrupted for too long");
+  const source = await requireSource(job);
+  if (order.action === "take") return takePoint(job, source, { reason: order.reason, note: order.note });
+  const report = (progress: Partial<HistoryRequestStatus>): void => status.report(progress);
+  return rollBack(job, source, { id: journal.request, to: order.to, isDryRun: order.dryRun === true, report });
+}
+
+/** Rejects only if the outcome is not known, as without a quorum. */
+async function outcomeOf(
+  job: Job,
+  request: HistoryRequest,
+  journal: Journal,
+  status: StatusWriter,
+): Promise<HistoryRequestStatus> {
+  const { clock, logger, signal } = job.host;
+  let deadlineMs: number | undefined;
+  let failure: unknown;
+  for (;;) {
+    // An attempt has given up its hold by now, so it can no longer commit.
+    const undo = await undoPointOf(job, journal);
+    if (undo !== undefined) return { phase: "Succeeded", point: undo };
+    if (failure !== undefined) {
+      deadlineMs ??= clock.monotonicMs() + retryMs;
+      const mayPass = isFabricError(failure) && (failure.retryable || failure.code === "RAFT_OUTCOME_UNKNOWN");
+      const code = isFabricError(failure) ? failure.code : undefined;
+      // An `up` waits for its point, and must not hang on a primary that is away.
+      const isRetried = mayPass && request.spec.action === "rollback" && !code?.startsWith("RUNTIME_");
+      if (!isRetried || clock.monotonicMs() > deadlineMs) return { phase: "Failed", code, message: messageOf(failure) };
+      status.report({ message: `trying again: ${messageOf(failure)}` });
+      await sleepOrThrow(retryPauseMs, job.host);
+    }
+    try {
+      return { phase: "Succeeded", point: await attempt(job, request, journal, status) };
+    } catch (error) {
+      signal.throwIfAborted();
+      if (isDefect(error)) logger.error("a request to a history has failed", { namespace: job.namespace, error });
+      failure = error;
+    }
+  }
+}
+
+async function cleanUp(job: Job): Promise<void> {
+  const journal = await job.store.get("journal");
+  if (journal !== undefined && (await undoPointOf(job, journal)) === undefined) await unstage(job, journal.staged);
+}
+
+async function carryOut(job: Job, request: HistoryRequest, journal: Journal, revisionAt: RevisionAt): Promise<void> {
+  const { host, namespace, store } = job;
+  const status = new StatusWriter(host, request);
+  status.report({});
+  const outcome = await outcomeOf(job, request, journal, status);
+  await cleanUp(job);
+  // A client reads the history once its request has ended.
+  await syncPoints(job, revisionAt, false);
+  await status.finish(outcome);
+  await store.set("journal", undefined);
+  const { spec } = request;
+  if (outcome.phase === "Succeeded" && spec.action === "rollback" && spec.dryRun !== true)
+    host.logger.info("rolled a project back", { namespace, to: spec.to, undo: outcome.point });
+}
+
+/** The oldest first. */
+async function listRequests({ host, namespace }: Job): Promise<readonly HistoryRequest[]> {
+  const stored = await listStored(host, [{ group: historyGroup, kind: "HistoryRequest", namespace }]);
+  return validObjects(stored.toSorted((one, other) => one.createRevision - other.createRevision));
+}
+
+/** Does the next thing that is due in a namespace. Resolves with the delay until another is, if any. */
+export async function reconcile(job: Job, revisionAt: RevisionAt): Promise<number | undefined> {
+  const { host, store } = job;
+  const requests = await listRequests(job);
+  const open = requests.filter((one) => !hasEnded(one));
+  const journal = await store.get("journal");
+  if (journal !== undefined) {
+    const request = open.find(({ metadata }) => metadata.uid === journal.request);
+    if (request !== undefined) await carryOut(job, request, journal, revisionAt);
+    else await cleanUp(job).then(() => store.set("journal", undefined));
+    return 0;
+  }
+  await syncPoints(job, revisionAt, true);
+  const [next] = open;
+  if (next !== undefined) {
+    const { uid } = next.metadata;
+    if (uid !== undefined && next.status === undefined && ageMsOf(job, next) <= beginMs) {
+      await store.set("journal", { request: uid, beganMs: host.clock.wallMs(), staged: [] });
+    } else {
+      const { code, message } = expired(`the cluster has not begun it within ${beginMs / 1000} s`);
+      await new StatusWriter(host, next).finish({ phase: "Failed", code, message });
+    }
+    return 0;
+  }
+  const due = requests.filter((one) => ageMsOf(job, one) >= keptMs);
+  for (const request of due)
+    await host.objects.write({ writes: [{ type: "delete", ref: refOf(request) }] }, { signal: host.signal });
+  const delaysMs = requests.filter((one) => !due.includes(one)).map((one) => keptMs - ageMsOf(job, one));
+  return delaysMs.length === 0 ? undefined : Math.min(...delaysMs);
+}
