@@ -1,10 +1,12 @@
 import { statfsSync } from "node:fs";
 import { dirname } from "node:path";
+import { dayMs } from "@revoada/fabric/util";
 import { describe, expect, test } from "vitest";
 import type { VolumeRecord } from "../src/core/record.ts";
 import { mebibyte } from "../src/core/space.ts";
 import type { Pool } from "../src/node/pool.ts";
 import { PrimaryRole } from "../src/node/primary-role.ts";
+import { holderPair } from "./holder-pair.ts";
 import { canRun, contextOf, machine, shell, signal } from "./real-pools.ts";
 
 /** The steps get smaller, so that no block is left. */
@@ -78,14 +80,28 @@ describe.skipIf(!canRun)("a full volume", { timeout: 180_000 }, () => {
   });
 
   test("keeps its last point while its files fill it, and not once they are deleted", async () => {
-    const { pool, role, change } = await fullVolume("fallocate -l 500M log");
+    const { pool, role, change } = await fullVolume("fallocate -l 400M log");
     change({ settings: { copies: 1, intervalMs: 10_000, maxLossMs: 0, history: [{ everyMs: 1e12, forMs: 1e13 }] } });
-    await role().takePoint({ reason: "manual" });
+    await role().takePoint({ reason: "update" });
     shell(pool.pathOf(1), fillData);
     await expect(role().step()).rejects.toThrow("the volume is full");
     expect(shell(pool.pathOf(1), "cat ../copies/*/file")).toBe("kept\n");
     shell(pool.pathOf(1), "rm log");
     await expect.poll(() => role().step(), { timeout: 60_000, interval: 500 }).toBeGreaterThan(0);
+  });
+
+  test("that has become a standby grows also for an urgent copy", async () => {
+    const { a, b, publish, until } = await holderPair("touch file");
+    const before = b.report().copy?.snapshot;
+    a.holder.users.add("pod");
+    publish({ term: 2, settings: { copies: 1, intervalMs: dayMs, maxLossMs: 0 } });
+    await b.holder.progress.next();
+    shell(b.root, fillData);
+    await a.holder.primary?.admit(async () => undefined);
+    shell(a.root, "echo new >live-1/file");
+    b.holder.standby?.hurry();
+    await until(() => b.report().copy?.snapshot !== before);
+    expect(shell(b.root, `cat copies/${b.report().copy?.snapshot}/file`)).toBe("new\n");
   });
 
   test("of an earlier release, which has no reserve, grows a little once", async () => {

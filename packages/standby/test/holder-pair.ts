@@ -80,6 +80,7 @@ export async function holderPair(script: string, { isShared = false, makesDigest
     if (!isDeepStrictEqual(next, record)) publish(next);
     changed.notify();
   };
+  const seeds = seedsOf(() => record);
   const start = async (name: string) => {
     const home = join(folder, name);
     if (isShared) shell(home, "truncate -s 3G raw; mkfs.btrfs -q raw; mkdir disk; mount raw disk");
@@ -92,6 +93,7 @@ export async function holderPair(script: string, { isShared = false, makesDigest
       clock,
       signal: end.signal,
       transport: { open },
+      seeds,
       tellController,
     });
     return {
@@ -111,7 +113,7 @@ export async function holderPair(script: string, { isShared = false, makesDigest
   const b = nodeOf("b");
   publish({});
   await until(() => [a, b].every((one) => one.report().verification?.isPending === false));
-  return { a, b, publish, until, skip: clock.skip, record: () => record };
+  return { a, b, seeds, publish, until, skip: clock.skip, record: () => record };
 }
 
 function reportsOf(holders: ReadonlyMap<string, Holder>) {
@@ -127,6 +129,12 @@ function serverOn({ primary, verifier, store }: Holder, protocol: Protocol, cont
     protocol === digestProtocol
       ? serveDigests(context, stream, (...call) => verifier.offer(...call))
       : serveCopy(context, stream, (...call) => primary.offer(context.node.name, ...call));
+}
+
+/** Notes the record at each release. */
+function seedsOf(record: () => VolumeRecord) {
+  const releases: VolumeRecord[] = [];
+  return { releases, check: async () => undefined, release: async () => void releases.push(record()) };
 }
 
 function hastyClock() {
@@ -173,7 +181,6 @@ async function contextOf(directory: string, isShared: boolean, parts: object): P
     pools: await btrfsPools({ directory, poolDirectory, reserveBytes: () => 1 }),
     inspect: btrfsInspectors(systemClock(), verifyRate),
     nodes: { list: () => ["a", "b"].map((name) => ({ id: name, name, isAlive: true })) },
-    seeds: { check: async () => undefined, release: async () => undefined },
     random: systemRandom(),
     logger: silentLogger,
     metrics: silentMetrics,

@@ -83,6 +83,12 @@ describe.skipIf(!canRun)("verification", { timeout: 60_000 }, () => {
     );
   });
 
+  test("the directory of a fill is released only once a standby has the files", async () => {
+    const { a, seeds } = await holderPair("touch file");
+    await a.holder.progress.until(() => a.report().seed === undefined);
+    expect(seeds.releases).toMatchObject([{ standbys: [{ snapshot: expect.any(String) }] }]);
+  });
+
   test("a standby whose primary is away does not count as failing", async () => {
     const { b } = await holderPair("touch file");
     vi.spyOn(b.context.nodes, "list").mockReturnValue([]);

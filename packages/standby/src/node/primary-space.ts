@@ -107,7 +107,9 @@ export class PrimarySpace {
   /** True if the pool holds much more than its files and one version within the claim. */
   async holdsMoreThanClaim(): Promise<boolean> {
     const { store, record, signal } = this.#context;
-    const limitBytes = (await store.pool.space()).usedBytes - record().sizeBytes - headroomOf(0) / 2;
+    const { sizeBytes } = record();
+    // Block groups of metadata count as used too.
+    const limitBytes = (await store.pool.space()).usedBytes - sizeBytes - headroomOf(sizeBytes);
     // The last measurement lags behind files that grow.
     return (this.#fileBytes ?? 0) < limitBytes && (await store.pool.usedBytes(this.#since, signal)) < limitBytes;
   }

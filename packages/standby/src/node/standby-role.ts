@@ -129,6 +129,8 @@ export class StandbyRole implements Role {
     // A deleted file works until the next reboot, and must not count as a copy.
     if (!(await node.pools.isSound(id))) throw new VolumeError("VOLUME_COPY_FAILED", "its pool is gone or read-only");
     this.#growthFailure = await store.pool.grow(sizeBytes).then(() => undefined, messageOf);
+    // A former primary may be full, and would refuse every stream.
+    if (isUrgent) await this.#space.reserve();
     // The pods of a move would wait for a full copy.
     const isWasteful = !isUrgent && (await this.#space.prepare()) && !isTarget;
     const request = {
