@@ -78,6 +78,8 @@ describe("a whole restore in the subnet 192.0.2.0/24", () => {
     "storage.k8s.io/CSINode",
     "addresses.revoada.dev/FloatingAddress",
     "revoada.dev/RoleShift",
+    "history.revoada.dev/AppHistory",
+    "history.revoada.dev/HistoryRequest",
   ])("keeps the present objects of %s", (kind) => {
     expect(restore([object(kind, "old")], [object(kind, "new")]).objects).toEqual([object(kind, "new")]);
   });

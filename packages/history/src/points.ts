@@ -27,7 +27,7 @@ export type RevisionAt = (timeMs: number, seenRevision: number) => Promise<numbe
 export function obstacleOf(manifest: Manifest | undefined): string | undefined {
   if (manifest === undefined)
     return "its services and settings are not known, because no leader saw that instant; revoada volume rollback brings back its files alone";
-  return manifest.epoch === undefined ? "the project did not exist yet" : undefined;
+  return manifest.epoch === undefined ? "the project did not exist yet" : manifest.obstacle;
 }
 
 /** The manifests of the points that the source has. */

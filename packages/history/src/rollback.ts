@@ -21,6 +21,7 @@ import { manifestsOf, nextOwnPoint, obstacleOf, save, withOwnPoint } from "./poi
 import { ProjectHold } from "./project-hold.ts";
 import { type Job, readState, type Source, type State } from "./project.ts";
 import { listObjects, readObject } from "./reader.ts";
+import { whyTooLarge } from "./store.ts";
 import { commit, newSecrets, stage, transactionOf } from "./transaction.ts";
 
 /** The controllers go on writing statuses for a moment after the pods have stopped. */
@@ -155,6 +156,9 @@ export async function rollBack(job: Job, source: Source, order: RollbackOrder): 
   const point = await loadPoint(job, source, order.to);
   await source.pool?.histories.checkRollback(source.pool.claim, order.to, host.signal);
   const state = await readState(job);
+  const present = captureOf([...state.objects, ...state.nodes]);
+  const excess = whyTooLarge(present);
+  if (excess !== undefined) refuse(`the rollback could not be undone: ${excess}`);
   const planned = await plan(job, source, point, state);
   const secrets = newSecrets(planned, state);
   transactionOf(planned, state, host.clock.wallMs(), secrets);
@@ -162,7 +166,7 @@ export async function rollBack(job: Job, source: Source, order: RollbackOrder): 
   const admitted = (object: KubernetesObject): KubernetesObject => mutated.get(idOf(object)) ?? object;
   const saved = { ...point, objects: point.objects.map(admitted) };
   const needs = needsOf(job, source, saved, state);
-  const changes = changesOf(captureOf([...state.objects, ...state.nodes]), saved, planned, claim);
+  const changes = changesOf(present, saved, planned, claim);
   const warnings = [...planned.warnings, ...warningsOf(saved, claim)];
   report({ changes, warnings: isDryRun ? [...warnings, ...describePulls(needs)] : warnings });
   if (isDryRun) return undefined;

@@ -12,6 +12,10 @@ import { type HistoryHost, serviceName } from "./host.ts";
 
 const version = 1;
 const maxOperations = 500;
+/** More would not fit into the commit of a rollback. */
+const maxObjects = 1_000;
+/** An encrypted value cannot become a blob. */
+const maxObjectBytes = 2 ** 20 - 128;
 
 /** What a point has besides its files. */
 export interface Manifest extends Omit<Capture, "objects"> {
@@ -22,6 +26,8 @@ export interface Manifest extends Omit<Capture, "objects"> {
   readonly services: Readonly<Record<string, string>>;
   /** The revision that created the project's record. A restore changes it. */
   readonly epoch: number | undefined;
+  /** Why it has no objects. */
+  readonly obstacle?: string | undefined;
 }
 
 /** The points of a project without a claim. */
@@ -60,6 +66,13 @@ function encodeObjects({ objects }: Capture) {
     // An object has a random uid, so its digest does not help to guess a Secret.
     return { ref, bytes, digest: hash("sha256", bytes) };
   });
+}
+
+/** Why a point cannot keep these objects. */
+export function whyTooLarge(capture: Capture): string | undefined {
+  if (capture.objects.length > maxObjects) return `the project has over ${maxObjects} objects`;
+  const ref = encodeObjects(capture).find(({ bytes }) => bytes.length > maxObjectBytes)?.ref;
+  return ref && `the ${ref.kind} ${ref.name} takes over 1 MiB; remove the project's label from it`;
 }
 
 /** True if the manifest is of exactly these objects and images. */
@@ -115,15 +128,17 @@ export class Store {
   /** The manifest comes last, so it never names an object that is missing. */
   async save(
     { number, atMs }: HistoryPoint,
-    capture: Capture,
+    given: Capture,
     { source, epoch }: Pick<Manifest, "source" | "epoch">,
   ): Promise<Manifest> {
+    const obstacle = whyTooLarge(given);
+    const capture = obstacle === undefined ? given : { objects: [], images: [], others: [] };
     const stored = new Set(await this.#names("secret"));
     const encoded = encodeObjects(capture);
     for (const { digest, bytes } of encoded)
       if (!stored.has(digest)) await this.#write([{ type: "put", key: this.#key("secret", digest), value: bytes }]);
     const objects = encoded.map(({ ref, digest }) => ({ ref, digest }));
-    const manifest = { ...capture, objects, services: imagesByService(capture), source, epoch, atMs };
+    const manifest = { ...capture, objects, services: imagesByService(capture), source, epoch, atMs, obstacle };
     await this.#write([{ type: "put", key: this.#key("point", String(number)), value: encode(manifest) }]);
     return manifest;
   }

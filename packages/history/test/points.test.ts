@@ -159,3 +159,14 @@ test("an edited AppHistory is written again, and its points cannot be used", asy
   expect(await world.rollBack(7)).toMatchObject({ phase: "Failed", code: "HISTORY_NO_POINT" });
   expect(await world.history()).toEqual({ points: [] });
 });
+
+test("an object that is too large to be kept is named, and holds up no request", async () => {
+  const world = await withPool();
+  await world.take();
+  await world.apply(
+    own("v1", "ConfigMap", "large", { binaryData: { file: randomBytes(1_200_000).toString("base64") } }),
+  );
+  await world.take();
+  expect(await obstacles(world)).toEqual([undefined, expect.stringContaining("ConfigMap large takes over 1 MiB")]);
+  expect((await world.rollBack(1))?.message).toContain("could not be undone");
+});

@@ -327,3 +327,12 @@ test("requests run one after the other, a malformed one fails, and all are delet
   await world.settle(3_600_000);
   expect(await world.names("HistoryRequest")).toEqual([]);
 });
+
+test("pods that do not pass the scheduler end a rollback before its commit", async () => {
+  const world = await World.start(record(), service("web", { pod: { nodeName: "attic" } }));
+  await world.take();
+  expect(await world.rollBack(1)).toMatchObject({
+    code: "HISTORY_REFUSED",
+    message: expect.stringContaining("nodeName"),
+  });
+});
