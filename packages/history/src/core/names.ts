@@ -1,7 +1,7 @@
 /** The names that `@revoada/compose` gives to a project's objects. They cannot change: see ADR 0092. */
 import type { KubernetesObject } from "@revoada/workload/objects";
 
-export const projectLabel = "compose.revoada.dev/project";
+const projectLabel = "compose.revoada.dev/project";
 const serviceLabel = "compose.revoada.dev/service";
 /** On a workload: a JSON map of the service in each container. */
 export const servicesAnnotation = "compose.revoada.dev/services";
