@@ -54,7 +54,7 @@ export const leftToFullRun: readonly string[] = [
     "wireguard",
     "workloads",
   ),
-  ...daemons("compose-transfer"),
+  ...daemons("compose-history", "compose-transfer"),
   ...daemons("beside-docker", "compose-upgrade"),
   ...daemons("compose-addresses", "compose-data", "compose-life", "compose-names", "compose-run"),
   // Further cases of volumes and backups.

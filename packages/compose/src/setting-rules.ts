@@ -34,6 +34,7 @@ const rules: Readonly<Record<Scope, Readonly<Record<string, Rule>>>> = {
   project: {
     ...ofClaim,
     address: { expected: "an IPv4 address", accepts: isIPv4 },
+    history: oneOf("true", "false"),
     "keep-client-address": oneOf("true", "false"),
     "loopback-ports": oneOf("true", "false"),
     "ingress-namespace": name,

@@ -85,8 +85,15 @@ function* checkEntries(project: Project, texts: readonly string[]): Generator<En
 }
 
 function* flagEntries(project: Project, flags: Flags): Generator<Entry> {
-  const { size, maxLoss, storageClass, pullSecret, address } = flags;
-  const plain = { size, "max-loss": maxLoss, "storage-class": storageClass, "pull-secret": pullSecret, address };
+  const { size, maxLoss, history, storageClass, pullSecret, address } = flags;
+  const plain = {
+    size,
+    "max-loss": maxLoss,
+    history,
+    "storage-class": storageClass,
+    "pull-secret": pullSecret,
+    address,
+  };
   for (const [key, value] of Object.entries(plain))
     if (value !== undefined) yield { origin: `--${key}`, scope: "project", name: "", key, value };
   yield* hostEntries(project, flags.host ?? []);

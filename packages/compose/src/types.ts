@@ -48,6 +48,8 @@ export interface Flags {
   readonly check?: readonly string[] | undefined;
   readonly size?: string | undefined;
   readonly maxLoss?: string | undefined;
+  /** `true` keeps a history of the data on a single machine. `maxLoss` includes one. */
+  readonly history?: string | undefined;
   readonly storageClass?: string | undefined;
   readonly pullSecret?: string | undefined;
   readonly address?: string | undefined;
@@ -199,9 +201,11 @@ export interface FollowedPath {
   readonly mountPoints: readonly string[];
 }
 
-/** An existing claim to which `max-loss` does not apply yet. */
+/** An existing claim to which `max-loss` or `history` does not apply yet. */
 export interface ClaimConversion {
   readonly claim: string;
+  /** Default: `max-loss`. */
+  readonly setting?: "max-loss" | "history";
   /** What holds instead, as a clause. */
   readonly state: string;
   /** To be run on a master, once the objects are applied. */

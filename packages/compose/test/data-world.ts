@@ -32,6 +32,7 @@ export interface Run extends Flags {
   readonly volumes?: object;
   readonly name?: string;
   readonly adopts?: boolean;
+  readonly wasRolledBack?: boolean;
   readonly inactive?: readonly string[];
   readonly untouched?: readonly string[];
   readonly cluster?: Cluster;
@@ -192,7 +193,8 @@ export class World {
     const program = { variables: async () => ({}) } as unknown as ComposeProgram;
     const inputs = { flags: run, cluster: facts, inactive: run.inactive, untouched: run.untouched, imageVolumes };
     const translation = await translateProject(this.caller, program, project, inputs);
-    if (!run.isOld) await checkLocalData(api, project, translation, facts, options);
+    if (!run.isOld)
+      await checkLocalData(api, project, translation, { ...facts, wasRolledBack: run.wasRolledBack }, options);
 
     cluster.namespaces.set(name, cluster.namespaces.get(name) ?? randomUUID());
     cluster.deployed.set(name, translation);

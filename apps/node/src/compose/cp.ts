@@ -2,7 +2,7 @@ import { copyFromService, copyIntoService } from "@revoada/compose/deploy";
 import type { Invocation } from "../cli/command.ts";
 import { numberFlag } from "../cli/commands/common.ts";
 import { CliValueError } from "../errors.ts";
-import { findProgram, withProject } from "./open-project.ts";
+import { readProject, withProject } from "./open-project.ts";
 
 /** As in Compose, a local path with a colon begins with `.` or `/`. */
 function inService(word: string): { readonly service: string; readonly path: string } | undefined {
@@ -24,10 +24,8 @@ export async function cp(invocation: Invocation): Promise<void> {
     index: numberFlag(invocation, "index", { least: 1, most: 100_000 }),
     isArchive: invocation.has("archive"),
     followsLink: invocation.has("follow-link"),
-    readProject: async () => {
-      const program = await findProgram(invocation);
-      return { program, project: await program.project() };
-    },
+    at: invocation.value("at"),
+    readProject: () => readProject(invocation),
   };
   const write = async (bytes: Uint8Array): Promise<void> => {
     io.stdout.write(bytes);

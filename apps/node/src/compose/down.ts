@@ -18,11 +18,12 @@ async function askToDelete(invocation: Invocation, what: string): Promise<void> 
 export async function down(invocation: Invocation): Promise<void> {
   if (invocation.arguments.length > 0) return remove(invocation);
   const graceSeconds = graceSecondsOf(invocation);
+  const skipsSnapshot = invocation.has("skip-snapshot");
   const deletes = invocation.has("volumes");
   const confirmDeletion = deletes ? (what: string) => askToDelete(invocation, what) : undefined;
   const result = await withProject(invocation, async (target, local) => {
     const name = namespaceOf(target.name);
-    if (!(await takeDown(target, { local, confirmDeletion, graceSeconds })))
+    if (!(await takeDown(target, { local, confirmDeletion, graceSeconds, skipsSnapshot })))
       return `there is no project ${name} at ${target.client.origin}`;
     return `${name} is down. Its data and settings are ${deletes ? "deleted" : "kept"}`;
   });

@@ -9,6 +9,12 @@ export function filterOf(invocation: Invocation, key: string): string | undefine
   throw new CliValueError(`--filter: expected ${key}=VALUE, got ${JSON.stringify(text)}`);
 }
 
+function historyOf(invocation: Invocation): string | undefined {
+  if (!invocation.has("no-history")) return invocation.has("history") ? "true" : undefined;
+  if (invocation.has("history")) throw new CliValueError("--history and --no-history exclude each other");
+  return "none";
+}
+
 /** The settings of a project that the command line overrides. */
 export function flagsOf(invocation: Invocation): Flags {
   const list = (name: string) => (invocation.has(name) ? invocation.values(name) : undefined);
@@ -17,6 +23,7 @@ export function flagsOf(invocation: Invocation): Flags {
     check: list("check"),
     size: invocation.value("size"),
     maxLoss: invocation.value("max-loss"),
+    history: historyOf(invocation),
     storageClass: invocation.value("storage-class"),
     pullSecret: invocation.value("pull-secret"),
     address: invocation.value("address"),

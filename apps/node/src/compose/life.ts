@@ -58,7 +58,7 @@ export function restart(invocation: Invocation): Promise<void> {
 export async function remove(invocation: Invocation): Promise<void> {
   if (invocation.has("volumes"))
     throw new CliValueError("--volumes deletes the data of the whole project, so it takes no service");
-  const options = optionsOf(invocation);
+  const options = { ...optionsOf(invocation), skipsSnapshot: invocation.has("skip-snapshot") };
   const names = await withProject(invocation, (target, local) => removeServices(target, { ...options, local }));
   invocation.io.stdout.write(`removed ${names.join(", ")}. The data and settings are kept\n`);
 }

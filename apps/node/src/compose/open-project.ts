@@ -19,6 +19,13 @@ export async function findProgram(invocation: Invocation): Promise<ComposeProgra
   });
 }
 
+export async function readProject(
+  invocation: Invocation,
+): Promise<{ readonly program: ComposeProgram; readonly project: ComposeProject }> {
+  const program = await findProgram(invocation);
+  return { program, project: await program.project() };
+}
+
 export function nameOf({ config }: ComposeProject): string {
   return (config as { readonly name: string }).name;
 }

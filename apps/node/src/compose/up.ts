@@ -21,6 +21,7 @@ function optionsOf(invocation: Invocation): DeployOptions {
     adopts: invocation.has("adopt"),
     removesOrphans: invocation.has("remove-orphans"),
     timeoutMs: waitTimeoutOf(invocation),
+    skipsSnapshot: invocation.has("skip-snapshot"),
     skipsHostCheck: invocation.has("skip-host-check"),
   };
 }

@@ -3,8 +3,8 @@ import { type AgentStream, FabricError } from "@revoada/fabric";
 
 /** One request to the Kubernetes API. */
 export interface ApiCall {
-  /** Default: `GET`. `PATCH` is a server-side apply. */
-  readonly method?: "PATCH" | "DELETE";
+  /** Default: `GET`. `PATCH` is a server-side apply. `POST` creates an object with a name of the caller's choice. */
+  readonly method?: "POST" | "PATCH" | "DELETE";
   readonly query?: Readonly<Record<string, string>>;
   readonly body?: object;
   readonly onWarning?: (warning: string) => void;

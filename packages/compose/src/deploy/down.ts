@@ -2,6 +2,8 @@ import { controllerOf, type KubernetesObject, type Pod } from "@revoada/workload
 import type { ComposeProject } from "../types.ts";
 import { isHelper, removeOldHelpers } from "./helper-pods.ts";
 import { isCopy } from "./identity/copies.ts";
+import { pointBeforeDown } from "./history/before-removal.ts";
+import { guardAgainstRollback } from "./history/rollback-guard.ts";
 import { checkDirectory } from "./identity/own-directory.ts";
 import { loginLabel } from "./local/logins.ts";
 import { apiOf, type ProjectApi, type ProjectTarget, unlessForbidden } from "./project-api.ts";
@@ -18,6 +20,8 @@ export interface DownOptions {
   readonly local?: ComposeProject | undefined;
   /** Instead of each service's `stop_grace_period`. */
   readonly graceSeconds?: number | undefined;
+  /** Takes no point of the history first. */
+  readonly skipsSnapshot?: boolean | undefined;
   /** With it, the data and the settings are deleted too. It gets a description of the data, and rejects to change nothing. */
   readonly confirmDeletion?: ((what: string) => Promise<void>) | undefined;
 }
@@ -51,14 +55,16 @@ async function deleteCopy(api: ProjectApi): Promise<boolean> {
 /** Stops and removes a project's services. Resolves with false if the cluster has nothing of it. */
 export async function takeDown(
   target: ProjectTarget,
-  { local, confirmDeletion, graceSeconds }: DownOptions = {},
+  { local, confirmDeletion, graceSeconds, skipsSnapshot = false }: DownOptions = {},
 ): Promise<boolean> {
-  const api = apiOf(target);
+  const guarded = await guardAgainstRollback(apiOf(target));
+  const { api } = guarded;
   if (local !== undefined && confirmDeletion !== undefined) await checkDirectory(target, local, { deletesData: true });
   const claims = await api.listOwn("PersistentVolumeClaim");
   if (confirmDeletion !== undefined && claims.length > 0) await confirmDeletion(await describeDeletion(api, claims));
   const running = await readRunning(api);
   const exists = running.length + claims.length + (await api.listOwn("ConfigMap")).length > 0;
+  if (confirmDeletion === undefined && !skipsSnapshot) await pointBeforeDown(guarded, running);
   await removeOldHelpers(api);
   await removeOneOffs(api);
   await stopServices(api, running, graceSeconds);

@@ -9,10 +9,13 @@ export { type ContainerList, type ContainerSummary, listContainers } from "./con
 export type { ContainerState } from "./container-states.ts";
 export type { ServicePath } from "./copy/access.ts";
 export { copyFromService, copyIntoService, type CopyOptions } from "./copy/copy.ts";
+export { type FileEntry, listFiles, listVolumePaths } from "./copy/list.ts";
 export { type DownOptions, takeDown } from "./down.ts";
 export { execInService, type ExecOptions } from "./exec.ts";
 export { type ExportOptions, exportProject, type ExportResult } from "./export/export.ts";
 export type { ExportedVolume, ExportManifest } from "./export/manifest.ts";
+export { type ProjectHistory, readHistory } from "./history/project-history.ts";
+export { planRollback, type RollbackOptions, type RollbackPlan } from "./history/rollback.ts";
 export { checkDirectory } from "./identity/own-directory.ts";
 export type { LifeOptions } from "./life/choice.ts";
 export { removeServices, stopProject } from "./life/stop.ts";

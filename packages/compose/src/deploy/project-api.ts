@@ -13,10 +13,12 @@ const fieldManager = "revoada-compose";
 
 /** `*` stands for the namespace. */
 const collections: Readonly<Record<string, string>> = {
+  AppHistory: "/apis/history.revoada.dev/v1/namespaces/*/apphistories",
   ConfigMap: "/api/v1/namespaces/*/configmaps",
   DaemonSet: "/apis/apps/v1/namespaces/*/daemonsets",
   Deployment: "/apis/apps/v1/namespaces/*/deployments",
   Event: "/api/v1/namespaces/*/events",
+  HistoryRequest: "/apis/history.revoada.dev/v1/namespaces/*/historyrequests",
   Ingress: "/apis/networking.k8s.io/v1/namespaces/*/ingresses",
   IngressClass: "/apis/networking.k8s.io/v1/ingressclasses",
   Job: "/apis/batch/v1/namespaces/*/jobs",
@@ -113,6 +115,12 @@ export class ProjectApi {
 
   apply<T extends KubernetesObject>(object: T): Promise<T> {
     return this.#patch(object, {});
+  }
+
+  /** The name must be random: an object that has it is taken for that of an earlier attempt of this call. */
+  async create(body: KubernetesObject): Promise<void> {
+    const call = { method: "POST", body, signal: this.caller.signal } as const;
+    await this.client.call(this.pathOf(body.kind), call).catch(unlessCode("FACE_CONFLICT"));
   }
 
   /** Sets some fields of an object that exists. Each call must name all that the last one for this `purpose` did, or they are removed. */

@@ -44,6 +44,23 @@ export const leadingFlags: readonly FlagSpec[] = [fileFlag, ...projectFlags, ...
 
 export const services: ArgumentSpec = { name: "SERVICE", required: false, repeatable: true };
 
+export const skipSnapshotFlag: FlagSpec = { name: "skip-snapshot", summary: "take no point of the history first" };
+export const skipHostCheckFlag: FlagSpec = {
+  name: "skip-host-check",
+  summary: "do not visit the hosts; for a machine that reaches only the API",
+};
+export const formatFlag: FlagSpec = {
+  name: "format",
+  value: "FORMAT",
+  summary: "as in Compose",
+  choices: ["table", "json"],
+};
+export const atFlag: FlagSpec = {
+  name: "at",
+  value: "WHEN",
+  summary: "as it was at a point of the history: a number, an age such as 2h, or a time",
+};
+
 /** A switch of Compose for what happens here anyway. */
 export function implied(name: string, short?: string): FlagSpec {
   return { name, ...(short !== undefined && { short }), summary: "as in Compose; always on" };
@@ -65,6 +82,8 @@ export const settingFlags: readonly FlagSpec[] = [
   },
   { name: "size", value: "SIZE", summary: "the room for the project's data, such as 20Gi" },
   { name: "max-loss", value: "DURATION", summary: "copy the data to other machines; a failover may lose this much" },
+  { name: "history", summary: "keep a history of the data on one machine; --max-loss includes one" },
+  { name: "no-history", summary: "remove that setting; a claim that has a history keeps it" },
   { name: "storage-class", value: "NAME", summary: "keep the data in this class instead" },
   {
     name: "pull-secret",

@@ -1,10 +1,8 @@
 /** The commands of `revoada compose` that list. */
-import type { CommandSpec, FlagSpec } from "../command.ts";
+import type { CommandSpec } from "../command.ts";
 import { outputFlag } from "../output.ts";
-import { clusterFlags, implied, leadingFlags, services } from "./compose-flags.ts";
+import { clusterFlags, formatFlag, implied, leadingFlags, services } from "./compose-flags.ts";
 import { otherFlags } from "./compose-refusals.ts";
-
-const formatFlag: FlagSpec = { name: "format", value: "FORMAT", summary: "as in Compose", choices: ["table", "json"] };
 
 export const composeListCommands: readonly CommandSpec[] = [
   {

@@ -36,7 +36,7 @@ export const otherFlags: Refusals = {
   "--all-resources": "leave it out: what no service uses has no effect",
   "--ansi": plain,
   "--compatibility": "leave it out: the limits and replicas under deploy always apply",
-  "--dry-run": "only revoada compose up --dry-run has it",
+  "--dry-run": "only revoada compose up --dry-run and rollback --dry-run have it",
   "--parallel": "leave it out: four images are pulled at a time",
   "--progress": plain,
 };

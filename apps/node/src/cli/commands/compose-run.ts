@@ -1,7 +1,7 @@
 /** The commands of `revoada compose` that work inside containers. */
 import type { CommandSpec, FlagSpec } from "../command.ts";
 import { dataFlags } from "./compose-data.ts";
-import { implied, leadingFlags, settingFlags } from "./compose-flags.ts";
+import { atFlag, implied, leadingFlags, settingFlags } from "./compose-flags.ts";
 import { otherFlagsOfCopy, otherFlagsOfExec, otherFlagsOfRun } from "./compose-refusals.ts";
 
 const processFlags: readonly FlagSpec[] = [
@@ -104,6 +104,7 @@ export const composeRunCommands: readonly CommandSpec[] = [
     leadingFlags,
     refusedFlags: otherFlagsOfCopy,
     flags: [
+      atFlag,
       { name: "archive", short: "a", summary: "keep owners and modes in all cases" },
       { name: "follow-link", short: "L", summary: "if the source is a link, copy what it leads to" },
       { name: "index", value: "NUMBER", summary: "which of several replicas (default: to all, from the first)" },
@@ -111,6 +112,7 @@ export const composeRunCommands: readonly CommandSpec[] = [
     ],
     examples: [
       { command: "revoada compose cp web:/config/app.ini .", meaning: "fetch a file" },
+      { command: "revoada compose cp --at 2h web:/data/notes.txt .", meaning: "as it was two hours ago" },
       { command: "revoada compose cp ./themes/. web:/data/themes", meaning: "send what is in a directory" },
     ],
     run: async (invocation) => (await import("../../compose/cp.ts")).cp(invocation),

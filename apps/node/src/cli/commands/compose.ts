@@ -11,7 +11,10 @@ import {
   projectFlags,
   services,
   settingFlags,
+  skipHostCheckFlag,
+  skipSnapshotFlag,
 } from "./compose-flags.ts";
+import { composeHistoryCommands } from "./compose-history.ts";
 import { selectionFlags, timeoutFlag } from "./compose-life.ts";
 import { composeListCommands } from "./compose-lists.ts";
 import { composePullCommand } from "./compose-pull.ts";
@@ -25,6 +28,7 @@ export const composeCommands: readonly CommandSpec[] = [
     summary: "start or update the app of a Compose file, and wait until it runs",
     details: [
       "Checks the project and pulls its images before it stops anything. Restarts only what has changed, and deletes no data.",
+      "If the project keeps a history, it takes a point before its first change, for revoada compose rollback.",
       "The settings from --host to --volume are kept for a later up. The value none removes one.",
       "It starts services that are stopped or have ended. With names, it leaves all but these and their dependencies alone.",
     ],
@@ -51,7 +55,8 @@ export const composeCommands: readonly CommandSpec[] = [
         value: "DURATION",
         summary: "how long the services may take to start, and then to answer (default: 10m)",
       },
-      { name: "skip-host-check", summary: "do not visit the hosts; for a machine that reaches only the API" },
+      skipHostCheckFlag,
+      skipSnapshotFlag,
       implied("detach", "d"),
       implied("wait"),
       ...leadingFlags,
@@ -76,6 +81,7 @@ export const composeCommands: readonly CommandSpec[] = [
       { name: "volumes", short: "v", summary: "also delete the data and the settings, after asking" },
       { name: "yes", short: "y", summary: "do not ask; needed without a terminal" },
       timeoutFlag,
+      skipSnapshotFlag,
       implied("remove-orphans"),
       ...leadingFlags,
     ],
@@ -105,6 +111,7 @@ export const composeCommands: readonly CommandSpec[] = [
   },
   ...composeRunCommands,
   composePullCommand,
+  ...composeHistoryCommands,
   {
     path: ["compose", "convert"],
     summary: "print the Kubernetes objects of a Compose file; needs no cluster",

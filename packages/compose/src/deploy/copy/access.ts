@@ -27,6 +27,8 @@ export interface ServicePath {
   readonly path: string;
   /** Which of several replicas, from 1. */
   readonly index?: number | undefined;
+  /** Reads it as it was at this point of the history: a number, an age such as `2h`, or a time. */
+  readonly at?: string | undefined;
   /** Reads the project's files. It is called only for a service that the cluster does not have, as after `down`. */
   readonly readProject: () => Promise<{ readonly program: ComposeProgram; readonly project: ComposeProject }>;
 }
@@ -36,6 +38,8 @@ export interface Access extends AsyncDisposable {
   readonly shell: Pick<PodScript, "pod" | "prefix" | "failure">;
   /** Absolute and normalised, as that container has it. */
   readonly path: string;
+  /** Rejects if the files have vanished while they were read, which a script takes for an empty directory. */
+  readonly confirm?: () => Promise<void>;
 }
 
 async function inContainer(

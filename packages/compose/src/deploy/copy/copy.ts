@@ -11,6 +11,7 @@ import { runScript, streamScript } from "../pod-script.ts";
 import { apiOf, type ProjectApi, type ProjectTarget } from "../project-api.ts";
 import { refusal } from "../refusal.ts";
 import { type Access, openPath, replicasAt, type ServicePath } from "./access.ts";
+import { openPathAt } from "./at-point.ts";
 import { copyFailure, nameInDestination, namesContents, namesDirectory, type PathKind } from "./rules.ts";
 import { unpack } from "./unpack.ts";
 
@@ -112,6 +113,8 @@ export async function copyIntoService(
   options: CopyOptions,
 ): Promise<void> {
   const api = apiOf(target);
+  if (options.at !== undefined)
+    throw refusal("a point of the history is read-only. Use --at only to copy from a service");
   const indexes = await replicasAt(api, options);
   if (typeof source !== "string") {
     if (indexes.length > 1)
@@ -136,8 +139,11 @@ export async function copyFromService(
   options: CopyOptions,
 ): Promise<void> {
   const api = apiOf(target);
-  await using access = await openPath(api, options);
-  const { kind, path } = await inspect(api, access, options.followsLink === true || namesDirectory(options.path));
+  const follows = options.followsLink === true || namesDirectory(options.path);
+  await using access = await (options.at === undefined
+    ? openPath(api, options)
+    : openPathAt(api, options, options.at, follows));
+  const { kind, path } = await inspect(api, access, follows);
   if (kind === "missing") throw copyFailure(`${options.service} has no ${options.path}`);
   if (kind === "file" && namesDirectory(options.path)) throw copyFailure(`${options.path} is no directory`);
   const top = namesContents(options.path) ? "." : posix.basename(path) || ".";
@@ -145,11 +151,12 @@ export async function copyFromService(
   const archive = streamScript(api, { ...access.shell, script: scripts.pack, words });
   if (typeof destination !== "string") {
     for await (const bytes of archive) await destination(bytes);
-    return;
+    return await access.confirm?.();
   }
   await explained(api, async () => {
     const local = await localTarget(api, options.path, kind, destination);
     const shown = withProgress(api.caller, options.path, 0, archive);
     await unpack(api.caller, shown, { top, target: local, keepsOwners: options.isArchive === true });
   });
+  await access.confirm?.();
 }

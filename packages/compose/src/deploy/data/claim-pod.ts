@@ -86,7 +86,7 @@ export async function startClaimPod(
 }
 
 /** Stands in for the users of a claim that no workload mounts. Its resources make the helper ask for some, which a quota may demand. */
-function standIn(claimName: string, { images, secrets }: Pulls): Workload {
+export function standIn(claimName: string, { images, secrets }: Pulls): Workload {
   const containers = images.map((image) => ({ name: "", image, resources: {} }));
   const volumes = [{ name: "claim", persistentVolumeClaim: { claimName } }];
   const template = { spec: { containers, volumes, imagePullSecrets: secrets.map((name) => ({ name })) } };

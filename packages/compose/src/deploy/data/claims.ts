@@ -75,6 +75,7 @@ export function unconverted({ conversions }: Translation): FabricError | undefin
   if (conversions.length === 0) return undefined;
   const states = conversions.map(({ claim, state }) => `the claim ${claim}: ${state}`).join("; ");
   const commands = conversions.map(({ command }) => command).join("; ");
-  const message = `the app runs, but max-loss does not apply to ${states}. Set it to none, or run on a master: ${commands}`;
+  const settings = [...new Set(conversions.map(({ setting = "max-loss" }) => setting))].join(" or ");
+  const message = `the app runs, but ${settings} does not apply to ${states}. Set it to none, or run on a master: ${commands}`;
   return new FabricError("COMPOSE_NOT_CONVERTED", message);
 }

@@ -19,6 +19,8 @@ interface Cluster {
   readonly record: KubernetesObject | undefined;
   readonly claims: readonly KubernetesObject[];
   readonly running: readonly Running[];
+  /** A rollback may have set an import aside, which the marks of the directory still speak of. */
+  readonly wasRolledBack?: boolean;
 }
 
 /** What the mark of the project's directory says. The last `up` that changed the project's volumes has written it. */
@@ -32,7 +34,7 @@ async function deployedFrom(project: ComposeProject): Promise<ClusterState["depl
 export async function openSource(
   caller: Caller,
   project: ComposeProject,
-  { record, claims, running }: Cluster,
+  { record, claims, running, wasRolledBack }: Cluster,
   { from, flags }: DeployOptions,
 ): Promise<DataSource> {
   const importedMs = importedMsOf(record, claims);
@@ -40,7 +42,7 @@ export async function openSource(
   return openDocker(caller, project, {
     importedMs,
     isRunning: running.some(({ pods }) => pods.some(isRunning)),
-    deployed: flags?.fresh ? undefined : await deployedFrom(project),
+    deployed: flags?.fresh || wasRolledBack ? undefined : await deployedFrom(project),
   });
 }
 

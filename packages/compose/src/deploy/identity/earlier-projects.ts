@@ -32,6 +32,8 @@ export interface Arrival {
   readonly imports: readonly DataImport[];
   readonly claims: readonly KubernetesObject[];
   readonly abandoned: readonly string[];
+  /** Whether the project has gone back to a point of its history. */
+  readonly wasRolledBack?: boolean | undefined;
 }
 
 const useIt = (name: string): string =>
@@ -116,6 +118,12 @@ async function checkNewProject(api: ProjectApi, arrival: Arrival, neighbours: re
       );
 }
 
+/** A record forgets no place by itself, so it is from before the import. */
+function isSetAside({ stored, wasRolledBack }: Arrival, { place }: MarkedPath): boolean {
+  const { places, retired } = parseRecord(stored);
+  return wasRolledBack === true && ![...places.values(), ...retired.keys()].some((other) => overlaps(place, other));
+}
+
 /** Why a path with this mark cannot be used as it is, if there is a reason. */
 async function objectionOf(
   api: ProjectApi,
@@ -136,6 +144,13 @@ async function objectionOf(
       entry.place === `claim ${claim}/${subPath}` && claims.some((one) => one.metadata.name === claim),
   );
   if (!isOld || (stored === undefined && findsData && namespaceOf(entry.project) === api.namespace)) return undefined;
+  if (fate === "here" && isSetAside(arrival, entry)) {
+    warn(
+      api.caller,
+      `${entry.subject} is imported again, because a rollback has set aside the import of ${day}, and what the app wrote there`,
+    );
+    return undefined;
+  }
   const what = fate === "here" ? `whose data for it went to ${entry.place}` : "whose data has been deleted";
   return `is an old copy: on ${day} it was imported into the project ${entry.project}, ${what}. For newer data, restore a backup or use an export`;
 }

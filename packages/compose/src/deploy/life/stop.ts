@@ -2,6 +2,9 @@ import { isPodFinished } from "@revoada/workload/objects";
 import { publishedName, recordName } from "../../names.ts";
 import { note } from "../caller.ts";
 import { checkFleetingData } from "../data/image-volumes.ts";
+import type { DownOptions } from "../down.ts";
+import { pointBeforeRemoval } from "../history/before-removal.ts";
+import { guardAgainstRollback } from "../history/rollback-guard.ts";
 import { apiOf, keyOf, type ProjectTarget } from "../project-api.ts";
 import { refusal } from "../refusal.ts";
 import { endInOrder, prune, stopServices } from "../removal.ts";
@@ -49,9 +52,13 @@ export async function stopProject(target: ProjectTarget, options: LifeOptions = 
 }
 
 /** Removes the named services and, as Compose does, those that depend on them. Their data stays. Resolves with their names. */
-export async function removeServices(target: ProjectTarget, options: LifeOptions): Promise<readonly string[]> {
-  const api = apiOf(target);
-  const { services = [], graceSeconds } = options;
+export async function removeServices(
+  target: ProjectTarget,
+  options: LifeOptions & Pick<DownOptions, "skipsSnapshot">,
+): Promise<readonly string[]> {
+  const guarded = await guardAgainstRollback(apiOf(target));
+  const { api } = guarded;
+  const { services = [], graceSeconds, skipsSnapshot = false } = options;
   const all = await readProject(api, options);
   const named = all.filter((one) => hasAny(one, services));
   // The others in a pod depend on its first service.
@@ -61,6 +68,7 @@ export async function removeServices(target: ProjectTarget, options: LifeOptions
   );
   const chosen = closureOf(named, all, dependsOn);
   const names = chosen.flatMap(namesOf);
+  if (!skipsSnapshot) await pointBeforeRemoval(guarded, chosen);
   await stopServices(api, chosen, graceSeconds);
   const last = api.uninterrupted();
   const published = await publishedBy(

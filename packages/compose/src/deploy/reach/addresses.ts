@@ -91,7 +91,10 @@ export async function publishPorts(api: ProjectApi, { objects }: Translation): P
 }
 
 /** The address of the published ports, if there are any. Rejects with `COMPOSE_NO_ADDRESS`. */
-export async function awaitAddress(api: ProjectApi, { ports }: Translation): Promise<string | undefined> {
+export async function awaitAddress(
+  api: ProjectApi,
+  { ports }: Pick<Translation, "ports">,
+): Promise<string | undefined> {
   if (ports.length === 0) return undefined;
   const read = () => api.get<Exposed>("Service", publishedName);
   await api.poll(addressMs, async () => addressesOf(await read()).length > 0);
@@ -111,7 +114,7 @@ export async function awaitAddress(api: ProjectApi, { ports }: Translation): Pro
 }
 
 /** A line for each published port. */
-export function describePorts({ ports }: Translation, address: string): readonly string[] {
+export function describePorts({ ports }: Pick<Translation, "ports">, address: string): readonly string[] {
   return ports.map(({ service: name, published, target, protocol }) => {
     const scheme = protocol === "TCP" ? schemeOf(target) : protocol.toLowerCase();
     return `${name}: ${scheme}://${address}:${published}`;

@@ -88,7 +88,11 @@ async function holderOf(api: ProjectApi, { metadata }: Exposed): Promise<string 
 }
 
 /** The services with published ports that run, but not on this node. */
-async function absentFrom(api: ProjectApi, { ports }: Translation, node: string): Promise<readonly string[]> {
+async function absentFrom(
+  api: ProjectApi,
+  { ports }: Pick<Translation, "ports">,
+  node: string,
+): Promise<readonly string[]> {
   return (await readRunning(api))
     .flatMap(membersOf)
     .filter(({ service }) => ports.some((port) => port.service === service))
@@ -97,7 +101,7 @@ async function absentFrom(api: ProjectApi, { ports }: Translation, node: string)
 }
 
 /** Waits until a floating address that follows the pods has arrived. Until then, the ports refuse connections. */
-export async function awaitHolder(api: ProjectApi, translation: Translation): Promise<void> {
+export async function awaitHolder(api: ProjectApi, translation: Pick<Translation, "ports">): Promise<void> {
   const service = translation.ports.length === 0 ? undefined : await readPublished(api);
   if (service === undefined || !seesClients(service) || floatingOf(service) === undefined) return;
   let problem: string | undefined;

@@ -1,5 +1,6 @@
 import { FabricError } from "@revoada/fabric";
 import type { Node } from "@revoada/workload/objects";
+import { hasCopies } from "../../storage/claims.ts";
 import type { Translation } from "../../types.ts";
 import { note, warn } from "../caller.ts";
 import type { ProjectApi } from "../project-api.ts";
@@ -13,6 +14,9 @@ import { warnIfApart, warnIfTaken } from "./loopback-ports.ts";
 
 const listenMs = 15_000;
 
+/** What is to be reached. */
+type Exposure = Pick<Translation, "objects" | "ports" | "urls" | "conversions">;
+
 /** Where an app whose services have started can be visited. */
 export interface DeployOutcome {
   /** True if a host has answered, and none is in doubt. */
@@ -25,13 +29,13 @@ export interface DeployOutcome {
 }
 
 /** Warns of the services at whose published ports nothing listens. This does not fail the command: an app may open them later. */
-async function warnOfSilence(api: ProjectApi, { ports }: Translation): Promise<void> {
+async function warnOfSilence(api: ProjectApi, { ports }: Exposure): Promise<void> {
   for (const [service, why] of await silentServices(api, ports, listenMs))
     warn(api.caller, `${service}: ${why}. If it is not still starting, see why with: revoada compose logs ${service}`);
 }
 
 /** An exit with 0 is no finished work for a service that has a host. One that publishes a port may be either, as certbot shows. */
-function checkEndedServers(api: ProjectApi, { objects, ports }: Translation, running: readonly Running[]): void {
+function checkEndedServers(api: ProjectApi, { objects, ports }: Exposure, running: readonly Running[]): void {
   for (const { workload } of running.filter((one) => !isJob(one.workload) && hasCompleted(one.workload))) {
     const service = serviceOf(workload);
     const message = `${service}: exited with code 0, so it serves nobody. See why with: revoada compose logs ${service}`;
@@ -44,7 +48,7 @@ function checkEndedServers(api: ProjectApi, { objects, ports }: Translation, run
 /** Waits until the app answers, and reports what was not checked. */
 export async function awaitOutcome(
   api: ProjectApi,
-  translation: Translation,
+  translation: Exposure,
   nodes: readonly Node[],
   check: HostCheck,
 ): Promise<DeployOutcome> {
@@ -69,7 +73,7 @@ export async function awaitOutcome(
   if (translation.urls.length === 0) note(caller, "not checked: whether the app answers, because it has no host");
   else if (address !== undefined) note(caller, "not checked: whether the published ports answer");
   const ports = address === undefined ? [] : describePorts(translation, address);
-  if (translation.conversions.length === 0 && translation.objects.some(({ kind }) => kind === "StorageClass"))
+  if (translation.conversions.length === 0 && translation.objects.some(hasCopies))
     note(
       caller,
       "the data survives its machine only once it has a copy. To see that, run on a master: revoada volume ls",

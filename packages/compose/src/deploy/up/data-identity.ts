@@ -4,7 +4,7 @@ import { parseRecord } from "../../record.ts";
 import { volumeKey } from "../../settings.ts";
 import type { ComposeProject, Translation } from "../../types.ts";
 import { note } from "../caller.ts";
-import { checkEarlierProjects } from "../identity/earlier-projects.ts";
+import { type Arrival, checkEarlierProjects } from "../identity/earlier-projects.ts";
 import { warnOfLocalEdits } from "../identity/local-directories.ts";
 import { originOf, whereIs } from "../identity/origin.ts";
 import { doubtAboutDirectory } from "../identity/own-directory.ts";
@@ -51,14 +51,15 @@ export async function checkLocalData(
   {
     record: stored,
     claims,
-  }: { readonly record: KubernetesObject | undefined; readonly claims: readonly KubernetesObject[] },
+    wasRolledBack,
+  }: Pick<Arrival, "claims" | "wasRolledBack"> & { readonly record: Arrival["stored"] },
   { flags = {}, from }: DeployOptions,
 ): Promise<void> {
   const abandoned = flags.abandon?.map(volumeKey) ?? [];
   for (const record of objects.filter(isRecordObject)) {
     // Whoever names an export has chosen the data.
     if (!flags.fresh && from === undefined)
-      await checkEarlierProjects(api, { project, stored, record, imports, claims, abandoned });
+      await checkEarlierProjects(api, { project, stored, record, imports, claims, abandoned, wasRolledBack });
     if (stored === undefined) continue;
     const origin = originOf(stored);
     if (origin.directory !== undefined && origin.directory !== project.directory)

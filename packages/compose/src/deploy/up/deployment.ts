@@ -6,10 +6,12 @@ import { awaitCopies } from "../data/await-copies.ts";
 import { unconverted } from "../data/claims.ts";
 import { checkFleetingData, type ImageVolumes } from "../data/image-volumes.ts";
 import { droppedCopies, restartOutdated, tidyFollowed } from "../followed/update.ts";
+import { guardAgainstRollback } from "../history/rollback-guard.ts";
+import { WayBack } from "../history/way-back.ts";
 import { startStep, withoutStarts } from "../life/steps.ts";
 import type { ComposeProgram } from "../local/compose-program.ts";
 import { configOf } from "../local/config.ts";
-import { apiOf, type ProjectTarget } from "../project-api.ts";
+import { apiOf, type ProjectApi, type ProjectTarget } from "../project-api.ts";
 import { asPublished } from "../reach/client-address.ts";
 import { checkHosts } from "../reach/host-owners.ts";
 import { awaitOutcome, type DeployOutcome } from "../reach/outcome.ts";
@@ -20,10 +22,10 @@ import { install } from "./install.ts";
 import { networkChangesOf } from "./network-changes.ts";
 import type { DeployOptions } from "./options.ts";
 import { plan, type Step, withFollowers } from "./plan.ts";
-import { gapsOfHosts } from "./preflight.ts";
+import { gapsOfHosts, type HostGaps } from "./preflight.ts";
 import { prepare, replacedBy, withNamespace } from "./prepare.ts";
 import { defaultTimeoutMs, rollOut } from "./rollout.ts";
-import { survey } from "./survey.ts";
+import { type Survey, survey } from "./survey.ts";
 import { belongsTo } from "./untouched.ts";
 
 const minUnhealthyMs = 30_000;
@@ -34,7 +36,7 @@ export interface DeploymentPlan {
   readonly changes: readonly Change[];
   /**
    * Pulls the images, imports the data, starts the services in their order, and waits until the app answers. Rejects with a code
-   * `COMPOSE_*`. Nothing is rolled back; a new plan goes on from where this one has stopped.
+   * `COMPOSE_*`. It takes a point of the history first, and never goes back by itself. A new plan goes on from where this one has stopped.
    */
   deploy(): Promise<DeployOutcome>;
 }
@@ -51,6 +53,49 @@ export function unhealthyAfter(project: ComposeProject): ReadonlyMap<string, num
   return limits;
 }
 
+/** A deployment whose images have been pulled. */
+interface Pulled {
+  readonly found: Survey;
+  readonly steps: readonly Step[];
+  /** The steps of the rollout. */
+  readonly completed: readonly Step[];
+  readonly imageVolumes: ImageVolumes;
+  readonly gaps: HostGaps;
+  readonly wayBack: WayBack;
+}
+
+async function carryOut(api: ProjectApi, pulled: Pulled, options: DeployOptions): Promise<DeployOutcome> {
+  const { found, steps, completed, imageVolumes, gaps, wayBack } = pulled;
+  const { timeoutMs = defaultTimeoutMs, skipsHostCheck: skipsVisit = false, noStart = false } = options;
+  const { translation, nodes } = found;
+  const update = await install(
+    api,
+    { ...found, translation: await asPublished(api, translation) },
+    steps,
+    imageVolumes,
+  );
+  await wayBack.beforeRollout(completed);
+  await restartOutdated(
+    api,
+    update,
+    steps.flatMap(({ workload, isChanged }) => (isChanged ? [] : workload)),
+  );
+  await rollOut(api, completed, { timeoutMs, unhealthyMs: unhealthyAfter(found.project) });
+  // An app may migrate its data at its own start.
+  if (!noStart && completed.some(({ isChanged }) => isChanged)) await awaitCopies(api, "up");
+  await prune(api, translation.objects, (object) => belongsTo(found.untouched, object));
+  const dropped = droppedCopies(found.record, translation.objects.find(isRecordObject));
+  await tidyFollowed(
+    api,
+    update,
+    dropped,
+    steps.map(({ workload }) => workload),
+  );
+  if (noStart) return { isUp: false, ports: [], urls: [], failure: unconverted(translation) };
+  const outcome = await awaitOutcome(api, translation, nodes, { gaps, timeoutMs, skipsVisit, urls: translation.urls });
+  return { ...outcome, failure: unconverted(translation) };
+}
+
 async function planWith(
   target: ProjectTarget,
   program: ComposeProgram,
@@ -58,10 +103,11 @@ async function planWith(
   options: DeployOptions,
   known: ImageVolumes,
 ): Promise<DeploymentPlan> {
-  const api = apiOf(target);
-  const { timeoutMs = defaultTimeoutMs, skipsHostCheck: skipsVisit = false, noStart = false } = options;
+  const guarded = await guardAgainstRollback(apiOf(target));
+  const { api } = guarded;
   const found = await survey(api, program, project, options, known);
-  const { translation, running, nodes } = found;
+  const wayBack = new WayBack(guarded, found, options);
+  const { translation, running } = found;
   const moves = await checkHosts(api, translation);
   const gaps = await gapsOfHosts(api, translation);
   for (const gap of Object.values(gaps)) warn(api.caller, gap);
@@ -71,7 +117,7 @@ async function planWith(
     await checkFleetingData(api, replacedBy(found, withFollowers(planned)), options.flags ?? {});
   const resumed = running.filter(({ workload }) => belongsTo(found.resumed, workload)).map((live) => startStep(live));
   const completed = (steps: readonly Step[]): readonly Step[] =>
-    noStart ? withoutStarts(steps) : [...resumed, ...steps];
+    options.noStart ? withoutStarts(steps) : [...resumed, ...steps];
   return {
     changes: [
       ...(await networkChangesOf(api, translation)),
@@ -79,44 +125,17 @@ async function planWith(
       ...dataChangesOf(found),
       ...changesOf(found, planned && completed(withFollowers(planned))),
     ],
-    async deploy() {
-      const { steps, imageVolumes } = await prepare(api, found, planned, options);
-      // The second plan takes a new namespace for one that was there before.
-      if (steps === undefined)
+    deploy: () =>
+      wayBack.around(async () => {
+        const beforeChange = (steps: readonly Step[]): Promise<void> => wayBack.beforeChange(completed(steps));
+        const { steps, imageVolumes } = await prepare(api, found, planned, { ...options, beforeChange });
+        if (steps !== undefined)
+          return carryOut(api, { found, steps, completed: completed(steps), imageVolumes, gaps, wayBack }, options);
+        // The second plan takes a new namespace for one that was there before.
         return withNamespace(api, found, async () =>
           (await planWith(target, program, project, options, new Map([...known, ...imageVolumes]))).deploy(),
         );
-      const update = await install(
-        api,
-        { ...found, translation: await asPublished(api, translation) },
-        steps,
-        imageVolumes,
-      );
-      await restartOutdated(
-        api,
-        update,
-        steps.flatMap(({ workload, isChanged }) => (isChanged ? [] : workload)),
-      );
-      await rollOut(api, completed(steps), { timeoutMs, unhealthyMs: unhealthyAfter(found.project) });
-      // An app may migrate its data at its own start.
-      if (!noStart && completed(steps).some(({ isChanged }) => isChanged)) await awaitCopies(api, "up");
-      await prune(api, translation.objects, (object) => belongsTo(found.untouched, object));
-      const dropped = droppedCopies(found.record, translation.objects.find(isRecordObject));
-      await tidyFollowed(
-        api,
-        update,
-        dropped,
-        steps.map(({ workload }) => workload),
-      );
-      if (noStart) return { isUp: false, ports: [], urls: [], failure: unconverted(translation) };
-      const outcome = await awaitOutcome(api, translation, nodes, {
-        gaps,
-        timeoutMs,
-        skipsVisit,
-        urls: translation.urls,
-      });
-      return { ...outcome, failure: unconverted(translation) };
-    },
+      }),
   };
 }
 

@@ -27,6 +27,8 @@ export interface DeployOptions {
   readonly adopts?: boolean | undefined;
   /** How long the services may take to start, and then to answer. Default: 10 minutes. */
   readonly timeoutMs?: number | undefined;
+  /** Takes no point of the history before the first change. */
+  readonly skipsSnapshot?: boolean | undefined;
   /** Does not visit the hosts, for a machine that reaches only the API. */
   readonly skipsHostCheck?: boolean | undefined;
 }

@@ -38,6 +38,8 @@ export interface Step {
   readonly live: Running | undefined;
   /** Whether it gets new containers. */
   readonly isChanged: boolean;
+  /** True if its definition has changed. */
+  readonly isEdited?: boolean;
   /** By container: the `VOLUME`s of its image, once a pull has shown them. */
   readonly imageVolumes?: Readonly<Record<string, readonly string[]>>;
   /** The dependencies whose new pods it might not find. */
@@ -107,7 +109,8 @@ async function planService(
   const isEdited = await differs(api, workload, live?.workload);
   const policy = live?.workload.metadata.annotations?.[restartAnnotation];
   // The policy is not in the template. Projects of earlier releases get it without a restart.
-  const isRenewed = isForced || (policy !== undefined && policy !== wanted.metadata.annotations?.[restartAnnotation]);
+  const hasNewPolicy = policy !== undefined && policy !== wanted.metadata.annotations?.[restartAnnotation];
+  const isRenewed = isForced || hasNewPolicy;
   if (live !== undefined && !isEdited && !isRenewed && needsStart(live.workload)) {
     const hasEnded = currentEndings(live.workload).length > 0;
     return { workload: hasEnded ? startedAgain(workload) : workload, live, isChanged: true, isStart: true };
@@ -117,7 +120,7 @@ async function planService(
   const isChanged = isEdited || isFailing || isRenewed;
   const step = { workload: isChanged && !isEdited ? recreated(workload) : workload, live, isChanged };
   if (isChanged) await checkPod(api, step);
-  return step;
+  return { ...step, isEdited: isEdited || hasNewPolicy };
 }
 
 /** The objects that belong to the project alone, except its workloads. */

@@ -5,6 +5,7 @@ import { enableCommand, enabledRef } from "@revoada/https";
 import { dockerOptionsHandler } from "@revoada/workload/conventions";
 import { type KubernetesObject, type Node, parseQuantity, type PersistentVolumeClaim } from "@revoada/workload/objects";
 import { recordName, repositoryOf } from "../../names.ts";
+import { hasCopies } from "../../storage/claims.ts";
 import type { Translation } from "../../types.ts";
 import { warn } from "../caller.ts";
 import { claimsIn, isLocal } from "../data/claims.ts";
@@ -107,7 +108,9 @@ export async function missingClasses(
     if (answer !== undefined || inUse.has(name)) continue;
     const remedy =
       "Ask an administrator for a class of standby volumes, and give its name with --storage-class instead";
-    throw refusal(`--max-loss needs the StorageClass ${name}, which you may not read or create. ${remedy}`);
+    throw refusal(
+      `${hasCopies(storageClass) ? "--max-loss" : "--history"} needs the StorageClass ${name}, which you may not read or create. ${remedy}`,
+    );
   }
   const existing = await api.list("StorageClass").catch(unlessForbidden);
   const known = [...own, ...(existing ?? [])].map(({ metadata }) => metadata.name);
@@ -147,7 +150,10 @@ export interface HostGaps {
   readonly https?: string;
 }
 
-export async function gapsOfHosts(api: ProjectApi, { urls, objects }: Translation): Promise<HostGaps> {
+export async function gapsOfHosts(
+  api: ProjectApi,
+  { urls, objects }: Pick<Translation, "urls" | "objects">,
+): Promise<HostGaps> {
   if (urls.length === 0) return {};
   const lacksController = (await api.list("IngressClass").catch(unlessForbidden))?.length === 0;
   const lacksHttps = objects.some(asksForCertificate) && !(await isHttpsOn(api));

@@ -18,6 +18,13 @@ import { belongsTo } from "./untouched.ts";
 
 const accountMs = 10_000;
 
+interface PrepareOptions extends DeployOptions {
+  /** Lets other commands go on meanwhile. */
+  readonly sparesHelpers?: boolean;
+  /** Called after the pulls, before anything of the project is written. */
+  readonly beforeChange?: (steps: readonly Step[]) => Promise<void>;
+}
+
 interface Prepared {
   readonly imageVolumes: ImageVolumes;
   /** Absent if the pulls have shown volumes that call for a new plan. */
@@ -67,12 +74,12 @@ async function removeIfUnused(api: ProjectApi, namespace: KubernetesObject): Pro
   if ((await api.listOwn("ConfigMap", "PersistentVolumeClaim")).length === 0) await api.delete(namespace);
 }
 
-/** The checks that need the namespace: dry runs, pulls, ports and volumes. With `sparesHelpers`, other commands go on meanwhile. */
+/** The checks that need the namespace: dry runs, pulls, ports and volumes. */
 export function prepare(
   api: ProjectApi,
   found: Survey,
   planned: readonly Step[] | undefined,
-  { pull, flags = {}, sparesHelpers = false }: DeployOptions & { readonly sparesHelpers?: boolean },
+  { pull, flags = {}, sparesHelpers = false, beforeChange }: PrepareOptions,
 ): Promise<Prepared> {
   const { translation, running, nodes, classes } = found;
   return withNamespace(api, found, async () => {
@@ -83,6 +90,7 @@ export function prepare(
     if (changesTranslation(imageVolumes, found.record, translation.objects.find(isRecordObject)))
       return { imageVolumes };
     await checkFleetingData(api, replacedBy(found, withFollowers(pulled)), flags);
+    await beforeChange?.(withFollowers(pulled));
     const workloads = pulled.map(({ workload }) => workload);
     await (pull === "always" ? recordPulled(api, workloads, running) : recordRestored(api, running));
     await publish(api.uninterrupted(), translation, nodes);

@@ -9,6 +9,7 @@ import { openSource, planImports } from "../data/planned-imports.ts";
 import { checkReplacedCopies } from "../data/shared-copies.ts";
 import { checkUnfinishedImport } from "../data/unfinished-import.ts";
 import { type Followed, inspectFollowed, withVersions } from "../followed/versions.ts";
+import { findHistory } from "../history/project-history.ts";
 import { localDirectoriesOf } from "../identity/local-directories.ts";
 import { checkRestartPolicies, checkStableAddresses } from "../life/node-support.ts";
 import type { ComposeProgram } from "../local/compose-program.ts";
@@ -91,7 +92,8 @@ export async function survey(
     services: deployedServices(running),
     defaultNode: nodes && defaultNode(nodes),
   };
-  const source = await openSource(api.caller, project, { record, claims, running }, options);
+  const wasRolledBack = record !== undefined && (await findHistory(api)).history?.lastRollback !== undefined;
+  const source = await openSource(api.caller, project, { record, claims, running, wasRolledBack }, options);
   const inputs = { flags, cluster: facts, untouched, inactive, isOneOff, imageVolumes, provided: source.provided };
   const whole = await translateProject(api.caller, program, project, inputs);
   const selected = await withoutUntouched(api, whole, untouched, running);
@@ -103,7 +105,7 @@ export async function survey(
   if (nodes !== undefined) warnOfOlderNames(api.caller, nodes);
   checkOrphans(translation, untouched, running);
   if (!removesOrphans && !options.adopts && !flags?.rename) checkSameApp(translation, running);
-  await checkLocalData(api, project, translation, facts, options);
+  await checkLocalData(api, project, translation, { ...facts, wasRolledBack }, options);
   checkLocalSizes(translation, claims, nodes ?? []);
   await checkLoopbackPorts(api, translation, running);
   const classes = await missingClasses(api, translation, claims);

@@ -1,0 +1,54 @@
+import { planRollback, type RollbackOptions, type RollbackPlan } from "@revoada/compose/deploy";
+import { FabricError } from "@revoada/fabric";
+import type { Invocation } from "../cli/command.ts";
+import { confirm } from "../cli/losses.ts";
+import { oneLine } from "../cli/output.ts";
+import { waitTimeoutOf } from "./life-flags.ts";
+import { note } from "./messages.ts";
+import { withProject } from "./open-project.ts";
+
+function optionsOf(invocation: Invocation): RollbackOptions {
+  return {
+    to: invocation.value("to"),
+    undo: invocation.has("undo"),
+    again: invocation.has("again"),
+    timeoutMs: waitTimeoutOf(invocation),
+    skipsHostCheck: invocation.has("skip-host-check"),
+  };
+}
+
+function planText({ summary, changes }: RollbackPlan): string {
+  const lines = [
+    ...summary.map(oneLine),
+    ...changes.map(({ subject, action }) => `  ${oneLine(`${subject}: ${action}`)}`),
+  ];
+  return `${lines.join("\n")}\n`;
+}
+
+async function ask(invocation: Invocation, name: string, { to }: RollbackPlan): Promise<void> {
+  const { terminal, stderr } = invocation.io;
+  if (!invocation.has("yes") && (terminal === undefined || !stderr.isTerminal))
+    throw new FabricError("NODE_NOT_CONFIRMED", "nothing was changed. To roll back without a terminal, add --yes");
+  await confirm(invocation, `Roll ${name} back to point ${to}?`);
+}
+
+/** `revoada compose rollback`. */
+export async function rollback(invocation: Invocation): Promise<void> {
+  const { io } = invocation;
+  const options = optionsOf(invocation);
+  const isDry = invocation.has("dry-run");
+  await withProject(invocation, async (target) => {
+    note(io, `project ${target.name} at ${target.client.origin}`);
+    const plan = await planRollback(target, options);
+    (isDry ? io.stdout : io.stderr).write(planText(plan));
+    if (isDry) return note(io, "dry run: nothing was changed");
+    if (plan.isNew) await ask(invocation, target.name, plan);
+    const { isUp, ports, urls } = await plan.run().catch((error: unknown) => {
+      if (!io.signal.aborted) throw error;
+      note(io, "interrupted. The cluster finishes a rollback that has begun; to wait for it, repeat this command");
+      throw io.signal.reason;
+    });
+    const state = `${isUp ? "is up" : "is back"} as of point ${plan.to}`;
+    io.stdout.write([`${target.name} ${state}`, ...ports, ...urls, ""].join("\n"));
+  });
+}

@@ -1,0 +1,68 @@
+/** Waits for a project as the cluster has it, without its files. */
+import type { Node } from "@revoada/workload/objects";
+import { publishedName } from "../../names.ts";
+import type { PublishedPort } from "../../types.ts";
+import { note } from "../caller.ts";
+import { startStep } from "../life/steps.ts";
+import { type ProjectApi, unlessForbidden } from "../project-api.ts";
+import { type Exposed, hostsOf } from "../reach/addresses.ts";
+import { awaitOutcome, type DeployOutcome } from "../reach/outcome.ts";
+import { hasCompleted } from "../service-state.ts";
+import type { Step } from "../up/plan.ts";
+import { gapsOfHosts } from "../up/preflight.ts";
+import { rollOut } from "../up/rollout.ts";
+import { containersIn, isStopped, membersOf, readRunning, type Running, serviceOf } from "../workloads.ts";
+
+export interface AwaitOptions {
+  readonly timeoutMs: number;
+  readonly skipsVisit: boolean;
+  /** Starts the services if all are stopped, as they are in the point of an update that followed `stop`. */
+  readonly startsStopped: boolean;
+}
+
+function publishedPorts(published: Exposed | undefined, running: readonly Running[]): readonly PublishedPort[] {
+  const open = running.flatMap(membersOf).flatMap(({ service, container, workload }) => {
+    const { ports = [] } = containersIn(workload).find(({ name }) => name === container) ?? {};
+    return ports.map((port) => ({ service, ...port }));
+  });
+  return (published?.spec?.ports ?? []).flatMap(({ port, targetPort }) => {
+    const found = open.find(({ name }) => name === targetPort);
+    if (found === undefined) return [];
+    const { service, containerPort: target, protocol = "TCP" } = found;
+    return { service, published: port, target, protocol };
+  });
+}
+
+/** It counts as changed, so that a container which is about to exit is not taken for ready. */
+function watchStep(live: Running): Step {
+  return { workload: live.workload, live, isChanged: true, start: async () => undefined };
+}
+
+/** Rejects as a deployment does. */
+export async function awaitApp(api: ProjectApi, options: AwaitOptions): Promise<DeployOutcome> {
+  const { timeoutMs, skipsVisit, startsStopped } = options;
+  const running = await readRunning(api);
+  const servers = running.filter(({ workload }) => !hasCompleted(workload));
+  const stopped = servers.filter(({ workload }) => isStopped(workload));
+  const started = startsStopped && stopped.length === servers.length ? stopped : [];
+  const resting = stopped.filter((one) => !started.includes(one)).map(({ workload }) => serviceOf(workload));
+  if (running.length === 0)
+    note(api.caller, "the project was down at that point. To start it, run: revoada compose up");
+  if (started.length > 0) note(api.caller, "the project was stopped at that point, and is started");
+  if (resting.length > 0)
+    note(api.caller, `stopped at that point. To start them, run: revoada compose start ${resting.join(" ")}`);
+  const steps = running.map((one) => (started.includes(one) ? startStep(one) : watchStep(one)));
+  await rollOut(api, steps, { timeoutMs, unhealthyMs: new Map() });
+  if (running.length === 0) return { isUp: false, ports: [], urls: [] };
+  const objects = (await api.listOwn<Exposed>("Ingress")).filter((one) => !resting.includes(serviceOf(one)));
+  const urls = objects.flatMap(hostsOf).map((host) => `https://${host}`);
+  const active = running.filter(({ workload }) => !resting.includes(serviceOf(workload)));
+  const app = {
+    objects,
+    urls,
+    ports: publishedPorts(await api.get("Service", publishedName), active),
+    conversions: [],
+  };
+  const nodes = (await api.list<Node>("Node").catch(unlessForbidden)) ?? [];
+  return awaitOutcome(api, app, nodes, { gaps: await gapsOfHosts(api, app), timeoutMs, skipsVisit, urls });
+}

@@ -1,0 +1,71 @@
+/** Asks the cluster to take a point or to roll back. It does the work itself, so a request outlives its command. */
+import { randomBytes } from "node:crypto";
+import { FabricError, isFabricError } from "@revoada/fabric";
+import { ignore } from "@revoada/fabric/unstable/failures";
+import {
+  historyGroup,
+  type HistoryOrder,
+  type HistoryRequest,
+  type HistoryRequestStatus,
+} from "@revoada/workload/unstable/history";
+import { Progress } from "../caller.ts";
+import type { ProjectApi } from "../project-api.ts";
+
+const kind = "HistoryRequest";
+
+export type RollbackRequest = HistoryRequest & { readonly spec: { readonly action: "rollback" } };
+
+function isRollback(request: HistoryRequest): request is RollbackRequest {
+  return request.spec.action === "rollback" && request.spec.dryRun !== true;
+}
+
+function hasEnded({ status }: HistoryRequest): boolean {
+  return status?.phase === "Succeeded" || status?.phase === "Failed";
+}
+
+/** The rollback that is under way, or about to begin. */
+export async function runningRollback(api: ProjectApi): Promise<RollbackRequest | undefined> {
+  return (await api.list<HistoryRequest>(kind)).filter(isRollback).find((request) => !hasEnded(request));
+}
+
+export async function submit(api: ProjectApi, spec: HistoryOrder): Promise<HistoryRequest> {
+  const metadata = { name: `${spec.action}-${randomBytes(5).toString("hex")}` };
+  const request = { apiVersion: `${historyGroup}/v1`, kind, metadata, spec };
+  await api.create(request);
+  return request;
+}
+
+/** Resolves with the status of a request that has succeeded. Rejects with the code of its failure, or with `COMPOSE_TIMEOUT`. */
+export async function follow(
+  api: ProjectApi,
+  { metadata: { name }, spec }: HistoryRequest,
+  timeoutMs: number,
+): Promise<HistoryRequestStatus> {
+  const progress = new Progress(api.caller);
+  const what = `the cluster to ${spec.action === "take" ? "take a point" : "roll back"}`;
+  const status = await api.waitFor(what, timeoutMs, async () => {
+    const live = await api.get<HistoryRequest>(kind, name).catch((error: unknown) => {
+      // The next leader goes on with the request, however long the election takes.
+      if (isFabricError(error, "KUBERNETES_UNREACHABLE", "KUBERNETES_FAILED")) return "unknown" as const;
+      throw error;
+    });
+    if (live === "unknown") return false;
+    if (live === undefined)
+      throw new FabricError("FACE_CONFLICT", `the request ${name} was deleted. See: revoada compose history`);
+    if (hasEnded(live)) return live.status;
+    if (isRollback(live) && live.status?.message) progress.show("rollback", live.status.message);
+    return false;
+  });
+  if (status.phase === "Succeeded") return status;
+  throw new FabricError(status.code ?? "KUBERNETES_FAILED", status.message ?? `the request ${name} has failed`);
+}
+
+/** For a request that is of no use once its command has ended. */
+export async function ask(api: ProjectApi, order: HistoryOrder, timeoutMs: number): Promise<HistoryRequestStatus> {
+  const request = await submit(api, order);
+  try {
+    return await follow(api, request, timeoutMs);
+  } finally {
+    await api.uninterrupted().delete(request).catch(ignore("the cluster deletes it later"));
+  }
+}

@@ -1,0 +1,154 @@
+/** Brings back the files, images, services and settings of a point. */
+import { FabricError, isFabricError } from "@revoada/fabric";
+import {
+  type AppPoint,
+  chooseRollback,
+  describePoint,
+  describeRepeat,
+  describeSetAside,
+  markedPoint,
+  type PastRollback,
+  type RollbackChoice,
+  undoFlags,
+} from "@revoada/workload/unstable/history";
+import { note, warn, warningOnce } from "../caller.ts";
+import { apiOf, type ProjectApi, type ProjectTarget } from "../project-api.ts";
+import type { DeployOutcome } from "../reach/outcome.ts";
+import { refusal } from "../refusal.ts";
+import type { Change } from "../up/changes.ts";
+import { defaultTimeoutMs } from "../up/rollout.ts";
+import { awaitApp } from "./await-app.ts";
+import { type ProjectHistory, requireHistory } from "./project-history.ts";
+import { ask, follow, type RollbackRequest, runningRollback, submit } from "./requests.ts";
+
+const dryRunMs = 120_000;
+
+/** The flags of `revoada compose rollback`. */
+export interface RollbackOptions {
+  /** The number of a point, an age such as `2h`, or a time. Default: the history's `defaultPoint`. */
+  readonly to?: string | undefined;
+  /** Goes back to before the last rollback. */
+  readonly undo?: boolean | undefined;
+  /** Goes to the point also if the last rollback went there. */
+  readonly again?: boolean | undefined;
+  /** How long the rollback may take, then the services to start, and then to answer. Default: 10 minutes. */
+  readonly timeoutMs?: number | undefined;
+  /** Does not visit the hosts, for a machine that reaches only the API. */
+  readonly skipsHostCheck?: boolean | undefined;
+}
+
+/** A rollback that the cluster has checked. */
+export interface RollbackPlan {
+  /** The number of the point. */
+  readonly to: number;
+  /** False if an earlier command has begun or done it, so that {@link run} only waits. */
+  readonly isNew: boolean;
+  /** Sentences for people: the point, and the writes that are set aside. */
+  readonly summary: readonly string[];
+  readonly changes: readonly Change[];
+  /** Resolves once the app answers. The cluster finishes the rollback also if this ends early. */
+  run(): Promise<DeployOutcome>;
+}
+
+function choose(history: ProjectHistory, options: RollbackOptions): RollbackChoice<AppPoint> {
+  const { to, undo = false, again } = options;
+  const isBeforeDown = !undo && history.defaultPoint !== markedPoint(history)?.number;
+  return chooseRollback(
+    history,
+    { to: to ?? (isBeforeDown ? `${history.defaultPoint}` : undefined), undo, again },
+    Date.now(),
+  );
+}
+
+async function finish(
+  api: ProjectApi,
+  done: PastRollback | Omit<PastRollback, "atMs">,
+  options: RollbackOptions,
+): Promise<DeployOutcome> {
+  const { timeoutMs = defaultTimeoutMs, skipsHostCheck: skipsVisit = false } = options;
+  const history = await requireHistory(api);
+  const isUndo = history.points.find(({ number }) => number === done.to)?.reason === "rollback";
+  note(
+    api.caller,
+    `rolled back to point ${done.to}. To undo that, run: revoada compose rollback ${undoFlags(history, done)}`,
+  );
+  if (!isUndo)
+    note(
+      api.caller,
+      "your local files and the images' tags are still the newer ones, so the next up can update the app again",
+    );
+  return awaitApp(api, { timeoutMs, skipsVisit, startsStopped: !isUndo }).catch((error: unknown) => {
+    if (api.caller.signal.aborted || !isFabricError(error)) throw error;
+    const message = `the project is back at point ${done.to}, but ${error.message}`;
+    throw new FabricError(error.code, message, { retryable: error.retryable, cause: error });
+  });
+}
+
+async function attach(api: ProjectApi, request: RollbackRequest, options: RollbackOptions): Promise<DeployOutcome> {
+  const { timeoutMs = defaultTimeoutMs } = options;
+  const { to } = request.spec;
+  const { point: undo = 0, warnings = [] } = await follow(api, request, timeoutMs).catch((error: unknown) => {
+    if (!isFabricError(error, "COMPOSE_TIMEOUT")) throw error;
+    const message = `${error.message}. It goes on. To wait longer, run: revoada compose rollback --to ${to}`;
+    throw new FabricError(error.code, message, { retryable: true, cause: error });
+  });
+  for (const warning of warnings) warn(api.caller, warning);
+  return finish(api, { to, undo }, options);
+}
+
+/** An age leads to a later point with each minute, so it is also taken from the time of the request. */
+function isRepeatOf(running: RollbackRequest, history: ProjectHistory, options: RollbackOptions): boolean {
+  const { point, done } = choose(history, options);
+  if ((point?.number ?? done?.to) === running.spec.to) return true;
+  const askedMs = Date.parse(running.metadata.creationTimestamp ?? "");
+  return options.to !== undefined && chooseRollback(history, options, askedMs).point?.number === running.spec.to;
+}
+
+function summaryOf(history: ProjectHistory, point: AppPoint, { to, undo }: RollbackOptions): readonly string[] {
+  const later = history.points.findLast(({ reason, number }) => reason === "interim" && number > point.number);
+  return [
+    `Going back to ${describePoint(point)}${point.note === undefined ? "" : `: ${point.note}`}`,
+    ...(history.claim === undefined ? [] : [describeSetAside(history, point, Date.now())]),
+    ...(later === undefined || to !== undefined || undo
+      ? []
+      : [`To keep more, name a later one with --to, such as ${describePoint(later)}`]),
+  ];
+}
+
+/** Changes nothing. Rejects with `COMPOSE_NO_HISTORY`, `HISTORY_NO_POINT` or `COMPOSE_REFUSED`, or with the cluster's refusal. */
+export async function planRollback(target: ProjectTarget, options: RollbackOptions = {}): Promise<RollbackPlan> {
+  const api = apiOf({ ...target, caller: warningOnce(target.caller) });
+  // The request first, because it ends after its commit.
+  await requireHistory(api);
+  const running = await runningRollback(api);
+  const history = await requireHistory(api);
+  if (running !== undefined) {
+    const { to } = running.spec;
+    if (!isRepeatOf(running, history, options))
+      throw refusal(`a rollback to point ${to} is under way. To wait for it, run: revoada compose rollback --to ${to}`);
+    const summary = [`The rollback to point ${to} is already under way`];
+    return { to, isNew: false, summary, changes: [], run: () => attach(api, running, options) };
+  }
+  const { point, done } = choose(history, options);
+  if (done !== undefined) {
+    const summary = [describeRepeat(done, Date.now())];
+    return { to: done.to, isNew: false, summary, changes: [], run: () => finish(api, done, options) };
+  }
+  if (point.obstacle !== undefined) throw refusal(`point ${point.number} cannot be brought back: ${point.obstacle}`);
+  const spec = { action: "rollback", to: point.number } as const;
+  const { changes = [], warnings = [] } = await ask(api, { ...spec, dryRun: true }, dryRunMs);
+  for (const warning of warnings) warn(api.caller, warning);
+  return {
+    to: point.number,
+    isNew: true,
+    summary: summaryOf(history, point, options),
+    changes,
+    async run() {
+      // A person may have taken long to answer.
+      const isStale = (await requireHistory(api)).lastRollback?.undo !== history.lastRollback?.undo;
+      if (isStale || (await runningRollback(api)) !== undefined)
+        throw refusal("another rollback has begun meanwhile. Repeat this command");
+      return attach(api, { ...(await submit(api, spec)), spec }, options);
+    },
+  };
+}

@@ -1,0 +1,67 @@
+/** The point that a command takes before its first change. */
+import { type FabricError, isFabricError } from "@revoada/fabric";
+import type { PersistentVolumeClaim } from "@revoada/workload/objects";
+import { keepsHistory } from "../../storage/claims.ts";
+import { mainClaim } from "../../storage/place.ts";
+import { note, warn } from "../caller.ts";
+import { isLocal } from "../data/claims.ts";
+import type { ProjectApi } from "../project-api.ts";
+import { refusal } from "../refusal.ts";
+import { findHistory, type Found, olderCluster } from "./project-history.ts";
+import { ask } from "./requests.ts";
+import type { Guarded } from "./rollback-guard.ts";
+
+/** Outlasts an election, and the wait for the standbys. */
+const takeMs = 120_000;
+const unseenMs = 20_000;
+const maxNoteLength = 200;
+
+/** Why a point is taken. */
+export interface Occasion {
+  readonly reason: "update" | "interim";
+  readonly note: string;
+}
+
+/** Another class may be one of NFS or of a CSI driver, whose user expects no history. */
+async function warnIfExpected({ api }: Guarded, { type, why }: NonNullable<Found["lack"]>): Promise<undefined> {
+  const claims = await api.listOwn<PersistentVolumeClaim>("PersistentVolumeClaim");
+  const isExpected = claims.some((claim) => keepsHistory(claim) || (type === "forbidden" && !isLocal(claim)));
+  if (isExpected) warn(api.caller, `no point is taken, so a rollback cannot undo this change: ${why}`);
+  return undefined;
+}
+
+/** The cluster also reports no history for a claim that has one but is not ready, or was converted a moment ago. */
+async function mustHaveHistory(api: ProjectApi): Promise<boolean> {
+  const claim = await api.get<PersistentVolumeClaim>("PersistentVolumeClaim", mainClaim);
+  return claim?.spec?.volumeName !== undefined && keepsHistory(claim);
+}
+
+/** Undefined if the failure is an accident, and the caller could have had a point. */
+async function lackBehind(api: ProjectApi, { code, message }: FabricError): Promise<Found["lack"]> {
+  if (code === "KUBERNETES_FORBIDDEN") return { type: "forbidden", why: message };
+  // As on a primary of an earlier release.
+  if (message.includes("keeps no history")) return { type: "data", why: message };
+  const late = await findHistory(api);
+  if (late.lack !== undefined) return (await mustHaveHistory(api)) ? undefined : late.lack;
+  return late.isUnseen && code === "COMPOSE_TIMEOUT" ? olderCluster : undefined;
+}
+
+/** Resolves with the point's number, or with nothing if the caller gets no history. Rejects with `COMPOSE_REFUSED`. */
+export async function takePoint(guarded: Guarded, { reason, note: text }: Occasion): Promise<number | undefined> {
+  const { api, lack } = guarded;
+  if (lack !== undefined && !(lack.type === "data" && (await mustHaveHistory(api))))
+    return warnIfExpected(guarded, lack);
+  await guarded.check();
+  const short = text.length > maxNoteLength ? `${text.slice(0, maxNoteLength - 1)}…` : text;
+  const timeoutMs = guarded.lack === undefined && guarded.isUnseen ? unseenMs : takeMs;
+  try {
+    const { point } = await ask(api, { action: "take", reason, note: short }, timeoutMs);
+    note(api.caller, `history: took point ${point}`);
+    return point;
+  } catch (error) {
+    if (api.caller.signal.aborted || !isFabricError(error)) throw error;
+    const found = await lackBehind(api, error);
+    if (found !== undefined) return warnIfExpected(guarded, found);
+    throw refusal(`cannot take a point to go back to: ${error.message}. To go on without one, add --skip-snapshot`);
+  }
+}

@@ -1,0 +1,99 @@
+/** Takes the point before an `up`, and names it if that fails. */
+import { FabricError, isFabricError } from "@revoada/fabric";
+import { ignore } from "@revoada/fabric/unstable/failures";
+import { note } from "../caller.ts";
+import { claimsIn, isLocal } from "../data/claims.ts";
+import type { DeployOptions } from "../up/options.ts";
+import type { Step } from "../up/plan.ts";
+import type { Survey } from "../up/survey.ts";
+import { serviceOf } from "../workloads.ts";
+import { occasionOf } from "./occasion.ts";
+import { backupsAdvice, findHistory } from "./project-history.ts";
+import type { Guarded } from "./rollback-guard.ts";
+import { takePoint } from "./take-point.ts";
+import { noteUnfinished, unfinishedServices } from "./unfinished.ts";
+
+const changedBy = (steps: readonly Step[]): readonly string[] =>
+  steps.flatMap(({ workload, isChanged }) => (isChanged ? serviceOf(workload) : []));
+
+/** One `up`'s part in the history of its project. */
+export class WayBack {
+  readonly #guarded: Guarded;
+  readonly #found: Survey;
+  readonly #options: DeployOptions;
+  #unfinished: readonly string[] | undefined;
+  #isChanging = false;
+  #point: number | undefined;
+
+  constructor(guarded: Guarded, found: Survey, options: DeployOptions) {
+    this.#guarded = guarded;
+    this.#found = found;
+    this.#options = options;
+    this.#unfinished = unfinishedServices(found.record);
+  }
+
+  /** After the pulls, and before the first change. Rejects with `COMPOSE_REFUSED`. */
+  async beforeChange(steps: readonly Step[]): Promise<void> {
+    const { api, history } = this.#guarded;
+    if (this.#found.record === undefined) return;
+    const occasion = await occasionOf(api, this.#found, steps, history);
+    if (occasion === undefined) return;
+    if (this.#options.skipsSnapshot !== true) this.#point = await takePoint(this.#guarded, occasion);
+    if (occasion.reason === "update" || this.#unfinished !== undefined) await this.#noteBegun(steps);
+    this.#isChanging = true;
+  }
+
+  /** Once the record exists. What a first `up` leaves if it fails has never worked. */
+  async beforeRollout(steps: readonly Step[]): Promise<void> {
+    const { record, translation } = this.#found;
+    if (record === undefined && !claimsIn(translation).some(isLocal)) await this.#noteBegun(steps);
+  }
+
+  /** Runs the whole deployment. */
+  async around<T>(deploy: () => Promise<T>): Promise<T> {
+    const { api, check } = this.#guarded;
+    const outcome = await deploy().catch((error: unknown) => this.#fail(error));
+    // What has answered may be the services of a rollback.
+    await check();
+    if (this.#unfinished?.every((service) => !this.#found.untouched.includes(service)))
+      await noteUnfinished(api, undefined);
+    return outcome;
+  }
+
+  async #noteBegun(steps: readonly Step[]): Promise<void> {
+    if (this.#guarded.history === undefined) return;
+    this.#unfinished = [...(this.#unfinished ?? []), ...changedBy(steps)];
+    await noteUnfinished(this.#guarded.api, this.#unfinished);
+  }
+
+  async #fail(cause: unknown): Promise<never> {
+    const { api, check } = this.#guarded;
+    const { signal } = api.caller;
+    if (!signal.aborted && isFabricError(cause, "COMPOSE_SERVICE_FAILED", "COMPOSE_TIMEOUT")) await check();
+    if (isFabricError(cause, "COMPOSE_REFUSED") && this.#isChanging && this.#guarded.history !== undefined)
+      await noteUnfinished(api, unfinishedServices(this.#found.record)).catch(ignore("the refusal matters more"));
+    if (isFabricError(cause, "COMPOSE_REFUSED", "FACE_CONFLICT")) throw cause;
+    const advice = await this.#advice();
+    if (advice !== undefined && signal.aborted) note(api.caller, advice);
+    if (advice === undefined || signal.aborted || !isFabricError(cause)) throw cause;
+    // A second plan has given it already.
+    if (cause.message.includes(advice)) throw cause;
+    throw new FabricError(cause.code, `${cause.message}. ${advice}`, { retryable: cause.retryable, cause });
+  }
+
+  async #advice(): Promise<string | undefined> {
+    const { api, history } = this.#guarded;
+    const own = this.#point;
+    if (!this.#isChanging && unfinishedServices(this.#found.record) === undefined) return undefined;
+    if (history === undefined) return this.#found.claims.length > 0 ? backupsAdvice : undefined;
+    const present = await findHistory(api.uninterrupted()).catch(ignore("the first error matters more"));
+    const { defaultPoint, points } = present?.history ?? history;
+    const isListed = own === undefined || points.some(({ number }) => number === own);
+    const usual = isListed ? defaultPoint : own;
+    const command = "revoada compose rollback --to";
+    if (usual === undefined)
+      return own === undefined ? undefined : `To go back to before this up, run: ${command} ${own}`;
+    const advice = `To go back to before the update, run: ${command} ${usual}`;
+    return own === undefined || own === usual ? advice : `${advice}. Point ${own} is from just before this up`;
+  }
+}

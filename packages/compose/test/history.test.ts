@@ -1,0 +1,267 @@
+import { planRollback, readHistory, removeServices, takeDown } from "@revoada/compose/deploy";
+import type { ConfigMap, StorageClass } from "@revoada/workload/objects";
+import { describe, expect, test } from "vitest";
+import { placesOf } from "../src/deploy/copy/at-point.ts";
+import { unconverted } from "../src/deploy/data/claims.ts";
+import { submit } from "../src/deploy/history/requests.ts";
+import { apiOf } from "../src/deploy/project-api.ts";
+import { World } from "./data-world.ts";
+import { failure, HistoryCluster } from "./history-cluster.ts";
+import { after, allOf, convert, find, refusals, volume, warningsOf } from "./projects.ts";
+
+/** Without replicas, a service is ready at once. */
+const version = (tag: number) => ({ web: { image: `app:${tag}`, scale: 0 } });
+
+async function running(flags = {}): Promise<HistoryCluster> {
+  const cluster = new HistoryCluster();
+  await cluster.up(version(1), { flags: { history: "true", ...flags } });
+  return cluster;
+}
+
+const reasonsOf = ({ points }: HistoryCluster): readonly string[] => points.map(({ reason }) => reason);
+
+async function imagesAfterRollback(cluster: HistoryCluster): Promise<Record<string, string>> {
+  await (await planRollback(cluster.target)).run();
+  return cluster.images;
+}
+
+describe("up", () => {
+  test("takes no point at first, and none if nothing changes", async () => {
+    const cluster = await running();
+    await cluster.up(version(1));
+    expect(cluster.points).toEqual([]);
+  });
+
+  test.each([
+    ["web: new image", version(2), {}],
+    ["web: changed", { web: { ...version(1).web, environment: { A: "b" } } }, {}],
+    ["db: new", { ...version(1), db: {} }, {}],
+    ["db: new, web: removed", { db: { image: "db:1" } }, {}],
+    ["web: scaled", { web: { image: "app:1", scale: 1 } }, {}],
+    ["new settings", version(1), { size: "6Gi" }],
+  ])("takes a point of the earlier project, with the note %s", async (note, services, flags) => {
+    const cluster = await running();
+    await cluster.up(services, { flags });
+    expect(cluster.points).toMatchObject([{ reason: "update", note, images: { web: "app:1" } }]);
+    expect(cluster.requests).toEqual([]);
+  });
+
+  test("takes a point before a host of the file changes", async () => {
+    const at = (host: string) => ({ web: { ...version(1).web, expose: ["80"], "x-revoada": { host } } });
+    const cluster = new HistoryCluster();
+    await cluster.up(at("one.example.org"));
+    await cluster.up(at("two.example.org"));
+    expect(reasonsOf(cluster)).toEqual(["update"]);
+  });
+
+  test("that fails names the point before the update, also when it is repeated", async () => {
+    const cluster = await running();
+    for (const tag of [2, 3, 4])
+      await expect(cluster.up(version(tag), { rollout: failure })).rejects.toMatchObject({
+        code: "COMPOSE_SERVICE_FAILED",
+        message: expect.stringMatching(/exited with code 1.*revoada compose rollback --to 1\b/),
+      });
+    expect(cluster.lastRollback).toBeUndefined();
+    expect(reasonsOf(cluster)).toEqual(["update", "interim", "interim"]);
+    expect(await imagesAfterRollback(cluster)).toEqual({ web: "app:1" });
+  });
+
+  test("that succeeds ends an unfinished update, and so does a rollback", async () => {
+    const cluster = await running();
+    await expect(cluster.up(version(2), { rollout: failure })).rejects.toThrow();
+    await cluster.up(version(3));
+    await expect(cluster.up(version(4), { rollout: failure })).rejects.toThrow();
+    expect(await imagesAfterRollback(cluster)).toEqual({ web: "app:3" });
+    await cluster.up(version(5));
+    expect(reasonsOf(cluster)).toEqual(["update", "interim", "update", "rollback", "update"]);
+  });
+
+  test("that mends a first one offers no way back to what never ran", async () => {
+    const cluster = new HistoryCluster();
+    const first = cluster.up(version(1), { flags: { history: "true" }, rollout: failure });
+    await expect(first).rejects.toThrow(/code 1$/);
+    await cluster.up(version(2));
+    await expect(planRollback(cluster.target)).rejects.toMatchObject({ code: "HISTORY_NO_POINT" });
+  });
+
+  test("that only restarts a bad version does not hide the one before", async () => {
+    const cluster = await running();
+    await cluster.up(version(2));
+    await cluster.up(version(2), { recreate: "always" });
+    await takeDown(cluster.target);
+    await cluster.up(version(2));
+    expect(reasonsOf(cluster)).toEqual(["update", "interim", "interim", "interim"]);
+    expect(await imagesAfterRollback(cluster)).toEqual({ web: "app:1" });
+  });
+
+  test.each([
+    ["the project", (cluster: HistoryCluster) => takeDown(cluster.target)],
+    ["a service", (cluster: HistoryCluster) => removeServices(cluster.target, { services: ["web"] })],
+  ])("that updates %s after its down goes back to the services before that", async (_, down) => {
+    const cluster = await running();
+    await cluster.up(version(2));
+    await down(cluster);
+    await cluster.up(version(3));
+    expect(await imagesAfterRollback(cluster)).toEqual({ web: "app:2" });
+    expect((await planRollback(cluster.target)).isNew).toBe(false);
+  });
+
+  test("changes nothing if the point cannot be taken, unless it is told to go on", async () => {
+    const cluster = await running();
+    cluster.verdict = { phase: "Failed", code: "VOLUME_BUSY", message: "node attic does not answer" };
+    await expect(cluster.up(version(2))).rejects.toThrow(/nothing was changed.*attic does not answer.*--skip-snapshot/);
+    expect(cluster.images).toEqual({ web: "app:1" });
+    await cluster.up(version(2), { skipsSnapshot: true });
+    expect(cluster.images).toEqual({ web: "app:2" });
+  });
+
+  test.each([
+    ["FACE_RESOURCE_NOT_FOUND", "true", true],
+    ["KUBERNETES_FORBIDDEN", "true", true],
+    ["FACE_RESOURCE_NOT_FOUND", "none", false],
+    ["KUBERNETES_FORBIDDEN", "none", false],
+  ])("works if the history answers %s, and with the setting %s warns: %s", async (denial, history, warns) => {
+    const cluster = await running({ history });
+    cluster.denial = denial;
+    await cluster.up(version(2));
+    expect(cluster.said.includes("warning: no point is taken")).toBe(warns);
+  });
+
+  test("on a local claim names the backups if it fails, and history and rollback give the cluster's reason", async () => {
+    const cluster = await running({ history: "none" });
+    cluster.absence = "its claim data is local";
+    await expect(cluster.up(version(2), { rollout: failure })).rejects.toThrow(/code 1\. .*revoada backup list$/);
+    expect(cluster.said).toBe("");
+    for (const command of [readHistory, planRollback])
+      await expect(command(cluster.target)).rejects.toThrow("has no history: its claim data is local");
+  });
+
+  test("and down are refused while a rollback runs", async () => {
+    const cluster = await running();
+    cluster.verdict = { phase: "Running" };
+    await submit(apiOf(cluster.target), { action: "rollback", to: 7 });
+    await expect(cluster.up(version(2))).rejects.toThrow("a rollback to point 7 is under way");
+    await expect(takeDown(cluster.target)).rejects.toThrow("a rollback to point 7 is under way");
+  });
+
+  test("that a rollback overtakes writes no more, and reports no success", async () => {
+    const cluster = await running();
+    const overtaken = cluster.up(version(2), { rollout: () => imagesAfterRollback(cluster) });
+    await expect(overtaken).rejects.toMatchObject({ code: "FACE_CONFLICT" });
+    expect(cluster.images).toEqual({ web: "app:1" });
+  });
+
+  test("imports a directory again whose import a rollback has set aside, and never over data", async () => {
+    const world = new World();
+    const { records, files } = world.cluster;
+    world.sh("mkdir -p app/data app/more; echo first >app/data/rows; echo second >app/more/rows");
+    await world.up({ services: { web: { volumes: ["./data:/data"] } } });
+    world.work();
+    const point = { record: records.get("app") as ConfigMap, files: new Set(files.keys()) };
+    const update = { services: { web: { volumes: ["./data:/data", "./more:/more"] } } };
+    await world.up(update);
+    records.set("app", { ...records.get("app"), data: point.record.data } as ConfigMap);
+    for (const path of files.keys()) if (!point.files.has(path)) files.delete(path);
+    await expect(world.up(update), "after a restore, a backup may have newer data").rejects.toThrow("is an old copy");
+    await world.up({ ...update, wasRolledBack: true });
+    expect(world.warnings).toContain("more is imported again");
+    expect(world.seen()).toEqual({ "web/data": "web/data", "web/more": "second" });
+  });
+});
+
+describe("rollback", () => {
+  test("says what it changes and sets aside, and changes nothing before it is run", async () => {
+    const cluster = await running();
+    await cluster.up(version(2));
+    const { summary, changes } = await planRollback(cluster.target);
+    expect(summary.join("\n")).toMatch(/point 1 .*web: new image\nAll writes since .* are set aside/);
+    expect(changes).toEqual([{ subject: "service web", action: "change" }]);
+    expect([cluster.images, cluster.requests]).toEqual([{ web: "app:2" }, []]);
+  });
+
+  test("and its undo only wait when they are repeated, and claim no answer without a host", async () => {
+    const cluster = await running();
+    await cluster.up(version(2));
+    for (const [undo, web] of [
+      [false, "app:1"],
+      [false, "app:1"],
+      [true, "app:2"],
+      [true, "app:2"],
+    ] as const) {
+      expect(await (await planRollback(cluster.target, { undo })).run()).toMatchObject({ isUp: false });
+      expect(cluster.images).toEqual({ web });
+    }
+    expect(reasonsOf(cluster)).toEqual(["update", "rollback", "rollback"]);
+    expect(cluster.said).toMatch(/rollback --undo\n.*the next up can update the app again/);
+  });
+
+  test("attaches to the request of a killed command, and refuses another point meanwhile", async () => {
+    const cluster = await running();
+    for (const tag of [2, 3]) await cluster.up(version(tag));
+    cluster.verdict = { phase: "Running", message: "stopping the services" };
+    const request = await submit(apiOf(cluster.target), { action: "rollback", to: 2 });
+    await expect(planRollback(cluster.target, { to: "1" })).rejects.toThrow("to point 2 is under way");
+    const plan = await planRollback(cluster.target, { timeoutMs: 0 });
+    await expect(plan.run()).rejects.toThrow(/It goes on.*--to 2/);
+    cluster.verdict = undefined;
+    cluster.carryOut(request);
+    await plan.run();
+    expect([plan.isNew, cluster.requests.length, cluster.images]).toEqual([false, 1, { web: "app:2" }]);
+  });
+
+  test("does not keep down from deleting the data, and the history with it", async () => {
+    const cluster = await running();
+    await cluster.up(version(2));
+    await imagesAfterRollback(cluster);
+    const confirmDeletion = async (): Promise<void> => void (cluster.lastRollback = undefined);
+    expect(await takeDown(cluster.target, { confirmDeletion })).toBe(true);
+  });
+
+  test("that the cluster refuses ends with its code and reason", async () => {
+    const cluster = await running();
+    await cluster.up(version(2));
+    cluster.verdict = { phase: "Failed", code: "HISTORY_REFUSED", message: "no node has app:1" };
+    await expect(planRollback(cluster.target)).rejects.toMatchObject({
+      code: "HISTORY_REFUSED",
+      message: "no node has app:1",
+    });
+  });
+});
+
+describe("the setting history", () => {
+  const services = { web: { volumes: [volume("rows")] } };
+  const top = { volumes: { rows: {} } };
+  const parametersWith = (flags: object) =>
+    allOf(convert(services, { top, flags }), "StorageClass").map((one) => (one as StorageClass).parameters?.["copies"]);
+
+  test("gives a class without copies, unless max-loss asks for one", () => {
+    expect(parametersWith({ history: "true" })).toEqual(["0"]);
+    expect(parametersWith({ history: "true", maxLoss: "1m" })).toEqual(["1"]);
+    expect(refusals(services, { top, flags: { history: "true", storageClass: "fast" } })).toContain(
+      "exclude each other",
+    );
+  });
+
+  test("names the conversion of a local claim, and takes no copies from a standby claim", () => {
+    const next = (flags: object) =>
+      convert(services, {
+        top,
+        cluster: after(convert(services, { top, flags })),
+        flags: { history: "true", maxLoss: "none" },
+      });
+    expect(unconverted(next({}))?.message).toMatch(
+      /history does not apply.*convert shop\/data --class compose-history$/,
+    );
+    expect(next({ maxLoss: "1m" }).conversions).toEqual([]);
+    expect(warningsOf(next({ history: "true" }))).toContain("is lost with it");
+  });
+});
+
+test("the record tells where a service had its volumes, also after its removal", () => {
+  const top = { volumes: { rows: {}, mail: {} } };
+  const web = { volumes: [volume("rows")] };
+  const first = convert({ web, mail: { image: "mail", volumes: [volume("mail", "/var/mail")] } }, { top });
+  const record = find(convert({ web }, { top, cluster: after(first) }), "ConfigMap", "revoada-compose");
+  expect([...placesOf("mail", [], record)]).toEqual([["/var/mail", "claim data/volumes/mail"]]);
+  expect(() => placesOf("wbe", [], record)).toThrow("no service wbe has volumes");
+});
