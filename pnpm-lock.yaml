@@ -1278,6 +1278,9 @@ importers:
       '@revoada/https':
         specifier: workspace:^
         version: link:../https
+      '@revoada/pod-host':
+        specifier: workspace:^
+        version: link:../pod-host
       '@revoada/standby':
         specifier: workspace:^
         version: link:../standby

@@ -62,7 +62,7 @@ export const leftToFullRun: readonly string[] = [
   "apps/bench/test/nfs.long.test.ts",
   ...inPackage("backup", "full-repository"),
   ...inPackage("standby", "space", "verification"),
-  ...daemons("backup-new-machines", "csi", "database", "local-snapshots", "volume-move"),
+  ...daemons("backup-new-machines", "copies", "csi", "database", "local-snapshots", "volume-move"),
   ...torture("pool-upgrade", "standby-volumes", "volume-failover"),
 ];
 

@@ -105,7 +105,7 @@ const narrowed: Readonly<Record<string, readonly string[]>> = {
   // Wider than its tag: its deployer checks hosts as the cluster does, and reads the state of their certificates.
   "packages/compose": ["fabric", "workload", "apps", "https"],
   // Wider than its tag: it plans as a restore does, has the files rolled back, and asks who owns a host.
-  "packages/history": ["fabric", "workload", "backup", "standby", "https"],
+  "packages/history": ["fabric", "workload", "backup", "pod-host", "standby", "https"],
   "examples/raft-alone": ["fabric", "consensus-raft", "transport-tls", "attest-blake3"],
   "examples/gossip-alone": ["fabric", "membership-gossip", "transport-tls", "attest-blake3"],
   "examples/content-share": ["fabric", "content-p2p", "transport-tls"],

@@ -13,7 +13,7 @@ import {
   parseRestoreOrder,
 } from "./core/orders.ts";
 import { listed } from "./core/retention.ts";
-import type { BackupProgress, BackupSettings, RepositoryOrder } from "./core/types.ts";
+import type { BackupProgress, BackupSettings, RepositoryOrder, RestoreOrder } from "./core/types.ts";
 import { deleteBackups } from "./deletion.ts";
 import { BackupError } from "./errors.ts";
 import { ExclusiveWork, type StopOrder } from "./exclusive.ts";
@@ -194,10 +194,10 @@ export class BackupNode implements AsyncDisposable {
     });
   }
 
-  async #job(order: RepositoryOrder, call: Call): Promise<Job> {
+  async #job(order: Partial<RestoreOrder>, call: Call): Promise<Job> {
     const host = this.#host;
     const repository = order.repository ?? (await readRepository(host.catalog));
-    if (repository === undefined) throw notConfigured();
+    if (repository === undefined && order.historyOf === undefined) throw notConfigured();
     const { signal } = call;
     const begin: Job["begin"] = (step, totalBytes = 0) => {
       let bytes = 0;
@@ -218,6 +218,14 @@ export class BackupNode implements AsyncDisposable {
     };
     const ask: Job["ask"] = (node, verb, given, own) =>
       this.ask(node, { verb, order: given }, { signal, ...own }) as never;
-    return { host, signal, begin, warn, ask, restic: new Restic(host, repository, signal) };
+    const restic = repository && new Restic(host, repository, signal);
+    return {
+      ...{ host, signal, begin, warn, ask },
+      // A copy from a history needs none.
+      get restic() {
+        if (restic === undefined) throw notConfigured();
+        return restic;
+      },
+    };
   }
 }

@@ -280,7 +280,16 @@ class Service implements BackupService {
     return this.#host.nodes.list().flatMap(({ id, name }) => (mayRunRestic(this.#host, id) ? name : []));
   }
 
-  async #runnerFor({ repository }: RepositoryOrder): Promise<string> {
+  #liveMaster(): string {
+    const { nodes } = this.#host;
+    const master = nodes.list().find(({ id, isAlive }) => isAlive && mayRunRestic(this.#host, id));
+    if (master === undefined) throw new BackupError("BACKUP_REFUSED", "no master is alive; see revoada status");
+    return master.name;
+  }
+
+  async #runnerFor({ repository, historyOf }: Partial<RestoreOrder>): Promise<string> {
+    // It needs no repository, but the key to the Secrets of the point.
+    if (historyOf !== undefined) return this.#liveMaster();
     const settings = repository === undefined ? (await readBackupState(this.#host.catalog)).settings : {};
     if (settings === undefined) throw notConfigured();
     const problems: string[] = [];

@@ -15,6 +15,7 @@ import type {
 } from "@revoada/fabric";
 import type { ByteSource } from "@revoada/fabric/util";
 import type { NodeAgent } from "@revoada/workload/agent";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import type { FileOrder } from "./core/types.ts";
 import type { RestoredPools } from "./pools.ts";
 
@@ -78,6 +79,20 @@ export interface BackupVolumes extends Pick<NodeAgent, "whileFrozen"> {
 /** Answers an order from the archive of a volume, which it may open more than once. */
 export type ArchiveFiles = (open: () => AsyncIterable<Uint8Array>, order: FileOrder) => AsyncIterable<Uint8Array>;
 
+/** A Compose project at a point of its history. */
+export interface AppPointSource {
+  /** With their images pinned, and with the namespace and its claims. */
+  readonly objects: readonly KubernetesObject[];
+  readonly atMs: number;
+  /** The one that has the files. */
+  readonly node: string;
+  readonly estimatedBytes: number;
+  archive(): AsyncIterable<Uint8Array>;
+}
+
+/** Rejects unless the claim is that of a project, and the point has its objects. */
+export type ReadAppPoint = (claim: ClaimName, point: number, signal: AbortSignal) => Promise<AppPointSource>;
+
 /** What backups need of the node that they run on. */
 export interface BackupHost {
   readonly clusterId: string;
@@ -96,6 +111,7 @@ export interface BackupHost {
   readonly keys: BackupKeys;
   readonly content: (() => Promise<BackupContent>) | undefined;
   readonly volumes: BackupVolumes | undefined;
+  readonly readAppPoint?: ReadAppPoint | undefined;
   readonly readArchiveFiles?: ArchiveFiles | undefined;
   /** True if this node could hold an IPv4 address. Default: any. */
   readonly isOnLink?: (address: string) => boolean;

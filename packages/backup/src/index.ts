@@ -32,7 +32,16 @@ export type {
   RestoreOrder,
 } from "./core/types.ts";
 export { readClaimBackups } from "./coverage.ts";
-export type { ArchiveFiles, BackupContent, BackupHost, BackupKeys, BackupVolumes, ClaimName } from "./host.ts";
 export type { PoolOrder, RestoredPools } from "./pools.ts";
+export type {
+  AppPointSource,
+  ArchiveFiles,
+  ReadAppPoint,
+  BackupContent,
+  BackupHost,
+  BackupKeys,
+  BackupVolumes,
+  ClaimName,
+} from "./host.ts";
 export { readSnapshotNotes, restoreSnapshot } from "./restore-snapshot.ts";
 export { readBackupState } from "./store.ts";

@@ -13,6 +13,7 @@ import type { BackupHost } from "./host.ts";
 import type { Job } from "./job.ts";
 import type { Lock } from "./lock.ts";
 import { listObjects } from "./objects.ts";
+import { openPoint } from "./opened-point.ts";
 import { type NamespaceOrder, type OpenedNamespace, openNamespace, restoreOpened } from "./restore-namespace.ts";
 
 const deletionMs = 180_000;
@@ -25,7 +26,9 @@ type CopyOrder = NamespaceOrder & { readonly as: string };
 const refusal = (message: string): Error => new BackupError("BACKUP_REFUSED", message);
 const namespaceRef = (name: string) => ({ kind: "Namespace", name });
 
-function checkName({ as, namespace }: CopyOrder): void {
+function checkOrder({ as, namespace, sizes, classes }: CopyOrder): void {
+  if (Object.keys({ ...sizes, ...classes }).length > 0)
+    throw refusal("the volumes of a copy are local directories, so --size and --class do not apply");
   if (!/^[a-z\d]([-a-z\d]{0,61}[a-z\d])?$/.test(as))
     throw new InvalidValueError("as", as, "a name of up to 63 lower-case letters, digits and hyphens");
   if (as === namespace) throw refusal(`a copy needs another name than ${namespace}`);
@@ -46,12 +49,13 @@ async function requirePolicies(host: BackupHost): Promise<void> {
 }
 
 /** Rejects if the name belongs to anything else. */
-async function hasEarlierCopy({ objects }: BackupHost, name: string): Promise<boolean> {
+async function earlierCopy({ objects }: BackupHost, name: string): Promise<Namespace | undefined> {
   const stored = await objects.get(namespaceRef(name));
-  if (stored !== undefined && objectOf(stored).metadata.labels?.[copyLabel] !== undefined) return true;
+  const namespace = stored && objectOf<Namespace>(stored);
+  if (namespace?.metadata.labels?.[copyLabel] !== undefined) return namespace;
   // Objects can be stored without their namespace.
   const { items } = await objects.list({ namespace: name }, { limit: 1, count: false });
-  if (stored === undefined && items.length === 0) return false;
+  if (stored === undefined && items.length === 0) return undefined;
   throw refusal(`the namespace ${name} exists, and is no copy. Choose another name`);
 }
 
@@ -75,7 +79,7 @@ async function deleteCopy(job: Job, name: string, { fence }: Lock): Promise<void
     { fence },
   );
   const deadlineMs = clock.monotonicMs() + deletionMs;
-  while (await hasEarlierCopy(host, name)) {
+  while ((await earlierCopy(host, name)) !== undefined) {
     if (clock.monotonicMs() > deadlineMs)
       throw new BackupError("BACKUP_BUSY", `the earlier copy is still there; see: kubectl describe namespace ${name}`);
     await sleepOrThrow(pollMs, { clock, signal });
@@ -83,13 +87,18 @@ async function deleteCopy(job: Job, name: string, { fence }: Lock): Promise<void
 }
 
 function asCopy(
-  { random }: BackupHost,
+  { random, clock }: BackupHost,
   { backup, saved }: OpenedNamespace,
   { namespace: from, as: to, skip }: CopyOrder,
 ): { readonly copy: Copy; readonly opened: OpenedNamespace } {
   const inside = backup.manifest.volumes.filter(({ name }) => name.startsWith(`${from}/`));
   const { volumes } = withoutVolumes({ ...backup.manifest, volumes: inside }, skip);
-  const copy = copyOf(saved.objects, volumes, { from, to, newUid: () => uuidOf(random.bytes(16)) });
+  const copy = copyOf(saved.objects, volumes, {
+    from,
+    to,
+    wallMs: clock.wallMs(),
+    newUid: () => uuidOf(random.bytes(16)),
+  });
   const savedParts = new Map(
     copy.volumes.map((one) => [volumePart(one).file, volumePart({ ...one, name: from + one.name.slice(to.length) })]),
   );
@@ -112,12 +121,15 @@ function commandsFor({ forwards, isProject }: Copy, name: string): NonNullable<B
 
 export async function restoreCopy(job: Job, order: CopyOrder, takeLock: () => Promise<Lock>): Promise<BackupReport> {
   const { host } = job;
-  const { as: name, dryRun = false, replace = false } = order;
-  checkName(order);
-  const hasEarlier = await hasEarlierCopy(host, name);
-  if (hasEarlier && !replace && !dryRun) throw refusal(`${name} is an earlier copy. To delete it first, add --replace`);
+  const { as: name, namespace, historyOf, dryRun = false, replace = false } = order;
+  checkOrder(order);
+  const earlier = await earlierCopy(host, name);
+  const hasEarlier = earlier !== undefined;
+  if (hasEarlier && earlier.metadata.deletionTimestamp === undefined && !replace && !dryRun)
+    throw refusal(`${name} is an earlier copy. To delete it first, add --replace`);
   await requirePolicies(host);
-  const { copy, opened } = asCopy(host, await openNamespace(job, order), order);
+  const source = historyOf === undefined ? openNamespace(job, order) : openPoint(job, namespace, historyOf, order.id);
+  const { copy, opened } = asCopy(host, await source, order);
   const lock = hasEarlier && !dryRun ? await takeLock() : undefined;
   if (lock !== undefined) await deleteCopy(job, name, lock);
   // Without consent, it replaces nothing that has taken the name meanwhile.

@@ -12,6 +12,11 @@ export async function restore(job: Job, order: RestoreOrder, takeLock: () => Pro
   const { claim, namespace, as } = order;
   if (as !== undefined && (namespace === undefined || claim !== undefined))
     throw new BackupError("BACKUP_REFUSED", "only a whole namespace can be restored under another name");
+  if (as === undefined && order.historyOf !== undefined)
+    throw new BackupError(
+      "BACKUP_REFUSED",
+      "a point can be restored only under another name; see revoada compose rollback",
+    );
   if (namespace === undefined) return (claim === undefined ? restoreCluster : restoreClaim)(job, order, takeLock);
   if (claim !== undefined) throw new BackupError("BACKUP_REFUSED", "give either a claim or a namespace");
   const own = { ...order, namespace };

@@ -29,7 +29,7 @@ function deployment(...parts: Parameters<typeof template>): KubernetesObject {
 
 function copy(saved: readonly KubernetesObject[], volumes: Parameters<typeof copyOf>[1] = []) {
   let count = 0;
-  const result = copyOf(saved, volumes, { from: "shop", to: "test", newUid: () => `new-${++count}` });
+  const result = copyOf(saved, volumes, { from: "shop", to: "test", wallMs: 0, newUid: () => `new-${++count}` });
   for (const one of result.objects) expect(faultOf(refOf(one), valueOf(one))).toBeUndefined();
   const [namespace, policy, ...objects] = result.objects;
   return { ...result, namespace, policy, objects, text: JSON.stringify(objects), notes: result.notes.join("\n") };
@@ -176,6 +176,7 @@ test.each([
   ["kube-system", {}, /belongs to the cluster/],
   ["blog", { replace: true }, /blog exists, and is no copy/],
   ["earlier", {}, /earlier copy.*--replace/],
+  ["free", { classes: { "*": "safe" } }, /--class do not apply/],
   ["free", {}, /paused.*network-policy enforce/],
 ])("a copy named %s is refused before the backup is opened", async (as, more, message) => {
   const host = fakeHost();

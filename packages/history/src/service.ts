@@ -1,5 +1,6 @@
 /** The service. It works on the leader, which needs no lease, and loads the rest of the package once there is a project. */
-import type { NodeService, ServiceHost } from "@revoada/fabric";
+import { appPointKey } from "@revoada/backup/service";
+import type { NodeService, ServiceHost, ServiceInstance } from "@revoada/fabric";
 import { keepWatching, Notifier, sleep, whenAborted } from "@revoada/fabric/util";
 import { untilFirstUse } from "./first-use.ts";
 import { type HistoryHost, serviceName } from "./host.ts";
@@ -44,7 +45,22 @@ function start(given: Host): AsyncDisposable {
   return { [Symbol.asyncDispose]: async () => end.abort() };
 }
 
+function create(): ServiceInstance {
+  const started = Promise.withResolvers<ServiceHost>();
+  return {
+    start(host) {
+      started.resolve(host);
+      return start(host);
+    },
+    offers: [
+      appPointKey.offer(async (claim, point, signal) =>
+        (await import("./app-point.ts")).readAppPoint({ ...(await started.promise), signal }, claim, point),
+      ),
+    ],
+  };
+}
+
 /** Serves the kinds `AppHistory` and `HistoryRequest`, for `revoada compose history` and `rollback`. Give it to every node. */
 export function appHistories(): NodeService {
-  return { name: serviceName, create: () => ({ start }) };
+  return { name: serviceName, create };
 }

@@ -69,7 +69,7 @@ function progressOn(output: CliOutput): (progress: BackupProgress) => void {
   return ({ step, bytes, totalBytes, isWarning }) => {
     if (isWarning) {
       last?.bar.clear();
-      return void output.write(`${oneLine(step)}\n`);
+      return output.write(`${oneLine(step)}\n`);
     }
     if (last?.step !== step) last = { step, bar: new ProgressBar(output, step), toldMs: -Infinity };
     if (bytes === 0) last.bar.show("…");
@@ -102,7 +102,7 @@ export async function callBackups<Verb extends keyof Backups>(
   }).finally(() => new ProgressBar(stderr, "").clear());
 }
 
-/** Shows progress only on a terminal: the files may be going to the same pipe as the messages. */
+/** Shows progress only on a terminal to which the files do not go. */
 export async function* readBackupFiles(invocation: Invocation, given: BackupFileOrder): AsyncGenerator<FileAnswer> {
   const { signal, stderr, stdout } = invocation.io;
   const order = { ...given, repository: await repositoryOf(invocation) };

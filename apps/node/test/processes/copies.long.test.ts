@@ -1,12 +1,40 @@
 import { spawnSync } from "node:child_process";
+import { whyNoStandbyVolumes } from "@revoada/standby";
 import { describe, expect, test } from "vitest";
 import { machine, obstacle, project, server, sharesComposeMachine } from "./compose-machine.ts";
 import { eventually } from "./waiting.ts";
 
 const hasRestic = spawnSync("restic", ["version"]).status === 0;
+const hasPools = (await whyNoStandbyVolumes()) === undefined;
 
 describe.skipIf(obstacle !== undefined || !hasRestic)("with containerd and restic", () => {
   sharesComposeMachine();
+
+  test.skipIf(!hasPools)(
+    "a point of the history gives a copy without any backup",
+    async () => {
+      const { sh, write } = project("notes");
+      const show = (name: string) =>
+        sh(`revoada compose -p ${name} exec -T app sh -c 'echo $VERSION $(cat /data/note)'`);
+      const writeVersion = (VERSION: string) =>
+        write({ app: server(":", { environment: { VERSION }, volumes: ["./data:/data"] }) });
+      const storageClass = `{ apiVersion: storage.k8s.io/v1, kind: StorageClass, metadata: { name: history },
+      provisioner: revoada.dev/standby, volumeBindingMode: WaitForFirstConsumer, parameters: { copies: "0" } }`;
+      writeVersion("first");
+      await sh(`echo '---\n${storageClass}' | k apply -f -; mkdir data; echo old >data/note
+      revoada compose up --storage-class history --size 32Mi`);
+      const { point } = JSON.parse(await sh("revoada volume snapshot notes/data -o json"));
+      const copy = `revoada volume copy notes/data --at ${point.number} --as notes-test`;
+      await eventually(() => sh(`${copy} --dry-run`));
+      writeVersion("second");
+      await sh("revoada compose up; revoada compose exec -T app sh -c 'echo new >/data/note'");
+
+      expect(await sh(copy)).toContain(`made the copy notes-test from point ${point.number} (`);
+      expect([await show("notes-test"), await show("notes")]).toEqual(["first old\n", "second new\n"]);
+      await sh("revoada compose -p notes-test down --volumes --yes; k wait --for=delete namespace/notes-test");
+    },
+    180_000,
+  );
 
   test("a backup gives single files, and a copy that has the old data and no way in or out", async () => {
     const { sh, write, pods } = project("shop");

@@ -1,4 +1,5 @@
 import { spawnSync } from "node:child_process";
+import { hash } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { unmountPools, whyNoStandbyVolumes } from "@revoada/standby";
@@ -76,7 +77,7 @@ test.skipIf(!canRun)(
       expect((await c.run(`${files} site`)).out).toMatch(/^file .* 9\S* MiB .* site\/big\nfile .* site\/page\nin /m);
       await c.run(`${fetch} site ${folder}/got-${index}`);
       const input = readFileSync(join(folder, `got-${index}/big`));
-      expect(String(spawnSync("sha256sum", { input }).stdout).trim()).toBe(big);
+      expect(`${hash("sha256", input)}  -`).toBe(big);
       expect((await c.run(`${fetch} site/page -`)).out).toBe("old\n");
       expect((await c.run(`${fetch} out/passwd -`, 1)).err).toContain("is a symbolic link");
       expect((await b.run(files, 1)).err).toContain("NODE_RESTRICTED");

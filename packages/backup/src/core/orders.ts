@@ -127,6 +127,7 @@ export function parseRestoreOrder(value: unknown): RestoreOrder {
     // Absent unless given: the master that gets the order may run an earlier release.
     namespace: fields.optional("namespace", text),
     as: fields.optional("as", text),
+    historyOf: fields.optional("historyOf", text),
     allowUnsound: fields.boolean("allowUnsound", false) || undefined,
     allowMissingImages: fields.boolean("allowMissingImages", false) || undefined,
     sizes: fields.optional("sizes", parseSizes),

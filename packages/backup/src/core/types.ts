@@ -166,6 +166,8 @@ export interface RestoreOrder extends BackupOrder {
   readonly namespace?: string | undefined;
   /** Restores `namespace` under this name, as a copy that reaches nothing and that nothing reaches. With `replace`, an earlier copy is deleted first. */
   readonly as?: string | undefined;
+  /** With `as`: a claim of `namespace`. `id` is then the number of a point of its history, and no repository is needed. */
+  readonly historyOf?: string | undefined;
   /** Lets pods start on files that were copied under a running program. */
   readonly allowUnsound?: boolean | undefined;
   /** Goes on although a node cannot get an image. Its pods then wait for it. Not with `claim`. */

@@ -5,6 +5,7 @@
  */
 export { backups } from "./factory.ts";
 export {
+  appPointKey,
   archiveFilesKey,
   backupContentKey,
   backupsKey,

@@ -2,7 +2,7 @@ import { type OverviewRepository, type ServiceHost, type ServiceKey, serviceKey 
 import { privateKey } from "@revoada/fabric/objects";
 import type { Backups } from "../backups.ts";
 import type { BackupStatus } from "../core/types.ts";
-import type { ArchiveFiles, BackupContent, BackupVolumes } from "../host.ts";
+import type { ArchiveFiles, BackupContent, BackupVolumes, ReadAppPoint } from "../host.ts";
 
 /** The backups of a node. */
 export interface NodeBackups {
@@ -26,6 +26,9 @@ export const backupVolumesKey: ServiceKey<(host: ServiceHost) => Promise<BackupV
 
 /** Without it, no single files can be read from a backup. */
 export const archiveFilesKey: ServiceKey<ArchiveFiles> = serviceKey("revoada.archive-files");
+
+/** Without it, no copy can be made from the history of a project. */
+export const appPointKey: ServiceKey<ReadAppPoint> = serviceKey("revoada.app-point");
 
 /** Tells whether a node could hold an IPv4 address. Without it, a restore keeps any floating address. */
 export const linkCheckKey: ServiceKey<(address: string) => boolean> = serviceKey("revoada.link-check");

@@ -40,7 +40,7 @@ export function nodeBackups(restic: string): ServiceInstance<BackupNeeds> {
         name: "backup",
         audit: {
           input: auditVerb("backup", (call) =>
-            auditFields("id", "ids", "namespace", "as", "claim", "action", "path")(fieldOf(call, "order")),
+            auditFields("id", "ids", "namespace", "as", "historyOf", "claim", "action", "path")(fieldOf(call, "order")),
           ),
           result: (last) => auditFields("id")(fieldOf(last, "result")),
         },

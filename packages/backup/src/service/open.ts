@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
 import { type BackupService, openBackups } from "../backups.ts";
 import type { BackupHost } from "../host.ts";
-import { archiveFilesKey, backupContentKey, backupVolumesKey, linkCheckKey } from "./keys.ts";
+import { appPointKey, archiveFilesKey, backupContentKey, backupVolumesKey, linkCheckKey } from "./keys.ts";
 import type { BackupNeeds } from "./needs.ts";
 
 export async function openOn(
@@ -18,6 +18,7 @@ export async function openOn(
     directory: resolve(host.directory),
     content,
     volumes: await host.service(backupVolumesKey)?.(host),
+    readAppPoint: host.service(appPointKey),
     readArchiveFiles: host.service(archiveFilesKey),
     isOnLink: host.service(linkCheckKey) ?? (() => true),
     async plainValue(entry, keyFile, signal) {

@@ -15,6 +15,7 @@ export { allStored, claimsOf, readClaim, type Stored, usersOf } from "./claims.t
 export { type ClaimName, claimText, isTrusted, volumeDirectory, type VolumeNode } from "./context.ts";
 export { newCopy, type NewCopy } from "./copies.ts";
 export { VolumeError, type VolumeErrorCode } from "./errors.ts";
+export { readPointFiles } from "./files/of-point.ts";
 export type { FileLine } from "./files/order.ts";
 export { type Destination, saveFetched, writeFetched } from "./files/receive.ts";
 export { storedLines } from "./list.ts";

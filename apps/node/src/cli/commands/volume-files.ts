@@ -17,13 +17,17 @@ import {
 import { parseClaim } from "./claim-argument.ts";
 import { clientFlags, namespaceFlag, onNode } from "./common.ts";
 
-const pointFlags: readonly FlagSpec[] = [
+export const pointFlags: readonly FlagSpec[] = [
   { name: "at", value: "WHEN", summary: "a point's number, an age such as 2h, or a time (default: the newest point)" },
   namespaceFlag,
 ];
 const localClaims = "For a local claim, which keeps no history, see: revoada backup files";
 
-async function pointOf(invocation: Invocation, node: NodeClient, claim: OldFiles["claim"]): Promise<HistoryPoint> {
+export async function pointOf(
+  invocation: Invocation,
+  node: NodeClient,
+  claim: OldFiles["claim"],
+): Promise<HistoryPoint> {
   const answer: unknown = await node.control.call("volume.history", { claim }, { signal: invocation.io.signal });
   const history = answer as History;
   return choosePoint(history, invocation.value("at") ?? String(history.points.at(-1)?.number ?? "0s"), Date.now());

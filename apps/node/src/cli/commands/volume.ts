@@ -6,6 +6,7 @@ import { type Cell, renderTable } from "../output.ts";
 import { ProgressBar } from "../progress.ts";
 import { parseClaim } from "./claim-argument.ts";
 import { clientFlags, namespaceFlag, onNode, outputOf, show, withNode } from "./common.ts";
+import { volumeCopyCommand } from "./volume-copy.ts";
 import { volumeFileCommands } from "./volume-files.ts";
 import { historyCommands } from "./volume-history.ts";
 import { standbyCommands } from "./volume-standby.ts";
@@ -144,5 +145,6 @@ export const volumeCommands: readonly CommandSpec[] = [
   moveCommand,
   ...historyCommands,
   ...volumeFileCommands,
+  volumeCopyCommand,
   ...standbyCommands,
 ];

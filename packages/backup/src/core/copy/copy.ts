@@ -2,10 +2,12 @@
 import { copyLabel } from "@revoada/workload/conventions";
 import {
   controllerOf,
+  isPodFinished,
   type KubernetesObject,
   type PersistentVolumeClaim,
   type Pod,
   type Secret,
+  timestamp,
 } from "@revoada/workload/objects";
 import { kindOf, nameOf, someOf } from "../kinds.ts";
 import type { VolumeEntry } from "../manifest.ts";
@@ -26,6 +28,7 @@ const quietKinds =
 export interface CopyOrder {
   readonly from: string;
   readonly to: string;
+  readonly wallMs: number;
   readonly newUid: () => string;
 }
 
@@ -47,10 +50,15 @@ function isCredential({ kind, type, metadata }: Secret, programsText: string): b
   return type === "kubernetes.io/tls" && !programsText.includes(`"${metadata.name}"`);
 }
 
+/** A pod that runs once is a command that somebody has typed. */
+function isLasting(pod: Pod): boolean {
+  const isEnding = isPodFinished(pod) || pod.metadata.deletionTimestamp !== undefined;
+  return controllerOf(pod) === undefined && !isEnding && (pod.spec.restartPolicy ?? "Always") === "Always";
+}
+
 function isCopied(object: KubernetesObject, programsText: string): boolean {
   const kind = kindOf(object);
-  // A pod that runs once is a command that somebody has typed.
-  if (kind === "Pod") return !controllerOf(object) && ((object as Pod).spec.restartPolicy ?? "Always") === "Always";
+  if (kind === "Pod") return isLasting(object as Pod);
   // `compose ps` would show its ports as published.
   if (kind === "Service") return object.metadata.name !== publishedName;
   if (kind === "PersistentVolumeClaim" || copiedPrograms.includes(kind)) return true;
@@ -87,7 +95,10 @@ export function copyOf(saved: readonly KubernetesObject[], volumes: readonly Vol
   const inside = saved.filter((one) => one.metadata.namespace === from && !isDerived(one));
   const programsText = JSON.stringify(inside.filter((one) => programKinds.includes(kindOf(one))));
   const taken = inside.filter((one) => isCopied(one, programsText));
-  const uids = new Map(taken.flatMap(({ metadata: { uid } }) => (uid ? [[uid, newUid()] as const] : [])));
+  // The restore gives a pod its new uid, and needs the old one to find its images.
+  const uids = new Map(
+    taken.flatMap(({ kind, metadata: { uid } }) => (uid && kind !== "Pod" ? [[uid, newUid()] as const] : [])),
+  );
   const namespace = saved.find(({ kind, metadata }) => kind === "Namespace" && metadata.name === from);
   const objects = [copiedNamespace(namespace, order), copyPolicy(to, newUid())];
   const filled: VolumeEntry[] = [];
@@ -117,5 +128,7 @@ export function copyOf(saved: readonly KubernetesObject[], volumes: readonly Vol
   const naming = taken.filter((one) => controllerOf(one) === undefined && namesLiveApp(one, from));
   if (naming.length > 0) notes.push(`warning: the copy cannot reach the names in .${from}.svc of ${named(naming)}`);
   const isProject = taken.some(({ metadata }) => metadata.labels?.[projectLabel] === from);
-  return { objects, volumes: filled, notes, forwards: forwardCommands(objects), isProject };
+  const creationTimestamp = timestamp(order.wallMs);
+  const created = objects.map((one) => ({ ...one, metadata: { ...one.metadata, creationTimestamp } }));
+  return { objects: created, volumes: filled, notes, forwards: forwardCommands(objects), isProject };
 }
