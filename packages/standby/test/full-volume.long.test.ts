@@ -51,13 +51,14 @@ async function fullVolume(script: string, backing = "files") {
 
 describe.skipIf(!canRun)("a full volume", { timeout: 180_000 }, () => {
   test.each([
-    ["data", fillData, "files"],
-    ["data and metadata", `${fillData}; ${fillMetadata}`, "files"],
-    ["quota", fillData, "an operator's file system"],
+    ["data", "true", "files"],
+    ["data and metadata", fillMetadata, "files"],
+    ["quota", "true", "an operator's file system"],
   ])("whose %s ran out mounts again and again, is backed up, and recovers", async (_, script, backing) => {
-    const { pool, role, offer, reboot, replacePod } = await fullVolume(script, backing);
+    const { pool, role, offer, reboot, replacePod } = await fullVolume(fillData, backing);
     const { capacityBytes } = await pool.space();
     await expect(role().step()).rejects.toThrow("the volume is full, and its copies have stopped");
+    shell(pool.pathOf(1), script);
     for (const round of [1, 2]) {
       expect(await replacePod()).toBe(pool.pathOf(1));
       shell(pool.pathOf(1), `head -c 9M /dev/zero >more-${round} || true`);
@@ -77,6 +78,12 @@ describe.skipIf(!canRun)("a full volume", { timeout: 180_000 }, () => {
     shell(pool.pathOf(1), "head -c 8M /dev/zero >new");
     await role().step();
     await offer();
+  });
+
+  test("has no reserve of metadata before it gets full, since every copy would write more", async () => {
+    const { pool, role } = await fullVolume("true");
+    await role().step();
+    expect(shell(pool.pathOf(1), "find ../reserve -type l")).toBe("");
   });
 
   test("keeps its last point while its files fill it, and not once they are deleted", async () => {

@@ -105,11 +105,6 @@ export class ImageFiles implements Backing {
       await btrfs("filesystem", "resize", "max", target);
     };
     const reserve = new Reserve(target, () => this.#extend(file).then(() => exclusive.run(resize)));
-    const keepReserve = async (): Promise<void> => {
-      if (reserve.isWhole) return;
-      const { freeBytes, metadataFreeBytes } = await measure();
-      if (Math.min(freeBytes, metadataFreeBytes) > extensionBytes / 4) await reserve.take();
-    };
     const grow = async (poolBytes: number): Promise<void> => {
       // Release 0.4.0 limited the live files by a quota.
       if (mayHaveQuotas) await btrfs("quota", "disable", target);
@@ -123,7 +118,10 @@ export class ImageFiles implements Backing {
     return {
       reserveBytes: headroomOf(0) / 2,
       measure,
-      grow: (poolBytes) => keepReserve().then(() => exclusive.run(() => grow(poolBytes))),
+      grow: async (poolBytes) => {
+        await reserve.keep(await measure());
+        await exclusive.run(() => grow(poolBytes));
+      },
       balance: () => exclusive.run(balance),
       withReserve: (work) => reserve.spendOn(work),
     };

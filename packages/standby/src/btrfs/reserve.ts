@@ -2,11 +2,13 @@
  * Room in a pool that its program cannot take. A pool must save its state and take a snapshot before a pod can mount it, also when it is full.
  *
  * Btrfs keeps data and metadata in separate block groups, and either can run out. So the reserve has files, and links, whose targets are metadata.
+ * The links deepen the trees, which makes every copy write a third more. So they are made only once metadata could run out.
  */
 import { mkdir, readdir, rm, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { ignore, Mutex, unlessMissing } from "@revoada/fabric/unstable/failures";
 import { fieldOf, messageOf } from "@revoada/fabric/util";
+import { headroomOf, mebibyte, type Space } from "../core/space.ts";
 import { btrfs } from "./tools.ts";
 
 const files = Array.from({ length: 16 }, (_, index) => `file-${index}`);
@@ -14,6 +16,8 @@ const fileBytes = 128 * 1024;
 /** With tree nodes of 16 KiB, a rename reserves about 3 MiB. */
 const links = Array.from({ length: 1_536 }, (_, index) => `link-${index}`);
 const linkTarget = "x".repeat(3_800);
+/** A part is taken only while the pool has this much room for it. */
+const leastRoomBytes = 8 * mebibyte;
 /** Bounds the growth of a pool whose running program takes what is given up. */
 const maxExtensions = 4;
 
@@ -26,7 +30,8 @@ export class Reserve {
   readonly #directory: string;
   readonly #extend: () => Promise<void>;
   readonly #mutex = new Mutex();
-  #isWhole = false;
+  #hasFiles = false;
+  #hasLinks = false;
   #extensions = 0;
 
   /** `extend` enlarges the pool a little. It is the last resort, as for a pool that was full before it got a reserve. */
@@ -36,13 +41,11 @@ export class Reserve {
     this.#extend = extend;
   }
 
-  get isWhole(): boolean {
-    return this.#isWhole;
-  }
-
-  /** Takes as much of it as there is room for. */
-  take(): Promise<void> {
-    return this.#mutex.run(() => this.#take());
+  /** Takes the parts that are due, as far as there is room for them. */
+  async keep({ freeBytes, metadataFreeBytes }: Space): Promise<void> {
+    if (metadataFreeBytes <= leastRoomBytes) return;
+    if (!this.#hasFiles && freeBytes > leastRoomBytes) await this.#mutex.run(() => this.#takeFiles());
+    if (!this.#hasLinks && metadataFreeBytes < headroomOf(0)) await this.#mutex.run(() => this.#takeLinks());
   }
 
   /** Repeats work that fails for lack of room with more and more of the reserve, and takes that back before a program can. */
@@ -55,7 +58,8 @@ export class Reserve {
         try {
           return await this.#repeat(work, error);
         } finally {
-          await this.#take();
+          await this.#takeFiles();
+          await this.#takeLinks();
         }
       });
     }
@@ -79,23 +83,29 @@ export class Reserve {
   }
 
   async #giveUp(names: readonly string[]): Promise<void> {
-    this.#isWhole = false;
+    this.#hasFiles = false;
+    this.#hasLinks = false;
     for (const name of names) await rm(join(this.#directory, name), { force: true });
     await btrfs("filesystem", "sync", this.#root);
   }
 
-  async #take(): Promise<void> {
-    const present = new Set(await readdir(this.#directory).catch(unlessMissing));
-    const fill = async (names: readonly string[], make: (path: string) => Promise<void>): Promise<boolean> => {
-      for (const path of names.filter((name) => !present.has(name)).map((name) => join(this.#directory, name))) {
-        if (await make(path).then(() => true, ignore("the rest is taken once there is room", false))) continue;
-        await rm(path, { force: true });
-        return false;
-      }
-      return true;
-    };
+  async #takeFiles(): Promise<void> {
+    this.#hasFiles = await this.#fill(files, (path) => writeFile(path, Buffer.alloc(fileBytes)));
+  }
+
+  async #takeLinks(): Promise<void> {
+    this.#hasLinks = await this.#fill(links, (path) => symlink(linkTarget, path));
+  }
+
+  /** False if there was no room for all. */
+  async #fill(names: readonly string[], make: (path: string) => Promise<void>): Promise<boolean> {
     await mkdir(this.#directory).catch(ignore("it exists, or its first file fails too"));
-    const hasFiles = await fill(files, (path) => writeFile(path, Buffer.alloc(fileBytes)));
-    this.#isWhole = (await fill(links, (path) => symlink(linkTarget, path))) && hasFiles;
+    const present = new Set(await readdir(this.#directory).catch(unlessMissing));
+    for (const path of names.filter((name) => !present.has(name)).map((name) => join(this.#directory, name))) {
+      if (await make(path).then(() => true, ignore("the rest is taken once there is room", false))) continue;
+      await rm(path, { force: true });
+      return false;
+    }
+    return true;
   }
 }
