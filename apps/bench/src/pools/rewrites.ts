@@ -5,7 +5,14 @@ import { type SeededRandom, seededRandom } from "@revoada/fabric/memory";
 import { bundle } from "../packaged.ts";
 import { StandbyCluster, whyNoStandbys } from "../standby/cluster.ts";
 import { type Engine, postgres, query, sqlite } from "../standby/engines.ts";
-import { postgresProgram, type Program, sqliteProgram, standbyClass, statefulSet } from "../standby/objects.ts";
+import {
+  fastHistory,
+  postgresProgram,
+  type Program,
+  sqliteProgram,
+  standbyClass,
+  statefulSet,
+} from "../standby/objects.ts";
 import { checkPools, imagesOf, releasePools } from "../standby/pools.ts";
 import type { Server } from "../volumes/server.ts";
 
@@ -141,7 +148,7 @@ export async function runRewrites(options: RewriteOptions): Promise<void> {
   const sets = databases.map(({ program, claimMebibytes }) =>
     statefulSet(program.name, [program], `${claimMebibytes}Mi`),
   );
-  await cluster.servers[0].apply(standbyClass(), ...sets);
+  await cluster.servers[0].apply(standbyClass(undefined, fastHistory), ...sets);
   const tables = await Promise.all(
     databases.map(async (database) => {
       const rows = await fill(database, await serverOf(cluster, database));

@@ -6,7 +6,7 @@ import { Clients } from "./clients.ts";
 import { StandbyCluster, whyNoStandbys } from "./cluster.ts";
 import { untilSound } from "./damage.ts";
 import { postgres, sqlite } from "./engines.ts";
-import { postgresProgram, sqliteProgram, standbyClass, statefulSet } from "./objects.ts";
+import { fastHistory, postgresProgram, sqliteProgram, standbyClass, statefulSet } from "./objects.ts";
 import { type Counts, describeStep, plan } from "./plan.ts";
 import { checkPools, releasePools } from "./pools.ts";
 import { describeRound, type Round, runRound } from "./round.ts";
@@ -45,7 +45,7 @@ export async function runCampaign(options: CampaignOptions): Promise<Campaign> {
   // What a failover sets aside stays in the pool.
   const storage = `${256 + 40 * steps.filter(({ kind }) => kind !== "damage").length}Mi`;
   const databases = statefulSet("db", [postgresProgram(), sqliteProgram], storage);
-  await cluster.servers[0].apply(standbyClass(`${intervalMs / 1000}s`), databases);
+  await cluster.servers[0].apply(standbyClass(`${intervalMs / 1000}s`, fastHistory), databases);
   await using postgresClients = new Clients(postgres, cluster.servers);
   await using sqliteClients = new Clients(sqlite, cluster.servers);
   const rounds: Round[] = [];

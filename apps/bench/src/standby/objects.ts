@@ -2,6 +2,8 @@
 import { postgresDirectory as postgres } from "../chaos/host.ts";
 
 export const maxLossMs = 60_000;
+/** The default history, with hours of 10 s. Earlier releases refuse the parameter. */
+export const fastHistory = "10s for 4m, 4m for 28m";
 export const sqlitePort = 5500;
 
 const nobody = 65_534;
@@ -14,15 +16,15 @@ export interface Program {
   readonly user?: number;
 }
 
-/** The class `standby`, with a copy on both other machines. The hours of its history last 10 s. */
-export function standbyClass(interval?: string): object {
+/** The class `standby`, with a copy on both other machines. */
+export function standbyClass(interval?: string, history?: string): object {
   return {
     apiVersion: "storage.k8s.io/v1",
     kind: "StorageClass",
     metadata: { name: "standby" },
     provisioner: "revoada.dev/standby",
     volumeBindingMode: "WaitForFirstConsumer",
-    parameters: { copies: "2", maxLoss: `${maxLossMs / 1000}s`, interval, history: "10s for 4m, 4m for 28m" },
+    parameters: { copies: "2", maxLoss: `${maxLossMs / 1000}s`, interval, history },
   };
 }
 
