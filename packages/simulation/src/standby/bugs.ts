@@ -105,13 +105,6 @@ const bugs: readonly Omit<PlantedBug, "number">[] = [
     ],
   },
   bug(
-    "the source of a move is retired before the target has the history",
-    ["history"],
-    "core/history.ts",
-    "history.some(isAwaited)",
-    "false",
-  ),
-  bug(
     "a holder deletes the points that the record has forgotten",
     ["history"],
     "core/history.ts",
