@@ -38,7 +38,7 @@ export function isAlive({ nodes }: CommandContext, node: string): boolean {
   return nodes.list().some((one) => one.name === node && one.isAlive);
 }
 
-export function asHistoryPoint({ number, atMs, reason, note }: KeptPoint): HistoryPoint {
+function asHistoryPoint({ number, atMs, reason, note }: KeptPoint): HistoryPoint {
   return { number, atMs, reason, ...(note !== undefined && { note }) };
 }
 
