@@ -63,6 +63,7 @@ export const leftToFullRun: readonly string[] = [
   ...inPackage("backup", "full-repository"),
   ...inPackage("standby", "space", "verification"),
   ...daemons("backup-new-machines", "copies", "csi", "database", "local-snapshots", "volume-move"),
+  ...daemons("compose-restore", "restore-kills"),
   ...torture("pool-upgrade", "standby-volumes", "volume-failover"),
 ];
 

@@ -113,6 +113,12 @@ function asCopy(
   return { copy, opened };
 }
 
+/** An order may name the claims of the copy as the backup does. */
+function renamed(choices: CopyOrder["sizes"], { namespace: from, as: to }: CopyOrder): CopyOrder["sizes"] {
+  const rename = (claim: string): string => (claim.startsWith(`${from}/`) ? to + claim.slice(from.length) : claim);
+  return choices && Object.fromEntries(Object.entries(choices).map(([claim, value]) => [rename(claim), value]));
+}
+
 function commandsFor({ forwards, isProject }: Copy, name: string): NonNullable<BackupReport["copy"]> {
   const list = isProject ? `revoada compose -p ${name} ps` : `kubectl -n ${name} get pods`;
   const remove = isProject ? `revoada compose -p ${name} down --volumes` : `kubectl delete namespace ${name}`;
@@ -133,7 +139,8 @@ export async function restoreCopy(job: Job, order: CopyOrder, takeLock: () => Pr
   const lock = hasEarlier && !dryRun ? await takeLock() : undefined;
   if (lock !== undefined) await deleteCopy(job, name, lock);
   // Without consent, it replaces nothing that has taken the name meanwhile.
-  const own = { ...order, namespace: name, as: undefined, skip: undefined, replace: false };
+  const choices = { sizes: renamed(order.sizes, order), classes: renamed(order.classes, order) };
+  const own = { ...order, ...choices, namespace: name, as: undefined, skip: undefined, replace: false };
   const report = await restoreOpened(job, own, opened, async () => lock ?? takeLock());
   // The notes of a dry run would be about a restore over the earlier copy.
   const notes =

@@ -41,8 +41,10 @@ function prefixesOf(record: ConfigMap, claim: string): readonly string[] {
 
 function classSettings(className: string): Readonly<Record<string, string>> {
   const maxLoss = /^compose-standby-(\d+s)$/.exec(className)?.[1];
-  const isNamed = maxLoss === undefined && className !== localClass;
-  return { "max-loss": maxLoss ?? "none", "storage-class": isNamed ? className : "none" };
+  if (maxLoss !== undefined) return { "max-loss": maxLoss, "storage-class": "none" };
+  const isHistory = className === "compose-history";
+  const named = isHistory || className === localClass ? "none" : className;
+  return { "max-loss": "none", history: isHistory ? "true" : "none", "storage-class": named };
 }
 
 /**

@@ -1,0 +1,52 @@
+import { spawnSync } from "node:child_process";
+import { whyNoStandbyVolumes } from "@revoada/standby";
+import { describe, expect, test } from "vitest";
+import { job, obstacle, project, server, sharesComposeMachine } from "./compose-machine.ts";
+
+const hasRestic = spawnSync("restic", ["version"]).status === 0;
+const canRun = obstacle === undefined && hasRestic && (await whyNoStandbyVolumes()) === undefined;
+
+const stored = { volumes: ["store:/store"] };
+const top = { volumes: { store: {} } };
+const backUp = "echo example >password; chmod 600 password; revoada backup configure -r $PWD/backups --password-file password; revoada backup create";
+const inWeb = (script: string) => `revoada compose exec -T web sh -c '${script}'`;
+
+describe.skipIf(!canRun)("the restore of a Compose project", { timeout: 300_000 }, () => {
+  sharesComposeMachine();
+
+  test("after a failed migration leaves nothing of the later version", async () => {
+    const { sh, write } = project("migrated");
+    const web = server(":", { ...stored, depends_on: { migrate: { condition: "service_completed_successfully" } } });
+    write({ migrate: job("true", stored), web }, top);
+    await sh(`revoada compose up; ${backUp}`);
+    write({ migrate: job("exit 3", stored), web, worker: server("touch /store/later", stored) }, top);
+    await sh("revoada compose up", 1);
+    const restore = "revoada backup restore latest --namespace migrated --replace";
+    expect(await sh(`${restore} --dry-run`)).toContain("removed: deployment/worker");
+    await sh(`${restore}; ${inWeb("test ! -e /store/later")}`);
+    expect(await sh("revoada compose ps")).not.toMatch(/worker|code 3/);
+    await sh("revoada compose down --volumes --yes");
+  });
+
+  test("is refused while the app runs if it cannot fit, and up follows the size and class that make it", async () => {
+    const { sh, write, pods } = project("sized");
+    write({ web: server(":", stored) }, { ...top, "x-revoada": { size: "32Mi", "max-loss": "1m" } });
+    await sh(`revoada compose up; ${inWeb("head -c 300000000 /dev/zero >/store/big")}; ${backUp}`);
+    const before = await pods();
+    const restore = "revoada backup restore latest --namespace sized --replace";
+    expect(await sh("revoada backup verify")).toContain("It fits with --size sized/data=384Mi");
+    for (const flags of ["--dry-run", ""]) {
+      expect(await sh(`${restore} ${flags}`, 1)).toContain("It fits with --size sized/data=384Mi");
+      expect(await sh(`${restore} --size 100Ti ${flags}`, 1)).toMatch(/has room for .* its volumes need 200.0 TiB/);
+    }
+    expect(await pods()).toEqual(before);
+    for (const [flags, claim] of [
+      ["--size data=384Mi", /384Mi .* compose-standby-60s/],
+      ["--claim data --class local-path", /384Mi .* local-path/],
+    ] as const) {
+      await sh(`${inWeb("rm /store/big")}; ${restore} ${flags}; revoada compose up; ${inWeb("test -s /store/big")}`);
+      expect(await sh("k get pvc")).toMatch(claim);
+      expect(await sh("revoada health || true")).not.toContain("only copy");
+    }
+  });
+});

@@ -1,0 +1,156 @@
+/** A namespace with a standby volume goes back to its backup, while a process is killed at each step. */
+import { spawnSync } from "node:child_process";
+import { globSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { toPlain } from "@revoada/fabric/util";
+import type { VolumeLine } from "@revoada/host/client";
+import { unmountPools, whyNoStandbyVolumes } from "@revoada/standby";
+import { describe, expect, onTestFinished, test } from "vitest";
+import { revoada } from "./cli.ts";
+import { canRunDatabase, DatabaseCluster, type Machine } from "./database-cluster.ts";
+import { untilAllActive } from "./test-node.ts";
+import { eventually } from "./waiting.ts";
+
+const hasRestic = spawnSync("restic", ["version"]).status === 0;
+const canRun = canRunDatabase && hasRestic && (await whyNoStandbyVolumes()) === undefined;
+
+/** In their order. A slow client may miss one, and then acts at the next. */
+const steps = ["volume default/data", "copying default/data", "writing the objects", "stopping its pods"];
+
+const storageClass = {
+  apiVersion: "storage.k8s.io/v1",
+  kind: "StorageClass",
+  metadata: { name: "standby" },
+  provisioner: "revoada.dev/standby",
+  volumeBindingMode: "WaitForFirstConsumer",
+  parameters: { interval: "1h", maxLoss: "2h" },
+};
+const claim = {
+  apiVersion: "v1",
+  kind: "PersistentVolumeClaim",
+  metadata: { name: "data" },
+  spec: { storageClassName: "standby", accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "32Mi" } } },
+};
+
+/** A program that notes, outside its volume, which version of the data it finds at each start. */
+function app(version: string, notes: string) {
+  const labels = { app: "app" };
+  const script = `trap exit TERM; echo "${version} on $(cat /data/version)" >>/notes/starts; sleep 900 & wait`;
+  const volumeMounts = ["data", "notes"].map((name) => ({ name, mountPath: `/${name}` }));
+  const volumes = [
+    { name: "data", persistentVolumeClaim: { claimName: "data" } },
+    { name: "notes", hostPath: { path: notes } },
+  ];
+  const template = { metadata: { labels }, spec: { volumes, containers: [{ name: "app", command: ["sh", "-c", script], volumeMounts }] } };
+  const spec = { selector: { matchLabels: labels }, strategy: { type: "Recreate" }, template };
+  return { apiVersion: "apps/v1", kind: "Deployment", metadata: { name: "app" }, spec };
+}
+
+/** Three masters, with a backup of the version `earlier`. */
+async function start() {
+  const cluster = new DatabaseCluster();
+  const { folder } = cluster;
+  const names = ["a", "b", "c"];
+  onTestFinished(async () => {
+    for (const name of names) await unmountPools(join(folder, name, "data"));
+  });
+  const machines = await Promise.all(names.map((name) => cluster.machine(name)));
+  const [a, ...others] = machines as [Machine, Machine, Machine];
+  await a.up("--bootstrap", "--name", "a");
+  await Promise.all(others.map((one, at) => cluster.join(one, a, "--name", names[at + 1] as string)));
+  await untilAllActive(...machines);
+  await cluster.login(a);
+  const notes = join(folder, "notes");
+  const startsFile = join(notes, "starts");
+  mkdirSync(notes, { mode: 0o777 });
+  writeFileSync(startsFile, "");
+  const starts = () => readFileSync(startsFile, "utf8").split("\n").slice(0, -1);
+  const apply = (...items: object[]) => {
+    writeFileSync(join(folder, "objects.json"), JSON.stringify({ apiVersion: "v1", kind: "List", items }));
+    return eventually(() => cluster.run(`apply -f ${folder}/objects.json`));
+  };
+  const inPod = async (script: string) => (await cluster.kubectl("exec", "deploy/app", "--pod-running-timeout=2s", "--", "sh", "-c", script)).out;
+  const write = (version: string) => expect.poll(() => inPod(`echo ${version} | tee /data/version`)).toBe(version);
+  const line = async (on: Machine) => (JSON.parse((await on.run("volume ls --json")).out).volumes as VolumeLine[])[0];
+  await apply(storageClass, claim, app("earlier", notes));
+  await write("earlier");
+  writeFileSync(join(folder, "password"), "a password for this test", { mode: 0o600 });
+  mkdirSync(join(folder, "repository"));
+  await a.run(`backup configure --repository ${folder}/repository --password-file ${folder}/password`);
+  await a.run("backup create");
+  const update = async () => {
+    await write("later");
+    writeFileSync(startsFile, "");
+    await apply(app("later", notes));
+    await expect.poll(starts).toEqual(["later on later"]);
+  };
+  const primary = async () => {
+    const { node } = (await line(a)) ?? {};
+    return machines.find(({ name }) => name === node) as Machine;
+  };
+  const pools = () => globSync(join(folder, "*/data/standby/pools/*.img"));
+  return { machines, starts, update, inPod, primary, pools };
+}
+
+/** Runs a restore on `master`, and calls `kill` once it has reached a step. The restore may then fail. */
+async function restoreUntil(master: Machine, step: string, kill: (command: AbortController) => unknown): Promise<void> {
+  const command = new AbortController();
+  const call = toPlain({ verb: "restore", order: { id: "latest", namespace: "default", replace: true } });
+  let isKilled = false;
+  const run = master.ask(async ({ control }) => {
+    for await (const item of control.stream("backup", call, { signal: command.signal })) {
+      const text = JSON.stringify(item);
+      if (isKilled || !steps.slice(steps.indexOf(step)).some((one) => text.includes(`"step":"${one}`))) continue;
+      isKilled = true;
+      await kill(command);
+    }
+  });
+  const [outcome] = await Promise.allSettled([run]);
+  expect({ isKilled, outcome }).toMatchObject({ isKilled: true });
+}
+
+async function leaderOf(machines: readonly Machine[]): Promise<Machine> {
+  const statuses = await Promise.all(machines.map((one) => one.status()));
+  return machines.find((_, at) => statuses[at]?.leader === statuses[at]?.node.id) as Machine;
+}
+
+describe.skipIf(!canRun)("a restore", () => {
+  test.for(["command", "master that runs it", "leader", "primary"])(
+    "ends wholly before or after if the %s is killed at any step, and can be repeated",
+    async (role) => {
+      const { machines, starts, update, inPod, primary, pools } = await start();
+      for (const step of steps) {
+        await update();
+        const victim = role === "primary" ? await primary() : await leaderOf(machines);
+        const master = role === "master that runs it" ? victim : (machines.find((one) => one !== victim) as Machine);
+        await restoreUntil(master, step, async (command) => {
+          if (role === "command") return command.abort();
+          await victim.daemon.kill();
+          await victim.up();
+        });
+        await untilAllActive(...machines);
+        await expect.poll(() => inPod("cat /data/version"), { message: step }).toMatch(/^(earlier|later)$/);
+        await eventually(() => master.run("backup restore latest --namespace default --replace --no-wait"));
+        await expect.poll(() => inPod("cat /data/version"), { message: step }).toBe("earlier");
+        expect(starts().filter((one) => !/^(\w+) on \1$/.test(one)), step).toEqual([]);
+        for (const one of machines)
+          for (const [discard] of (await one.run("status")).out.matchAll(/volume discard --pool [\w-]+/g))
+            await revoada(...discard.split(" "), "--data-dir", one.directory);
+        await expect.poll(pools, { message: `pools that are left after a kill at ${step}` }).toHaveLength(2);
+      }
+    },
+  );
+
+  test("has its copy on a standby when it ends, so the loss of the primary does not undo it", async () => {
+    const { machines, starts, update, primary } = await start();
+    await update();
+    const lost = await primary();
+    const master = machines.find((one) => one !== lost) as Machine;
+    const { out } = await master.run("backup restore latest --namespace default --replace --no-wait");
+    await lost.daemon.kill();
+    await lost.daemon.endPrograms();
+    const before = starts().length;
+    expect(out).not.toContain("warning");
+    await expect.poll(() => starts().slice(before)).toEqual(["earlier on earlier"]);
+  });
+});
