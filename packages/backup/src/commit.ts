@@ -59,6 +59,8 @@ async function write(host: BackupHost, commit: Commit, { fence }: Lock): Promise
   for (let attempt = 1; ; attempt += 1) {
     try {
       const { plan, present } = await commit.plan();
+      // Otherwise this restore's own hold keeps moves away.
+      if (host.volumes?.hold === undefined) requireUnheld(present);
       const revision = await writePlan(host, plan, { saved: commit.saved, present, fence });
       if (revision === undefined)
         throw new FabricError("CATALOG_CONFLICT", "its claims or pods keep changing", { retryable: true });

@@ -21,17 +21,25 @@ const spec = {
 const claim = object("PersistentVolumeClaim", "shop/data", { spec: { volumeName: "pvc-data" } });
 const volume = localVolume(claim, undefined, { node: "a", path: "/old" });
 const settings = (version: string) => object("ConfigMap", "shop/settings", { data: { version } });
-const maps = (name: string, length: number) => Array.from({ length }, (_, at) => object("ConfigMap", `shop/${name}-${at}`));
+const maps = (name: string, length: number) =>
+  Array.from({ length }, (_, at) => object("ConfigMap", `shop/${name}-${at}`));
 const unchanged = maps("same", 1_100);
-const saved = { objects: [claim, volume, settings("1"), ...unchanged, ...maps("deleted", 1_100)], entries: new Map(), unreadable: [] };
-const laterJob = object("batch/Job", "shop/migrate", { spec: { template: { spec: { ...spec, restartPolicy: "Never" } } } });
+const saved = {
+  objects: [claim, volume, settings("1"), ...unchanged, ...maps("deleted", 1_100)],
+  entries: new Map(),
+  unreadable: [],
+};
+const laterJob = object("batch/Job", "shop/migrate", {
+  spec: { template: { spec: { ...spec, restartPolicy: "Never" } } },
+});
 const laterPod = object("Pod", "shop/shell", { spec: { ...spec, nodeName: "a" } });
 
 /** A cluster with the later version. The node that restores is cut off from it after `transactions` of them. */
 async function cluster() {
   const catalog = memoryCatalog();
   const objects = objectCatalog(catalog, codec);
-  const put = (one: KubernetesObject) => objects.write({ writes: [{ type: "put", ref: refOf(one), value: valueOf(one) }] });
+  const put = (one: KubernetesObject) =>
+    objects.write({ writes: [{ type: "put", ref: refOf(one), value: valueOf(one) }] });
   for (const one of [claim, volume, settings("2"), laterJob, laterPod, ...unchanged]) await put(one);
   const restore = (transactions: number): Promise<unknown> => {
     let left = transactions;
@@ -41,7 +49,9 @@ async function cluster() {
       if (result === undefined || left === 0) throw new FabricError("RAFT_STOPPED", "killed");
       return result;
     };
-    const mortal = new Proxy(catalog, { get: (target, key) => (key === "txn" ? txn : Reflect.get(target, key).bind(target)) });
+    const mortal = new Proxy(catalog, {
+      get: (target, key) => (key === "txn" ? txn : Reflect.get(target, key).bind(target)),
+    });
     const parts = { catalog: mortal, objects, clock: virtualClock(), logger: silentLogger, nodes: { list: () => [] } };
     const host = parts as unknown as BackupHost;
     const plan = async () => {
@@ -55,8 +65,15 @@ async function cluster() {
   };
   /** For each thing that a restore changes, whether it has. */
   const changes = async (): Promise<boolean[]> => {
-    const marks = [[volume, "/new"], [settings("1"), '"version":"1"'], [laterJob, '"suspend":true'], [laterPod, "deletionTimestamp"]] as const;
-    return Promise.all(marks.map(async ([one, mark]) => JSON.stringify((await objects.get(refOf(one)))?.value).includes(mark)));
+    const marks = [
+      [volume, "/new"],
+      [settings("1"), '"version":"1"'],
+      [laterJob, '"suspend":true'],
+      [laterPod, "deletionTimestamp"],
+    ] as const;
+    return Promise.all(
+      marks.map(async ([one, mark]) => JSON.stringify((await objects.get(refOf(one)))?.value).includes(mark)),
+    );
   };
   return { restore, changes };
 }
@@ -65,10 +82,13 @@ test.for([
   [0, false],
   [1, false],
   [2, true],
-] as const)("a restore of over 2,000 objects that is killed after %i transactions is whole, and can be repeated", async ([count, isAfter]) => {
-  const { restore, changes } = await cluster();
-  await expect(restore(count)).rejects.toThrow("repeat the command");
-  expect(new Set(await changes())).toEqual(new Set([isAfter]));
-  await restore(Number.POSITIVE_INFINITY);
-  expect(new Set(await changes())).toEqual(new Set([true]));
-});
+] as const)(
+  "a restore of over 2,000 objects that is killed after %i transactions is whole, and can be repeated",
+  async ([count, isAfter]) => {
+    const { restore, changes } = await cluster();
+    await expect(restore(count)).rejects.toThrow("repeat the command");
+    expect(new Set(await changes())).toEqual(new Set([isAfter]));
+    await restore(Number.POSITIVE_INFINITY);
+    expect(new Set(await changes())).toEqual(new Set([true]));
+  },
+);

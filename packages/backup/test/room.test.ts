@@ -45,13 +45,33 @@ function withFlags(room: NodeRoom, flags: string): NodeRoom {
 describe("a restore is refused, and fits with each set of flags that the refusal names,", () => {
   test.for([
     ["if the disk lacks room for a second pool", nodeWith("3Gi", pool("db", "1Mi", "2Gi")), /3.0 GiB.*4.8 GiB/],
-    ["if two pools fit only one by one", nodeWith("4Gi", pool("db", "1Mi", "1Gi"), pool("files", "1Mi", "1Gi")), /5.5 GiB/],
-    ["if a pool and a directory fit only one by one", nodeWith("4Gi", pool("db", "1Mi", "1Gi"), directory("logs", "2Gi")), /4.8 GiB/],
-    ["if staged files take the room of their pool", nodeWith("5Gi", pool("db", "500Mi", "2Gi", { isStaged: true })), /5.2 GiB/],
+    [
+      "if two pools fit only one by one",
+      nodeWith("4Gi", pool("db", "1Mi", "1Gi"), pool("files", "1Mi", "1Gi")),
+      /5.5 GiB/,
+    ],
+    [
+      "if a pool and a directory fit only one by one",
+      nodeWith("4Gi", pool("db", "1Mi", "1Gi"), directory("logs", "2Gi")),
+      /4.8 GiB/,
+    ],
+    [
+      "if staged files take the room of their pool",
+      nodeWith("5Gi", pool("db", "500Mi", "2Gi", { isStaged: true })),
+      /5.2 GiB/,
+    ],
     ["if the files far exceed their claim", nodeWith("20Gi", pool("db", "1200Mi", "128Mi")), /1.2 GiB.*128Mi/],
-    ["if the files exceed a size that was given", nodeWith("20Gi", pool("db", "20Mi", "16Mi", { isSizeGiven: true })), /16Mi/],
+    [
+      "if the files exceed a size that was given",
+      nodeWith("20Gi", pool("db", "20Mi", "16Mi", { isSizeGiven: true })),
+      /16Mi/,
+    ],
     ["if only a directory can hold the files", nodeWith("2Gi", pool("db", "1200Mi", "128Mi")), /It fits with --class/],
-    ["if the node has no Btrfs", { ...nodeWith("9Gi", pool("db", "1Mi", "1Gi")), pools: { ...poolRoom("0"), obstacle: "no btrfs" } }, /no btrfs/],
+    [
+      "if the node has no Btrfs",
+      { ...nodeWith("9Gi", pool("db", "1Mi", "1Gi")), pools: { ...poolRoom("0"), obstacle: "no btrfs" } },
+      /no btrfs/,
+    ],
   ] as const)("%s", ([, room, numbers]) => {
     const refusal = whyNoRoom([room], bytesFor) ?? "";
     expect(refusal).toMatch(numbers);
@@ -74,7 +94,12 @@ const standbyClass = object("storage.k8s.io/StorageClass", "compose-standby-60s"
   provisioner: "revoada.dev/standby",
   parameters: { maxLoss: "60s" },
 });
-const record = object("ConfigMap", "shop/revoada-compose", { data: { flags: '{"size":"1Gi","max-loss":"1m"}' } }, { labels });
+const record = object(
+  "ConfigMap",
+  "shop/revoada-compose",
+  { data: { flags: '{"size":"1Gi","max-loss":"1m"}' } },
+  { labels },
+);
 const entry = { name: "shop/data", volume: "pvc-data", uid: "", node: "a", copy: { bytes: 1_000, method: "" } };
 
 function project(storage: string, storageClassName = "compose-standby-60s"): Objects {
@@ -166,7 +191,10 @@ describe("a restore that meets a node of an earlier release", () => {
   }
 
   test.for(["a", "b"])("fills the pool after the commit if that is %s, and says so", async (node) => {
-    expect(await plan(node)).toMatchObject({ pooled: new Set(), notes: [expect.stringContaining(`node ${node} runs an earlier`)] });
+    expect(await plan(node)).toMatchObject({
+      pooled: new Set(),
+      notes: [expect.stringContaining(`node ${node} runs an earlier`)],
+    });
     expect((await plan("none")).pooled).toEqual(new Set([entry.name]));
   });
 

@@ -15,13 +15,20 @@ import { readRecord, recordRef, recordValue } from "../src/records.ts";
 import { primary, recordWith, situation } from "./situations.ts";
 
 const prepared = (change: Partial<Preparation> = {}, id = "new") =>
-  recordWith({ id, standbys: [], preparation: { lease: 7 as LeaseId, className: "standby", isFilled: false, ...change } });
+  recordWith({
+    id,
+    standbys: [],
+    preparation: { lease: 7 as LeaseId, className: "standby", isFilled: false, ...change },
+  });
 
 function advance(record: VolumeRecord, { isRunning = true, wallMs = 0 } = {}): Promise<VolumeRecord> {
   const timeToLive = async () => {
     if (!isRunning) throw new FabricError("CATALOG_LEASE_NOT_FOUND", "gone");
   };
-  const context = { catalog: { leases: { timeToLive } }, clock: { wallMs: () => wallMs } } as unknown as ControllerContext;
+  const context = {
+    catalog: { leases: { timeToLive } },
+    clock: { wallMs: () => wallMs },
+  } as unknown as ControllerContext;
   const observe = async () => situation({ a: primary(1), b: noPool }, { attachedTo: undefined, hasPods: false });
   return advancePreparation(context, { observe } as unknown as Observer, record, record.preparation as Preparation);
 }

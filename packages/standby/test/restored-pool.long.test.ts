@@ -10,7 +10,8 @@ async function restoring(script: string, backing = "files") {
   return {
     pools,
     archive: () => pack(join(folder, "saved"), signal),
-    unpack: (archive: AsyncIterable<Uint8Array>) => unpackIntoPool(pools, { id: "new", since: 1, sizeBytes }, archive, signal),
+    unpack: (archive: AsyncIterable<Uint8Array>) =>
+      unpackIntoPool(pools, { id: "new", since: 1, sizeBytes }, archive, signal),
     inPool: async (command: string) => shell((await pools.open("new"))?.pathOf(1) ?? "", command),
   };
 }

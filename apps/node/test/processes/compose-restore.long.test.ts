@@ -8,7 +8,8 @@ const canRun = obstacle === undefined && hasRestic && (await whyNoStandbyVolumes
 
 const stored = { volumes: ["store:/store"] };
 const top = { volumes: { store: {} } };
-const backUp = "echo example >password; chmod 600 password; revoada backup configure -r $PWD/backups --password-file password; revoada backup create";
+const backUp =
+  "echo example >password; chmod 600 password; revoada backup configure -r $PWD/backups --password-file password; revoada backup create";
 const inWeb = (script: string) => `revoada compose exec -T web sh -c '${script}'`;
 
 describe.skipIf(!canRun)("the restore of a Compose project", { timeout: 300_000 }, () => {

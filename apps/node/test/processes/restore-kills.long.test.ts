@@ -41,7 +41,10 @@ function app(version: string, notes: string) {
     { name: "data", persistentVolumeClaim: { claimName: "data" } },
     { name: "notes", hostPath: { path: notes } },
   ];
-  const template = { metadata: { labels }, spec: { volumes, containers: [{ name: "app", command: ["sh", "-c", script], volumeMounts }] } };
+  const template = {
+    metadata: { labels },
+    spec: { volumes, containers: [{ name: "app", command: ["sh", "-c", script], volumeMounts }] },
+  };
   const spec = { selector: { matchLabels: labels }, strategy: { type: "Recreate" }, template };
   return { apiVersion: "apps/v1", kind: "Deployment", metadata: { name: "app" }, spec };
 }
@@ -69,7 +72,8 @@ async function start() {
     writeFileSync(join(folder, "objects.json"), JSON.stringify({ apiVersion: "v1", kind: "List", items }));
     return eventually(() => cluster.run(`apply -f ${folder}/objects.json`));
   };
-  const inPod = async (script: string) => (await cluster.kubectl("exec", "deploy/app", "--pod-running-timeout=2s", "--", "sh", "-c", script)).out;
+  const inPod = async (script: string) =>
+    (await cluster.kubectl("exec", "deploy/app", "--pod-running-timeout=2s", "--", "sh", "-c", script)).out;
   const write = (version: string) => expect.poll(() => inPod(`echo ${version} | tee /data/version`)).toBe(version);
   const line = async (on: Machine) => (JSON.parse((await on.run("volume ls --json")).out).volumes as VolumeLine[])[0];
   await apply(storageClass, claim, app("earlier", notes));
@@ -132,7 +136,10 @@ describe.skipIf(!canRun)("a restore", () => {
         await expect.poll(() => inPod("cat /data/version"), { message: step }).toMatch(/^(earlier|later)$/);
         await eventually(() => master.run("backup restore latest --namespace default --replace --no-wait"));
         await expect.poll(() => inPod("cat /data/version"), { message: step }).toBe("earlier");
-        expect(starts().filter((one) => !/^(\w+) on \1$/.test(one)), step).toEqual([]);
+        expect(
+          starts().filter((one) => !/^(\w+) on \1$/.test(one)),
+          step,
+        ).toEqual([]);
         for (const one of machines)
           for (const [discard] of (await one.run("status")).out.matchAll(/volume discard --pool [\w-]+/g))
             await revoada(...discard.split(" "), "--data-dir", one.directory);
