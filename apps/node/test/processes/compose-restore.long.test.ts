@@ -32,7 +32,7 @@ describe.skipIf(!canRun)("the restore of a Compose project", { timeout: 300_000 
   test("is refused while the app runs if it cannot fit, and up follows the size and class that make it", async () => {
     const { sh, write, pods } = project("sized");
     write({ web: server(":", stored) }, { ...top, "x-revoada": { size: "32Mi", "max-loss": "1m" } });
-    await sh(`revoada compose up; ${inWeb("head -c 300000000 /dev/zero >/store/big")}; ${backUp}`);
+    await sh(`revoada compose up; ${inWeb("head -c 320000000 /dev/zero >/store/big")}; ${backUp}`);
     const before = await pods();
     const restore = "revoada backup restore latest --namespace sized --replace";
     expect(await sh("revoada backup verify")).toContain("It fits with --size sized/data=384Mi");

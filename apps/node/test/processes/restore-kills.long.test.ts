@@ -32,19 +32,14 @@ const claim = {
   spec: { storageClassName: "standby", accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "32Mi" } } },
 };
 
-/** A program that notes, outside its volume, which version of the data it finds at each start. */
-function app(version: string, notes: string) {
+/** A program that notes which version of the data it finds at each start. */
+function app(version: string) {
   const labels = { app: "app" };
-  const script = `trap exit TERM; echo "${version} on $(cat /data/version)" >>/notes/starts; sleep 900 & wait`;
-  const volumeMounts = ["data", "notes"].map((name) => ({ name, mountPath: `/${name}` }));
-  const volumes = [
-    { name: "data", persistentVolumeClaim: { claimName: "data" } },
-    { name: "notes", hostPath: { path: notes } },
-  ];
-  const template = {
-    metadata: { labels },
-    spec: { volumes, containers: [{ name: "app", command: ["sh", "-c", script], volumeMounts }] },
-  };
+  const script = `trap exit TERM; cd /data; [ -e version ] || echo ${version} >version
+    echo "${version} on $(cat version)" >>starts; sleep 900 & wait`;
+  const container = { name: "app", command: ["sh", "-c", script], volumeMounts: [{ name: "data", mountPath: "/data" }] };
+  const volumes = [{ name: "data", persistentVolumeClaim: { claimName: "data" } }];
+  const template = { metadata: { labels }, spec: { volumes, containers: [container] } };
   const spec = { selector: { matchLabels: labels }, strategy: { type: "Recreate" }, template };
   return { apiVersion: "apps/v1", kind: "Deployment", metadata: { name: "app" }, spec };
 }
@@ -63,37 +58,36 @@ async function start() {
   await Promise.all(others.map((one, at) => cluster.join(one, a, "--name", names[at + 1] as string)));
   await untilAllActive(...machines);
   await cluster.login(a);
-  const notes = join(folder, "notes");
-  const startsFile = join(notes, "starts");
-  mkdirSync(notes, { mode: 0o777 });
-  writeFileSync(startsFile, "");
-  const starts = () => readFileSync(startsFile, "utf8").split("\n").slice(0, -1);
+  // In the former pools too.
+  const starts = () =>
+    globSync(join(folder, "*/data/standby/pools/*/live-*/starts")).flatMap((file) =>
+      readFileSync(file, "utf8").split("\n").slice(0, -1),
+    );
   const apply = (...items: object[]) => {
     writeFileSync(join(folder, "objects.json"), JSON.stringify({ apiVersion: "v1", kind: "List", items }));
     return eventually(() => cluster.run(`apply -f ${folder}/objects.json`));
   };
   const inPod = async (script: string) =>
     (await cluster.kubectl("exec", "deploy/app", "--pod-running-timeout=2s", "--", "sh", "-c", script)).out;
-  const write = (version: string) => expect.poll(() => inPod(`echo ${version} | tee /data/version`)).toBe(version);
+  const expectStart = (line: string) => expect.poll(() => inPod("tail -n 1 /data/starts")).toBe(line);
   const line = async (on: Machine) => (JSON.parse((await on.run("volume ls --json")).out).volumes as VolumeLine[])[0];
-  await apply(storageClass, claim, app("earlier", notes));
-  await write("earlier");
+  await apply(storageClass, claim, app("earlier"));
+  await expectStart("earlier on earlier");
   writeFileSync(join(folder, "password"), "a password for this test", { mode: 0o600 });
   mkdirSync(join(folder, "repository"));
   await a.run(`backup configure --repository ${folder}/repository --password-file ${folder}/password`);
   await a.run("backup create");
   const update = async () => {
-    await write("later");
-    writeFileSync(startsFile, "");
-    await apply(app("later", notes));
-    await expect.poll(starts).toEqual(["later on later"]);
+    await expect.poll(() => inPod("echo later | tee /data/version")).toBe("later");
+    await apply(app("later"));
+    await expectStart("later on later");
   };
   const primary = async () => {
     const { node } = (await line(a)) ?? {};
     return machines.find(({ name }) => name === node) as Machine;
   };
   const pools = () => globSync(join(folder, "*/data/standby/pools/*.img"));
-  return { machines, starts, update, inPod, primary, pools };
+  return { cluster, machines, starts, expectStart, update, inPod, primary, pools };
 }
 
 /** Runs a restore on `master`, and calls `kill` once it has reached a step. The restore may then fail. */
@@ -122,7 +116,7 @@ describe.skipIf(!canRun)("a restore", () => {
   test.for(["command", "master that runs it", "leader", "primary"])(
     "ends wholly before or after if the %s is killed at any step, and can be repeated",
     async (role) => {
-      const { machines, starts, update, inPod, primary, pools } = await start();
+      const { machines, starts, expectStart, update, inPod, primary, pools } = await start();
       for (const step of steps) {
         await update();
         const victim = role === "primary" ? await primary() : await leaderOf(machines);
@@ -135,7 +129,7 @@ describe.skipIf(!canRun)("a restore", () => {
         await untilAllActive(...machines);
         await expect.poll(() => inPod("cat /data/version"), { message: step }).toMatch(/^(earlier|later)$/);
         await eventually(() => master.run("backup restore latest --namespace default --replace --no-wait"));
-        await expect.poll(() => inPod("cat /data/version"), { message: step }).toBe("earlier");
+        await expectStart("earlier on earlier");
         expect(
           starts().filter((one) => !/^(\w+) on \1$/.test(one)),
           step,
@@ -149,15 +143,15 @@ describe.skipIf(!canRun)("a restore", () => {
   );
 
   test("has its copy on a standby when it ends, so the loss of the primary does not undo it", async () => {
-    const { machines, starts, update, primary } = await start();
+    const { cluster, machines, expectStart, update, primary } = await start();
     await update();
     const lost = await primary();
     const master = machines.find((one) => one !== lost) as Machine;
+    await cluster.login(master);
     const { out } = await master.run("backup restore latest --namespace default --replace --no-wait");
     await lost.daemon.kill();
     await lost.daemon.endPrograms();
-    const before = starts().length;
     expect(out).not.toContain("warning");
-    await expect.poll(() => starts().slice(before)).toEqual(["earlier on earlier"]);
+    await expectStart("earlier on earlier");
   });
 });
