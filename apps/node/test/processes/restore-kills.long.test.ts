@@ -109,7 +109,7 @@ async function restoreUntil(master: Machine, step: string, kill: (command: Abort
 
 async function leaderOf(machines: readonly Machine[]): Promise<Machine> {
   const statuses = await Promise.all(machines.map((one) => one.status()));
-  return machines.find((_, at) => statuses[at]?.leader === statuses[at]?.node.id) as Machine;
+  return machines[statuses.findIndex(({ id, consensus }) => consensus.leader === id)] as Machine;
 }
 
 describe.skipIf(!canRun)("a restore", () => {
