@@ -34,7 +34,7 @@ const laterJob = object("batch/Job", "shop/migrate", {
 });
 const laterPod = object("Pod", "shop/shell", { spec: { ...spec, nodeName: "a" } });
 
-/** A cluster with the later version. The node that restores is cut off from it after `transactions` of them. */
+/** A cluster with the later version. `restore` is killed once it has written this many transactions. */
 async function cluster() {
   const catalog = memoryCatalog();
   const objects = objectCatalog(catalog, codec);
@@ -55,7 +55,7 @@ async function cluster() {
     const parts = { catalog: mortal, objects, clock: virtualClock(), logger: silentLogger, nodes: { list: () => [] } };
     const host = parts as unknown as BackupHost;
     const plan = async () => {
-      const present = await readPresent({ ...host, catalog }, "shop", saved);
+      const present = await readPresent(host, "shop", saved);
       const places = new Map([["shop/data", { node: "a", path: "/new" }]]);
       const view = { saved: saved.objects, present: validObjects(present, saved), places, nodes: new Map() };
       return { present, plan: planNamespace("shop", { ...view, newUid: () => "new", wallMs: 0 }) };
