@@ -37,7 +37,11 @@ function app(version: string) {
   const labels = { app: "app" };
   const script = `trap exit TERM; cd /data; [ -e version ] || echo ${version} >version
     echo "${version} on $(cat version)" >>starts; sleep 900 & wait`;
-  const container = { name: "app", command: ["sh", "-c", script], volumeMounts: [{ name: "data", mountPath: "/data" }] };
+  const container = {
+    name: "app",
+    command: ["sh", "-c", script],
+    volumeMounts: [{ name: "data", mountPath: "/data" }],
+  };
   const volumes = [{ name: "data", persistentVolumeClaim: { claimName: "data" } }];
   const template = { metadata: { labels }, spec: { volumes, containers: [container] } };
   const spec = { selector: { matchLabels: labels }, strategy: { type: "Recreate" }, template };
