@@ -177,13 +177,14 @@ test("services that were stopped or had ended stay so, and an unfinished migrati
   expect([await world.names("Deployment"), startsOf(world)]).toEqual([["idle", "seed"], ["migrate slow 1"]]);
 });
 
-test("Secrets beyond the limit of a transaction come back", async () => {
+test.for([false, true])("Secrets beyond the limit of a transaction come back (created again: %s)", async (areBack) => {
   const files = Array.from({ length: 8 }, (_, at) =>
     own("v1", "Secret", `file-${at}`, { data: { file: randomBytes(700_000).toString("base64") } }),
   );
   const world = await World.start(record(), ...files);
   await world.take();
   await world.remove(...files);
+  if (areBack) await world.apply(...files);
   expect(await world.rollBack(1)).toMatchObject({ phase: "Succeeded" });
   expect(await world.names("Secret")).toHaveLength(8);
 });

@@ -108,7 +108,11 @@ function restoredObjects(situation: Situation, present: ById, warnings: string[]
 }
 
 function isUnchanged(next: KubernetesObject, now: KubernetesObject | undefined): boolean {
-  const plain = (one: KubernetesObject): object => essenceOf({ ...one, metadata: { ...one.metadata, generation: 0 } });
+  // `down` and `up` create the Secrets of shipped files again, and those would not fit into one commit.
+  const plain = (one: KubernetesObject): object => {
+    const metadata = { ...one.metadata, generation: 0, creationTimestamp: "", managedFields: [] };
+    return essenceOf({ ...one, metadata });
+  };
   // A Deployment loses its ReplicaSets, so its status is void.
   return now !== undefined && next.kind !== "Deployment" && isSame(plain(next), plain(now));
 }
