@@ -227,7 +227,7 @@ test("data outside the claim is named", async () => {
   ]);
 });
 
-test("a later program of somebody else is kept off the files, and an earlier one is not", async () => {
+test("a later program of somebody else is kept off the files, and an earlier one or a viewer is not", async () => {
   const volumes = [{ name: "data", persistentVolumeClaim: { claimName: "data" } }];
   const other = (name: string): KubernetesObject => {
     const template = { metadata: { labels: { name } }, spec: { containers: [{ name, image: name }], volumes } };
@@ -237,7 +237,16 @@ test("a later program of somebody else is kept off the files, and an earlier one
   const world = await World.start(record(), ...claim("pool"), other("earlier"));
   await world.pool.create();
   await world.take();
-  await world.apply(other("later"));
+  const viewer = {
+    apiVersion: "v1",
+    kind: "Pod",
+    metadata: { name: "viewer", namespace, annotations: { "revoada.dev/history-point": "1" } },
+    spec: {
+      containers: [{ name: "look", image: "look" }],
+      volumes: [{ name: "data", persistentVolumeClaim: { claimName: "data", readOnly: true } }],
+    },
+  };
+  await world.apply(other("later"), viewer);
   expect((await world.rollBack(1))?.warnings).toEqual([
     expect.stringContaining("deployment/later was created after that point"),
   ]);

@@ -11,7 +11,7 @@ import {
   type Service,
 } from "@revoada/workload/objects";
 import { claimRefsOf } from "@revoada/workload/pods";
-import { isHeldWithProject } from "@revoada/workload/unstable/history";
+import { isHeldWithProject, isViewer } from "@revoada/workload/unstable/history";
 import { withRestoredImages } from "@revoada/workload/unstable/images";
 import { type Capture, essenceOf, isPart, observedAnnotations } from "./capture.ts";
 import { type Ingress, takenHosts, withoutHosts } from "./hosts.ts";
@@ -119,7 +119,7 @@ function isUnchanged(next: KubernetesObject, now: KubernetesObject | undefined):
 
 /** Programs of the namespace that are not the project's, and did not exist at the point, stay off its files. */
 function stoppedOthers({ saved, present, claim }: Situation): { stopped: Objects; notes: readonly string[] } {
-  const isHelper = (one: KubernetesObject): boolean => isPod(one) && isHeldWithProject(one);
+  const isHelper = (one: KubernetesObject): boolean => isPod(one) && (isHeldWithProject(one) || isViewer(one));
   const owners = present.filter(
     (one) =>
       isProgram(one) && !isPart(one) && !isHelper(one) && !controllerOf(one) && !saved.others.includes(keyOf(one)),
