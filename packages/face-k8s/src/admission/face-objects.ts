@@ -1,6 +1,7 @@
 import { faceMarksOf, userPodRefusals } from "@revoada/workload/admission";
 import { type Pod, processAnnotation } from "@revoada/workload/objects";
 import type { Authorizer } from "@revoada/workload/rbac";
+import { historyPointAnnotation } from "@revoada/workload/unstable/history";
 import { faceOf, requireClusterWide } from "../access/face-objects.ts";
 import { at, isMap, type KubeObject, typed } from "../api/object.ts";
 import type { Kind } from "../kinds/kind.ts";
@@ -27,8 +28,10 @@ function storedRefusals(pod: Pod | undefined): readonly string[] {
 /** What decides how a stored pod runs, outside of its spec. */
 function fixedMetadata(pod: KubeObject): ReadonlyMap<string, string | undefined> {
   const { metadata }: Pod = typed(pod);
-  const process = [`the annotation ${processAnnotation}`, metadata.annotations?.[processAnnotation]] as const;
-  return new Map([...faceMarksOf(metadata), process]);
+  const annotations = [processAnnotation, historyPointAnnotation].map(
+    (key) => [`the annotation ${key}`, metadata.annotations?.[key]] as const,
+  );
+  return new Map([...faceMarksOf(metadata), ...annotations]);
 }
 
 function changedMetadata(pod: KubeObject, previous: KubeObject): string | undefined {

@@ -7,7 +7,8 @@ import {
 } from "@revoada/workload/admission";
 import { admissionGate } from "@revoada/workload/controller";
 import { isBuiltInRuntime, type Pod } from "@revoada/workload/objects";
-import { at, copy, equal, listAt, textAt, typed, untyped } from "../api/object.ts";
+import { historyPointAnnotation } from "@revoada/workload/unstable/history";
+import { at, copy, equal, type KubeObject, listAt, textAt, typed, untyped } from "../api/object.ts";
 import { forbiddenStatus } from "../api/status.ts";
 import type { Cluster } from "../cluster.ts";
 import { builtinKind } from "../kinds/builtin.ts";
@@ -29,9 +30,11 @@ export function awaitsAdmission(pod: unknown): boolean {
 }
 
 /** Reads from the store, because a pod often follows its class at once. */
-async function runtimeChoice(cluster: Cluster, name: string, { signal }: WriteTarget): Promise<RuntimeChoice> {
+async function runtimeChoice(cluster: Cluster, pod: KubeObject, { signal }: WriteTarget): Promise<RuntimeChoice> {
+  const name = textAt(pod, "spec", "runtimeClassName");
   const found = name === "" ? undefined : await cluster.store.get(builtinKind("node.k8s.io", "RuntimeClass"), "", name);
-  const needsNodes = name !== "" && found === undefined && !isBuiltInRuntime(name);
+  const asksForPoint = at(pod, "metadata", "annotations", historyPointAnnotation) !== undefined;
+  const needsNodes = asksForPoint || (name !== "" && found === undefined && !isBuiltInRuntime(name));
   const nodes = needsNodes ? (await cluster.store.list(builtinKind("", "Node"), signal)).objects : [];
   return { runtimeClass: found && typed(found.object), nodes: () => nodes.map(({ object }) => typed(object)) };
 }
@@ -50,7 +53,7 @@ export function podDefaultsRule(cluster: Cluster): AdmissionPlugin {
         account: (account && typed(account)) ?? (name === "default" ? defaultAccount : undefined),
         priorityClasses: [...cluster.priorities.all()].map(typed),
         limitRanges: cluster.limitRanges.inNamespace(namespace).map(typed),
-        runtime: await runtimeChoice(cluster, textAt(object, "spec", "runtimeClassName"), target),
+        runtime: await runtimeChoice(cluster, object, target),
       });
       return "refusal" in completed ? refuse(target, completed.refusal) : copy(untyped(completed.pod));
     },

@@ -1,9 +1,11 @@
+import { askedPointOf } from "../../contract/history-viewer.ts";
 import { qosClassOf } from "../../helpers/qos-class.ts";
 import type { Container } from "../../types/container.ts";
 import type { Node, ServiceAccount } from "../../types/core.ts";
 import type { KubernetesObject } from "../../types/meta.ts";
 import type { Pod, PodSpec } from "../../types/pod.ts";
 import type { Volume } from "../../types/volume.ts";
+import { lacksHistoryPoints } from "../scheduler/runtimes.ts";
 import { userPodRefusals } from "./face-objects.ts";
 import { admissionGate } from "./gate.ts";
 import { limitRangeRefusal, mapContainers, withDefaultResources } from "./limit-range.ts";
@@ -88,6 +90,15 @@ function withTokenVolume({ spec, metadata }: Pod, account: ServiceAccount | unde
   };
 }
 
+/** A pod that names its node does not pass the scheduler, and an earlier release would show it the live files. */
+function viewerRefusal(pod: Pod, runtime: RuntimeChoice | undefined): Refusal | undefined {
+  const { nodeName } = pod.spec;
+  if (!nodeName || askedPointOf(pod) === undefined) return undefined;
+  const node = [...(runtime?.nodes() ?? [])].find(({ metadata }) => metadata.name === nodeName);
+  if (node === undefined || !lacksHistoryPoints(pod, node)) return undefined;
+  return { refusal: `node ${nodeName} needs an upgrade to show a point of a history` };
+}
+
 /** Applies the mutating admission plugins ServiceAccount, Priority, RuntimeClass and LimitRanger to a new pod. Idempotent. */
 export function completePod(
   pod: Pod,
@@ -104,6 +115,8 @@ export function completePod(
   );
   if (priorityClassName !== "" && priorityClass === undefined && !systemPriorities.has(priorityClassName))
     return { refusal: `no PriorityClass with name ${priorityClassName} was found` };
+  const unfit = viewerRefusal(pod, runtime);
+  if (unfit !== undefined) return unfit;
   const classified = runtime === undefined ? pod.spec : withRuntimeClass(pod.spec, runtime);
   if ("refusal" in classified) return classified;
   const spec: PodSpec = {

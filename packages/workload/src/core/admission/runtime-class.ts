@@ -8,7 +8,7 @@ import type { Refusal } from "./quota.ts";
 /** What a pod's `runtimeClassName` refers to. */
 export interface RuntimeChoice {
   readonly runtimeClass: RuntimeClass | undefined;
-  /** Asked only if there is no class: a plugin's runtime needs none. */
+  /** Asked if there is no class, since a plugin's runtime needs none, and for a viewer of a history that names its node. */
   readonly nodes: () => Iterable<Node>;
 }
 
