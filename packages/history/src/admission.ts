@@ -5,6 +5,7 @@ import { matchesSelector, objectCatalog } from "@revoada/fabric/objects";
 import { admissionGroup, admitPod, type ObjectLister } from "@revoada/workload/admission";
 import { type AdmissionModule, cachedLister, type ControllerWrite } from "@revoada/workload/controller";
 import { controllerReference, type KubernetesObject, type Pod } from "@revoada/workload/objects";
+import type { Requester } from "@revoada/workload/unstable/history";
 import { isPod, isWorkload, type Objects } from "./core/kinds.ts";
 import { keyOf, serviceOf } from "./core/names.ts";
 import type { Plan } from "./core/plan.ts";
@@ -14,7 +15,7 @@ import { replicasOf } from "./core/report.ts";
 import type { Job, State } from "./project.ts";
 import { listStored, validObjects } from "./reader.ts";
 
-/** Policies can name it, as `system:serviceaccount:kube-system:history-controller`. */
+/** For a request that has not come through the API, and so has no user. */
 const account = "history-controller";
 
 /** A pod of each workload that starts one, as the controllers would admit it. They would refuse it only once the app is down. */
@@ -32,7 +33,7 @@ function admittedPods({ project }: Plan, list: ObjectLister): ReadonlyMap<Pod, n
   return new Map(pods);
 }
 
-function writesOf({ written, deleted }: Plan, { stored }: State): readonly ControllerWrite[] {
+function writesOf({ written, deleted }: Plan, { stored }: State, user: Requester | undefined): readonly ControllerWrite[] {
   const before = (object: KubernetesObject): CatalogObject | undefined =>
     stored.find(({ ref }) => ref.kind === object.kind && ref.name === object.metadata.name);
   const writeOf = (object: KubernetesObject, isDeleted: boolean): ControllerWrite => {
@@ -41,7 +42,7 @@ function writesOf({ written, deleted }: Plan, { stored }: State): readonly Contr
     const isKept = item !== undefined && former !== undefined && former.metadata.uid === object.metadata.uid;
     const operation = isDeleted ? "DELETE" : isKept ? "UPDATE" : "CREATE";
     const previous = isKept ? { object: former, revision: item.revision } : undefined;
-    return { account, steps: [{ operation, subresource: "" }], object, previous };
+    return { account, user, steps: [{ operation, subresource: "" }], object, previous };
   };
   // Pods and ReplicaSets only follow their owners.
   const isPrimary = ({ kind }: KubernetesObject): boolean => kind !== "Pod" && kind !== "ReplicaSet";
@@ -80,7 +81,7 @@ export async function admit(
   job: Job,
   plan: Plan,
   state: State,
-  isDryRun: boolean,
+  { isDryRun, user }: { readonly isDryRun: boolean; readonly user: Requester | undefined },
 ): Promise<ReadonlyMap<string, KubernetesObject>> {
   const { host, namespace } = job;
   const rules = await listStored(host, [
@@ -96,6 +97,6 @@ export async function admit(
     const controller = object.metadata.ownerReferences?.[0]?.kind === "Job" ? "job" : "replicaset";
     return { account: `${controller}-controller`, steps: [{ operation: "CREATE", subresource: "" }], object };
   });
-  const mutated = await review(job, [...writesOf(plan, state), ...creations], isDryRun);
+  const mutated = await review(job, [...writesOf(plan, state, user), ...creations], isDryRun);
   return new Map(mutated.map((one) => [idOf(one), one]));
 }

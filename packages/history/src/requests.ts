@@ -1,7 +1,7 @@
 /** Carries out a project's requests, one at a time. The journal, and not a status, says which one has begun. */
 import { FabricError, isFabricError } from "@revoada/fabric";
 import { isDefect } from "@revoada/fabric/unstable/failures";
-import { FieldReader, messageOf, sleepOrThrow } from "@revoada/fabric/util";
+import { FieldReader, isRecord, messageOf, sleepOrThrow } from "@revoada/fabric/util";
 import { refOf, timeOf } from "@revoada/workload/objects";
 import {
   historyGroup,
@@ -27,9 +27,11 @@ const retryMs = 90_000;
 const retryPauseMs = 1_000;
 const keptMs = 3_600_000;
 
+const withoutUser = ({ user: _user, ...order }: Readonly<Record<string, unknown>>): object => order;
+
 /** `revoada apply` stores a request without its schema. */
 function parseOrder(spec: unknown): HistoryOrder {
-  const fields = new FieldReader(spec, "spec");
+  const fields = new FieldReader(isRecord(spec) ? withoutUser(spec) : spec, "spec");
   const action = fields.oneOf("action", ["take", "rollback"]);
   const order: HistoryOrder =
     action === "take"
@@ -69,7 +71,8 @@ async function attempt(job: Job, request: HistoryRequest, journal: Journal, stat
   const source = await requireSource(job);
   if (order.action === "take") return takePoint(job, source, { reason: order.reason, note: order.note });
   const report = (progress: Partial<HistoryRequestStatus>): void => status.report(progress);
-  return rollBack(job, source, { id: journal.request, to: order.to, isDryRun: order.dryRun === true, report });
+  const { user } = request.spec;
+  return rollBack(job, source, { id: journal.request, to: order.to, isDryRun: order.dryRun === true, user, report });
 }
 
 /** Rejects only if the outcome is not known, as without a quorum. */
@@ -123,7 +126,7 @@ async function carryOut(job: Job, request: HistoryRequest, journal: Journal, rev
   await store.set("journal", undefined);
   const { spec } = request;
   if (outcome.phase === "Succeeded" && spec.action === "rollback" && spec.dryRun !== true)
-    host.logger.info("rolled a project back", { namespace, to: spec.to, undo: outcome.point });
+    host.logger.info("rolled a project back", { namespace, to: spec.to, undo: outcome.point, user: spec.user?.name });
 }
 
 /** The oldest first. */

@@ -7,7 +7,7 @@ import type { Transaction } from "@revoada/standby/unstable/history";
 import { uuidOf } from "@revoada/workload/controller";
 import { nodeOfClaim } from "@revoada/workload/conventions";
 import type { ConfigMap, KubernetesObject } from "@revoada/workload/objects";
-import type { HistoryPoint, HistoryRequestStatus } from "@revoada/workload/unstable/history";
+import type { HistoryPoint, HistoryRequestStatus, Requester } from "@revoada/workload/unstable/history";
 import { describePulls, fetchImages, type ImageNeed, imageNeeds } from "@revoada/workload/unstable/images";
 import { admit } from "./admission.ts";
 import { type Capture, captureOf } from "./core/capture.ts";
@@ -33,6 +33,7 @@ export interface RollbackOrder {
   readonly id: string;
   readonly to: number;
   readonly isDryRun: boolean;
+  readonly user: Requester | undefined;
   readonly report: (progress: Partial<HistoryRequestStatus>) => void;
 }
 
@@ -162,7 +163,7 @@ export async function rollBack(job: Job, source: Source, order: RollbackOrder): 
   const planned = await plan(job, source, point, state);
   const secrets = newSecrets(planned, state);
   transactionOf(planned, state, host.clock.wallMs(), secrets);
-  const mutated = await admit(job, planned, state, isDryRun);
+  const mutated = await admit(job, planned, state, order);
   const admitted = (object: KubernetesObject): KubernetesObject => mutated.get(idOf(object)) ?? object;
   const saved = { ...point, objects: point.objects.map(admitted) };
   const needs = needsOf(job, source, saved, state);

@@ -281,10 +281,11 @@ test.for<[string, KubernetesObject]>([
   expect(await world.names("Deployment")).toEqual([]);
 });
 
-test("policies and webhooks of today can refuse or change the objects of then", async () => {
+test("policies and webhooks of today can refuse or change the objects of then, and see who asks", async () => {
   const world = await afterBadUpdate();
   let isStrict = true;
-  const review = async ({ object, steps }: ControllerWrite) => {
+  const review = async ({ object, steps, user }: ControllerWrite) => {
+    if (user?.name === "guest") return { refusal: "no guests" };
     if (object.kind !== "Secret" || steps[0]?.operation !== "CREATE") return {};
     const annotations = { checked: "yes" };
     return isStrict
@@ -300,8 +301,9 @@ test("policies and webhooks of today can refuse or change the objects of then", 
     metadata: { name: "one" },
   });
   expect((await world.rollBack(1))?.message).toBe("the cluster refuses the Secret one: no Secrets");
-  expect(world.agent.stops).toEqual([]);
   isStrict = false;
+  expect((await world.rollBack(1, { user: { name: "guest", groups: [] } }))?.message).toContain("no guests");
+  expect(world.agent.stops).toEqual([]);
   await world.rollBack(1);
   expect((await world.get("Secret", "one"))?.metadata.annotations).toEqual({ checked: "yes" });
 });

@@ -11,6 +11,7 @@ export {
   historyPointAnnotation,
   type HistoryRequest,
   type HistoryRequestStatus,
+  type Requester,
 } from "./contract/app-history.ts";
 export type { History, HistoryPoint, PastRollback, PointReason } from "./contract/history.ts";
 export {

@@ -23,7 +23,7 @@ const policy = [
     kind: "ValidatingAdmissionPolicy",
     spec: {
       matchConstraints: { resourceRules: [rule] },
-      validations: [{ expression: "!request.userInfo.username.endsWith(':history-controller')", message: "not today" }],
+      validations: [{ expression: "request.userInfo.username != 'anna'", message: "not today" }],
     },
   },
   { kind: "ValidatingAdmissionPolicyBinding", spec: { policyName: "frozen", validationActions: ["Deny"] } },

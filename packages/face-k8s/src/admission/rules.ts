@@ -17,6 +17,7 @@ import { defaultClassRule, limitRangeRule, podDefaultsRule } from "./pods.ts";
 import { podSecurityRule, securityLevelRule } from "./pod-security.ts";
 import { AdmissionPolicies } from "./policies.ts";
 import { roleGrantRule } from "./role-grants.ts";
+import { historyRequestRule } from "./history-requests.ts";
 import { signingRequestRule } from "./signing-requests.ts";
 import { type AddressRange, ServiceAddresses } from "./service-addresses.ts";
 import { type WebhookDependencies, Webhooks } from "./webhooks.ts";
@@ -134,6 +135,7 @@ export function clusterAdmission(
     securityLevelRule(cluster),
     roleGrantRule(authorizer),
     signingRequestRule(authorizer),
+    historyRequestRule(),
     ...dynamicPlugins(cluster, { random, logger }),
     // Again, for containers that were injected above.
     podDefaultsRule(cluster),

@@ -131,7 +131,7 @@ class Reviewer {
       namespace,
       name,
       subresource: step.subresource,
-      user: controllerUser(write.account),
+      user: write.user ?? controllerUser(write.account),
       signal: this.#signal,
       warn: () => undefined,
       isNameGenerated: write.isNameGenerated === true,

@@ -42,6 +42,12 @@ const order = {
     note: { ...text("Shown with the point."), maxLength: 1024 },
     to: { ...whole("The point that a rollback brings back."), minimum: 0 },
     dryRun: { type: "boolean", description: "Only reports what a rollback would change." },
+    user: fields({
+      name: text("Who has created the request. The API sets it, and policies see a rollback's writes as theirs."),
+      groups: listOf({ type: "string" }, "Their groups."),
+      uid: text("Their uid."),
+      extra: { type: "object", additionalProperties: listOf({ type: "string" }, "As their authenticator has it.") },
+    }),
   }),
   required: ["action"],
   "x-kubernetes-validations": [

@@ -34,6 +34,14 @@ export type HistoryOrder =
   | { readonly action: "take"; readonly reason: "update" | "interim" | "manual"; readonly note?: string | undefined }
   | { readonly action: "rollback"; readonly to: number; readonly dryRun?: boolean | undefined };
 
+/** Who has created a request. */
+export interface Requester {
+  readonly name: string;
+  readonly groups: readonly string[];
+  readonly uid?: string;
+  readonly extra?: Readonly<Record<string, readonly string[]>>;
+}
+
 /** How far a request has got. */
 export interface HistoryRequestStatus {
   readonly phase: "Running" | "Succeeded" | "Failed";
@@ -50,6 +58,7 @@ export interface HistoryRequestStatus {
 
 /** Its spec cannot change. The cluster deletes it some time after it has ended. The plural is `historyrequests`. */
 export interface HistoryRequest extends KubernetesObject {
-  readonly spec: HistoryOrder;
+  /** The API sets `user`. Policies and webhooks see a rollback's writes as theirs. */
+  readonly spec: HistoryOrder & { readonly user?: Requester | undefined };
   readonly status?: HistoryRequestStatus;
 }

@@ -12,6 +12,8 @@ export interface WriteStep {
 export interface ControllerWrite {
   /** A service account in `kube-system`, or a user whose name starts with `system:`. */
   readonly account: string;
+  /** Whom policies and webhooks see instead, if the controller only carries out their request. */
+  readonly user?: { readonly name: string; readonly groups: readonly string[] } | undefined;
   /** One write can change both the spec and the status, which are two requests in Kubernetes. */
   readonly steps: readonly WriteStep[];
   /** The object as the controller wants it. For a deletion, as it is stored. */
