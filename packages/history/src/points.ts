@@ -121,11 +121,11 @@ export async function syncPoints(job: Job, revisionAt: RevisionAt, mayDelete: bo
   const manifests = hasPoints ? manifestsOf(source, await store.manifests()) : new Map<number, Manifest>();
   if (hasPoints) await captureNew(job, source, manifests, revisionAt);
   await publish(job, source && statusOf(source, manifests));
-  if (hasPoints && source.pool !== undefined) {
-    const newestFirst = [...manifests].toSorted(([one], [other]) => other - one).flatMap(([, { images }]) => images);
-    await keepImages(host.objects, source.pool.claim, newestFirst, host.signal);
-  }
-  if (!mayDelete || (source !== undefined && "absence" in source && source.isTemporary)) return;
+  if (source !== undefined && "absence" in source && source.isTemporary) return;
+  const newestFirst = [...manifests].toSorted(([one], [other]) => other - one).flatMap(([, { images }]) => images);
+  const claim = hasPoints ? source.pool?.claim.name : undefined;
+  await keepImages(host.objects, { namespace: job.namespace, claim }, newestFirst, host.signal);
+  if (!mayDelete) return;
   await store.keepOnly(manifests);
   const own = await store.get("history");
   if (own !== undefined && !(hasPoints && own.source === source.id)) await store.set("history", undefined);

@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
+import type { CatalogObject } from "@revoada/fabric";
 import { privateCatalog } from "@revoada/fabric/objects";
-import { afterDeletion, type KubernetesObject } from "@revoada/workload/objects";
+import { afterDeletion, type KubernetesObject, type Node, objectOf } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { digestOf } from "./fake-agent.ts";
 import { claim } from "./fake-pool.ts";
@@ -82,6 +83,22 @@ test("the nodes are asked to keep the images of the points", async () => {
   const world = await withPool(service("web"));
   await world.take();
   expect(await world.list("ImageHold")).toMatchObject([{ spec: { claim: "data", images: [{ digest: digestOf(1) }] } }]);
+});
+
+test("without a claim, a node that has an image of a point keeps it as long as the project exists", async () => {
+  const world = await World.start(record(), service("web"));
+  const node = async () => objectOf((await world.objects.get({ kind: "Node", name: "attic" })) as CatalogObject);
+  const wanted = async () => (await node()).metadata.annotations?.["revoada.dev/wanted-images"] ?? "";
+  await world.take();
+  await world.remove(service("web"));
+  expect(await wanted()).toBe("");
+  const { status, ...rest } = (await node()) as Node;
+  const images = [{ names: [`example.org/web${digestOf(1)}`] }];
+  await world.apply({ ...rest, status: { ...status, images } } as Node);
+  await world.settle();
+  expect(await wanted()).toContain(digestOf(1));
+  await world.remove(record());
+  expect(await wanted()).toBe("");
 });
 
 test("nothing is written while nothing changes", async () => {

@@ -334,7 +334,7 @@ test("each node with a copy of a volume keeps the images of its history, also a 
   await cluster.takeDuty();
   await cluster.apply(asStandbyVolume(disk, { id: "disk", primary: "one" }));
   await cluster.apply({ ...claim("data", { volumeName: "disk" }), metadata: { ...data, uid: "data" } });
-  await keepImages(cluster.objects, data, versionOne(), signal);
+  await keepImages(cluster.objects, { namespace: "default", claim: "data" }, versionOne(), signal);
   await cluster.wait(() => kept().length === 1);
   await cluster.change<PersistentVolume>(refOf(disk), (now) =>
     asStandbyVolume(now, { id: "disk", primary: "one", nodes: names }),
@@ -342,8 +342,8 @@ test("each node with a copy of a volume keeps the images of its history, also a 
   await cluster.wait(() => cluster.machine("two").images?.held.has(image + digest(1)));
   expect(kept()).toEqual(names);
   const revision = cluster.objects.revision();
-  await keepImages(cluster.objects, data, versionOne(), signal);
+  await keepImages(cluster.objects, { namespace: "default", claim: "data" }, versionOne(), signal);
   expect(cluster.objects.revision()).toBe(revision);
-  await keepImages(cluster.objects, data, [], signal);
+  await keepImages(cluster.objects, { namespace: "default", claim: "data" }, [], signal);
   await cluster.wait(() => kept().length === 0);
 });

@@ -8,10 +8,10 @@ export const imageHoldKind: { readonly group: string; readonly kind: string } = 
   kind: "ImageHold",
 };
 
-/** It has either a namespace and `claim`, or no namespace and `nodes`. */
+/** It has either a namespace and `images`, or no namespace and `nodes`. */
 export interface ImageHold extends KubernetesObject {
   readonly spec?: {
-    /** Each node with a copy of this claim's volume keeps `images`. */
+    /** Each node with a copy of this claim's volume keeps `images`. Without it, some of the nodes that have them do. */
     readonly claim?: string;
     /** The most urgent first. */
     readonly images?: readonly ImageRequest[];

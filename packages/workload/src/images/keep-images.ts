@@ -8,14 +8,16 @@ import { objectOf, valueOf } from "../helpers/objects.ts";
 
 /** As many as a node takes. */
 const maxImages = 200;
+const name = "history";
 
 /**
- * Has every node with a copy of the claim's standby volume pull and keep these images, the most important first. Only disk pressure deletes them.
- * Each call replaces the list, and writes only if that has changed. An empty list releases the images, and so does the deletion of the claim.
+ * Has every node with a copy of the claim's standby volume pull and keep these images, the most important first. Without a claim, some of the nodes
+ * that have them keep them. Only disk pressure deletes them. Each call replaces the namespace's list, and writes only if that has changed.
+ * An empty list releases the images, and so does the deletion of the claim.
  */
 export async function keepImages(
   objects: Pick<ObjectCatalog, "get" | "write">,
-  { namespace, name }: { readonly namespace: string; readonly name: string },
+  { namespace, claim }: { readonly namespace: string; readonly claim?: string | undefined },
   workloads: readonly WorkloadImages[],
   signal: AbortSignal,
 ): Promise<void> {
@@ -26,7 +28,7 @@ export async function keepImages(
     }),
   );
   const images = Array.from(Map.groupBy(requests, requestKey).values(), ([first]) => first as ImageRequest);
-  const spec = { claim: name, images: images.slice(0, maxImages) };
+  const spec = { ...(claim !== undefined && { claim }), images: images.slice(0, maxImages) };
   const change: Parameters<typeof updateObject>[2] = (stored) => {
     if (images.length === 0) return "delete";
     const before = stored && objectOf<ImageHold>(stored);

@@ -8,10 +8,13 @@ import type { PersistentVolume } from "../../types/storage.ts";
 import type { PersistentVolumeClaim } from "../../types/volume.ts";
 import type { Plan } from "../controllers/plan.ts";
 import type { ClusterView } from "../engine/cluster-view.ts";
+import { hasImage, resultOf } from "./availability.ts";
 import type { NodeRequest } from "./update-pulls.ts";
 
 /** Whoever waits for a pull deletes the hold, unless it is killed. A restore can take hours after its pulls. */
 const awaitedLifetimeMs = 12 * 3_600_000;
+/** Of an image of a history without a claim. */
+const maxKeepers = 3;
 
 function holdsIn({ index }: ClusterView): readonly ImageHold[] {
   return Array.from(index.ofKind<ImageHold>(imageHoldKind.kind, imageHoldKind.group), ({ object }) => object).toSorted(
@@ -38,18 +41,25 @@ export function awaitedRequests(view: ClusterView, nodes: readonly Node[], plan:
   });
 }
 
-/** The images of histories, for the nodes with a copy of their volumes. A node takes only so many, so the newest of each history come first. */
+/** A node that has answered stays one, or a failure would take its request away and bring it back without end. */
+function keepersOf(request: ImageRequest, nodes: readonly Node[]): readonly Node[] {
+  return nodes.filter((node) => resultOf(node, request) !== undefined || hasImage(node, request)).slice(0, maxKeepers);
+}
+
+/** The images of histories, for the nodes that keep them. A node takes only so many, so the newest of each history come first. */
 export function historyRequests(view: ClusterView, nodes: readonly Node[], plan: Plan): readonly NodeRequest[] {
   const { index } = view;
   const ranked = holdsIn(view).flatMap((hold) => {
     const { namespace } = hold.metadata;
     if (namespace === undefined) return [];
-    const claimRef = { kind: "PersistentVolumeClaim", namespace, name: String(hold.spec?.claim) };
+    const requests = requestsIn(hold.spec?.images);
+    if (hold.spec?.claim === undefined)
+      return requests.flatMap((request, rank) => keepersOf(request, nodes).map((node) => ({ node, request, rank })));
+    const claimRef = { kind: "PersistentVolumeClaim", namespace, name: String(hold.spec.claim) };
     if (index.get(claimRef) === undefined && !plan.isFull) plan.drop(hold);
     const name = index.usable<PersistentVolumeClaim>(claimRef)?.spec?.volumeName ?? "";
     const volume = index.usable<PersistentVolume>({ kind: "PersistentVolume", name });
     const homes = volume === undefined ? [] : nodesOfStandby(volume);
-    const requests = requestsIn(hold.spec?.images);
     return nodes
       .filter(({ metadata }) => homes.includes(metadata.name))
       .flatMap((node) => requests.map((request, rank) => ({ node, request, rank })));
