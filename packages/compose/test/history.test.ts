@@ -209,6 +209,13 @@ describe("rollback", () => {
     expect([plan.isNew, cluster.requests.length, cluster.images]).toEqual([false, 1, { web: "app:2" }]);
   });
 
+  test("does not pass over the point of the last update if that cannot come back", async () => {
+    const cluster = await running();
+    await cluster.up(version(2));
+    cluster.points.push({ number: 2, atMs: 0, reason: "update", images: {}, obstacle: "it is too large" });
+    await expect(planRollback(cluster.target)).rejects.toThrow("point 2 cannot be brought back");
+  });
+
   test("does not keep down from deleting the data, and the history with it", async () => {
     const cluster = await running();
     await cluster.up(version(2));

@@ -9,7 +9,8 @@ import { withProject } from "./open-project.ts";
 /** With twelve digits of its digest, as Docker shows one. */
 const short = (image: string): string => image.replace(/@sha256:([\da-f]{12})[\da-f]*$/, "@$1");
 
-function changedImages({ images }: AppPoint, earlier: AppPoint["images"] = {}): string {
+function changedImages({ images, obstacle }: AppPoint, earlier: AppPoint["images"] = {}): string {
+  if (obstacle !== undefined) return "(unknown)";
   if (Object.keys(images).length === 0) return "(down)";
   const changed = Object.entries(images).filter(([service, image]) => earlier[service] !== image);
   const gone = Object.keys(earlier).filter((service) => images[service] === undefined);

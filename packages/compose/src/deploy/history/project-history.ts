@@ -39,7 +39,8 @@ export function hasServices({ images }: AppPoint): boolean {
 /** After `down`, an update finds no services. The last that worked are in the point of that `down`. */
 function defaultPointOf(history: History<AppPoint>): AppPoint | undefined {
   const marked = markedPoint(history);
-  if (marked?.reason !== "update") return marked;
+  // One whose services are not known must be refused, and not passed over for an older one.
+  if (marked?.reason !== "update" || marked.obstacle !== undefined) return marked;
   const isBefore = (point: AppPoint): boolean => point.number <= marked.number && point.reason !== "rollback";
   return history.points.findLast((point) => isBefore(point) && hasServices(point)) ?? marked;
 }
