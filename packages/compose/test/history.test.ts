@@ -66,6 +66,12 @@ describe("up", () => {
     expect(await imagesAfterRollback(cluster)).toEqual({ web: "app:1" });
   });
 
+  test("that adds the first claim and fails names no point, because that ends them", async () => {
+    const cluster = await running();
+    cluster.objects.delete("/api/v1/namespaces/shop/persistentvolumeclaims/data");
+    await expect(cluster.up(version(2), { rollout: failure })).rejects.toThrow(/exited with code 1$/);
+  });
+
   test("that succeeds ends an unfinished update, and so does a rollback", async () => {
     const cluster = await running();
     await expect(cluster.up(version(2), { rollout: failure })).rejects.toThrow();

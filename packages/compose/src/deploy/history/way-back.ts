@@ -86,6 +86,8 @@ export class WayBack {
     const own = this.#point;
     if (!this.#isChanging && unfinishedServices(this.#found.record) === undefined) return undefined;
     if (history === undefined) return this.#found.claims.length > 0 ? backupsAdvice : undefined;
+    // The points of a project without data end with its first claim, whose own have other numbers.
+    if (this.#found.claims.length === 0 && claimsIn(this.#found.translation).length > 0) return undefined;
     const present = await findHistory(api.uninterrupted()).catch(ignore("the first error matters more"));
     const { defaultPoint, points } = present?.history ?? history;
     const isListed = own === undefined || points.some(({ number }) => number === own);
