@@ -1,4 +1,4 @@
-import { planRollback, readHistory, removeServices, takeDown } from "@revoada/compose/deploy";
+import { listVolumePaths, planRollback, readHistory, removeServices, takeDown } from "@revoada/compose/deploy";
 import type { ConfigMap, StorageClass } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
 import { placesOf } from "../src/deploy/copy/at-point.ts";
@@ -277,4 +277,16 @@ test("the record tells where a service had its volumes, also after its removal",
   const record = find(convert({ web }, { top, cluster: after(first) }), "ConfigMap", "revoada-compose");
   expect([...placesOf("mail", [], record)]).toEqual([["/var/mail", "claim data/volumes/mail"]]);
   expect(() => placesOf("wbe", [], record)).toThrow("no service wbe has volumes");
+});
+
+test("--at goes by the mounts of its point, or by the present ones if the service had none", async () => {
+  const cluster = await running();
+  const point = { atMs: 0, reason: "schedule", images: {} } as const;
+  cluster.points.push(
+    { ...point, number: 1, mounts: { "web:/old": "data/volumes/rows", "web:/elsewhere": "other/files" } },
+    { ...point, number: 2 },
+    { ...point, number: 3, mounts: { "site:/old": "data/volumes/rows" } },
+  );
+  expect(await listVolumePaths(cluster.target, "web", "2")).toEqual(["/old"]);
+  expect(await listVolumePaths(cluster.target, "web", "3")).toEqual(await listVolumePaths(cluster.target, "web"));
 });

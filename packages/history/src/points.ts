@@ -90,9 +90,13 @@ async function captureNew(job: Job, source: Source, manifests: Map<number, Manif
 
 function statusOf(source: Source | Absence, manifests: ReadonlyMap<number, Manifest>): AppHistory["status"] {
   if ("absence" in source) return { points: [], absence: source.absence };
+  let lastMounts: AppPoint["mounts"];
   const points = source.history.points.map((point): AppPoint => {
     const manifest = manifests.get(point.number);
-    return { ...point, images: manifest?.services ?? {}, obstacle: obstacleOf(manifest) };
+    const { services: images = {}, mounts = {} } = manifest ?? {};
+    const areNew = Object.keys(mounts).length > 0 && !isSame(mounts, lastMounts);
+    if (areNew) lastMounts = mounts;
+    return { ...point, images, mounts: areNew ? mounts : undefined, obstacle: obstacleOf(manifest) };
   });
   return { ...source.history, points, claim: source.pool?.claim.name };
 }

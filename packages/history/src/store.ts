@@ -5,7 +5,7 @@ import { type CatalogOperation, FabricError, type PrivateCatalog, type ResourceR
 import { privateCatalog, privateKey } from "@revoada/fabric/objects";
 import { objectOf, refOf, valueOf } from "@revoada/workload/objects";
 import type { History, HistoryPoint } from "@revoada/workload/unstable/history";
-import { type Capture, imagesByService } from "./core/capture.ts";
+import { type Capture, imagesByService, mountsOf } from "./core/capture.ts";
 import { refuse } from "./core/refusal.ts";
 import { keysIn } from "./first-use.ts";
 import { type HistoryHost, serviceName } from "./host.ts";
@@ -24,6 +24,7 @@ export interface Manifest extends Omit<Capture, "objects"> {
   readonly atMs: number;
   readonly objects: readonly { readonly ref: ResourceRef; readonly digest: string }[];
   readonly services: Readonly<Record<string, string>>;
+  readonly mounts?: Readonly<Record<string, string>>;
   /** The revision that created the project's record. A restore changes it. */
   readonly epoch: number | undefined;
   /** Why it has no objects. */
@@ -138,7 +139,8 @@ export class Store {
     for (const { digest, bytes } of encoded)
       if (!stored.has(digest)) await this.#write([{ type: "put", key: this.#key("secret", digest), value: bytes }]);
     const objects = encoded.map(({ ref, digest }) => ({ ref, digest }));
-    const manifest = { ...capture, objects, services: imagesByService(capture), source, epoch, atMs, obstacle };
+    const shown = { services: imagesByService(capture), mounts: mountsOf(capture) };
+    const manifest = { ...capture, ...shown, objects, source, epoch, atMs, obstacle };
     await this.#write([{ type: "put", key: this.#key("point", String(number)), value: encode(manifest) }]);
     return manifest;
   }

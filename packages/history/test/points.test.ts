@@ -79,6 +79,18 @@ test("points share unchanged objects, which are all under the encrypted prefix, 
   expect(plain.entries.map(({ value }) => value.length < 2_000)).toEqual([true]);
 });
 
+test("a point tells where the services had their volumes, if that has changed", async () => {
+  const volumes = [{ name: "data", persistentVolumeClaim: { claimName: "data" } }];
+  const world = await withPool();
+  for (const subPath of ["one", "one", "two"]) {
+    const containers = [{ name: "web", image: "web", volumeMounts: [{ name: "data", mountPath: "/srv", subPath }] }];
+    await world.apply(service("web", { pod: { containers, volumes } }));
+    await world.take();
+  }
+  const mounts = (await world.history())?.points.map((point) => point.mounts);
+  expect(mounts).toEqual([{ "web:/srv": "data/one" }, undefined, { "web:/srv": "data/two" }]);
+});
+
 test("the nodes are asked to keep the images of the points", async () => {
   const world = await withPool(service("web"));
   await world.take();

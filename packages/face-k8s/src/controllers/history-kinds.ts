@@ -13,6 +13,11 @@ const point = fields({
   reason: text("Why it was taken: schedule, update, interim, rollback or manual."),
   note: text("For people."),
   images: { type: "object", additionalProperties: { type: "string" }, description: "The image of each service." },
+  mounts: {
+    type: "object",
+    additionalProperties: { type: "string" },
+    description: "The directory of a claim at each path of a service, unless an earlier point has the same.",
+  },
   obstacle: text("Why the app cannot go back to it."),
 });
 

@@ -74,3 +74,19 @@ export function imagesByService({ objects, images }: Capture): Readonly<Record<s
   });
   return Object.fromEntries(entries);
 }
+
+/** See `AppPoint.mounts`. */
+export function mountsOf({ objects }: Capture): Readonly<Record<string, string>> {
+  const entries = objects.filter(isWorkload).flatMap(({ metadata, spec }) => {
+    const services = parseTexts(metadata.annotations?.[servicesAnnotation]);
+    const { containers, volumes = [] } = spec.template.spec;
+    return containers.flatMap(({ name: container, volumeMounts = [] }) =>
+      volumeMounts.flatMap(({ name, mountPath, subPath }) => {
+        const claim = volumes.find((one) => one.name === name)?.persistentVolumeClaim?.claimName;
+        if (claim === undefined) return [];
+        return [[`${services.get(container) ?? container}:${mountPath}`, subPath ? `${claim}/${subPath}` : claim]];
+      }),
+    );
+  });
+  return Object.fromEntries(entries);
+}

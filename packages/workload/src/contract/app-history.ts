@@ -15,6 +15,8 @@ export const historyPointAnnotation: string = "revoada.dev/history-point";
 export interface AppPoint extends HistoryPoint {
   /** By service: the image that it ran, as `NAME:TAG@DIGEST`, or without a digest if none is known. */
   readonly images: Readonly<Record<string, string>>;
+  /** By `SERVICE:PATH`: the `CLAIM/DIRECTORY` that was mounted there. Absent if there were none, or the same as at the last point that has any. */
+  readonly mounts?: Readonly<Record<string, string>> | undefined;
   /** Why `compose rollback` cannot bring it back. */
   readonly obstacle?: string | undefined;
 }

@@ -54,6 +54,17 @@ export function placesOf(
   );
 }
 
+/** The same at a point. Undefined if the service had no volumes then, as when it had left the file or had another name. */
+export function placesAt(
+  service: string,
+  { points }: ProjectHistory,
+  point: AppPoint,
+): ReadonlyMap<string, string> | undefined {
+  const { mounts = {} } = points.findLast((one) => one.number <= point.number && one.mounts !== undefined) ?? {};
+  const own = Object.entries(mounts).filter(([site]) => splitSite(site).service === service);
+  return own.length === 0 ? undefined : new Map(own.map(([site, place]) => [splitSite(site).target, `claim ${place}`]));
+}
+
 /** Those of the paths whose files the history has. */
 export function pathsIn({ claim }: ProjectHistory, places: ReadonlyMap<string, string>): readonly string[] {
   return [...places].flatMap(([path, place]) => (claim && isWithin(place, `claim ${claim}`) ? path : [])).toSorted();
@@ -104,7 +115,7 @@ export async function openPathAt(
   const point = choosePoint(history, when, Date.now());
   const [running, record] = await Promise.all([readRunning(api), api.get("ConfigMap", recordName)]);
   const path = posix.resolve("/", wanted.path);
-  const places = placesOf(wanted.service, running, record);
+  const places = placesAt(wanted.service, history, point) ?? placesOf(wanted.service, running, record);
   const [target = ""] = [...places.keys()]
     .filter((one) => isWithin(path, one))
     .toSorted((one, other) => other.length - one.length);

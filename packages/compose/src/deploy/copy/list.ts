@@ -6,7 +6,7 @@ import { runScript } from "../pod-script.ts";
 import { apiOf, type ProjectTarget } from "../project-api.ts";
 import { readRunning } from "../workloads.ts";
 import { openPath, type ServicePath } from "./access.ts";
-import { openPathAt, pathsIn, placesOf } from "./at-point.ts";
+import { openPathAt, pathsIn, placesAt, placesOf } from "./at-point.ts";
 import { copyFailure, namesDirectory } from "./rules.ts";
 
 /** A name can hold a line break, but no slash. So each entry ends in both. */
@@ -57,10 +57,9 @@ export async function listFiles(target: ProjectTarget, wanted: ServicePath): Pro
 /** The paths at which a service has, or last had, volumes in claims. With `at`, those that the history covers. */
 export async function listVolumePaths(target: ProjectTarget, service: string, at?: string): Promise<readonly string[]> {
   const api = apiOf(target);
-  const places = placesOf(service, await readRunning(api), await api.get("ConfigMap", recordName));
+  const present = async () => placesOf(service, await readRunning(api), await api.get("ConfigMap", recordName));
   if (at === undefined)
-    return [...places].flatMap(([path, place]) => (place.startsWith("claim ") ? path : [])).toSorted();
+    return [...(await present())].flatMap(([path, place]) => (place.startsWith("claim ") ? path : [])).toSorted();
   const history = await requireHistory(api);
-  choosePoint(history, at, Date.now());
-  return pathsIn(history, places);
+  return pathsIn(history, placesAt(service, history, choosePoint(history, at, Date.now())) ?? (await present()));
 }
