@@ -33,7 +33,11 @@ function admittedPods({ project }: Plan, list: ObjectLister): ReadonlyMap<Pod, n
   return new Map(pods);
 }
 
-function writesOf({ written, deleted }: Plan, { stored }: State, user: Requester | undefined): readonly ControllerWrite[] {
+function writesOf(
+  { written, deleted }: Plan,
+  { stored }: State,
+  user: Requester | undefined,
+): readonly ControllerWrite[] {
   const before = (object: KubernetesObject): CatalogObject | undefined =>
     stored.find(({ ref }) => ref.kind === object.kind && ref.name === object.metadata.name);
   const writeOf = (object: KubernetesObject, isDeleted: boolean): ControllerWrite => {

@@ -43,18 +43,21 @@ test("view reads the history of its namespace, and makes no request", async () =
   expect((await user(pathOf("apphistories", "kube-public"))).status).toBe(403);
 });
 
-test.for(["edit", "admin"])("%s makes requests in its own name and namespace, and writes no status and no history", async (role) => {
-  const user = await userWith(role);
-  const status = { phase: "Running" };
-  const posing = { ...rollback, user: { name: "somebody", groups: ["system:masters"] } };
-  const created = await user(pathOf("historyrequests"), requestOf(posing, { metadata: { name: role }, status }));
-  expect(created.status).toBe(201);
-  expect(created.json).toMatchObject({ spec: { user: { name: `of-${role}`, groups: ["system:authenticated"] } } });
-  expect(created.json).not.toHaveProperty("status");
-  expect((await user(pathOf(`historyrequests/${role}/status`), mergePatch({ status }))).status).toBe(403);
-  expect((await user(pathOf("apphistories"), { method: "POST", body: {} })).status).toBe(403);
-  expect((await user(pathOf("historyrequests", "kube-public"), requestOf(rollback))).status).toBe(403);
-});
+test.for(["edit", "admin"])(
+  "%s makes requests in its own name and namespace, and writes no status and no history",
+  async (role) => {
+    const user = await userWith(role);
+    const status = { phase: "Running" };
+    const posing = { ...rollback, user: { name: "somebody", groups: ["system:masters"] } };
+    const created = await user(pathOf("historyrequests"), requestOf(posing, { metadata: { name: role }, status }));
+    expect(created.status).toBe(201);
+    expect(created.json).toMatchObject({ spec: { user: { name: `of-${role}`, groups: ["system:authenticated"] } } });
+    expect(created.json).not.toHaveProperty("status");
+    expect((await user(pathOf(`historyrequests/${role}/status`), mergePatch({ status }))).status).toBe(403);
+    expect((await user(pathOf("apphistories"), { method: "POST", body: {} })).status).toBe(403);
+    expect((await user(pathOf("historyrequests", "kube-public"), requestOf(rollback))).status).toBe(403);
+  },
+);
 
 test.for([
   [undefined, "spec: Required"],

@@ -55,7 +55,7 @@ export function historyRequests(view: ClusterView, nodes: readonly Node[], plan:
     const requests = requestsIn(hold.spec?.images);
     if (hold.spec?.claim === undefined)
       return requests.flatMap((request, rank) => keepersOf(request, nodes).map((node) => ({ node, request, rank })));
-    const claimRef = { kind: "PersistentVolumeClaim", namespace, name: String(hold.spec.claim) };
+    const claimRef = { kind: "PersistentVolumeClaim", namespace, name: hold.spec.claim };
     if (index.get(claimRef) === undefined && !plan.isFull) plan.drop(hold);
     const name = index.usable<PersistentVolumeClaim>(claimRef)?.spec?.volumeName ?? "";
     const volume = index.usable<PersistentVolume>({ kind: "PersistentVolume", name });
