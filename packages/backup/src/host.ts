@@ -37,6 +37,16 @@ export interface BackupContent {
   largeValue?(entry: RestoredEntry, signal: AbortSignal): Promise<Uint8Array | undefined>;
   /** Verifies and replicates a blob, and keeps it for as long as the lease. */
   put(hash: ContentHash, chunks: AsyncIterable<Uint8Array>, lease: LeaseId): Promise<void>;
+  /** The images with these digests that the cluster lacks, and the `records` of a snapshot have. */
+  lostImages?(digests: ReadonlySet<string>, records: ReadonlyMap<string, string>): Promise<readonly LostImage[]>;
+}
+
+/** A pushed image that the cluster has deleted since a backup. */
+export interface LostImage {
+  readonly name: string;
+  readonly hashes: readonly ContentHash[];
+  /** Makes it pullable by its digest, once all its blobs have been put. */
+  link(): Promise<void>;
 }
 
 /** A PersistentVolumeClaim. */

@@ -38,6 +38,7 @@ export type {
   ArchiveFiles,
   ReadAppPoint,
   BackupContent,
+  LostImage,
   BackupHost,
   BackupKeys,
   BackupVolumes,

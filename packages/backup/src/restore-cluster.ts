@@ -1,5 +1,4 @@
 /** Restores a whole cluster. All data is first put where nothing uses it; then one commit replaces the catalog. */
-import { ByteReader } from "@revoada/fabric/node";
 import { privateKey } from "@revoada/fabric/objects";
 import { toHex } from "@revoada/fabric/util";
 import { workloadKeys } from "@revoada/workload";
@@ -12,7 +11,7 @@ import { adapt, type Adaptation, adaptedKinds } from "./core/adaptation.ts";
 import { isProjectRecord, withClaimSettings } from "./core/compose-project.ts";
 import { handoversFor } from "./core/images.ts";
 import { kindOf, ofKind } from "./core/kinds.ts";
-import { contentPart, reportOf, resourcesPart, type VolumeEntry, withoutVolumes } from "./core/manifest.ts";
+import { reportOf, resourcesPart, type VolumeEntry, withoutVolumes } from "./core/manifest.ts";
 import { idOf } from "./core/namespace-plan.ts";
 import { omittedData, programKinds } from "./core/omitted.ts";
 import { formerDataNote, isSameVolume, type Place, relocated, type Relocation } from "./core/relocation.ts";
@@ -24,6 +23,7 @@ import type { Lock } from "./lock.ts";
 import { listObjects, listVolumes } from "./objects.ts";
 import { openBackup, type OpenedBackup } from "./opened-backup.ts";
 import { chooseNodes } from "./placement.ts";
+import { stageContent } from "./restore-content.ts";
 import { prepareImages, previewImages } from "./restore-images.ts";
 import { isWithin, presentObjects, restoreTransform, type Survey, survey } from "./restored-entries.ts";
 import { scratchFile } from "./scratch.ts";
@@ -68,22 +68,6 @@ async function requireConsent(host: BackupHost, backup: OpenedBackup, order: Res
     );
   if (order.replace === true) return [];
   return requireReplace(order, await isInUse(host, backup), "all resources of a cluster in use");
-}
-
-async function stageContent({ host }: Job, backup: OpenedBackup, { lease }: Lock): Promise<void> {
-  const { blobs } = backup.manifest;
-  if (blobs.length === 0) return;
-  const content = await host.content?.();
-  if (content === undefined)
-    throw new BackupError("BACKUP_REFUSED", "the backup has images or files, and this node runs without content()");
-  const truncated = (): Error => new BackupError("BACKUP_DAMAGED", "the images and files are truncated");
-  const reader = new ByteReader(backup.read(contentPart(blobs)), truncated);
-  try {
-    for (const { hash, bytes } of blobs) await content.put(hash, reader.stream(bytes), lease);
-    await reader.peek(1);
-  } finally {
-    reader.close();
-  }
 }
 
 /** The state of backups after the restore: a new cluster without settings continues the schedule. */
@@ -207,7 +191,7 @@ export async function restoreCluster(
   const lock = await takeLock();
   await sweep(job, lock);
   const targets = await planTargets(job, volumes, storages, order);
-  await using images = await prepareImages(job, programs, order);
+  await using images = await prepareImages(job, lock, programs, order);
   const staging = { job, lock, backup, targets, order };
   const notes = [...images.notes, ...targets.notes];
   await sweptOnFailure(job, lock, async () => {

@@ -15,11 +15,13 @@ import { resourcesPart, type VolumeEntry } from "./core/manifest.ts";
 import { relocated, type Relocation } from "./core/relocation.ts";
 import type { RestoreOrder } from "./core/types.ts";
 import { BackupError } from "./errors.ts";
-import type { ClaimName } from "./host.ts";
+import type { ClaimName, LostImage } from "./host.ts";
 import type { Job } from "./job.ts";
+import type { Lock } from "./lock.ts";
 import { readPresent, readSaved, validObjects } from "./namespace-objects.ts";
 import { listObjects } from "./objects.ts";
 import type { OpenedBackup } from "./opened-backup.ts";
+import { findLostImages, restoreLostImages } from "./restore-content.ts";
 import { scanSnapshot } from "./snapshot-scan.ts";
 import { objectIn } from "./stored-entries.ts";
 
@@ -79,22 +81,45 @@ async function readSecrets({ host, signal }: Job, backup: OpenedBackup, needs: r
   return secrets;
 }
 
+/** A whole cluster gets all its images with the commit. */
+async function lostImagesOf(job: Job, { backup, images, contentKeys }: RestoredPrograms): Promise<readonly LostImage[]> {
+  return contentKeys === undefined ? findLostImages(job, backup, images) : [];
+}
+
+const lostNote = ({ name }: LostImage): string => `the deleted image ${name} comes back from the backup, without a tag`;
+
+/** Returns notes. A failure refuses nothing, because the nodes may still have the images. */
+async function bringBack(job: Job, lock: Lock, programs: RestoredPrograms): Promise<readonly string[]> {
+  try {
+    const lost = await lostImagesOf(job, programs);
+    await restoreLostImages(job, programs.backup, lock, lost);
+    return lost.map(lostNote);
+  } catch (error) {
+    job.signal.throwIfAborted();
+    const warning = `warning: cannot bring deleted images back from the backup: ${messageOf(error)}`;
+    job.warn(warning);
+    return [warning];
+  }
+}
+
 /** The notes of a dry run, which pulls nothing. */
 export async function previewImages(job: Job, programs: RestoredPrograms): Promise<readonly string[]> {
   const pulls = programs.replaces ? describePulls(await needsOf(job, programs)) : [];
   const outlook = pulls.length === 0 ? [] : ["a restore that cannot get an image is refused before anything stops"];
-  return [...unknownImageWarnings(programs.images), ...pulls, ...outlook, ...pinNotes(programs.images)];
+  const lost = (await lostImagesOf(job, programs)).map(lostNote);
+  return [...unknownImageWarnings(programs.images), ...lost, ...pulls, ...outlook, ...pinNotes(programs.images)];
 }
 
 /** Says which digests the backup lacks, and has the nodes pull. Throws `BACKUP_REFUSED` if one cannot. */
 export async function prepareImages(
   job: Job,
+  lock: Lock,
   programs: RestoredPrograms,
   order: RestoreOrder,
 ): Promise<PreparedImages> {
   const warnings = unknownImageWarnings(programs.images);
   for (const warning of warnings) job.warn(warning);
-  const notes = [...warnings, ...pinNotes(programs.images)];
+  const notes = [...warnings, ...(await bringBack(job, lock, programs)), ...pinNotes(programs.images)];
   const needs = programs.replaces ? await needsOf(job, programs) : [];
   if (needs.length === 0) return { notes, [Symbol.asyncDispose]: async () => undefined };
   const fetched = await fetchImages(job.host, {

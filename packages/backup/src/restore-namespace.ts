@@ -173,7 +173,7 @@ export async function restoreOpened(
   const lock = await takeLock();
   await sweep(job, lock);
   const targets = await planTargets(job, volumes, storages, order);
-  await using images = await prepareImages(job, programs, order);
+  await using images = await prepareImages(job, lock, programs, order);
   const staging = { job, lock, backup: source.backup, targets, order };
   const { places, notes } = await sweptOnFailure(job, lock, async () => {
     const staged = await stageVolumes(staging, source);

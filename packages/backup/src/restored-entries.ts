@@ -16,7 +16,10 @@ import { entryOf, objectIn, readEntries } from "./stored-entries.ts";
 
 const changedKinds = new Set([...adaptedKinds, ...relocatedKinds]);
 const backupStateKey = privateKey(backupOwner, stateKey);
-const contentRange = { start: privateKey("content", Uint8Array.of()), end: privateKey("content", Uint8Array.of(255)) };
+export const contentRange: Readonly<Record<"start" | "end", Uint8Array>> = {
+  start: privateKey("content", Uint8Array.of()),
+  end: privateKey("content", Uint8Array.of(255)),
+};
 
 /** What must be known of all of a snapshot before its first entry is rewritten. */
 export interface Survey {
@@ -32,7 +35,8 @@ export function isWithin({ start, end }: Readonly<Record<"start" | "end", Uint8A
   return compareBytes(start, key) <= 0 && compareBytes(key, end) < 0;
 }
 
-const contentKeyOf = (key: Uint8Array): string => Buffer.from(key.subarray(contentRange.start.length)).toString();
+export const contentKeyOf = (key: Uint8Array): string =>
+  Buffer.from(key.subarray(contentRange.start.length)).toString();
 
 function objectAmong(kinds: ReadonlySet<string>, entry: RestoredEntry): KubernetesObject | undefined {
   const ref = findResourceRef(entry.key);

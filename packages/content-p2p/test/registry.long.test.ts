@@ -1,7 +1,10 @@
 /** The workflows of the OCI distribution specification: pull, push, content discovery and content management. */
 import { once } from "node:events";
 import { get } from "node:http";
+import { Readable } from "node:stream";
+import { buffer } from "node:stream/consumers";
 import { systemClock } from "@revoada/fabric/node";
+import { privateCatalog } from "@revoada/fabric/objects";
 import { describe, expect, test } from "vitest";
 import {
   descriptorOf,
@@ -224,6 +227,34 @@ describe("deletion", () => {
     for (nowMs of [1, 2, 3]) await first.push("app", "latest", imageOf(nowMs));
     expect(await first.images.prune(1)).toEqual([`revoada.internal/app@${image.digest}`]);
     expect([await first.blobs.collect(), (await first.images.list()).length]).toEqual([3, 2]);
+  });
+
+  test("a pruned image comes back from the records of a snapshot, and its tag stays moved", async () => {
+    let nowMs = 1;
+    const { first, catalog } = await testCluster("a", { clock: { ...systemClock(), wallMs: () => nowMs } });
+    await first.push("app", "latest", image);
+    const range = { start: Buffer.from("image/"), end: Buffer.from("image0") };
+    const { entries } = await privateCatalog(catalog, "content").range(range);
+    const saved = new Map(entries.map(({ key, value }) => [String(Buffer.from(key)), String(Buffer.from(value))]));
+    const lost = () => first.held.lostImages!(new Set([image.digest]), saved);
+    const { signal } = new AbortController();
+    const blobs = new Map<string, Buffer>();
+    for (const hash of await first.held.list()) blobs.set(hash, await buffer(first.held.read(hash, signal)));
+    expect(await lost()).toEqual([]);
+    nowMs = 100;
+    await first.push("app", "latest", imageOf(2));
+    await first.images.prune(10);
+    await first.blobs.collect();
+
+    const [found] = await lost();
+    // This catalog has no leases.
+    for (const hash of found!.hashes) await first.held.put(hash, Readable.from([blobs.get(hash)]), undefined as never);
+    await found!.link();
+    expect([await first.images.prune(10), await lost()]).toEqual([[], []]);
+    expect(await first.held.list()).toEqual(expect.arrayContaining([...blobs.keys()]));
+    for (const path of [`manifests/${image.digest}`, ...image.blobs.map((one) => `blobs/${digestOf(one)}`)])
+      expect(await first.outcome("GET", `/v2/app/${path}`)).toBe("200");
+    expect(digestOf((await first.call("GET", "/v2/app/manifests/latest")).bytes)).toBe(imageOf(2).digest);
   });
 
   test("a sweep releases the layer of an abandoned push only after hours", async () => {

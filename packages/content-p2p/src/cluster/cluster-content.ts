@@ -80,7 +80,7 @@ export async function openClusterContent(options: ClusterContentOptions): Promis
     blobs: node,
     files: namedFiles(records, replicator, wallMs),
     images: images(backend),
-    held: heldBlobs(node, privateCatalog(catalog, recordOwner), replicator),
+    held: heldBlobs(node, privateCatalog(catalog, recordOwner), replicator, repositories),
     values: valueBlobs(node, replicator, oldValues),
     registry: (auth) => registryListener({ ...backend, uploads }, auth),
     inventory: () => inventory(backend, content.files),

@@ -1,6 +1,8 @@
 import type { ContentHash, LeaseId, PrivateCatalog, RestoredEntry } from "@revoada/fabric";
 import type { ContentNode } from "../content-node.ts";
 import { referenceOf } from "../large-values/reference.ts";
+import { type LostImage, lostImages } from "../registry/lost-images.ts";
+import type { Repositories } from "../registry/repositories.ts";
 import { holdKey, Records } from "./records.ts";
 import type { Replicator } from "./replicator.ts";
 
@@ -13,12 +15,20 @@ export interface HeldBlobs {
   largeValue?(entry: RestoredEntry, signal: AbortSignal): Promise<Uint8Array | undefined>;
   /** Verifies and replicates a blob for a snapshot that is about to be restored. It is held until that restore, or the end of the lease. */
   put(hash: ContentHash, chunks: AsyncIterable<Uint8Array>, lease: LeaseId): Promise<void>;
+  /** The images with these digests that the cluster lacks, and the `records` of a snapshot have. */
+  lostImages?(digests: ReadonlySet<string>, records: ReadonlyMap<string, string>): Promise<readonly LostImage[]>;
 }
 
 const restoreHolder = "restore";
 
-export function heldBlobs(node: ContentNode, catalog: PrivateCatalog, replicator: Replicator): HeldBlobs {
+export function heldBlobs(
+  node: ContentNode,
+  catalog: PrivateCatalog,
+  replicator: Replicator,
+  repositories: Repositories,
+): HeldBlobs {
   return {
+    lostImages: (digests, records) => lostImages(repositories, digests, records),
     async list() {
       const holds = (await new Records(catalog).list("hold/")).map(({ key }) => key.split("/"));
       const named = holds.filter(([, , holder]) => holder !== "value" && holder !== restoreHolder);

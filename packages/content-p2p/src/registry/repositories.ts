@@ -47,7 +47,7 @@ export type RepositoryRecord = StoredRecord<Link | Tag>;
 const deleteBatch = 500;
 
 const repositoryKey = (name: string): string => `repository/${name}`;
-const keyOf = (name: string, kind: keyof Values, id: string): string => `image/${name} ${kind}/${id}`;
+export const keyOf = (name: string, kind: keyof Values, id: string): string => `image/${name} ${kind}/${id}`;
 
 function linkWrites(name: string, kind: "blob" | "manifest", link: Link): NonNullable<RecordChange["put"]> {
   const key = keyOf(name, kind, link.digest);
@@ -96,6 +96,12 @@ export class Repositories {
   async putBlob(name: string, blob: DigestedBlob): Promise<void> {
     const put = linkWrites(name, "blob", { ...blob, pushedMs: this.#wallMs() });
     await this.#replicator.publish([blob.hash], "spread", () => this.#records.commit({ put }));
+  }
+
+  /** Writes a link from a snapshot again. Its blob must be held. It counts as pushed now, or the next prune would take it at once. */
+  async relink(name: string, link: Link): Promise<void> {
+    const kind = "references" in link ? "manifest" : "blob";
+    await this.#records.commit({ put: linkWrites(name, kind, { ...link, pushedMs: this.#wallMs() }) });
   }
 
   /** Links a blob of another repository. Returns false if that one does not have it. */
