@@ -181,7 +181,7 @@ export async function restoreCluster(
   if (order.dryRun === true) {
     const { notes } = await planTargets(job, volumes, storages, order);
     return report([
-      ...(await previewImages(job, programs)),
+      ...(await previewImages(job, programs, order)),
       ...(await adaptationOf(host, plan)).notes,
       ...notes,
       ...warnings,

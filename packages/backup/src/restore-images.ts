@@ -8,13 +8,16 @@ import {
   fetchImages,
   type ImageNeed,
   imageNeeds,
+  imagesOfWorkloads,
   type WorkloadImages,
 } from "@revoada/workload/unstable/images";
-import { changedImageWarnings, pinNotes, unknownImageWarnings } from "./core/images.ts";
+import { changedImageWarnings, movedTags, pinNotes, unknownImageWarnings, withoutUnusedImages } from "./core/images.ts";
+import { selectorOf, someOf } from "./core/kinds.ts";
 import { resourcesPart, type VolumeEntry } from "./core/manifest.ts";
+import { programKinds } from "./core/omitted.ts";
 import { relocated, type Relocation } from "./core/relocation.ts";
 import type { RestoreOrder } from "./core/types.ts";
-import { BackupError } from "./errors.ts";
+import { BackupError, isUnknownVerb } from "./errors.ts";
 import type { ClaimName, LostImage } from "./host.ts";
 import type { Job } from "./job.ts";
 import type { Lock } from "./lock.ts";
@@ -44,7 +47,45 @@ interface PreparedImages extends AsyncDisposable {
   readonly notes: readonly string[];
 }
 
-async function needsOf({ host }: Job, programs: RestoredPrograms): Promise<readonly ImageNeed[]> {
+async function presentImages({ host }: Job): Promise<readonly WorkloadImages[]> {
+  const kinds = [...programKinds, "apps/ReplicaSet"].map(selectorOf);
+  return imagesOfWorkloads((await Promise.all(kinds.map(({ kind, group }) => listObjects(host, kind, group)))).flat());
+}
+
+/** The node that runs the controllers, if its release has no pins and passes no pull on. */
+async function earlierControllers(job: Job): Promise<string | undefined> {
+  const { catalog, nodes, nodeName } = job.host;
+  const holder = (await catalog.leases.list()).find(({ duty }) => duty === "workloads")?.holder;
+  const name = nodes.list().find(({ id }) => id === holder)?.name;
+  if (name === undefined || name === nodeName) return undefined;
+  // This call came with the same release.
+  const isEarlier = await job.ask(name, "pool-room", undefined).then(() => false, isUnknownVerb);
+  return isEarlier ? name : undefined;
+}
+
+/** Under earlier controllers, a restore works as in their release, and says so. It is refused only where that would start another version. */
+async function earlierReleaseWarnings(
+  job: Job,
+  { images }: RestoredPrograms,
+  { allowMissingImages }: RestoreOrder,
+): Promise<readonly string[]> {
+  const node = images.every(({ pins }) => pins.length === 0) ? undefined : await earlierControllers(job);
+  if (node === undefined) return [];
+  const cause = `the controllers on ${node} are of an earlier release`;
+  const moved = movedTags(images, await presentImages(job));
+  if (moved.length > 0 && allowMissingImages !== true)
+    throw new BackupError(
+      "BACKUP_REFUSED",
+      `${cause}, and would start today's version of ${someOf(moved)} on the restored data. Upgrade all masters first, or add --allow-missing-images`,
+    );
+  return [
+    `warning: ${cause}, so no image is pulled first, and pods run what their tags name until that node is upgraded`,
+  ];
+}
+
+async function needsOf(job: Job, programs: RestoredPrograms): Promise<readonly ImageNeed[]> {
+  if (!programs.replaces) return [];
+  const { host } = job;
   const { objects, images, nodes, volumes, contentKeys = [] } = programs;
   const alive = new Set(host.nodes.list().flatMap(({ name, isAlive }) => (isAlive ? name : [])));
   const homes = new Map(volumes.map(({ name, node }) => [name, node]));
@@ -58,7 +99,7 @@ async function needsOf({ host }: Job, programs: RestoredPrograms): Promise<reado
     },
   );
   const inBackup = new Set(Array.from(contentKeys, (key) => /^image\/\S+ manifest\/(.+)/.exec(key)?.[1]));
-  return needs.map((need) => ({
+  return withoutUnusedImages(needs, images, await presentImages(job)).map((need) => ({
     ...need,
     requests: need.requests.filter(({ digest }) => digest === undefined || !inBackup.has(digest.slice(1))),
   }));
@@ -82,7 +123,10 @@ async function readSecrets({ host, signal }: Job, backup: OpenedBackup, needs: r
 }
 
 /** A whole cluster gets all its images with the commit. */
-async function lostImagesOf(job: Job, { backup, images, contentKeys }: RestoredPrograms): Promise<readonly LostImage[]> {
+async function lostImagesOf(
+  job: Job,
+  { backup, images, contentKeys }: RestoredPrograms,
+): Promise<readonly LostImage[]> {
   return contentKeys === undefined ? findLostImages(job, backup, images) : [];
 }
 
@@ -103,11 +147,23 @@ async function bringBack(job: Job, lock: Lock, programs: RestoredPrograms): Prom
 }
 
 /** The notes of a dry run, which pulls nothing. */
-export async function previewImages(job: Job, programs: RestoredPrograms): Promise<readonly string[]> {
-  const pulls = programs.replaces ? describePulls(await needsOf(job, programs)) : [];
+export async function previewImages(
+  job: Job,
+  programs: RestoredPrograms,
+  order: RestoreOrder,
+): Promise<readonly string[]> {
+  const earlier = await earlierReleaseWarnings(job, programs, order);
+  const pulls = earlier.length > 0 ? [] : describePulls(await needsOf(job, programs));
   const outlook = pulls.length === 0 ? [] : ["a restore that cannot get an image is refused before anything stops"];
   const lost = (await lostImagesOf(job, programs)).map(lostNote);
-  return [...unknownImageWarnings(programs.images), ...lost, ...pulls, ...outlook, ...pinNotes(programs.images)];
+  return [
+    ...earlier,
+    ...unknownImageWarnings(programs.images),
+    ...lost,
+    ...pulls,
+    ...outlook,
+    ...pinNotes(programs.images),
+  ];
 }
 
 /** Says which digests the backup lacks, and has the nodes pull. Throws `BACKUP_REFUSED` if one cannot. */
@@ -117,10 +173,11 @@ export async function prepareImages(
   programs: RestoredPrograms,
   order: RestoreOrder,
 ): Promise<PreparedImages> {
-  const warnings = unknownImageWarnings(programs.images);
+  const earlier = await earlierReleaseWarnings(job, programs, order);
+  const warnings = [...earlier, ...unknownImageWarnings(programs.images)];
   for (const warning of warnings) job.warn(warning);
   const notes = [...warnings, ...(await bringBack(job, lock, programs)), ...pinNotes(programs.images)];
-  const needs = programs.replaces ? await needsOf(job, programs) : [];
+  const needs = earlier.length > 0 ? [] : await needsOf(job, programs);
   if (needs.length === 0) return { notes, [Symbol.asyncDispose]: async () => undefined };
   const fetched = await fetchImages(job.host, {
     name: "restore",

@@ -162,7 +162,7 @@ export async function restoreOpened(
   if (order.dryRun === true) {
     const { notes } = await planTargets(job, volumes, storages, order);
     return report(host, source, [
-      ...(await previewImages(job, programs)),
+      ...(await previewImages(job, programs, order)),
       ...preview.notes,
       ...notes,
       ...waitingNotes(volumes, new Map(), order),

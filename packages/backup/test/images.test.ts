@@ -1,10 +1,12 @@
-import type { Pod } from "@revoada/workload/objects";
+import { InvalidValueError } from "@revoada/fabric";
+import { type KubernetesObject, type Pod, refOf, valueOf } from "@revoada/workload/objects";
 import { imagesOfWorkloads, pinsOf } from "@revoada/workload/unstable/images";
 import { expect, test } from "vitest";
 import { changedImageWarnings, unknownImageWarnings } from "../src/core/images.ts";
 import { planNamespace } from "../src/core/namespace-plan.ts";
+import { prepareImages, previewImages } from "../src/restore-images.ts";
 import { answerBackup } from "../src/service/control.ts";
-import { signal } from "./fake-host.ts";
+import { fakeHost, signal } from "./fake-host.ts";
 import { object } from "./objects.ts";
 
 const image = "registry.test/shop:stable";
@@ -54,6 +56,54 @@ test("the restore of a claim warns only of its own programs that run other bytes
   ]);
   expect(changedImageWarnings("data", completed(1), completed(1))).toEqual([]);
   expect(changedImageWarnings("other", completed(1), completed(2))).toEqual([]);
+});
+
+/** A restore on node `a`, while the controllers run on `b`, which has no image. */
+async function restoring(saved: readonly KubernetesObject[], present: readonly KubernetesObject[], isEarlier = false) {
+  const host = fakeHost({ nodes: { list: () => [{ id: "id-b", name: "b", isAlive: true }] } });
+  Object.assign(host.catalog, { leases: { list: async () => [{ duty: "workloads", holder: "id-b" }] } });
+  const node = object("Node", "b", {}, { annotations: { "revoada.dev/pulled-images": "{}" } });
+  const writes = [node, ...present].map((one) => ({ type: "put", ref: refOf(one), value: valueOf(one) }) as const);
+  await host.objects.write({ expect: [], writes });
+  const ask = async (_node: string, verb: string) => {
+    if (isEarlier) throw new InvalidValueError("verb", verb, "one that this release knows");
+  };
+  const own = { host, signal, ask, warn: () => undefined } as never;
+  const programs = {
+    backup: { manifest: { blobs: [] } } as never,
+    ...{ objects: saved, images: imagesOfWorkloads(saved), nodes: new Map(), volumes: [], replaces: true },
+  };
+  return {
+    preview: async () => (await previewImages(own, programs, { id: "latest" })).join("\n"),
+    prepare: async (allowMissingImages = false) =>
+      (await prepareImages(own, {} as never, programs, { id: "latest", allowMissingImages })).notes.join("\n"),
+  };
+}
+
+const running = (version: number) => [
+  job,
+  pod(version, { apiVersion: "batch/v1", kind: "Job", name: "migrate", uid: "migrate" }),
+];
+
+test("under controllers of an earlier release, a restore goes on at once with a warning", async () => {
+  const { prepare } = await restoring(running(1), running(1), true);
+  expect(await prepare()).toMatch(/^warning: the controllers on b are of an earlier release/);
+});
+
+test("under controllers of an earlier release, a moved tag refuses the restore and its dry run", async () => {
+  const { prepare, preview } = await restoring(running(1), running(2), true);
+  for (const attempt of [prepare, preview])
+    await expect(attempt()).rejects.toThrow(`would start today's version of ${image}`);
+  expect(await prepare(true)).toMatch(/^warning: the controllers on b/);
+});
+
+test.for([
+  ["ran then", running(1), [job], true],
+  ["had not started then, and runs now", [job], running(2), true],
+  ["had not started then, and does not run now", [job], [job], false],
+] as const)("whether a restore waits for the image of a program that %s", async ([, saved, present, waits]) => {
+  const { preview } = await restoring(saved, present);
+  expect((await preview()).includes("node b must first get the image")).toBe(waits);
 });
 
 test("a slow client gets every warning before the result", async () => {

@@ -2,6 +2,7 @@
 import { controllerOf, type KubernetesObject, type ObjectMeta, type Pod, timestamp } from "@revoada/workload/objects";
 import {
   describeImage,
+  type ImageNeed,
   imagesOfWorkloads,
   restoredHandover,
   type WorkloadImages,
@@ -21,6 +22,37 @@ export function unknownImageWarnings(all: readonly WorkloadImages[]): readonly s
     if (tags.size === 0) return [];
     return `warning: the backup has no digest of ${someOf([...tags])}, so ${programOf(images)} runs what the tag names now`;
   });
+}
+
+/**
+ * Leaves out the images that had not run at the time of the backup, unless their program would stop for want of them. A workload that was broken then
+ * and is now, or a CronJob that has never run, must not keep all others from being restored.
+ */
+export function withoutUnusedImages(
+  needs: readonly ImageNeed[],
+  saved: readonly WorkloadImages[],
+  present: readonly WorkloadImages[],
+): readonly ImageNeed[] {
+  const running = (all: readonly WorkloadImages[]) => new Set(all.filter(({ pins }) => pins.length > 0).map(programOf));
+  // In the middle of a rollout, the older pods go on.
+  const atStake = running(present).difference(running(saved));
+  return needs.flatMap((need) => {
+    const requests = need.requests.filter(({ digest }) => digest !== undefined || atStake.has(need.program));
+    return requests.length === 0 ? [] : { ...need, requests };
+  });
+}
+
+/** The tags under which workloads now run bytes that the backup does not have for them. */
+export function movedTags(saved: readonly WorkloadImages[], present: readonly WorkloadImages[]): readonly string[] {
+  const before = new Map(saved.map((one) => [programOf(one), one.pins]));
+  const moved = present.flatMap((images) =>
+    images.pins.flatMap(({ image, digest }) => {
+      const tag = image.replace(/@.*/, "");
+      const then = before.get(programOf(images))?.filter((pin) => pin.image === tag) ?? [];
+      return then.length > 0 && then.every((pin) => pin.digest !== digest) ? tag : [];
+    }),
+  );
+  return [...new Set(moved)];
 }
 
 /** Tells how the pins end, if there are any. */
