@@ -144,8 +144,13 @@ export class BackupNode implements AsyncDisposable {
         return this.#create(parseRepositoryOrder(order), verb === "create-if-due", call);
       case "restore": {
         const wanted = parseRestoreOrder(order);
-        return this.#exclusive.run("restore", call, async (own, take) =>
-          restore(await this.#job(wanted, own), wanted, take),
+        // A copy repairs nothing, so it is not worth the backup of the live apps.
+        const isUrgent = wanted.as === undefined;
+        return this.#exclusive.run(
+          "restore",
+          call,
+          async (own, take) => restore(await this.#job(wanted, own), wanted, take),
+          isUrgent,
         );
       }
       default:

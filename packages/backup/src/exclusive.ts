@@ -31,14 +31,22 @@ export class ExclusiveWork {
     this.#ask = ask;
   }
 
-  /** `work` takes the lock when it needs it. The signal of its call also aborts if that is lost, or the work is cancelled. */
-  async run<T>(purpose: Purpose, call: Call, work: (call: Call, take: () => Promise<Lock>) => Promise<T>): Promise<T> {
+  /**
+   * `work` takes the lock when it needs it. The signal of its call also aborts if that is lost, or the work is cancelled. Work that `isUrgent` ends a
+   * backup that has the lock.
+   */
+  async run<T>(
+    purpose: Purpose,
+    call: Call,
+    work: (call: Call, take: () => Promise<Lock>) => Promise<T>,
+    isUrgent = false,
+  ): Promise<T> {
     const end = new AbortController();
     const ended = Promise.withResolvers<void>();
     const taken = new ReleaseStack();
     taken.defer(ended.resolve);
     const take = async (): Promise<Lock> => {
-      const lock = taken.use(await (purpose === "restore" ? this.#preempt(call) : takeLock(this.#host, purpose)));
+      const lock = taken.use(await (isUrgent ? this.#preempt(call) : takeLock(this.#host, purpose)));
       whenAborted(lock.signal, () => end.abort(lock.signal.reason));
       this.#running.set(lock.lease, { end, ended: ended.promise });
       taken.defer(() => this.#running.delete(lock.lease));

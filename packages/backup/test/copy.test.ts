@@ -1,7 +1,12 @@
+import { randomBytes } from "node:crypto";
+import { openBackups } from "@revoada/backup";
+import { FabricError } from "@revoada/fabric";
+import { privateKey } from "@revoada/fabric/objects";
+import { workloadKeys } from "@revoada/workload";
 import { faultOf } from "@revoada/workload/admission";
-import { asStandbyVolume, localVolume } from "@revoada/workload/conventions";
+import { asStandbyVolume, localVolume, policyModeKey } from "@revoada/workload/conventions";
 import { type KubernetesObject, refOf, valueOf } from "@revoada/workload/objects";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { copyOf } from "../src/core/copy/copy.ts";
 import { kindOf, selectorOf } from "../src/core/kinds.ts";
 import { volumeEntries } from "../src/core/volumes.ts";
@@ -187,4 +192,29 @@ test.each([
   }
   const order = { id: "latest", namespace: "shop", as, ...more };
   await expect(restoreCopy({ host } as Job, order, () => expect.unreachable())).rejects.toThrow(message);
+});
+
+test("a copy is refused while a backup runs, and does not cancel it", async () => {
+  const self = { id: "id-a", name: "a", isAlive: true };
+  const formation = () => ({ nodes: new Map([[self.id, { role: "master", replica: "voter" }]]) });
+  const host = fakeHost({
+    nodes: { list: () => [self], formation },
+    transport: { localId: self.id },
+    random: { bytes: randomBytes },
+    readAppPoint: async () => ({ objects: [deployment()], atMs: 0, node: "a", estimatedBytes: 0 }),
+  });
+  const enforce = {
+    type: "put",
+    key: privateKey(workloadKeys, policyModeKey),
+    value: Buffer.from("enforced"),
+  } as const;
+  await host.catalog.txn({ compare: [], then: [enforce], else: [] });
+  const held = [{ duty: "revoada.backup", holder: "backup on b" }];
+  const grant = () => Promise.reject(new FabricError("CATALOG_DUTY_HELD", "held"));
+  const revoke = vi.fn<() => Promise<void>>(async () => undefined);
+  Object.assign(host.catalog, { leases: { list: async () => held, duties: () => held, grant, revoke } });
+  await using backups = openBackups(host);
+  const copying = backups.restore({ id: "1", historyOf: "data", namespace: "shop", as: "test" });
+  await expect(copying).rejects.toMatchObject({ code: "BACKUP_BUSY" });
+  expect(revoke).not.toHaveBeenCalled();
 });
