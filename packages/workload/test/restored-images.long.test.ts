@@ -317,6 +317,19 @@ describe("before a restore", () => {
     expect(await cluster.list("Secret")).toEqual([]);
   });
 
+  test("a node gets more images than it takes requests", async () => {
+    await using cluster = new Machines();
+    await cluster.takeDuty();
+    await cluster.wait(async () => (await cluster.needs(versionOne(), "one")).length);
+    const [need] = await cluster.needs(versionOne(), "one");
+    const needs = Array.from({ length: 210 }, (_, at) => ({
+      ...need!,
+      requests: need!.requests.map((one) => ({ ...one, namespace: `team-${at}` })),
+    }));
+    await using fetched = await cluster.fetch(versionOne(), "one", { needs });
+    expect(fetched.warnings).toEqual([]);
+  });
+
   test("controllers that pass no request on, and so would obey no pin, fail it", async () => {
     await using cluster = new Machines();
     const duty = await cluster.takeDuty();

@@ -16,6 +16,8 @@ const pollMs = 200;
 const defaultTimeoutMs = 30 * 60_000;
 /** The controllers pass a request on within a second for each 1,000 pods, or after a change of their leader. */
 const relayMs = 60_000;
+/** Half of what a node takes, because updates come first. */
+const maxAtOnce = 100;
 
 /** What {@link fetchImages} needs of a node that may write the whole catalog. */
 export interface ImageHost {
@@ -110,10 +112,15 @@ function requestsByNode(pulls: readonly Pull[]): Readonly<Record<string, readonl
   const distinct = (some: readonly Pull[]): readonly ImageRequest[] => [
     ...new Map(some.flatMap(({ requests }) => requests).map((one) => [JSON.stringify(one), one])).values(),
   ];
+  const fitting = (some: readonly Pull[]): readonly ImageRequest[] => {
+    const all = distinct(some);
+    // Settled pulls then make room. The node keeps their images like any that it has just pulled.
+    return all.length <= maxAtOnce ? all : distinct(some.filter(({ outcome }) => !outcome)).slice(0, maxAtOnce);
+  };
   return Object.fromEntries(
     Array.from(
       Map.groupBy(asked, ({ nodes }) => nodes[0] ?? ""),
-      ([node, some]) => [node, distinct(some)],
+      ([node, some]) => [node, fitting(some)],
     ),
   );
 }
@@ -139,11 +146,12 @@ async function settle(
       const stored = await objects.get({ kind: "Node", name }, { signal });
       const node = stored ? objectOf<Node>(stored) : ({ apiVersion: "v1", kind: "Node", metadata: { name } } as Node);
       const relayed = new Set(imageRequestsOf(node).map(requestKey));
+      const unrelayed = new Set(asked?.[name]?.map(requestKey)).difference(relayed);
       for (const pull of open) {
         const request = advance(pull, node);
         if (request === undefined) continue;
         const what = `the image ${describeImage(request)} for ${pull.need.program}`;
-        if (!relayed.has(requestKey(request)) && clock.monotonicMs() - askedMs > relayMs)
+        if (unrelayed.has(requestKey(request)) && clock.monotonicMs() - askedMs > relayMs)
           pull.outcome = {
             failure: `the controllers have not asked node ${name} for ${what}; upgrade all masters first`,
           };
