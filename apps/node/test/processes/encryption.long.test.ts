@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { copyFileSync, existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { revoada } from "./cli.ts";
@@ -101,6 +101,13 @@ async function startedAlone({ directory }: Daemon) {
 
 test("the second of two machines reads the Secrets after a recovery", async () => {
   const { second } = await survivorOfTwo();
+  expect(await run(second, "recover", "--lost-majority", "--accept-data-loss")).toMatchObject({ code: 0 });
+  expect(await readSecret(await startedAlone(second)), "lost write").toContain(password);
+});
+
+test("a survivor that is given a saved key file recovers, and reads the Secrets", async () => {
+  const { second, keyFile } = await survivorOfTwo("observer");
+  copyFileSync(keyFile, join(second.directory, "encryption.key"));
   expect(await run(second, "recover", "--lost-majority", "--accept-data-loss")).toMatchObject({ code: 0 });
   expect(await readSecret(await startedAlone(second)), "lost write").toContain(password);
 });
