@@ -17,7 +17,7 @@ import { describe, expect, test } from "vitest";
 import { nextTime } from "../src/driver/next-time.ts";
 import { TestCluster } from "./support.ts";
 
-const nodes = [{ name: "one" }, { name: "two" }, { name: "three" }];
+const nodes = [{ name: "one", isVoter: true }, { name: "two" }, { name: "three" }];
 const jobRef = { group: "batch", kind: "Job", namespace: "default", name: "sum" };
 
 function job(spec: Partial<JobSpec> = {}): Job {
@@ -71,8 +71,9 @@ test("a job runs as many pods at once as it may, until enough have succeeded", a
 });
 
 describe("a job in a namespace with a standby volume", () => {
-  async function succeeded(): Promise<TestCluster> {
+  async function succeeded(runtimes = ["process", "history-point"]): Promise<TestCluster> {
     const cluster = await started();
+    await cluster.register(runtimes);
     const spec = { accessModes: ["ReadWriteOnce"], capacity: { storage: "1Gi" } } as const;
     const volume = { apiVersion: "v1", kind: "PersistentVolume", metadata: { name: "db" }, spec } as const;
     const claim = {
@@ -102,7 +103,12 @@ describe("a job in a namespace with a standby volume", () => {
     expect(await active(cluster)).toHaveLength(1);
   });
 
-  test("completes after a minute under a leader of an earlier release", async () => {
+  test("completes at once while a node of an earlier release may lead", async () => {
+    await using cluster = await succeeded(["process"]);
+    expect(await conditions(cluster)).toContain("Complete");
+  });
+
+  test("completes after a minute if the leader does not see to it", async () => {
     await using cluster = await succeeded();
     await cluster.clock.advanceAsync(58_000);
     expect(await conditions(cluster)).not.toContain("Complete");

@@ -25,7 +25,6 @@ import { keepsClaim, reconcileVolumeClaim } from "../controllers/volume-claim.ts
 import { volumeBinder } from "../controllers/persistent-volume.ts";
 import { serviceAddresses } from "../controllers/service-addresses.ts";
 import { Plan, type Moment } from "../controllers/plan.ts";
-import { wantsStandbys } from "../../contract/job-copies.ts";
 import { isMemberNode } from "../../contract/registered-node.ts";
 import { awakened } from "../../contract/dormant.ts";
 import { admitAppliedPod } from "../controllers/applied-pod.ts";
@@ -51,7 +50,8 @@ import type { PersistentVolumeClaim } from "../../types/volume.ts";
 import { unknownFields } from "./check-object.ts";
 import { nameKey, podsByClaim, schedulablePods, slicesByService, untriedPods, volumesByClaim } from "./lookups.ts";
 import { standingOf, type ClusterView } from "./cluster-view.ts";
-import { type ObjectIndex, usable } from "./object-index.ts";
+import type { ObjectIndex } from "./object-index.ts";
+import { jobsAwaitCopies } from "./standby-jobs.ts";
 import type { Controller } from "./tasks.ts";
 
 /** A controller that is only called for existing, valid objects with a uid. */
@@ -184,13 +184,11 @@ const daemonSet = ofObject<DaemonSet>("daemon-set", (set, view, moment) => {
   return reconcileDaemonSet({ set, nodes, pods, sharesName, hasRuntime, revisions: revisionsOf(set, view) }, moment);
 });
 
-const job = ofObject<Job>("job", (object, { index }, moment) => {
+const job = ofObject<Job>("job", (object, view, moment) => {
+  const { index } = view;
   const { selector } = withJobSelector(object).spec;
   const open = index.summary(object, { inputs: [selector], create: () => new OpenPods(selector) });
-  const hasStandbys = (): boolean =>
-    usable<PersistentVolumeClaim>([...index.ofKind("PersistentVolumeClaim", "", object.metadata.namespace)])
-      .flatMap((claim) => usable([index.get({ kind: "PersistentVolume", name: claim.object.spec?.volumeName ?? "" })]))
-      .some((volume) => wantsStandbys(volume.object));
+  const hasStandbys = (): boolean => jobsAwaitCopies(view, object.metadata.namespace);
   return reconcileJob(object, [...open.list(), ...index.orphans<Pod>(object, "/Pod", selector)], hasStandbys, moment);
 });
 
