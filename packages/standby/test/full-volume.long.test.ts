@@ -98,8 +98,7 @@ describe.skipIf(!canRun)("a full volume", { timeout: 180_000 }, () => {
   });
 
   test("that has become a standby grows also for an urgent copy", async () => {
-    const { a, b, publish, until } = await holderPair("touch file");
-    const before = b.report().copy?.snapshot;
+    const { a, b, publish } = await holderPair("touch file");
     a.holder.users.add("pod");
     publish({ term: 2, settings: { copies: 1, intervalMs: dayMs, maxLossMs: 0 } });
     await b.holder.progress.next();
@@ -107,8 +106,9 @@ describe.skipIf(!canRun)("a full volume", { timeout: 180_000 }, () => {
     await a.holder.primary?.admit(async () => undefined);
     shell(a.root, "echo new >live-1/file");
     b.holder.standby?.hurry();
-    await until(() => b.report().copy?.snapshot !== before);
-    expect(shell(b.root, `cat copies/${b.report().copy?.snapshot}/file`)).toBe("new\n");
+    // A copy from before the write may still arrive.
+    const copied = () => shell(b.root, `cat copies/${b.report().copy?.snapshot}/file || true`);
+    await expect.poll(copied, { timeout: 30_000, interval: 100 }).toBe("new\n");
   });
 
   test("of an earlier release, which has no reserve, grows a little once", async () => {

@@ -67,6 +67,18 @@ describe.skipIf(!canRun)("the history of a volume", { timeout: 120_000 }, () => 
     expect([generation(), a.holder.store?.state.ledger?.lastNumber]).toEqual([before, 2]);
   });
 
+  test("counts a standby as a holder of a point whose snapshot it had before", async () => {
+    const { a, b, live, primary, points, until } = await withPod();
+    shell(live, "echo 1 >version");
+    const copied = () => shell(b.root, `cat copies/${b.report().copy?.snapshot}/version || true`);
+    await expect.poll(copied, patiently).toBe("1\n");
+    a.holder.users.clear();
+    a.holder.wake();
+    await until(() => a.report().closed !== undefined && a.report().closed?.snapshot === b.report().copy?.snapshot);
+    await primary.takePoint({ reason: "manual" });
+    await expect.poll(() => points()[0]?.holders, patiently).toEqual(["a", "b"]);
+  });
+
   test("comes back to a standby with a new pool, after its copy and as differences", async () => {
     const { b, take, points, publish, until, untilOnBoth } = await withPod();
     for (const version of [1, 2, 3]) await take(version);
@@ -159,7 +171,7 @@ describe.skipIf(!canRun).each(backings)(
     test("give way to the limit, the oldest first and the one before an update last, and cause no rewrite", async () => {
       const { pool, role, store } = await primaryOf({ settings, sizeBytes: 256 * mebibyte }, backing);
       await role.step();
-      await ballastPoints(role, pool.pathOf(1), 240, ["update", ...Array.from({ length: 7 }, () => "manual" as const)]);
+      await ballastPoints(role, pool.pathOf(1), 220, ["update", ...Array.from({ length: 7 }, () => "manual" as const)]);
       const givenUp = () => role.step().then(() => role.report().history?.givenUp);
       await expect.poll(givenUp, patiently).toEqual([2, 3]);
       await expect.poll(() => store.state.snapshots.length, patiently).toBe(6);
@@ -180,13 +192,28 @@ describe.skipIf(!canRun)("in a pool that cannot grow", { timeout: 180_000 }, () 
     expect(role.report().history?.givenUp).not.toContain(1);
   });
 
-  test("a program that fills its volume does not end the point before its update", async () => {
+  test("a program that overfills its volume does not end the points, which hold next to nothing", async () => {
     const { pool, role, store, fillDisk } = await primaryOf({ settings });
     await role.step();
-    const { snapshot } = await role.takePoint({ reason: "update" });
+    await ballastPoints(role, pool.pathOf(1), 1, ["manual", "update", "manual", "manual"]);
+    const snapshots = store.state.ledger?.points.map(({ snapshot }) => snapshot);
     fillDisk();
     shell(pool.pathOf(1), "fallocate -l 600M big; sync -f .");
     await expect.poll(() => role.step().catch(String), patiently).toMatch(/exceed the claim/);
-    expect([store.state.snapshots, role.report().history?.givenUp]).toEqual([[snapshot], []]);
+    expect([store.state.snapshots, role.report().history?.givenUp]).toEqual([snapshots, []]);
+  });
+
+  test("a standby gives up its own points, the oldest first, and keeps copying", async () => {
+    const { b, take, points, primary, live, until } = await withPod();
+    for (const version of [1, 2]) await take(version);
+    b.fillDisk();
+    const { freeBytes } = await (b.holder.store as Store).pool.space();
+    shell(b.root, `fallocate -l ${Math.floor(freeBytes / mebibyte) - 300}M ballast; sync -f .`);
+    await until(() => points().every(({ holders }) => holders?.join() === "a"));
+    expect(b.report().history?.givenUp).toEqual([1, 2]);
+    shell(live, "echo 3 >version");
+    const point = await primary.takePoint({ reason: "manual" });
+    await until(() => b.report().copy?.snapshot === point.snapshot);
+    expect([versionIn(b, point), points().length]).toEqual([3, 3]);
   });
 });

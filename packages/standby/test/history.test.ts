@@ -4,7 +4,7 @@ import { availablePoints, nextLedger } from "../src/core/history.ts";
 import type { HistoryReport, KeptPoint } from "../src/core/points.ts";
 import type { VolumeRecord } from "../src/core/record.ts";
 import { noPool } from "../src/core/report.ts";
-import { defaultTiers, retained } from "../src/core/retention.ts";
+import { defaultTiers, lastToGo, retained } from "../src/core/retention.ts";
 import { primary, recordWith, situation, snapshot, standby } from "./situations.ts";
 
 const hourMs = 3_600_000;
@@ -32,6 +32,15 @@ const hoursOf = (points: readonly KeptPoint[], kind: KeptPoint["reason"] = "sche
 
 describe("retention", () => {
   const month = hourly(0, 30 * 24 + 12);
+
+  test("lets the point of an update give way last, with the newest, and only within the span of the history", () => {
+    const lastAt = (hour: number) =>
+      lastToGo(recordWith({ settings }), historyAfter([[0, "update"], ...hourly(1, hour)])).map(
+        ({ atMs }) => atMs / hourMs,
+      );
+    expect(lastAt(48)).toEqual([48, 0]);
+    expect(lastAt(8 * 24)).toEqual([]);
+  });
 
   test("keeps each hour of a day and the last of each day of a week", () => {
     const days = [22, 23, 24, 25, 26, 27, 28].map((day) => 24 * day + 23);

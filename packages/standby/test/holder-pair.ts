@@ -88,7 +88,8 @@ export async function holderPair(script: string, { isShared = false, makesDigest
       if (protocol === digestProtocol && !makesDigests) throw new FabricError("TRANSPORT_UNSUPPORTED", "not offered");
       return connect(serverOn(holders.get(peer) as Holder, protocol, context));
     };
-    const context: NodeContext = await contextOf(home, isShared, {
+    const disk = { reserveBytes: 1 };
+    const context: NodeContext = await contextOf(home, isShared, disk, {
       node: { name },
       clock,
       signal: end.signal,
@@ -98,6 +99,7 @@ export async function holderPair(script: string, { isShared = false, makesDigest
     });
     return {
       context,
+      fillDisk: () => void (disk.reserveBytes = 2 ** 50),
       root: join(home, "pools", record.id),
       image: join(home, isShared ? "raw" : `pools/${record.id}.img`),
     };
@@ -173,12 +175,17 @@ async function verify({ verifier }: Holder, changed: Notifier) {
   return verifier.report().outcome;
 }
 
-async function contextOf(directory: string, isShared: boolean, parts: object): Promise<NodeContext> {
+async function contextOf(
+  directory: string,
+  isShared: boolean,
+  disk: { reserveBytes: number },
+  parts: object,
+): Promise<NodeContext> {
   const poolDirectory = isShared ? join(directory, "disk") : undefined;
   const pacer = new Pacer(systemClock(), Infinity);
   const context = {
     ...parts,
-    pools: await btrfsPools({ directory, poolDirectory, reserveBytes: () => 1 }),
+    pools: await btrfsPools({ directory, poolDirectory, reserveBytes: () => disk.reserveBytes }),
     inspect: btrfsInspectors(systemClock(), verifyRate),
     nodes: { list: () => ["a", "b"].map((name) => ({ id: name, name, isAlive: true })) },
     random: systemRandom(),

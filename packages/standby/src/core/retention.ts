@@ -50,9 +50,29 @@ function keptBy(tier: HistoryTier, points: readonly KeptPoint[], nowMs: number):
 }
 
 /** The points that `rollback` and its undo need. */
-export function lastToGo({ lastRollback }: VolumeRecord, points: readonly KeptPoint[]): readonly KeptPoint[] {
+function undoPoints({ lastRollback }: VolumeRecord, points: readonly KeptPoint[]): readonly KeptPoint[] {
   const update = points.findLast(({ reason }) => reason === "update");
   return points.filter((point) => point === update || [lastRollback?.to, lastRollback?.undo].includes(point.number));
+}
+
+/** One point from a clock that was far ahead must not end all others. */
+function presentMsOf(points: readonly KeptPoint[]): number {
+  return Math.min(...points.slice(-2).map(({ atMs }) => atMs));
+}
+
+function spanMsOf(tiers: readonly HistoryTier[]): number {
+  return Math.max(...tiers.map(({ forMs }) => forMs));
+}
+
+/**
+ * The points that give way last: those of `rollback` and its undo, while they are within the history's span. An older one that holds many blocks
+ * would displace each new point for ever. The newest stays with them, since it holds the fewest, and the files are not rewritten either way.
+ */
+export function lastToGo(record: VolumeRecord, points: readonly KeptPoint[]): readonly KeptPoint[] {
+  const oldestMs = presentMsOf(points) - spanMsOf(record.settings.history ?? defaultTiers);
+  const needed = undoPoints(record, points).filter(({ atMs }) => atMs >= oldestMs);
+  const newest = points.slice(-1).filter((point) => needed.length > 0 && !needed.includes(point));
+  return [...newest, ...needed];
 }
 
 /** Those of the points that the class keeps. All stay while the record does not say, as under a leader of an earlier release. */
@@ -61,14 +81,13 @@ export function retained(record: VolumeRecord, points: readonly KeptPoint[]): re
   if (tiers === undefined) return points;
   const [shortest] = tiers;
   if (shortest === undefined) return [];
-  // One point from a clock that was far ahead must not end all others.
-  const nowMs = Math.min(...points.slice(-2).map(({ atMs }) => atMs));
-  const oldestMs = nowMs - Math.max(...tiers.map(({ forMs }) => forMs));
+  const nowMs = presentMsOf(points);
+  const oldestMs = nowMs - spanMsOf(tiers);
   const requested = maxRequested
     .flatMap(([kind, count]) => points.filter(({ reason }) => reason === kind).slice(-count))
     .filter(({ reason, atMs }) => reason === "manual" || atMs >= oldestMs);
   const series = [points.filter(({ reason }) => reason === "schedule"), periodic(points, shortest)];
   const scheduled = tiers.flatMap((tier) => series.flatMap((one) => keptBy(tier, one, nowMs)));
-  const kept = new Set([...scheduled, ...requested, ...lastToGo(record, points)]);
+  const kept = new Set([...scheduled, ...requested, ...undoPoints(record, points)]);
   return points.filter((point) => kept.has(point) || isPinned(record, point));
 }

@@ -14,6 +14,8 @@ import type { RoleContext } from "./role.ts";
 export interface PointOwner {
   /** Grows the pool if it has less room than the role wants. Resolves with why it cannot. */
   lackOfRoom(): Promise<string | undefined>;
+  /** True if the pool is so full of other things that its points make no difference. */
+  isOverfull?(): Promise<boolean>;
   /** Deletes the snapshots that nothing needs. The caller has the store exclusively. */
   prune(): Promise<void>;
 }
@@ -73,10 +75,13 @@ export class PointKeeper {
 
   /** Brings the ledger up to the record. The caller has the store exclusively. */
   async save(): Promise<void> {
-    const { record, store } = this.#context;
+    const { record, store, node } = this.#context;
     const ledger = nextLedger(record(), store.state.ledger);
     this.#givenUp = this.#givenUp.filter((given) => ledger.points.some(({ number }) => number === given));
-    if (ledger.lastNumber > 0 && !isDeepStrictEqual(ledger, store.state.ledger)) await store.update({ ledger });
+    if (ledger.lastNumber === 0 || isDeepStrictEqual(ledger, store.state.ledger)) return;
+    await store.update({ ledger });
+    // A standby may have had the snapshot of a new point all along, and then fetches nothing.
+    node.tellController(record().id);
   }
 
   /** Gives a snapshot of the primary the next number. The caller has the store exclusively. */
@@ -98,6 +103,10 @@ export class PointKeeper {
       store.interrupt(snapshot, new VolumeError("VOLUME_BUSY", `point ${number} has given way`));
     node.logger.warn("gave up a point of a history", { volume: record().id, point: number, reason: why });
     node.tellController(record().id);
+  }
+
+  mayGiveWay({ sparesLast }: { readonly sparesLast: boolean }): boolean {
+    return this.#next(sparesLast) !== undefined;
   }
 
   /** Gives up the next point for lack of room, and leaves its deletion to the caller. False if none may go. */
@@ -140,7 +149,8 @@ export class PointKeeper {
     const excess =
       usedBytes > limits.bytes ? "the points outgrow the claim. Raise its request to keep more" : undefined;
     const lack = obstacle ?? excess;
-    return lack === undefined || this.#next(sparesLast) === undefined ? undefined : { lack, sparesLast };
+    if (lack === undefined || !this.mayGiveWay({ sparesLast })) return undefined;
+    return (await this.#owner.isOverfull?.()) === true ? undefined : { lack, sparesLast };
   }
 
   async #makeRoom(): Promise<void> {

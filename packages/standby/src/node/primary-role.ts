@@ -51,6 +51,7 @@ export class PrimaryRole implements Role {
     this.#space = new PrimarySpace(context, () => this.#points.holdsBlocks);
     this.#points = new PointKeeper(context, {
       lackOfRoom: () => this.#space.isShort().then(() => this.#space.growth.obstacle),
+      isOverfull: () => this.#space.isOverfull(),
       prune: () => this.#prune(),
     });
     this.#fetcher = new PointFetcher(context, this.#points);
@@ -232,11 +233,16 @@ export class PrimaryRole implements Role {
     return true;
   }
 
+  /** Such files have no right to the room, and may be the very thing that a rollback is to undo. */
+  get #exceedsClaim(): boolean {
+    return (this.#space.fileBytes ?? 0) > this.#context.record().sizeBytes;
+  }
+
   async #shedPoints(): Promise<void> {
-    const { store, record } = this.#context;
-    // Files that exceed their claim have no right to the room, and may be the very thing that a rollback is to undo.
-    const sparesLast = (this.#space.fileBytes ?? 0) > record().sizeBytes;
-    while ((await this.#space.isShort()) && this.#points.giveWay(this.#space.growth.obstacle ?? "", { sparesLast })) {
+    const { store } = this.#context;
+    while (this.#points.mayGiveWay({ sparesLast: this.#exceedsClaim }) && (await this.#space.isShort())) {
+      if (await this.#space.isOverfull()) return;
+      this.#points.giveWay(this.#space.growth.obstacle ?? "", { sparesLast: this.#exceedsClaim });
       await this.#prune();
       await store.pool.reclaim();
     }

@@ -20,7 +20,7 @@ import type { RoleContext } from "./role.ts";
 /** After a large write, the pool is checked often for a while. */
 const burst = { bytes: 8 * mebibyte, checkMs: 100, lastsMs: 5_000 };
 /** Measuring walks all files, so it may take only this share of the time. */
-const measuring = { minPauseMs: 3_000, share: 0.02, waitMs: 200 };
+const measuring = { minPauseMs: 3_000, share: 0.02, waitMs: 200, longWaitMs: 1_500 };
 /** It doubles, because each pass rewrites and sends all files before the one at which it fails. */
 const compactionRetryMs = 60_000;
 
@@ -112,6 +112,17 @@ export class PrimarySpace {
     const limitBytes = (await store.pool.space()).usedBytes - sizeBytes - headroomOf(sizeBytes);
     // The last measurement lags behind files that grow.
     return (this.#fileBytes ?? 0) < limitBytes && (await store.pool.usedBytes(this.#since, signal)) < limitBytes;
+  }
+
+  /** True if files that exceed their claim fill the pool by themselves. To give up points would then end the history, and free next to nothing. */
+  async isOverfull(): Promise<boolean> {
+    const { store, record, node } = this.#context;
+    const { sizeBytes } = record();
+    const { usedBytes } = await store.pool.space();
+    const leastBytes = Math.max(sizeBytes, usedBytes - headroomOf(sizeBytes));
+    // The last measurement lags behind files that grow.
+    if ((this.#fileBytes ?? 0) <= leastBytes) await waitAtMost(measuring.longWaitMs, this.#measuring.run(), node);
+    return (this.#fileBytes ?? 0) > leastBytes;
   }
 
   endSparing(): void {
