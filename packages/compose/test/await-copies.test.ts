@@ -1,8 +1,8 @@
 import type { ApiCall, ClusterClient } from "@revoada/compose/deploy";
 import { lostWritesAnnotation } from "@revoada/workload/conventions";
-import { writesCopiedCondition } from "@revoada/workload/unstable/volumes";
+import { lostJobsAnnotation, writesCopiedCondition } from "@revoada/workload/unstable/volumes";
 import { expect, test } from "vitest";
-import { awaitCopies } from "../src/deploy/data/await-copies.ts";
+import { awaitCopies, warnOfLostImports } from "../src/deploy/data/await-copies.ts";
 import { apiOf } from "../src/deploy/project-api.ts";
 import { callerWith } from "./callers.ts";
 
@@ -41,4 +41,15 @@ test("an import that no standby has gets a warning", async () => {
 test("an import that a failover has lost fails", async () => {
   const { api } = project("standby", { metadata: { annotations: { [lostWritesAnnotation]: "9000" } } });
   await expect(awaitCopies(api, "import")).rejects.toMatchObject({ code: "COMPOSE_WRITES_LOST" });
+});
+
+test("an import that was lost after its command had ended is named by later commands", () => {
+  const { api, said } = project("standby", {});
+  const claim = (name: string, jobs: string) => ({
+    apiVersion: "v1",
+    kind: "PersistentVolumeClaim",
+    metadata: { name, annotations: { [lostJobsAnnotation]: jobs } },
+  });
+  warnOfLostImports(api, [claim("data", "revoada-import-0a,revoada-up-1b"), claim("other", "revoada-update-2c")]);
+  expect(said).toEqual([{ type: "warning", text: expect.stringContaining("lost an import into the claim data") }]);
 });

@@ -1,4 +1,8 @@
+import type { PersistentVolumeClaim } from "@revoada/workload/objects";
+import { lostJobsAnnotation } from "@revoada/workload/unstable/volumes";
 import { describe, expect, test } from "vitest";
+import type { ClusterCache } from "../src/controller/cluster-cache.ts";
+import { outlivingJobs, withLostJobs } from "../src/controller/jobs.ts";
 import { decide } from "../src/core/decide.ts";
 import { awaitedStandbys } from "../src/core/jobs.ts";
 import type { JobRun } from "../src/core/record.ts";
@@ -60,10 +64,47 @@ describe("a Job that has ended", () => {
     expect(decide({ ...record, isLossAccepted: true }, now).record.primary).toBe("b");
   });
 
+  test("and was deleted is still named after later ones, as an import is after the rest of its command", () => {
+    const names = Array.from({ length: 30 }, (_, index) => `job-${index}`);
+    const record = recordWith({ jobs: names.map((name) => ({ name, uid: name, run: "", isReleased: true })) });
+    const { jobs: kept = [] } = decide(record, situation({ a: primary(5) }, jobs(0, [], false))).record;
+    expect(kept.map(({ name }) => name)).toEqual([...names.slice(0, 7), "job-29"]);
+  });
+
   test("is not tracked by a volume that has no copies, or had stopped before", () => {
     const now = situation({ b: standby(5) }, { ...fenced, ...jobs(0) });
     const settings = { ...recordWith().settings, maxLossMs: 0 };
     expect(decide(recordWith({ settings, outage: {} }), now).record.jobs).toBeUndefined();
     expect(decide(recordWith({ settings: { ...settings, copies: 0 } }), now).record.jobs).toBeUndefined();
+  });
+});
+
+describe("a failover that loses writes", () => {
+  const decision = { record: recordWith(), nodes: [], wait: undefined, lostMs: 9_000, lostJobs: uncopied.jobs };
+
+  test("notes on the claim the Jobs that cannot run again", () => {
+    const claim = { metadata: { name: "db", annotations: { [lostJobsAnnotation]: "seed" } } } as PersistentVolumeClaim;
+    const notedWith = (job: object | undefined) =>
+      withLostJobs({ get: () => job } as unknown as ClusterCache, claim, decision).metadata.annotations;
+    expect(notedWith(undefined)).toEqual({ [lostJobsAnnotation]: "seed,migrate" });
+    expect(notedWith({ object: { metadata: migrate } })).toEqual({ [lostJobsAnnotation]: "seed" });
+  });
+
+  test("finds the Jobs that have done a part of their work, and will not do it again", () => {
+    const pods = {
+      [migrate.uid]: ["Succeeded", "b"],
+      elsewhere: ["Running", "b"],
+      lost: ["Running", "a"],
+      halfway: ["Succeeded", "a"],
+      waiting: ["Pending", "b"],
+    };
+    const cache = {
+      openJobsIn: () => Object.entries(pods).map(([uid, pod]) => ({ object: { metadata: { uid }, pod } })),
+      podsOfJob: ({ pod: [phase, nodeName] }: { pod: string[] }) => [
+        { object: { spec: { nodeName }, status: { phase } } },
+      ],
+    };
+    const found = outlivingJobs(cache as unknown as ClusterCache, decision, "a");
+    expect(found.map(({ metadata }) => metadata.uid)).toEqual(["elsewhere", "halfway"]);
   });
 });

@@ -14,4 +14,4 @@ export { readObject } from "./core/engine/indexed.ts";
 export { FailoverFit } from "./core/scheduler/failover-fit.ts";
 export { whyNotOn } from "./core/scheduler/fit.ts";
 export { isInTopology } from "./core/scheduler/volume-filters.ts";
-export { needsCopies, writesCopiedCondition } from "./contract/job-copies.ts";
+export { lostJobsAnnotation, needsCopies, writesCopiedCondition } from "./contract/job-copies.ts";

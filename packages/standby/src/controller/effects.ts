@@ -18,7 +18,9 @@ import { displacedPod } from "@revoada/workload/unstable/volumes";
 import type { Decision } from "../core/decide.ts";
 import type { Situation } from "../core/situation.ts";
 import { sizeOf } from "../requests.ts";
+import type { ClusterCache } from "./cluster-cache.ts";
 import type { Change, ControllerContext } from "./context.ts";
+import { withLostJobs } from "./jobs.ts";
 
 /** The objects of one volume, as they were before it was observed. */
 export interface Subject {
@@ -33,6 +35,7 @@ function changeOf<Type extends KubernetesObject>(stored: Stored<Type>, next: Typ
 
 /** A larger request becomes the capacity once the primary has raised the limit. */
 export function storageChanges(
+  cache: ClusterCache,
   { volume, claim }: Subject,
   decision: Decision,
   { reports }: Situation,
@@ -42,11 +45,13 @@ export function storageChanges(
   const placed = asStandbyVolume(volume.object, { id, primary, nodes, wait, seed: origin?.directory });
   const capacity = claim?.object.spec?.resources?.requests ?? {};
   const isLarger = (parseQuantity(capacity["storage"]) ?? 0) > (parseQuantity(placed.spec?.capacity?.["storage"]) ?? 0);
-  if (claim === undefined || !isLarger || (reports.get(primary)?.limitBytes ?? 0) < sizeOf(claim.object))
-    return changeOf(volume, placed);
+  if (claim === undefined) return changeOf(volume, placed);
+  const noted = withLostJobs(cache, claim.object, decision);
+  if (!isLarger || (reports.get(primary)?.limitBytes ?? 0) < sizeOf(noted))
+    return [...changeOf(volume, placed), ...changeOf(claim, noted)];
   return [
     ...changeOf(volume, { ...placed, spec: { ...placed.spec, capacity } }),
-    ...changeOf(claim, { ...claim.object, status: { ...claim.object.status, capacity } }),
+    ...changeOf(claim, { ...noted, status: { ...noted.status, capacity } }),
   ];
 }
 

@@ -1,10 +1,19 @@
 /** What a decision about a volume changes in the Jobs of its namespace. See `core/jobs.ts`. */
 import { claimText, type Stored } from "@revoada/pod-host/volumes";
 import { lostWritesAnnotation } from "@revoada/workload/conventions";
-import { isConditionTrue, isPodFinished, type Job, timestamp, valueOf, withCondition } from "@revoada/workload/objects";
-import { writesCopiedCondition } from "@revoada/workload/unstable/volumes";
+import {
+  isConditionTrue,
+  isPodFinished,
+  type Job,
+  type PersistentVolumeClaim,
+  type Pod,
+  timestamp,
+  valueOf,
+  withCondition,
+} from "@revoada/workload/objects";
+import { lostJobsAnnotation, writesCopiedCondition } from "@revoada/workload/unstable/volumes";
 import type { Decision } from "../core/decide.ts";
-import { isCopied, isSameRun, maxRepeatedJobs, tracksJobs } from "../core/jobs.ts";
+import { isCopied, isSameRun, maxNamedJobs, maxRepeatedJobs, tracksJobs } from "../core/jobs.ts";
 import type { JobRun, VolumeRecord } from "../core/record.ts";
 import type { ClusterCache } from "./cluster-cache.ts";
 import type { Change, ControllerContext } from "./context.ts";
@@ -84,4 +93,33 @@ export function jobChanges(context: ControllerContext, { record, lostMs, lostJob
     ...jobs.map((job) => runAgain(job, lostMs)),
     ...pods.slice(0, maxDeletedPods).map((pod) => ({ ...pod, next: "delete" as const })),
   ];
+}
+
+/** The claim with a lasting note of the work that a failover loses and cannot repeat. An event expires. */
+export function withLostJobs(
+  cache: ClusterCache,
+  claim: PersistentVolumeClaim,
+  { record, lostJobs = [] }: Decision,
+): PersistentVolumeClaim {
+  const gone = lostJobs.filter((run) => storedJob(cache, record, run) === undefined).map(({ name }) => name);
+  if (gone.length === 0) return claim;
+  const { metadata } = claim;
+  const earlier = metadata.annotations?.[lostJobsAnnotation]?.split(",") ?? [];
+  const names = [...new Set([...earlier, ...gone])].slice(-2 * maxNamedJobs).join();
+  return { ...claim, metadata: { ...metadata, annotations: { ...metadata.annotations, [lostJobsAnnotation]: names } } };
+}
+
+/** The Jobs that a failover catches in the middle of their work, and that go on. Only their users can tell whether they had written. */
+export function outlivingJobs(
+  cache: ClusterCache,
+  { record, lostJobs = [] }: Decision,
+  lostNode: string,
+): readonly Job[] {
+  const hasWorked = ({ object: { spec, status } }: Stored<Pod>): boolean =>
+    status?.phase === "Succeeded" || (status?.phase === "Running" && spec.nodeName !== lostNode);
+  const ended = [...lostJobs, ...(record.jobs ?? [])];
+  return cache
+    .openJobsIn(record.claim.namespace)
+    .map(({ object }) => object)
+    .filter((job) => ended.every(({ uid }) => uid !== job.metadata.uid) && cache.podsOfJob(job).some(hasWorked));
 }

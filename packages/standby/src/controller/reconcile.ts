@@ -24,7 +24,7 @@ import { recordOf, recordRef, recordValue } from "../records.ts";
 import { settingsFrom, sizeOf } from "../requests.ts";
 import { type Change, commit, type ControllerContext } from "./context.ts";
 import { podChanges, storageChanges, type Subject } from "./effects.ts";
-import { jobChanges, storedJob } from "./jobs.ts";
+import { jobChanges, outlivingJobs, storedJob } from "./jobs.ts";
 import type { Observer } from "./observer.ts";
 import { advancePreparation } from "./prepared.ts";
 
@@ -90,12 +90,8 @@ function asUnused({ cache }: ControllerContext, record: VolumeRecord): VolumeRec
   };
 }
 
-function announce(
-  context: ControllerContext,
-  subject: Subject,
-  from: string,
-  { record, lostMs, lostJobs = [] }: Decision,
-): void {
+function announce(context: ControllerContext, subject: Subject, from: string, decision: Decision): void {
+  const { record, lostMs, lostJobs = [] } = decision;
   const { event, logger, metrics, cache } = context;
   const about = (subject.claim ?? subject.volume).object;
   const moved = `moved from node ${from} to node ${record.primary}`;
@@ -107,6 +103,10 @@ function announce(
     const loss = `the failover of ${claimText(record.claim)} may have lost the work of job ${run.name}`;
     const outcome = job !== undefined && index < maxRepeatedJobs ? "which runs again" : "which you must repeat";
     event({ about: job ?? about, type: "Warning", reason: "WritesLost", message: `${loss}, ${outcome}` });
+  }
+  for (const job of outlivingJobs(cache, decision, from).slice(0, maxRepeatedJobs)) {
+    const loss = `the failover of ${claimText(record.claim)} may have lost a part of the work of job ${job.metadata.name}`;
+    event({ about: job, type: "Warning", reason: "WritesLost", message: `${loss}, which goes on: check its result` });
   }
   logger.warn("a volume has failed over", { claim: claimText(record.claim), from, to: record.primary, lostMs });
   metrics.count("revoada_standby_failovers_total");
@@ -126,7 +126,7 @@ async function steer(
   const changes = [
     changeTo(decision.record),
     ...(isFenced ? [grant] : []),
-    ...storageChanges(subject, decision, situation),
+    ...storageChanges(context.cache, subject, decision, situation),
     ...jobChanges(context, decision),
     ...(await podChanges(context, subject, decision)),
   ];

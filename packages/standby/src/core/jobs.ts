@@ -15,6 +15,8 @@ const failoverWaitMs = 45_000;
 const maxJobs = 100;
 /** A failover changes them in its own transaction. */
 export const maxRepeatedJobs = 20;
+/** Of the Jobs that were deleted. */
+export const maxNamedJobs = 8;
 /** Ages are measured on other machines' clocks. */
 const driftFactor = 1.05;
 
@@ -76,8 +78,8 @@ export function withJobs(record: VolumeRecord, situation: Situation): VolumeReco
   const open = [...earlier, ...added.map((job) => ({ ...job, isReleased: false }))]
     .map((job) => advanced(record, job, situation))
     .filter((job) => !isCopied(record, job) || ended.some((one) => isSameRun(one, job)));
-  // A copy that has the writes of the last deleted Job has those of the earlier ones.
-  const superseded = open.filter((job) => situation.jobs?.exists(job) === false).slice(0, -1);
+  // A copy that has the writes of the last deleted Job has those of the earlier ones. A few of these stay, to be named if they are lost.
+  const superseded = open.filter((job) => situation.jobs?.exists(job) === false).slice(maxNamedJobs - 1, -1);
   const jobs = open.filter((job) => !superseded.includes(job)).slice(-maxJobs);
   return { ...record, jobs: jobs.length === 0 || settings.copies === 0 ? undefined : jobs };
 }

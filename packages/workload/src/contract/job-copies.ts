@@ -11,7 +11,10 @@ import { standbyIdOf, standbyParametersOf } from "./standby-volume.ts";
 /** On a Job that may complete. It is false if a standby lacks its writes, so that a failover would run it again. */
 export const writesCopiedCondition: string = "revoada.dev/WritesCopied";
 
-/** After this, a Job completes without that condition, which a leader of an earlier release never sets. */
+/** On a claim: the names of the deleted Jobs whose writes a failover may have lost, with commas between them. It stays until a user removes it. */
+export const lostJobsAnnotation: string = "revoada.dev/lost-jobs";
+
+/** After this, a Job completes without that condition, as under a leader that runs without standby volumes. */
 export const maxCopyWaitMs: number = 60_000;
 
 /** True for a volume whose class asks for standbys. */

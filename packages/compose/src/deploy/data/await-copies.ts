@@ -2,8 +2,14 @@
 import { FabricError } from "@revoada/fabric";
 import { messageOf } from "@revoada/fabric/util";
 import { lostWritesAnnotation } from "@revoada/workload/conventions";
-import { conditionOf, isConditionTrue, type Job, type PersistentVolumeClaim } from "@revoada/workload/objects";
-import { writesCopiedCondition } from "@revoada/workload/unstable/volumes";
+import {
+  conditionOf,
+  isConditionTrue,
+  type Job,
+  type KubernetesObject,
+  type PersistentVolumeClaim,
+} from "@revoada/workload/objects";
+import { lostJobsAnnotation, writesCopiedCondition } from "@revoada/workload/unstable/volumes";
 import { warn } from "../caller.ts";
 import { helperMetadata, idleContainer, removeHelper } from "../helper-pods.ts";
 import type { ProjectApi } from "../project-api.ts";
@@ -33,7 +39,7 @@ async function outcomeOf(api: ProjectApi, job: Job): Promise<Job> {
 }
 
 /** Warns if a standby cannot be had. Rejects with `COMPOSE_WRITES_LOST` if a failover comes first. `command` names what has written. */
-export async function awaitCopies(api: ProjectApi, command: "import" | "up" | "run"): Promise<void> {
+export async function awaitCopies(api: ProjectApi, command: "import" | "update" | "up" | "run"): Promise<void> {
   if ((await api.list<PersistentVolumeClaim>("PersistentVolumeClaim")).every(isLocal)) return;
   const job = emptyJob(command);
   const live = await outcomeOf(api, job).catch((error: unknown) => {
@@ -48,6 +54,17 @@ export async function awaitCopies(api: ProjectApi, command: "import" | "up" | "r
     throw new FabricError("COMPOSE_WRITES_LOST", message, { retryable: true });
   }
   const copied = conditionOf(live.status?.conditions, writesCopiedCondition);
+  const advice = command === "import" ? "Keep the original until it is. See" : "See";
   if (copied?.status === "False")
-    warn(api.caller, `this ${command} is not copied yet: ${copied.message}. See: revoada volume ls`);
+    warn(api.caller, `this ${command} is not copied yet: ${copied.message}. ${advice}: revoada volume ls`);
+}
+
+/** The record counts such an import as done. It cannot just be repeated, since the app has started without the data and has written its own. */
+export function warnOfLostImports(api: ProjectApi, claims: readonly KubernetesObject[]): void {
+  for (const { name, annotations } of claims.map(({ metadata }) => metadata)) {
+    if (annotations?.[lostJobsAnnotation]?.includes("revoada-import-") !== true) continue;
+    const remedy = "Check the data, and copy what it lacks with revoada compose cp";
+    const forget = `kubectl -n ${api.namespace} annotate pvc ${name} ${lostJobsAnnotation}-`;
+    warn(api.caller, `a failover may have lost an import into the claim ${name}. ${remedy}. Then run: ${forget}`);
+  }
 }

@@ -75,7 +75,7 @@ export async function updateFollowed(
     for (const copy of staged) await copy.discard().catch(ignore("the next up deletes it"));
     throw error;
   }
-  if (staged.length > 0) await awaitCopies(api, "import");
+  if (staged.length > 0) await awaitCopies(api, "update");
   const outdated: Pod[] = [];
   const untidy: Followed[] = [];
   for (const copy of copies) {

@@ -3,6 +3,7 @@ import { networkInterfaces } from "node:os";
 import type { KubernetesObject, Node } from "@revoada/workload/objects";
 import { recordName } from "../../names.ts";
 import type { ComposeProject, TranslateOptions, Translation } from "../../types.ts";
+import { warnOfLostImports } from "../data/await-copies.ts";
 import { deployedServices } from "../data/hand-over.ts";
 import type { ImageVolumes } from "../data/image-volumes.ts";
 import { openSource, planImports } from "../data/planned-imports.ts";
@@ -111,6 +112,7 @@ export async function survey(
   const classes = await missingClasses(api, translation, claims);
   const imports = await planImports(api.caller, source, translation);
   await checkUnfinishedImport(api, project, imports, translation.volumes ?? [], untouched);
+  warnOfLostImports(api, claims);
   checkReplacedCopies(imports, running, untouched);
   checkRoom(translation, [...imports, ...followed]);
   return {
