@@ -24,6 +24,8 @@ const pause = { minMs: 500, factor: 10 };
 /** It runs beside Raft. */
 const sliceMs = 5;
 /** What gossip says of paths and addresses comes without an event. */
+/** Whoever has just cleaned or restored a full volume looks at once whether that has helped. */
+const recheckFullMs = 5_000;
 const gossipMs = periodMs / 3;
 
 /** Other kinds are read field by field, and an app must not vanish because one of its objects is invalid. */
@@ -143,7 +145,7 @@ export class Checker {
       );
     for (;;) {
       await this.#judged.until(() => nodesWithClaims().length > 0, signal);
-      await sleepAligned(periodMs, this.#host);
+      await sleepAligned(this.#claims.isAnyFull ? recheckFullMs : periodMs, this.#host);
       signal.throwIfAborted();
       await this.#claims.measure(new Set(nodesWithClaims()));
       this.#wake();

@@ -260,14 +260,13 @@ test.for<[string, number, string]>([
   expect(await world.app("web")).toMatchObject({ state });
 });
 
+const metricsWith = (availableBytes: number) =>
+  Object.entries({ capacity_bytes: 2 ** 30, available_bytes: availableBytes })
+    .map(([name, value]) => `kubelet_volume_stats_${name}{namespace="default",persistentvolumeclaim="data"} ${value}\n`)
+    .join("");
+
 test("an app whose volume is full is failing, also under a new leader, and down if it answers 500", async () => {
   const world = await web();
-  const metricsWith = (availableBytes: number) =>
-    Object.entries({ capacity_bytes: 2 ** 30, available_bytes: availableBytes })
-      .map(
-        ([name, value]) => `kubelet_volume_stats_${name}{namespace="default",persistentvolumeclaim="data"} ${value}\n`,
-      )
-      .join("");
   world.metrics = metricsWith(4096);
   await world.pass(60);
   expect(await world.says()).toBe("failing, volume: the volume data is full");
@@ -280,6 +279,16 @@ test("an app whose volume is full is failing, also under a new leader, and down 
   await world.pass(50);
   const history = (await world.app("web", { details: true }))?.history?.map(({ state }) => state);
   expect([history?.slice(0, 3), history?.at(-1)]).toEqual([["up", "failing", "down"], "up"]);
+});
+
+test("an app whose full volume was cleaned is up again without waiting for the next round", async () => {
+  const world = await web();
+  world.metrics = metricsWith(4096);
+  await world.pass(60);
+  expect(await world.says()).toContain("is full");
+  world.metrics = metricsWith(2 ** 29);
+  await world.pass(15);
+  expect(await world.app("web")).toMatchObject({ state: "up" });
 });
 
 test("an ingress controller that crashes has the cause of the apps behind it", async () => {

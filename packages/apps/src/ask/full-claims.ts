@@ -27,6 +27,10 @@ export class FullClaims {
     this.#host = host;
   }
 
+  get isAnyFull(): boolean {
+    return this.#full.values().some(({ size }) => size > 0);
+  }
+
   isFull(claim: string, node: string): boolean {
     return this.#full.get(node)?.has(claim) === true;
   }
