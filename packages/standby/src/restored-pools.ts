@@ -6,6 +6,8 @@ import { poolBytesFor } from "./core/space.ts";
 import type { Holders } from "./node/holders.ts";
 import { fillPool } from "./node/restored-pool.ts";
 
+const unlimited = { spareBytes: Number.POSITIVE_INFINITY, sharesDisk: false };
+
 /** The volumes that restores have replaced, and of which this node still has a pool. */
 export function replacedPools(holders: Holders): readonly VolumeRecord[] {
   const { name } = holders.context.node;
@@ -17,7 +19,10 @@ export function restoredPools(holders: Holders, command: (signal: AbortSignal) =
   const { pools } = holders.context;
   return {
     bytesFor: poolBytesFor,
-    room: async () => ({ ...(await pools.room()), formerPools: replacedPools(holders).map(({ id }) => id) }),
+    room: async () => ({
+      ...((await pools.room?.()) ?? unlimited),
+      formerPools: replacedPools(holders).map(({ id }) => id),
+    }),
     fill: (id, archive, signal) => fillPool(holders, id, archive, signal),
     refusalOn: (node, bytes, signal) => refusalOn(command(signal), node, bytes),
     record: (order, signal) => recordPool(command(signal), order),

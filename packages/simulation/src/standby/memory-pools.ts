@@ -151,7 +151,6 @@ export function memoryPools({ pools, users }: Disk, hooks: PoolHooks): Pools {
   return {
     ids: async () => [...pools.keys()],
     refusal: async () => undefined,
-    room: async () => ({ spareBytes: Number.POSITIVE_INFINITY, sharesDisk: false }),
     async create(id) {
       await hooks.delay();
       pools.set(id, new StoredPool());

@@ -5,7 +5,7 @@ import { mountsBelow, unmountBelow } from "@revoada/fabric/runtime";
 import { ignore, unlessMissing } from "@revoada/fabric/unstable/failures";
 import { VolumeError } from "@revoada/pod-host/volumes";
 import { poolBytesFor } from "../core/space.ts";
-import type { Pool, Pools, PoolUser } from "../node/pool.ts";
+import type { Pool, PoolRoom, Pools, PoolUser } from "../node/pool.ts";
 import type { Backing } from "./backing.ts";
 import { BtrfsPool } from "./btrfs-pool.ts";
 import { ImageFiles } from "./image-files.ts";
@@ -45,7 +45,7 @@ class BtrfsPools implements Pools {
     return (await this.#obstacle()) ?? this.#forNew.refusal(poolBytesFor(sizeBytes));
   }
 
-  async room(): ReturnType<Pools["room"]> {
+  async room(): Promise<PoolRoom> {
     const obstacle = await this.#obstacle();
     const spareBytes = obstacle === undefined ? await this.#forNew.spareBytes() : 0;
     return { spareBytes, obstacle, sharesDisk: this.#poolDirectory === undefined };

@@ -34,7 +34,7 @@ export async function dropUnreadablePoints(context: RoleContext): Promise<void> 
       await store.exclusively(() =>
         store.update({ snapshots: store.state.snapshots.filter((one) => one !== snapshot) }),
       );
-      wake();
+      wake?.();
     }
   }
 }

@@ -57,7 +57,7 @@ export class PointFetcher {
     this.#isRunning = true;
     void this.#attempt(wanted.point, wanted.source).finally(() => {
       this.#isRunning = false;
-      wake();
+      wake?.();
     });
     return Number.POSITIVE_INFINITY;
   }

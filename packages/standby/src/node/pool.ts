@@ -73,17 +73,22 @@ export interface PoolUser {
   readonly podUid: string;
 }
 
+/** What all new pools together may take. */
+export interface PoolRoom {
+  readonly spareBytes: number;
+  /** True if they take it from the disk of the data directory. */
+  readonly sharesDisk: boolean;
+  /** Why none can be made. */
+  readonly obstacle?: string | undefined;
+}
+
 /** The pools of a node. */
 export interface Pools {
   ids(): Promise<readonly string[]>;
   /** Why a pool for a volume of this size cannot be made. */
   refusal(sizeBytes: number): Promise<string | undefined>;
-  /** What all new pools together may take, whether from the disk of the data directory, and why none can be made. */
-  room(): Promise<{
-    readonly spareBytes: number;
-    readonly sharesDisk: boolean;
-    readonly obstacle?: string | undefined;
-  }>;
+  /** Absent if nothing limits them. */
+  room?(): Promise<PoolRoom>;
   create(id: string, sizeBytes: number): Promise<void>;
   /** Undefined if there is none. */
   open(id: string): Promise<Pool | undefined>;

@@ -18,7 +18,7 @@ export interface RoleContext {
   /** True if a pod has mounted the volume, or waits to. */
   readonly isBusy: () => boolean;
   /** Causes a step soon. */
-  readonly wake: () => void;
+  readonly wake?: () => void;
   /** Aborts when the role ends. */
   readonly signal: AbortSignal;
 }

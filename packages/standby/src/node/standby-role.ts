@@ -69,7 +69,7 @@ export class StandbyRole implements Role {
   /** Asks for a copy now, instead of at the end of the interval. */
   hurry(): void {
     this.#isHurried = true;
-    this.#context.wake();
+    this.#context.wake?.();
   }
 
   async step(): Promise<number> {
