@@ -10,6 +10,7 @@ import { runQuiet } from "../home/quiet-campaign.ts";
 import { say } from "../host.ts";
 import { runRewrites } from "../pools/rewrites.ts";
 import { upgradePools } from "../pools/upgrade.ts";
+import { runRollbacks } from "../rollback/campaign.ts";
 import { runCampaign } from "../standby/campaign.ts";
 import { runSwitchOutages } from "../standby/switch.ts";
 import { killPrimaries } from "../volumes/patroni.ts";
@@ -30,6 +31,7 @@ const kinds = [
   "pool-upgrade",
   "what-if",
   "apps",
+  "rollback",
   "breaks",
   "quiet",
   "histories",
@@ -44,6 +46,7 @@ const usage = `usage: pnpm torture kills [--kills N] [--all N] [--seed N]
        pnpm torture switch [--logs DIRECTORY]
        pnpm torture what-if [--clusters N] [--parallel N] [--logs DIRECTORY] [--seed N]
        pnpm torture apps [--kills N] [--logs DIRECTORY]
+       pnpm torture rollback [--only PART,...] [--logs DIRECTORY]
        pnpm torture breaks [--only NAME,...] [--logs DIRECTORY]
        pnpm torture quiet [--minutes N] [--logs DIRECTORY]
        pnpm torture histories [--seeds N] [--seed N] [--parallel N] [--logs DIRECTORY]
@@ -324,6 +327,11 @@ async function atHome(
   return findings.length === 0;
 }
 
+function rollback(flags: Flags, signal: AbortSignal): Promise<boolean> {
+  const only = flags.only?.split(",");
+  return atHome("rollback", flags, (directory) => runRollbacks({ directory, signal, say, only }));
+}
+
 function breaks(flags: Flags, signal: AbortSignal): Promise<boolean> {
   return atHome("breaks", flags, (directory) => runBreaks({ directory, signal, say, only: flags.only?.split(",") }));
 }
@@ -358,6 +366,7 @@ async function main(): Promise<void> {
     if (kind === "pool-upgrade") return poolUpgrade(values, signal);
     if (kind === "what-if") return whatIf(values, signal);
     if (kind === "apps") return apps(values, signal);
+    if (kind === "rollback") return rollback(values, signal);
     if (kind === "breaks") return breaks(values, signal);
     if (kind === "quiet") return quiet(values, signal);
     if (kind === "histories") return histories(values, signal);

@@ -1,8 +1,10 @@
 /** Projects that the first release with `revoada compose` has started, under the daemon and the commands of this one. */
+import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { buildImage } from "@revoada/runtime-cri/unstable/testing";
+import { whyNoStandbyVolumes } from "@revoada/standby";
 import { describe, expect, test } from "vitest";
 import { program } from "../program.ts";
 import { job, machine, obstacle, project, server, sharesComposeMachine, startDaemon } from "./compose-machine.ts";
@@ -11,6 +13,7 @@ import { job, machine, obstacle, project, server, sharesComposeMachine, startDae
 const tree = join(process.env["XDG_CACHE_HOME"] ?? join(homedir(), ".cache"), "revoada-ci/first-with-compose");
 const earlier = [process.execPath, "--conditions=@revoada/source", join(tree, "apps/node/src/main.ts")];
 const canRun = obstacle === undefined && existsSync(join(tree, "installed"));
+const hasPools = spawnSync("restic", ["version"]).status === 0 && (await whyNoStandbyVolumes()) === undefined;
 
 const volumes = ["store:/store", "./data:/data", "./site:/site:ro", "./settings.ini:/settings.ini", "/anonymous"];
 const written = "/store/rows /data/rows /settings.ini /anonymous/rows /of-image/rows";
@@ -36,11 +39,36 @@ const services = (version: number) => ({
 const pids = () => machine.run("sh", "-c", "pgrep -f '^(httpd|sleep 3600)'");
 const visit = "revoada compose exec -T front sh -c 'timeout 20 wget -qO- http://$(cat /tmp/upstream):8000/version'";
 
+/** Its second version deletes a file at each start. */
+const notesOf = (version: number) => ({
+  web: server(version === 1 ? ":" : "rm -f /data/large", { environment: { VERSION: version }, volumes: ["files:/data"] }),
+});
+const fill = `cd /data; head -c 3000000 /dev/urandom >large; mkdir -m 750 folder; echo first >folder/note
+  chown 1000:1001 folder/note; ln folder/note hard; ln -s folder/note soft; truncate -s 9M sparse`;
+const survey = `cd /data; echo version $VERSION; find . -type f | sort | xargs md5sum
+  find . -mindepth 1 | sort | xargs stat -c "%N %A %u:%g %h %Y"`;
+
 describe.skipIf(!canRun)("a project of the earlier release", { timeout: 300_000 }, () => {
   sharesComposeMachine(earlier);
   let shop: ReturnType<typeof project>;
   let data: string;
   const readData = () => shop.sh(`revoada compose exec -T api cat ${written} /site/page`);
+  let notes: ReturnType<typeof project>;
+  let backedUp: string;
+  let inPool: string;
+  const readNotes = () => notes.sh(`revoada compose exec -T web sh -c '${survey}'`);
+
+  test.skipIf(!hasPools)("gets a pool and a backup from that release", async () => {
+    notes = project("notes");
+    notes.write(notesOf(1), { volumes: { files: {} } });
+    await notes.sh(`revoada compose up --max-loss 1m --size 32Mi; revoada compose exec -T web sh -ec '${fill}'
+      (umask 077; echo a password for this test >password)
+      revoada backup configure --repository ~/backups --password-file password; revoada backup create`);
+    backedUp = await readNotes();
+    await notes.sh("revoada compose exec -T web sh -c 'echo second >>/data/hard'");
+    inPool = await readNotes();
+    expect(inPool).not.toBe(backedUp);
+  });
 
   test("keeps its pids through the upgrade", async () => {
     shop = project("shop");
@@ -65,7 +93,7 @@ describe.skipIf(!canRun)("a project of the earlier release", { timeout: 300_000 
     await shop.sh("revoada wait");
     expect(await shop.sh(visit)).toBe("1\n");
     expect(await readData()).toBe(data);
-    expect(before.trim().split("\n")).toHaveLength(3);
+    expect(before.trim().split("\n")).toHaveLength(hasPools ? 4 : 3);
     expect(await pids()).toBe(before);
   });
 
@@ -87,5 +115,20 @@ describe.skipIf(!canRun)("a project of the earlier release", { timeout: 300_000 
     await shop.sh("echo edited >site/page; revoada compose up; revoada compose -p shop export out");
     expect(await shop.sh("revoada compose exec -T api cat /site/page")).toBe("edited\n");
     expect(await shop.sh("cat out/anonymous/*of-image/rows")).toBe("a month of /of-image/rows\n");
+  });
+
+  test.skipIf(!hasPools)("gets a history in its pool, and goes back to before its first update", async () => {
+    expect(await readNotes()).toBe(inPool);
+    notes.write(notesOf(2), { volumes: { files: {} } });
+    expect(await notes.sh("revoada compose up")).toContain("took point");
+    expect(await readNotes()).not.toContain("large");
+    await notes.sh("revoada compose rollback --yes");
+    expect(await readNotes()).toBe(inPool);
+  });
+
+  test.skipIf(!hasPools)("comes back whole from the backup of that release", async () => {
+    await notes.sh("revoada compose up; revoada backup verify latest");
+    await notes.sh("revoada backup restore latest --namespace notes --replace");
+    expect(await readNotes()).toBe(backedUp);
   });
 });
