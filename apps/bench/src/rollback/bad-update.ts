@@ -97,7 +97,8 @@ async function fill(cluster: ProjectCluster, megabytes: number): Promise<void> {
     Number(/^\d+/m.exec(await inService(service, `du -sm ${path}`))?.[0]);
   const missing = megabytes - (await used("web", "/var/lib/gitea")) - (await used("db", "/var/lib/postgresql/data"));
   if (missing <= 0) return;
-  await inService("web", `cd "$(mktemp -dp /var/lib/gitea)"; head -c ${missing * 2 ** 20} /dev/urandom | split -a 3 -b 1m`);
+  const write = "dd if=/dev/urandom of=$name bs=1M count=1 2>/dev/null";
+  await inService("web", `cd "$(mktemp -dp /var/lib/gitea)"; for name in $(seq ${missing}); do ${write}; done`);
 }
 
 async function uploadSome(client: GiteaClient): Promise<readonly string[]> {

@@ -12,6 +12,8 @@ export interface RollbackOptions {
   readonly directory: string;
   /** Names of parts, or their beginnings, such as `restore/leader`. Default: all. */
   readonly only: readonly string[] | undefined;
+  /** How many clusters share the kills. */
+  readonly parallel: number;
   readonly signal: AbortSignal;
   readonly say: (line: string) => void;
 }
@@ -34,7 +36,8 @@ function select<Part>(parts: ReadonlyMap<string, Part>, only: RollbackOptions["o
 }
 
 /** Resolves with the findings. */
-export async function runRollbacks({ directory, only, signal, say }: RollbackOptions): Promise<readonly string[]> {
+export async function runRollbacks(settings: RollbackOptions): Promise<readonly string[]> {
+  const { directory, only, parallel, signal, say } = settings;
   const unknown = only?.find((one) => select(rounds, [one]).size + select(kills, [one]).size === 0);
   if (unknown !== undefined)
     throw new RangeError(`there is no part "${unknown}", only ${[...rounds.keys(), ...kills.keys()].join(", ")}`);
@@ -47,8 +50,8 @@ export async function runRollbacks({ directory, only, signal, say }: RollbackOpt
   const options = { main: await bundle(join(directory, "program")), signal };
   const findings: string[] = [];
   const inFolder = async (name: string, run: (folder: string) => Promise<void>): Promise<void> => {
-    mkdirSync(join(directory, name));
     try {
+      mkdirSync(join(directory, name));
       await run(join(directory, name));
     } catch (error) {
       signal.throwIfAborted();
@@ -56,6 +59,12 @@ export async function runRollbacks({ directory, only, signal, say }: RollbackOpt
     }
   };
   if (chosenRounds.size > 0) await inFolder("gitea", (folder) => runBadUpdates(folder, options, chosenRounds, say));
-  if (chosenKills.size > 0) await inFolder("kills", (folder) => runKills(folder, options, chosenKills, say));
+  const shares = Map.groupBy(chosenKills, (_kill, at) => at % parallel);
+  const runs = [...shares].map(([at, share]) =>
+    inFolder(`kills-${at + 1}`, (folder) => runKills(folder, options, new Map(share), say)),
+  );
+  // Each cluster must be gone before its directory is.
+  await Promise.allSettled(runs);
+  signal.throwIfAborted();
   return findings;
 }

@@ -4,6 +4,7 @@ import { randomUUID } from "node:crypto";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { ignore } from "@revoada/fabric/unstable/failures";
 import { messageOf } from "@revoada/fabric/util";
 import type { ImageRecipe } from "@revoada/runtime-cri/unstable/testing";
 import { type HistoryRequest, historyGroup } from "@revoada/workload/unstable/history";
@@ -15,7 +16,7 @@ import { type Command, ProjectCluster } from "./cluster.ts";
 export const stepsOf = {
   rollback: {
     plan: "Going back to",
-    hold: "rollback: stopping the pods",
+    hold: "rollback: stopping",
     stop: "rollback: stopping store",
     point: "rollback: keeping the present files",
     committed: "rolled back to point",
@@ -47,7 +48,7 @@ const steadyMs = 2000;
 const start = `trap exit TERM
   mkdir -p /data/records
   [ -s /data/$0 ] || echo $VERSION >/data/$0
-  until wget -T 2 -qO /dev/null --post-data "$VERSION $SETTING $(cat /data/$0)" http://${hubAddress}:${receiverPort}/; do sleep 1; done
+  until timeout 3 wget -qO /dev/null --post-data "$VERSION $SETTING $(cat /data/$0)" http://${hubAddress}:${receiverPort}/; do sleep 1; done
   echo $VERSION >/data/$0.new; mv /data/$0.new /data/$0
   httpd -f -p 8080 -h /www & wait`;
 
@@ -154,7 +155,8 @@ async function play({ cluster, shop, earlier }: Stage, kill: Kill): Promise<stri
   const { isSuccess, output } = await cluster.attempt(command, (line) => {
     if (struck !== undefined || !texts.some((text) => line.startsWith(text))) return;
     const done = machine === undefined ? command.machine.signalService("command", "KILL") : cluster.pullPlug(machine);
-    struck = { line, atMs: performance.now(), done: Promise.allSettled([done]).then(() => done) };
+    struck = { line, atMs: performance.now(), done };
+    done.catch(ignore("it is awaited once the command has ended"));
   });
   assert.ok(struck, `the command did not reach the step:\n${output}`);
   await struck.done;

@@ -62,9 +62,12 @@ export async function cutPower(server: Server): Promise<void> {
     for (const { root } of pools) closeSync(root);
   }
   await releasePools(server);
-  const trees = images.map((image) => command("btrfs", ["inspect-internal", "dump-tree", "--tree", "fs", image]));
+  const dumps = images.map((image) =>
+    run("btrfs", ["inspect-internal", "dump-tree", "--tree", "fs", image], { maxBuffer: 2 ** 28 }),
+  );
   // A periodic commit can save the marker of one pool.
-  if (trees.every((tree) => tree.includes(marker))) throw new Error(`the power cut of ${server.name} dropped nothing`);
+  if ((await Promise.all(dumps)).every(({ stdout }) => stdout.includes(marker)))
+    throw new Error(`the power cut of ${server.name} dropped nothing`);
 }
 
 /** Rejects if a pool of a machine that is off has damaged metadata or data. */

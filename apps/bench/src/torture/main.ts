@@ -46,7 +46,7 @@ const usage = `usage: pnpm torture kills [--kills N] [--all N] [--seed N]
        pnpm torture switch [--logs DIRECTORY]
        pnpm torture what-if [--clusters N] [--parallel N] [--logs DIRECTORY] [--seed N]
        pnpm torture apps [--kills N] [--logs DIRECTORY]
-       pnpm torture rollback [--only PART,...] [--logs DIRECTORY]
+       pnpm torture rollback [--only PART,...] [--parallel N] [--logs DIRECTORY]
        pnpm torture breaks [--only NAME,...] [--logs DIRECTORY]
        pnpm torture quiet [--minutes N] [--logs DIRECTORY]
        pnpm torture histories [--seeds N] [--seed N] [--parallel N] [--logs DIRECTORY]
@@ -329,7 +329,8 @@ async function atHome(
 
 function rollback(flags: Flags, signal: AbortSignal): Promise<boolean> {
   const only = flags.only?.split(",");
-  return atHome("rollback", flags, (directory) => runRollbacks({ directory, signal, say, only }));
+  const parallel = wholeNumber("parallel", flags.parallel ?? "3", { from: 1, to: 8 });
+  return atHome("rollback", flags, (directory) => runRollbacks({ directory, signal, say, only, parallel }));
 }
 
 function breaks(flags: Flags, signal: AbortSignal): Promise<boolean> {
