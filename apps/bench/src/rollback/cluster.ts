@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { appendFileSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -23,7 +23,7 @@ export interface Command {
   readonly words: readonly string[];
 }
 
-/** A cluster with one Compose project, whose registry has only the present image of each tag. */
+/** A cluster with one Compose project, and a registry whose tags can move. */
 export class ProjectCluster extends AppCluster {
   readonly #images: string;
 
@@ -37,9 +37,10 @@ export class ProjectCluster extends AppCluster {
     this.#images = images;
   }
 
-  /** Moves a tag. */
+  /** Moves a tag. The former image keeps its digest, as in other registries. */
   push(recipe: ImageRecipe): void {
-    rmSync(join(this.#images, recipe.name.replace(":", "/")), { recursive: true, force: true });
+    const layout = join(this.#images, recipe.name.replace(":", "/"));
+    if (existsSync(layout)) renameSync(layout, `${layout}-${randomUUID()}`);
     publishImage(this.#images, recipe);
   }
 
