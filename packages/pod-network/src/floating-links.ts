@@ -98,9 +98,11 @@ export class FloatingLinks implements AsyncDisposable {
     return run("nft -f -", `${script.join("\n")}\n`).then(() => true, ignore("the failure is the answer", false));
   }
 
-  /** Sends a gratuitous ARP request. */
+  /** Sends a gratuitous ARP request, and makes this host forget the former holder too. */
   async announce(address: string, device: string): Promise<void> {
     await this.#arping("-U", address, device);
+    // Linux ignores the announcement of the next holder while the address lingers here. Probes would then go to the former one, which may be dead.
+    await succeeds(`ip -4 neighbor flush to ${address} dev ${device}`);
   }
 
   /** An ARP probe (RFC 5227). Resolves with the MAC address of another host that has the address, or with undefined after a second. */
