@@ -57,16 +57,18 @@ function visit({ hub }: ProjectCluster): Promise<string> {
   return hub.run("curl", "-fsS", "--connect-timeout", "1", "-m", "5", `https://${giteaHost}/assets/release.txt`);
 }
 
-async function untilServes(cluster: ProjectCluster, name: string): Promise<void> {
-  const serves = (): Promise<boolean> => sleep(150).then(async () => (await visit(cluster)) === name);
+async function untilServes(cluster: ProjectCluster, name: string, isOver = (): boolean => false): Promise<void> {
+  const serves = (): Promise<boolean> => sleep(150).then(async () => isOver() || (await visit(cluster)) === name);
   await cluster.until(`the ${name} version`, serves, 300_000);
 }
 
 /** The time from the start of a command, which replaces the present version, until a visitor has this one. */
 async function timeUntil(cluster: ProjectCluster, command: Command, name: string): Promise<number> {
   const startedMs = performance.now();
-  const answered = untilServes(cluster, name).then(() => performance.now() - startedMs);
-  const [durationMs] = await Promise.all([answered, cluster.run(command)]);
+  let isOver = false;
+  const answered = untilServes(cluster, name, () => isOver).then(() => performance.now() - startedMs);
+  // The command itself waits for an answer.
+  const [durationMs] = await Promise.all([answered, cluster.run(command).finally(() => (isOver = true))]);
   cluster.log(`the ${name} version answered after ${seconds(durationMs)}`);
   assert.equal(await visit(cluster), name);
   return durationMs;

@@ -26,6 +26,7 @@ export interface Command {
 /** A cluster with one Compose project, and a registry whose tags can move. */
 export class ProjectCluster extends AppCluster {
   readonly #images: string;
+  readonly #signals: readonly AbortSignal[];
 
   constructor(directory: string, options: ClusterOptions, recipes: (traefikImage: string) => readonly ImageRecipe[]) {
     const images = join(directory, "images");
@@ -35,6 +36,7 @@ export class ProjectCluster extends AppCluster {
     };
     super(directory, { ...options, buildImages });
     this.#images = images;
+    this.#signals = options.signal === undefined ? [] : [options.signal];
   }
 
   /** Moves a tag. The former image keeps its digest, as in other registries. */
@@ -66,7 +68,8 @@ export class ProjectCluster extends AppCluster {
         this.log(line);
         onLine?.(line);
       });
-    const [code] = (await once(child, "close", { signal: AbortSignal.timeout(600_000) })) as [number | null];
+    const signal = AbortSignal.any([...this.#signals, AbortSignal.timeout(300_000)]);
+    const [code] = (await once(child, "close", { signal })) as [number | null];
     return { isSuccess: code === 0, output: lines.join("\n") };
   }
 
