@@ -177,7 +177,7 @@ async function play({ cluster, shop, earlier }: Stage, kill: Kill): Promise<stri
   return `at "${struck.line}": ${state}${machine === undefined ? "" : `; the command ${ending}`}`;
 }
 
-/** Plays all kills on one cluster. Rejects at the first that goes wrong, since the next needs the earlier version. */
+/** Plays all kills on one cluster. Rejects if one goes wrong, and also leaves the others out unless the app can be brought back. */
 export async function runKills(
   directory: string,
   options: ClusterOptions,
@@ -192,12 +192,19 @@ export async function runKills(
   const shop = new Shop(cluster);
   const earlier = await shop.update();
   await cluster.run(cluster.backup(cluster.servers[0], "create"));
+  const failed: string[] = [];
   for (const [name, kill] of kills) {
     cluster.log(name);
-    const outcome = await play({ cluster, shop, earlier }, kill).catch((cause: unknown) => {
-      throw new Error(`${name}: ${messageOf(cause)}`, { cause });
-    });
-    say(`${name} ${outcome}`);
-    if (kill.operation === "restore") await cluster.discardFormerPools();
+    try {
+      say(`${name} ${await play({ cluster, shop, earlier }, kill)}`);
+    } catch (error) {
+      options.signal?.throwIfAborted();
+      failed.push(name);
+      say(`WRONG: ${name}: ${messageOf(error)}`);
+      await cluster.restorePower();
+      await cluster.run(commandOf(cluster, { ...kill, operation: "restore" }, undefined));
+    }
+    await cluster.discardFormerPools();
   }
+  if (failed.length > 0) throw new Error(`these kills went wrong: ${failed.join(", ")}`);
 }
