@@ -122,6 +122,11 @@ describe("a rollback is refused", () => {
     await expect(check({}, able, 3)).rejects.toThrow("has no point 3");
   });
 
+  test("in each state of a failover with an error that lets a project's rollback try again", async () => {
+    await expect(check({}, { b: able.b })).rejects.toMatchObject({ retryable: true });
+    await expect(check({ outage: {} }, able)).rejects.toMatchObject({ retryable: true });
+  });
+
   test("but not for a standby that is dead", async () => {
     await expect(check({}, { a: able.a })).resolves.toBeUndefined();
   });

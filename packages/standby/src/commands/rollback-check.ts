@@ -15,8 +15,11 @@ const maxAsks = 3;
 export function targetIn(context: CommandContext, record: VolumeRecord, to: number): KeptPoint {
   const { move, primary, problems } = record;
   const name = claimText(record.claim);
-  if (record.isSearching || record.outage !== undefined)
-    refuse(`${name} cannot be rolled back while it has no primary: ${problems[0]?.message ?? "see revoada health"}`);
+  if (record.isSearching || record.outage !== undefined) {
+    // Every failover passes through this state, so a caller may try again.
+    const cause = problems[0]?.message ?? "see revoada health";
+    throw new VolumeError("VOLUME_BUSY", `${name} cannot be rolled back while it has no primary: ${cause}`);
+  }
   if (move !== undefined && move.to !== primary)
     throw new VolumeError("VOLUME_BUSY", `claim ${name} is moving to node ${move.to}`);
   const target = availablePoints(record, (node) => isAlive(context, node)).find(({ number }) => number === to);
