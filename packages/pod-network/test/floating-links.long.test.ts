@@ -1,18 +1,35 @@
 import { spawnSync } from "node:child_process";
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 
 const canRun = spawnSync("unshare", ["--net", "arping", "-V"]).status === 0;
 
-test.skipIf(!canRun)("a host that takes an address forgets its former holder (needs root and arping)", () => {
+/** Runs a program on a host that knows two neighbours, and has just taken the address of one. Returns its output. */
+function afterTakeover(program: string): string {
   const setup = `ip link add eth0 up type veth peer other; ip link set other up; ip address add 192.0.2.1/24 dev eth0
     for host in 101 254; do ip neighbor add 192.0.2.$host lladdr 02:00:00:00:00:02 dev eth0 nud stale; done
-    "$@"; ip -4 neighbor show`;
-  const program = `const { FloatingLinks } = await import(process.argv[1]);
+    exec "$@"`;
+  const takeover = `const { FloatingLinks } = await import(process.argv[1] + "/floating-links.ts");
     await using links = new FloatingLinks();
     await links.put("192.0.2.101", "eth0", () => 60);
     await links.announce("192.0.2.101", "eth0");`;
-  const module = `${import.meta.dirname}/../src/floating-links.ts`;
-  const node = [process.execPath, "--conditions=@revoada/source", "-e", program, module];
-  const { stdout, stderr } = spawnSync("unshare", ["--net", "sh", "-ec", setup, "sh", ...node], { encoding: "utf8" });
-  expect(stdout.match(/^\S+/gm), stderr).toEqual(["192.0.2.254"]);
+  const node = [process.execPath, "--conditions=@revoada/source", "-e", takeover + program];
+  const command = ["--net", "sh", "-ec", setup, "sh", ...node, `${import.meta.dirname}/../src`];
+  const { stdout, stderr, status } = spawnSync("unshare", command, { encoding: "utf8" });
+  expect(status, stderr).toBe(0);
+  return stdout;
+}
+
+describe.skipIf(!canRun)("a host with a floating address (needs root and arping)", () => {
+  test("has forgotten its former holder", () => {
+    const neighbours = afterTakeover('child_process.execSync("ip -4 neighbor show", { stdio: "inherit" });');
+    expect(neighbours.match(/^\S+/gm)).toEqual(["192.0.2.254"]);
+  });
+
+  test("has no result for a probe of it, unlike for one of a silent neighbour", () => {
+    const program = `const { askFromHost } = await import(process.argv[1] + "/probes/echo.ts");
+      const clock = { schedule: (_delayMs, action) => (setImmediate(action), () => undefined) };
+      for (const host of ["192.0.2.101", "192.0.2.254"])
+        console.log(String(await askFromHost({ host, port: 7400 }, { responder: "10.244.1.254", mtu: 1400 }, { clock })));`;
+    expect(afterTakeover(program)).toBe("undefined\nsilent\n");
+  });
 });

@@ -83,7 +83,7 @@ export async function ask(
   }
 }
 
-/** Asks from the machine's own address, as a visitor would, and as a new connection. Undefined if the machine has no route there. */
+/** Asks from the machine's own address, as a visitor would, and as a new connection. Undefined if the machine has no route there, or has the address. */
 export async function askFromHost(
   { host, port }: { readonly host: string; readonly port: number },
   question: Question,
@@ -93,6 +93,7 @@ export async function askFromHost(
   const error = await new Promise<unknown>((resolve) => {
     socket.once("error", resolve).connect(port, host, (...failure: readonly unknown[]) => resolve(failure[0]));
   });
-  if (error !== undefined) return undefined;
+  // An address lingers on its former holder, whose probes would not leave the machine. Linux then makes it their source too.
+  if (error !== undefined || socket.address().address === host) return undefined;
   return await ask(socket, (packet) => socket.send(packet, ignoreLoss), question, context);
 }
