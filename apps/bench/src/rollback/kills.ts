@@ -89,7 +89,10 @@ class Shop {
       environment: { SETTING: `${version}` },
       volumes: ["files:/data"],
     });
-    const services = { store: service("store"), web: { ...service("web"), ports: ["8080:8080"], depends_on: ["store"] } };
+    const services = {
+      store: service("store"),
+      web: { ...service("web"), ports: ["8080:8080"], depends_on: ["store"] },
+    };
     const file = { name: "shop", services, volumes: { files: {} } };
     writeFileSync(join(cluster.hub.directory, "compose.yaml"), JSON.stringify(file));
     cluster.push(image(version));
@@ -97,7 +100,9 @@ class Shop {
     assert.doesNotMatch(output, /refuse connections/);
     this.#url = /http:\/\/[\d.]+:8080/.exec(output)?.[0] ?? assert.fail(`up printed no URL:\n${output}`);
     const record = randomUUID().slice(0, 8);
-    await cluster.until(`version ${version}`, async () => (await this.read(record)).includes(`data ${version} ${version},`));
+    await cluster.until(`version ${version}`, async () =>
+      (await this.read(record)).includes(`data ${version} ${version},`),
+    );
     return this.read();
   }
 

@@ -41,7 +41,10 @@ const visit = "revoada compose exec -T front sh -c 'timeout 20 wget -qO- http://
 
 /** Its second version deletes a file at each start. */
 const notesOf = (version: number) => ({
-  web: server(version === 1 ? ":" : "rm -f /data/large", { environment: { VERSION: version }, volumes: ["files:/data"] }),
+  web: server(version === 1 ? ":" : "rm -f /data/large", {
+    environment: { VERSION: version },
+    volumes: ["files:/data"],
+  }),
 });
 const fill = `cd /data; head -c 3000000 /dev/urandom >large; mkdir -m 750 folder; echo first >folder/note
   chown 1000:1001 folder/note; ln folder/note hard; ln -s folder/note soft; truncate -s 9M sparse`;
