@@ -86,6 +86,12 @@ describe.skipIf(!canRun)("a full volume", { timeout: 180_000 }, () => {
     expect(shell(pool.pathOf(1), "find ../reserve -type l")).toBe("");
   });
 
+  test("leaves no pending writes of its reserve, which would look like changes of its files", async () => {
+    const { pool } = await machine("files");
+    await pool.grow(16 * mebibyte);
+    expect((await pool.space()).pendingBytes).toBe(0);
+  });
+
   test("keeps its last point while its files fill it, and not once they are deleted", async () => {
     const { pool, role, change } = await fullVolume("fallocate -l 400M log");
     change({ settings: { copies: 1, intervalMs: 10_000, maxLossMs: 0, history: [{ everyMs: 1e12, forMs: 1e13 }] } });

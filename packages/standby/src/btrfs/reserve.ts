@@ -91,6 +91,8 @@ export class Reserve {
 
   async #takeFiles(): Promise<void> {
     this.#hasFiles = await this.#fill(files, (path) => writeFile(path, Buffer.alloc(fileBytes)));
+    // Pending writes would be taken for the program's, and cause needless snapshots and points.
+    await btrfs("filesystem", "sync", this.#root);
   }
 
   async #takeLinks(): Promise<void> {
