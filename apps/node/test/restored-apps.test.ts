@@ -67,6 +67,7 @@ test("a status from a snapshot that its node corrects does not count", async () 
 
 const unscheduled = { conditions: [{ type: "PodScheduled", status: "False", message: "0/1 nodes are available" }] };
 const unsound = inState({ waiting: { reason: "ContainerCreating", message: "then run: rm /data/.revoada-unsound" } });
+const waitsFor = (message: string) => inState({ waiting: { reason: "WaitingForDependency", message } });
 
 test.for<[string, Moment, string, number, RegExp]>([
   ["was stopped", [{ state: "stopped" }], "restored", 3, /shop +stopped/],
@@ -80,6 +81,20 @@ test.for<[string, Moment, string, number, RegExp]>([
     "down",
     90,
     /a part of shop does not work/,
+  ],
+  [
+    "waits for a failed Job",
+    [down("pod", "failed"), waitsFor("waiting for the Job migrate, which has failed")],
+    "down",
+    3,
+    /down +web: .*Job migrate/,
+  ],
+  [
+    "waits for a running Job",
+    [down("pod", "waits"), waitsFor("waiting for migrate to complete")],
+    "unconfirmed",
+    300,
+    /shop +starting/,
   ],
   ["has no proxy", [down("proxy", "no proxy listens")], "down", 90, /down +no proxy listens/],
   ["still pulls its image", [down("pod", "starts"), pulling], "unconfirmed", 300, /not known to work yet: shop/],

@@ -110,6 +110,6 @@ export async function commitPlan(job: Job, lock: Lock, commit: Commit): Promise<
   });
   job.begin("writing the objects");
   const ending = await write(host, commit, lock);
-  job.begin("stopping its pods");
+  if (ending.length > 0) job.begin("stopping its pods");
   return await untilStopped(job, ending);
 }

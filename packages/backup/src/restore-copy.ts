@@ -6,6 +6,7 @@ import { uuidOf } from "@revoada/workload/controller";
 import { copyLabel, policyModeKey, workloadKeys } from "@revoada/workload/conventions";
 import { type Namespace, type Node, objectOf, timestamp, valueOf } from "@revoada/workload/objects";
 import { type Copy, copyOf } from "./core/copy/copy.ts";
+import { pinNote } from "./core/images.ts";
 import { volumePart, withoutVolumes } from "./core/manifest.ts";
 import type { BackupReport } from "./core/types.ts";
 import { BackupError } from "./errors.ts";
@@ -145,5 +146,7 @@ export async function restoreCopy(job: Job, order: CopyOrder, takeLock: () => Pr
   // The notes of a dry run would be about a restore over the earlier copy.
   const notes =
     hasEarlier && dryRun ? [`the earlier copy ${name} is deleted first, which needs --replace`] : report.notes;
-  return { ...report, notes: [...copy.notes, ...notes], copy: commandsFor(copy, name) };
+  // A copy refuses `up`, so the advice on how to update does not apply.
+  const ownNotes = notes.filter((note) => note !== pinNote);
+  return { ...report, notes: [...copy.notes, ...ownNotes], copy: commandsFor(copy, name) };
 }

@@ -2,7 +2,7 @@
 import { type Flags, recordName } from "@revoada/compose";
 import type { ApiCall, ClusterClient, DeployOptions, ProjectTarget } from "@revoada/compose/deploy";
 import { FabricError } from "@revoada/fabric";
-import type { ConfigMap, KubernetesObject } from "@revoada/workload/objects";
+import type { ConfigMap, Deployment, KubernetesObject } from "@revoada/workload/objects";
 import type { AppPoint, HistoryRequest, HistoryRequestStatus, PastRollback } from "@revoada/workload/unstable/history";
 import { guardAgainstRollback } from "../src/deploy/history/rollback-guard.ts";
 import { WayBack } from "../src/deploy/history/way-back.ts";
@@ -133,10 +133,12 @@ export class HistoryCluster implements ClusterClient {
   #patch(path: string, object: ConfigMap, manager = ""): void {
     const before: ConfigMap | undefined = this.objects.get(path);
     const merged: ConfigMap = {
-      ...(manager.endsWith("-state") && before ? before : object),
+      ...(/-(state|history)$/.test(manager) && before ? before : object),
       data: { ...before?.data, ...object.data },
     };
-    this.objects.set(path, object.data === undefined ? object : merged);
+    const isScaled = before !== undefined && object.kind === "Deployment" && manager.endsWith("-state");
+    const scaled = isScaled && { ...before, spec: { ...(before as Deployment).spec, ...(object as Deployment).spec } };
+    this.objects.set(path, scaled || (object.data === undefined ? object : merged));
   }
 
   #take(reason: AppPoint["reason"], note?: string): number {

@@ -1,10 +1,19 @@
-import { listVolumePaths, planRollback, readHistory, removeServices, takeDown } from "@revoada/compose/deploy";
-import type { ConfigMap, StorageClass } from "@revoada/workload/objects";
+import {
+  listVolumePaths,
+  planRollback,
+  readHistory,
+  removeServices,
+  stopProject,
+  takeDown,
+} from "@revoada/compose/deploy";
+import { dockerOptionsHandler } from "@revoada/workload/conventions";
+import type { ConfigMap, Node, StorageClass } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
 import { placesOf } from "../src/deploy/copy/at-point.ts";
 import { unconverted } from "../src/deploy/data/claims.ts";
 import { submit } from "../src/deploy/history/requests.ts";
 import { apiOf } from "../src/deploy/project-api.ts";
+import { checkNodes } from "../src/deploy/up/preflight.ts";
 import { World } from "./data-world.ts";
 import { failure, HistoryCluster } from "./history-cluster.ts";
 import { after, allOf, convert, find, refusals, volume, warningsOf } from "./projects.ts";
@@ -201,6 +210,44 @@ describe("rollback", () => {
     expect(cluster.said).toMatch(/rollback --undo\n.*the next up can update the app again/);
   });
 
+  test.each<[string, (cluster: HistoryCluster) => Promise<unknown>]>([
+    ["an up that recreates the containers", (cluster) => cluster.up(version(1), { recreate: "always" })],
+    ["an up without a point", (cluster) => cluster.up(version(3), { skipsSnapshot: true })],
+    ["down", ({ target }) => takeDown(target)],
+    ["down without a point", ({ target }) => takeDown(target, { skipsSnapshot: true })],
+    [
+      "down of a service without a point",
+      ({ target }) => removeServices(target, { services: ["web"], skipsSnapshot: true }),
+    ],
+    ["stop", ({ target }) => stopProject(target, {})],
+  ])("is done again after %s, and only once", async (_name, change) => {
+    const cluster = await running();
+    await cluster.up(version(2));
+    await imagesAfterRollback(cluster);
+    await change(cluster);
+    expect(await planRollback(cluster.target)).toMatchObject({ to: 1, isNew: true });
+    expect(await imagesAfterRollback(cluster)).toEqual({ web: "app:1" });
+    expect(await planRollback(cluster.target)).toMatchObject({ to: 1, isNew: false });
+    expect(cluster.said).not.toContain("at that point");
+  });
+
+  test("brings back the services after a rollback of the files alone", async () => {
+    const cluster = await running();
+    await cluster.up(version(2));
+    cluster.points.push({ number: 2, atMs: Date.now(), reason: "rollback", images: cluster.images });
+    cluster.lastRollback = { atMs: Date.now(), to: 1, undo: 2, isFilesOnly: true };
+    expect(await planRollback(cluster.target, { undo: true })).toMatchObject({ to: 2, isNew: true });
+    expect(await imagesAfterRollback(cluster)).toEqual({ web: "app:1" });
+  });
+
+  test("fails when it is repeated after another tool has deleted the services", async () => {
+    const cluster = await running();
+    await cluster.up(version(2));
+    await imagesAfterRollback(cluster);
+    for (const [path, { kind }] of cluster.objects) if (kind === "Deployment") cluster.objects.delete(path);
+    await expect(imagesAfterRollback(cluster)).rejects.toThrow(/removed since.*--again/);
+  });
+
   test("attaches to the request of a killed command, and refuses another point meanwhile", async () => {
     const cluster = await running();
     for (const tag of [2, 3]) await cluster.up(version(tag));
@@ -266,7 +313,16 @@ describe("the setting history", () => {
       /history does not apply.*convert shop\/data --class compose-history$/,
     );
     expect(next({ maxLoss: "1m" }).conversions).toEqual([]);
-    expect(warningsOf(next({ history: "true" }))).toContain("is lost with it");
+  });
+
+  test("warns of the single machine once, when the claim is new", () => {
+    const first = convert(services, { top, flags: { history: "true" } });
+    expect(warningsOf(first)).toContain("is lost with it");
+    expect(warningsOf(convert(services, { top, cluster: after(first) }))).not.toContain("max-loss");
+    const cluster = new HistoryCluster();
+    const node = { status: { runtimeHandlers: [{ name: "cri" }, { name: dockerOptionsHandler }] } };
+    checkNodes(apiOf(cluster.target), first, [node as unknown as Node]);
+    expect(cluster.said).toBe("");
   });
 });
 

@@ -4,7 +4,7 @@ import { historiesKey, type VolumeHistories } from "@revoada/standby/unstable/hi
 import { recordOf } from "@revoada/standby/unstable/reports";
 import { standbyIdOf, standbyKind } from "@revoada/workload/conventions";
 import type { PersistentVolume, PersistentVolumeClaim } from "@revoada/workload/objects";
-import type { History } from "@revoada/workload/unstable/history";
+import { filesRollbackPrefix, type History } from "@revoada/workload/unstable/history";
 import { namespaceKinds, type Objects } from "./core/kinds.ts";
 import { isOfProject, recordName } from "./core/names.ts";
 import { chooseClaim, whyNoHistory } from "./core/source.ts";
@@ -56,7 +56,8 @@ async function poolOf({ host, namespace }: Job, name: string, id: string): Promi
   const claim = { namespace, name };
   const points = (record.history ?? []).map(({ number, atMs, reason, note }) => ({ number, atMs, reason, note }));
   const last = record.lastRollback;
-  const lastRollback = last && { atMs: last.atMs, to: last.to, undo: last.undo };
+  const isFilesOnly = last?.id.startsWith(filesRollbackPrefix) || undefined;
+  const lastRollback = last && { atMs: last.atMs, to: last.to, undo: last.undo, isFilesOnly };
   const pool = { claim, histories, primary: record.primary, revision: stored.revision };
   try {
     // Its points lack those whose nodes are away, and their objects must stay.

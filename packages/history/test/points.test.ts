@@ -31,6 +31,19 @@ test("a point that the pool takes by itself gets the images that ran", async () 
   });
 });
 
+test.for([
+  ["volume-0-1", true],
+  ["the uid of a request", undefined],
+] as const)("the history tells whether the rollback %s was of the files alone", async ([id, isFilesOnly]) => {
+  const world = await withPool(service("web"));
+  const to = await world.take();
+  await world.pool
+    .histories(world.objects)
+    .rollBack?.({ namespace: "shop", name: "data" }, { id, to }, new AbortController().signal);
+  await world.settle();
+  expect((await world.history())?.lastRollback).toEqual({ atMs: expect.any(Number), to, undo: 2, isFilesOnly });
+});
+
 test("a migration that ends between a snapshot and its record is not done at that point", async () => {
   const world = await withPool(service("web"));
   const atMs = world.clock.wallMs();
@@ -166,7 +179,7 @@ test("a namespace that is deleted takes its points with it", async () => {
 
 test("a local claim has no history, and says where else to look", async () => {
   const world = await World.start(record(), ...claim());
-  expect((await world.history())?.absence).toMatch(/revoada backup list.*--max-loss/);
+  expect((await world.history())?.absence).toMatch(/revoada backup list.*--max-loss.*volume convert/);
   const status = await world.outcome(await world.submit({ action: "take", reason: "manual" }));
   expect(status).toMatchObject({ phase: "Failed", code: "HISTORY_REFUSED", message: (await world.history())?.absence });
 });

@@ -29,6 +29,7 @@ export {
   type DockerOptions,
   dockerOptionsAnnotation,
   dockerOptionsHandler,
+  failedDependencyMark,
   publishStartedAnnotation,
   startAfterAnnotation,
   type StartDependency,

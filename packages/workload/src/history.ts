@@ -13,7 +13,13 @@ export {
   type HistoryRequestStatus,
   type Requester,
 } from "./contract/app-history.ts";
-export type { History, HistoryPoint, PastRollback, PointReason } from "./contract/history.ts";
+export {
+  filesRollbackPrefix,
+  type History,
+  type HistoryPoint,
+  type PastRollback,
+  type PointReason,
+} from "./contract/history.ts";
 export {
   choosePoint,
   chooseRollback,
@@ -21,7 +27,14 @@ export {
   type RollbackChoice,
   type RollbackWish,
 } from "./contract/history-choice.ts";
-export { describePoint, describeRepeat, describeSetAside, pointTable, undoFlags } from "./contract/history-text.ts";
+export {
+  describeEmpty,
+  describePoint,
+  describeRepeat,
+  describeSetAside,
+  pointTable,
+  undoFlags,
+} from "./contract/history-text.ts";
 export { isHeldWithProject, projectHoldRef } from "./contract/project-hold.ts";
 export { formatPointTime } from "./contract/history-time.ts";
 export { historyPointVariable, isViewer } from "./contract/history-viewer.ts";

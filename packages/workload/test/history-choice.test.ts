@@ -48,7 +48,7 @@ describe("choosePoint", () => {
   });
 
   test.each([
-    ["3", "there is no point 3; the history has 2, 4, 5, 6"],
+    ["3", "there is no point 3; the history has the points 2, 4, 5, 6"],
     ["2027-01-04", "no point at or before 2027-01-04 00:00:00 +01:00; the oldest is point 2 (2027-01-04 10:00:00"],
     ["999999w", "no point at or before 1970"],
     ["16:01", "is in the future: it is now 2027-01-04 16:00:00 +01:00"],
@@ -70,7 +70,9 @@ describe("chooseRollback", () => {
   test("without flags it takes the newest point of an update or a request", () => {
     expect(chooseRollback({ points }, {}, nowMs)).toEqual({ point: update });
     const scheduled = points.filter(({ reason }) => reason === "schedule");
-    expect(() => chooseRollback({ points: scheduled }, {}, nowMs)).toThrow("with --to; the history has 4, 6");
+    expect(() => chooseRollback({ points: scheduled }, {}, nowMs)).toThrow(
+      "with --to; the history has the points 4, 6",
+    );
   });
 
   test.each([{}, { to: "5" }, { to: "13:45" }, { to: "2h" }])("%j after its commit does nothing more", (wish) => {
@@ -87,6 +89,33 @@ describe("chooseRollback", () => {
     const later = { lastRollback, points: [...rolledBack.points, { ...update, number: 8, atMs: at("14:55:00") }] };
     expect(chooseRollback(later, { to: "5" }, nowMs)).toEqual({ point: update });
     expect(chooseRollback(later, {}, nowMs).point?.number).toBe(8);
+  });
+
+  test.each(["schedule", "interim", "update", "manual"] as const)(
+    "after a later %s point, only that of the schedule leaves it done",
+    (reason) => {
+      const later = { lastRollback, points: [...rolledBack.points, { number: 8, atMs: nowMs, reason }] };
+      const expected = reason === "schedule" ? { done: lastRollback } : { point: update };
+      expect(chooseRollback(later, { to: "5" }, nowMs)).toEqual(expected);
+    },
+  );
+
+  test("--undo after an undo is refused if that was of the files alone, or something has changed since", () => {
+    const last = { atMs: nowMs, to: 7, undo: 8 };
+    const undone = { points: [...rolledBack.points, { ...undo, number: 8 }], lastRollback: last };
+    expect(() => chooseRollback(undone, { undo: true, hasChanged: true }, nowMs)).toThrow(
+      /changes since.*--to 7.*--to 8/,
+    );
+    const ofFiles = { ...undone, lastRollback: { ...last, isFilesOnly: true } };
+    expect(() => chooseRollback(ofFiles, { undo: true }, nowMs)).toThrow("only for the files");
+    expect(chooseRollback(ofFiles, { to: "7" }, nowMs)).toEqual({ point: undo });
+  });
+
+  test("a history with one point or none says so, and why it is empty", () => {
+    expect(() => chooseRollback({ points: [update] }, { to: "99" }, nowMs)).toThrow("has only point 5");
+    expect(() => chooseRollback({ points: [] }, {}, nowMs)).toThrow(/anew with a restore.*backup list/);
+    const shortened = { points: [], warnings: ["it has lost 1 point early"] };
+    expect(() => chooseRollback(shortened, {}, nowMs)).toThrow(/given way.*backup list/);
   });
 
   test("a repeated --undo does not flip back, and a bare rollback after it goes back again", () => {

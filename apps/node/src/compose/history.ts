@@ -1,5 +1,5 @@
 import { type ProjectHistory, readHistory } from "@revoada/compose/deploy";
-import { type AppPoint, pointTable } from "@revoada/workload/unstable/history";
+import { type AppPoint, describeEmpty, pointTable } from "@revoada/workload/unstable/history";
 import type { Invocation } from "../cli/command.ts";
 import { show } from "../cli/commands/common.ts";
 import { renderTable } from "../cli/output.ts";
@@ -39,7 +39,7 @@ export async function history(invocation: Invocation): Promise<void> {
   if (invocation.value("format") === "json") return io.stdout.write(`${JSON.stringify(found)}\n`);
   show(invocation, found, (paint) => renderTable(...tableOf(found), paint));
   if (invocation.has("output")) return;
-  if (found.points.length === 0) note(io, "no point has been taken yet");
+  if (found.points.length === 0) note(io, describeEmpty(found));
   if (found.defaultPoint !== undefined)
     note(io, `without --to, revoada compose rollback goes to point ${found.defaultPoint}`);
 }

@@ -1,5 +1,6 @@
 /** What has become of an app since a restore. */
 import type { App } from "@revoada/fabric";
+import { failedDependencyMark } from "@revoada/workload/conventions";
 import { controllerOf, type Pod, splitRemedy, unsoundMark } from "@revoada/workload/objects";
 import { type State, stateIfLost, stateOfPod } from "@revoada/workload/unstable/programs";
 
@@ -19,7 +20,7 @@ export interface AppResult {
    * - `ready`: its pods are ready, and it was not asked.
    * - `waiting`: it lacks a node, an address or a person's help.
    * - `failing`: it answers, but a part does not work.
-   * - `down`: it has started, and does not answer.
+   * - `down`: it has started and does not answer, or it waits for a Job that has failed.
    */
   readonly result: "answering" | "ready" | "stopped" | "starting" | "waiting" | "failing" | "down" | "unknown";
   /** The first broken link, what it waits for, or what was not checked. */
@@ -57,6 +58,10 @@ function verdictOnPods(app: App, unready: readonly State[]): Verdict {
   const told = ({ pod, text }: State): string => `${pod?.metadata.name}: ${text}`;
   const held = unready.find(needsPerson);
   if (held !== undefined) return { result: "waiting", why: told(held), patienceMs: settleMs };
+  // Nothing runs a failed Job again.
+  const stuck = unready.find(({ phase, text }) => phase === "queued" && text.endsWith(failedDependencyMark));
+  if (stuck !== undefined)
+    return { result: hasAnswered(app) ? "failing" : "down", why: told(stuck), patienceMs: settleMs };
   const blocked = unready.find(isBlocked);
   if (blocked !== undefined) return { result: "waiting", why: told(blocked), patienceMs: blockedMs };
   const coming = unready.find(({ phase }) => phase === "starting");

@@ -120,7 +120,9 @@ describe.skipIf(obstacle !== undefined || lacksPools)("the history of a Compose 
     expect(await sh(`revoada compose -p notes files --at ${point} web:/data`)).toMatch(
       /^link .* near\nfile +6 B .* note$/m,
     );
-    expect(await sh("revoada compose -p notes rollback --yes")).toContain("was stopped at that point, and is started");
+    expect(await sh("revoada compose -p notes rollback --yes")).toContain(
+      "all services are stopped, so they are started",
+    );
     expect(await sh("revoada compose -p notes exec -T web cat /data/note")).toBe("first\n");
     await sh("revoada compose -p notes down -vy");
   });

@@ -55,12 +55,12 @@ export function movedTags(saved: readonly WorkloadImages[], present: readonly Wo
   return [...new Set(moved)];
 }
 
+export const pinNote =
+  "workloads keep the images of the backup until you change one, or run: revoada compose up --pull always, or kubectl rollout restart";
+
 /** Tells how the pins end, if there are any. */
 export function pinNotes(all: readonly WorkloadImages[]): readonly string[] {
-  if (all.every(({ pins }) => pins.length === 0)) return [];
-  return [
-    "workloads keep the images of the backup until you change one, or run: revoada compose up --pull always, or kubectl rollout restart",
-  ];
+  return all.every(({ pins }) => pins.length === 0) ? [] : [pinNote];
 }
 
 /** The objects that give operators' new pods the images of their saved ones. `written` has the owners, with the uids that they will have. */

@@ -4,6 +4,7 @@ import { isHelper, removeOldHelpers } from "./helper-pods.ts";
 import { isCopy } from "./identity/copies.ts";
 import { pointBeforeDown } from "./history/before-removal.ts";
 import { guardAgainstRollback } from "./history/rollback-guard.ts";
+import { noteUnsavedChange } from "./history/unsaved-change.ts";
 import { checkDirectory } from "./identity/own-directory.ts";
 import { loginLabel } from "./local/logins.ts";
 import { apiOf, type ProjectApi, type ProjectTarget, unlessForbidden } from "./project-api.ts";
@@ -65,6 +66,7 @@ export async function takeDown(
   const running = await readRunning(api);
   const exists = running.length + claims.length + (await api.listOwn("ConfigMap")).length > 0;
   if (confirmDeletion === undefined && !skipsSnapshot) await pointBeforeDown(guarded, running);
+  if (confirmDeletion === undefined && skipsSnapshot) await noteUnsavedChange(api, guarded.history);
   await removeOldHelpers(api);
   await removeOneOffs(api);
   await stopServices(api, running, graceSeconds);

@@ -114,7 +114,8 @@ function claimObjects(context: Context, name: string, settingsPrefix: string): C
     if (standby !== undefined)
       report.warn(subject, `${state}. To apply ${setting}, run on a master after up: ${command}`);
     else report.refuse(subject, `its class cannot change here. If ${wantedClass} is a standby class, run: ${command}`);
-  } else if (isLocal || storageClassName === historyClassName) {
+  } else if (isLocal || (storageClassName === historyClassName && existing === undefined)) {
+    // Who asks for a history alone has chosen one machine, and is told once.
     const setting = name === mainClaim ? "pass --max-loss 1m" : "give its volume a max-loss";
     report.warn(subject, `its data is on one machine, and is lost with it. To keep a copy on another, ${setting}`);
   } else if (wantedClass === undefined && existing !== undefined && isStandby(existing))

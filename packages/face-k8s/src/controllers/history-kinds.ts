@@ -32,6 +32,7 @@ const appHistory = definition(
         atMs: whole("Its time, in milliseconds since 1970."),
         to: whole("The point that it brought back."),
         undo: whole("The point that undoes it."),
+        isFilesOnly: { type: "boolean", description: "True if it has left the services as they were." },
       }),
       warnings: listOf({ type: "string" }, "Such as that points have given way."),
       claim: text("The claim whose files the points have."),

@@ -13,6 +13,8 @@ export const dockerExecCommand: string = "/.revoada/exec";
 export const startAfterAnnotation: string = "revoada.dev/start-after";
 /** The reason of a container that waits for a {@link StartDependency}. */
 export const dependencyWaitReason: string = "WaitingForDependency";
+/** Ends the message of such a container if it waits in vain. */
+export const failedDependencyMark: string = "which has failed";
 /** `"true"` on a Service: a pod is published once its containers have started, ready or not. */
 export const publishStartedAnnotation: string = "revoada.dev/publish-started";
 /** On a Service: further names in its namespace, separated by commas. They may contain `_` and dots. */

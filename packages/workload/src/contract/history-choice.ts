@@ -1,7 +1,7 @@
 /** Which point a command means. */
 import { FabricError, InvalidValueError } from "@revoada/fabric";
 import { readSpanMs } from "./history-span.ts";
-import { describePoint } from "./history-text.ts";
+import { describeEmpty, describePoint } from "./history-text.ts";
 import { formatPointTime, readTimeMs } from "./history-time.ts";
 import type { History, HistoryPoint, PastRollback } from "./history.ts";
 
@@ -16,6 +16,8 @@ export interface RollbackWish {
   readonly undo?: boolean | undefined;
   /** Goes to the point also if the last rollback went there. */
   readonly again?: boolean | undefined;
+  /** True if the caller knows of a change since the last rollback that has left no point. */
+  readonly hasChanged?: boolean | undefined;
 }
 
 /** A point to go to, or the rollback that has already done what was asked. Then the command only waits for the apps. */
@@ -27,10 +29,12 @@ function noPoint(message: string): never {
   throw new FabricError("HISTORY_NO_POINT", message);
 }
 
-function whatThereIs({ points }: History): string {
-  if (points.length === 0) return "the history has no points yet";
+function whatThereIs(history: History): string {
+  const { points } = history;
+  if (points.length === 0) return describeEmpty(history);
+  if (points.length === 1) return `the history has only point ${points[0]?.number}`;
   const numbers = points.slice(-maxNamedPoints).map(({ number }) => number);
-  return `the history has ${points.length > maxNamedPoints ? "…, " : ""}${numbers.join(", ")}`;
+  return `the history has the points ${points.length > maxNamedPoints ? "…, " : ""}${numbers.join(", ")}`;
 }
 
 function pointAt<Point extends HistoryPoint>(history: History<Point>, timeMs: number): Point | undefined {
@@ -71,9 +75,20 @@ export function markedPoint<Point extends HistoryPoint>({ points }: History<Poin
   return points.findLast(({ reason }) => reason === "update" || reason === "manual");
 }
 
-function chooseUndo<Point extends HistoryPoint>(history: History<Point>): RollbackChoice<Point> {
+/** Whether all is still as the last rollback has left it, apart from the app's own writes. */
+function isInEffect({ points, lastRollback: last }: History): boolean {
+  if (last === undefined || last.isFilesOnly === true) return false;
+  return points.every(({ number, reason }) => number <= last.undo || reason === "schedule");
+}
+
+function chooseUndo<Point extends HistoryPoint>(history: History<Point>, mayRepeat: boolean): RollbackChoice<Point> {
   const { points, lastRollback: last = noPoint("there has been no rollback to undo") } = history;
-  if (points.find(({ number }) => number === last.to)?.reason === "rollback") return { done: last };
+  if (points.find(({ number }) => number === last.to)?.reason === "rollback") {
+    if (mayRepeat) return { done: last };
+    const since = last.isFilesOnly ? "but only for the files" : "and there have been changes since";
+    const ways = `To go to point ${last.to} once more, use --to ${last.to}. To reverse the undo, use --to ${last.undo}`;
+    return noPoint(`the last rollback was an undo already, ${since}. ${ways}`);
+  }
   const point = points.find(({ number }) => number === last.undo);
   if (point !== undefined) return { point };
   return noPoint(`point ${last.undo}, which undoes the last rollback, is no longer kept; ${whatThereIs(history)}`);
@@ -88,20 +103,21 @@ function isRepeatedBy(when: string, history: History, last: PastRollback, nowMs:
 }
 
 /**
- * What `rollback` is to do. A command that is repeated after its commit does nothing more, until an update or a request has added a point.
+ * What `rollback` is to do. A command that is repeated after its commit does nothing more, until anything but the schedule has added a point.
  * Throws `FABRIC_INVALID_VALUE` or `HISTORY_NO_POINT`.
  */
 export function chooseRollback<Point extends HistoryPoint>(
   history: History<Point>,
-  { to, undo = false, again = false }: RollbackWish,
+  { to, undo = false, again = false, hasChanged = false }: RollbackWish,
   nowMs: number,
 ): RollbackChoice<Point> {
   if (undo && (to !== undefined || again))
     throw new FabricError("FABRIC_INVALID_VALUE", "--undo cannot be combined with --to or --again");
-  if (undo) return chooseUndo(history);
+  const mayRepeat = !again && !hasChanged && isInEffect(history);
+  if (undo) return chooseUndo(history, mayRepeat);
   const marked = markedPoint(history);
   const last = history.lastRollback;
-  if (last !== undefined && !again && (marked?.number ?? 0) < last.undo) {
+  if (last !== undefined && mayRepeat) {
     const hasGivenWay = history.points.every(({ number }) => number !== last.to);
     const isRepeated =
       to === undefined

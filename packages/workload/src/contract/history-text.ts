@@ -20,6 +20,13 @@ export function describePoint({ number, atMs, reason }: HistoryPoint): string {
   return `point ${number} (${formatPointTime(atMs)}, ${reasonTexts[reason]})`;
 }
 
+/** Why a history has no points. The warning about those that have given way lasts only for a day. */
+export function describeEmpty({ warnings = [] }: History): string {
+  const backups = "For earlier data, run on a master: revoada backup list";
+  if (warnings.length > 0) return `all points of the history have given way, as revoada health explains. ${backups}`;
+  return `the history has no points now. It begins anew with a restore or a conversion. ${backups}`;
+}
+
 /** One row for each point, in their order. */
 export function pointTable(
   { points, lastRollback }: History,
@@ -28,7 +35,8 @@ export function pointTable(
   const rows = points.map(({ number, atMs, reason, note }) => {
     const notes = [
       note,
-      number === lastRollback?.to && "the last rollback went here",
+      number === lastRollback?.to &&
+        `the last rollback${lastRollback.isFilesOnly ? ", of the files alone," : ""} went here`,
       number === lastRollback?.undo && "undoes the last rollback",
     ];
     const remark = notes.filter(Boolean).join("; ") || "-";

@@ -23,7 +23,12 @@ export interface PastRollback {
   readonly to: number;
   /** The number of the point that has what it set aside. */
   readonly undo: number;
+  /** In the history of a project: true if `volume rollback` has made it, which leaves the services as they are. */
+  readonly isFilesOnly?: boolean | undefined;
 }
+
+/** Begins the id of each rollback that `volume rollback` orders. */
+export const filesRollbackPrefix: string = "volume-";
 
 /** The points that are kept. */
 export interface History<Point extends HistoryPoint = HistoryPoint> {

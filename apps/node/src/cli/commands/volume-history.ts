@@ -5,9 +5,11 @@ import { fieldOf } from "@revoada/fabric/util";
 import { toPlain } from "@revoada/host/client";
 import {
   chooseRollback,
+  describeEmpty,
   describePoint,
   describeRepeat,
   describeSetAside,
+  filesRollbackPrefix,
   type History,
   type HistoryPoint,
   type PastRollback,
@@ -61,7 +63,7 @@ const historyCommand: CommandSpec = {
       const { name } = session;
       const history = await readHistory(session);
       const { headings, rows } = pointTable(history, Date.now());
-      const none = `${name} has no points yet. To take one, run: revoada volume snapshot ${name}\n`;
+      const none = `${describeEmpty(history)}\nTo take a point, run: revoada volume snapshot ${name}\n`;
       show(
         invocation,
         { claim: name, ...history },
@@ -94,15 +96,16 @@ async function composeWarnings({ node, claim, name }: Session): Promise<readonly
   const project = fieldOf(fieldOf(fieldOf(valueOf(stored), "metadata"), "labels"), projectLabel);
   if (typeof project !== "string") return [];
   return [
-    `${name} belongs to a Compose project, whose present images and services will run on the older files. To bring those back too, run instead: revoada compose -p ${project} rollback`,
+    `${name} belongs to a Compose project, and this brings back only its files. The present images and services restart on them, and stay down if a migration has failed. Only this command brings back the services too: revoada compose -p ${project} rollback`,
   ];
 }
 
-async function ask(invocation: Invocation): Promise<void> {
+async function ask(invocation: Invocation, isOfProject: boolean): Promise<void> {
   const { terminal, stderr } = invocation.io;
   if (!invocation.has("yes") && (terminal === undefined || !stderr.isTerminal))
     throw new FabricError("NODE_NOT_CONFIRMED", "nothing was changed. To roll back without a terminal, add --yes");
-  await confirm(invocation, "Stop its pods and roll back?");
+  const what = isOfProject ? " only the files? The services come back only with compose rollback. Go on" : "";
+  await confirm(invocation, `Stop its pods and roll back${what}?`);
 }
 
 /** Resolves with undefined after a dry run. */
@@ -110,7 +113,11 @@ async function goBack(session: Session, history: History, point: HistoryPoint): 
   const { invocation, node, claim, name } = session;
   const { stderr, signal } = invocation.io;
   // Two commands that have seen the same history make one rollback, so the second does not replace the undo point.
-  const order = { claim, to: point.number, id: `volume-${history.lastRollback?.undo ?? 0}-${point.number}` };
+  const order = {
+    claim,
+    to: point.number,
+    id: `${filesRollbackPrefix}${history.lastRollback?.undo ?? 0}-${point.number}`,
+  };
   const steps = (dryRun: boolean): AsyncIterable<unknown> =>
     node.control.stream("volume.rollback", { ...order, dryRun }, { signal });
   // A program that asks for JSON reads errors as JSON too.
@@ -119,14 +126,15 @@ async function goBack(session: Session, history: History, point: HistoryPoint): 
   };
   for await (const _ of steps(true)) break;
   const setAside = describeSetAside(history, point, Date.now());
-  const warnings = [...(history.warnings ?? []), ...(await composeWarnings(session))];
+  const ofProject = await composeWarnings(session);
+  const warnings = [...(history.warnings ?? []), ...ofProject];
   const plan = `${name} would go back to ${describePoint(point)}.\n${setAside}.\n${warningLines(warnings)}`;
   if (invocation.has("dry-run")) {
     show(invocation, { claim: name, point, setAside, warnings }, () => plan);
     return undefined;
   }
   say(plan);
-  await ask(invocation);
+  await ask(invocation, ofProject.length > 0);
   for await (const step of steps(false)) {
     if (typeof step !== "string") return step as PastRollback;
     say(`${step}\n`);

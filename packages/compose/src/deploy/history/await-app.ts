@@ -1,4 +1,5 @@
 /** Waits for a project as the cluster has it, without its files. */
+import { FabricError } from "@revoada/fabric";
 import type { Node } from "@revoada/workload/objects";
 import { publishedName } from "../../names.ts";
 import type { PublishedPort } from "../../types.ts";
@@ -18,6 +19,8 @@ export interface AwaitOptions {
   readonly skipsVisit: boolean;
   /** Starts the services if all are stopped, as they are in the point of an update that followed `stop`. */
   readonly startsStopped: boolean;
+  /** True if the point has no services. */
+  readonly wasDown: boolean;
 }
 
 function publishedPorts(published: Exposed | undefined, running: readonly Running[]): readonly PublishedPort[] {
@@ -40,17 +43,22 @@ function watchStep(live: Running): Step {
 
 /** Rejects as a deployment does. */
 export async function awaitApp(api: ProjectApi, options: AwaitOptions): Promise<DeployOutcome> {
-  const { timeoutMs, skipsVisit, startsStopped } = options;
+  const { timeoutMs, skipsVisit, startsStopped, wasDown } = options;
   const running = await readRunning(api);
+  if (running.length === 0 && !wasDown)
+    throw new FabricError(
+      "COMPOSE_SERVICE_FAILED",
+      "its services have been removed since. To bring them back, add --again",
+    );
   const servers = running.filter(({ workload }) => !hasCompleted(workload));
   const stopped = servers.filter(({ workload }) => isStopped(workload));
   const started = startsStopped && stopped.length === servers.length ? stopped : [];
   const resting = stopped.filter((one) => !started.includes(one)).map(({ workload }) => serviceOf(workload));
   if (running.length === 0)
     note(api.caller, "the project was down at that point. To start it, run: revoada compose up");
-  if (started.length > 0) note(api.caller, "the project was stopped at that point, and is started");
+  if (started.length > 0) note(api.caller, "all services are stopped, so they are started");
   if (resting.length > 0)
-    note(api.caller, `stopped at that point. To start them, run: revoada compose start ${resting.join(" ")}`);
+    note(api.caller, `some services are stopped. To start them, run: revoada compose start ${resting.join(" ")}`);
   const steps = running.map((one) => (started.includes(one) ? startStep(one) : watchStep(one)));
   await rollOut(api, steps, { timeoutMs, unhealthyMs: new Map() });
   if (running.length === 0) return { isUp: false, ports: [], urls: [] };

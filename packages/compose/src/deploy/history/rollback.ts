@@ -9,6 +9,7 @@ import {
   markedPoint,
   type PastRollback,
   type RollbackChoice,
+  type RollbackWish,
   undoFlags,
 } from "@revoada/workload/unstable/history";
 import { note, warn, warningOnce } from "../caller.ts";
@@ -18,8 +19,9 @@ import { refusal } from "../refusal.ts";
 import type { Change } from "../up/changes.ts";
 import { defaultTimeoutMs } from "../up/rollout.ts";
 import { awaitApp } from "./await-app.ts";
-import { type ProjectHistory, requireHistory } from "./project-history.ts";
+import { hasServices, type ProjectHistory, requireHistory } from "./project-history.ts";
 import { ask, follow, type RollbackRequest, runningRollback, submit } from "./requests.ts";
+import { hasUnsavedChange } from "./unsaved-change.ts";
 
 const dryRunMs = 120_000;
 
@@ -50,12 +52,12 @@ export interface RollbackPlan {
   run(): Promise<DeployOutcome>;
 }
 
-function choose(history: ProjectHistory, options: RollbackOptions): RollbackChoice<AppPoint> {
-  const { to, undo = false, again } = options;
+function choose(history: ProjectHistory, wish: RollbackWish): RollbackChoice<AppPoint> {
+  const { to, undo = false } = wish;
   const isBeforeDown = !undo && history.defaultPoint !== markedPoint(history)?.number;
   return chooseRollback(
     history,
-    { to: to ?? (isBeforeDown ? `${history.defaultPoint}` : undefined), undo, again },
+    { ...wish, to: to ?? (isBeforeDown ? `${history.defaultPoint}` : undefined) },
     Date.now(),
   );
 }
@@ -67,7 +69,9 @@ async function finish(
 ): Promise<DeployOutcome> {
   const { timeoutMs = defaultTimeoutMs, skipsHostCheck: skipsVisit = false } = options;
   const history = await requireHistory(api);
-  const isUndo = history.points.find(({ number }) => number === done.to)?.reason === "rollback";
+  const point = history.points.find(({ number }) => number === done.to);
+  const isUndo = point?.reason === "rollback";
+  const wasDown = point !== undefined && !hasServices(point);
   note(
     api.caller,
     `rolled back to point ${done.to}. To undo that, run: revoada compose rollback ${undoFlags(history, done)}`,
@@ -77,7 +81,7 @@ async function finish(
       api.caller,
       "your local files and the images' tags are still the newer ones, so the next up can update the app again",
     );
-  return awaitApp(api, { timeoutMs, skipsVisit, startsStopped: !isUndo }).catch((error: unknown) => {
+  return awaitApp(api, { timeoutMs, skipsVisit, startsStopped: !isUndo, wasDown }).catch((error: unknown) => {
     if (api.caller.signal.aborted || !isFabricError(error)) throw error;
     const message = `the project is back at point ${done.to}, but ${error.message}`;
     throw new FabricError(error.code, message, { retryable: error.retryable, cause: error });
@@ -97,16 +101,18 @@ async function attach(api: ProjectApi, request: RollbackRequest, options: Rollba
 }
 
 /** An age leads to a later point with each minute, so it is also taken from the time of the request. */
-function isRepeatOf(running: RollbackRequest, history: ProjectHistory, options: RollbackOptions): boolean {
-  const { point, done } = choose(history, options);
+function isRepeatOf(running: RollbackRequest, history: ProjectHistory, wish: RollbackWish): boolean {
+  const { point, done } = choose(history, wish);
   if ((point?.number ?? done?.to) === running.spec.to) return true;
   const askedMs = Date.parse(running.metadata.creationTimestamp ?? "");
-  return options.to !== undefined && chooseRollback(history, options, askedMs).point?.number === running.spec.to;
+  return wish.to !== undefined && chooseRollback(history, wish, askedMs).point?.number === running.spec.to;
 }
 
 function summaryOf(history: ProjectHistory, point: AppPoint, { to, undo }: RollbackOptions): readonly string[] {
   const later = history.points.findLast(({ reason, number }) => reason === "interim" && number > point.number);
+  const last = history.lastRollback;
   return [
+    ...(last?.isFilesOnly ? [`The last rollback, to point ${last.to}, has brought back only the files`] : []),
     `Going back to ${describePoint(point)}${point.note === undefined ? "" : `: ${point.note}`}`,
     ...(history.claim === undefined ? [] : [describeSetAside(history, point, Date.now())]),
     ...(later === undefined || to !== undefined || undo
@@ -122,14 +128,15 @@ export async function planRollback(target: ProjectTarget, options: RollbackOptio
   await requireHistory(api);
   const running = await runningRollback(api);
   const history = await requireHistory(api);
+  const wish = { ...options, hasChanged: await hasUnsavedChange(api, history) };
   if (running !== undefined) {
     const { to } = running.spec;
-    if (!isRepeatOf(running, history, options))
+    if (!isRepeatOf(running, history, wish))
       throw refusal(`a rollback to point ${to} is under way. To wait for it, run: revoada compose rollback --to ${to}`);
     const summary = [`The rollback to point ${to} is already under way`];
     return { to, isNew: false, summary, changes: [], run: () => attach(api, running, options) };
   }
-  const { point, done } = choose(history, options);
+  const { point, done } = choose(history, wish);
   if (done !== undefined) {
     const summary = [describeRepeat(done, Date.now())];
     return { to: done.to, isNew: false, summary, changes: [], run: () => finish(api, done, options) };

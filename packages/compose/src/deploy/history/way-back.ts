@@ -12,6 +12,7 @@ import { backupsAdvice, findHistory } from "./project-history.ts";
 import type { Guarded } from "./rollback-guard.ts";
 import { takePoint } from "./take-point.ts";
 import { noteUnfinished, unfinishedServices } from "./unfinished.ts";
+import { noteUnsavedChange } from "./unsaved-change.ts";
 
 const changedBy = (steps: readonly Step[]): readonly string[] =>
   steps.flatMap(({ workload, isChanged }) => (isChanged ? serviceOf(workload) : []));
@@ -39,6 +40,7 @@ export class WayBack {
     const occasion = await occasionOf(api, this.#found, steps, history);
     if (occasion === undefined) return;
     if (this.#options.skipsSnapshot !== true) this.#point = await takePoint(this.#guarded, occasion);
+    if (this.#point === undefined) await noteUnsavedChange(api, history);
     if (occasion.reason === "update" || this.#unfinished !== undefined) await this.#noteBegun(steps);
     this.#isChanging = true;
   }

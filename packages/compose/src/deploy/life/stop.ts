@@ -4,7 +4,9 @@ import { note } from "../caller.ts";
 import { checkFleetingData } from "../data/image-volumes.ts";
 import type { DownOptions } from "../down.ts";
 import { pointBeforeRemoval } from "../history/before-removal.ts";
+import { findHistory } from "../history/project-history.ts";
 import { guardAgainstRollback } from "../history/rollback-guard.ts";
+import { noteUnsavedChange } from "../history/unsaved-change.ts";
 import { apiOf, keyOf, type ProjectTarget } from "../project-api.ts";
 import { refusal } from "../refusal.ts";
 import { endInOrder, prune, stopServices } from "../removal.ts";
@@ -48,6 +50,7 @@ export async function stopProject(target: ProjectTarget, options: LifeOptions = 
     all.filter((one) => !isChosen(one)),
   );
   await checkFleetingData(api, chosen);
+  if (chosen.length > 0) await noteUnsavedChange(api, (await findHistory(api)).history);
   await endInOrder(api, chosen.map(withPodsToEnd), { verb: "stopping", write: stopWorkload, graceSeconds });
 }
 
@@ -68,7 +71,8 @@ export async function removeServices(
   );
   const chosen = closureOf(named, all, dependsOn);
   const names = chosen.flatMap(namesOf);
-  if (!skipsSnapshot) await pointBeforeRemoval(guarded, chosen);
+  if (skipsSnapshot) await noteUnsavedChange(api, guarded.history);
+  else await pointBeforeRemoval(guarded, chosen);
   await stopServices(api, chosen, graceSeconds);
   const last = api.uninterrupted();
   const published = await publishedBy(

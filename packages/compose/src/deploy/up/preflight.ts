@@ -80,7 +80,7 @@ export function checkNodes({ caller, client }: ProjectApi, translation: Translat
     usable.length === 1
       ? "the data has no copy, as only one machine runs containers"
       : "a failover needs three machines, and two run containers";
-  if (usable.length < 3 && translation.objects.some(({ kind }) => kind === "StorageClass"))
+  if (usable.length < 3 && translation.objects.some(hasCopies))
     warn(caller, `--max-loss: ${lack}. Add one with: revoada join`);
 }
 

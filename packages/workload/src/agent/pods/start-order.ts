@@ -1,6 +1,6 @@
 import { ignore, unlessCode } from "@revoada/fabric/unstable/failures";
 import { messageOf, waitAtMost } from "@revoada/fabric/util";
-import type { StartDependency } from "../../contract/docker-options.ts";
+import { failedDependencyMark, type StartDependency } from "../../contract/docker-options.ts";
 import { excuses, excusingRefs } from "../../core/agent/excused-dependencies.ts";
 import { serviceLabel } from "../../core/engine/lookups.ts";
 import { isConditionTrue } from "../../helpers/conditions.ts";
@@ -89,7 +89,7 @@ export class StartOrder {
     const stored = await this.#worker.dependencies.objects.get({ group: "batch", kind: "Job", namespace, name });
     if (stored === undefined) return `waiting for the Job ${name}, which does not exist`;
     const conditions = objectOf<Job>(stored).status?.conditions;
-    if (isConditionTrue(conditions, "Failed")) return `waiting for the Job ${name}, which has failed`;
+    if (isConditionTrue(conditions, "Failed")) return `waiting for the Job ${name}, ${failedDependencyMark}`;
     return isConditionTrue(conditions, "Complete") ? undefined : `waiting for ${name} to complete`;
   }
 
