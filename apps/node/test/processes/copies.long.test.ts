@@ -29,7 +29,9 @@ describe.skipIf(obstacle !== undefined || !hasRestic)("with containerd and resti
       writeVersion("second");
       await sh("revoada compose up; revoada compose exec -T app sh -c 'echo new >/data/note'");
 
-      expect(await sh(copy)).toContain(`made the copy notes-test from point ${point.number} (`);
+      const said = await sh(copy);
+      expect(said).toContain(`made the copy notes-test from point ${point.number} (`);
+      expect(said).not.toMatch(/stopping its pods|the backup|--pull always/);
       expect([await show("notes-test"), await show("notes")]).toEqual(["first old\n", "second new\n"]);
       await sh("revoada compose -p notes-test down --volumes --yes; k wait --for=delete namespace/notes-test");
     },
