@@ -81,6 +81,7 @@ async function compare(host: BackupHost, source: Source, places: Relocation["pla
   const wallMs = host.clock.wallMs();
   const plan = planNamespace(order.namespace, {
     saved: saved.objects,
+    unreadable: saved.unreadable,
     present: objects,
     nodes,
     places,

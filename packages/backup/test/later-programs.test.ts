@@ -1,6 +1,6 @@
 import type { KubernetesObject } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
-import { planNamespace } from "../src/core/namespace-plan.ts";
+import { idOf, planNamespace } from "../src/core/namespace-plan.ts";
 import { object } from "./objects.ts";
 
 type Objects = readonly KubernetesObject[];
@@ -16,9 +16,9 @@ const pod = (name: string, metadata: object = {}, phase = "Running") =>
   object("Pod", `shop/${name}`, { spec: { ...usingData, nodeName: "a" }, status: { phase } }, metadata);
 const ending = (name: string) => ({ metadata: { name, deletionTimestamp: expect.any(String) } });
 
-function restore(saved: Objects, present: Objects, claims = ["data"]) {
+function restore(saved: Objects, present: Objects, claims = ["data"], unreadable: readonly string[] = []) {
   const given = { places: new Map(), nodes: new Map(), newUid: () => "new", wallMs: 0 };
-  const plan = planNamespace("shop", { ...given, saved, present, claims });
+  const plan = planNamespace("shop", { ...given, saved, present, claims, unreadable });
   return { ...plan, deleted: plan.deleted.map(({ name }) => name), notes: plan.notes.join("\n") };
 }
 
@@ -47,6 +47,17 @@ describe("the restore of a Compose project", () => {
     expect(plan.stopped).toMatchObject([ending("worker-1-a"), ending("revoada-pull")]);
     expect(plan.stopped.flatMap(({ metadata }) => metadata.finalizers ?? [])).toEqual([]);
     expect(plan.notes).toMatch(/and removed: deployment\/worker\n.*left in place: .*uploads.*login.*mine$/);
+  });
+
+  test("keeps an object whose copy in the backup cannot be read", () => {
+    const secret = object("Secret", "shop/password", {}, ofProject);
+    expect(restore([record], [record, secret]).deleted).toEqual(["password"]);
+    expect(restore([record], [record, secret], [], [idOf(secret)]).deleted).toEqual([]);
+  });
+
+  test("keeps what was copied from another project with its labels", () => {
+    const copied = object("Secret", "shop/copied", {}, { labels: { "compose.revoada.dev/project": "other" } });
+    expect(restore([record], [record, copied]).deleted).toEqual([]);
   });
 
   test("only stops a project that the backup does not have", () => {

@@ -6,8 +6,8 @@ import { kindOf, ofKind } from "./kinds.ts";
 
 export const projectRecordName = "revoada-compose";
 const projectLabel = "compose.revoada.dev/project";
-/** Those of the project, of `compose run`, and of the pods that pull images and copy files. */
-const ownLabels = [projectLabel, "compose.revoada.dev/run", "compose.revoada.dev/helper"];
+/** Those of `compose run`, and of the pods that pull images and copy files. */
+const helperLabels = ["compose.revoada.dev/run", "compose.revoada.dev/helper"];
 
 /** True for the ConfigMap that has a project's settings and the places of its data. */
 export function isProjectRecord(object: KubernetesObject): boolean {
@@ -16,8 +16,9 @@ export function isProjectRecord(object: KubernetesObject): boolean {
 
 /** True for what the next `up` can make again, which is all but the claims. */
 export function isMadeByCompose(object: KubernetesObject): boolean {
-  const { labels = {} } = object.metadata;
-  return kindOf(object) !== "PersistentVolumeClaim" && ownLabels.some((label) => label in labels);
+  const { labels = {}, namespace } = object.metadata;
+  const isOwn = labels[projectLabel] === namespace || helperLabels.some((label) => label in labels);
+  return isOwn && kindOf(object) !== "PersistentVolumeClaim";
 }
 
 /** Undefined for a damaged key, which the next `up` reports. */

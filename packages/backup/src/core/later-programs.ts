@@ -23,6 +23,8 @@ const podMakers = [...programKinds, "apps/ReplicaSet"];
 interface Surroundings {
   /** The objects of the namespace that the backup lacks. */
   readonly later: readonly KubernetesObject[];
+  /** Those of them that it has, but that cannot be read. */
+  readonly unreadable?: readonly KubernetesObject[];
   /** The uids of the objects that are restored. */
   readonly restored: ReadonlySet<string>;
   /** The names of the claims whose data goes back. */
@@ -102,8 +104,8 @@ function stop(program: KubernetesObject, isScaledByOwner: boolean): readonly Omi
 }
 
 /** Removes the later services of a Compose project and the later runs of restored programs. Stops other programs that use the claims. */
-export function laterPrograms({ later, restored, claims, isProject }: Surroundings): LaterPrograms {
-  const ofProject = later.filter((one) => isProject && isMadeByCompose(one));
+export function laterPrograms({ later, unreadable = [], restored, claims, isProject }: Surroundings): LaterPrograms {
+  const ofProject = later.filter((one) => isProject && isMadeByCompose(one) && !unreadable.includes(one));
   // A restored controller would run them for a while, with the later template. Without a finished Job, a CronJob would repeat its run.
   const ofRestored = later.filter((one) => {
     const isRun = ["apps/ReplicaSet", "batch/Job"].includes(kindOf(one)) && !hasFinished(one);

@@ -14,7 +14,9 @@ import { relocated, type Relocation } from "./relocation.ts";
 export interface NamespaceView extends Relocation {
   /** The namespace and its objects in the backup, with the cluster-wide objects that they need. */
   readonly saved: readonly KubernetesObject[];
-  /** The same of this cluster, with all Services. */
+  /** The ids of the objects that the backup has, and that cannot be read. */
+  readonly unreadable?: readonly string[];
+  /** Like `saved` for this cluster, with all Services. */
   readonly present: readonly KubernetesObject[];
   /** The names of the claims whose data goes back. Default: those that have a place. */
   readonly claims?: readonly string[];

@@ -211,6 +211,7 @@ export function planNamespace(namespace: string, given: NamespaceView): Namespac
   const all = new Map([...present, ...written.map((one) => [idOf(one), one] as const)]);
   const programs = laterPrograms({
     later,
+    unreadable: later.filter((one) => view.unreadable?.includes(idOf(one))),
     restored: new Set(written.flatMap(({ metadata }) => metadata.uid ?? [])),
     claims: restoredClaims(namespace, view),
     isProject: saved.some(isProjectRecord),
