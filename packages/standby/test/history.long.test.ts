@@ -1,5 +1,6 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import type { LeaseId } from "@revoada/fabric";
 import { describe, expect, test } from "vitest";
 import type { KeptPoint } from "../src/core/points.ts";
 import { defaultTiers } from "../src/core/retention.ts";
@@ -77,6 +78,18 @@ describe.skipIf(!canRun)("the history of a volume", { timeout: 120_000 }, () => 
     await until(() => a.report().closed !== undefined && a.report().closed?.snapshot === b.report().copy?.snapshot);
     await primary.takePoint({ reason: "manual" });
     await expect.poll(() => points()[0]?.holders, patiently).toEqual(["a", "b"]);
+  });
+
+  test("gets no point before the commit of the restore that has filled it", async () => {
+    const { a, publish, skip, until, points, primary } = await withPod();
+    publish({ preparation: { lease: 7 as LeaseId, className: "standby", isFilled: true } });
+    skip(hourMs);
+    await primary.step();
+    publish({ preparation: undefined });
+    await primary.step();
+    await primary.takePoint({ reason: "manual" });
+    await until(() => points().length === a.holder.store?.state.ledger?.lastNumber);
+    expect(points()).toMatchObject([{ reason: "manual" }]);
   });
 
   test("comes back to a standby with a new pool, after its copy and as differences", async () => {

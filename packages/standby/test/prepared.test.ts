@@ -5,7 +5,8 @@ import { asStandbyVolume } from "@revoada/workload/conventions";
 import { refOf, valueOf } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import type { CommandContext } from "../src/commands/context.ts";
-import { sweepPools } from "../src/commands/prepare.ts";
+import { discardPool } from "../src/commands/discard.ts";
+import { replicatePool, sweepPools } from "../src/commands/prepare.ts";
 import type { ControllerContext } from "../src/controller/context.ts";
 import type { Observer } from "../src/controller/observer.ts";
 import { advancePreparation } from "../src/controller/prepared.ts";
@@ -62,4 +63,28 @@ test("the next restore deletes an abandoned pool, and neither a committed nor a 
     { isDeleted: false, preparation: undefined },
     { isDeleted: false },
   ]);
+});
+
+async function clusterWith(...records: readonly VolumeRecord[]): Promise<CommandContext> {
+  const objects = objectCatalog(memoryCatalog(), jsonObjectCodec());
+  await objects.write({
+    writes: records.map((one) => ({ type: "put", ref: recordRef(one.id), value: recordValue(one) }) as const),
+  });
+  const peers = { reports: async () => new Map() };
+  return { objects, peers, nodes: { list: () => [] }, clock: virtualClock() } as unknown as CommandContext;
+}
+
+test("a pool cannot be discarded while a restore may commit it", async () => {
+  const context = await clusterWith(prepared({ isFilled: true }));
+  await expect(discardPool(context, "new")).rejects.toThrow("a restore is preparing the pool new");
+  expect(await readRecord(context.objects, "new")).toMatchObject({ isDeleted: false });
+});
+
+test("the points of a restored pool are numbered after those of the former one", async () => {
+  const context = await clusterWith(
+    { ...prepared(), final: "1-1-00000000" },
+    recordWith({ id: "former", lastPoint: 12 }),
+  );
+  await replicatePool(context, "new", "former");
+  expect(await readRecord(context.objects, "new")).toMatchObject({ lastPoint: 12 });
 });

@@ -25,9 +25,12 @@ export async function discardSetAside(context: CommandContext, claim: ClaimName)
 /** Deletes the pools of data that no PersistentVolume names, and those on nodes that a record does not name. */
 export async function discardPool(context: CommandContext, id: string): Promise<string> {
   const { objects, nodes, peers } = context;
+  // The record first: a restore names its pool in a volume before the record loses its preparation.
+  const record = await readRecord(objects, id);
+  if (record?.preparation !== undefined && !record.isDeleted)
+    refuse(`a restore is preparing the pool ${id}. If that has ended, the pool is deleted within two minutes`);
   const volumes = await allStored(context, { group: "", kind: "PersistentVolume" });
   const user = volumes.find((stored) => standbyIdOf(usableObject(stored)) === id)?.ref.name;
-  const record = await readRecord(objects, id);
   const named = record === undefined ? [] : holdersOf(record);
   const others = nodes.list().flatMap(({ name }) => (named.includes(name) ? [] : [name]));
   const reports = await peers.reports(others, { id, sizeBytes: 0 });

@@ -32,7 +32,10 @@ export async function recordPool(
   return id;
 }
 
-/** The holders of the pool that is replaced are known to suit its pods. */
+/**
+ * The holders of the pool that is replaced are known to suit its pods. The numbers of its points go on, so that a command which names one of them
+ * cannot reach another.
+ */
 async function release(context: CommandContext, id: string, formerId: string | undefined): Promise<void> {
   const former = formerId === undefined ? undefined : await readRecord(context.objects, formerId);
   const known = former === undefined ? [] : [...former.standbys.map(({ node }) => node), former.primary];
@@ -42,7 +45,7 @@ async function release(context: CommandContext, id: string, formerId: string | u
     if (preparation === undefined) return record;
     const willing = [...reports].filter(([node, { refusal }]) => node !== primary && refusal === undefined);
     const standbys = willing.slice(0, settings.copies).map(([node]) => ({ node }));
-    return { ...record, standbys, preparation: { ...preparation, isFilled: true } };
+    return { ...record, standbys, lastPoint: former?.lastPoint, preparation: { ...preparation, isFilled: true } };
   });
 }
 

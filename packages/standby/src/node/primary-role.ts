@@ -271,7 +271,8 @@ export class PrimaryRole implements Role {
     const nowMs = node.clock.wallMs();
     if (periodOf(nowMs, shortest) !== periodOf(this.#scheduledAtMs, shortest)) {
       this.#scheduledAtMs = nowMs;
-      void this.#scheduling.run();
+      // A point from before a restore's commit would get the objects that the restore replaces.
+      if (record().preparation === undefined) void this.#scheduling.run();
     }
     return shortest.everyMs - (nowMs % shortest.everyMs);
   }
