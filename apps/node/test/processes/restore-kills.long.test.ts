@@ -1,4 +1,4 @@
-/** A namespace with a standby volume goes back to its backup, while a process is killed at each step. */
+/** A namespace, a claim or a cluster with a standby volume goes back to its backup, while a process is killed at each step. */
 import { spawnSync } from "node:child_process";
 import { globSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -16,6 +16,7 @@ const canRun = canRunDatabase && hasRestic && (await whyNoStandbyVolumes()) === 
 
 /** In their order. A slow client may miss one, and then acts at the next. */
 const steps = ["volume default/data", "copying default/data", "writing the objects", "stopping its pods"];
+const clusterSteps = [...steps.slice(0, 2), "replacing the resources"];
 
 const storageClass = {
   apiVersion: "storage.k8s.io/v1",
@@ -91,18 +92,30 @@ async function start() {
     return machines.find(({ name }) => name === node) as Machine;
   };
   const pools = () => globSync(join(folder, "*/data/standby/pools/*.img"));
-  return { cluster, machines, starts, expectStart, update, inPod, primary, pools };
+  const discardFormerPools = async () => {
+    for (const one of machines)
+      for (const [discard] of (await one.run("status")).out.matchAll(/volume discard --pool [\w-]+/g))
+        await revoada(...discard.split(" "), "--data-dir", one.directory);
+    return pools();
+  };
+  return { cluster, machines, starts, apply, expectStart, update, inPod, primary, discardFormerPools };
 }
 
 /** Runs a restore on `master`, and calls `kill` once it has reached a step. The restore may then fail. */
-async function restoreUntil(master: Machine, step: string, kill: (command: AbortController) => unknown): Promise<void> {
+async function restoreUntil(
+  master: Machine,
+  step: string,
+  kill: (command: AbortController) => unknown,
+  scope: { namespace?: string; claim?: string } = { namespace: "default" },
+): Promise<void> {
+  const all = (scope.namespace ?? scope.claim) === undefined ? clusterSteps : steps;
   const command = new AbortController();
-  const call = toPlain({ verb: "restore", order: { id: "latest", namespace: "default", replace: true } });
+  const call = toPlain({ verb: "restore", order: { id: "latest", ...scope, replace: true } });
   let isKilled = false;
   const run = master.ask(async ({ control }) => {
     for await (const item of control.stream("backup", call, { signal: command.signal })) {
       const text = JSON.stringify(item);
-      if (isKilled || !steps.slice(steps.indexOf(step)).some((one) => text.includes(`"step":"${one}`))) continue;
+      if (isKilled || !all.slice(all.indexOf(step)).some((one) => text.includes(`"step":"${one}`))) continue;
       isKilled = true;
       await kill(command);
     }
@@ -120,7 +133,7 @@ describe.skipIf(!canRun)("a restore", () => {
   test.for(["command", "master that runs it", "leader", "primary"])(
     "ends wholly before or after if the %s is killed at any step, and can be repeated",
     async (role) => {
-      const { machines, starts, expectStart, update, inPod, primary, pools } = await start();
+      const { machines, starts, expectStart, update, inPod, primary, discardFormerPools } = await start();
       for (const step of steps) {
         await update();
         const victim = role === "primary" ? await primary() : await leaderOf(machines);
@@ -138,13 +151,52 @@ describe.skipIf(!canRun)("a restore", () => {
           starts().filter((one) => !/^(\w+) on \1$/.test(one)),
           step,
         ).toEqual([]);
-        for (const one of machines)
-          for (const [discard] of (await one.run("status")).out.matchAll(/volume discard --pool [\w-]+/g))
-            await revoada(...discard.split(" "), "--data-dir", one.directory);
-        await expect.poll(pools, { message: `pools that are left after a kill at ${step}` }).toHaveLength(2);
+        await expect
+          .poll(discardFormerPools, { message: `pools that are left after a kill at ${step}` })
+          .toHaveLength(2);
       }
     },
   );
+
+  test.for([
+    { name: "one claim", scope: { claim: "default/data" }, flags: "--claim data", started: "later on earlier" },
+    { name: "a whole cluster", scope: {}, flags: "", started: "earlier on earlier" },
+  ])("of $name can be repeated if its master, the leader, is killed at any step", async ({ scope, flags, started }) => {
+    const { machines, starts, expectStart, update, inPod, discardFormerPools } = await start();
+    for (const step of scope.claim === undefined ? clusterSteps : steps) {
+      if (scope.claim === undefined || step === steps[0]) await update();
+      else await expect.poll(() => inPod("echo later | tee /data/version")).toBe("later");
+      const master = await leaderOf(machines);
+      await restoreUntil(master, step, () => master.daemon.kill().then(() => master.up()), scope);
+      await untilAllActive(...machines);
+      await expect.poll(() => inPod("cat /data/version"), { message: step }).toMatch(/^(earlier|later)$/);
+      await eventually(() => master.run(`backup restore latest --replace --no-wait ${flags}`.trim()));
+      await expectStart(started);
+      await expect.poll(discardFormerPools, { message: `pools that are left after a kill at ${step}` }).toHaveLength(2);
+    }
+    expect(starts().filter((one) => one !== started && !/^(\w+) on \1$/.test(one))).toEqual([]);
+  });
+
+  test("of a whole cluster takes another size and class, and uses no number of a point again", async () => {
+    const { cluster, machines, apply, expectStart, update, discardFormerPools } = await start();
+    const master = machines[0] as Machine;
+    const restore = (flags: string) => master.run(`backup restore latest --replace --no-wait ${flags}`);
+    const shown = () => cluster.kubectl("get", "pvc,pv", "--no-headers").then(({ out }) => out);
+    await update();
+    await master.run("volume snapshot data");
+    await apply({ ...storageClass, metadata: { name: "later" } });
+    await restore("--size 24Mi --class later");
+    await expectStart("earlier on earlier");
+    expect(await shown()).toMatch(/Bound .* 24Mi .* later [^]* 24Mi .* Bound .* later /);
+    expect((await eventually(() => master.run("volume snapshot data"))).out).not.toMatch(/point 1\b/);
+    await expect.poll(discardFormerPools).toHaveLength(2);
+
+    await update();
+    await restore("--class local-path");
+    await expectStart("earlier on earlier");
+    expect(await shown()).toMatch(/Bound .* 32Mi .* local-path [^]* 32Mi .* Bound .* local-path /);
+    await expect.poll(discardFormerPools).toHaveLength(0);
+  });
 
   test("has its copy on a standby when it ends, so the loss of the primary does not undo it", async () => {
     const { cluster, machines, expectStart, update, primary } = await start();
