@@ -74,11 +74,10 @@ export class BackupNode implements AsyncDisposable {
       return await callOver(await transport.open(node.id, protocol, { signal }), request, { ...call, signal });
     } catch (error) {
       if (!isFabricError(error) || !error.code.startsWith("TRANSPORT_")) throw error;
-      const why =
-        error.code === "TRANSPORT_UNSUPPORTED"
-          ? "runs without backups; upgrade it"
-          : `does not answer: ${error.message}`;
-      throw new BackupError("BACKUP_FAILED", `node ${name} ${why}`);
+      if (error.code === "TRANSPORT_UNSUPPORTED")
+        throw new BackupError("BACKUP_FAILED", `node ${name} runs without backups; upgrade it`);
+      const doubt = request.verb === "restore" ? ". The restore may have been committed or not: repeat the command" : "";
+      throw new BackupError("BACKUP_FAILED", `node ${name} does not answer: ${error.message}${doubt}`);
     }
   }
 

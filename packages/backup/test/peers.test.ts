@@ -1,7 +1,8 @@
 import { type BackupHost, openBackups } from "@revoada/backup";
-import type { Duplex } from "@revoada/fabric";
+import { type Duplex, FabricError } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
 import { expect, test } from "vitest";
+import { BackupNode } from "../src/backup-node.ts";
 
 test.for([
   ["master", "BACKUP_REFUSED"],
@@ -24,4 +25,15 @@ test.for([
   };
   await service.serve(stream as unknown as Duplex);
   expect(Buffer.from(await answer.promise).toString()).toContain(code);
+});
+
+test("the loss of the master that runs a restore leaves its outcome open, and says what to do", async () => {
+  await using node = new BackupNode({
+    clock: systemClock(),
+    nodes: { list: () => [{ name: "attic", isAlive: true }] },
+    transport: { open: () => Promise.reject(new FabricError("TRANSPORT_CLOSED", "the connection ended")) },
+  } as unknown as BackupHost);
+  const ask = (verb: string) => node.ask("attic", { verb, order: {} }, { signal: node.signal });
+  await expect(ask("restore")).rejects.toThrow("may have been committed or not: repeat the command");
+  await expect(ask("list")).rejects.toThrow(/the connection ended$/);
 });
