@@ -1,5 +1,6 @@
 /** Pods that show a point of a history instead of the live files. */
-import type { Pod } from "../types/pod.ts";
+import type { Node } from "../types/core.ts";
+import type { Pod, PodTemplateSpec } from "../types/pod.ts";
 import { historyPointAnnotation } from "./app-history.ts";
 
 /** Among the `runtimeHandlers` of a Node that applies {@link historyPointAnnotation}. An earlier release would show the live files. */
@@ -20,4 +21,10 @@ export function isViewer(pod: Pod): boolean {
     ({ persistentVolumeClaim: claim, ephemeral }) =>
       ephemeral === undefined && (claim === undefined || claim.readOnly === true),
   );
+}
+
+/** True if the pod asks for a point, and the node would show it the live files. */
+export function lacksHistoryPoints({ metadata }: PodTemplateSpec, { status }: Node): boolean {
+  if (metadata?.annotations?.[historyPointAnnotation] === undefined) return false;
+  return status?.runtimeHandlers?.some((one) => one?.name === historyPointHandler) !== true;
 }

@@ -1,11 +1,10 @@
-import { askedPointOf } from "../../contract/history-viewer.ts";
+import { askedPointOf, lacksHistoryPoints } from "../../contract/history-viewer.ts";
 import { qosClassOf } from "../../helpers/qos-class.ts";
 import type { Container } from "../../types/container.ts";
 import type { Node, ServiceAccount } from "../../types/core.ts";
 import type { KubernetesObject } from "../../types/meta.ts";
 import type { Pod, PodSpec } from "../../types/pod.ts";
 import type { Volume } from "../../types/volume.ts";
-import { lacksHistoryPoints } from "../scheduler/runtimes.ts";
 import { userPodRefusals } from "./face-objects.ts";
 import { admissionGate } from "./gate.ts";
 import { limitRangeRefusal, mapContainers, withDefaultResources } from "./limit-range.ts";

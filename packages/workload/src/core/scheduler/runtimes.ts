@@ -1,6 +1,5 @@
 import { dockerOptionsAnnotation, dockerOptionsHandler } from "../../contract/docker-options.ts";
-import { historyPointAnnotation } from "../../contract/app-history.ts";
-import { historyPointHandler } from "../../contract/history-viewer.ts";
+import { lacksHistoryPoints } from "../../contract/history-viewer.ts";
 import { networkTaint } from "../../contract/network-fault.ts";
 import { notReadyTaint } from "../../contract/node-problems.ts";
 import { isBuiltInRuntime, runtimeOfPod } from "../../contract/pod-marks.ts";
@@ -12,12 +11,6 @@ import type { ObjectIndex } from "../engine/object-index.ts";
 export function lacksDockerOptions({ metadata }: PodTemplateSpec, { status }: Node): boolean {
   if (metadata?.annotations?.[dockerOptionsAnnotation] === undefined) return false;
   return status?.runtimeHandlers?.some((one) => one?.name === dockerOptionsHandler) !== true;
-}
-
-/** An earlier release would show the live files. */
-export function lacksHistoryPoints({ metadata }: PodTemplateSpec, { status }: Node): boolean {
-  if (metadata?.annotations?.[historyPointAnnotation] === undefined) return false;
-  return status?.runtimeHandlers?.some((one) => one?.name === historyPointHandler) !== true;
 }
 
 /** True if a node has the runtime that a pod names. A RuntimeClass stands for a handler of the container runtime. */
