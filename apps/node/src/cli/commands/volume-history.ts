@@ -78,7 +78,7 @@ const snapshotCommand: CommandSpec = {
   details: ["The pods keep running. The point has what a power cut at this instant would leave, or more."],
   arguments: [{ name: "CLAIM", required: true }],
   flags: [{ name: "note", value: "TEXT", summary: "shown in the history" }, namespaceFlag, ...clientFlags],
-  examples: [{ command: 'revoada volume snapshot shop/db --note "before the import"', meaning: "prints its number" }],
+  examples: [{ command: "revoada volume snapshot shop/db --note before-import", meaning: "prints its number" }],
   run: (invocation) =>
     withClaim(invocation, async ({ node, claim, name }) => {
       const order = toPlain({ claim, note: invocation.value("note") });
