@@ -1,3 +1,4 @@
+import { lacksHistoryPoints } from "../../contract/history-viewer.ts";
 import { memoryPressureTaint } from "../../contract/node-problems.ts";
 import { runtimeOfPod } from "../../contract/pod-marks.ts";
 import { qosClassOf } from "../../helpers/qos-class.ts";
@@ -9,7 +10,7 @@ import { demandOf, doPortsClash, exceeds } from "./demand.ts";
 import type { Census } from "./census.ts";
 import type { NodeState } from "./node-state.ts";
 import { antiAffinityOf, labelKeys } from "./pod-search.ts";
-import { concernsOtherRuntime, hasRuntimeFor, lacksDockerOptions, lacksHistoryPoints } from "./runtimes.ts";
+import { concernsOtherRuntime, hasRuntimeFor, lacksDockerOptions } from "./runtimes.ts";
 
 /** Returns kube-scheduler's reasons why a pod does not fit on a node, or undefined if it fits. */
 type Filter = (pod: Pod, state: NodeState, census: Census) => string | readonly string[] | undefined;
