@@ -134,15 +134,17 @@ export class Machine implements AsyncDisposable {
     writeFileSync(config, containerdConfig(this));
     // With a closed port as its proxy, pulls from anywhere but loopback fail without a DNS query.
     await this.startService("containerd", ["env", "HTTPS_PROXY=http://127.0.0.1:1", "containerd", "--config", config]);
-    if (!existsSync(archive)) {
-      buildImage(archive, { name: testImage, config: { Cmd: ["sleep", "1000000"] } });
-      await this.importImage(archive);
-    }
     using client = new CriClient(this.socket);
     const signal = AbortSignal.timeout(timeoutMs);
-    const request = { image: { image: testImage } };
-    while (!(await client.call("ImageStatus", request).catch(ignore("containerd is starting")))?.image)
-      await sleep(20, undefined, { signal });
+    const status = () =>
+      client.call("ImageStatus", { image: { image: testImage } }).catch(ignore("containerd is starting"));
+    if (!existsSync(archive)) {
+      buildImage(archive, { name: testImage, config: { Cmd: ["sleep", "1000000"] } });
+      // `ctr` waits for a missing socket, but fails on one that is bound and does not listen yet.
+      while ((await status()) === undefined) await sleep(20, undefined, { signal });
+      await this.importImage(archive);
+    }
+    while (!(await status())?.image) await sleep(20, undefined, { signal });
   }
 
   async importImage(archive: string): Promise<void> {
