@@ -40,8 +40,8 @@ const bugs: readonly Omit<PlantedBug, "number">[] = [
     "the last snapshot may be an old one",
     loss,
     "node/primary-role.ts",
-    "await this.#current(0)",
-    "await this.#current(10_000)",
+    "snapshot: await this.#current(0)",
+    "snapshot: await this.#current(10_000)",
   ),
   bug(
     "a former primary deletes what it wrote after its last snapshot",
