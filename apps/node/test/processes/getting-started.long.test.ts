@@ -159,6 +159,18 @@ describe.skipIf(obstacle !== undefined)("the guides", () => {
     });
   });
 
+  test("after a rollback the old version answers without later records, and after its undo the new one with them", async () => {
+    const { record } = await visitor.write();
+    const { records } = await visitor.read();
+    expect(await onWorkstation(compose.next("on the workstation"))).toMatch(/^gitea is up/m);
+    const earlier = await visitor.read();
+    expect(earlier.version).toBe("1.24");
+    expect(earlier.records).toEqual(expect.arrayContaining([1, 2]));
+    expect(earlier.records).not.toContain(record);
+    expect(await onWorkstation(compose.next("on the workstation"))).toMatch(/^gitea is up/m);
+    expect(await visitor.read(), "lost write").toMatchObject({ version: "1.25", records });
+  });
+
   test("a restore brings back the records of the backup, and no later one", async () => {
     await type(machines.c, compose.next("on any machine"));
     const later = await visitor.write();
