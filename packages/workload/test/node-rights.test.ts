@@ -204,6 +204,16 @@ describe("a restricted node may", () => {
     expect(await act(await setUp())).toMatchObject({ succeeded: true });
   });
 
+  test("lose the race for a pod range, which is a conflict and no refusal", async () => {
+    const { whole, master, write } = await setUp();
+    const rival = [object("Node", "r", {}, { spec: { podCIDR: "10.244.1.0/24" } }), claiming("10.244.1.0/24")[1]];
+    vi.spyOn(whole, "range").mockImplementationOnce(async (...call) => {
+      await master.write({ writes: rival.map((value) => ({ type: "put", ref: refOf(value), value })) });
+      return whole.range(...call);
+    });
+    expect(await write(...claiming("10.244.1.0/24"))).toMatchObject({ succeeded: false });
+  });
+
   test("create its Node, but not with labels", async () => {
     const { master, write } = await setUp();
     await master.write({ writes: [{ type: "delete", ref: { kind: "Node", name: "w" } }] });

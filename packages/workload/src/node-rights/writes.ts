@@ -82,9 +82,21 @@ export class NodeWrites {
     const context = { node: this.#caller, podRange, uses, objects, all: [...changes.values()] };
     for (const [write, change] of changes) {
       const why = await ruleFor(change.ref)?.(change, context);
-      if (why !== undefined) refuse(write, why);
+      if (why === undefined) continue;
+      // A rule reads later than the conditions were checked. A node that has lost a race in between must only try again.
+      if (await this.#isOutdated(expected, read))
+        return { succeeded: false, revision: this.#catalog.revision(), results: [] };
+      refuse(write, why);
     }
     return this.#catalog.txn(transaction, options);
+  }
+
+  async #isOutdated(expected: Iterable<readonly [Write, number]>, read: ProposeOptions): Promise<boolean> {
+    for (const [{ key }, revision] of expected) {
+      const entry = await this.#catalog.get(key, { ...read, consistency: "linearizable" });
+      if ((entry?.modRevision ?? 0) !== revision) return true;
+    }
+    return false;
   }
 
   /** Checks the shape of the transaction before anything is read, because conditions and conflicts tell something about their keys. */
