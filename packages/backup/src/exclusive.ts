@@ -1,7 +1,7 @@
 /** Work under the cluster's lock, and how any node ends it. */
 import { isFabricError, type LeaseId } from "@revoada/fabric";
 import { ignore } from "@revoada/fabric/unstable/failures";
-import { ReleaseStack, waitAtMost, whenAborted } from "@revoada/fabric/util";
+import { ReleaseStack, sleepOrThrow, waitAtMost, whenAborted } from "@revoada/fabric/util";
 import type { Call, Request } from "./calls.ts";
 import { BackupError } from "./errors.ts";
 import type { BackupHost } from "./host.ts";
@@ -9,6 +9,9 @@ import { type Holder, type Lock, type Purpose, readHolder, takeLock } from "./lo
 import { updateState } from "./store.ts";
 
 const stopMs = 20_000;
+/** A lock lasts 15 s, and a new leader restarts it. */
+const expiryMs = 45_000;
+const pollMs = 500;
 /** The schedule may take the lock again first. */
 const maxPreemptions = 5;
 /** Work that is safe to end at any point. */
@@ -83,7 +86,8 @@ export class ExclusiveWork {
     return `${purpose} on ${node}`;
   }
 
-  async #preempt({ signal, emit }: Call): Promise<Lock> {
+  async #preempt(call: Call): Promise<Lock> {
+    const { signal, emit } = call;
     for (let count = 0; ; count += 1) {
       try {
         return await takeLock(this.#host, "restore");
@@ -91,11 +95,28 @@ export class ExclusiveWork {
         if (!isFabricError(error, "BACKUP_BUSY") || count === maxPreemptions) throw error;
         const holder = await readHolder(this.#host);
         if (holder === undefined) continue;
-        if (!yielding.has(holder.purpose)) throw error;
+        if (!yielding.has(holder.purpose)) {
+          if (await this.#outlast(holder, call)) continue;
+          throw error;
+        }
         await emit?.({ step: `cancelling the ${holder.purpose} on ${holder.node}`, bytes: 0, totalBytes: 0 });
         await this.#end(holder, `the ${holder.purpose} was cancelled for a restore`, signal);
       }
     }
+  }
+
+  /** Waits for the lock of a lost node to expire, since a restore is repeated right after its master has died. False if it is still held. */
+  async #outlast({ lease, node, purpose }: Holder, { signal, emit }: Call): Promise<boolean> {
+    const { clock, nodes } = this.#host;
+    const isLost = (): boolean => !nodes.list().some(({ name, isAlive }) => name === node && isAlive);
+    if (!isLost()) return false;
+    await emit?.({ step: `waiting for the lock of the ${purpose} on ${node}, which is lost`, bytes: 0, totalBytes: 0 });
+    const deadlineMs = clock.monotonicMs() + expiryMs;
+    while ((await readHolder(this.#host))?.lease === lease) {
+      if (!isLost() || clock.monotonicMs() > deadlineMs) return false;
+      await sleepOrThrow(pollMs, { clock, signal });
+    }
+    return true;
   }
 
   async #end({ lease, node, purpose }: Holder, reason: string, signal: AbortSignal): Promise<void> {
