@@ -35,6 +35,14 @@ export function type(guest: DebianGuest, block: string): Promise<string> {
   return guest.run(`${terminal}\n${block}`, typingMs);
 }
 
+/** Gives `eth0` of a guest its address and routes, before each boot. `host` is 10 for the workstation, and counts up from there. */
+export type Wiring = (guest: DebianGuest, host: number) => Promise<unknown>;
+
+/** Fixed addresses in the router's network. */
+export const homeWiring: Wiring = (guest, host) =>
+  guest.run(`ip address add 192.0.2.${host}/24 dev eth0
+    ip route add default via ${routerAddress}; echo nameserver ${routerAddress} >/etc/resolv.conf`);
+
 /** Debian machines from 192.0.2.11 on, a workstation that may log in to them, and their router. */
 export class GuideMachines implements AsyncDisposable {
   readonly #folder = mkdtempSync(join(tmpdir(), "revoada-debian-"));
@@ -50,8 +58,10 @@ export class GuideMachines implements AsyncDisposable {
   readonly members = [this.a, this.b, this.c];
   readonly #guests = [this.workstation, ...this.members];
   readonly #logs: Record<string, string> = {};
+  readonly #wiring: Wiring;
 
-  constructor() {
+  constructor(wiring: Wiring = homeWiring) {
+    this.#wiring = wiring;
     mkdirSync(this.shared);
   }
 
@@ -76,11 +86,11 @@ export class GuideMachines implements AsyncDisposable {
 
   plugIn(guest: DebianGuest): Promise<void> {
     const host = 10 + this.#guests.indexOf(guest);
-    return guest.powerOn((pid) => {
+    return guest.powerOn(async (pid) => {
       const cable = `ip link add port${pid} master hub up type veth peer eth0 netns ${pid}`;
       execFileSync("nsenter", [`--target=${this.router.pid}`, "--net", ...cable.split(" ")]);
-      return guest.run(`ip link set eth0 address 02:00:00:00:00:${host} up; ip address add 192.0.2.${host}/24 dev eth0
-        ip route add default via ${routerAddress}; echo nameserver ${routerAddress} >/etc/resolv.conf`);
+      await guest.run(`ip link set eth0 address 02:00:00:00:00:${host} up`);
+      await this.#wiring(guest, host);
     });
   }
 
