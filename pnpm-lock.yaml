@@ -399,6 +399,9 @@ importers:
       '@revoada/pod-network':
         specifier: workspace:^
         version: link:../../packages/pod-network
+      '@revoada/reboot':
+        specifier: workspace:^
+        version: link:../../packages/reboot
       '@revoada/runtime-cri':
         specifier: workspace:^
         version: link:../../packages/runtime-cri
@@ -1448,6 +1451,31 @@ importers:
       '@types/dns-packet':
         specifier: 'catalog:'
         version: 5.6.5
+      '@types/node':
+        specifier: 'catalog:'
+        version: 24.19.2
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/reboot:
+    dependencies:
+      '@revoada/pod-host':
+        specifier: workspace:^
+        version: link:../pod-host
+      '@revoada/standby':
+        specifier: workspace:^
+        version: link:../standby
+      '@revoada/what-if':
+        specifier: workspace:^
+        version: link:../what-if
+      '@revoada/workload':
+        specifier: workspace:^
+        version: link:../workload
+    devDependencies:
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../fabric
       '@types/node':
         specifier: 'catalog:'
         version: 24.19.2

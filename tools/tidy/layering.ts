@@ -48,6 +48,7 @@ const tagOf: Readonly<Record<string, Tag>> = {
   "packages/history": "extension",
   "packages/https": "extension",
   "packages/notify": "extension",
+  "packages/reboot": "extension",
   "packages/standby": "extension",
   "packages/what-if": "extension",
   "packages/host": "host",
@@ -106,6 +107,8 @@ const narrowed: Readonly<Record<string, readonly string[]>> = {
   "packages/compose": ["fabric", "workload", "apps", "https"],
   // Wider than its tag: it plans as a restore does, has the files rolled back, and asks who owns a host.
   "packages/history": ["fabric", "workload", "backup", "pod-host", "standby", "https"],
+  // Wider than its tag: it asks what a loss would do, and waits for the copies of volumes.
+  "packages/reboot": ["fabric", "workload", "pod-host", "standby", "what-if"],
   "examples/raft-alone": ["fabric", "consensus-raft", "transport-tls", "attest-blake3"],
   "examples/gossip-alone": ["fabric", "membership-gossip", "transport-tls", "attest-blake3"],
   "examples/content-share": ["fabric", "content-p2p", "transport-tls"],
