@@ -17,7 +17,7 @@ export { Heap } from "./heap.ts";
 export { fromHex, toHex, writeHex } from "./hex.ts";
 export { HintFeed } from "./hint-feed.ts";
 export { formatAddress, hostOf, type HostPort, isLoopback, parseAddress, splitAddress } from "./host-port.ts";
-export { formatIpv4, ipv4Number } from "./ipv4.ts";
+export { formatIpv4, ipv4Number, isPublicIpv4 } from "./ipv4.ts";
 export { stringifyJson } from "./json.ts";
 export { KeyedMutex } from "./keyed-mutex.ts";
 export { mapAsync } from "./map-async.ts";
