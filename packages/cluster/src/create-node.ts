@@ -36,7 +36,7 @@ const faceFailureMs = 5_000;
  * await using node = await createNode({ directory, listen, join, faces: [kubernetes()], services: [workloads({ runtimes: [processes()] })] });
  * ```
  */
-export async function createNode({ layers: own = {}, restarts = true, ...options }: CreateNodeOptions): Promise<Node> {
+export async function createNode({ layers: own = {}, restarts = true, ...given }: CreateNodeOptions): Promise<Node> {
   const [{ hostNode, runAgain }, { defaultLayers }] = await Promise.all([
     import("@revoada/host/node"),
     import("./default-layers.ts"),
@@ -45,6 +45,9 @@ export async function createNode({ layers: own = {}, restarts = true, ...options
   const replaced = typeof own === "function" ? own(defaults) : own;
   refuseUnknown("layers", replaced, Object.keys(defaults) as (keyof NodeLayers)[]);
   const parts = { layers: { ...defaults, ...replaced }, declaredFace };
+  // The default `identify` speaks only to the default transport.
+  const cannotBeDialled = replaced.transport !== undefined && replaced.identify === undefined;
+  const options = cannotBeDialled ? { ...given, dialBack: given.dialBack ?? false } : given;
   let current = await hostNode(options, parts);
   let restarting: Promise<unknown> | undefined;
   let runs = 0;

@@ -106,7 +106,8 @@ export class JoinRefusedError extends FabricError {
 /** None of the nodes that the token names could be reached. */
 export class JoinUnreachableError extends FabricError {
   constructor(tried: readonly string[], cause: unknown) {
-    super("JOIN_UNREACHABLE", `no node of the cluster answered (tried ${tried.join(", ") || "nobody"})`, {
+    const remedy = "open that TCP port to this machine, or make a new token if the addresses are out of date";
+    super("JOIN_UNREACHABLE", `no node of the cluster answered (tried ${tried.join(", ") || "nobody"}): ${remedy}`, {
       retryable: true,
       cause,
     });

@@ -1,4 +1,5 @@
 import type {
+  Address,
   Attestor,
   Catalog,
   Clock,
@@ -132,6 +133,11 @@ export interface ClusterLayers {
   readonly origin: () => ClusterOrigin | Promise<ClusterOrigin>;
   readonly store: () => MachineStore | Promise<MachineStore>;
   readonly transport: () => Transport | Promise<Transport>;
+  /** Connects to an address once, to learn the key there or why there is none. Without it, newcomers are not dialled back. */
+  readonly identify?: (
+    address: Address,
+    options: { readonly timeoutMs: number },
+  ) => Promise<{ readonly peer: NodeId } | { readonly why: string }>;
   readonly membership: (parts: MembershipParts) => Membership;
   readonly consensus: (parts: ConsensusParts) => Consensus<Uint8Array, Uint8Array>;
   readonly catalog: () => CatalogLayer;

@@ -8,6 +8,7 @@ export const protocols: Readonly<
     | "sealed"
     | "join"
     | "namedJoin"
+    | "dialledJoin"
     | "admit"
     | "name"
     | "names"
@@ -36,6 +37,8 @@ export const protocols: Readonly<
   join: { name: "/revoada/join/1", channel: "join" },
   /** The same, with the name that the newcomer asks for. */
   namedJoin: { name: "/revoada/join/2", channel: "join" },
+  /** The same, from a newcomer that wants to be dialled back first. */
+  dialledJoin: { name: "/revoada/join/3", channel: "join" },
   /** A member → leader: confirm and commit my name. */
   name: { name: "/revoada/name/1", channel: "gossip" },
   /** A node without a replica → replica: the committed names. */

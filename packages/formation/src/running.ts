@@ -232,7 +232,7 @@ export class RunningCluster {
     const tools = { ...shared, loop: this.loop, leader: () => this.#leader() };
     this.names = stopped(new NodeNames(tools, () => this.#follower.follow()));
     this.rights = new NodeRights({ ...tools, names: this.names, policy: layers.nodePolicy });
-    stopped(new JoinServer({ ...tools, names: this.names, rights: this.rights }));
+    stopped(new JoinServer({ ...tools, names: this.names, rights: this.rights, identify: layers.identify }));
     this.orders = stopped(new OrderServer({ ...tools, names: this.names }));
     this.approvals = stopped(new ApprovalServer({ ...tools, isRestricted: (id) => this.rights.isRestricted(id) }));
     this.successions = stopped(new SuccessionServer(tools));

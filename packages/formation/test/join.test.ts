@@ -261,7 +261,7 @@ describe("a temporary failure is not a refusal", () => {
     };
     const unreachable = expect.objectContaining({
       code: "JOIN_UNREACHABLE",
-      message: "no node of the cluster answered (tried x:1)",
+      message: expect.stringMatching(/^no node of the cluster answered \(tried x:1\): open that TCP port/),
       retryable: true,
     });
     await expect(ask(kit, "b", token)).rejects.toThrow(unreachable);

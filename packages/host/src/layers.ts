@@ -76,7 +76,7 @@ export interface NodeLayers {
   readonly random: Random;
   readonly attestor: (identity: Identity) => Attestor;
   readonly transport: (parts: TransportParts) => Transport;
-  /** Finds out which node listens on an address, for discovery. Belongs to the transport. */
+  /** Finds out which node listens on an address, for discovery and to dial a newcomer back. Belongs to the transport. */
   readonly identify: (parts: Omit<TransportParts, "listen" | "addresses">) => PeerFinderOptions["identify"];
   readonly log: (parts: LogParts) => LogStore;
   readonly store: (parts: StoreParts) => MachineStore | Promise<MachineStore>;

@@ -35,6 +35,8 @@ export interface CoreOptions {
   readonly listen?: Address | undefined;
   /** The address that peers dial, if it is not `listen`. */
   readonly advertise?: Address | undefined;
+  /** Whether the cluster must be able to connect to this node before it admits it. Default: yes, except with a token for workers or observers. */
+  readonly dialBack?: boolean | undefined;
   /** Serves `/healthz` and `/metrics` there. */
   readonly adminListen?: Address | undefined;
   /** A DNS label. Default: that of the last start, else the host's name with a part of the node's id. */
@@ -84,6 +86,7 @@ export const coreOptionNames: readonly (keyof CoreOptions)[] = [
   "operators",
   "listen",
   "advertise",
+  "dialBack",
   "adminListen",
   "name",
   "zone",

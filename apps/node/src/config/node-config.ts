@@ -47,6 +47,7 @@ export interface NodeConfig {
   readonly autopilot?: AutopilotStrategy;
   readonly listen?: string;
   readonly advertise?: string;
+  readonly dialBack?: "on" | "off";
   readonly faceListen?: string;
   readonly adminListen: string;
   readonly metricsListen?: string;

@@ -203,6 +203,11 @@ export const settings: Settings = {
   ),
   listen: setting("listen", hostPort, `where peers connect (default: ${defaultListen}; port 0 for any)`),
   advertise: setting("advertise", hostPort, "the address that peers connect to (default: the listen address)"),
+  dialBack: setting(
+    "dial-back",
+    choice("on|off", ["on", "off"], [true, false]),
+    "join only if the cluster can connect to this node (default: on; with up, off for workers and observers)",
+  ),
   faceListen: setting("face-listen", hostPort, "obsolete, and refused; give a face its setting listen"),
   adminListen: setting(
     "admin-listen",

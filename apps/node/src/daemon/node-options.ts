@@ -66,6 +66,7 @@ export function plainOptionsOf(config: NodeConfig): NodeOptions {
   const { listen, advertise, adminListen, name, zone, rack, upgradeVersion, leaseReads, stateCheckSeconds } = config;
   return {
     ...{ listen, advertise, adminListen, name, zone, rack, upgradeVersion, leaseReads },
+    dialBack: config.dialBack && config.dialBack === "on",
     directory: config.dataDir,
     discovery: discoveryOf(config),
     history: historyOf(config),

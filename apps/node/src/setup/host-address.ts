@@ -35,7 +35,20 @@ export function networkOf(cidr: string): string {
   return `${formatIpv4(number - (number % 2 ** (32 - Number(bits))))}/${bits}`;
 }
 
-/** The address in the network of one of `neighbours`, else on the link of the default route, else the only one. */
+/** Bridges of containers and virtual machines, link-local addresses, and those with which a host translates IPv4 to IPv6 (RFC 7335). */
+function leadsNowhere({ link, address }: HostAddress): boolean {
+  return (
+    /^(docker\d|br-[\da-f]{12}$|podman|cni|virbr|lx[cd]br|incusbr)/.test(link) ||
+    /^(169\.254|192\.0\.0)\./.test(address)
+  );
+}
+
+/** False on a machine that has only IPv6, or no network. */
+export function hasIpv4(addresses: readonly HostAddress[] = hostAddresses()): boolean {
+  return !addresses.every(leadsNowhere);
+}
+
+/** The address in the network of one of `neighbours`, else on the link of the default route, else the only one that others may reach. */
 export function chooseAddress(
   neighbours: readonly string[],
   addresses: readonly HostAddress[] = hostAddresses(),
@@ -46,6 +59,7 @@ export function chooseAddress(
   // Docker's bridge has the same address on every machine.
   const isNear = ({ cidr, address }: HostAddress): boolean =>
     neighbours.some((other) => other !== address && contains(cidr, other));
-  const chosen = addresses.find(isNear) ?? addresses.find(({ link }) => link === defaultLink);
-  return (chosen ?? (addresses.length === 1 ? addresses[0] : undefined))?.address;
+  const usable = addresses.filter((address) => !leadsNowhere(address));
+  const chosen = addresses.find(isNear) ?? usable.find(({ link }) => link === defaultLink);
+  return (chosen ?? (usable.length === 1 ? usable[0] : undefined))?.address;
 }

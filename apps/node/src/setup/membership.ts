@@ -4,10 +4,8 @@ import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { createNode } from "@revoada/cluster";
 import { FabricError, isFabricError, type JoinToken } from "@revoada/fabric";
-import { systemClock, systemRandom } from "@revoada/fabric/node";
 import { readNodeFile, refuseForeignDirectory } from "@revoada/host";
 import { dataPaths, foundedMark, type NodeFile, OtherClusterError } from "@revoada/host/client";
-import { keyProbe } from "@revoada/transport-tls";
 import type { NodeConfig } from "../config/node-config.ts";
 import { checkMember } from "../daemon/check-settings.ts";
 import { checkDeclaration, declare, foundingOperators } from "../daemon/declare.ts";
@@ -15,8 +13,7 @@ import { plainOptionsOf } from "../daemon/node-options.ts";
 import { knownTopologies } from "../daemon/topologies.ts";
 import { SetupRefusedError } from "../errors.ts";
 import { unsignedAttestor } from "../operator/keys.ts";
-
-const probeTimeoutMs = 5_000;
+import { reachCluster, unreachableError } from "./reach-cluster.ts";
 
 /** The membership that the directory already has, if any. Rejects if it is not the one that is asked for. No token means founding. */
 export async function presentMembership(
@@ -51,17 +48,8 @@ export async function checkEntrance(
   if (token === undefined) return void (await foundingOperators(config, await declare(config)));
   // Discovery may find the voters elsewhere.
   if (plainOptionsOf(config).discovery?.length) return;
-  const probe = keyProbe({ privateKey: systemRandom().bytes(32), clock: systemClock(), random: systemRandom() });
-  const reasons: string[] = [];
-  for (const address of token.addresses) {
-    const answer = await probe(address, { timeoutMs: probeTimeoutMs, signal });
-    if ("peer" in answer && token.voters.includes(answer.peer)) return;
-    reasons.push(`${address}: ${"why" in answer ? answer.why : "another node listens there"}`);
-  }
-  throw new FabricError(
-    "JOIN_UNREACHABLE",
-    `no node of the token answers (${reasons.join("; ")}): run revoada doctor there, or make a new token`,
-  );
+  const reach = await reachCluster(token, signal);
+  if (reach.answering.length === 0) throw unreachableError(reach);
 }
 
 /** Runs a node without faces and programs until it is a member. `isLimited` is true for a worker or observer token. */
@@ -75,6 +63,7 @@ export async function enterCluster(
   try {
     await using node = await createNode({
       ...plainOptionsOf(config),
+      dialBack: config.dialBack !== "off",
       ...(token === undefined ? { declaration: await declare(config) } : { join: token }),
       operators: (founded) => foundingOperators(config, founded),
       topologies: () => knownTopologies(config.topology, config.topologyPackages),
@@ -85,7 +74,8 @@ export async function enterCluster(
     return { isLimited: node.cluster.formation().nodes.get(node.status().id)?.limitedTo !== undefined };
   } catch (error) {
     // After any other failure the cluster may have admitted this key, and the next attempt needs it.
-    if (!isFabricError(error, "JOIN_REFUSED", "CLUSTER_NAME_TAKEN") || error.retryable) throw error;
+    if (!isFabricError(error, "JOIN_REFUSED", "JOIN_DIAL_BACK_FAILED", "CLUSTER_NAME_TAKEN") || error.retryable)
+      throw error;
     if (existsSync(dataPaths(dataDir).node)) throw error;
     const made = before === undefined ? [""] : readdirSync(dataDir).filter((name) => !before.includes(name));
     for (const name of made) await rm(join(dataDir, name), { recursive: true });

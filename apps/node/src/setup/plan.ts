@@ -15,8 +15,10 @@ import { checkService, installedUnit, installService, systemctl, unitName } from
 import { hasSystemd, isActive, runsWith, unitProperty } from "../service/system.ts";
 import { ownCommand, readsConfig } from "../service/unit.ts";
 import { containerdSteps } from "./containerd.ts";
+import { requireIpv4 } from "./ipv4.ts";
 import { checkEntrance, enterCluster, presentMembership } from "./membership.ts";
 import { checkPool } from "./pool.ts";
+import { listenTowards } from "./reach-cluster.ts";
 import { rejoinSteps } from "./rejoin.ts";
 import { addSettings, defaultListenOf, type MachineSettings, machineSettings, withSettings } from "./settings-file.ts";
 import type { Step } from "./step.ts";
@@ -44,8 +46,10 @@ export async function planSetup(
     throw new SetupRefusedError(`${unitName} does not read ${asked.path}: name its settings with --config`);
   const member = await presentMembership(asked.config, token);
   // A member stays where its peers know it.
-  const settings = await machineSettings(sources, { ...machine, listen: member?.listen ?? machine.listen });
+  const listen = member?.listen ?? (token && (await listenTowards(token, signal))) ?? machine.listen;
+  const settings = await machineSettings(sources, { ...machine, listen });
   const { config } = settings;
+  if (member === undefined) requireIpv4(config);
   checkCombination(config);
   if (unit === undefined) checkService(config, settings.path, { root: "/", command: ownCommand() });
   checkPool(pool, config, peers);

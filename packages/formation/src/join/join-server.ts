@@ -16,13 +16,16 @@ import { parseNodeName } from "../machine/names.ts";
 import { stepsOf } from "../machine/orders.ts";
 import { readToken, tokenFault } from "../machine/token-machine.ts";
 import type { LeaderTools } from "../operator/tools.ts";
+import type { ClusterLayers } from "../parts.ts";
 import { protocols } from "../protocols.ts";
+import { type DialBack, dialBack, type DialFailure } from "./dial-back.ts";
 import {
   decodeJoinRequest,
   decodeNamedRequest,
   encodeJoinAnswer,
   type JoinRequest,
   type NamedRequest,
+  parseDialBack,
 } from "./messages.ts";
 import type { NodeNames } from "./node-names.ts";
 import type { NodeRights } from "./node-rights.ts";
@@ -32,6 +35,7 @@ export interface JoinServerOptions extends LeaderTools {
   readonly names: NodeNames;
   readonly rights: NodeRights;
   readonly genesis: Genesis;
+  readonly identify: ClusterLayers["identify"];
 }
 
 /** How long a newcomer's whole admission may take, its own words included. */
@@ -41,6 +45,12 @@ const sealTimeoutMs = 10_000;
 /** Limits for peers that are not admitted yet: open connections, and bytes of a request. */
 const maxNewcomers = 64;
 const maxRequestBytes = 16 * 1024;
+
+/** What a newcomer asks for beside its admission. */
+interface Wishes {
+  readonly name?: string | undefined;
+  readonly dialBack?: DialBack | undefined;
+}
 
 type Decode = (bytes: Uint8Array) => NamedRequest;
 
@@ -55,7 +65,7 @@ const finalCodes = [
 
 /**
  * Admits nodes that hold a token. Any member answers; the leader checks the proof against the binding of the joining node's own connection and
- * commits the admission. The joining node gets the same answer for all refusals but that of its name; the log has the reason.
+ * commits the admission. The joining node gets the same answer for all refusals but those of its name and its address; the log has the reason.
  */
 export class JoinServer {
   readonly #options: JoinServerOptions;
@@ -71,9 +81,10 @@ export class JoinServer {
       this.#withdrawals.push(
         transport.handle(protocols.join, { onStream: (stream) => this.#serve(stream, (message) => ({ message })) }),
       );
-      this.#withdrawals.push(
-        transport.handle(protocols.namedJoin, { onStream: (stream) => this.#serve(stream, decodeNamedRequest) }),
-      );
+      for (const protocol of [protocols.namedJoin, protocols.dialledJoin])
+        this.#withdrawals.push(
+          transport.handle(protocol, { onStream: (stream) => this.#serve(stream, decodeNamedRequest) }),
+        );
       this.#withdrawals.push(
         transport.handle(protocols.admit, { onRequest: (payload) => this.#admitForwarded(payload) }),
       );
@@ -142,25 +153,32 @@ export class JoinServer {
         protocol: protocols.admit,
         payload: encodeCanonical({ ...named, channelBinding }),
         decode: (answer) => answer,
-        onLeader: () => this.#admit(request, channelBinding, named.name),
+        onLeader: () => this.#admit(request, channelBinding, named),
         timeoutMs: admissionTimeoutMs,
       },
     );
   }
 
   async #admitForwarded(payload: Uint8Array): Promise<Uint8Array> {
-    const { message, channelBinding, name } = (decodeCanonical(payload, "admit") ?? {}) as Record<string, unknown>;
+    const fields = (decodeCanonical(payload, "admit") ?? {}) as Record<string, unknown>;
+    const { message, channelBinding } = fields;
     if (!(message instanceof Uint8Array)) throw new InvalidValueError("admit.message", message, "bytes");
     if (!(channelBinding instanceof Uint8Array))
       throw new InvalidValueError("admit.channelBinding", channelBinding, "bytes");
-    const asked = name === undefined ? undefined : parseNodeName(name, "admit.name");
-    return this.#admit(decodeJoinRequest(message), channelBinding, asked);
+    return this.#admit(decodeJoinRequest(message), channelBinding, {
+      name: fields["name"] === undefined ? undefined : parseNodeName(fields["name"], "admit.name"),
+      dialBack: parseDialBack(fields["dialBack"], "admit.dialBack"),
+    });
   }
 
   /** On the leader: checks the proof, commits the admission, has it sealed, and shows the newcomer the way. */
-  async #admit(request: JoinRequest, channelBinding: Uint8Array, name: string | undefined): Promise<Uint8Array> {
+  async #admit(request: JoinRequest, channelBinding: Uint8Array, wishes: Wishes): Promise<Uint8Array> {
     const { genesis, machine, formationView, logger } = this.#options;
+    const { name } = wishes;
     this.#checkProof(request, channelBinding, genesis.clusterId);
+    // After the proof, so that no stranger can make a member connect anywhere.
+    const notReached = await this.#dialBack(request, wishes.dialBack);
+    if (notReached.length > 0) return encodeJoinAnswer({ notReached });
     try {
       await this.#commit(request, name);
     } catch (error) {
@@ -178,6 +196,21 @@ export class JoinServer {
       peers: this.#peers(),
       ...(name === undefined ? {} : { isNamed: true }),
     });
+  }
+
+  /** The failures for which the newcomer is refused. */
+  async #dialBack(
+    { node, addresses, tokenId }: JoinRequest,
+    wish: DialBack | undefined,
+  ): Promise<readonly DialFailure[]> {
+    const { identify, store, formationView } = this.#options;
+    // A node that is admitted already only asks for the answer that it has lost.
+    if (wish === undefined || identify === undefined || formationView.isKnown(node)) return [];
+    if (wish === "unlimited" && readToken(store, tokenId)?.limitedTo !== undefined) return [];
+    const failures = await dialBack(identify, node, addresses);
+    if (failures.length > 0)
+      this.#lines.write("warn", "join refused: cannot connect to the node", node, { peer: node, failures });
+    return failures;
   }
 
   async #commit(request: JoinRequest, name: string | undefined): Promise<void> {

@@ -1,4 +1,5 @@
 import {
+  InvalidValueError,
   isFabricError,
   shortId,
   type Address,
@@ -8,12 +9,14 @@ import {
   type Hash,
   type JoinToken,
   type NodeId,
+  type Protocol,
   type StoreId,
   type Transport,
 } from "@revoada/fabric";
 import { decodeAnswer } from "../chain/formation-view.ts";
 import { JoinRefusedError, JoinUnreachableError, NameTakenError } from "../errors.ts";
 import { protocols } from "../protocols.ts";
+import { dialBackError } from "./dial-back.ts";
 import { decodeJoinAnswer, encodeJoinRequest, encodeNamedRequest, type JoinAnswer } from "./messages.ts";
 
 export interface JoinOptions {
@@ -28,6 +31,11 @@ export interface JoinOptions {
   readonly zone: string;
   readonly version: string;
   readonly addresses: readonly Address[];
+  /**
+   * Has the leader connect to one of `addresses` before it admits this node: `always`, or only with an `unlimited` token, which is not one for
+   * workers or observers. Needs `name`. A leader before 0.6 admits without that.
+   */
+  readonly dialBack?: "always" | "unlimited";
   /** Further addresses of voters, beside those in the token. Called at each attempt. */
   readonly addressesOf?: (voter: NodeId) => readonly Address[];
   /** Makes the signal that ends the wait for one voter, after which the next is asked. */
@@ -54,10 +62,12 @@ export interface Joined {
  * admit this node. Recoveries in the chain are accepted only if the token names them.
  *
  * Tries every address of every voter in the token until one admits this node or refuses it for good. Rejects with `JOIN_REFUSED`, retryable where the
- * cluster could not decide, with `CLUSTER_NAME_TAKEN`, retryable where the holder may be dead, or with `JOIN_UNREACHABLE`.
+ * cluster could not decide, with `CLUSTER_NAME_TAKEN`, retryable where the holder may be dead, with `JOIN_DIAL_BACK_FAILED`, or with
+ * `JOIN_UNREACHABLE`.
  */
 export async function joinCluster(options: JoinOptions): Promise<Joined> {
-  const { token, transport, signal } = options;
+  const { token, transport, signal, name, dialBack } = options;
+  if (dialBack !== undefined && name === undefined) throw new InvalidValueError("name", name, "a name, with dialBack");
   let cause: unknown;
   let undecided: JoinRefusedError | undefined;
   for (const voter of token.voters) {
@@ -67,7 +77,7 @@ export async function joinCluster(options: JoinOptions): Promise<Joined> {
       const signals = [signal, options.voterDeadline?.()].filter((one) => one !== undefined);
       return await askVoter(voter, { ...options, signal: AbortSignal.any(signals) });
     } catch (error) {
-      if (error instanceof NameTakenError) throw error;
+      if (isFabricError(error, "CLUSTER_NAME_TAKEN", "JOIN_DIAL_BACK_FAILED")) throw error;
       if (error instanceof JoinRefusedError && !error.retryable) throw error;
       if (error instanceof JoinRefusedError) undecided = error;
       cause = error;
@@ -77,20 +87,26 @@ export async function joinCluster(options: JoinOptions): Promise<Joined> {
   throw undecided ?? new JoinUnreachableError(token.addresses, cause);
 }
 
+/** Asks for less and less, until the voter's release knows the protocol. */
 async function askVoter(voter: NodeId, options: JoinOptions): Promise<Joined> {
-  const { name: _name, ...unnamed } = options;
+  const { dialBack, ...undialled } = options;
+  const { name, ...unnamed } = undialled;
   try {
     return await openAndAsk(voter, options);
   } catch (error) {
-    if (options.name === undefined || !isFabricError(error, "TRANSPORT_UNSUPPORTED")) throw error;
-    return openAndAsk(voter, unnamed);
+    if (name === undefined || !isFabricError(error, "TRANSPORT_UNSUPPORTED")) throw error;
+    return askVoter(voter, dialBack === undefined ? unnamed : undialled);
   }
 }
 
+function protocolOf({ name, dialBack }: JoinOptions): Protocol {
+  if (name === undefined) return protocols.join;
+  return dialBack === undefined ? protocols.namedJoin : protocols.dialledJoin;
+}
+
 async function openAndAsk(voter: NodeId, options: JoinOptions): Promise<Joined> {
-  const { transport, signal, name } = options;
-  const protocol = name === undefined ? protocols.join : protocols.namedJoin;
-  const stream = await transport.open(voter, protocol, signal === undefined ? {} : { signal });
+  const { transport, signal } = options;
+  const stream = await transport.open(voter, protocolOf(options), signal === undefined ? {} : { signal });
   const giveUp = (): void => stream.abort();
   signal?.addEventListener("abort", giveUp, { once: true });
   try {
@@ -106,12 +122,13 @@ async function openAndAsk(voter: NodeId, options: JoinOptions): Promise<Joined> 
 }
 
 async function ask(stream: Duplex, options: JoinOptions): Promise<Joined> {
-  const { attestor, token, storeId, generation, zone, version, addresses, name } = options;
+  const { attestor, token, storeId, generation, zone, version, addresses, name, dialBack } = options;
   const node = attestor.identity.id;
   const proof = attestor.proveToken(token, stream.channelBinding, node);
   const { clusterId, tokenId } = token;
   const request = encodeJoinRequest({ clusterId, node, tokenId, proof, storeId, generation, zone, version, addresses });
-  await stream.send(name === undefined ? request : encodeNamedRequest({ message: request, name }));
+  const wish = dialBack === undefined ? {} : { dialBack };
+  await stream.send(name === undefined ? request : encodeNamedRequest({ message: request, name, ...wish }));
   for await (const message of stream.receive()) {
     const answer = decodeJoinAnswer(message);
     if ("refused" in answer)
@@ -120,6 +137,7 @@ async function ask(stream: Duplex, options: JoinOptions): Promise<Joined> {
       );
     if ("unavailable" in answer)
       throw new JoinRefusedError("the cluster cannot admit this node now", { retryable: true });
+    if ("notReached" in answer) throw dialBackError(answer.notReached);
     if ("nameTaken" in answer) throw new NameTakenError(answer.nameTaken, answer.retryable);
     return { ...checkAnswer(answer, options), isNamed: answer.isNamed === true };
   }

@@ -11,6 +11,7 @@ import {
 import { FieldReader } from "@revoada/fabric/util";
 import { decodeCanonical, encodeCanonical } from "../codec.ts";
 import { parseNodeName } from "../machine/names.ts";
+import type { DialBack, DialFailure } from "./dial-back.ts";
 
 const maxAddresses = 16;
 const maxAddressLength = 300;
@@ -59,13 +60,14 @@ export function decodeJoinRequest(bytes: Uint8Array): JoinRequest {
   return request;
 }
 
-/** A join request as older releases read it, and the name that the node asks for. */
+/** A join request as older releases read it, and what later ones have added. */
 export interface NamedRequest {
   readonly message: Uint8Array;
   readonly name?: string;
+  readonly dialBack?: DialBack;
 }
 
-export function encodeNamedRequest(request: Required<NamedRequest>): Uint8Array {
+export function encodeNamedRequest(request: NamedRequest): Uint8Array {
   return encodeCanonical(request);
 }
 
@@ -73,8 +75,14 @@ export function decodeNamedRequest(bytes: Uint8Array): NamedRequest {
   const fields = new FieldReader(decodeCanonical(bytes, "join"), "join");
   const message = fields.bytes("message");
   const name = parseNodeName(fields.take("name"), "join.name");
+  const dialBack = parseDialBack(fields.take("dialBack"), "join.dialBack");
   fields.finish();
-  return { message, name };
+  return { message, name, ...(dialBack === undefined ? {} : { dialBack }) };
+}
+
+export function parseDialBack(value: unknown, path: string): DialBack | undefined {
+  if (value === undefined || value === "always" || value === "unlimited") return value;
+  throw new InvalidValueError(path, value, "always or unlimited");
 }
 
 function shortText(value: unknown, path: string): string {
@@ -103,10 +111,17 @@ export interface JoinAnswer {
 export type JoinRefusal =
   | { readonly refused: true }
   | { readonly unavailable: true }
+  | { readonly notReached: readonly DialFailure[] }
   | { readonly nameTaken: string; readonly retryable: boolean };
 
 export function encodeJoinAnswer(answer: JoinAnswer | JoinRefusal): Uint8Array {
   return encodeCanonical("chain" in answer ? { version: 1, answer } : { version: 1, ...answer });
+}
+
+function parseDialFailure(value: unknown): DialFailure {
+  const fields = new FieldReader(value, "join answer.notReached");
+  const limit = { maxLength: maxAddressLength };
+  return { address: fields.string("address", limit), why: fields.string("why", limit) };
 }
 
 export function decodeJoinAnswer(bytes: Uint8Array): JoinAnswer | JoinRefusal {
@@ -115,6 +130,8 @@ export function decodeJoinAnswer(bytes: Uint8Array): JoinAnswer | JoinRefusal {
   if (version !== 1) throw new InvalidValueError("join answer.version", version, "1");
   if (outer.take("refused") === true) return { refused: true };
   if (outer.take("unavailable") === true) return { unavailable: true };
+  const notReached = outer.take("notReached");
+  if (Array.isArray(notReached)) return { notReached: notReached.slice(0, maxAddresses).map(parseDialFailure) };
   const nameTaken = outer.take("nameTaken");
   if (typeof nameTaken === "string") return { nameTaken, retryable: outer.boolean("retryable") };
   const fields = new FieldReader(outer.take("answer"), "join answer");

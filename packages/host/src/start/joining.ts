@@ -1,5 +1,5 @@
 import { shortId, type JoinToken } from "@revoada/fabric";
-import { joinCluster, type Joined } from "@revoada/formation";
+import { joinCluster, type Joined, type JoinOptions } from "@revoada/formation";
 import type { NodeFile } from "../data-directory/node-file.ts";
 import { advertisedAddresses } from "../peers/addresses.ts";
 import { version } from "../version.ts";
@@ -27,6 +27,11 @@ export async function learnPeers({ peers, transport }: Parts, joined: Joined): P
     transport.setAddresses(peer.id, peer.addresses);
   }
   await peers.save();
+}
+
+function dialBackOf({ dialBack }: PrepareOptions["config"]): Pick<JoinOptions, "dialBack"> {
+  if (dialBack === undefined) return { dialBack: "unlimited" };
+  return dialBack ? { dialBack: "always" } : {};
 }
 
 /** Asks the voters of a token for admission. */
@@ -58,6 +63,7 @@ export async function joinWithToken(
         zone: zoneOf(config),
         version,
         addresses: advertisedAddresses(config.advertise, transport.listening()),
+        ...(expectation === undefined ? dialBackOf(config) : {}),
         addressesOf: (voter) => discovery.addressesOf(voter),
         voterDeadline: () => AbortSignal.timeout(joinTimeoutMs),
         signal,

@@ -41,6 +41,11 @@ export function memberLayers(options: LayerOptions): ClusterLayers {
     store: () => layers.store({ ...environment, directory: options.data.paths.store, onDamage }),
     declarations: async (bytes) => ClusterDeclaration.decode(bytes, await topologiesOf(config)),
     transport: () => transport,
+    identify: (address, { timeoutMs }) =>
+      layers.identify({ ...environment, privateKey: node.identity.seed })(address, {
+        timeoutMs,
+        signal: options.signal,
+      }),
     membership(parts) {
       const membership = layers.membership({
         ...parts,

@@ -24,6 +24,7 @@ export async function retryJoin<T>(
 ): Promise<T> {
   let untilMs = clock.monotonicMs() + patienceMs;
   let awaitsName = false;
+  let wasDialled = false;
   for (;;) {
     try {
       return await ask();
@@ -37,7 +38,10 @@ export async function retryJoin<T>(
         ? isFabricError(error, "JOIN_REFUSED", "JOIN_UNREACHABLE", "TRANSPORT_UNSUPPORTED") ||
           (isFabricError(error) && error.retryable)
         : isFabricError(error, "JOIN_REFUSED", "CLUSTER_NAME_TAKEN") && error.retryable;
-      if (signal.aborted || !mayChange || clock.monotonicMs() >= untilMs) throw error;
+      // A busy leader or a lost packet can fail one attempt.
+      const isFirstDial = isFabricError(error, "JOIN_DIAL_BACK_FAILED") && !wasDialled;
+      if (isFirstDial) wasDialled = true;
+      if (signal.aborted || !(mayChange || isFirstDial) || clock.monotonicMs() >= untilMs) throw error;
     }
     await sleep(joinRetryMs, { clock });
   }
