@@ -23,8 +23,9 @@ const recommends = [
   "nftables",
   "restic",
   "systemd-timesyncd | time-daemon",
+  "wireguard-tools",
 ];
-const suggests = ["bash-completion", "lego", "nfs-common", "wireguard-tools"];
+const suggests = ["bash-completion", "lego", "nfs-common"];
 
 const completionPaths: Readonly<Record<(typeof shells)[number], string>> = {
   bash: "usr/share/bash-completion/completions/revoada",

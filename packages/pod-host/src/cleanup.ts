@@ -6,6 +6,6 @@
  * @internal
  * @packageDocumentation
  */
-export { containerDirectory, removeContainers, removePodNetwork } from "./pods/container-runtime.ts";
+export { containerDirectory, networkDirectory, removeContainers, removePodNetwork } from "./pods/container-runtime.ts";
 export { keepVolumes } from "./pods/local-volumes.ts";
 export { processDirectory, stopProcesses } from "./pods/process-runtime.ts";

@@ -3,6 +3,7 @@
  *
  * @packageDocumentation
  */
+export { hasChosenWireGuard } from "./chosen-mode.ts";
 export { foreignCniConfigs } from "./cni-config.ts";
 export type { NameScope } from "./core/dns-scopes.ts";
 export type { RoutingMode } from "./core/nodes.ts";

@@ -7,6 +7,7 @@ import { setImmediate } from "node:timers/promises";
 import { type DnsRules, InvalidValueError } from "@revoada/fabric";
 import { ignore, unlessMissing } from "@revoada/fabric/unstable/failures";
 import { attachPods } from "./bridge-ports.ts";
+import { chooseWireGuard, forgetChoice, hasChosenWireGuard } from "./chosen-mode.ts";
 import { cniFileName, removeEmptyLeases, removeEmptyResults, writeCniConfig } from "./cni-config.ts";
 import { run } from "./command.ts";
 import { avoidingPodsOf, isCompatible, whyCutOff, withoutPodsOf } from "./core/cut-off.ts";
@@ -51,8 +52,13 @@ export interface KernelNetworkOptions extends PortGuardOptions {
   /** The pod addresses of the whole cluster, such as `10.244.0.0/16`. */
   readonly range: string;
   readonly mode: RoutingMode;
-  /** Required by the mode `wireguard`, and unused by the others. */
+  /** Required by the mode `wireguard`, and by `shouldEncrypt`. */
   readonly wireGuard?: WireGuardOptions | undefined;
+  /**
+   * Lets the mode `auto` become `wireguard`, and needs `wireGuard`. It is asked only by a node that has never had a pod network, with the modes of the
+   * Nodes by name. The answer holds until a start without this option.
+   */
+  readonly shouldEncrypt?: ((modes: ReadonlyMap<string, string>) => boolean) | undefined;
   /** Where the container runtime reads its CNI configuration; undefined on a node without one. */
   readonly cniDirectory: string | undefined;
 }
@@ -111,6 +117,8 @@ export class KernelNetwork implements AsyncDisposable {
   readonly #guard: PortGuard;
   readonly #docker: DockerRules;
   readonly #cache = new RuleCache();
+  /** That of the options, or the one that this node has chosen. */
+  #mode: RoutingMode | undefined;
   #wireGuard: WireGuardLink | undefined;
   #unreachable: ReadonlyMap<string, string> = new Map();
   #underlay: Underlay | undefined;
@@ -129,7 +137,7 @@ export class KernelNetwork implements AsyncDisposable {
     const range = parseCidr(options.range);
     if (range === undefined || range.bits >= nodeRangeBits)
       throw new InvalidValueError("range", options.range, `an IPv4 network larger than a /${nodeRangeBits}`);
-    if (options.mode === "wireguard" && options.wireGuard === undefined)
+    if ((options.mode === "wireguard" || options.shouldEncrypt !== undefined) && options.wireGuard === undefined)
       throw new InvalidValueError("wireGuard", undefined, "the keys for the mode wireguard");
     this.#options = options;
     this.#range = range;
@@ -187,10 +195,10 @@ export class KernelNetwork implements AsyncDisposable {
   /** Applies what has changed. On a node without a range, it claims one and expects another call with the updated Node. Calls must not overlap. */
   async sync(state: KernelNetworkState): Promise<void> {
     const { node, objects, signal } = this.#options;
-    const mode = await this.#chooseMode();
     const range = this.#range;
     const underlay = (this.#underlay ??= await findUnderlay(node.address, range, this.#owner));
     const nodes = readNodes(state.nodes).filter(({ pods }) => isWithin(pods, range));
+    const mode = await this.#chooseMode(nodes);
     const self = nodes.find(({ name }) => name === node.name);
     const keys = (await this.#loadWireGuard())?.keys;
     const signedKey = (pods: Cidr): string | undefined => keys?.signedKey({ ...node, pods });
@@ -250,8 +258,20 @@ export class KernelNetwork implements AsyncDisposable {
     await this.#firewallCheck;
   }
 
-  async #chooseMode(): Promise<RoutingMode> {
-    const { mode, directory } = this.#options;
+  async #firstMode(nodes: readonly NetworkNode[]): Promise<RoutingMode> {
+    const { mode, directory, shouldEncrypt } = this.#options;
+    if (mode !== "auto" || shouldEncrypt === undefined) await forgetChoice(directory);
+    else if (
+      !existsSync(join(directory, receiptName)) &&
+      shouldEncrypt(new Map(nodes.map((one) => [one.name, one.mode])))
+    )
+      await chooseWireGuard(directory);
+    return hasChosenWireGuard(directory) ? "wireguard" : mode;
+  }
+
+  async #chooseMode(nodes: readonly NetworkNode[]): Promise<RoutingMode> {
+    const { directory } = this.#options;
+    const mode = (this.#mode ??= await this.#firstMode(nodes));
     if (this.#directRoutes === undefined) {
       const isNew = !existsSync(join(directory, receiptName));
       this.#directRoutes = mode === "auto" ? await readDirectRoutes(directory, isNew) : "settled";
@@ -260,8 +280,8 @@ export class KernelNetwork implements AsyncDisposable {
   }
 
   async #loadWireGuard(): Promise<WireGuardLink | undefined> {
-    const { mode, wireGuard } = this.#options;
-    if (mode !== "wireguard" || wireGuard === undefined) return undefined;
+    const { wireGuard } = this.#options;
+    if (this.#mode !== "wireguard" || wireGuard === undefined) return undefined;
     return (this.#wireGuard ??= new (await import("./wireguard-link.ts")).WireGuardLink(wireGuard));
   }
 

@@ -276,7 +276,7 @@ export const settings: Settings = {
   podNetwork: setting(
     "pod-network",
     choice("MODE", podNetworkModes, [false]),
-    "how pod traffic is routed between nodes (default: auto)",
+    "how pod traffic is routed between nodes (default: auto, but wireguard on a new node of a cluster that has it, or that is new and on public addresses)",
   ),
   podRange: setting(
     "pod-range",

@@ -1,6 +1,8 @@
 import { ignore } from "@revoada/fabric/unstable/failures";
 import { messageOf } from "@revoada/fabric/util";
 import type { NetworkReport } from "@revoada/host/client";
+import { networkDirectory } from "@revoada/pod-host/cleanup";
+import { hasChosenWireGuard } from "@revoada/pod-network";
 import { connectNode } from "../client.ts";
 import type { NodeConfig } from "../config/node-config.ts";
 import { unitName } from "../service/install.ts";
@@ -38,7 +40,9 @@ const checks: Record<CheckName, (subject: Subject) => readonly Finding[] | Promi
 };
 
 /** Asks the node with these settings, if it runs and this user may. */
-export async function findSubject(config: NodeConfig): Promise<Subject> {
+export async function findSubject(settings: NodeConfig): Promise<Subject> {
+  const isEncrypted = settings.podNetwork === undefined && hasChosenWireGuard(networkDirectory(settings.dataDir));
+  const config: NodeConfig = isEncrypted ? { ...settings, podNetwork: "wireguard" } : settings;
   const signal = AbortSignal.timeout(answerMs);
   await using node = await connectNode(config.dataDir, { signal }).catch(
     ignore("the check of the node reports that it does not answer"),

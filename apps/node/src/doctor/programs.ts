@@ -17,7 +17,7 @@ function programsOf(subject: Subject): readonly Program[] {
     ["nft", "nftables", "Services", needsNetwork],
     ["conntrack", "conntrack", "UDP Services", false],
     ["arping", "iputils-arping", "floating addresses", hasPool && config.addressInterface !== "none"],
-    ["wg", "wireguard-tools", "--pod-network wireguard", isEncrypted],
+    ["wg", "wireguard-tools", "an encrypted pod network", isEncrypted],
     ...(isEncrypted && inKernel !== true ? [fallback] : []),
     ["mount.nfs", "nfs-common", "NFS volumes", false],
     ["tar", "tar", "moving volumes", false],

@@ -15,6 +15,7 @@ import { checkService, installedUnit, installService, systemctl, unitName } from
 import { hasSystemd, isActive, runsWith, unitProperty } from "../service/system.ts";
 import { ownCommand, readsConfig } from "../service/unit.ts";
 import { containerdSteps } from "./containerd.ts";
+import { withEncryption } from "./encryption.ts";
 import { requireIpv4 } from "./ipv4.ts";
 import { checkEntrance, enterCluster, presentMembership } from "./membership.ts";
 import { checkPool } from "./pool.ts";
@@ -47,7 +48,8 @@ export async function planSetup(
   const member = await presentMembership(asked.config, token);
   // A member stays where its peers know it.
   const listen = member?.listen ?? (token && (await listenTowards(token, signal))) ?? machine.listen;
-  const settings = await machineSettings(sources, { ...machine, listen });
+  const found = await machineSettings(sources, { ...machine, listen });
+  const settings = member === undefined && token === undefined ? withEncryption(found) : found;
   const { config } = settings;
   if (member === undefined) requireIpv4(config);
   checkCombination(config);
@@ -105,7 +107,7 @@ async function checkServicePackages({ services = [] }: NodeConfig): Promise<void
 
 /** The cluster comes first, because only it can tell whether a token is still valid. */
 function nodeSteps(
-  { path, config, additions }: MachineSettings,
+  { path, config, additions, note }: MachineSettings,
   entrance: string | undefined,
   order: SetupOrder,
 ): Step[] {
@@ -120,8 +122,9 @@ function nodeSteps(
     },
   };
   const names = Object.keys(additions);
+  const action = existsSync(path) ? `add ${names.join(", ")} to ${path}` : `write ${path}`;
   const write: Step = {
-    summary: existsSync(path) ? `add ${names.join(", ")} to ${path}` : `write ${path}`,
+    summary: note === undefined ? action : `${action}\n${note}`,
     content: withSettings("", additions),
     run: () => addSettings(path, written),
   };

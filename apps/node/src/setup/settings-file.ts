@@ -31,6 +31,8 @@ export interface MachineSettings {
   readonly config: NodeConfig;
   /** What the file lacks. Nothing that it has is ever changed. */
   readonly additions: Partial<NodeConfig>;
+  /** Explains an addition that the owner may not expect. */
+  readonly note?: string;
   /** Why flags contradict the file. `config` has the values of the flags. */
   readonly conflict: ConfigInvalidError | undefined;
 }

@@ -17,6 +17,7 @@ import {
   readResolvConf,
   readUpstreams,
   removeKernelNetwork,
+  type RoutingMode,
   type Service,
   serviceEnvironment,
   ServiceIndex,
@@ -38,6 +39,7 @@ import type { RuntimeReport } from "../programs.ts";
 import { CustomDnsWatch } from "./custom-dns.ts";
 import { EndpointsWatch } from "./endpoints-watch.ts";
 import { NetworkMembers } from "./network-members.ts";
+import { shouldEncrypt } from "./network-mode.ts";
 import type { PodNetworkOptions } from "./options.ts";
 
 const recheckMs = 10_000;
@@ -114,9 +116,7 @@ export class NodeNetwork implements AsyncDisposable {
     const { mode = "auto", range = defaultPodRange } = options.config;
     this.#options = options;
     this.#proxyReason = proxyReason;
-    const wireGuard = mode === "wireguard" ? this.#wireGuardOptions() : undefined;
-    if (mode !== "off" && proxyReason === undefined)
-      this.#kernel = new KernelNetwork({ ...options, mode, range, wireGuard });
+    if (mode !== "off" && proxyReason === undefined) this.#kernel = this.#createKernel(mode);
     else if (mode !== "off") this.#proxy = new NodePortProxy(options.node);
     this.#startedMs = this.#checkedMs = options.clock.monotonicMs();
     this.#queue = new WorkQueue(options, async () => {
@@ -270,6 +270,29 @@ export class NodeNetwork implements AsyncDisposable {
     return readUpstreams(this.#kernel?.ready?.nameServers[0], this.#options.config.resolvConf);
   }
 
+  #createKernel(mode: RoutingMode): KernelNetwork {
+    const { config } = this.#options;
+    return new KernelNetwork({
+      ...this.#options,
+      mode,
+      range: config.range ?? defaultPodRange,
+      wireGuard: this.#wireGuardOptions(),
+      shouldEncrypt: config.mode === undefined ? (modes) => this.#shouldEncrypt(modes) : undefined,
+    });
+  }
+
+  #shouldEncrypt(modes: ReadonlyMap<string, string>): boolean {
+    const { node, nodes, logger } = this.#options;
+    const members = nodes.list().map((member) => ({
+      ...member,
+      mode: modes.get(member.name),
+      isLimited: nodes.formation().nodes.get(member.id)?.limitedTo !== undefined,
+    }));
+    const encrypts = shouldEncrypt(node.address, members);
+    if (encrypts) logger.info("encrypting the pod network, because the cluster does or is new and on public addresses");
+    return encrypts;
+  }
+
   #wireGuardOptions(): WireGuardOptions {
     const { signer, deriveKey, nodes, logger } = this.#options;
     const onExit = (): void => {
@@ -300,17 +323,14 @@ export class NodeNetwork implements AsyncDisposable {
 
   /** A pool of floating addresses was set: the proxy serves no load balancers. */
   async #leaveProxy(): Promise<void> {
-    const {
-      node,
-      addresses,
-      config: { mode = "auto", range = defaultPodRange },
-    } = this.#options;
+    const { node, addresses, config } = this.#options;
+    const { mode = "auto" } = config;
     if (this.#proxy === undefined || mode !== "auto" || addresses.needsForwarding !== true) return;
     this.#proxyReason = await whyNoKernelNetwork(node.address);
     if (this.#proxyReason !== undefined) return;
     this.#proxy[Symbol.dispose]();
     this.#proxy = undefined;
-    this.#kernel = new KernelNetwork({ ...this.#options, mode, range });
+    this.#kernel = this.#createKernel(mode);
   }
 
   #reportForwarding(): void {

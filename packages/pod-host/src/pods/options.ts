@@ -8,7 +8,10 @@ export interface ProcessOptions {
 
 /** Routes between pods, Services and DNS. */
 export interface PodNetworkOptions {
-  /** `auto` changes the host's network only for a container runtime. `off` leaves it to another CNI plugin. `wireguard` must be set on all nodes. */
+  /**
+   * `auto` changes the host's network only for a container runtime. `off` leaves it to another CNI plugin. All nodes must use `wireguard`, or none.
+   * Default: `auto`, but a new node uses `wireguard` if its cluster does, or is new and on public addresses.
+   */
   readonly mode?: "auto" | "direct" | "vxlan" | "wireguard" | "off" | undefined;
   /** Must be the same on every node. Default: `10.244.0.0/16`. */
   readonly range?: string | undefined;

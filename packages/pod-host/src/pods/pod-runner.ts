@@ -45,6 +45,7 @@ import { isTrusted } from "../volumes/context.ts";
 import { networkDirectory } from "./container-runtime.ts";
 import { FileSystems } from "./file-systems.ts";
 import { delayShutdown, isMachineShuttingDown, orderShutdown } from "./machine-shutdown.ts";
+import { modeFact } from "./network-mode.ts";
 import type { NodeNetwork } from "./node-network.ts";
 import { announcedProblems, gossipText, podsProblem } from "./node-problems.ts";
 import { directoryProblem, type NotReady, watchReadiness } from "./node-readiness.ts";
@@ -94,6 +95,7 @@ export class PodRunner implements AsyncDisposable {
     this.#fileSystems = new FileSystems(this.#context);
     this.#volumeDirectory = join(options.directory, "pods", "volumes");
     this.#address = hostOf(node.addresses[0] ?? "127.0.0.1:0");
+    if (options.network !== undefined) options.cluster.gossip().set(modeFact, options.network.mode ?? "default");
     this.agents = agentAccess({ transport, local: () => this.#calls, clock });
     // The calling node's face has authorized the user. Workers are not trusted with that, or a compromised one could run commands everywhere.
     const authorize = async ({ from }: { readonly from: NodeId }): Promise<boolean> =>

@@ -8,6 +8,7 @@ import { controlPlaneAfter } from "../engine/quorum.ts";
 import type { Snapshot } from "../snapshot.ts";
 import { readDataFacts } from "./data-facts.ts";
 import { digestOf } from "./digest.ts";
+import { plaintextWarnings, readPodRouters } from "./plaintext.ts";
 import { assess, type Assessment, withoutNamespaces } from "./report.ts";
 import type { StateCopy } from "./standing-answer.ts";
 import { unsavedPaths, warningsOf } from "./warnings.ts";
@@ -28,7 +29,10 @@ export async function copyState(host: ServiceHost): Promise<StateCopy> {
   const { items } = await objects.list(standbyKind, { revision: snapshot.revision, consistency: "stale", signal });
   const records = items.flatMap((item) => recordOf(item) ?? []);
   const losses = liveNames(snapshot).map((name) => [name]);
-  const warnings = warningsOf(await readDataFacts(host, snapshot.repository !== undefined, records));
+  const warnings = [
+    ...plaintextWarnings(await readPodRouters(host)),
+    ...warningsOf(await readDataFacts(host, snapshot.repository !== undefined, records)),
+  ];
   return {
     digest: digestOf(snapshot, records) + JSON.stringify(warnings),
     async assess() {
