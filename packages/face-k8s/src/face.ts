@@ -1,6 +1,7 @@
 import { setMaxListeners } from "node:events";
 import { resolve } from "node:path";
 import type { ServedFace, ServedFaceContext, ServedFaceSettings, StartedFace } from "@revoada/fabric";
+import { publicAddressOf } from "@revoada/fabric/unstable/paths";
 import { formatAddress, formatIpv4 } from "@revoada/fabric/util";
 import { kubernetesVersion } from "@revoada/workload/conventions";
 import { Authenticator, type OutsideIssuer } from "@revoada/workload/rbac";
@@ -69,7 +70,9 @@ async function startFace(settings: KubernetesSettings, context: ServedFaceContex
     await audit?.[Symbol.asyncDispose]();
   };
   try {
-    const advertised = advertisedHost(context.nodes.list().find(({ id }) => id === node.id)) ?? "127.0.0.1";
+    const self = context.nodes.list().find(({ id }) => id === node.id);
+    const advertised = advertisedHost(self) ?? "127.0.0.1";
+    const ownNames = [node.name, advertised].concat(publicAddressOf(self?.facts)?.address ?? []);
     const reachable = host === "0.0.0.0" || host === "::" ? advertised : host;
     // The real port is known once the server listens.
     let address = formatAddress(reachable, port);
@@ -82,7 +85,7 @@ async function startFace(settings: KubernetesSettings, context: ServedFaceContex
       {
         host,
         port,
-        names: [node.name, advertised, formatIpv4(serviceRange.start + 1), ...names],
+        names: [...ownNames, formatIpv4(serviceRange.start + 1), ...names],
         directory: node.directory,
         limits,
         access,

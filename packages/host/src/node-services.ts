@@ -40,6 +40,7 @@ import { formationObjects } from "./monitoring/formation-objects.ts";
 import type { MetricsRegistry } from "./monitoring/metrics.ts";
 import type { CoreOptions } from "./options.ts";
 import { advertisedAddresses } from "./peers/addresses.ts";
+import { announcePublicAddress } from "./peers/public-address.ts";
 import { ServiceSet } from "./service-set.ts";
 import { type CoreContext, faceCatalogKey, hasVolumesKey } from "./service.ts";
 import type { PreparedNode } from "./start/prepared-node.ts";
@@ -119,6 +120,7 @@ export class NodeServices implements AsyncDisposable {
     const abort = new AbortController();
     this.#release.defer(() => abort.abort());
     const { cluster } = parts;
+    announcePublicAddress(cluster.gossip(), parts.options.publicAddress);
     const catalog = this.encryption.catalog(cluster.catalog());
     const nodes = this.#watchNodes(parts);
     const access = this.#startAccess(parts, nodes, abort.signal);
@@ -135,12 +137,21 @@ export class NodeServices implements AsyncDisposable {
 
   #contextOf(parts: ServiceOptions, own: Pick<CoreContext, "catalog" | "nodes" | "access" | "signal">): CoreContext {
     const { cluster, node, control, guard, tasks, clock, random, logger, metrics } = parts;
-    const { directory, advertise, adminListen } = parts.options;
+    const { directory, advertise, publicAddress, adminListen } = parts.options;
     const { transport, formerIds } = node;
     const addresses = advertisedAddresses(advertise, transport.listening());
     return {
       ...own,
-      node: { id: transport.localId, name: node.name.value, version, formerIds, addresses, advertise, adminListen },
+      node: {
+        id: transport.localId,
+        name: node.name.value,
+        version,
+        formerIds,
+        addresses,
+        advertise,
+        publicAddress,
+        adminListen,
+      },
       directory,
       signer: node.attestor,
       deriveKey: (purpose) =>

@@ -9,6 +9,7 @@ import {
   type TopologyStrategy,
 } from "@revoada/fabric";
 import { nodeDisk } from "@revoada/fabric/node";
+import { isVisitable } from "@revoada/fabric/unstable/paths";
 import { type ChainLimits, type ClusterDeclaration, fileArchive, type HistoryLimits } from "@revoada/formation";
 import { type Policy, topologyByName } from "@revoada/topology";
 import { type AuditOptions, checkAuditOptions } from "./audit/options.ts";
@@ -37,6 +38,8 @@ export interface CoreOptions {
   readonly advertise?: Address | undefined;
   /** Whether the cluster must be able to connect to this node before it admits it. Default: yes, except with a token for workers or observers. */
   readonly dialBack?: boolean | undefined;
+  /** The IPv4 address at which visitors reach this machine, on a link or behind one-to-one NAT; `none` if they cannot. Default: the peers' address. */
+  readonly publicAddress?: string | undefined;
   /** Serves `/healthz` and `/metrics` there. */
   readonly adminListen?: Address | undefined;
   /** A DNS label. Default: that of the last start, else the host's name with a part of the node's id. */
@@ -87,6 +90,7 @@ export const coreOptionNames: readonly (keyof CoreOptions)[] = [
   "listen",
   "advertise",
   "dialBack",
+  "publicAddress",
   "adminListen",
   "name",
   "zone",
@@ -113,6 +117,9 @@ export function checkOptions(options: CoreOptions): void {
   const { directory, name, stateCheckMs = 1, faceMemoryBytes = 2 ** 30 } = options;
   if (typeof directory !== "string" || directory === "") throw new InvalidValueError("directory", directory, "a path");
   if (name !== undefined && !nodeNamePattern.test(name)) throw new InvalidValueError("name", name, "a DNS label");
+  const { publicAddress = "none" } = options;
+  if (publicAddress !== "none" && !isVisitable(publicAddress))
+    throw new InvalidValueError("publicAddress", publicAddress, "none, or an IPv4 address that other machines reach");
   for (const place of ["zone", "rack"] as const)
     if (!/^.{1,64}$/.test(options[place] ?? "default"))
       throw new InvalidValueError(place, options[place], "1 to 64 characters");

@@ -1,7 +1,7 @@
 import { open } from "node:fs/promises";
 import { endianness } from "node:os";
 import { isLoopback } from "./core/ipv4.ts";
-import type { Listener } from "./core/used-ports.ts";
+import type { Listener } from "./core/listener.ts";
 
 /** The states `TCP_LISTEN` and `TCP_CLOSE` of Linux's `tcp_states.h`. A UDP socket without a peer is in the latter. */
 const listeningStates = { tcp: "0A", udp: "07" } as const;

@@ -6,6 +6,7 @@ import { join, resolve } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { type DnsRules, InvalidValueError } from "@revoada/fabric";
 import { ignore, unlessMissing } from "@revoada/fabric/unstable/failures";
+import { findArrivals } from "./arrivals.ts";
 import { attachPods } from "./bridge-ports.ts";
 import { chooseWireGuard, forgetChoice, hasChosenWireGuard } from "./chosen-mode.ts";
 import { cniFileName, removeEmptyLeases, removeEmptyResults, writeCniConfig } from "./cni-config.ts";
@@ -14,6 +15,7 @@ import { avoidingPodsOf, isCompatible, whyCutOff, withoutPodsOf } from "./core/c
 import { type Cidr, formatCidr, isLoopback, isWithin, overlaps, parseCidr } from "./core/ipv4.ts";
 import { layoutOf, type NetworkLayout } from "./core/layout.ts";
 import { gatewayOf, type NetworkNode, readNodes, type RoutingMode } from "./core/nodes.ts";
+import { type Arrivals, returnPorts } from "./core/own-addresses.ts";
 import { type HostPort, type PortRules, RuleCache } from "./core/port-rules.ts";
 import { dnsPort, dnsServiceAddress, type RuleInput, serviceRules, shadowedHostPorts } from "./core/service-rules.ts";
 import { wireGuardPort } from "./core/wireguard.ts";
@@ -68,6 +70,8 @@ export interface KernelNetworkState extends NetworkState {
   readonly hostPorts: readonly HostPort[];
   /** TCP endpoints, as `address:port`, that no Service may take over. */
   readonly reserved: readonly string[];
+  /** Those of `reserved` that belong to other nodes. */
+  readonly peerEndpoints?: readonly string[] | undefined;
   /** The name servers for queries outside the cluster's domain. */
   readonly upstreams: readonly string[];
   /** The hosts, rewrites and stub domains of cluster DNS. Pass the same object while they are unchanged. */
@@ -122,6 +126,8 @@ export class KernelNetwork implements AsyncDisposable {
   #wireGuard: WireGuardLink | undefined;
   #unreachable: ReadonlyMap<string, string> = new Map();
   #underlay: Underlay | undefined;
+  /** Undefined after a `recheck`: DHCP may have changed the address behind the NAT. */
+  #arrivals: Arrivals | undefined;
   #dns: { readonly host: string; readonly server: DnsServer } | undefined;
   /** The topology that the kernel has, as JSON. */
   #applied = "";
@@ -218,10 +224,8 @@ export class KernelNetwork implements AsyncDisposable {
     if (this.#dns?.host !== gatewayOf(self)) await this.#serveDns(self, state);
     const avoided = peers.filter(({ name }) => state.avoidedNodes?.has(name));
     const services = avoidingPodsOf(avoided, withoutPodsOf(cutOff, state.services), state.deadNodes);
-    const podPorts = await this.#docker.yieldHostPorts(state.hostPorts);
-    const withheld = await this.#guard.review({ ...state, hostPorts: podPorts }, range);
-    const hostPorts = [...(state.probePorts ?? []), ...podPorts];
-    this.#rules = { ...state, services, hostPorts, self, range, withheld, dnsAddress: dnsServiceAddress(services) };
+    const ports = await this.#reviewPorts(state);
+    this.#rules = { ...state, ...ports, services, self, range, dnsAddress: dnsServiceAddress(services) };
     try {
       await this.#applyRules(this.#rules);
     } finally {
@@ -243,6 +247,7 @@ export class KernelNetwork implements AsyncDisposable {
   /** Makes the next `sync` repair what others have changed on the host. */
   async recheck(): Promise<void> {
     this.#applied = "";
+    this.#arrivals = undefined;
     await this.#firewall.verify();
     await this.#wireGuard?.checkSessions();
   }
@@ -256,6 +261,23 @@ export class KernelNetwork implements AsyncDisposable {
       await this.#applyRules({ ...this.#rules, dnsStandby }).catch(ignore("pods use their second name server"));
     await this.#stopDns();
     await this.#firewallCheck;
+  }
+
+  /** What the rules must know of the machine's own addresses, and of the programs that listen there. */
+  async #reviewPorts(
+    state: KernelNetworkState,
+  ): Promise<Pick<RuleInput, "hostPorts" | "withheld" | "publicAddress" | "arrivals" | "returnPorts">> {
+    const { name, address, publicAddress } = this.#options.node;
+    const arrivals = (this.#arrivals ??= await findArrivals([address, publicAddress ?? address]));
+    const podPorts = await this.#docker.yieldHostPorts(state.hostPorts);
+    const withheld = await this.#guard.review({ ...state, hostPorts: podPorts }, this.#range, arrivals);
+    return {
+      hostPorts: [...(state.probePorts ?? []), ...podPorts],
+      withheld,
+      publicAddress,
+      arrivals,
+      returnPorts: returnPorts(arrivals, this.#guard.listeners, state.services, name),
+    };
   }
 
   async #firstMode(nodes: readonly NetworkNode[]): Promise<RoutingMode> {

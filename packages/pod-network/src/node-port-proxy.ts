@@ -2,6 +2,7 @@ import { createSocket, type Socket as UdpSocket } from "node:dgram";
 import { once } from "node:events";
 import { connect, createServer, isIPv6, type Socket } from "node:net";
 import { FabricError } from "@revoada/fabric";
+import { isLocalAddress } from "@revoada/fabric/node";
 import { RecentFailures } from "@revoada/fabric/unstable/outgoing";
 import { contains } from "./core/ipv4.ts";
 import { readNodes } from "./core/nodes.ts";
@@ -158,6 +159,9 @@ export class NodePortProxy implements Disposable {
   /** Rejects with `NETWORK_PORT_IN_USE` after it has opened all other ports. Calls must not overlap. */
   async sync({ services, nodes, deadNodes }: NetworkState): Promise<void> {
     const routers = readNodes(nodes).filter(({ name }) => name !== this.#node.name);
+    // Behind one-to-one NAT, the node can neither listen at its address nor rely on reaching it.
+    const isBehindNat = !isLocalAddress(this.#node.address);
+    const host = isBehindNat ? "0.0.0.0" : this.#node.address;
     const obsolete = new Map(this.#listeners);
     const failures: string[] = [];
     for (const service of services) {
@@ -169,12 +173,13 @@ export class NodePortProxy implements Disposable {
         balancer.affinitySeconds = service.affinitySeconds;
         // This node has no route into the pod network, but a pod's own node forwards the same port.
         balancer.backends = backendsOf(endpoints, name, deadNodes).map((backend) => {
+          if (isBehindNat && backend.address === this.#node.address) return { ...backend, address: "127.0.0.1" };
           const router = routers.find(({ pods }) => contains(pods, backend.address));
           return router === undefined ? backend : { ...backend, address: router.address, port: nodePort };
         });
         if (obsolete.delete(key)) continue;
         try {
-          const close = await (protocol === "tcp" ? listenTcp : listenUdp)(this.#node.address, nodePort, balancer);
+          const close = await (protocol === "tcp" ? listenTcp : listenUdp)(host, nodePort, balancer);
           this.#listeners.set(key, { balancer, close });
         } catch (error) {
           failures.push(`node port of ${service.namespace}/${service.name}: ${(error as Error).message}`);

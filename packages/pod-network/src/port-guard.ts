@@ -3,7 +3,9 @@ import { isFabricError, type Logger, type ObjectCatalog, type ObjectValue } from
 import { field } from "./core/fields.ts";
 import { type Cidr, isLoopback } from "./core/ipv4.ts";
 import type { HostPort } from "./core/port-rules.ts";
-import { type Listener, reviewPorts, usedPortsAnnotation, usedPortsOf, withheldFrontends } from "./core/used-ports.ts";
+import type { Listener } from "./core/listener.ts";
+import type { Arrivals } from "./core/own-addresses.ts";
+import { addressesOf, reviewPorts, usedPortsAnnotation, usedPortsOf, withheldFrontends } from "./core/used-ports.ts";
 import { floatingSuffix } from "./floating-links.ts";
 import { readListeners } from "./host-listeners.ts";
 import type { NetworkState } from "./node-port-proxy.ts";
@@ -14,7 +16,11 @@ const restartMs = 15_000;
 const bootMs = 60_000;
 
 export interface PortGuardOptions {
-  readonly node: { readonly name: string; readonly address: string };
+  readonly node: {
+    readonly name: string;
+    readonly address: string;
+    /** Where visitors reach the machine, if not at `address`. */ readonly publicAddress?: string | undefined;
+  };
   readonly objects: Pick<ObjectCatalog, "list" | "write">;
   /** Gets a warning if the report of the ports is refused. */
   readonly logger?: Logger | undefined;
@@ -47,12 +53,18 @@ export class PortGuard {
     this.#options = options;
   }
 
+  /** Those of the last review, and those that have closed shortly before it. */
+  get listeners(): readonly Listener[] {
+    return Array.from(this.#listeners.values(), ({ listener }) => listener);
+  }
+
   /** Resolves with the keys of the frontends that must not be forwarded. Does not wait for the report, which needs a quorum. */
   async review(
     state: NetworkState & { readonly hostPorts: readonly HostPort[] },
     range: Cidr,
+    arrivals?: Arrivals,
   ): Promise<ReadonlySet<string>> {
-    const { name, address } = this.#options.node;
+    const { name, address, publicAddress = address } = this.#options.node;
     const nowMs = performance.now();
     const reported = usedPortsOf(state.nodes.find(({ ref }) => ref.name === name));
     const inherited = (this.#inherited ??= { entries: new Set(reported), untilMs: nowMs + bootMs });
@@ -62,8 +74,10 @@ export class PortGuard {
       ...state.hostPorts.filter(({ hostIp }) => !isLoopback(hostIp)).map(listenerOf),
     ]) {
       this.#listeners.set(JSON.stringify(listener), { listener, untilMs: nowMs + restartMs });
-      const key = `${listener.address || address}:${listener.port}/${listener.protocol}`;
-      for (const entry of [key, `=${key}`]) inherited.entries.delete(entry);
+      for (const one of addressesOf(listener, { localAddresses: [publicAddress], arrivals })) {
+        const key = `${one}:${listener.port}/${listener.protocol}`;
+        for (const entry of [key, `=${key}`]) inherited.entries.delete(entry);
+      }
     }
     // The ports of a floating address belong to its Services, whatever listens on the node that holds it.
     const interfaces = Object.entries(networkInterfaces()).flatMap(([label, entries = []]) =>
@@ -73,17 +87,25 @@ export class PortGuard {
       .filter(({ family, internal }) => family === "IPv4" && !internal)
       .map((one) => one.address);
     const review = reviewPorts({
-      listeners: Array.from(this.#listeners.values(), ({ listener }) => listener),
+      listeners: this.listeners,
       services: state.services,
-      localAddresses: [...new Set([address, ...others])],
+      localAddresses: [...new Set([address, publicAddress, ...others])],
       forwarded: this.#forwarded,
       address,
+      publicAddress,
+      arrivals,
       range,
     });
     this.#forwarded = review.forwarded;
     const used = [...new Set([...review.used, ...(nowMs < inherited.untilMs ? inherited.entries : [])])].toSorted();
     if (used.join(" ") !== reported.join(" ")) void this.#report(used.join(" "));
-    return withheldFrontends(used, state.nodes.filter(({ ref }) => ref.name !== name).flatMap(usedPortsOf));
+    // Several nodes can be behind one public address, and only its own programs keep this one from serving there.
+    const ofOthers = state.nodes.filter(({ ref }) => ref.name !== name).flatMap(usedPortsOf);
+    const isShared = (entry: string): boolean => entry.replace(/^=|:.*$/g, "") === this.#options.node.publicAddress;
+    return withheldFrontends(
+      used,
+      ofOthers.filter((entry) => !isShared(entry)),
+    );
   }
 
   /** A failure is left to the next review, which any change of the Node causes. */

@@ -7,7 +7,8 @@ import { expect, test } from "vitest";
 import { type Cidr, parseCidr } from "../src/core/ipv4.ts";
 import { RuleCache } from "../src/core/port-rules.ts";
 import { serviceRules } from "../src/core/service-rules.ts";
-import { type Listener, reviewPorts, withheldFrontends } from "../src/core/used-ports.ts";
+import type { Listener } from "../src/core/listener.ts";
+import { reviewPorts, withheldFrontends } from "../src/core/used-ports.ts";
 import { readListeners } from "../src/host-listeners.ts";
 import { service } from "./objects.ts";
 

@@ -48,6 +48,8 @@ export interface NodeConfig {
   readonly listen?: string;
   readonly advertise?: string;
   readonly dialBack?: "on" | "off";
+  /** An IPv4 address, or `none`. */
+  readonly publicAddress?: string;
   readonly faceListen?: string;
   readonly adminListen: string;
   readonly metricsListen?: string;

@@ -9,6 +9,7 @@ import {
   prescribedStrategies,
   type AutopilotStrategy,
 } from "@revoada/fabric";
+import { isVisitable } from "@revoada/fabric/unstable/paths";
 import { hint, ipv4Number } from "@revoada/fabric/util";
 import { defaultPort } from "@revoada/host/client";
 import { UnfitSetting } from "./unfit-setting.ts";
@@ -42,6 +43,11 @@ export function parseMetricsListen(value: unknown): string {
   if (typeof value === "string" && (value === "auto" || isAddress(value))) return value;
   throw new UnfitSetting("auto, off or host:port", value);
 }
+
+export const parsePublicAddress: (value: unknown) => string = text(
+  "none, or an IPv4 address without a port that is not loopback, link-local or multicast",
+  (value) => value === "none" || isVisitable(value),
+);
 
 export const somePath: (value: unknown) => string = text(
   "a path",

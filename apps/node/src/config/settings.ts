@@ -23,6 +23,7 @@ import {
   parseContainers,
   parseMetricsListen,
   parsePodRange,
+  parsePublicAddress,
   parseFaceMemory,
   parseSize,
   parseStrategySetting,
@@ -207,6 +208,11 @@ export const settings: Settings = {
     "dial-back",
     choice("on|off", ["on", "off"], [true, false]),
     "join only if the cluster can connect to this node (default: on; with up, off for workers and observers)",
+  ),
+  publicAddress: setting(
+    "public-address",
+    { value: "ADDRESS", parse: parsePublicAddress, schema: { type: "string", examples: ["203.0.113.11", "none"] } },
+    "the IPv4 address at which visitors reach this machine, also behind one-to-one NAT; none if they cannot (default: the peers' address, unless another node has one)",
   ),
   faceListen: setting("face-listen", hostPort, "obsolete, and refused; give a face its setting listen"),
   adminListen: setting(

@@ -67,6 +67,7 @@ export function plainOptionsOf(config: NodeConfig): NodeOptions {
   return {
     ...{ listen, advertise, adminListen, name, zone, rack, upgradeVersion, leaseReads },
     dialBack: config.dialBack && config.dialBack === "on",
+    publicAddress: config.publicAddress,
     directory: config.dataDir,
     discovery: discoveryOf(config),
     history: historyOf(config),

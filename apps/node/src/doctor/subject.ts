@@ -20,8 +20,8 @@ export function usesContainers({ containers }: NodeConfig): boolean {
 }
 
 export function usesPodNetwork(config: NodeConfig): boolean {
-  const { podNetwork = "auto" } = config;
-  return podNetwork === "auto" ? usesContainers(config) : podNetwork !== "off";
+  const { podNetwork = "auto", publicAddress = "none" } = config;
+  return podNetwork === "auto" ? usesContainers(config) || publicAddress !== "none" : podNetwork !== "off";
 }
 
 /** Undefined unless the node is a master, and automatic HTTPS is on. */

@@ -141,7 +141,11 @@ spec:
 ---
 apiVersion: v1
 kind: Service
-metadata: { name: traefik, namespace: traefik }
+metadata:
+  name: traefik
+  namespace: traefik
+  # While no machine with a public address runs Traefik, those machines pass visitors on to one that does.
+  annotations: { revoada.dev/forward-without-local-pod: "true" }
 spec:
   type: LoadBalancer
   # Traefik sees the visitor's address.

@@ -57,8 +57,10 @@ function closedPart(path: string): string | undefined {
 }
 
 /** The service runs as root only if the settings name a runtime or a routing mode. */
-export function runsAsRoot({ processes = "off", containers = "off", podNetwork = "off" }: NodeConfig): boolean {
-  return processes !== "off" || containers !== "off" || (podNetwork !== "off" && podNetwork !== "auto");
+export function runsAsRoot(config: NodeConfig): boolean {
+  const { processes = "off", containers = "off", podNetwork = "auto", publicAddress = "none" } = config;
+  const forwards = podNetwork === "auto" ? publicAddress !== "none" : podNetwork !== "off";
+  return processes !== "off" || containers !== "off" || forwards;
 }
 
 /** Throws `NODE_SERVICE_FAILED` if the service could not run. The settings file need not exist yet. */

@@ -50,6 +50,8 @@ export interface ServiceHost {
     readonly formerIds: readonly NodeId[];
     readonly addresses: readonly Address[];
     readonly advertise: Address | undefined;
+    /** Where visitors reach the machine: an IPv4 address, or `none`. Undefined if they come to the address that peers use. */
+    readonly publicAddress?: string | undefined;
     readonly adminListen: Address | undefined;
   };
   /** The data directory. A service keeps its files in a folder with its own name. */

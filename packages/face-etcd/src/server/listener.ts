@@ -2,6 +2,7 @@ import { readFile } from "node:fs/promises";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import type { ServedFaceContext } from "@revoada/fabric";
+import { publicAddressOf } from "@revoada/fabric/unstable/paths";
 import { type HttpListener, type HttpTlsOptions, serveHttp } from "@revoada/fabric/node";
 import { ignore } from "@revoada/fabric/unstable/failures";
 import { splitAddress } from "@revoada/fabric/util";
@@ -32,12 +33,8 @@ const serverOptions = {
 
 /** The hosts at which other nodes reach this one. */
 export function ownHosts({ node, nodes }: ServedFaceContext): readonly string[] {
-  return (
-    nodes
-      .list()
-      .find(({ id }) => id === node.id)
-      ?.addresses.map((address) => splitAddress(address).host) ?? []
-  );
+  const { addresses = [], facts } = nodes.list().find(({ id }) => id === node.id) ?? {};
+  return addresses.map((address) => splitAddress(address).host).concat(publicAddressOf(facts)?.address ?? []);
 }
 
 function tlsOptions(context: ServedFaceContext, { host, names, advertise }: Settings): HttpTlsOptions {

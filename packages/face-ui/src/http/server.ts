@@ -2,6 +2,7 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { NodeRestrictedError, type ServedFaceContext, type StartedFace } from "@revoada/fabric";
 import { replaceFile, serveHttp } from "@revoada/fabric/node";
+import { publicAddressOf } from "@revoada/fabric/unstable/paths";
 import { formatAddress, splitAddress } from "@revoada/fabric/util";
 import { endpointFile } from "../grant-files.ts";
 import type { UiSettings } from "../settings.ts";
@@ -12,9 +13,10 @@ const maxConnections = 512;
 
 /** The names under which browsers reach the server, the preferred one first. */
 function namesOf({ node, nodes }: ServedFaceContext, { host, names }: UiSettings): readonly string[] {
-  const addresses = nodes.list().find(({ id }) => id === node.id)?.addresses ?? [];
+  const { addresses = [], facts } = nodes.list().find(({ id }) => id === node.id) ?? {};
   const hosts = host === "0.0.0.0" || host === "::" ? addresses.map((one) => splitAddress(one).host) : [host];
-  return [...new Set([...names, ...hosts, "127.0.0.1", "localhost", node.name])];
+  const outer = publicAddressOf(facts)?.address ?? [];
+  return [...new Set([...names, ...hosts, "127.0.0.1", "localhost", node.name].concat(outer))];
 }
 
 export async function startServer(given: ServedFaceContext, settings: UiSettings): Promise<StartedFace> {

@@ -59,7 +59,7 @@ const selectors = [
 
 export interface NodeNetworkOptions
   extends TaskContext, Pick<PodHostNeeds, "cluster" | "signer" | "deriveKey" | "metrics"> {
-  readonly node: { readonly name: string; readonly address: string };
+  readonly node: { readonly name: string; readonly address: string; readonly publicAddress: string | undefined };
   readonly config: PodNetworkOptions;
   /** Addresses of this node that no Service may take. */
   readonly reserved: readonly string[];
@@ -73,9 +73,10 @@ export interface NodeNetworkOptions
   readonly hostPorts: () => readonly HostPort[];
 }
 
-/** The host's network is changed only for a container runtime or floating addresses, or if the settings name a routing mode. */
-function wantsKernel({ config: { mode = "auto" }, cniDirectory, addresses }: NodeNetworkOptions): boolean {
-  return mode === "auto" ? cniDirectory !== undefined || addresses.needsForwarding === true : mode !== "off";
+/** The host's network is changed only for a container runtime, a public address or floating addresses, or if the settings name a routing mode. */
+function wantsKernel({ config: { mode = "auto" }, node, cniDirectory, addresses }: NodeNetworkOptions): boolean {
+  if (mode !== "auto") return mode !== "off";
+  return cniDirectory !== undefined || node.publicAddress !== undefined || addresses.needsForwarding === true;
 }
 
 /** Where a member serves its peers and its faces. A node outside the pod network reports no other ports. */
@@ -404,6 +405,7 @@ export class NodeNetwork implements AsyncDisposable {
         ...members.flatMap((one) => daemonAddresses(one, this.#options.addresses.pool.apiAddress)),
         ...reserved,
       ],
+      peerEndpoints: members.flatMap((one) => (one.name === node.name ? [] : daemonAddresses(one, undefined))),
       upstreams: upstreams ?? [],
       dnsRules: this.#customDns?.rules,
       dnsClientAt: (address) => this.#members.clients.at(address),

@@ -316,7 +316,9 @@ export class PodRunner implements AsyncDisposable {
     const { node, network: config, objects, nodes, service, signer, deriveKey, metrics } = this.#options;
     if (config === undefined) return;
     const directory = networkDirectory(this.#options.directory);
-    const isRouter = config.mode !== undefined && config.mode !== "auto" && config.mode !== "off";
+    const publicAddress = node.publicAddress === "none" ? undefined : node.publicAddress;
+    const { mode = "auto" } = config;
+    const isRouter = mode === "auto" ? publicAddress !== undefined : mode !== "off";
     if (!this.#runtimes.hasAny && !isRouter && !this.#addresses.needsForwarding && !existsSync(directory)) return;
     const { containers } = this.#runtimes;
     const module = await import("./node-network.ts");
@@ -330,7 +332,7 @@ export class PodRunner implements AsyncDisposable {
       signer,
       deriveKey,
       metrics,
-      node: { name: node.name, address: this.#address },
+      node: { name: node.name, address: this.#address, publicAddress },
       reserved: [node.adminListen ?? "", ...(service(registryKey)?.addresses ?? [])],
       addresses: this.#addresses,
       cniDirectory: containers?.cniDirectory,

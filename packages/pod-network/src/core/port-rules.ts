@@ -2,6 +2,7 @@ import { positiveInteger } from "./fields.ts";
 import { type Cidr, contains, formatCidr, isAddress, isLoopback } from "./ipv4.ts";
 import type { Chain } from "./nft-table.ts";
 import type { NetworkNode } from "./nodes.ts";
+import { arrivalOf, type Arrivals } from "./own-addresses.ts";
 import { type Backend, backendsOf, type Service, type ServicePort, stableTargetsOf } from "./services.ts";
 
 /** A bit of the packet mark that kube-proxy, CNI's portmap and Tailscale do not use. The connection's mark keeps it, for the host's firewall. */
@@ -24,6 +25,9 @@ export interface PortContext {
   /** The pod addresses of the whole cluster. */
   readonly range: Cidr;
   readonly deadNodes: ReadonlySet<string>;
+  /** Where visitors reach the machine, if not at the address of `self`. */
+  readonly publicAddress?: string | undefined;
+  readonly arrivals?: Arrivals | undefined;
 }
 
 /** A destination that clients connect to. */
@@ -31,6 +35,8 @@ interface Frontend {
   readonly type: "cluster-ip" | "node-port" | "load-balancer" | "external-ip" | "host-port";
   readonly map: "addresses" | "whole-addresses" | "node-ports" | "loopback";
   readonly key: string;
+  /** The key as clients know it, if a NAT changes the address on their way. */
+  readonly outerKey?: string;
   readonly verdict: string;
   readonly flows: readonly Flows[];
 }
@@ -59,22 +65,21 @@ export class PortRules {
   readonly #context: PortContext;
   readonly #range: string;
 
-  constructor({ self, range, deadNodes }: PortContext) {
-    this.#context = { self, range, deadNodes };
+  constructor({ self, range, deadNodes, publicAddress, arrivals }: PortContext) {
+    this.#context = { self, range, deadNodes, publicAddress, arrivals };
     this.#range = formatCidr(range);
   }
 
   addServicePort(service: Service, { name, protocol, port, nodePort }: ServicePort): void {
     const { clusterIp, endpoints, externalIps, loadBalancerIps, sourceRanges } = service;
     if (clusterIp === undefined) return;
-    const { self, deadNodes } = this.#context;
+    const { self, publicAddress = self.address } = this.#context;
     const id = `${service.namespace}/${service.name}/${protocol}/${port}`;
     const backends = {
-      any: backendsOf(endpoints, name, deadNodes),
-      local: backendsOf(
+      any: this.#backendsOf(endpoints, name),
+      local: this.#backendsOf(
         endpoints.filter(({ node }) => node === self.name),
         name,
-        deadNodes,
       ),
     };
     const balance = (scope: keyof typeof backends): string =>
@@ -88,9 +93,11 @@ export class PortRules {
 
     // The policy `Local` applies to clients outside the cluster, and preserves their address.
     const anywhere = `${masquerade} ${balance("any")}`;
+    const standsIn =
+      service.forwardsElsewhere === true && backends.local.length === 0 && loadBalancerIps.includes(publicAddress);
     const external = this.#chain(
       `external/${id}`,
-      service.isExternalLocal
+      service.isExternalLocal && !standsIn
         ? [`ip saddr ${this.#range} ${anywhere}`, `fib saddr type local ${anywhere}`, balance("local")]
         : [anywhere],
     );
@@ -109,7 +116,8 @@ export class PortRules {
   /** Only the destination address changes, so every port and protocol passes, also ICMP. */
   addStableAddresses(service: Service): void {
     if (service.stableAddresses === undefined) return;
-    for (const [address, pods] of stableTargetsOf(service, this.#context.deadNodes)) {
+    for (const [address, targets] of stableTargetsOf(service, this.#context.deadNodes)) {
+      const pods = targets.map((target) => arrivalOf(target, this.#context.arrivals));
       const forwarding = pods.map((pod) => `dnat to ${pod}`).map(shareOf);
       const rules =
         pods.length === 0 ? [rejection("tcp"), "reject"] : [`ip saddr != ${this.#range} ${masquerade}`, ...forwarding];
@@ -135,6 +143,14 @@ export class PortRules {
     // Of the loopback addresses, a port of all addresses takes only the usual one: systemd-resolved keeps 127.0.0.53.
     if (hostIp === "" || isLoopback(hostIp))
       this.#listen("host-port", hostIp || "127.0.0.1", protocol, hostPort, verdict, [backend], "loopback");
+  }
+
+  /** A program on this host is reached without the way through the NAT. */
+  #backendsOf(endpoints: Service["endpoints"], portName: string): readonly Backend[] {
+    const { self, deadNodes, arrivals } = this.#context;
+    return backendsOf(endpoints, portName, deadNodes).map((backend) =>
+      backend.node === self.name ? { ...backend, address: arrivalOf(backend.address, arrivals) } : backend,
+    );
   }
 
   #balance(
@@ -180,17 +196,18 @@ export class PortRules {
     backends: readonly Backend[],
     map: Frontend["map"] = address === "" ? "node-ports" : "addresses",
   ): void {
-    const flows: Flows = [
-      `-p udp ${address === "" ? "" : `--orig-dst ${address} `}--orig-port-dst ${port}`,
-      backends.map((backend) => `--reply-src ${backend.address} --reply-port-src ${backend.port}`),
-    ];
-    this.frontends.push({
-      type,
-      map,
-      key: `${address === "" ? "" : `${address} . `}${protocol} . ${port}`,
-      verdict,
-      flows: protocol === "udp" ? [flows] : [],
-    });
+    const frontendAt = (at: string): Frontend => {
+      const flows: Flows = [
+        `-p udp ${at === "" ? "" : `--orig-dst ${at} `}--orig-port-dst ${port}`,
+        backends.map((backend) => `--reply-src ${backend.address} --reply-port-src ${backend.port}`),
+      ];
+      const key = `${at === "" ? "" : `${at} . `}${protocol} . ${port}`;
+      return { type, map, key, verdict, flows: protocol === "udp" ? [flows] : [] };
+    };
+    const frontend = frontendAt(address);
+    const arrival = this.#context.arrivals?.get(address);
+    this.frontends.push(frontend);
+    if (arrival !== undefined) this.frontends.push({ ...frontendAt(arrival), outerKey: frontend.key });
   }
 
   /** Returns the verdict that enters the chain. */
@@ -205,8 +222,8 @@ export class RuleCache {
   readonly #entries = new WeakMap<Service, { readonly contextKey: string; readonly rules: PortRules }>();
 
   rulesOf(services: readonly Service[], context: PortContext): readonly PortRules[] {
-    const { self, range, deadNodes } = context;
-    const nodeKey = JSON.stringify([self.name, self.pods, range]);
+    const { self, range, deadNodes, publicAddress = self.address, arrivals = [] } = context;
+    const nodeKey = JSON.stringify([self.name, self.pods, range, publicAddress, ...arrivals]);
     return services.map((service) => {
       let contextKey = nodeKey;
       if (deadNodes.size > 0)

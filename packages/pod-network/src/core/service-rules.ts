@@ -1,11 +1,12 @@
 import { visitorPorts } from "@revoada/fabric/unstable/paths";
 import { positiveInteger } from "./fields.ts";
 import { formatCidr, isAddress, isLoopback } from "./ipv4.ts";
+import type { Listener } from "./listener.ts";
 import { bridgeName, type Chain, type Table } from "./nft-table.ts";
 import { gatewayOf } from "./nodes.ts";
+import { arrivalOf, type ReturnPort } from "./own-addresses.ts";
 import { type HostPort, masqueradeBit, type PortContext, PortRules } from "./port-rules.ts";
 import type { Service } from "./services.ts";
-import type { Listener } from "./used-ports.ts";
 import { wireGuardChains } from "./wireguard.ts";
 
 /** Queries to port 53 of the gateway are redirected here, so that a resolver on the host can keep port 53. */
@@ -23,6 +24,9 @@ export interface RuleInput extends PortContext {
   readonly hostPorts: readonly HostPort[];
   /** The `address:port` at which each node's daemon listens. No Service can take these over. */
   readonly reserved: readonly string[];
+  /** Those of `reserved` that belong to other nodes, which may be behind the same NAT as this one. */
+  readonly peerEndpoints?: readonly string[] | undefined;
+  readonly returnPorts?: readonly ReturnPort[];
   /** The host's programs on loopback, such as the APIs. No host port takes their place there. */
   readonly loopbackListeners?: readonly Listener[];
   /** The keys of the frontends that Services do not get, because programs use those ports. */
@@ -57,9 +61,7 @@ export function serviceRules(services: readonly PortRules[], input: RuleInput): 
   };
   const hairpins = new Map<string, string>();
   const flows = new Map<string, readonly string[]>();
-  for (const [address, port] of input.reserved.map((one) => one.split(":")))
-    if (isAddress(address) && positiveInteger(Number(port), 65_535) !== undefined)
-      maps.addresses.set(`${address} . tcp . ${Number(port)}`, "accept");
+  for (const key of reservedKeys(input)) maps.addresses.set(key, "accept");
   const hostPorts = new PortRules(input);
   for (const port of input.hostPorts) hostPorts.addHostPort(port);
   const parts = [...services, hostPorts];
@@ -74,12 +76,13 @@ export function serviceRules(services: readonly PortRules[], input: RuleInput): 
     ({ type }) => type,
   );
   for (const frontend of precedence.flatMap((type) => frontends.get(type) ?? [])) {
-    const { type, map, key, verdict } = frontend;
-    const isWithheld = type !== "cluster-ip" && type !== "host-port" && input.withheld?.has(key) === true;
+    const { type, map, key, outerKey = key, verdict } = frontend;
+    const isWithheld = type !== "cluster-ip" && type !== "host-port" && input.withheld?.has(outerKey) === true;
     if (isWithheld || maps[map].has(key) || (map === "loopback" && isListenedOn(key, input))) continue;
     maps[map].set(key, verdict);
     for (const [filter, backends] of frontend.flows) flows.set(filter, backends);
   }
+  addReturns(maps.addresses, table, input);
   const byAddress = "ipv4_addr . inet_proto . inet_service : verdict";
   table.sets
     .set("addresses", { kind: "map", type: byAddress, elements: maps.addresses })
@@ -88,6 +91,32 @@ export function serviceRules(services: readonly PortRules[], input: RuleInput): 
     .set("node-ports", { kind: "map", type: "inet_proto . inet_service : verdict", elements: maps["node-ports"] })
     .set("hairpins", { kind: "set", type: "ipv4_addr . ipv4_addr", elements: hairpins });
   return { table, flows };
+}
+
+/** The addresses at which clients of this machine arrive, and those under which they know it. */
+function ownAddresses({ self, publicAddress = self.address, arrivals = new Map() }: RuleInput): readonly string[] {
+  return [...new Set([self.address, publicAddress, ...arrivals.values()])];
+}
+
+/** This node's daemon keeps its ports at all its addresses. */
+function reservedKeys(input: RuleInput): readonly string[] {
+  return input.reserved.flatMap((endpoint) => {
+    const [address, port] = endpoint.split(":");
+    if (!isAddress(address) || positiveInteger(Number(port), 65_535) === undefined) return [];
+    return (address === input.self.address ? ownAddresses(input) : [address]).map(
+      (one) => `${one} . tcp . ${Number(port)}`,
+    );
+  });
+}
+
+function addReturns(addresses: Map<string, string>, table: Table, input: RuleInput): void {
+  for (const { address, protocol, port } of input.returnPorts ?? []) {
+    const key = `${address} . ${protocol} . ${port}`;
+    const isTaken = (addresses.get(key) ?? "accept") !== "accept";
+    if (isTaken || input.peerEndpoints?.includes(`${address}:${port}`) === true) continue;
+    table.chains.set(`return/${address}`, { rules: [`dnat to ${arrivalOf(address, input.arrivals)}`] });
+    addresses.set(key, `goto return/${address}`);
+  }
 }
 
 /** The host ports, as `address:port`, that ask for a loopback address and do not get it, because a program of the host listens there. */
@@ -120,7 +149,9 @@ function baseChains(input: RuleInput): Map<string, Chain> {
       ...dnsAddresses.flatMap((address) =>
         ["udp", "tcp"].map((protocol) => `ip daddr ${address} ${protocol} dport 53 dnat to ${dnsServer}`),
       ),
-      `ip daddr != ${input.self.address} ip daddr . meta l4proto . th dport vmap @addresses`,
+      `${ownAddresses(input)
+        .map((own) => `ip daddr != ${own}`)
+        .join(" ")} ip daddr . meta l4proto . th dport vmap @addresses`,
       "ip daddr vmap @whole-addresses",
     ],
   });
@@ -129,6 +160,10 @@ function baseChains(input: RuleInput): Map<string, Chain> {
       "ip daddr 127.0.0.0/8 accept",
       "ip daddr . meta l4proto . th dport vmap @addresses",
       "fib daddr type local meta l4proto . th dport vmap @node-ports",
+      ...Array.from(
+        input.arrivals?.keys() ?? [],
+        (outer) => `ip daddr ${outer} meta l4proto . th dport vmap @node-ports`,
+      ),
     ],
   });
   // The first translation wins. Docker's has the priority -100 and takes a port on all local addresses, also on floating ones and on the gateway.
@@ -140,6 +175,12 @@ function baseChains(input: RuleInput): Map<string, Chain> {
     hook: "type nat hook output priority -90",
     rules: [...visitorRules, "ip daddr . meta l4proto . th dport vmap @loopback", "goto own-ports"],
   });
+  // A visitor's packets may go on through a VPN, and many networks drop the ICMP message that would ask for smaller ones.
+  if (input.publicAddress !== undefined)
+    chains.set("visitor-mss", {
+      hook: "type filter hook forward priority -150",
+      rules: ["ct status dnat tcp flags syn tcp option maxseg size set rt mtu"],
+    });
   // Runs before address translation, when replies to loopback still have the gateway's address.
   chains.set("guard-loopback", {
     hook: "type filter hook prerouting priority -300",

@@ -48,6 +48,8 @@ export interface Service {
   /** Who may use `loadBalancerIps`; undefined for everybody. */
   readonly sourceRanges: readonly string[] | undefined;
   readonly isExternalLocal: boolean;
+  /** True if a node that has one of `loadBalancerIps` and none of the pods forwards all the same, in spite of `isExternalLocal`. */
+  readonly forwardsElsewhere?: boolean;
   readonly isInternalLocal: boolean;
   readonly affinitySeconds: number | undefined;
   readonly ports: readonly ServicePort[];
@@ -137,6 +139,9 @@ function serviceOf({ ref, value }: NetworkObject, endpoints: readonly Endpoint[]
       .filter(isAddress),
     sourceRanges: ranges.length === 0 ? undefined : ranges.flatMap((range) => parseCidr(range) ?? []).map(formatCidr),
     isExternalLocal: text(spec, "externalTrafficPolicy") === "Local",
+    ...(text(value, "metadata", "annotations", "revoada.dev/forward-without-local-pod") === "true" && {
+      forwardsElsewhere: true,
+    }),
     isInternalLocal: text(spec, "internalTrafficPolicy") === "Local",
     affinitySeconds: text(spec, "sessionAffinity") === "ClientIP" ? (timeout ?? 10_800) : undefined,
     ports: portsOf(spec),

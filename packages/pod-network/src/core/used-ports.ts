@@ -1,7 +1,9 @@
 /** Decides which ports of a node stay with the programs that listen on them, although a Service asks for them. */
 import { text } from "./fields.ts";
 import { type Cidr, contains } from "./ipv4.ts";
+import type { Listener } from "./listener.ts";
 import { modeAnnotation } from "./nodes.ts";
+import { aliasesOf, type Arrivals } from "./own-addresses.ts";
 import type { NetworkObject, Service, ServicePort } from "./services.ts";
 
 /** On a Node: the ports that programs use, separated by spaces, such as `192.0.2.7:22/tcp`. The Service controller reads it. */
@@ -17,23 +19,14 @@ const firstTransientPort = 20_000;
 const maxUnwantedPorts = 256;
 const firstOrdinaryUid = 1_000;
 
-/** A socket of the host that is not on loopback, or the host port of a container. */
-export interface Listener {
-  /** Empty for all addresses. */
-  readonly address: string;
-  readonly protocol: string;
-  readonly port: number;
-  /** Undefined for a container. */
-  readonly uid?: number;
-  /** Where the port leads, if not to the node's own address: a container. */
-  readonly target?: { readonly address: string; readonly port: number };
-}
-
 export interface PortFacts {
   readonly listeners: readonly Listener[];
   readonly services: readonly Service[];
-  /** The address at which the node serves load balancers. */
+  /** The address of the node, and of the programs on its host. */
   readonly address: string;
+  /** Where the node serves load balancers, if not at `address`. */
+  readonly publicAddress?: string | undefined;
+  readonly arrivals?: Arrivals | undefined;
   readonly localAddresses: readonly string[];
   readonly range: Cidr;
   /** The result `forwarded` of the previous review. */
@@ -48,7 +41,7 @@ interface Claim {
 const keyOf = (address: string, protocol: string, port: number): string => `${address}:${port}/${protocol}`;
 
 /** What Services ask for, by key. A node port has the empty address. */
-function claimsOf({ services, address: own }: PortFacts): Map<string, Claim[]> {
+function claimsOf({ services, address: internal, publicAddress: own = internal }: PortFacts): Map<string, Claim[]> {
   const claims = new Map<string, Claim[]>();
   const add = (key: string, claim: Claim): void => void claims.set(key, [...(claims.get(key) ?? []), claim]);
   for (const service of services) {
@@ -75,6 +68,14 @@ function standingOf(listener: Listener, { service, port }: Claim, facts: PortFac
   return service.sourceRanges === undefined ? "direct" : "used";
 }
 
+/** The addresses at which clients reach a listener. */
+export function addressesOf(
+  { address }: Listener,
+  facts: Pick<PortFacts, "localAddresses" | "arrivals">,
+): readonly string[] {
+  return address === "" ? facts.localAddresses : [address, ...aliasesOf(address, facts.arrivals)];
+}
+
 /** `used`: the entries of {@link usedPortsAnnotation}. `forwarded`: the ports that Services get. */
 export function reviewPorts(facts: PortFacts): { readonly used: readonly string[]; readonly forwarded: Set<string> } {
   const claims = claimsOf(facts);
@@ -83,10 +84,10 @@ export function reviewPorts(facts: PortFacts): { readonly used: readonly string[
   const unwanted = new Set<string>();
   for (const listener of facts.listeners) {
     const { protocol, port, uid = Infinity } = listener;
-    for (const address of listener.address === "" ? facts.localAddresses : [listener.address]) {
+    for (const address of addressesOf(listener, facts)) {
       const key = keyOf(address, protocol, port);
       const keys = [key, keyOf("", protocol, port)].filter((one) => claims.has(one));
-      const isMain = address === facts.address;
+      const isMain = address === (facts.publicAddress ?? facts.address);
       if (keys.length === 0 && isMain && port < firstTransientPort && uid < firstOrdinaryUid) unwanted.add(key);
       // Otherwise any local user could take a Service's traffic by listening. System services, which may be restarting, always get their port.
       const contested = keys.filter((one) => uid < firstOrdinaryUid || !facts.forwarded.has(one));

@@ -6,7 +6,7 @@ import {
   withoutDockerRules,
 } from "../core/host-firewall/docker-rules.ts";
 import type { HostPort } from "../core/port-rules.ts";
-import type { Listener } from "../core/used-ports.ts";
+import type { Listener } from "../core/listener.ts";
 import { readListeners } from "../host-listeners.ts";
 import { listIptables, restoreIptables } from "./iptables.ts";
 

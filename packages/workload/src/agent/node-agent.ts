@@ -66,6 +66,8 @@ export interface NodeAgentOptions {
     readonly id: NodeId;
     readonly name: string;
     readonly address: string;
+    /** Where visitors reach it, or `none`. */
+    readonly publicAddress?: string | undefined;
     /** Its ids before key rotations. It continues a session of theirs. */
     readonly formerIds?: readonly NodeId[] | undefined;
   };
@@ -410,6 +412,7 @@ class RunningAgent implements NodeAgent {
     const handlers = runtimes.flatMap(({ manifest: { name, dockerOptions } }) =>
       dockerOptions === true ? [name, dockerOptionsHandler, endingsHandler] : [name],
     );
+    const { publicAddress = "none" } = node;
     const registration: NodeRegistration = {
       id: node.id,
       formerIds: node.formerIds,
@@ -420,8 +423,10 @@ class RunningAgent implements NodeAgent {
       runtimes: handlers.length === 0 ? [] : [...handlers, historyPointHandler],
       addresses: [
         { type: "InternalIP", address: node.address },
+        ...(publicAddress === "none" ? [] : [{ type: "ExternalIP", address: publicAddress }]),
         { type: "Hostname", address: node.name },
       ],
+      takesNoVisitors: node.publicAddress === "none",
       port: this.#port,
       nodeInfo: { ...hostInfo(), ...nodeInfo },
     };

@@ -2,6 +2,7 @@ import type { DeviceCount, NodeId } from "@revoada/fabric";
 import { conditionOf, withCondition } from "../helpers/conditions.ts";
 import type { Node, NodeStatus } from "../types/core.ts";
 import type { Quantity } from "../types/meta.ts";
+import { publicAddressAnnotation } from "./visitor-addresses.ts";
 
 /** The facts that an agent reports about its node. */
 export interface NodeRegistration {
@@ -18,6 +19,8 @@ export interface NodeRegistration {
   /** Runtimes that are switched on here, such as `process` and `cri`. */
   readonly runtimes: readonly string[];
   readonly addresses: NonNullable<NodeStatus["addresses"]>;
+  /** True if visitors cannot reach the machine. */
+  readonly takesNoVisitors?: boolean | undefined;
   /** The port of the node's metrics, or 0 for none. Default: as registered before. */
   readonly port?: number | undefined;
   /** `kernelVersion`, `osImage`, `architecture`, `kubeletVersion`, … */
@@ -54,6 +57,12 @@ function metadataOf(current: Node | undefined, { id, name, formerIds = [] }: Nod
   const { [firstIdAnnotation]: _, ...others } = metadata.annotations ?? {};
   const first = formerIds.includes(before as NodeId) ? { [firstIdAnnotation]: firstIdOf(current) } : {};
   return { ...metadata, annotations: { ...others, ...first } };
+}
+
+function withVisitorMark(metadata: Node["metadata"], { takesNoVisitors }: NodeRegistration): Node["metadata"] {
+  const { [publicAddressAnnotation]: before, ...others } = metadata.annotations ?? {};
+  if (takesNoVisitors === true) return { ...metadata, annotations: { ...others, [publicAddressAnnotation]: "none" } };
+  return before === undefined ? metadata : { ...metadata, annotations: others };
 }
 
 type Amounts = NodeRegistration["capacity"];
@@ -148,7 +157,7 @@ export function registeredNode(current: Node | undefined, registration: NodeRegi
     apiVersion: "v1",
     kind: "Node",
     ...current,
-    metadata: metadataOf(current, registration),
+    metadata: withVisitorMark(metadataOf(current, registration), registration),
     spec: { ...current?.spec, providerID: `${providerPrefix}${id}` },
     status: {
       ...status,

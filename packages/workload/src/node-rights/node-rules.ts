@@ -1,5 +1,6 @@
 import { BlockList, isIPv4 } from "node:net";
 import { providerPrefix } from "../contract/registered-node.ts";
+import { publicAddressAnnotation } from "../contract/visitor-addresses.ts";
 import { isSame } from "../helpers/canonical.ts";
 import { objectOf } from "../helpers/objects.ts";
 import type { Node } from "../types/core.ts";
@@ -13,7 +14,9 @@ const ownAnnotations = new Set(
   ["device-resources", "first-id", "pod-network", "pulled-images", "underlay", "used-ports", "wireguard-key"].map(
     (name) => `revoada.dev/${name}`,
   ),
-).add("csi.volume.kubernetes.io/nodeid");
+)
+  .add("csi.volume.kubernetes.io/nodeid")
+  .add(publicAddressAnnotation);
 
 interface IpAddress extends KubernetesObject {
   readonly spec?: object;

@@ -1,5 +1,6 @@
 import { addressPoolRef, readAddressPool } from "../contract/address-pool.ts";
-import { internalAddressOf, usedPortsAnnotation } from "../core/controllers/used-ports.ts";
+import { externalAddressOf, internalAddressOf } from "../contract/visitor-addresses.ts";
+import { usedPortsAnnotation } from "../core/controllers/used-ports.ts";
 import { objectOf } from "../helpers/objects.ts";
 import type { Node } from "../types/core.ts";
 import type { FloatingAddress } from "./address-rule.ts";
@@ -18,9 +19,10 @@ export async function usedPortsFault(
   const known = new Set(entriesOf(before));
   const added = entriesOf(after).filter((entry) => !known.has(entry));
   if (added.length === 0) return undefined;
-  const foreign = new Set<string | undefined>();
-  for (const item of (await objects.list({ group: "", kind: "Node" })).items)
-    foreign.add(internalAddressOf(objectOf<Node>(item)));
+  const nodes = (await objects.list({ group: "", kind: "Node" })).items.map((item) => objectOf<Node>(item));
+  // Several nodes can be behind one public address. Each of them serves its ports whatever the others report.
+  const others = nodes.map(externalAddressOf).filter((address) => address !== externalAddressOf(after));
+  const foreign = new Set([...others, ...nodes.map(internalAddressOf)]);
   // Several nodes can run on one machine.
   foreign.delete(internalAddressOf(after));
   for (const item of (await objects.list({ group: addressPoolRef.group, kind: "FloatingAddress" })).items)

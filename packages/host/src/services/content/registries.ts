@@ -104,6 +104,8 @@ export class Registries {
     // Each address has a certificate of its own. On a full disk the listener does without a copy.
     const directory = join(this.#options.directory, "listeners", encodeURIComponent(address));
     await makeDirectories(directory).catch(ignore("the copy is optional"));
-    return { access, names: [hostname(), "localhost", "127.0.0.1", ...addresses.map(hostOf)], directory };
+    const names = [hostname(), "localhost", "127.0.0.1", ...addresses.map(hostOf)];
+    const { publicAddress = "none" } = node;
+    return { access, names: publicAddress === "none" ? names : [...names, publicAddress], directory };
   }
 }

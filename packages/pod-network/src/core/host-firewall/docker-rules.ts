@@ -1,7 +1,7 @@
 /** The rules that let this package's traffic past the policy `DROP` that Docker gives the chain `FORWARD`. All of them are text of `iptables --list-rules`. */
 import { bridgeName } from "../nft-table.ts";
 import { masqueradeBit } from "../port-rules.ts";
-import type { Listener } from "../used-ports.ts";
+import type { Listener } from "../listener.ts";
 
 const ownChain = "REVOADA";
 const userChain = "DOCKER-USER";

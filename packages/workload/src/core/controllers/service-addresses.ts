@@ -2,6 +2,13 @@ import type { ResourceRef } from "@revoada/fabric";
 import { formatIpv4, ipv4Number } from "@revoada/fabric/util";
 import { addressPoolRef, readAddressPool } from "../../contract/address-pool.ts";
 import { nodePortBlock, nodePortRange } from "../../contract/node-ports.ts";
+import {
+  externalAddressOf,
+  internalAddressOf,
+  isRouter,
+  noEntranceCondition,
+  visitorAddressOf,
+} from "../../contract/visitor-addresses.ts";
 import { withServiceDefaults } from "../../defaults/service.ts";
 import { hash32, isSame } from "../../helpers/canonical.ts";
 import { withCondition } from "../../helpers/conditions.ts";
@@ -21,10 +28,10 @@ import {
   nameKey,
   serviceLabel,
   servicesByNodePort,
-  slicesByService,
 } from "../engine/lookups.ts";
 import { type IndexChange, type Indexed, kindKey, usable } from "../engine/object-index.ts";
 import type { Controller, Task } from "../engine/tasks.ts";
+import { ingressNodes } from "./ingress-nodes.ts";
 import {
   addressCondition,
   conflictCondition,
@@ -37,7 +44,6 @@ import { newIdentity, Plan } from "./plan.ts";
 import { assignAddress, type Assignment } from "./pool-addresses.ts";
 import {
   exposureConflicts,
-  internalAddressOf,
   isExposed,
   loadBalancerConflicts,
   usedPortsAnnotation,
@@ -48,8 +54,6 @@ const group = "networking.k8s.io";
 const defaultRange = "10.96.0.0/16";
 /** The start of the range is left to Services that choose their address, such as the API's. */
 const staticAddresses = 16;
-/** Set by nodes that forward Services in the kernel. */
-const networkAnnotation = "revoada.dev/pod-network";
 
 interface ServiceCidr extends KubernetesObject {
   readonly spec?: { readonly cidrs?: readonly string[] };
@@ -141,51 +145,35 @@ function portConflict(service: Service, view: ClusterView): string | undefined {
 
 /** The live nodes that forward Services in the kernel. */
 function routersOf(view: ClusterView, wallMs: number): readonly Node[] | undefined {
-  const routers = [...view.index.ofKind<Node>("Node")]
-    .map(({ object }) => object)
-    .filter(({ metadata }) => metadata.annotations?.[networkAnnotation] !== undefined);
+  const routers = [...view.index.ofKind<Node>("Node")].map(({ object }) => object).filter(isRouter);
   if (routers.length === 0) return undefined;
   return routers.filter(({ metadata }) => ["alive", "restarting"].includes(standingOf(view, metadata.name, wallMs)));
-}
-
-/** With the policy `Local`, only nodes that run one of the Service's pods qualify. */
-function ingressNodes({ metadata, spec }: Service, routers: readonly Node[], view: ClusterView): readonly Node[] {
-  const endpoints = view.index
-    .find(slicesByService, nameKey(metadata.namespace, metadata.name))
-    .flatMap(({ object }) => object.endpoints ?? []);
-  // A Service may publish a pod that fails its probe. It is then ready, but not serving.
-  const forwarded = endpoints.filter(({ conditions }) => conditions?.ready === true || conditions?.serving !== false);
-  const serving = new Set(forwarded.map(({ nodeName }) => nodeName));
-  // Without any pod the Service keeps its addresses, and with them its ports.
-  const isLocal = spec?.externalTrafficPolicy === "Local" && serving.size > 0;
-  return routers.filter(
-    ({ metadata: { name, labels = {} } }) =>
-      !("node.kubernetes.io/exclude-from-external-load-balancers" in labels) && (!isLocal || serving.has(name)),
-  );
 }
 
 /** Sets a condition, or removes it without a message. `kubectl describe` shows no conditions of Services, so a new message is an event too. */
 function withConflict(service: Service, type: string, message: string | undefined, plan: Plan): Service {
   const before = service.status?.conditions ?? [];
   if (before.find((one) => one.type === type)?.message === message) return service;
-  if (message !== undefined) warn(service, "PortInUse", message, plan);
+  const reason = type === noEntranceCondition ? type : "PortInUse";
+  if (message !== undefined) warn(service, reason, message, plan);
   const conditions =
     message === undefined
       ? before.filter((one) => one.type !== type)
-      : withCondition(before, { type, status: "True", reason: "PortInUse", message }, timestamp(plan.moment.wallMs));
+      : withCondition(before, { type, status: "True", reason, message }, timestamp(plan.moment.wallMs));
   return { ...service, status: { ...service.status, conditions } };
 }
 
 /** A new load balancer waits for all its nodes. One that is in service loses only the nodes where a program has taken a port. */
 function withIngress(service: Service, routers: readonly Node[], view: ClusterView, plan: Plan): Service {
-  const nodes = ingressNodes(service, routers, view);
+  const { nodes, problem } = ingressNodes(service, routers, view);
   const shared = portConflict(service, view);
   const used = loadBalancerConflicts(service, nodes);
   const isPending = shared !== undefined || (used.message !== undefined && !hasIngress(service));
-  const addresses = nodes.flatMap((node) => (isPending || used.nodes.has(node) ? [] : (internalAddressOf(node) ?? [])));
-  const ingress = addresses.toSorted().map((ip) => ({ ip, ipMode: "VIP" }));
+  const addresses = nodes.flatMap((node) => (isPending || used.nodes.has(node) ? [] : (visitorAddressOf(node) ?? [])));
+  const ingress = [...new Set(addresses)].toSorted().map((ip) => ({ ip, ipMode: "VIP" }));
   const status = { loadBalancer: { ingress }, conditions: service.status?.conditions ?? [] };
-  return withConflict({ ...service, status }, conflictCondition, shared ?? used.message, plan);
+  const explained = withConflict({ ...service, status }, noEntranceCondition, problem, plan);
+  return withConflict(explained, conflictCondition, shared ?? used.message, plan);
 }
 
 /** Records an address of the pool, or why there is none. Either replaces an earlier one. */
@@ -206,7 +194,9 @@ function withAssignment(service: Service, assignment: Assignment | undefined, pl
 
 /** Leaves whatever another controller has written. */
 function withoutNodeAddresses(service: Service, { index }: ClusterView): Service {
-  const own = new Set([...index.ofKind<Node>("Node")].map(({ object }) => internalAddressOf(object)));
+  const own = new Set(
+    [...index.ofKind<Node>("Node")].flatMap(({ object }) => [internalAddressOf(object), externalAddressOf(object)]),
+  );
   const isOwn = hasIngress(service) && ingressOf(service).every((ip) => own.has(ip));
   return isOwn ? { ...service, status: { ...service.status, loadBalancer: {} } } : service;
 }
@@ -217,7 +207,8 @@ function withLoadBalancer(
   view: ClusterView,
   plan: Plan,
 ): Service {
-  if (!isLoadBalancer(service)) return withAssignment(service, undefined, plan);
+  const unexplained = (): Service => withConflict(service, noEntranceCondition, undefined, plan);
+  if (!isLoadBalancer(service)) return withAssignment(unexplained(), undefined, plan);
   const pool = readAddressPool(view.index.get(addressPoolRef)?.object);
   if (pool.loadBalancer && pool.addresses.length === 0) {
     const message = "loadBalancerIP needs a pool of floating addresses: see revoada address set";
@@ -229,7 +220,7 @@ function withLoadBalancer(
     return routers === undefined ? plain : withIngress(plain, routers, view, plan);
   }
   const assignment = pool.loadBalancer ? assignAddress(service, pool, view) : undefined;
-  const cleared = withoutNodeAddresses(withConflict(service, conflictCondition, undefined, plan), view);
+  const cleared = withoutNodeAddresses(withConflict(unexplained(), conflictCondition, undefined, plan), view);
   return withAssignment(cleared, assignment, plan);
 }
 

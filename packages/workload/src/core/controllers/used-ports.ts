@@ -1,4 +1,5 @@
 /** Explains which ports of a Service the nodes leave to the programs that listen on them. */
+import { visitorAddressOf } from "../../contract/visitor-addresses.ts";
 import type { Node } from "../../types/core.ts";
 import type { Service } from "../../types/service.ts";
 
@@ -12,10 +13,6 @@ const maxNamedNodes = 3;
 /** True if a Service asks for ports at other addresses than its cluster IP. */
 export function isExposed({ spec }: Service): boolean {
   return spec?.type === "NodePort" || spec?.type === "LoadBalancer" || (spec?.externalIPs ?? []).length > 0;
-}
-
-export function internalAddressOf({ status }: Node): string | undefined {
-  return status?.addresses?.find(({ type }) => type === "InternalIP")?.address;
 }
 
 /** Without an address, any counts. */
@@ -44,7 +41,7 @@ export function loadBalancerConflicts(
 ): { readonly nodes: ReadonlySet<Node>; readonly message: string | undefined } {
   const conflicts = (spec?.ports ?? []).map(({ port, protocol = "TCP" }) => ({
     port: `port ${port}/${protocol}`,
-    users: nodes.filter((node) => usesPort(node, port, protocol, internalAddressOf(node) ?? "")),
+    users: nodes.filter((node) => usesPort(node, port, protocol, visitorAddressOf(node) ?? "")),
   }));
   return {
     nodes: new Set(conflicts.flatMap(({ users }) => users)),
