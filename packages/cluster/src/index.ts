@@ -8,7 +8,14 @@
 export { prescribedDatacenter, prescribedHomelab, prescribedSolo } from "@revoada/fabric";
 export * from "@revoada/formation";
 export type { NodeEnd, NodeLayers, NodeOptions } from "@revoada/host";
-export type { AddressOrder, AddressReport, AuditReport, AuditSearch, NodeStatus } from "@revoada/host/client";
+export type {
+  AddressMove,
+  AddressOrder,
+  AddressReport,
+  AuditReport,
+  AuditSearch,
+  NodeStatus,
+} from "@revoada/host/client";
 export * from "@revoada/host/plugins";
 export { cluster3mnw, quorum3m, solo } from "@revoada/topology";
 export { Cluster, ClusterBuilder } from "./cluster.ts";

@@ -10,6 +10,7 @@ export { defaultPodRange, FacePackageError, PackageMissingError, type ServicePro
 export { refuseUnknown, toPlain } from "@revoada/fabric/util";
 export type { NetworkPolicyReport, RuntimeReport } from "@revoada/pod-host";
 export {
+  type AddressMove,
   type AddressOrder,
   type AddressReport,
   type NetworkReport,

@@ -7,7 +7,7 @@
  * @packageDocumentation
  */
 export { checkAddressPool, type PoolSurroundings } from "./addresses/core/pool.ts";
-export type { AddressOrder, AddressReport } from "./addresses/report.ts";
+export type { AddressMove, AddressOrder, AddressReport } from "./addresses/report.ts";
 export type { NetworkReport, PathLine } from "./paths/report.ts";
 export type { PodOrder } from "./pods/pod-control.ts";
 export type { MoveProgress, VolumeLine } from "./volumes/reports.ts";

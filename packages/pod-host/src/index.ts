@@ -6,7 +6,7 @@
  */
 export type { AddressOptions } from "./addresses/options.ts";
 export { containers, csi, devicePlugins, nfs, processes, workloads } from "./factories.ts";
-export { foundedKey, type NodeRegistry, programsKey, registryKey } from "./keys.ts";
+export { addressFitProtocol, foundedKey, type NodeRegistry, programsKey, registryKey } from "./keys.ts";
 export type { PodHostNeeds } from "./needs.ts";
 export type { PodNetworkOptions, ProcessOptions } from "./pods/options.ts";
 export type { WorkloadOptions } from "./pods/workload-options.ts";
@@ -18,6 +18,6 @@ export type {
   RuntimePlugin,
 } from "./pods/runtime-plugin.ts";
 export { programMembers } from "./program-members.ts";
-export type { NetworkPolicyReport, NodePrograms, RuntimeReport } from "./programs.ts";
+export type { AddressFit, NetworkPolicyReport, NodePrograms, RuntimeReport } from "./programs.ts";
 export type { RestoredPools } from "@revoada/backup";
 export { type StandbyAccess, standbyKey } from "./volumes/standby-access.ts";

@@ -5,6 +5,8 @@ import type { PodAccess } from "@revoada/fabric";
 export interface NodePrograms extends PodAccess {
   /** The link for floating addresses, if the node was given one. */
   readonly addressInterface?: string | undefined;
+  /** Checks which floating addresses the machine could hold, which starts programs. */
+  addressFit?(): Promise<AddressFit>;
   readonly diskReserveBytes: number | undefined;
   reports(): readonly RuntimeReport[];
   /** True if a program of this node may be using a PersistentVolumeClaim. */
@@ -19,6 +21,16 @@ export interface NodePrograms extends PodAccess {
   prepareLeave?(): Promise<() => void>;
   /** Stops all programs for good. Their volumes stay. */
   end(): Promise<void>;
+}
+
+/** Which floating addresses a node could hold. */
+export interface AddressFit {
+  /** As it would gossip that. */
+  readonly offer: string;
+  /** Why it holds none at all. */
+  readonly problem?: string | undefined;
+  /** Why it could not forward Services. */
+  readonly forwardingProblem?: string | undefined;
 }
 
 /** The state of a runtime or of Service forwarding, as `status` shows it. */

@@ -31,6 +31,44 @@ test("a pool that no node can hold fails health and sets the gauge, until it is 
   expect(gauge).toHaveBeenLastCalledWith("revoada_address_unreachable", 0, { address });
 });
 
+function afterNewRouter(ownAddresses: readonly string[], gossip: Record<string, string> = {}, wasHeld = true) {
+  const pool = [100, 101, 102].map((host) => `192.0.2.${host}`);
+  const alive = ownAddresses.map((own, index) => ({
+    ...node("abc"[index]!, { scores: "000", offer: `subnets 172.17.0.1/16 ${own}`, ...gossip }),
+    addresses: [own.replace(/\/.*/, ":7400")],
+  }));
+  const health = new AddressHealth({ gauge: () => undefined });
+  const used = new Map(pool.slice(0, 2).map((one) => [one, wasHeld ? claim : undefined]));
+  for (let second = 0; second < 20; second += 1) health.sample({ pool, used, alive });
+  return health.problems.map(({ message }) => message);
+}
+
+test("after a new router, one problem names the subnet and the pool with the same host numbers", () => {
+  expect(afterNewRouter(["198.51.100.11/24", "198.51.100.12/24"])).toEqual([
+    "no node can serve 192.0.2.100, 192.0.2.101: the nodes are now in 198.51.100.0/24, and the pool is not. " +
+      "Check that the router's DHCP range leaves these addresses out, then run: revoada address set --pool 198.51.100.100-198.51.100.102",
+  ]);
+});
+
+test.for([
+  ["a node has one of those", "198.51.100.101/24", "198.51.100.248-198.51.100.250"],
+  ["the subnet is larger", "10.0.5.7/16", "10.0.5.100-10.0.5.102"],
+  ["the subnet is smaller", "198.51.100.2/26", "198.51.100.36-198.51.100.38"],
+  ["the subnet has no room", "198.51.100.2/32", "RANGE"],
+] as const)("the suggested pool differs if %s", ([, own, pool]) => {
+  expect(afterNewRouter([own])[0]?.split("--pool ")[1]).toBe(pool);
+});
+
+test("a holder that keeps the old address on its named link gets the same advice", () => {
+  const problems = `0 ${address} is outside the link's subnet, and not routed to it`;
+  const gossip = { offer: "any 198.51.100.11/24", scores: "999", states: "hh-", outlooks: "200", problems };
+  expect(afterNewRouter(["198.51.100.11/24"], gossip)).toEqual([expect.stringContaining("--pool 198.51.100.100-")]);
+});
+
+test("a pool that was never held is not taken for a change of the network", () => {
+  expect(afterNewRouter(["198.51.100.11/24"], {}, false).join()).not.toContain("DHCP");
+});
+
 test.for([
   ["is held by an earlier release", node("a", { scores: "9", states: "h" }), []],
   ["another host has", node("a", { scores: "9", states: "c" }), [true]],

@@ -1,5 +1,5 @@
 import { execFile } from "node:child_process";
-import { networkInterfaces } from "node:os";
+import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
 import { setImmediate } from "node:timers/promises";
 import { FabricError } from "@revoada/fabric";
 import { ignore } from "@revoada/fabric/unstable/failures";
@@ -10,6 +10,7 @@ import { IpSession } from "./ip-session.ts";
 
 /** `networkInterfaces()` lists an address under its label, whose end tells a floating address from the node's own. */
 export const floatingSuffix = ":rv";
+const noMac = "00:00:00:00:00:00";
 const muteTable = "arp revoada-handover";
 
 /** Removes all floating addresses of this host, and the rule that mutes them. */
@@ -21,7 +22,7 @@ export async function removeFloatingAddresses(): Promise<void> {
 /** Puts addresses with a lifetime on the host's links, and speaks ARP for them. Methods reject with `NETWORK_COMMAND_FAILED`. */
 export class FloatingLinks implements AsyncDisposable {
   readonly #ip = new IpSession();
-  #own: readonly { readonly device: string; readonly address: string; readonly cidr: string | null }[] = [];
+  #own: readonly (NetworkInterfaceInfo & { readonly device: string })[] = [];
   #turn: Promise<void> = Promise.resolve();
   #hasMuted = false;
 
@@ -47,6 +48,16 @@ export class FloatingLinks implements AsyncDisposable {
 
   isUp(device: string): boolean {
     return this.#own.some((one) => one.device === device);
+  }
+
+  /** False for a tunnel, on which no address can be probed or announced. */
+  hasArp(device: string): boolean {
+    return this.#own.some((one) => one.device === device && one.mac !== noMac);
+  }
+
+  /** The host's own addresses on links with ARP, as in `192.0.2.11/24`. */
+  subnets(): readonly string[] {
+    return this.#own.flatMap(({ mac, cidr }) => (mac === noMac ? [] : (cidr ?? [])));
   }
 
   /** The link whose subnet has the address. */

@@ -7,10 +7,19 @@
  * @packageDocumentation
  */
 export {
+  type AddressOffer,
+  addressOfferKey,
+  encodeAddressOffer,
+  isInSubnet,
+  mayHoldAddress,
+  readAddressOffer,
+} from "./contract/address-offer.ts";
+export {
   type AddressPool,
   addressPoolRef,
   apiAddressReason,
   apiPortsOf,
+  presentAddress,
   readAddressPool,
 } from "./contract/address-pool.ts";
 export { copyLabel, copyPolicyName } from "./contract/app-copy.ts";

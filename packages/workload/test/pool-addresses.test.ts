@@ -1,11 +1,12 @@
 import type { NodeId } from "@revoada/fabric";
-import { addressPoolRef, apiAddressReason } from "@revoada/workload/conventions";
-import type { KubernetesObject, Service } from "@revoada/workload/objects";
+import { addressOfferKey, addressPoolRef, apiAddressReason } from "@revoada/workload/conventions";
+import type { KubernetesObject, Node, Service } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { ingressOf } from "../src/core/controllers/load-balancer.ts";
 import { floatingAddressRule } from "../src/node-rights/address-rule.ts";
 import { TestCluster } from "./support.ts";
 
+const own = "192.0.2.11";
 const api = "192.0.2.100";
 const first = "192.0.2.101";
 const second = "192.0.2.102";
@@ -28,6 +29,19 @@ class PoolCluster extends TestCluster {
   async expose(name: string, port: number, more = {}): Promise<void> {
     const spec = { type: "LoadBalancer", ports: [{ port }], ...more };
     await this.apply({ apiVersion: "v1", kind: "Service", metadata: { name, namespace: "default" }, spec } as Service);
+  }
+
+  /** Also makes the node one that forwards Services. */
+  async offer(text: string): Promise<void> {
+    this.nodes.set("a", { facts: { [addressOfferKey]: text } });
+    await this.change<Node>({ kind: "Node", name: "a" }, (node) => ({
+      ...node,
+      metadata: {
+        ...node.metadata,
+        annotations: { ...node.metadata.annotations, "revoada.dev/pod-network": "direct" },
+      },
+      status: { ...node.status, addresses: [{ type: "InternalIP", address: own }] },
+    }));
   }
 
   /** By Service: its address, or why it has none. */
@@ -95,6 +109,51 @@ test("a load balancer that is turned off takes its addresses back and leaves tho
     ...web,
     status: { loadBalancer: { ingress: [{ ip: second }] } },
   }));
+  expect(await cluster.outcomes()).toEqual({ web: second });
+});
+
+test("load balancers follow a pool that has moved, also when their files are applied again", async () => {
+  await using cluster = await PoolCluster.start(api, first, second, "192.0.2.103");
+  await cluster.expose("pinned", 80, { loadBalancerIP: api });
+  for (const name of ["gone", "kept"]) await cluster.expose(name, 80);
+  expect(await cluster.outcomes()).toEqual({ pinned: api, gone: first, kept: second });
+  await cluster.expose("gone", 80, { type: "ClusterIP" });
+  const addresses = [100, 101, 102].map((host) => `198.51.100.${host}`);
+  await cluster.setPool({ addresses, moved: { [api]: addresses[0], [first]: addresses[1], [second]: addresses[2] } });
+  expect(await cluster.outcomes()).toEqual({ pinned: addresses[0], kept: addresses[2] });
+  await cluster.expose("pinned", 80, { loadBalancerIP: api });
+  await cluster.expose("late", 80, { loadBalancerIP: first });
+  expect(await cluster.outcomes()).toEqual({ pinned: addresses[0], kept: addresses[2], late: addresses[1] });
+});
+
+test("load balancers stay at the nodes' addresses until a node can hold the pool", async () => {
+  await using cluster = await PoolCluster.start();
+  await cluster.offer("unchecked");
+  await cluster.expose("web", 80);
+  expect(await cluster.outcomes()).toEqual({ web: own });
+  await cluster.setPool({ addresses: ["203.0.113.100"] });
+  expect(await cluster.outcomes()).toEqual({ web: own });
+  for (const offer of [`subnets ${own}/24`, "none"]) {
+    await cluster.offer(offer);
+    expect(await cluster.outcomes()).toEqual({ web: own });
+  }
+  expect(await cluster.list("Event")).toContainEqual(expect.objectContaining({ reason: "NoHolder" }));
+  cluster.nodes.set("a", { facts: { [addressOfferKey]: `subnets ${own}/24 203.0.113.11/24` } });
+  expect(await cluster.outcomes()).toEqual({ web: "203.0.113.100" });
+});
+
+test("a load balancer keeps its address while the nodes are in another subnet, and gets it back once they can hold any", async () => {
+  await using cluster = await PoolCluster.start(api, first, second);
+  await cluster.expose("gone", 80, { loadBalancerIP: first });
+  await cluster.outcomes();
+  await cluster.expose("web", 80);
+  expect(await cluster.outcomes()).toEqual({ gone: first, web: second });
+  await cluster.expose("gone", 80, { type: "ClusterIP" });
+  await cluster.offer("subnets 198.51.100.11/24");
+  expect(await cluster.outcomes()).toEqual({ web: second });
+  await cluster.offer("none");
+  expect(await cluster.outcomes()).toEqual({ web: own });
+  await cluster.offer(`subnets ${own}/24`);
   expect(await cluster.outcomes()).toEqual({ web: second });
 });
 

@@ -56,7 +56,13 @@ export async function offerPool(node: NodeClient, pool: readonly string[]): Prom
     await node.face.get(addressPoolRef, { format: "json" });
   } catch (error) {
     if (!isFabricError(error, "FACE_RESOURCE_NOT_FOUND")) throw error;
-    made = await ask(node, "address.set", { pool });
+    try {
+      made = await ask(node, "address.set", { pool });
+    } catch (refusal) {
+      // The machine is a member by now, and its apps will answer at the nodes' own addresses.
+      if (!isFabricError(refusal, "ADDRESS_INVALID")) throw refusal;
+      return `the pool is not set, because revoada address set --pool ${pool.join(",")} was refused: ${refusal.message}`;
+    }
   }
   const { pool: present, api = "no floating address" } = made ?? (await ask(node, "address.list"));
   return present.join() === pool.join()

@@ -295,11 +295,15 @@ describe.skipIf(whyNoContainers() !== undefined || !existsSync("/usr/bin/arping"
     expect(carriers(local)).not.toEqual([]);
   });
 
-  test("a pool on a network that no node has fails health on every node", async () => {
+  test("a pool on a network that no node has is refused, and if forced fails health on every node", async () => {
     running.delete("d");
     for (const name of ["web", "local"])
       await ask((node) => node.face.delete({ kind: "Service", namespace: "default", name }));
-    await set({ pool: [front], witness: frontWitness });
+    await expect(set({ pool: [front] })).rejects.toThrow(
+      `no node can hold ${front} (a, b, c: no link is in its subnet)`,
+    );
+    expect((await list()).api).toBe(api);
+    await set({ pool: [front], witness: frontWitness, force: true });
     for (const name of names)
       await expect.poll(() => healthOf(name)).toMatch(/^false no node can hold .*no link is in the subnet/);
   });

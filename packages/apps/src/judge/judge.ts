@@ -74,6 +74,8 @@ function innermostOf(app: Surveyed, evidence: Evidence): Trouble | undefined {
 
 function addressFault(address: string, { addresses }: Evidence): AppFault | undefined {
   const found = addresses.get(address);
+  if (found?.remedy !== undefined)
+    return { link: "address", message: `no visitor reaches ${address}: ${found.remedy}`, cause: `address/${address}` };
   if (found === undefined || (found.holder !== undefined && found.isUnreachable !== true)) return undefined;
   const message =
     found.holder === undefined
@@ -115,6 +117,10 @@ function urlFinding(url: Url, app: Surveyed, evidence: Evidence): Finding | unde
       trouble: waiting({ link: "proxy", message: "the ingress controller has no address any more", cause: "proxy" }),
     };
   const result = evidence.resultOf(url);
+  // A node that asks an address outside its subnets translates it itself, so that answer proves nothing.
+  const lost = url.addresses.find((one) => evidence.addresses.get(one)?.remedy !== undefined);
+  const unserved = lost === undefined ? undefined : addressFault(lost, evidence);
+  if (unserved !== undefined) return { trouble: waiting(unserved), answeredMs: result?.answeredMs };
   const outcome = result?.outcome;
   const hasNoPod =
     backend.parts.length > 0 && backend.parts.every(({ state }) => state === "unready" || state === "stopped");

@@ -1,6 +1,6 @@
 /** Fits the address pool and the Services of a backup to the network that it is restored in. */
 import { ipv4Number } from "@revoada/fabric/util";
-import { type AddressPool, readAddressPool } from "@revoada/workload/conventions";
+import { type AddressPool, presentAddress, readAddressPool } from "@revoada/workload/conventions";
 import type { KubernetesObject, Node, Service } from "@revoada/workload/objects";
 import { nameOf, ofKind } from "./kinds.ts";
 
@@ -57,6 +57,7 @@ export function choosePool(
     api: before.api,
     witness: own.witness !== "auto" || isWitnessLost ? own.witness : before.witness,
     loadBalancer: own.loadBalancer && before.loadBalancer,
+    ...(before.moved && { moved: before.moved }),
   };
   const note = `not restored: the witness ${before.witness}, which is outside this node's subnets`;
   return { object: { ...savedObject, spec } as KubernetesObject, notes: isWitnessLost ? [note] : [] };
@@ -91,7 +92,8 @@ export function addressNotes(
   const { type, loadBalancerIP, loadBalancerClass, externalIPs } = service.spec ?? {};
   const { name, namespace = "default" } = service.metadata;
   const usesPool = type === "LoadBalancer" && loadBalancerClass === undefined && pool.loadBalancer;
-  const isServed = (ip: string): boolean => (usesPool ? pool.addresses.includes(ip) : isOnLink(ip));
+  const isServed = (ip: string): boolean =>
+    usesPool ? pool.addresses.includes(presentAddress(pool, ip)) : isOnLink(ip);
   const lacking = (externalIPs ?? []).filter((ip) => !isOnLink(ip));
   if (loadBalancerIP && !isServed(loadBalancerIP)) lacking.push(loadBalancerIP);
   return lacking.map(

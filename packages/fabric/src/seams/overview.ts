@@ -53,6 +53,8 @@ export interface OverviewAddress {
   /** True if it has a holder, and answers none of the nodes that probe it. */
   readonly isUnreachable?: boolean | undefined;
   readonly problem?: string | undefined;
+  /** Present if no node can serve it as things are: the cause, and the command that helps. */
+  readonly remedy?: string | undefined;
 }
 
 /** A PersistentVolumeClaim. */

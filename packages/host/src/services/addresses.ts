@@ -2,11 +2,13 @@ import { BlockList } from "node:net";
 import { linkCheckKey } from "@revoada/backup/service";
 import { type NodeService, type ServiceHost, type ServiceInstance, type ServiceKey, serviceKey } from "@revoada/fabric";
 import { ownInterfaces } from "@revoada/fabric/node";
-import { programsKey } from "@revoada/pod-host";
+import { onAbort } from "@revoada/fabric/util";
+import { addressFitProtocol, programsKey } from "@revoada/pod-host";
 import type { AddressReport } from "@revoada/pod-host/client";
+import { addressOfferKey } from "@revoada/workload/conventions";
 import { apiProbeKey } from "../service.ts";
 
-type Needs = Pick<ServiceHost, "objects" | "nodes" | "service" | "clock" | "signal">;
+type Needs = Pick<ServiceHost, "objects" | "nodes" | "service" | "clock" | "signal" | "node" | "transport" | "cluster">;
 
 interface AddressPool {
   list(): Promise<AddressReport>;
@@ -37,6 +39,11 @@ function create(): ServiceInstance<Needs> {
     start(given) {
       host = given;
       started.resolve(given);
+      if (given.service(programsKey) === undefined) given.cluster.gossip().set(addressOfferKey, "none");
+      const withdraw = given.transport.handle(addressFitProtocol, {
+        onRequest: async (_, { peer }) => (await load()).answerAddressFit(given, peer),
+      });
+      onAbort(given.signal, withdraw);
     },
     offers: [
       addressesKey.offer(pool),

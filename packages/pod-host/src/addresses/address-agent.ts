@@ -4,7 +4,7 @@ import { ignore } from "@revoada/fabric/unstable/failures";
 import { waitAtMost } from "@revoada/fabric/util";
 import type { Service } from "@revoada/pod-network";
 import { type Informer, retry, sleep } from "@revoada/workload/controller";
-import { type AddressPool, apiPortsOf } from "@revoada/workload/conventions";
+import { addressOfferKey, type AddressPool, apiPortsOf, encodeAddressOffer } from "@revoada/workload/conventions";
 import type { PodHostNeeds } from "../needs.ts";
 import type { RuntimeReport } from "../programs.ts";
 import { AddressHost } from "./address-host.ts";
@@ -102,7 +102,9 @@ export class AddressAgent implements AsyncDisposable {
     const task = { ...context, signal: this.#stop.signal };
     void retry("failed to check the links for floating addresses", task, async () => {
       for (; !task.signal.aborted; await sleep(refreshMs, task)) {
-        if (sources.pool().addresses.length > 0) await this.#host.refresh();
+        const hasPool = sources.pool().addresses.length > 0;
+        if (hasPool) await this.#host.refresh();
+        this.#gossip(addressOfferKey, hasPool ? encodeAddressOffer(this.#host.offer()) : "unchecked");
         this.#isChecked = true;
         sources.onChecked(sources.pool().addresses.some((one) => this.#host.deviceOf(one) !== undefined));
         this.refresh();

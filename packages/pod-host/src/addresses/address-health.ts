@@ -1,14 +1,6 @@
-import type { ClusterNode, Metrics, ServiceProblem } from "@revoada/fabric";
-import type { Claim } from "./core/claim.ts";
+import type { Metrics, ServiceProblem } from "@revoada/fabric";
 import { findingAt } from "./core/findings.ts";
-
-/** The cluster's addresses at one moment. */
-export interface AddressSample {
-  readonly pool: readonly string[];
-  /** The claims of the addresses in use. */
-  readonly used: ReadonlyMap<string, Claim | undefined>;
-  readonly alive: readonly ClusterNode[];
-}
+import { type AddressSample, subnetRemedy } from "./core/remedy.ts";
 
 /** Reports the addresses that nobody holds or can reach. Any node can tell, whether or not it could hold them. */
 export class AddressHealth {
@@ -26,19 +18,24 @@ export class AddressHealth {
   /** Call once a second. */
   sample({ pool, used, alive }: AddressSample): void {
     const samples = new Map<string, number>();
-    const problems: ServiceProblem[] = [];
+    const problems = new Map<string, ServiceProblem>();
     for (const [address, claim] of used) {
       const finding = findingAt(address, pool.indexOf(address), claim, alive);
       const count = finding === undefined ? 0 : (this.#samples.get(address) ?? 0) + 1;
       samples.set(address, count);
       const hasLasted = finding !== undefined && count > finding.afterSeconds;
       if (hasLasted)
-        problems.push({ subject: "address", message: finding.message, failsHealth: finding.isUnreachable });
+        problems.set(address, { subject: "address", message: finding.message, failsHealth: finding.isUnreachable });
       this.#measure(address, hasLasted && finding.isUnreachable);
     }
     for (const address of this.#samples.keys()) if (!used.has(address)) this.#measure(address, false);
     this.#samples = samples;
-    this.problems = problems;
+    // One cause and one command, however many addresses it takes down.
+    const moved = this.unreachable.size === 0 ? undefined : subnetRemedy({ pool, used, alive });
+    const lost = moved?.addresses.filter((one) => problems.delete(one)) ?? [];
+    const message = `no node can serve ${lost.join(", ")}: ${moved?.cause}. ${moved?.action}`;
+    const common = lost.length === 0 ? [] : [{ subject: "address", message, failsHealth: true }];
+    this.problems = [...common, ...problems.values()];
   }
 
   #measure(address: string, isUnreachable: boolean): void {

@@ -5,9 +5,10 @@ import { ownInterfaces } from "@revoada/fabric/node";
 import { ignore } from "@revoada/fabric/unstable/failures";
 import { hostOf } from "@revoada/fabric/util";
 import { FloatingLinks } from "@revoada/pod-network";
+import type { AddressOffer } from "@revoada/workload/conventions";
 import type { PodHostNeeds } from "../needs.ts";
 import { maxWitnesses } from "./core/claim.ts";
-import { linksKey } from "./core/offers.ts";
+import { linksKey, unrouted } from "./core/offers.ts";
 import { routedDevice } from "./keeper-ports.ts";
 import { knock } from "./knock.ts";
 import { checkLink, type LinkState, wholeLink } from "./link-check.ts";
@@ -19,6 +20,13 @@ const knockPort = 9;
 const recheckMs = 5_000;
 const gatewayMs = 30_000;
 
+interface Gateway {
+  readonly host: string | undefined;
+  /** The machine's address on the link when the route was read. */
+  readonly own: string | undefined;
+  readonly untilMs: number;
+}
+
 /** What this machine offers to floating addresses: links, listeners, witnesses and the hook. */
 export class AddressHost {
   readonly links: FloatingLinks = new FloatingLinks();
@@ -28,7 +36,7 @@ export class AddressHost {
   readonly #witnesses = new Map<string, { readonly chosen: Promise<readonly string[]>; readonly untilMs: number }>();
   /** Whether each witness answered TCP when it was first chosen. Some gateways drop it. */
   readonly #answersTcp = new Map<string, boolean>();
-  readonly #gateways = new Map<string, { readonly host: string | undefined; readonly untilMs: number }>();
+  readonly #gateways = new Map<string, Gateway>();
   /** By floating address. */
   #linkStates: ReadonlyMap<string, LinkState> = new Map();
   #unrouted: ReadonlySet<string> = new Set();
@@ -43,8 +51,17 @@ export class AddressHost {
   /** Why it can hold no address at all, although it is meant to. */
   get problem(): string | undefined {
     const { interface: named = "none" } = this.#options;
-    const isDown = named !== "none" && !this.links.isUp(named);
-    return this.#unusable ?? (isDown ? `the link ${named} is missing, down or without an IPv4 address` : undefined);
+    if (this.#unusable !== undefined || named === "none") return this.#unusable;
+    if (!this.links.isUp(named)) return `the link ${named} is missing, down or without an IPv4 address`;
+    return this.#isUsable(named) ? undefined : `the link ${named} has no ARP: name lo, with an address hook`;
+  }
+
+  /** As of the last {@link refresh}. */
+  offer(): AddressOffer {
+    const { interface: named } = this.#options;
+    if (named === "none" || this.#unusable !== undefined) return { holds: "none", subnets: [] };
+    if (this.problem !== undefined) return { holds: "subnets", subnets: [] };
+    return { holds: named === undefined ? "subnets" : "any", subnets: this.links.subnets() };
   }
 
   async refresh(): Promise<void> {
@@ -62,8 +79,7 @@ export class AddressHost {
   /** The link on which this machine can hold the address. */
   deviceOf(address: string): string | undefined {
     const device = this.#options.interface ?? this.links.deviceOf(address);
-    const isUsable = device !== undefined && this.links.isUp(device);
-    return isUsable && !this.links.isOwn(address) ? device : undefined;
+    return device !== undefined && this.#isUsable(device) && !this.links.isOwn(address) ? device : undefined;
   }
 
   whyNoDevice(address: string): string {
@@ -103,20 +119,20 @@ export class AddressHost {
 
   /** As of the last {@link checkRoutes}. */
   whyUnrouted(address: string): string | undefined {
-    return this.#unrouted.has(address) ? `${address} is outside the link's subnet, and not routed to it` : undefined;
+    return this.#unrouted.has(address) ? `${address} ${unrouted}` : undefined;
   }
 
   /** A named link takes any address, also one that the network does not deliver there. */
   async checkRoutes(held: readonly string[], setting: string): Promise<void> {
-    const unrouted = new Set<string>();
+    const found = new Set<string>();
     const checks = held.map(async (address) => {
       const device = this.deviceOf(address);
       if (device === undefined || device === routedDevice || this.links.deviceOf(address) === device) return;
       const witness = await this.#witnessOn(device, setting);
-      if (witness !== undefined && !(await this.isRoutedBy([witness], address))) unrouted.add(address);
+      if (witness !== undefined && !(await this.isRoutedBy([witness], address))) found.add(address);
     });
     await Promise.all(checks);
-    this.#unrouted = unrouted;
+    this.#unrouted = found;
   }
 
   /** The named witness or the gateway while it answers, else the voters on the segment. */
@@ -149,6 +165,10 @@ export class AddressHost {
         reject(new FabricError("ADDRESS_HOOK_FAILED", `${hook} ${words.join(" ")} failed: ${reason}`));
       }).stdin?.end();
     });
+  }
+
+  #isUsable(device: string): boolean {
+    return device === routedDevice ? this.links.isUp(device) : this.links.hasArp(device);
   }
 
   #checkLink(device: string, witness: string | undefined): Promise<LinkState> {
@@ -188,11 +208,13 @@ export class AddressHost {
 
   async #gatewayOf(device: string): Promise<string | undefined> {
     const nowMs = this.#context.clock.monotonicMs();
+    const own = this.addressOn(device);
     const known = this.#gateways.get(device);
-    if (known !== undefined && nowMs < known.untilMs) return known.host;
+    // A new address may come with a new router.
+    if (known !== undefined && known.own === own && nowMs < known.untilMs) return known.host;
     const host = await this.links.gatewayOf(device).catch(ignore("it is asked again soon"));
     // A route may come a moment after its link.
-    this.#gateways.set(device, { host, untilMs: nowMs + (host === undefined ? recheckMs : gatewayMs) });
+    this.#gateways.set(device, { host, own, untilMs: nowMs + (host === undefined ? recheckMs : gatewayMs) });
     return host;
   }
 

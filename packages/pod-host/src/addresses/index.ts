@@ -7,4 +7,5 @@
  * @packageDocumentation
  */
 export { whyApiIsSilent } from "./api-address.ts";
+export { answerAddressFit } from "./node-fits.ts";
 export { type AddressNode, listAddresses, setAddresses } from "./orders.ts";

@@ -2,7 +2,7 @@ import { type ServiceProblem } from "@revoada/fabric";
 import { ignore, quietLogger } from "@revoada/fabric/unstable/failures";
 import { retry, sleep } from "@revoada/fabric/util";
 import { Informer, isDecodable } from "@revoada/workload/controller";
-import { type AddressPool, addressPoolRef, readAddressPool } from "@revoada/workload/conventions";
+import { addressOfferKey, type AddressPool, addressPoolRef, readAddressPool } from "@revoada/workload/conventions";
 import type { PodHostNeeds } from "../needs.ts";
 import type { RuntimeReport } from "../programs.ts";
 import type { AddressAgent, Forwarding } from "./address-agent.ts";
@@ -35,6 +35,8 @@ export class NodeAddresses implements AsyncDisposable {
     const { signal } = this.#stop;
     this.#onChange = onChange;
     this.#health = new AddressHealth(context.metrics);
+    const holdsNone = options === undefined || options.interface === "none";
+    context.cluster.gossip().set(addressOfferKey, holdsNone ? "none" : "unchecked");
     // It fails without a quorum, which others report, and on a restricted node whose replicas are too old to have a pool.
     const quiet = { ...context, signal, logger: quietLogger(context.logger) };
     const informer = new Informer(quiet, [{ group: addressPoolRef.group }], undefined, isDecodable);

@@ -5,18 +5,29 @@ import { updateObject } from "@revoada/fabric/objects";
 import { FieldReader, hostOf } from "@revoada/fabric/util";
 import { faultOf } from "@revoada/workload/admission";
 import { isDecodable } from "@revoada/workload/controller";
-import { type AddressPool, addressPoolRef, readAddressPool } from "@revoada/workload/conventions";
+import {
+  addressOfferKey,
+  type AddressPool,
+  addressPoolRef,
+  presentAddress,
+  readAddressPool,
+} from "@revoada/workload/conventions";
 import { type Node, objectOf, type Service } from "@revoada/workload/objects";
 import { PodPaths } from "@revoada/workload/unstable/paths";
 import { programsKey } from "../keys.ts";
-import { claimKind, readClaim } from "./core/claim.ts";
+import { type Claim, claimKind, readClaim } from "./core/claim.ts";
+import { checkPoolFit } from "./core/fit.ts";
 import { holderAt, problemAt } from "./core/offers.ts";
+import { type Balancer, changePool, type PoolOrder } from "./core/pool-change.ts";
 import { checkAddressPool, isAddress, type PoolSurroundings, refuse } from "./core/pool.ts";
 import { failedAskers } from "./core/probes.ts";
+import { remedyAt, subnetRemedy } from "./core/remedy.ts";
+import { askNodeFits } from "./node-fits.ts";
 import type { AddressOrder, AddressReport } from "./report.ts";
 
 /** What the pool of floating addresses needs of a node. */
-export type AddressNode = Pick<ServiceHost, "objects" | "nodes" | "service" | "signal">;
+export type AddressNode = Pick<ServiceHost, "objects" | "nodes" | "service" | "signal"> &
+  Partial<Pick<ServiceHost, "node" | "transport">>;
 
 function readOrder(value: unknown): AddressOrder {
   const fields = new FieldReader(value ?? {}, "address");
@@ -36,6 +47,7 @@ function readOrder(value: unknown): AddressOrder {
     loadBalancer,
     api: choice("api"),
     witness: choice("witness"),
+    force: fields.boolean("force", false),
     dryRun: fields.boolean("dryRun", false),
   };
   fields.finish();
@@ -70,27 +82,59 @@ async function surroundingsOf(context: AddressNode): Promise<PoolSurroundings> {
   };
 }
 
+async function listBalancers(context: AddressNode): Promise<readonly (Balancer & { readonly reason: string })[]> {
+  return (await listValid(context, "", "Service"))
+    .map((item) => objectOf<Service>(item))
+    .filter(({ spec }) => spec?.type === "LoadBalancer" && spec.loadBalancerClass === undefined)
+    .map(({ metadata, spec, status }) => ({
+      service: `${metadata.namespace}/${metadata.name}`,
+      ip: (status?.loadBalancer as { ingress?: { ip?: string }[] } | undefined)?.ingress?.[0]?.ip,
+      asked: isAddress(spec?.loadBalancerIP) ? spec.loadBalancerIP : undefined,
+      reason: status?.conditions?.map(({ message }) => message).join("; ") || "not assigned yet",
+    }));
+}
+
+/** The live nodes of earlier releases that may come to run the controllers. */
+function outdatedMasters({ nodes }: AddressNode): readonly string[] {
+  const records = nodes.formation().nodes;
+  return nodes
+    .list()
+    .filter(({ id, isAlive, facts }) => isAlive && !facts.has(addressOfferKey) && !records.get(id)?.limitedTo)
+    .map(({ name }) => name);
+}
+
+async function checkOrder(context: AddressNode, order: AddressOrder): Promise<PoolOrder> {
+  if (order.pool === undefined || order.pool.length === 0)
+    return { order, addresses: order.pool, balancers: [], nodes: [], outdated: [] };
+  const nodes = await askNodeFits(context);
+  const around = await surroundingsOf(context);
+  const nodeAddresses = [...around.nodeAddresses, ...nodes.flatMap(({ offer }) => offer?.subnets ?? [])];
+  const addresses = checkAddressPool(order.pool, { ...around, nodeAddresses });
+  return { order, addresses, balancers: await listBalancers(context), nodes, outdated: outdatedMasters(context) };
+}
+
 /** Checks an {@link AddressOrder} and stores it. Rejects with `ADDRESS_INVALID`, and then changes nothing. */
 export async function setAddresses(context: AddressNode, given: unknown): Promise<AddressReport> {
   const order = readOrder(given);
-  const checked = order.pool && checkAddressPool(order.pool, await surroundingsOf(context));
+  const checked = await checkOrder(context, order);
   const { group, kind, name } = addressPoolRef;
   let next: AddressPool | undefined;
+  let outcome: Partial<AddressReport> = {};
   const change: Parameters<typeof updateObject>[2] = (current) => {
     const before = readAddressPool(current !== undefined && isDecodable(current) ? current.value : undefined);
-    const addresses = checked ?? before.addresses;
-    const { pool: ranges = before.ranges, witness = before.witness, loadBalancer = before.loadBalancer } = order;
-    // Kubeconfigs name the address, so a pool that grows must not move it.
-    const kept = addresses.find((one) => one === before.apiAddress) ?? (before.api === "none" ? "none" : "auto");
-    const api = order.api ?? kept;
-    if (isAddress(api) && !addresses.includes(api)) refuse(`the API address ${api} is not in the pool`);
-    if (addresses.includes(witness)) refuse(`the witness ${witness} is in the pool`);
-    const spec = { ranges, addresses, api, witness, loadBalancer };
+    if (!order.force) checkPoolFit(checked.addresses ?? [], checked.nodes, order.loadBalancer ?? before.loadBalancer);
+    const { spec, moves, formerWitness } = changePool(before, checked);
     next = readAddressPool({ spec });
+    const formerApi = next.apiAddress === before.apiAddress ? undefined : before.apiAddress;
+    outcome = {
+      ...(moves.length > 0 && { moves }),
+      ...(formerApi && { formerApi }),
+      ...(formerWitness && { formerWitness }),
+    };
     return order.dryRun ? "keep" : { apiVersion: `${group}/v1`, kind, metadata: { name }, spec };
   };
   await updateObject(context.objects, addressPoolRef, change, { signal: context.signal });
-  return listAddresses(context, next);
+  return { ...(await listAddresses(context, next)), ...outcome };
 }
 
 /** The cluster's floating addresses. Needs no quorum. */
@@ -99,21 +143,18 @@ export async function listAddresses(context: AddressNode, known?: AddressPool): 
   const pool =
     known ?? readAddressPool((await listValid(context, group, kind)).find(({ ref }) => ref.name === name)?.value);
   const claims = await listValid(context, group, claimKind);
-  const balancers = (pool.loadBalancer ? await listValid(context, "", "Service") : [])
-    .map((item) => objectOf<Service>(item))
-    .filter(({ spec }) => spec?.type === "LoadBalancer" && spec.loadBalancerClass === undefined)
-    .map(({ metadata, status }) => ({
-      service: `${metadata.namespace}/${metadata.name}`,
-      ip: (status?.loadBalancer as { ingress?: { ip?: string }[] } | undefined)?.ingress?.[0]?.ip,
-      reason: status?.conditions?.map(({ message }) => message).join("; ") || "not assigned yet",
-    }));
+  const balancers = pool.loadBalancer ? await listBalancers(context) : [];
   const alive = context.nodes.list().filter(({ isAlive }) => isAlive);
   const paths = new PodPaths(alive, context.nodes.formation());
+  const claimAt = (address: string): Claim | undefined =>
+    readClaim(claims.find(({ ref }) => ref.name === address)?.value["spec"]);
   const addresses = pool.addresses.flatMap((address, position) => {
-    const services = balancers.filter(({ ip }) => ip === address).map(({ service }) => service);
+    const services = balancers
+      .filter(({ ip }) => ip !== undefined && presentAddress(pool, ip) === address)
+      .map(({ service }) => service);
     const users = address === pool.apiAddress ? ["api", ...services] : services;
     if (users.length === 0) return [];
-    const claim = readClaim(claims.find(({ ref }) => ref.name === address)?.value["spec"]);
+    const claim = claimAt(address);
     const holder = holderAt(position, claim, alive);
     return {
       address,
@@ -131,13 +172,18 @@ export async function listAddresses(context: AddressNode, known?: AddressPool): 
         undefined,
     };
   });
+  const used = new Map(addresses.map(({ address }) => [address, claimAt(address)]));
+  const moved = subnetRemedy({ pool: pool.addresses, used, alive });
+  // With a pool, the nodes' own addresses only stand in for one that no node can hold.
+  const waits = ({ ip }: Balancer): boolean =>
+    ip === undefined || (pool.addresses.length > 0 && !pool.addresses.includes(presentAddress(pool, ip)));
   return {
     pool: pool.ranges,
     api: pool.apiAddress,
     witness: pool.witness,
     loadBalancer: pool.loadBalancer,
     free: pool.addresses.length - addresses.length,
-    addresses,
-    pending: balancers.filter(({ ip }) => ip === undefined).map(({ service, reason }) => ({ service, reason })),
+    addresses: addresses.map((one) => ({ ...one, remedy: remedyAt(one.address, moved, alive) })),
+    pending: balancers.filter(waits).map(({ service, reason }) => ({ service, reason })),
   };
 }

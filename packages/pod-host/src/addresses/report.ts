@@ -8,7 +8,20 @@ export interface AddressOrder {
   readonly witness?: string | undefined;
   /** False leaves LoadBalancer Services to another controller. */
   readonly loadBalancer?: boolean | undefined;
+  /** Sets a pool also if no node could hold it, or if it has no place for a Service's `loadBalancerIP`. */
+  readonly force?: boolean | undefined;
   readonly dryRun?: boolean | undefined;
+}
+
+/** An address in use that has left the pool. */
+export interface AddressMove {
+  readonly from: string;
+  /** Absent if the pool has no free address in its place. */
+  readonly to?: string | undefined;
+  /** `api`, and Services as `namespace/name`. */
+  readonly users: readonly string[];
+  /** The Services among them that ask for it by `loadBalancerIP`. */
+  readonly pinned: readonly string[];
 }
 
 /** The cluster's floating addresses, as one node sees them. */
@@ -28,7 +41,15 @@ export interface AddressReport {
     readonly problem?: string | undefined;
     /** True if it has a holder, and answers none of the nodes that probe it. */
     readonly isUnreachable?: boolean | undefined;
+    /** Present if no node can serve it as things are: the cause, and the command that helps. */
+    readonly remedy?: string | undefined;
   }[];
   /** The load balancers without an address. */
   readonly pending: readonly { readonly service: string; readonly reason: string }[];
+  /** Only in the answer to an order: what it has moved. */
+  readonly moves?: readonly AddressMove[] | undefined;
+  /** Likewise: the address that the APIs have left. */
+  readonly formerApi?: string | undefined;
+  /** Likewise: the named witness, if it is outside the nodes' subnets and was given up. */
+  readonly formerWitness?: string | undefined;
 }

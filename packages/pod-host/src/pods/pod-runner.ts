@@ -40,7 +40,7 @@ import { pathFacts } from "../paths/core/network-report.ts";
 import { pathProblems } from "../paths/core/problems.ts";
 import type { NetworkReport } from "../paths/report.ts";
 import type { PolicyMode } from "../policies/policy-mode.ts";
-import type { NetworkPolicyReport, RuntimeReport } from "../programs.ts";
+import type { AddressFit, NetworkPolicyReport, RuntimeReport } from "../programs.ts";
 import { isTrusted } from "../volumes/context.ts";
 import { networkDirectory } from "./container-runtime.ts";
 import { FileSystems } from "./file-systems.ts";
@@ -154,6 +154,10 @@ export class PodRunner implements AsyncDisposable {
 
   async checkNetwork(signal: AbortSignal): Promise<NetworkReport> {
     return (await import("../paths/check-network.ts")).checkNetwork(this.#options, this.#addresses, signal);
+  }
+
+  async addressFit(): Promise<AddressFit> {
+    return (await import("../addresses/own-fit.ts")).checkOwnFit(this.#options, this.#address);
   }
 
   networkPolicies(): NetworkPolicyReport {

@@ -19,6 +19,7 @@ export function workloadService(options: WorkloadOptions): ServiceInstance<PodHo
       agents,
       podRange: options.network?.range,
       addressInterface: options.addresses?.interface,
+      addressFit: async () => (await started.promise).pods.addressFit(),
       diskReserveBytes: options.diskReserveBytes,
       reports: () => pods?.reports() ?? [],
       usesClaim: async (claim) => pods?.usesClaim(claim) ?? true,

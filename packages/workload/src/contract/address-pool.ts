@@ -1,5 +1,6 @@
 /** The objects through which the Service controller and the nodes share floating addresses. */
 import type { ResourceRef } from "@revoada/fabric";
+import { isRecord } from "@revoada/fabric/util";
 import type { KubernetesObject } from "../types/meta.ts";
 
 /** The one `AddressPool`. Its group also has a `FloatingAddress` for each address that was taken, named after the address. */
@@ -23,6 +24,8 @@ export interface AddressPool {
   /** `auto`, `none` or an address. */
   readonly witness: string;
   readonly loadBalancer: boolean;
+  /** The addresses of former pools, each with the one that has taken its place. */
+  readonly moved?: Readonly<Record<string, string>>;
 }
 
 const isText = (value: unknown): value is string => typeof value === "string";
@@ -35,6 +38,9 @@ export function readAddressPool(object: KubernetesObject | Readonly<Record<strin
   const choice = (value: unknown): string => (value === "none" || isAddress(value) ? value : "auto");
   const addresses = listOf(spec["addresses"]).filter(isAddress);
   const api = choice(spec["api"]);
+  const moved = Object.entries(isRecord(spec["moved"]) ? spec["moved"] : {}).flatMap(([from, to]) =>
+    isAddress(from) && isAddress(to) ? [[from, to] as const] : [],
+  );
   return {
     ranges: listOf(spec["ranges"]).filter(isText),
     addresses,
@@ -42,7 +48,13 @@ export function readAddressPool(object: KubernetesObject | Readonly<Record<strin
     apiAddress: addresses.find((one) => api === "auto" || one === api),
     witness: choice(spec["witness"]),
     loadBalancer: spec["loadBalancer"] !== false,
+    ...(moved.length > 0 && { moved: Object.fromEntries(moved) }),
   };
+}
+
+/** The address that has taken the place of one of a former pool. Any other is returned as it is. */
+export function presentAddress({ addresses, moved = {} }: AddressPool, address: string): string {
+  return Object.hasOwn(moved, address) && !addresses.includes(address) ? (moved[address] ?? address) : address;
 }
 
 /** The ports at which a node's faces serve other machines, by its gossip. */

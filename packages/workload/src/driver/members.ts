@@ -1,10 +1,12 @@
 import type { Clock, ClusterNodes, ObjectChange } from "@revoada/fabric";
+import { addressOfferKey } from "../contract/address-offer.ts";
 import { apiPortsOf } from "../contract/address-pool.ts";
 import { agentStartedKey } from "../contract/lost-session.ts";
 import { nodeProblemKeys, notReadyRuntimeKey } from "../contract/node-problems.ts";
 import { PodPaths } from "../contract/pod-paths.ts";
 import { isMemberNode, providerPrefix } from "../contract/registered-node.ts";
 import { mobilityTasks } from "../core/controllers/nodes/patience.ts";
+import { offerTasks } from "../core/controllers/service-addresses.ts";
 import type { ClusterState } from "../core/engine/cluster-state.ts";
 import type { ClusterMember, ClusterView } from "../core/engine/cluster-view.ts";
 import type { Engine } from "../core/engine/engine.ts";
@@ -62,6 +64,7 @@ export class Members {
     state.silences = new Map(nodes.map(({ id, silence }) => [id, silence]));
     if (before.size !== state.members.size || before.keys().some((name) => !state.members.has(name)))
       for (const task of mobilityTasks(state)) engine.add(task);
+    for (const task of offerTasks(before, state)) engine.add(task);
     const names = new Set([...before.keys(), ...state.members.keys(), ...state.sessions.keys()]);
     for (const { object } of state.index.ofKind("Node")) names.add(object.metadata.name);
     // Only its claims may be left of a removed node.
@@ -106,6 +109,7 @@ export class Members {
         version: record?.version ?? facts.get("version") ?? "",
         record,
         apiPorts: apiPortsOf(facts),
+        addressOffer: facts.get(addressOfferKey),
         notReady: (isAlive && facts.get(nodeProblemKeys.notReady)) || undefined,
         notReadyRuntime: facts.get(notReadyRuntimeKey) || undefined,
         diskPressure: facts.get(nodeProblemKeys.diskPressure) || undefined,

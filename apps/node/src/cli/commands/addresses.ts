@@ -14,6 +14,28 @@ function renderSettings({ pool, free, api, witness, loadBalancer }: AddressRepor
   ].join("\n");
 }
 
+/** What an order has moved, and what only the owner can change. */
+function renderMoves({ moves = [], api, formerApi, formerWitness }: AddressReport, paint: Paint): string {
+  const rows = moves.map(({ from, to, users }) => [`${from} → ${to ?? "no address of its own"}`, users.join(", ")]);
+  if (formerApi !== undefined && !moves.some(({ users }) => users.includes("api")))
+    rows.unshift([`${formerApi} → ${api ?? "the nodes' addresses"}`, "api"]);
+  if (formerWitness !== undefined) rows.push([`${formerWitness} → the gateway`, "witness"]);
+  if (rows.length === 0) return "";
+  const pinned = moves.flatMap((move) => (move.to === undefined ? [] : move.pinned));
+  const homeless = moves.flatMap(({ to, users }) => (to === undefined ? users : []));
+  const chores = [
+    moves.length > 0 && "change the DNS records and the router's port forwarding that name an old address",
+    formerApi !== undefined && "replace each kubeconfig: revoada kubeconfig",
+    formerWitness !== undefined && "if the witness has a new address, name it: revoada address set --witness ADDRESS",
+    homeless.length > 0 && `see whether ${homeless.join(", ")} can share an address: revoada address list`,
+  ].flatMap((chore) => (chore === false ? [] : `  - ${chore}\n`));
+  const files =
+    pinned.length === 0
+      ? ""
+      : `\nThe files of ${pinned.join(", ")} can stay as they are: the old address now stands for the new one.\n`;
+  return `\n${renderTable(["MOVED", "USED BY"], rows, paint)}\nLeft for you to do:\n${chores.join("")}${files}`;
+}
+
 function render(report: AddressReport, paint: Paint): string {
   const warning = (text: string | undefined): Cell => (text === undefined ? "-" : { text, style: "yellow" });
   const rows = [
@@ -24,7 +46,9 @@ function render(report: AddressReport, paint: Paint): string {
     ...report.pending.map(({ service, reason }) => ["pending", service, "-", "-", warning(reason)]),
   ];
   const table = renderTable(["ADDRESS", "USED BY", "HOLDER", "WITNESSES", "PROBLEM"], rows, paint);
-  return renderSettings(report) + (rows.length === 0 ? "" : `\n${table}`);
+  // A remedy without a pool only leads back to this list.
+  const remedy = report.addresses.find((one) => one.remedy?.includes("--pool"))?.remedy;
+  return renderSettings(report) + (rows.length === 0 ? "" : `\n${table}`) + (remedy ? `\n${remedy}\n` : "");
 }
 
 function orderOf(invocation: Invocation): AddressOrder {
@@ -37,7 +61,10 @@ function orderOf(invocation: Invocation): AddressOrder {
   };
   if (Object.values(order).every((value) => value === undefined))
     throw new FabricError("ADDRESS_INVALID", "nothing to set: give --pool, --api, --witness or --load-balancer");
-  return { ...order, dryRun: invocation.has("dry-run") };
+  if (invocation.has("force") && order.pool === undefined)
+    throw new FabricError("ADDRESS_INVALID", "--force applies only to --pool");
+  // Daemons of earlier releases refuse the field.
+  return { ...order, force: invocation.has("force") || undefined, dryRun: invocation.has("dry-run") };
 }
 
 /** `revoada address set` and `list`. */
@@ -48,6 +75,7 @@ export const addressCommands: readonly CommandSpec[] = [
     details: [
       "The APIs and each LoadBalancer Service get an address of the pool, which moves to another node when its holder fails.",
       "Choose unused addresses in the nodes' subnet that no DHCP server hands out. Flags that are left out keep their values.",
+      "A new pool takes the place of the old one: the APIs and each Service keep their position in it, also those that name an old address.",
     ],
     flags: [
       {
@@ -72,18 +100,25 @@ export const addressCommands: readonly CommandSpec[] = [
         choices: ["on", "off"],
         summary: "off leaves LoadBalancer Services to MetalLB or kube-vip (default: on)",
       },
+      { name: "force", summary: "set a pool that no node can hold yet, or that has no place for a loadBalancerIP" },
       { name: "dry-run", summary: "check the change without making it" },
       ...clientFlags,
     ],
     examples: [
       { command: "revoada address set --pool 192.0.2.100-192.0.2.110", meaning: "one for the APIs, ten for Services" },
+      { command: "revoada address set --pool 198.51.100.100-198.51.100.110", meaning: "move them all to a new subnet" },
       { command: "revoada address set --load-balancer off", meaning: "before installing MetalLB" },
     ],
     run: onNode(async (invocation, node) => {
       const order = orderOf(invocation);
       const { signal } = invocation.io;
       const report = (await node.control.call("address.set", toPlain(order), { signal })) as unknown as AddressReport;
-      show(invocation, report, () => renderSettings(report) + (order.dryRun ? "dry run: nothing was changed\n" : ""));
+      show(
+        invocation,
+        report,
+        (paint) =>
+          renderSettings(report) + renderMoves(report, paint) + (order.dryRun ? "dry run: nothing was changed\n" : ""),
+      );
     }),
   },
   {

@@ -14,6 +14,8 @@ export const outlooks = ["served", "doubtful", "unreachable"] as const;
 export type Outlook = (typeof outlooks)[number];
 /** The node's own addresses on the links of the pool, separated by spaces. */
 export const linksKey = "addresses.links";
+/** The end of the problem of a holder whose named link is in another subnet. */
+export const unrouted = "is outside the link's subnet, and not routed to it";
 const maxValueBytes = 512;
 export const fullScore = 9;
 /** How many nodes watch each holder. */

@@ -1,5 +1,6 @@
 /** Chooses the floating address of a load balancer. */
-import { type AddressPool, apiAddressReason } from "../../contract/address-pool.ts";
+import { mayHoldAddress, readAddressOffer } from "../../contract/address-offer.ts";
+import { type AddressPool, apiAddressReason, presentAddress } from "../../contract/address-pool.ts";
 import { isSame } from "../../helpers/canonical.ts";
 import { refOf } from "../../helpers/objects.ts";
 import type { Service } from "../../types/service.ts";
@@ -46,25 +47,68 @@ function whyNotShared(address: string, service: Service, pool: AddressPool, view
   return undefined;
 }
 
+/** After a move of the pool, the users of an address's predecessor may not have arrived yet. */
+function isFree(address: string, service: Service, pool: AddressPool, view: ClusterView): boolean {
+  if (address === pool.apiAddress || otherUsers(address, service, view).length > 0) return false;
+  return Object.entries(pool.moved ?? {}).every(
+    ([from, to]) => to !== address || otherUsers(from, service, view).length === 0,
+  );
+}
+
+/**
+ * Whether a Service should go to the address that it was assigned. `undecided` lasts until the nodes have checked their machines. One that has the
+ * address keeps it while a link is down or the nodes are in another subnet: it could not get the same one back.
+ */
+export function prospectOf(address: string, service: Service, view: ClusterView): "served" | "undecided" | "no-holder" {
+  const isLocal = service.spec?.externalTrafficPolicy === "Local";
+  const members = [...view.members.values()]
+    .filter(({ record }) => isLocal || record?.limitedTo === undefined)
+    .map(({ isAlive, addressOffer }) => ({ isAlive, offer: readAddressOffer(addressOffer) }));
+  if (members.length === 0) return "served";
+  if (ingressOf(service).includes(address))
+    return members.every(({ offer }) => offer?.holds === "none") ? "no-holder" : "served";
+  const checked = members.filter(({ isAlive, offer }) => (offer === undefined ? isAlive : offer.holds !== "unchecked"));
+  if (checked.some(({ offer }) => mayHoldAddress(offer, address))) return "served";
+  return members.some(({ isAlive, offer }) => isAlive && offer?.holds === "unchecked") ? "undecided" : "no-holder";
+}
+
+/** For a Service whose address no node can hold. */
+export function withoutHolder(address: string): Assignment {
+  return { reason: "NoHolder", message: `no node can hold ${address}, so the nodes' own addresses serve it` };
+}
+
+/** The address of {@link withoutHolder}, which the Service gets back if it is still free. */
+function awaitedBy({ status }: Service): readonly string[] {
+  return (
+    status?.conditions?.flatMap(({ message = "" }) => /^no node can hold ([\d.]+),/.exec(message)?.[1] ?? []) ?? []
+  );
+}
+
 /** The address that it asks for, else the one that it has, else a free one, else that of the APIs. */
 export function assignAddress(service: Service, pool: AddressPool, view: ClusterView): Assignment {
-  const asked = service.spec?.loadBalancerIP || undefined;
+  const named = service.spec?.loadBalancerIP || undefined;
+  const asked = named && presentAddress(pool, named);
   if (asked !== undefined && !pool.addresses.includes(asked))
     return {
       reason: "AddressNotInPool",
-      message: `loadBalancerIP ${asked} is not in the pool ${pool.ranges.join(", ")}`,
+      message: `loadBalancerIP ${named} is not in the pool ${pool.ranges.join(", ")}`,
     };
   const conflictAt = (address: string): string | undefined => whyNotShared(address, service, pool, view);
   const address =
     asked ??
-    ingressOf(service).find((one) => pool.addresses.includes(one) && conflictAt(one) === undefined) ??
-    pool.addresses.find((one) => one !== pool.apiAddress && otherUsers(one, service, view).length === 0) ??
+    ingressOf(service)
+      .map((one) => presentAddress(pool, one))
+      .find((one) => pool.addresses.includes(one) && conflictAt(one) === undefined) ??
+    [...awaitedBy(service).map((one) => presentAddress(pool, one)), ...pool.addresses].find(
+      (one) => pool.addresses.includes(one) && isFree(one, service, pool, view),
+    ) ??
     pool.apiAddress;
   const full = `the pool ${pool.ranges.join(", ")} has no free address`;
   if (address === undefined) return { reason: "PoolExhausted", message: full };
   const conflict = conflictAt(address);
   const reason = address === pool.apiAddress ? apiAddressReason : "AddressAssigned";
-  if (conflict === undefined) return { address, reason, message: `assigned ${address}` };
+  const moved = asked === named ? "" : `, to which the pool has moved loadBalancerIP ${named}`;
+  if (conflict === undefined) return { address, reason, message: `assigned ${address}${moved}` };
   return asked === undefined
     ? { reason: "PoolExhausted", message: `${full}, and ${conflict}` }
     : { reason: "AddressInUse", message: conflict };

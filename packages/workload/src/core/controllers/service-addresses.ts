@@ -41,7 +41,7 @@ import {
   portsOf,
 } from "./load-balancer.ts";
 import { newIdentity, Plan } from "./plan.ts";
-import { assignAddress, type Assignment } from "./pool-addresses.ts";
+import { assignAddress, type Assignment, prospectOf, withoutHolder } from "./pool-addresses.ts";
 import {
   exposureConflicts,
   isExposed,
@@ -210,16 +210,19 @@ function withLoadBalancer(
   const unexplained = (): Service => withConflict(service, noEntranceCondition, undefined, plan);
   if (!isLoadBalancer(service)) return withAssignment(unexplained(), undefined, plan);
   const pool = readAddressPool(view.index.get(addressPoolRef)?.object);
+  const atNodes = (why: Assignment | undefined): Service => {
+    const plain = withAssignment(service, why, plan);
+    return routers === undefined ? plain : withIngress(plain, routers, view, plan);
+  };
   if (pool.loadBalancer && pool.addresses.length === 0) {
     const message = "loadBalancerIP needs a pool of floating addresses: see revoada address set";
-    const plain = withAssignment(
-      service,
-      service.spec?.loadBalancerIP ? { reason: "NoPool", message } : undefined,
-      plan,
-    );
-    return routers === undefined ? plain : withIngress(plain, routers, view, plan);
+    return atNodes(service.spec?.loadBalancerIP ? { reason: "NoPool", message } : undefined);
   }
   const assignment = pool.loadBalancer ? assignAddress(service, pool, view) : undefined;
+  const address = assignment?.address;
+  const prospect = address === undefined ? undefined : prospectOf(address, service, view);
+  if (prospect === "undecided") return service;
+  if (address !== undefined && prospect === "no-holder") return atNodes(withoutHolder(address));
   const cleared = withoutNodeAddresses(withConflict(unexplained(), conflictCondition, undefined, plan), view);
   return withAssignment(cleared, assignment, plan);
 }
@@ -273,6 +276,14 @@ function affectedServices({ before, after }: IndexChange, { index }: ClusterView
     default:
       return [];
   }
+}
+
+/** The load balancers, if the addresses that the members could hold have changed. */
+export function offerTasks(before: ClusterView["members"], { members, index }: ClusterView): readonly Task[] {
+  const textOf = (all: ClusterView["members"]): string =>
+    [...all.values()].map(({ isAlive, addressOffer }) => `${isAlive} ${addressOffer}`).join();
+  if (index.get(addressPoolRef) === undefined || textOf(before) === textOf(members)) return [];
+  return index.find(loadBalancers).map(({ ref }) => ({ controller: serviceAddresses.name, ref }));
 }
 
 /** The Services whose addresses may be affected by a change. */

@@ -25,6 +25,8 @@ export interface ClusterMember {
   readonly record: NodeRecord | undefined;
   /** The ports of its faces. */
   readonly apiPorts?: readonly number[];
+  /** The text of the floating addresses that it could hold. */
+  readonly addressOffer?: string | undefined;
   /** Why the node cannot start pods, by its own report. */
   readonly notReady?: string | undefined;
   /** The only runtime that `notReady` concerns. */
