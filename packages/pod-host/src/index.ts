@@ -20,4 +20,4 @@ export type {
 export { programMembers } from "./program-members.ts";
 export type { AddressFit, NetworkPolicyReport, NodePrograms, RuntimeReport } from "./programs.ts";
 export type { RestoredPools } from "@revoada/backup";
-export { type StandbyAccess, standbyKey } from "./volumes/standby-access.ts";
+export { type StandbyAccess, standbyKey, type StandbyMoveOptions } from "./volumes/standby-access.ts";

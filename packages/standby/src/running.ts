@@ -8,7 +8,7 @@ import {
   type VolumeMounter,
 } from "@revoada/fabric";
 import { FieldReader, waitAtMost, whenAborted } from "@revoada/fabric/util";
-import { programsKey, type RestoredPools, type StandbyAccess } from "@revoada/pod-host";
+import { programsKey, type RestoredPools, type StandbyAccess, type StandbyMoveOptions } from "@revoada/pod-host";
 import {
   type ClaimName,
   claimText,
@@ -105,8 +105,8 @@ export class RunningStandby implements StandbyAccess {
     return record === undefined ? { copies: [] } : describe(this.#command(this.#host.signal), record);
   }
 
-  move(claim: ClaimName, to: string, signal: AbortSignal): AsyncIterable<MoveProgress> {
-    return moveStandby(this.#command(signal), claim, to);
+  move(claim: ClaimName, to: string, signal: AbortSignal, options?: StandbyMoveOptions): AsyncIterable<MoveProgress> {
+    return moveStandby(this.#command(signal), claim, to, options);
   }
 
   async requireRoom(id: string, node: string, signal: AbortSignal): Promise<void> {

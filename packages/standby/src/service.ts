@@ -60,8 +60,8 @@ export class StandbyService {
           restoredPools: async () => (await load()).restoredPools(),
           snapshot: async (id) => (await load()).snapshot(id),
           openPoint: async (...call) => (await load()).openPoint(...call),
-          async *move(claim, to, signal) {
-            yield* (await load()).move(claim, to, signal);
+          async *move(...call) {
+            yield* (await load()).move(...call);
           },
         }),
       ],

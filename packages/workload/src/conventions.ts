@@ -88,6 +88,7 @@ export {
 export { identityOfPod, type PodIdentity, policyModeKey } from "./contract/network-policies.ts";
 export { nodePortBlock, nodePortRange } from "./contract/node-ports.ts";
 export { patienceKey, patienceRange } from "./contract/patience.ts";
+export { isLeaving, isRebooting, leavingAnnotation, rebootingAnnotation } from "./contract/planned-reboot.ts";
 export { isStaticUid } from "./contract/pod-marks.ts";
 export {
   firstIdOf,

@@ -7,7 +7,7 @@
  * @packageDocumentation
  */
 export { type ImagePin, type ImagePins, pinsAnnotation, pinsOf, withPins } from "./contract/image-pins.ts";
-export type { ImageRequest } from "./contract/image-requests.ts";
+export { type ImageRequest, takesImageRequests } from "./contract/image-requests.ts";
 export { restoredDigestsOf, restoredImagesAnnotation, type RestoredPin } from "./contract/restored-images.ts";
 export { architectureOf, hasPinnedImages, type MissingImage, missingImages } from "./core/images/availability.ts";
 export { describeImage, describePulls, type ImageNeed, imageNeeds, type Surroundings } from "./core/images/needs.ts";

@@ -37,6 +37,8 @@ import type { AddressOptions } from "./options.ts";
 
 const refreshMs = 1_000;
 const handoverMs = 5_000;
+/** Less than any fault, so that an address leaves ahead of a reboot only for a node that serves it as well. */
+const rebootPenalty = 0.5;
 /** As many as fit into a gossiped value. */
 const maxLinks = 32;
 
@@ -45,6 +47,8 @@ export interface Forwarding {
   readonly services: readonly Service[];
   /** Why the node does not forward them. */
   readonly problem: string | undefined;
+  /** The names of the nodes that are about to reboot. */
+  readonly rebooting?: readonly string[];
 }
 
 export interface AgentSources {
@@ -337,7 +341,9 @@ export class AddressAgent implements AsyncDisposable {
   /** Without the paths. Pods are counted from one view for all nodes: by gossip, the first to notice a loss would seem the worst. */
   #plainFitness(address: string, other?: ClusterNode): number {
     const score = other === undefined ? this.#score(address) : scoreOf(other, this.#positionOf(address));
-    return score - this.#podFaults(address, (other ?? this.#context.node).name).length;
+    const { name } = other ?? this.#context.node;
+    const isRebooting = this.#sources.forwarding()?.rebooting?.includes(name) === true;
+    return score - this.#podFaults(address, name).length - (isRebooting ? rebootPenalty : 0);
   }
 
   #problemOf(address: string): string | undefined {

@@ -27,9 +27,9 @@ import {
 } from "@revoada/pod-network";
 import type { PodDns } from "@revoada/runtime-cri";
 import { changedRef, Informer, isDecodable, sleep, type TaskContext, WorkQueue } from "@revoada/workload/controller";
-import { apiPortsOf } from "@revoada/workload/conventions";
+import { apiPortsOf, isRebooting } from "@revoada/workload/conventions";
 import { metricsFact } from "@revoada/workload/metrics";
-import { type Pod, runtimeOfPod } from "@revoada/workload/objects";
+import { type Node, objectOf, type Pod, runtimeOfPod } from "@revoada/workload/objects";
 import { probePortOf } from "../addresses/core/probes.ts";
 import type { NodeAddresses } from "../addresses/node-addresses.ts";
 import type { PodHostNeeds } from "../needs.ts";
@@ -338,7 +338,12 @@ export class NodeNetwork implements AsyncDisposable {
     if (this.#services === undefined) return;
     const unready = this.#isReady() ? undefined : "the network is starting";
     const problem = (this.#proxy && this.#proxyReason) ?? this.#error ?? unready;
-    this.#options.addresses.forwarded({ services: this.#services, problem });
+    const rebooting = this.#informer.list({ kind: "Node" }).filter((stored) => isRebooting(objectOf<Node>(stored)));
+    this.#options.addresses.forwarded({
+      services: this.#services,
+      problem,
+      rebooting: rebooting.map(({ ref }) => ref.name),
+    });
   }
 
   #isReady(): boolean {

@@ -3,11 +3,17 @@ import { type ServiceKey, serviceKey } from "@revoada/fabric";
 import type { ClaimName } from "./context.ts";
 import type { MoveProgress, VolumeLine } from "./reports.ts";
 
+/** How a standby volume is moved. */
+export interface StandbyMoveOptions {
+  /** Trusts the target's copy as a drain does, instead of reading all of it first. */
+  readonly skipsVerification?: boolean;
+}
+
 /** What `revoada volume` and backups need from the service that keeps standby volumes. */
 export interface StandbyAccess {
   /** What the catalog does not tell about the volume with this id. Needs no quorum, and answers within seconds. */
   describe(id: string): Promise<Partial<VolumeLine>>;
-  move(claim: ClaimName, to: string, signal: AbortSignal): AsyncIterable<MoveProgress>;
+  move(claim: ClaimName, to: string, signal: AbortSignal, options?: StandbyMoveOptions): AsyncIterable<MoveProgress>;
   /** Rejects unless a node could make one more pool for the volume with this id. */
   requireRoom(id: string, node: string, signal: AbortSignal): Promise<void>;
   /** Prepares the pools of a restore. */

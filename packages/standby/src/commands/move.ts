@@ -1,5 +1,6 @@
 /** `revoada volume move` for standby volumes. The command asks for the two steps, and the controller takes them. */
 import { sleepOrThrow } from "@revoada/fabric/util";
+import type { StandbyMoveOptions } from "@revoada/pod-host";
 import {
   checkPods,
   type ClaimName,
@@ -93,6 +94,7 @@ async function* carryOut(
   context: CommandContext,
   records: readonly VolumeRecord[],
   to: string,
+  { skipsVerification = false }: StandbyMoveOptions,
 ): AsyncGenerator<MoveProgress, void> {
   const renewAll = (isReady: boolean): Promise<readonly VolumeRecord[]> =>
     Promise.all(records.map(({ id }) => renew(context, id, to, isReady)));
@@ -107,7 +109,7 @@ async function* carryOut(
       yield { ...progressOf(record, to, "copying"), bytes, totalBytes };
     }
   }
-  for (const record of records) {
+  for (const record of skipsVerification ? [] : records) {
     yield progressOf(record, to, "verifying");
     requireSound(record, to, await verifyOn(context, record, to, () => renewAll(false)));
   }
@@ -119,6 +121,7 @@ export async function* moveStandby(
   context: CommandContext,
   claim: ClaimName,
   to: string,
+  options: StandbyMoveOptions = {},
 ): AsyncGenerator<MoveProgress, void> {
   const first = await recordOfClaim(context, claim);
   if (first.primary === to) return yield progressOf(first, to, "unchanged");
@@ -128,7 +131,7 @@ export async function* moveStandby(
   for (const record of records) await check(context, record, to);
   let outcome = "failed";
   try {
-    yield* carryOut(context, records, to);
+    yield* carryOut(context, records, to, options);
     outcome = "moved";
   } finally {
     context.metrics.count("revoada_volume_moves_total", 1, { outcome });

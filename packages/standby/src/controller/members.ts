@@ -1,7 +1,7 @@
 /** Describes the members of the cluster as places for one volume. */
 import type { ClusterNode } from "@revoada/fabric";
 import { claimsOf, isTrusted } from "@revoada/pod-host/volumes";
-import { nodeOfClaim, type StorageClass, storageClassRef } from "@revoada/workload/conventions";
+import { isRebooting, nodeOfClaim, type StorageClass, storageClassRef } from "@revoada/workload/conventions";
 import {
   controllerOf,
   isPodActive,
@@ -13,7 +13,7 @@ import {
 import { isInTopology, whyNotOn } from "@revoada/workload/unstable/volumes";
 import { obstaclesOf, type Placements } from "../core/obstacles.ts";
 import type { VolumeRecord } from "../core/record.ts";
-import { lostAfterMs, type Member } from "../core/situation.ts";
+import { lostAfterMs, type Member, rebootingLostAfterMs } from "../core/situation.ts";
 import type { ClusterCache } from "./cluster-cache.ts";
 import type { ControllerContext } from "./context.ts";
 import type { VolumeHistory } from "./volume-history.ts";
@@ -94,19 +94,22 @@ export function membersFor(
   const placements = placementsOf(context, record);
   const pods = placements.podsOf(id);
   const obstacles = obstaclesOf(record, placements);
-  const durationsMs = history.obstacles.update([...obstacles.keys()], clock.monotonicMs());
+  // What keeps pods off a node that reboots ends with that, and is not worth a full copy elsewhere.
+  const counted = [...obstacles.keys()].filter((name) => !isRebooting(cache.get<Node>({ kind: "Node", name })?.object));
+  const durationsMs = history.obstacles.update(counted, clock.monotonicMs());
   const storageClass = cache.get<StorageClass>(storageClassRef(volume))?.object;
   const members = membersOf(context).map(({ id: nodeId, name, isAlive }): Member => {
     const node = cache.get<Node>({ kind: "Node", name })?.object;
-    const absence = context.awayMs(name) < lostAfterMs ? "away" : "lost";
+    const absence = context.awayMs(name) < (isRebooting(node) ? rebootingLostAfterMs : lostAfterMs) ? "away" : "lost";
     const obstacle = obstacles.get(name);
+    const isLasting = (durationsMs.get(name) ?? -1) >= (obstacle?.graceMs ?? 0);
     return {
       name,
       zone: node?.metadata.labels?.["topology.kubernetes.io/zone"] ?? "",
       standing: isAlive ? "alive" : absence,
       isEligible: isEligible(node, storageClass),
       fitsPods: node !== undefined && fits(cache, node, pods),
-      obstacle: obstacle && { reason: obstacle.reason, isLasting: (durationsMs.get(name) ?? 0) >= obstacle.graceMs },
+      obstacle: obstacle && { reason: obstacle.reason, isLasting },
       isRestricted: !isTrusted(context, nodeId),
       hasCompanion: shared.has(name),
       load: cache.idsOn(name).filter((other) => other !== id).length,

@@ -3,6 +3,8 @@ import type { Report } from "./report.ts";
 
 /** A reboot must not cause a full copy of every volume. */
 export const lostAfterMs = 120_000;
+/** The same for a node that is known to reboot. The run ends this wait sooner if it gives up on the node. */
+export const rebootingLostAfterMs = 3_600_000;
 
 /** A member of the cluster, as a place for one volume. */
 export interface Member {

@@ -1,4 +1,6 @@
 import { endingsOf } from "../../contract/endings.ts";
+import { withPins } from "../../contract/image-pins.ts";
+import { isLeaving, leavingAnnotation } from "../../contract/planned-reboot.ts";
 import { createdMs } from "../../helpers/objects.ts";
 import { timeOf, timestamp } from "../../helpers/time.ts";
 import { conditionOf, withCondition } from "../../helpers/conditions.ts";
@@ -8,6 +10,7 @@ import { isSame } from "../../helpers/canonical.ts";
 import type { ReplicaSet, ReplicaSetStatus } from "../../types/apps.ts";
 import type { Condition, LabelSelector } from "../../types/meta.ts";
 import type { Pod } from "../../types/pod.ts";
+import { pinsAfter } from "../images/handover.ts";
 import { compareCosts } from "../scheduler/scores.ts";
 import { concernsEndings, policyOf, recordEndings, withPolicy } from "./ended-pods.ts";
 import { podFromTemplate } from "./new-pod.ts";
@@ -65,6 +68,14 @@ function deleteOldEvictedPods(owner: ReplicaSet, pods: readonly Pod[], plan: Pla
     if (!plan.isFull) plan.tryRemove(pod, owner);
 }
 
+/** Makes a new pod run the images of one that it is to replace, on the node that was asked for. */
+function asSuccessor(pod: Pod, leaving: Pod | undefined, moment: Moment): Pod {
+  if (leaving === undefined) return pod;
+  const nominatedNodeName = leaving.metadata.annotations?.[leavingAnnotation];
+  const placed = nominatedNodeName ? { ...pod, status: { ...pod.status, nominatedNodeName } } : pod;
+  return withPins(placed, pinsAfter(leaving, moment));
+}
+
 /** Sets the `ReplicaFailure` condition, or removes it if there is no `message`. */
 export function withReplicaFailure(
   conditions: readonly Condition[] | undefined,
@@ -84,7 +95,7 @@ export function selectorOf({ kind, spec }: ReplicaSet): LabelSelector | undefine
 }
 
 export type ReplicaCounts = PodCounts<
-  "active" | "ready" | "fullyLabeled" | "deleted" | "terminating" | "evicted" | "stray" | "ending"
+  "active" | "ready" | "fullyLabeled" | "deleted" | "terminating" | "evicted" | "stray" | "ending" | "leaving"
 >;
 
 /** The counts of no pods. They depend on the selector, the template's labels, `minReadySeconds` and the restart policy. */
@@ -104,6 +115,7 @@ export function replicaCounts(replicaSet: ReplicaSet): ReplicaCounts {
       evicted: isEvicted(pod),
       stray: isStray(pod, selector),
       ending: concernsEndings(pod, policy),
+      leaving: active && isLeaving(pod),
     };
   }, minReadySeconds);
 }
@@ -151,16 +163,15 @@ export function reconcileReplicaSet(view: ReplicaSetView, moment: Moment): Plan 
   const active = counts.of("active");
   const recorded = recordEndings(replicaSet, counts.of("ending") > 0 ? owned() : [], plan);
   const { template } = replicaSet.spec;
-  const replicas = (replicaSet.spec.replicas ?? 1) - endingsOf(recorded).length;
+  const wanted = (replicaSet.spec.replicas ?? 1) - endingsOf(recorded).length;
+  const leaving = counts.of("leaving") > 0 ? owned().filter((pod) => isPodActive(pod) && isLeaving(pod)) : [];
+  const replicas = wanted + Math.min(leaving.length, Math.max(0, wanted));
   const created: Pod[] = [];
   const deleted = new Set<Pod>();
   if (replicaSet.metadata.deletionTimestamp === undefined && template !== undefined) {
     for (let count = Math.min(maxBurst, replicas - active); count > 0 && !plan.isFull; count -= 1) {
-      const pod = plan.createPod(
-        podFromTemplate(withPolicy(template, replicaSet), replicaSet, moment),
-        replicaSet,
-        component,
-      );
+      const fresh = podFromTemplate(withPolicy(template, replicaSet), replicaSet, moment);
+      const pod = plan.createPod(asSuccessor(fresh, leaving[count - 1], moment), replicaSet, component);
       if (pod === undefined) break;
       created.push(pod);
     }

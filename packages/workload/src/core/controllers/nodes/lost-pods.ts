@@ -1,4 +1,6 @@
+import { machinePathsOf } from "../../../contract/host-paths.ts";
 import { unreachableTaint } from "../../../contract/node-problems.ts";
+import { isRebooting } from "../../../contract/planned-reboot.ts";
 import { isSingletonPod } from "../../../contract/pod-marks.ts";
 import { isMemberNode } from "../../../contract/registered-node.ts";
 import { ifGone, splitRemedy } from "../../../contract/remedies.ts";
@@ -81,6 +83,8 @@ function whyStays(view: ClusterView, pod: Pod, node: string, plan: Plan): string
   if (!isSingleton && (forbidsOverlap(view, pod) || (isDeleted && hasLocalClaim)))
     return endless(view, node, `${silent}; the pod must not run twice`);
   if (isDeleted) return undefined;
+  if (isRebooting(view.index.usable({ kind: "Node", name: node })) && machinePathsOf(pod.spec).length > 0)
+    return `node ${node} reboots, and has the pod's hostPath`;
   const { wallMs } = plan.moment;
   const tolerated = toleratedMs(pod);
   if (tolerated === undefined) {
