@@ -1,4 +1,8 @@
-/** A voter can be alive in gossip and still be unable to vote. Only it knows, so each is asked. */
+/**
+ * A voter can be alive in gossip and still be unable to vote. Only it knows, so each is asked. Not covered by semver.
+ *
+ * @packageDocumentation
+ */
 import { isFabricError, type NodeId, type Protocol, type ServiceCluster, type ServiceHost } from "@revoada/fabric";
 import { replicasOf } from "@revoada/fabric/formation";
 import { unlessCode } from "@revoada/fabric/unstable/failures";

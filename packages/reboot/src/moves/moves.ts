@@ -17,6 +17,7 @@ export interface StepOptions {
  * empty. After the last node: `spread`.
  *
  * A step may be cut off at any point and then be called again, on another node too, so each is idempotent and keeps nothing in memory.
+ * `vacate` rejects with `REBOOT_MOVE_FAILED` or a `VOLUME_…` error if an app that could move does not. `clusterMoves` implements them.
  */
 export interface Moves {
   /** Changes nothing. What is broken already is left out, so that `missing` does not wait for it. */
@@ -25,7 +26,7 @@ export interface Moves {
   vacate(node: string, before: Layout, options: StepOptions): Promise<void>;
   /** Lets the node take work again, unless its owner had cordoned it. Also called when a run is cancelled or fails, wherever `vacate` got to. */
   admit(node: string, before: Layout, options: StepOptions): Promise<void>;
-  /** Looks once. Names the votes, copies and apps that were whole in `before` and are not now, such as `the copy of default/data on b`. */
+  /** Looks once. Names the votes, copies and apps that were whole in `before` and are not now, each so that it completes "waiting for …". */
   missing(before: Layout, options: StepOptions): Promise<readonly string[]>;
   /** Moves apps so that they do not stay on one machine. `before` is from the start of the run. */
   spread(before: Layout, options: StepOptions): Promise<void>;
