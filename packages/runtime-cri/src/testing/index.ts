@@ -5,6 +5,15 @@
  */
 export { CriClient } from "../cri/client.ts";
 export { cgroupOf, ownerOf } from "../owner.ts";
+export { DebianGuest, debianRoot, type GuestOptions } from "./debian-guest.ts";
+export {
+  GuestMachines,
+  homeWiring,
+  routerAddress,
+  typeInto,
+  whyNoGuestMachines,
+  type Wiring,
+} from "./guest-machines.ts";
 export { buildImage, type ImageRecipe } from "./image.ts";
 export { Machine, testImage, whyNoContainers } from "./machine.ts";
 export { type Acknowledged, type AppState, Visitor } from "./visitor.ts";
