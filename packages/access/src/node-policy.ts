@@ -37,6 +37,8 @@ const openKeys: readonly KeyRange[] = [
   privateRange(accessOwner, "secret0", "signing-keys\0"),
   // Every node pulls images and keeps copies of blobs.
   privateRange("content", "", "\xff"),
+  // A node reboots only for an order that it has read itself.
+  privateRange("reboot", "order", "order\0"),
 ];
 
 /** The services of a started node that the policy asks. */

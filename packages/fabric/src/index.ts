@@ -106,6 +106,7 @@ export type {
   App, AppBackup, AppChange, AppFault, AppProgram, AppsQuestion, AppsReport, AppState, AppSurvival, AppUrl, ClusterApps,
 } from "./seams/apps.ts";
 export { appsKey } from "./seams/apps.ts";
+export { type PresentReboot, type Reboots, rebootsKey } from "./seams/reboots.ts";
 export { type ClusterRisks, type Risk, type RiskDoubt, type RiskReport, risksKey, type RiskWarning } from "./seams/risks.ts";
 export { FacePackageError, PackageMissingError, UnknownIdError } from "./node-errors.ts";
 export { type LimitedPeer, type NodePolicy, NodeRestrictedError } from "./seams/node-policy.ts";

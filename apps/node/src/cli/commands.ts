@@ -37,6 +37,7 @@ import { deleteCommand } from "./commands/delete.ts";
 import { describeCommand } from "./commands/describe.ts";
 import { httpsCommands } from "./commands/https.ts";
 import { notifyCommands } from "./commands/notify.ts";
+import { rebootCommands } from "./commands/reboot.ts";
 import { encryptionCommands } from "./commands/encryption.ts";
 import { execCommand } from "./commands/exec.ts";
 import { getCommand } from "./commands/get.ts";
@@ -130,6 +131,7 @@ export const commands: readonly CommandSpec[] = [
   ...encryptionCommands,
   ...httpsCommands,
   ...notifyCommands,
+  ...rebootCommands,
   ...networkPolicyCommands,
   ...auditCommands,
   chainShowCommand,

@@ -70,6 +70,8 @@ const byCode: Readonly<Record<string, number>> = {
   KUBERNETES_UNREACHABLE: exitCodes.unreachable,
   NOTIFY_INVALID: exitCodes.usage,
   NOTIFY_NOT_FOUND: exitCodes.notFound,
+  REBOOT_BUSY: exitCodes.conflict,
+  REBOOT_NO_RUN: exitCodes.notFound,
   VOLUME_NOT_FOUND: exitCodes.notFound,
   VOLUME_BUSY: exitCodes.conflict,
   FABRIC_INVARIANT: exitCodes.broken,

@@ -75,6 +75,7 @@ export interface NodeConfig {
   readonly loadBalancer?: "on" | "off";
   readonly addressInterface?: string;
   readonly addressHook?: string;
+  readonly rebootCommand?: string;
   readonly registry?: readonly string[];
   readonly registryMirrors?: readonly string[];
   readonly contentQuota?: number;

@@ -329,6 +329,11 @@ export const settings: Settings = {
     file,
     "a program to run as FILE acquire|release ADDRESS LINK when a floating address comes or goes",
   ),
+  rebootCommand: setting(
+    "reboot-command",
+    file,
+    "a program that reboots this machine for revoada reboot (default: systemctl reboot, in a service of root)",
+  ),
   registry: setting(
     "registry",
     repeated("ADDRESS", "host:port", address),

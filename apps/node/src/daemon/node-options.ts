@@ -21,12 +21,14 @@ import {
 } from "@revoada/host/plugins";
 import { automaticHttps } from "@revoada/https";
 import { notifications } from "@revoada/notify";
+import { reboots } from "@revoada/reboot";
 import { standbyVolumes } from "@revoada/standby";
 import { risks, whatIf } from "@revoada/what-if";
 import { looksLikePath } from "../config/config.ts";
 import type { NodeConfig } from "../config/node-config.ts";
 import { readTextFile } from "../config/text-file.ts";
 import { declare } from "./declare.ts";
+import { rebootOptionsOf } from "./reboot-options.ts";
 
 const maxPeersFileBytes = 64 * 1024;
 const maxSecretFileBytes = 4096;
@@ -118,6 +120,7 @@ export function servicesOf(config: NodeConfig): readonly NodeService[] {
     appChecks(),
     appHistories(),
     notifications(),
+    reboots(rebootOptionsOf(config)),
   ];
 }
 

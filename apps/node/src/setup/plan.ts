@@ -83,7 +83,7 @@ export function whyCannotSetUp(): string | undefined {
 }
 
 function checkFiles(config: NodeConfig): void {
-  for (const name of ["addressHook", "resolvConf"] as const) {
+  for (const name of ["addressHook", "rebootCommand", "resolvConf"] as const) {
     const path = config[name];
     if (path !== undefined && !existsSync(path)) throw new ConfigInvalidError(name, `there is no ${path}`);
   }

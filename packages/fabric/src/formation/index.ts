@@ -16,6 +16,7 @@ export {
 export { maxDeclarationBytes, maxSwitchMs } from "./formation.ts";
 export { describeIncident, type IncidentText } from "./incident-text.ts";
 export { maxOperators } from "./operators.ts";
+export { announcedRebootMs, maxRebootMs, rebootingKey } from "./rebooting.ts";
 export { configurationOf, hasFollowed, replicasOf, sameReplicas } from "./replicas.ts";
 export {
   applyFormationCommand,

@@ -12,6 +12,7 @@ import {
   type Role,
   type StoreId,
 } from "@revoada/fabric";
+import { announcedRebootMs } from "@revoada/fabric/formation";
 import type { ReactorLimits } from "./limits.ts";
 
 /** The inputs of a decision. */
@@ -54,13 +55,11 @@ export function isServing(record: NodeRecord): boolean {
   return (record.state === "active" || record.state === "standby") && !record.flags.includes("quarantined");
 }
 
-/** True for a dead member that announced a restart, for a limited time. */
+/** True for a dead member that announced a restart or an ordered reboot, for a limited time. */
 export function isRestarting(member: Member, limits: ReactorLimits): boolean {
-  return (
-    member.status === "dead" &&
-    member.keys.get(memberKeys.restarting) === "1" &&
-    member.statusSinceMs < limits.restartGraceMs
-  );
+  if (member.status !== "dead") return false;
+  const restartMs = member.keys.get(memberKeys.restarting) === "1" ? limits.restartGraceMs : 0;
+  return member.statusSinceMs < Math.max(restartMs, announcedRebootMs(member.keys));
 }
 
 /** True unless gossip says that the node is gone. Nodes that are not in the view yet count as reachable. */

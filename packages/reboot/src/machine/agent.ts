@@ -1,0 +1,110 @@
+/** The part of the service on every node: it says whether its machine needs a reboot, and reboots it once for each committed order. */
+import { mkdir } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import type { ServiceHost } from "@revoada/fabric";
+import { rebootingKey } from "@revoada/fabric/formation";
+import { readJsonFile, writeDurably } from "@revoada/fabric/node";
+import { Mutex } from "@revoada/fabric/unstable/failures";
+import { messageOf, sleep } from "@revoada/fabric/util";
+import { gossiped, serviceName } from "../host.ts";
+import { type MachineOrder, Store } from "../store.ts";
+import type { MachineAnswer, MachineRequest } from "./messages.ts";
+import type { System } from "./system.ts";
+
+/** Lets the announcement spread, in case the command ends the daemon at once. */
+const announceMs = 1_000;
+/** A shutdown may kill the command before it stops the daemon. */
+const doubtMs = 3_000;
+
+/** The last order that this machine has followed. It is on the disk before the command runs. */
+interface Followed {
+  readonly run: string;
+  readonly bootId: string;
+  /** Noted in the next boot: the time of a `/run/reboot-required` that the reboot has not removed, or 0. */
+  readonly leftoverMs?: number;
+}
+
+type AgentHost = Pick<ServiceHost, "node" | "directory" | "cluster" | "catalog" | "clock" | "logger" | "signal">;
+
+export class Agent {
+  readonly #host: AgentHost;
+  readonly #system: System;
+  readonly #file: string;
+  readonly #mutex = new Mutex();
+  #followed: Followed | undefined;
+  #failure: { readonly run: string; readonly reason: string } | undefined;
+  /** Why the need for a reboot goes unnoticed. */
+  problem: string | undefined;
+  /** Set once the daemon stops. The announcement must outlast it. */
+  isStopping = false;
+
+  constructor(host: AgentHost, system: System) {
+    this.#host = host;
+    this.#system = system;
+    this.#file = join(host.directory, serviceName, "followed.json");
+  }
+
+  async start(): Promise<void> {
+    const followed = readJsonFile<Followed>(this.#file);
+    this.#followed = followed;
+    this.#host.cluster.gossip().set(serviceName, gossiped.idle);
+    try {
+      if (followed !== undefined && followed.leftoverMs === undefined && followed.bootId !== this.#system.bootId())
+        await this.#save({ ...followed, leftoverMs: this.#system.requiredMs() ?? 0 });
+      this.#publish();
+      this.#system.watchRequired(() => this.#publish(), this.#host.signal);
+    } catch (error) {
+      // A full disk or a lack of inotify instances must not keep the node from starting.
+      this.problem = `cannot watch /run/reboot-required: ${messageOf(error)}. Repair that, then restart the node`;
+    }
+  }
+
+  answer(request: MachineRequest): Promise<MachineAnswer> {
+    return this.#mutex.run(async () => {
+      const bootId = this.#system.bootId();
+      if (request.verb === "inspect") return { bootId, obstacle: await this.#system.obstacle() };
+      // The leader asks until it sees another boot.
+      if (request.bootId !== bootId) return { bootId };
+      if (this.#followed?.run !== request.run && this.#failure?.run !== request.run) await this.#follow(bootId);
+      return { bootId, obstacle: this.#failure?.run === request.run ? this.#failure.reason : undefined };
+    });
+  }
+
+  #publish(): void {
+    const requiredMs = this.#system.requiredMs();
+    const isRequired = requiredMs !== undefined && requiredMs !== this.#followed?.leftoverMs;
+    if (!this.isStopping) this.#host.cluster.gossip().set(serviceName, isRequired ? gossiped.required : gossiped.idle);
+  }
+
+  async #save(followed: Followed): Promise<void> {
+    await mkdir(dirname(this.#file), { recursive: true, mode: 0o700 });
+    await writeDurably(this.#file, [Buffer.from(JSON.stringify({ version: 1, ...followed }))], { mode: 0o600 });
+    this.#followed = followed;
+  }
+
+  /** A request only makes the node look. What counts is the order in the catalog. */
+  async #follow(bootId: string): Promise<void> {
+    const obstacle = await this.#system.obstacle();
+    const order = await new Store(this.#host).readOrder();
+    if (order?.name !== this.#host.node.name || order.bootId !== bootId || order.run === this.#followed?.run) return;
+    if (obstacle !== undefined) return void (this.#failure = { run: order.run, reason: obstacle });
+    await this.#save({ run: order.run, bootId });
+    this.#reboot(order).catch((error: unknown) => {
+      this.#failure = { run: order.run, reason: `failed to reboot: ${messageOf(error)}` };
+    });
+  }
+
+  async #reboot({ run, timeoutMs }: MachineOrder): Promise<void> {
+    const { cluster, logger, signal } = this.#host;
+    const isAlive = (): boolean => !this.isStopping && !signal.aborted;
+    cluster.gossip().set(rebootingKey, String(timeoutMs));
+    logger.warn("rebooting the machine", { run });
+    await sleep(announceMs, this.#host);
+    if (!isAlive()) return;
+    const failure = await this.#system.reboot(timeoutMs);
+    await sleep(failure === undefined ? timeoutMs : doubtMs, this.#host);
+    if (!isAlive() || this.#followed?.run !== run) return;
+    cluster.gossip().set(rebootingKey, "");
+    if (failure !== undefined) this.#failure = { run, reason: `failed to reboot: ${failure}` };
+  }
+}

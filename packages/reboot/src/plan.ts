@@ -1,0 +1,115 @@
+/** Asks the machines and `what-if` about reboots, and changes nothing. */
+import type { ClusterNode, ServiceHost } from "@revoada/fabric";
+import { messageOf } from "@revoada/fabric/util";
+import { recordOf } from "@revoada/standby/unstable/reports";
+import { whatIfKey } from "@revoada/what-if";
+import { standbyKind, volumeHoldKind } from "@revoada/workload/conventions";
+import { nodeProblemKeys, shuttingDown } from "@revoada/workload/objects";
+import { downtimeOf, quorumObstacle, volumeObstacle } from "./core/judge.ts";
+import { RebootError } from "./errors.ts";
+import { hasReplica, serviceName } from "./host.ts";
+import type { AskMachine } from "./machine/messages.ts";
+import { isUpgradeTurn } from "./turn.ts";
+
+const backupDuty = "revoada.backup";
+const concurrency = 16;
+
+/** The node, with a signal for one piece of work, and a way to ask machines. */
+export interface PlanHost extends ServiceHost {
+  readonly ask: AskMachine;
+}
+
+/** What a reboot of one machine would mean now. */
+export interface PlannedReboot {
+  readonly name: string;
+  /** Absent if the machine does not answer. */
+  readonly bootId?: string | undefined;
+  /** What would be down until it is back, each with its cause. */
+  readonly down: readonly string[];
+  /** Why it must not reboot now. */
+  readonly obstacles: readonly string[];
+}
+
+/** Workers go first. The node where the command was typed goes last, so that its terminal lasts, and the leader before it. */
+export function inOrder({ nodes }: Pick<ServiceHost, "nodes">, chosen: readonly ClusterNode[], last?: string): readonly string[] {
+  const rank = ({ id, name }: ClusterNode): number => {
+    if (name === last) return 3;
+    if (id === nodes.leader()) return 2;
+    return nodes.formation().nodes.get(id)?.replica === "voter" ? 1 : 0;
+  };
+  return chosen.toSorted((one, other) => rank(one) - rank(other)).map(({ name }) => name);
+}
+
+function memberObstacle(host: PlanHost, member: ClusterNode, isNeeded: boolean): string | undefined {
+  const { id, name, isAlive, facts } = member;
+  if (!isAlive) return isNeeded ? `${name} is down` : undefined;
+  if (facts.get("restarting") === "1" || facts.get(nodeProblemKeys.notReady) === shuttingDown) return `${name} is stopping`;
+  // Any replica may become the leader, and has to go on with the run.
+  if (facts.has(serviceName) || !hasReplica(host, id)) return undefined;
+  return `${name} runs a release without revoada reboot: upgrade it first`;
+}
+
+/** Work that a reboot of any machine could interrupt. */
+async function workObstacles({ catalog, objects, signal }: PlanHost): Promise<readonly string[]> {
+  const leases = (await catalog.leases.list({ signal })).flatMap((lease) => {
+    if (isUpgradeTurn(lease)) return "a package upgrade is restarting a daemon";
+    return lease.duty === backupDuty ? `a ${lease.holder} is running` : [];
+  });
+  const holds = (await objects.list(volumeHoldKind, { signal })).items.map(
+    ({ ref }) => `data in the namespace ${ref.namespace} is being restored, rolled back or moved`,
+  );
+  return [...leases, ...holds];
+}
+
+async function inspect(host: PlanHost, name: string): Promise<Pick<PlannedReboot, "bootId" | "obstacles">> {
+  const member = host.nodes.list().find((one) => one.name === name);
+  if (member === undefined) return { obstacles: [`${name} is no longer a member`] };
+  if (!member.isAlive) return { obstacles: [`${name} is down`] };
+  if (!member.facts.has(serviceName)) return { obstacles: [`${name} runs a release without revoada reboot: upgrade it first`] };
+  try {
+    const { bootId, obstacle } = await host.ask(member, { verb: "inspect" }, host.signal);
+    return { bootId, obstacles: obstacle === undefined ? [] : [`${name} ${obstacle}`] };
+  } catch (error) {
+    host.signal.throwIfAborted();
+    return { obstacles: [`${name} does not answer: ${messageOf(error)}`] };
+  }
+}
+
+/** With `needsAll`, any member that is down is an obstacle. */
+export async function plan(host: PlanHost, names: readonly string[], needsAll: boolean): Promise<readonly PlannedReboot[]> {
+  const { nodes, objects, signal } = host;
+  const whatIf = host.service(whatIfKey);
+  if (whatIf === undefined) throw new RebootError("REBOOT_REFUSED", `${host.node.name} runs without the service what-if`);
+  const common = [...nodes.list().map((member) => memberObstacle(host, member, needsAll)), ...(await workObstacles(host))];
+  const alive = new Set(nodes.list().flatMap(({ name, isAlive }) => (isAlive ? name : [])));
+  const records = (await objects.list(standbyKind, { signal })).items.flatMap((item) => recordOf(item) ?? []);
+  const asked = names.filter((name) => alive.has(name));
+  // Without names, it predicts the loss of each machine alone.
+  const predictions = asked.length === 0 ? [] : await whatIf.ask(asked.length === 1 ? { nodes: asked } : {}, { signal });
+  const planOne = async (name: string): Promise<PlannedReboot> => {
+    const { bootId, obstacles: own } = await inspect(host, name);
+    const prediction = predictions.find(({ lost }) => lost[0] === name);
+    const ofQuorum = prediction === undefined ? `${name} is down` : quorumObstacle(name, prediction);
+    const all = [...own, ofQuorum, ...common, ...records.map((record) => volumeObstacle(name, record, alive))];
+    const down = prediction === undefined || ofQuorum !== undefined ? [] : downtimeOf(prediction);
+    return { name, bootId, down, obstacles: [...new Set(all)].filter((one) => one !== undefined) };
+  };
+  const planned: PlannedReboot[] = [];
+  for (let first = 0; first < names.length; first += concurrency)
+    planned.push(...(await Promise.all(names.slice(first, first + concurrency).map(planOne))));
+  return planned;
+}
+
+/** The first few of many. */
+export function someOf(texts: readonly string[]): string {
+  const maxNamed = 5;
+  const more = texts.length > maxNamed ? `; and ${texts.length - maxNamed} more` : "";
+  return texts.slice(0, maxNamed).join("; ") + more;
+}
+
+/** Why the machine has to wait, if it does. */
+export function whyNot({ name, down, obstacles }: PlannedReboot, allowsDowntime: boolean): string | undefined {
+  if (obstacles.length > 0) return someOf(obstacles);
+  if (down.length === 0 || allowsDowntime) return undefined;
+  return `without --allow-downtime, a reboot of ${name} may not take down ${someOf(down)}`;
+}

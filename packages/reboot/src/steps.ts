@@ -1,0 +1,111 @@
+/** One attempt at each step of a run. All are idempotent, since a leader can die between an attempt and the write of its result. */
+import { formatSpan } from "@revoada/fabric/unstable/commands";
+import { ignore } from "@revoada/fabric/unstable/failures";
+import { presentName, type Result, type Run } from "./core/run.ts";
+import type { RebootWindow } from "./core/window.ts";
+import { openingOf } from "./local-time.ts";
+import type { MachineAnswer, MachineRequest } from "./machine/messages.ts";
+import type { Moves, StepOptions } from "./moves/moves.ts";
+import { plan, type PlanHost, someOf, whyNot } from "./plan.ts";
+import { releaseTurn, takeTurn } from "./turn.ts";
+
+export interface Attempt extends StepOptions {
+  /** Its signal is that of the attempt. */
+  readonly host: PlanHost;
+  readonly moves: Moves;
+  readonly run: Run;
+  readonly window: RebootWindow | undefined;
+  readonly isLate: boolean;
+}
+
+const done: Result = { type: "done" };
+const waiting = (reason: string): Result => ({ type: "waiting", reason });
+
+/** `done` if the present machine may reboot, and then upgrades are kept out. */
+async function judge({ host, run }: Attempt, allowsDowntime: boolean): Promise<Result> {
+  const [planned] = await plan(host, [presentName(run)], run.source !== "named");
+  if (planned?.bootId !== undefined && planned.bootId !== run.targets[0]?.bootId)
+    return { type: "skipped", reason: "it has booted since the order" };
+  const reason = planned && whyNot(planned, allowsDowntime);
+  if (reason !== undefined) return waiting(reason);
+  return (await takeTurn(host, run.timeoutMs)) ? done : waiting("a package upgrade is restarting a daemon");
+}
+
+async function check(attempt: Attempt): Promise<Result> {
+  const { host, moves, run, window } = attempt;
+  if (run.source === "window" && (window && openingOf(window, host.clock.wallMs())) !== run.opening)
+    return { type: "closed", reason: "the window has closed" };
+  const result = await judge(attempt, run.allowsDowntime);
+  if (result.type === "done") return { type: "done", layout: await moves.note(attempt) };
+  // The obstacle may be a package manager that waits for the turn.
+  await releaseTurn(host);
+  return result;
+}
+
+/** The moves took time, in which a voter may have failed or a restore begun. */
+async function confirm(attempt: Attempt): Promise<Result> {
+  const result = await judge(attempt, true);
+  // The next step sees the other boot, and orders nothing.
+  return result.type === "skipped" ? done : result;
+}
+
+async function askPresent({ host, run, signal }: Attempt, request: MachineRequest): Promise<MachineAnswer | undefined> {
+  const member = host.nodes.list().find(({ name, isAlive }) => isAlive && name === presentName(run));
+  return member && host.ask(member, request, signal);
+}
+
+async function reboot(attempt: Attempt): Promise<Result> {
+  const { run, isLate } = attempt;
+  const { name = "", bootId = "" } = run.targets[0] ?? {};
+  const answer = await askPresent(attempt, isLate ? { verb: "inspect" } : { verb: "reboot", run: run.id, bootId }).catch(
+    (error: unknown) => {
+      attempt.host.logger.debug("the machine does not answer", { machine: name, error });
+    },
+  );
+  const within = `within ${formatSpan(run.timeoutMs)}`;
+  if (answer === undefined) return waiting(isLate ? `${name} has not returned ${within} of its reboot` : `waiting for ${name} to return`);
+  if (answer.bootId !== bootId) return done;
+  if (isLate) return waiting(`${name} has not rebooted ${within} of the order`);
+  return answer.obstacle === undefined ? waiting(`waiting for ${name} to shut down`) : { type: "failed", reason: `${name} ${answer.obstacle}` };
+}
+
+async function recover(attempt: Attempt): Promise<Result> {
+  const missing = await attempt.moves.missing(attempt.run.before ?? null, attempt);
+  return missing.length === 0 ? done : waiting(`waiting for ${someOf(missing)}`);
+}
+
+async function awaitReturn(attempt: Attempt): Promise<Result> {
+  const answer = await askPresent(attempt, { verb: "inspect" }).catch(ignore("it is still starting"));
+  if (answer !== undefined && answer.bootId !== attempt.run.targets[0]?.bootId) return recover(attempt);
+  return waiting(`waiting for ${presentName(attempt.run)} to ${answer === undefined ? "return" : "reboot"}`);
+}
+
+export async function attemptStep(attempt: Attempt): Promise<Result> {
+  const { moves, run } = attempt;
+  const { first = null, before = null } = run;
+  switch (run.step) {
+    case "check":
+      return check(attempt);
+    case "vacate":
+      if (attempt.isLate) return waiting(run.doing ?? "its apps did not move in time");
+      await moves.vacate(presentName(run), before, attempt);
+      return done;
+    case "confirm":
+      return confirm(attempt);
+    case "reboot":
+      return reboot(attempt);
+    case "admit":
+    case "undo":
+      await moves.admit(presentName(run), before, attempt);
+      return done;
+    case "recover":
+      return recover(attempt);
+    case "await":
+      return awaitReturn(attempt);
+    case "spread":
+      await moves.spread(first, attempt);
+      return done;
+    case "over":
+      return done;
+  }
+}
