@@ -1,5 +1,5 @@
 /** Checks all apps for as long as this node leads. */
-import type { App, AppChange, CatalogObject } from "@revoada/fabric";
+import { type App, type AppChange, type CatalogObject, rebootsKey } from "@revoada/fabric";
 import { TaskFailures } from "@revoada/fabric/unstable/failures";
 import { Notifier, sleep, sleepAligned, waitAtMost, whenAborted } from "@revoada/fabric/util";
 import { Informer, isDecodable, storedFault } from "@revoada/workload/controller";
@@ -208,6 +208,7 @@ export class Checker {
       nowMs,
       changes: this.#changes,
       machines: this.#machines,
+      reboot: this.#host.service(rebootsKey)?.present(),
       addresses: this.#addresses.used,
       paths: new PodPaths(nodes.list(), nodes.formation()),
       resultOf: (url) => this.#urls.resultOf(url),

@@ -2,7 +2,7 @@
  * Reports a lost quorum. Nothing can be committed then, so the replicas that reach each other agree on one sender, and each keeps in a file
  * what was sent.
  */
-import { overviewKey } from "@revoada/fabric";
+import { overviewKey, rebootsKey } from "@revoada/fabric";
 import { replicasOf } from "@revoada/fabric/formation";
 import { unlessFromFuture } from "@revoada/fabric/unstable/time";
 import { rebootMs, startOf } from "./core/incidents.ts";
@@ -83,9 +83,16 @@ export class QuorumWatch {
     return missing.length > 0 && missing.every((member) => member?.keys.get("restarting") === "1") ? rebootMs : graceMs;
   }
 
+  #isOnlyVoterRebooting(): boolean {
+    const { nodes, service } = this.#host;
+    const rebooting = service(rebootsKey)?.present()?.node;
+    const id = nodes.list().find(({ name }) => name === rebooting)?.id;
+    return replicasOf(nodes.formation(), "voter").every((voter) => voter === id);
+  }
+
   async #reportLoss(targets: readonly TargetEntry[], forMs: number): Promise<void> {
     const { node, nodes, cluster, clock, service } = this.#host;
-    if (this.#outage === undefined && forMs < this.#graceMs()) return;
+    if (this.#outage === undefined && (forMs < this.#graceMs() || this.#isOnlyVoterRebooting())) return;
     // Absent while the cluster forms, and on a node that was removed.
     const stale = (await service(overviewKey)?.health())?.stale;
     if (stale === undefined) return;

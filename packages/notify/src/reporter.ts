@@ -1,11 +1,12 @@
 /** Looks for events and queues their messages. A node has a new one each time that it becomes the sender. */
-import { appsKey, healthChecksKey, overviewKey, risksKey } from "@revoada/fabric";
+import { appsKey, healthChecksKey, overviewKey, rebootsKey, risksKey } from "@revoada/fabric";
 import { unlessFromFuture } from "@revoada/fabric/unstable/time";
 import { AppTracker } from "./core/apps.ts";
 import { asReported, ConditionTracker } from "./core/conditions.ts";
 import { expiryConditions, expiryRules, riskConditions, riskRules } from "./core/findings.ts";
 import { IncidentTracker } from "./core/incidents.ts";
-import { identityOf, ProblemTracker, withoutOutput } from "./core/problems.ts";
+import { identityOf, type NodeProblem, ProblemTracker, withoutOutput } from "./core/problems.ts";
+import { isOfReboot, isStop, stopDraft } from "./core/reboots.ts";
 import { withheldProblems } from "./core/same-cause.ts";
 import { isLimited, type NotifyHost, serviceName } from "./host.ts";
 import { askNodes } from "./peers.ts";
@@ -63,6 +64,14 @@ export class Reporter {
     });
   }
 
+  async checkReboots(): Promise<void> {
+    const stop = this.#host.service(rebootsKey)?.stopped();
+    if (stop === undefined) return;
+    await this.#store.update((journal) =>
+      journal.stoppedRun === stop.id ? journal : { ...journal, stoppedRun: stop.id, drafts: [stopDraft(stop)] },
+    );
+  }
+
   async checkProblems(): Promise<void> {
     const members = this.#host.nodes.list();
     const reports = await askNodes(
@@ -81,9 +90,14 @@ export class Reporter {
     for (const { node } of reports) silent.delete(node.name);
     const { clock, service } = this.#host;
     const apps = (await service(appsKey)?.report())?.apps ?? [];
+    const rebooting = service(rebootsKey)?.present()?.node;
     await this.#store.update((journal) => {
       const withheld = withheldProblems(found, journal, apps, clock.wallMs());
-      const problems = found.filter((problem) => !withheld.includes(identityOf(problem)));
+      const known = new Set(journal.problems.flatMap((subject) => subject.problems ?? []).map(({ key }) => key));
+      // One that was reported before the reboot would seem to have ended.
+      const isExpected = (problem: NodeProblem): boolean =>
+        rebooting !== undefined && isOfReboot(problem, rebooting) && !known.has(identityOf(problem));
+      const problems = found.filter((one) => !withheld.includes(identityOf(one)) && !isStop(one) && !isExpected(one));
       const { reported, drafts } = this.#problems.due(journal.problems, problems, silent, clock.monotonicMs());
       return { ...journal, problems: reported, withheld: unlessEmpty(withheld), drafts };
     });
@@ -91,6 +105,8 @@ export class Reporter {
 
   async checkRisks(): Promise<void> {
     const { clock, service } = this.#host;
+    // While a machine is away for a reboot, the loss of each other is a risk.
+    if (service(rebootsKey)?.present() !== undefined) return void (this.#risks = new ConditionTracker(riskRules));
     const report = await service(risksKey)?.report({ waitMs: riskWaitMs });
     this.#waitForRestarts();
     if (report === undefined || report.state === "unknown") return;

@@ -61,6 +61,7 @@ export class RunningNotifications {
       this.#every(tickMs, "cannot report incidents and apps", () =>
         this.#asSender()?.checkOutages(this.#quorum.backMs),
       ),
+      this.#every(tickMs, "cannot report stopped reboots", () => this.#asSender()?.checkReboots()),
       this.#every(surveyMs, "cannot report health problems", () => this.#asSender()?.checkProblems()),
       this.#every(riskSurveyMs, "cannot report risks", () => this.#asSender()?.checkRisks()),
       this.#every(surveyMs, "cannot report expiring credentials", () => this.#asSender()?.checkExpiries()),

@@ -1,7 +1,6 @@
 /** Takes a run through its steps, on the leader. */
-import { isDefect } from "@revoada/fabric/unstable/failures";
 import { messageOf, sleep } from "@revoada/fabric/util";
-import { advance, isRunning, mayHaveCordon, presentName, type Result, type Run, type Step } from "./core/run.ts";
+import { advance, isRunning, mayHaveCordon, presentName, type Result, type Run, type Step, withProgress } from "./core/run.ts";
 import type { Mirror } from "./mirror.ts";
 import type { Moves } from "./moves/moves.ts";
 import type { PlanHost } from "./plan.ts";
@@ -10,11 +9,10 @@ import { Store, type Stored } from "./store.ts";
 import { releaseTurn } from "./turn.ts";
 
 /** The pause between two attempts. Each check runs `what-if`, and a stopped run may wait for days. */
-const pausesMs: Partial<Record<Step, number>> = { check: 5_000, confirm: 5_000, await: 5_000 };
+const pausesMs: Partial<Record<Step, number>> = { check: 5_000, vacate: 5_000, confirm: 5_000, await: 5_000 };
 const defaultPauseMs = 500;
 /** An attempt has at least this long, so that a step which is late still finds its cause. */
 const minAttemptMs = 30_000;
-const reportMs = 250;
 
 const isSameStep = (one: Run | undefined, other: Run): one is Run => one?.id === other.id && one.step === other.step;
 
@@ -79,7 +77,8 @@ export class Driver {
       const result = await this.#perform(stored, run, signal, isLate);
       if (signal.aborted) return;
       // The reason of a timeout comes from an attempt that knows of it.
-      await this.#record(run, result, result.type === "waiting" ? isLate : this.#remainingMs(run) <= 0);
+      const hasTimedOut = result.type === "waiting" ? isLate : this.#remainingMs(run) <= 0;
+      await this.#change(run, (now, nowMs) => advance(now, result, { nowMs, isLate: hasTimedOut }));
       if (result.type === "waiting") await sleep(pausesMs[run.step] ?? defaultPauseMs, { clock, signal });
     } finally {
       end.abort();
@@ -90,48 +89,43 @@ export class Driver {
     const { clock, logger } = this.#host;
     const end = new AbortController();
     const signal = AbortSignal.any([outer, end.signal]);
-    const isBlocking = run.step === "vacate" && !isLate;
-    const cancelTimer = clock.schedule(Math.max(this.#remainingMs(run), isBlocking ? 0 : minAttemptMs), () => end.abort());
-    const progress: { line?: string } = {};
-    const reporting = this.#keepReporting(run, progress, signal);
+    const limitMs = Math.max(this.#remainingMs(run), run.step === "vacate" ? 0 : minAttemptMs);
+    const cancelTimer = clock.schedule(limitMs, () => end.abort());
+    const progress: { last?: string | undefined; stored: Promise<void> } = { last: run.doing, stored: Promise.resolve() };
+    const report = (line: string): void => {
+      if (line === progress.last) return;
+      progress.last = line;
+      progress.stored = progress.stored
+        .then(() => this.#change(run, (now, nowMs) => withProgress(now, line, nowMs)))
+        .catch((error: unknown) => logger.debug("failed to store the progress of the reboots", { error }));
+    };
     try {
-      const report = (line: string): void => void (progress.line = line);
       const host = { ...this.#host, signal };
       return await attemptStep({ host, moves: this.#moves, run, window, isLate, signal, report });
     } catch (error) {
-      if (signal.aborted) return { type: "waiting", reason: progress.line ?? run.doing ?? "the step did not end in time" };
+      if (signal.aborted) return { type: "waiting", reason: progress.last ?? "the step has not ended in time" };
       const reason = messageOf(error);
-      if (isDefect(error) || reason !== run.doing) logger.warn("a step of the reboots failed; retrying", { step: run.step, error });
+      if (reason !== run.doing) logger.warn("a step of the reboots failed; retrying", { step: run.step, error });
       return { type: "waiting", reason };
     } finally {
       cancelTimer();
       end.abort();
-      await reporting;
-    }
-  }
-
-  /** Stores what a long step says, a few times a second at most. */
-  async #keepReporting(run: Run, progress: { readonly line?: string }, signal: AbortSignal): Promise<void> {
-    const { clock, logger } = this.#host;
-    for (let stored: string | undefined; !signal.aborted; await sleep(reportMs, { clock, signal })) {
-      const { line } = progress;
-      if (line === undefined || line === stored) continue;
-      stored = line;
-      await this.#record(run, { type: "waiting", reason: line }, false).catch((error: unknown) =>
-        logger.debug("failed to store the progress of the reboots", { error }),
-      );
+      await progress.stored;
     }
   }
 
   /** Does nothing if the run has been cancelled meanwhile, or another leader has gone on. */
-  async #record(attempted: Run, result: Result, isLate: boolean): Promise<void> {
+  async #change(attempted: Run, change: (run: Run, nowMs: number) => Run): Promise<void> {
     const { clock, logger } = this.#host;
-    const { run } = await this.#store.update((state) => {
+    let added: Run["log"] = [];
+    await this.#store.update((state) => {
+      added = [];
       if (!isSameStep(state.run, attempted)) return state;
-      return { ...state, run: advance(state.run, result, { nowMs: Math.round(clock.wallMs()), isLate }) };
+      const known = state.run.log.at(-1)?.number ?? 0;
+      const run = change(state.run, Math.round(clock.wallMs()));
+      added = run.log.filter(({ number }) => number > known);
+      return { ...state, run };
     });
-    const known = attempted.log.at(-1)?.number ?? 0;
-    if (run?.id !== attempted.id || run.step === attempted.step && result.type === "waiting") return;
-    for (const { number, text } of run.log) if (number > known) logger.info("the reboots went on", { run: run.id, step: text });
+    for (const { text } of added) logger.info("the reboots went on", { run: attempted.id, step: text.trim() });
   }
 }

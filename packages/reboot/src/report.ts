@@ -55,7 +55,7 @@ export function summaryOf({ run, window, required }: RebootReport): string | und
   const parts: string[] = [];
   if (run?.state === "stopped") parts.push("stopped");
   if (run?.state === "running")
-    parts.push(`${run.rebooted.length} of ${run.rebooted.length + run.remaining.length} rebooted`, run.doing ?? run.log.at(-1)?.text ?? "");
+    parts.push(`${run.rebooted.length} of ${run.rebooted.length + run.remaining.length} rebooted`, run.doing ?? run.log.at(-1)?.text.trim() ?? "");
   if (required.length > 0) parts.push(`needed by ${required.join(", ")}`);
   if (window !== undefined) parts.push(`window ${describeWindow(window)}`);
   return parts.length === 0 ? undefined : parts.join("; ");

@@ -1,4 +1,5 @@
 /** The service. At rest it watches one file and, on a replica, three keys. The leader does the work, and needs no lease for it. */
+import { join } from "node:path";
 import {
   type MethodAudit,
   NodeRestrictedError,
@@ -84,7 +85,7 @@ function run(host: PlanHost, agent: Agent, mirror: Mirror, loadMoves: LoadMoves)
 }
 
 /** Tests give it a machine and moves of their own. */
-export function createService(system: System, loadMoves: LoadMoves): ServiceInstance {
+export function createService(systemOf: (directory: string) => System, loadMoves: LoadMoves): ServiceInstance {
   const mirror = new Mirror();
   const end = new AbortController();
   let started: { readonly host: PlanHost; readonly agent: Agent } | undefined;
@@ -100,7 +101,7 @@ export function createService(system: System, loadMoves: LoadMoves): ServiceInst
   return {
     async start(given) {
       const own = { ...given, logger: given.logger.child({ layer: serviceName }), signal: end.signal };
-      const agent = new Agent(own, system);
+      const agent = new Agent(own, systemOf(join(given.directory, serviceName)));
       const host = { ...own, ask: machineAsker(own, (request) => agent.answer(request)) };
       await agent.start();
       started = { host, agent };
@@ -134,5 +135,5 @@ export function createService(system: System, loadMoves: LoadMoves): ServiceInst
 /** The service behind `revoada reboot`. Give it to every node, together with `whatIf()` of `@revoada/what-if`. */
 export function reboots({ command = [], heedsInhibitors = false }: RebootOptions = {}): NodeService {
   const loadMoves: LoadMoves = async (host) => (await import("./moves/cluster-moves.ts")).clusterMoves(host);
-  return { name: serviceName, create: () => createService(linuxSystem(command, heedsInhibitors), loadMoves) };
+  return { name: serviceName, create: () => createService((directory) => linuxSystem(directory, command, heedsInhibitors), loadMoves) };
 }

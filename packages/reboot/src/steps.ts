@@ -1,4 +1,5 @@
 /** One attempt at each step of a run. All are idempotent, since a leader can die between an attempt and the write of its result. */
+import { isFabricError } from "@revoada/fabric";
 import { formatSpan } from "@revoada/fabric/unstable/commands";
 import { ignore } from "@revoada/fabric/unstable/failures";
 import { presentName, type Result, type Run } from "./core/run.ts";
@@ -22,11 +23,11 @@ const done: Result = { type: "done" };
 const waiting = (reason: string): Result => ({ type: "waiting", reason });
 
 /** `done` if the present machine may reboot, and then upgrades are kept out. */
-async function judge({ host, run }: Attempt, allowsDowntime: boolean): Promise<Result> {
+async function judge({ host, run }: Attempt): Promise<Result> {
   const [planned] = await plan(host, [presentName(run)], run.source !== "named");
   if (planned?.bootId !== undefined && planned.bootId !== run.targets[0]?.bootId)
     return { type: "skipped", reason: "it has booted since the order" };
-  const reason = planned && whyNot(planned, allowsDowntime);
+  const reason = planned && whyNot(planned, run.allowsDowntime);
   if (reason !== undefined) return waiting(reason);
   return (await takeTurn(host, run.timeoutMs)) ? done : waiting("a package upgrade is restarting a daemon");
 }
@@ -35,16 +36,29 @@ async function check(attempt: Attempt): Promise<Result> {
   const { host, moves, run, window } = attempt;
   if (run.source === "window" && (window && openingOf(window, host.clock.wallMs())) !== run.opening)
     return { type: "closed", reason: "the window has closed" };
-  const result = await judge(attempt, run.allowsDowntime);
+  const result = await judge(attempt);
   if (result.type === "done") return { type: "done", layout: await moves.note(attempt) };
   // The obstacle may be a package manager that waits for the turn.
   await releaseTurn(host);
   return result;
 }
 
+async function vacate(attempt: Attempt): Promise<Result> {
+  const { moves, run, isLate, signal } = attempt;
+  if (isLate) return waiting(run.doing ?? "its apps have not moved in time");
+  try {
+    await moves.vacate(presentName(run), run.before ?? null, attempt);
+    return done;
+  } catch (error) {
+    // Each further attempt could be another outage of the app.
+    if (signal.aborted || !isFabricError(error) || error.retryable || !/^(REBOOT|VOLUME)_/.test(error.code)) throw error;
+    return { type: "failed", reason: `${presentName(run)} was not rebooted: ${error.message}` };
+  }
+}
+
 /** The moves took time, in which a voter may have failed or a restore begun. */
 async function confirm(attempt: Attempt): Promise<Result> {
-  const result = await judge(attempt, true);
+  const result = await judge(attempt);
   // The next step sees the other boot, and orders nothing.
   return result.type === "skipped" ? done : result;
 }
@@ -87,9 +101,7 @@ export async function attemptStep(attempt: Attempt): Promise<Result> {
     case "check":
       return check(attempt);
     case "vacate":
-      if (attempt.isLate) return waiting(run.doing ?? "its apps did not move in time");
-      await moves.vacate(presentName(run), before, attempt);
-      return done;
+      return vacate(attempt);
     case "confirm":
       return confirm(attempt);
     case "reboot":

@@ -1,5 +1,5 @@
 /** Follows one app over time: a fault counts once it has lasted, a new app has time to start, and a planned change excuses a short outage. */
-import type { App, AppChange, AppFault, AppState } from "@revoada/fabric";
+import type { App, AppChange, AppFault, AppState, PresentReboot } from "@revoada/fabric";
 import type { Trouble } from "../survey/part.ts";
 import type { Surveyed } from "../survey/survey.ts";
 import type { Changes } from "./changes.ts";
@@ -25,6 +25,7 @@ export interface Moment extends Omit<Evidence, "hasAnswered" | "dispensable"> {
   readonly nowMs: number;
   readonly machines: Pick<Machines, "away" | "restart">;
   readonly changes: Changes;
+  readonly reboot?: PresentReboot | undefined;
 }
 
 export type Standing = Pick<App, "state" | "sinceMs" | "fault" | "planned" | "unchecked" | "nodes">;
@@ -186,11 +187,13 @@ export class AppTracker {
     };
   }
 
-  #excuse(app: Surveyed, { nowMs, machines: { away, restart }, changes }: Moment): string | undefined {
+  #excuse(app: Surveyed, { nowMs, machines: { away, restart }, changes, reboot }: Moment): string | undefined {
     const { state, fault, planned } = this.standing;
     const endMs = this.#workedMs + plannedMs;
     if (fault === undefined || !isFaulty(state)) return undefined;
     const node = fault.cause?.replace(/^node\//, "") ?? "";
+    const ofReboot = reboot && this.#excuseOfReboot(reboot, node, nowMs);
+    if (ofReboot !== undefined) return ofReboot;
     if (away.get(node)?.isPlanned === false) return undefined;
     const stop = this.#excuseOfStop(nowMs);
     if (stop !== undefined || nowMs >= endMs) return stop;
@@ -199,6 +202,16 @@ export class AppTracker {
     const isUnderWay = away.get(restart.node)?.isPlanned === true;
     if (restart.atMs >= this.#workedMs - (isUnderWay ? plannedMs : changeMs)) return `a restart of ${restart.node}`;
     return changes.latestMs(app, fault) >= this.#workedMs - changeMs ? "an update" : planned;
+  }
+
+  /** An ordered reboot covers the outages that began in its turn and concern its machine, for as long as its run waits for them. */
+  #excuseOfReboot({ node, sinceMs }: PresentReboot, cause: string, nowMs: number): string | undefined {
+    const excuse = `the reboot of ${node}`;
+    const isConcerned = cause === node || this.#nodes.includes(node) || this.standing.planned === excuse;
+    // The last answer before the turn may be a minute old.
+    if (!isConcerned || this.#workedMs < sinceMs - causeMs) return undefined;
+    this.#wakeAt(nowMs + changeMs);
+    return excuse;
   }
 
   /** An outage that has begun with the stop of a program is the owner's own doing, until that program has had time to start again. */

@@ -23,6 +23,8 @@ export interface Journal {
   readonly risks?: readonly ReportedCondition[];
   /** When the return of the quorum was last reported. */
   readonly quorumBackMs?: number;
+  /** The id of the last run of reboots whose stop was reported. */
+  readonly stoppedRun?: string | undefined;
   /** The oldest first. */
   readonly queue: readonly { readonly message: Message; readonly targets: readonly string[] }[];
   readonly failures: Readonly<Record<string, string>>;

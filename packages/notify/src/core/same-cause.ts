@@ -15,7 +15,7 @@ const brokenLinks: ReadonlyMap<string, readonly AppFault["link"][]> = new Map([
   ["https", ["certificate"]],
 ]);
 
-function mentions({ message }: NodeProblem, words: string): boolean {
+export function mentions({ message }: NodeProblem, words: string): boolean {
   return ` ${message.replaceAll(/[,;()]|[.:](?= |$)/g, " ")} `.includes(` ${words} `);
 }
 

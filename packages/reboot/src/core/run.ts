@@ -78,6 +78,11 @@ function enter(run: Run, step: Step, nowMs: number, text?: string): Run {
   return text === undefined ? entered : logged(entered, text, nowMs);
 }
 
+/** Adds what a long step has said of its work. */
+export function withProgress(run: Run, line: string, nowMs: number): Run {
+  return logged({ ...run, doing: undefined }, `  ${line}`, nowMs);
+}
+
 export function newRun(order: Order, nowMs: number): Run {
   const run: Run = { ...order, startedMs: nowMs, step: "check", stepMs: nowMs, rebooted: [], log: [] };
   return logged(run, `order: ${order.targets.map(({ name }) => name).join(", ")}`, nowMs);

@@ -1,35 +1,23 @@
 /** The part of the service on every node: it says whether its machine needs a reboot, and reboots it once for each committed order. */
-import { mkdir } from "node:fs/promises";
-import { dirname, join } from "node:path";
 import type { ServiceHost } from "@revoada/fabric";
 import { rebootingKey } from "@revoada/fabric/formation";
-import { readJsonFile, writeDurably } from "@revoada/fabric/node";
 import { Mutex } from "@revoada/fabric/unstable/failures";
 import { messageOf, sleep } from "@revoada/fabric/util";
 import { gossiped, serviceName } from "../host.ts";
 import { type MachineOrder, Store } from "../store.ts";
 import type { MachineAnswer, MachineRequest } from "./messages.ts";
-import type { System } from "./system.ts";
+import type { Followed, System } from "./system.ts";
 
 /** Lets the announcement spread, in case the command ends the daemon at once. */
 const announceMs = 1_000;
 /** A shutdown may kill the command before it stops the daemon. */
 const doubtMs = 3_000;
 
-/** The last order that this machine has followed. It is on the disk before the command runs. */
-interface Followed {
-  readonly run: string;
-  readonly bootId: string;
-  /** Noted in the next boot: the time of a `/run/reboot-required` that the reboot has not removed, or 0. */
-  readonly leftoverMs?: number;
-}
-
-type AgentHost = Pick<ServiceHost, "node" | "directory" | "cluster" | "catalog" | "clock" | "logger" | "signal">;
+type AgentHost = Pick<ServiceHost, "node" | "cluster" | "catalog" | "clock" | "logger" | "signal">;
 
 export class Agent {
   readonly #host: AgentHost;
   readonly #system: System;
-  readonly #file: string;
   readonly #mutex = new Mutex();
   #followed: Followed | undefined;
   #failure: { readonly run: string; readonly reason: string } | undefined;
@@ -41,11 +29,10 @@ export class Agent {
   constructor(host: AgentHost, system: System) {
     this.#host = host;
     this.#system = system;
-    this.#file = join(host.directory, serviceName, "followed.json");
   }
 
   async start(): Promise<void> {
-    const followed = readJsonFile<Followed>(this.#file);
+    const followed = this.#system.readFollowed();
     this.#followed = followed;
     this.#host.cluster.gossip().set(serviceName, gossiped.idle);
     try {
@@ -77,8 +64,7 @@ export class Agent {
   }
 
   async #save(followed: Followed): Promise<void> {
-    await mkdir(dirname(this.#file), { recursive: true, mode: 0o700 });
-    await writeDurably(this.#file, [Buffer.from(JSON.stringify({ version: 1, ...followed }))], { mode: 0o600 });
+    await this.#system.writeFollowed(followed);
     this.#followed = followed;
   }
 

@@ -1,7 +1,8 @@
 /** What the service reads of its machine, and the one thing that it does to it. */
 import { readFileSync, statSync, watch } from "node:fs";
-import { access, constants } from "node:fs/promises";
-import { isAbsolute } from "node:path";
+import { access, constants, mkdir } from "node:fs/promises";
+import { isAbsolute, join } from "node:path";
+import { readJsonFile, writeDurably } from "@revoada/fabric/node";
 import { runProgram } from "@revoada/fabric/unstable/commands";
 import { fieldOf, messageOf, whenAborted } from "@revoada/fabric/util";
 
@@ -13,7 +14,17 @@ const listInhibitors = [
   ...["org.freedesktop.login1", "/org/freedesktop/login1", "org.freedesktop.login1.Manager", "ListInhibitors"],
 ];
 
+/** The last order that this machine has followed. It is on the disk before the command runs. */
+export interface Followed {
+  readonly run: string;
+  readonly bootId: string;
+  /** Noted in the next boot: the time of a `/run/reboot-required` that the reboot has not removed, or 0. */
+  readonly leftoverMs?: number;
+}
+
 export interface System {
+  readFollowed(): Followed | undefined;
+  writeFollowed(followed: Followed): Promise<void>;
   /** Random for each boot. */
   bootId(): string;
   /** When `/run/reboot-required` was last written, if it exists. */
@@ -57,8 +68,15 @@ async function obstacleOf([program]: readonly string[], heedsInhibitors: boolean
   return heedsInhibitors ? inhibitor() : undefined;
 }
 
-export function linuxSystem(command: readonly string[], heedsInhibitors: boolean): System {
+/** `directory` is the service's own. */
+export function linuxSystem(directory: string, command: readonly string[], heedsInhibitors: boolean): System {
+  const file = join(directory, "followed.json");
   return {
+    readFollowed: () => readJsonFile<Followed>(file),
+    async writeFollowed(followed) {
+      await mkdir(directory, { recursive: true, mode: 0o700 });
+      await writeDurably(file, [Buffer.from(JSON.stringify({ version: 1, ...followed }))], { mode: 0o600 });
+    },
     bootId: () => readFileSync("/proc/sys/kernel/random/boot_id", "utf8").trim(),
     requiredMs: () => statSync(`${requiredDirectory}/${requiredName}`, { throwIfNoEntry: false })?.mtimeMs,
     watchRequired(listener, signal) {

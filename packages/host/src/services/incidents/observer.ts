@@ -1,5 +1,5 @@
 import { type Formation, type Incident, type NodeId, type NodeRecord, sessionTimings, shortId } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
+import { announcedRebootMs, replicasOf } from "@revoada/fabric/formation";
 import { ignore } from "@revoada/fabric/unstable/failures";
 import { nameKey } from "@revoada/formation";
 import { memberKeys } from "@revoada/topology";
@@ -114,6 +114,7 @@ export class Observer {
     const isUnsettled = this.#lookAtQuorum(
       2 * unheard.length > voters.length ? unheard : undefined,
       unheard.every(isPlanned),
+      Math.min(...unheard.map((id) => announcedRebootMs(members.get(id)?.keys))),
     );
     return this.#lookForAbsences() || isUnsettled;
   }
@@ -158,7 +159,7 @@ export class Observer {
     start.revision = this.times.revisionAt(Infinity);
   }
 
-  #lookAtQuorum(unheard: readonly NodeId[] | undefined, isPlanned: boolean): boolean {
+  #lookAtQuorum(unheard: readonly NodeId[] | undefined, isPlanned: boolean, rebootMs: number): boolean {
     const { cluster, clock } = this.#context;
     const { quorum, quorumSinceMs, term, leader } = cluster.replica().consensus.status();
     const { sessions, membership } = cluster.declaration.strategy;
@@ -179,7 +180,7 @@ export class Observer {
         lostMs: sinceMs,
         term: this.#leaderTerm,
         generation: this.#formation.generation,
-        graceUntilMs: sinceMs + (isPlanned ? sessionTimings(sessions).restartMs : membership.suspicionMs),
+        graceUntilMs: sinceMs + Math.max(rebootMs, isPlanned ? sessionTimings(sessions).restartMs : membership.suspicionMs),
       };
     return unheard !== undefined || this.#outage !== undefined;
   }

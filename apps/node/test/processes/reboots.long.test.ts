@@ -1,0 +1,161 @@
+/**
+ * `revoada reboot` among daemons on loopback. Each has a mount namespace with a `/run` and a boot id of its own. Its `rebootCommand` only writes a
+ * line to a file, and the test plays the reboot by starting the daemon again with another id.
+ */
+import { spawnSync } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { RebootReport } from "@revoada/reboot";
+import { expect, test } from "vitest";
+import { revoada } from "./cli.ts";
+import { LocalNode, solo, stableListen, workspace } from "./daemons.ts";
+import { httpReceiver } from "./receivers.ts";
+import { untilAllActive, untilReady } from "./test-node.ts";
+import { until } from "./waiting.ts";
+
+const hasNamespaces = spawnSync("unshare", ["--mount", "true"]).status === 0;
+const isolate = 'mount --bind "$0/boot-id" /proc/sys/kernel/random/boot_id && mount --bind "$0/run" /run && exec "$@"';
+
+class Machine extends LocalNode {
+  readonly name: string;
+  readonly #folder: string;
+  readonly #flags: readonly string[];
+
+  constructor(name: string, flags: readonly string[]) {
+    const folder = workspace();
+    super(join(folder, "data"), ["unshare", "--mount", "sh", "-c", isolate, folder]);
+    this.name = name;
+    this.#folder = folder;
+    this.#flags = ["--name", name, "--containers", "off", "--reboot-command", join(folder, "command"), ...flags];
+    mkdirSync(join(folder, "run"));
+    writeFileSync(join(folder, "orders"), "");
+    this.setCommand(`echo >> ${folder}/orders`);
+  }
+
+  static async start(name: string, ...flags: readonly string[]): Promise<Machine> {
+    const machine = new Machine(name, await stableListen());
+    machine.boot(...flags);
+    await machine.status();
+    return machine;
+  }
+
+  /** How often its command has run. */
+  get orders(): number {
+    return readFileSync(join(this.#folder, "orders"), "utf8").length;
+  }
+
+  setCommand(line: string): void {
+    writeFileSync(join(this.#folder, "command"), `#!/bin/sh\n${line}\n`, { mode: 0o755 });
+  }
+
+  requireReboot(): void {
+    writeFileSync(join(this.#folder, "run", "reboot-required"), "");
+  }
+
+  boot(...flags: readonly string[]): void {
+    writeFileSync(join(this.#folder, "boot-id"), `${randomUUID()}\n`);
+    this.daemon.start([...this.#flags, ...flags]);
+  }
+
+  /** Stops the daemon once its command has run for the `count`th time. */
+  async shutDown(count: number): Promise<void> {
+    await until(`order ${count} of ${this.name}`, () => this.orders === count);
+    await this.stop();
+  }
+
+  async report(): Promise<RebootReport | undefined> {
+    const { out } = await revoada("reboot", "status", "-o", "json", "--data-dir", this.directory);
+    return out === "" ? undefined : JSON.parse(out);
+  }
+}
+
+/** Three voters, and a worker with a restricted token. */
+async function startCluster(): Promise<readonly [Machine, Machine, Machine, Machine]> {
+  const a = await Machine.start("a", "--bootstrap");
+  await a.until(({ consensus }) => consensus.quorum);
+  const token = join(a.directory, "join-token");
+  const [b, c] = await Promise.all([Machine.start("b", "--join", token), Machine.start("c", "--join", token)]);
+  await untilReady(a, b, c);
+  const worker = await Machine.start("w", "--join", (await a.run("token create --role worker")).out.trim());
+  await untilAllActive(a, b, c, worker);
+  return [a, b, c, worker];
+}
+
+async function titlesSentBy(machine: Machine): Promise<() => readonly string[]> {
+  const { url, bodies } = await httpReceiver();
+  const file = join(workspace(), "url");
+  writeFileSync(file, url);
+  await machine.run(["notify", "add", "webhook", "--url-file", file]);
+  return () => bodies.map((body) => JSON.parse(body).revoada.title);
+}
+
+test.skipIf(!hasNamespaces)("all machines reboot once and in turn, and one that stays off stops the next run", async () => {
+  const machines = await startCluster();
+  const [a, b, c, worker] = machines;
+  const titles = await titlesSentBy(a);
+  expect((await worker.run("reboot --all", 1)).err).toContain("CLUSTER_NODE_RESTRICTED");
+  expect((await worker.run("reboot window 00:00-24:00", 1)).err).toContain("CLUSTER_NODE_RESTRICTED");
+  expect((await b.run("reboot --all --dry-run")).out).toMatch(/^1\. w: nothing stays down\n.*\n4\. b: /s);
+
+  const command = b.run("reboot --all");
+  const order = await until("the run", async () => (await a.report())?.run?.remaining);
+  expect((await a.run("reboot c", 6)).err).toContain("a run of reboots is under way");
+  for (const [index, name] of order.entries()) {
+    const machine = machines.find((one) => one.name === name)!;
+    await machine.shutDown(1);
+    expect(machines.filter(({ orders }) => orders > 0)).toHaveLength(index + 1);
+    machine.boot();
+  }
+  expect((await command).out).toContain(`rebooted: ${order.join(", ")}`);
+  expect(machines.map(({ orders }) => orders)).toEqual([1, 1, 1, 1]);
+  expect((await a.run("lease list")).out).not.toContain("upgrade");
+  expect((await b.run("audit show")).out).toMatch(/reboot\.start +ok .*--all/);
+
+  const failing = a.run("reboot a c --timeout 15s", 1);
+  await c.shutDown(2);
+  expect((await a.run("incidents")).out).not.toMatch(/ (stopped|lost) at /);
+  expect(titles()).toEqual([]);
+  expect((await failing).err).toContain("c has not returned within 15s of its reboot. Not rebooted: c, a");
+  expect((await b.run("health", 1)).out).toContain("the reboots have stopped: c has not returned");
+  await expect.poll(titles).toEqual(["the reboots have stopped: c has not returned within 15s of its reboot"]);
+  expect((await a.run("reboot b", 6)).err).toContain("the last run still waits for c");
+
+  c.boot();
+  await expect.poll(async () => (await a.report())?.run?.state).toBe("resolved");
+  await untilReady(a, b, c);
+  expect(machines.map(({ orders }) => orders)).toEqual([1, 1, 2, 1]);
+});
+
+test.skipIf(!hasNamespaces)("one machine reboots in its window, and never for a restored order", async () => {
+  const a = await Machine.start("a", ...solo);
+  await untilReady(a);
+  expect((await a.run("reboot a", 1)).err).toMatch(/the quorum: .*add --allow-downtime/);
+
+  a.requireReboot();
+  await expect.poll(async () => (await a.run("status")).out).toContain("needed by a");
+  await a.run("reboot window 00:00-24:00 --time-zone Asia/Kolkata --allow-downtime");
+  await a.shutDown(1);
+  a.boot();
+  await expect.poll(() => a.report()).toMatchObject({ run: { state: "done", source: "window" }, required: [] });
+
+  // This time the command succeeds, and nothing happens.
+  const cancelled = a.run("reboot a --allow-downtime", 1);
+  await until("the second order", () => a.orders === 2);
+  const snapshot = join(workspace(), "snapshot");
+  await a.run(["snapshot", "save", snapshot]);
+  await a.run("reboot cancel");
+  expect((await cancelled).err).toContain("the reboots were cancelled: by a command on a");
+
+  a.setCommand("echo Access denied >&2; exit 1");
+  expect((await a.run("reboot a --allow-downtime", 1)).err).toContain("a failed to reboot: Access denied");
+  await a.run("health", 1);
+  await a.run("reboot cancel");
+  await a.run("health");
+
+  await a.run(["snapshot", "restore", snapshot, "--yes"]);
+  const restored = { state: "cancelled", reason: "the cluster was restored" };
+  await expect.poll(async () => (await a.report())?.run).toMatchObject(restored);
+  expect(await a.report()).not.toHaveProperty("window");
+  expect((await a.run("health")).out).toContain("the reboot window is off since a restore");
+});
