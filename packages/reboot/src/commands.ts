@@ -25,7 +25,8 @@ export interface RebootPlan {
 
 function parseTimeout(value: unknown, path: string): number {
   if (value === undefined) return defaultTimeoutMs;
-  if (typeof value === "number" && Number.isInteger(value) && value >= minTimeoutMs && value <= maxRebootMs) return value;
+  if (typeof value === "number" && Number.isInteger(value) && value >= minTimeoutMs && value <= maxRebootMs)
+    return value;
   throw new InvalidValueError(path, value, "from 10 seconds to 2 hours");
 }
 
@@ -51,7 +52,10 @@ function requireNoRun({ run }: State): void {
 function requireConsent(machines: readonly PlannedReboot[]): void {
   const down = machines.flatMap(({ name, down: all }) => all.map((one) => `with ${name}, ${one}`));
   if (down.length > 0)
-    throw new RebootError("REBOOT_NEEDS_CONSENT", `this would be down during a reboot: ${someOf(down)}. To accept that, add --allow-downtime`);
+    throw new RebootError(
+      "REBOOT_NEEDS_CONSENT",
+      `this would be down during a reboot: ${someOf(down)}. To accept that, add --allow-downtime`,
+    );
 }
 
 export class Commands {
@@ -92,7 +96,8 @@ export class Commands {
 
   async status(): Promise<RebootReport> {
     // The owner asks most urgently while the only voter is away.
-    const hasQuorum = !hasReplica(this.#host, this.#host.node.id) || this.#host.cluster.replica().consensus.status().quorum;
+    const hasQuorum =
+      !hasReplica(this.#host, this.#host.node.id) || this.#host.cluster.replica().consensus.status().quorum;
     return reportOf(await this.#store.read(hasQuorum ? "linearizable" : "stale"), this.#host.nodes.list());
   }
 
@@ -100,7 +105,8 @@ export class Commands {
     const { node, nodes, clock } = this.#host;
     const state = await this.#store.update((before) => {
       const run = before.run && cancel(before.run, `by a command on ${node.name}`, Math.round(clock.wallMs()));
-      if (run === before.run && run?.step !== "undo") throw new RebootError("REBOOT_NO_RUN", "no run of reboots is under way, or has stopped");
+      if (run === before.run && run?.step !== "undo")
+        throw new RebootError("REBOOT_NO_RUN", "no run of reboots is under way, or has stopped");
       return { ...before, run };
     });
     return reportOf(state, nodes.list());
@@ -112,16 +118,23 @@ export class Commands {
     const fields = new FieldReader(parameters, "reboot");
     const window = fields.optional("window", parseWindow);
     fields.finish();
-    const outdated = nodes.list().find(({ id, isAlive, facts }) => isAlive && hasReplica(this.#host, id) && !facts.has(serviceName));
+    const outdated = nodes
+      .list()
+      .find(({ id, isAlive, facts }) => isAlive && hasReplica(this.#host, id) && !facts.has(serviceName));
     if (window !== undefined && outdated !== undefined)
-      throw new RebootError("REBOOT_REFUSED", `${outdated.name} runs a release without revoada reboot: upgrade it first`);
+      throw new RebootError(
+        "REBOOT_REFUSED",
+        `${outdated.name} runs a release without revoada reboot: upgrade it first`,
+      );
     return reportOf(await this.#store.update(({ run }) => ({ run, window })), nodes.list());
   }
 
   #parseNames(value: unknown, path: string, isAll: boolean): readonly string[] {
-    if (!Array.isArray(value) || isAll === value.length > 0) throw new InvalidValueError(path, value, "either names of nodes, or --all");
+    if (!Array.isArray(value) || isAll === value.length > 0)
+      throw new InvalidValueError(path, value, "either names of nodes, or --all");
     const known = this.#host.nodes.list().map(({ name }) => name);
-    for (const name of value) if (!known.includes(name)) throw new InvalidValueError(path, name, `one of ${known.join(", ")}`);
+    for (const name of value)
+      if (!known.includes(name)) throw new InvalidValueError(path, name, `one of ${known.join(", ")}`);
     return value;
   }
 }

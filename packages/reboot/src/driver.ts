@@ -1,6 +1,15 @@
 /** Takes a run through its steps, on the leader. */
 import { messageOf, sleep } from "@revoada/fabric/util";
-import { advance, isRunning, mayHaveCordon, presentName, type Result, type Run, type Step, withProgress } from "./core/run.ts";
+import {
+  advance,
+  isRunning,
+  mayHaveCordon,
+  presentName,
+  type Result,
+  type Run,
+  type Step,
+  withProgress,
+} from "./core/run.ts";
 import type { Mirror } from "./mirror.ts";
 import type { Moves } from "./moves/moves.ts";
 import type { PlanHost } from "./plan.ts";
@@ -57,7 +66,8 @@ export class Driver {
   /** The wall clock covers changes of the leader and times without one. The monotonic one covers a clock that was set back. */
   #remainingMs(run: Run): number {
     const { clock } = this.#host;
-    const seenMs = this.#last !== undefined && isSameStep(this.#last.run, run) ? this.#last.seenMs : clock.monotonicMs();
+    const seenMs =
+      this.#last !== undefined && isSameStep(this.#last.run, run) ? this.#last.seenMs : clock.monotonicMs();
     this.#last = { run, seenMs };
     return run.timeoutMs - Math.max(clock.wallMs() - run.stepMs, clock.monotonicMs() - seenMs);
   }
@@ -66,7 +76,8 @@ export class Driver {
     const { clock } = this.#host;
     const end = new AbortController();
     const signal = AbortSignal.any([end.signal, this.#host.signal]);
-    const isOutdated = (): boolean => this.#mirror.state.revision > stored.revision && !isSameStep(this.#mirror.state.run, run);
+    const isOutdated = (): boolean =>
+      this.#mirror.state.revision > stored.revision && !isSameStep(this.#mirror.state.run, run);
     const abortIfOutdated = async (): Promise<void> => {
       while (!signal.aborted && !isOutdated()) await this.#mirror.changed.next(signal);
       end.abort();
@@ -91,7 +102,10 @@ export class Driver {
     const signal = AbortSignal.any([outer, end.signal]);
     const limitMs = Math.max(this.#remainingMs(run), run.step === "vacate" ? 0 : minAttemptMs);
     const cancelTimer = clock.schedule(limitMs, () => end.abort());
-    const progress: { last?: string | undefined; stored: Promise<void> } = { last: run.doing, stored: Promise.resolve() };
+    const progress: { last?: string | undefined; stored: Promise<void> } = {
+      last: run.doing,
+      stored: Promise.resolve(),
+    };
     const report = (line: string): void => {
       if (line === progress.last) return;
       progress.last = line;

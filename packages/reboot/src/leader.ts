@@ -12,7 +12,12 @@ export async function lead(host: PlanHost, moves: Moves, mirror: Mirror): Promis
   const driver = new Driver(host, moves, mirror);
   const opener = new Opener(host);
   const needy = (): readonly string[] =>
-    mirror.state.window === undefined ? [] : host.nodes.list().filter(needsReboot).map(({ name }) => name);
+    mirror.state.window === undefined
+      ? []
+      : host.nodes
+          .list()
+          .filter(needsReboot)
+          .map(({ name }) => name);
   for (;;) {
     host.signal.throwIfAborted();
     const { state } = mirror;

@@ -17,7 +17,8 @@ export function parseTimeZone(value: unknown, path: string): string {
 
 /** Names the opening of the window that a time is in. Undefined while the window is closed. */
 export function openingOf(window: RebootWindow, wallMs: number): number | undefined {
-  const [, sign, hours = "0", minutes = "0"] = /GMT([+-])(\d\d):(\d\d)/.exec(formatOf(window.timeZone).format(wallMs)) ?? [];
+  const [, sign, hours = "0", minutes = "0"] =
+    /GMT([+-])(\d\d):(\d\d)/.exec(formatOf(window.timeZone).format(wallMs)) ?? [];
   const offsetMinutes = (sign === "-" ? -1 : 1) * (60 * Number(hours) + Number(minutes));
   return openingAt(window, Math.floor(wallMs / 60_000) + offsetMinutes);
 }

@@ -40,6 +40,7 @@ export class Mirror {
     await refresh();
     const fromRevision = (this.state.revision + 1) as Revision;
     const request = { ...allKeys, fromRevision, progressMs, signal, previous: false, resetEntries: false };
-    for await (const batch of privateCatalog(catalog, serviceName).watch(request)) if (batch.type !== "progress") await refresh();
+    for await (const batch of privateCatalog(catalog, serviceName).watch(request))
+      if (batch.type !== "progress") await refresh();
   }
 }

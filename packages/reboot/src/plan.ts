@@ -31,7 +31,11 @@ export interface PlannedReboot {
 }
 
 /** Workers go first. The node where the command was typed goes last, so that its terminal lasts, and the leader before it. */
-export function inOrder({ nodes }: Pick<ServiceHost, "nodes">, chosen: readonly ClusterNode[], last?: string): readonly string[] {
+export function inOrder(
+  { nodes }: Pick<ServiceHost, "nodes">,
+  chosen: readonly ClusterNode[],
+  last?: string,
+): readonly string[] {
   const rank = ({ id, name }: ClusterNode): number => {
     if (name === last) return 3;
     if (id === nodes.leader()) return 2;
@@ -43,7 +47,8 @@ export function inOrder({ nodes }: Pick<ServiceHost, "nodes">, chosen: readonly 
 function memberObstacle(host: PlanHost, member: ClusterNode, isNeeded: boolean): string | undefined {
   const { id, name, isAlive, facts } = member;
   if (!isAlive) return isNeeded ? `${name} is down` : undefined;
-  if (facts.get("restarting") === "1" || facts.get(nodeProblemKeys.notReady) === shuttingDown) return `${name} is stopping`;
+  if (facts.get("restarting") === "1" || facts.get(nodeProblemKeys.notReady) === shuttingDown)
+    return `${name} is stopping`;
   // Any replica may become the leader, and has to go on with the run.
   if (facts.has(serviceName) || !hasReplica(host, id)) return undefined;
   return `${name} runs a release without revoada reboot: upgrade it first`;
@@ -65,7 +70,8 @@ async function inspect(host: PlanHost, name: string): Promise<Pick<PlannedReboot
   const member = host.nodes.list().find((one) => one.name === name);
   if (member === undefined) return { obstacles: [`${name} is no longer a member`] };
   if (!member.isAlive) return { obstacles: [`${name} is down`] };
-  if (!member.facts.has(serviceName)) return { obstacles: [`${name} runs a release without revoada reboot: upgrade it first`] };
+  if (!member.facts.has(serviceName))
+    return { obstacles: [`${name} runs a release without revoada reboot: upgrade it first`] };
   try {
     const { bootId, obstacle } = await host.ask(member, { verb: "inspect" }, host.signal);
     return { bootId, obstacles: obstacle === undefined ? [] : [`${name} ${obstacle}`] };
@@ -76,16 +82,25 @@ async function inspect(host: PlanHost, name: string): Promise<Pick<PlannedReboot
 }
 
 /** With `needsAll`, any member that is down is an obstacle. */
-export async function plan(host: PlanHost, names: readonly string[], needsAll: boolean): Promise<readonly PlannedReboot[]> {
+export async function plan(
+  host: PlanHost,
+  names: readonly string[],
+  needsAll: boolean,
+): Promise<readonly PlannedReboot[]> {
   const { nodes, objects, signal } = host;
   const whatIf = host.service(whatIfKey);
-  if (whatIf === undefined) throw new RebootError("REBOOT_REFUSED", `${host.node.name} runs without the service what-if`);
-  const common = [...nodes.list().map((member) => memberObstacle(host, member, needsAll)), ...(await workObstacles(host))];
+  if (whatIf === undefined)
+    throw new RebootError("REBOOT_REFUSED", `${host.node.name} runs without the service what-if`);
+  const common = [
+    ...nodes.list().map((member) => memberObstacle(host, member, needsAll)),
+    ...(await workObstacles(host)),
+  ];
   const alive = new Set(nodes.list().flatMap(({ name, isAlive }) => (isAlive ? name : [])));
   const records = (await objects.list(standbyKind, { signal })).items.flatMap((item) => recordOf(item) ?? []);
   const asked = names.filter((name) => alive.has(name));
   // Without names, it predicts the loss of each machine alone.
-  const predictions = asked.length === 0 ? [] : await whatIf.ask(asked.length === 1 ? { nodes: asked } : {}, { signal });
+  const predictions =
+    asked.length === 0 ? [] : await whatIf.ask(asked.length === 1 ? { nodes: asked } : {}, { signal });
   const planOne = async (name: string): Promise<PlannedReboot> => {
     const { bootId, obstacles: own } = await inspect(host, name);
     const prediction = predictions.find(({ lost }) => lost[0] === name);

@@ -55,7 +55,10 @@ export function summaryOf({ run, window, required }: RebootReport): string | und
   const parts: string[] = [];
   if (run?.state === "stopped") parts.push("stopped");
   if (run?.state === "running")
-    parts.push(`${run.rebooted.length} of ${run.rebooted.length + run.remaining.length} rebooted`, run.doing ?? run.log.at(-1)?.text.trim() ?? "");
+    parts.push(
+      `${run.rebooted.length} of ${run.rebooted.length + run.remaining.length} rebooted`,
+      run.doing ?? run.log.at(-1)?.text.trim() ?? "",
+    );
   if (required.length > 0) parts.push(`needed by ${required.join(", ")}`);
   if (window !== undefined) parts.push(`window ${describeWindow(window)}`);
   return parts.length === 0 ? undefined : parts.join("; ");
@@ -67,7 +70,8 @@ export function stopOf({ run }: State): ReturnType<Reboots["stopped"]> {
 
 /** Without a quorum no leader ends a step, so the timeout is applied here too. */
 export function presentOf({ run }: State, nowMs: number): PresentReboot | undefined {
-  if (run?.turnMs === undefined || !["vacate", "confirm", "reboot", "admit", "recover"].includes(run.step)) return undefined;
+  if (run?.turnMs === undefined || !["vacate", "confirm", "reboot", "admit", "recover"].includes(run.step))
+    return undefined;
   return nowMs - run.stepMs < run.timeoutMs ? { node: presentName(run), sinceMs: run.turnMs } : undefined;
 }
 
@@ -81,7 +85,9 @@ export function problemsOf(state: State, members: readonly ClusterNode[], nowMs:
     problems.push({ subject: "reboot", message, failsHealth: true });
   }
   if (restoredWindow !== undefined)
-    warn(`the reboot window is off since a restore: it was ${describeWindow(restoredWindow)}. Set it again, or run: revoada reboot window off`);
+    warn(
+      `the reboot window is off since a restore: it was ${describeWindow(restoredWindow)}. Set it again, or run: revoada reboot window off`,
+    );
   const { deferred } = reportOf({ progress }, members);
   // While it is open, the obstacle may still pass.
   if (window !== undefined && deferred.length > 0 && openingOf(window, nowMs) !== progress?.opening)

@@ -79,7 +79,8 @@ function run(host: PlanHost, agent: Agent, mirror: Mirror, loadMoves: LoadMoves)
     },
   });
   const notify = (): void => mirror.changed.notify();
-  for (const stop of [withdraw, nodes.onChange(notify), cluster.replica().consensus.onChange(notify)]) whenAborted(signal, stop);
+  for (const stop of [withdraw, nodes.onChange(notify), cluster.replica().consensus.onChange(notify)])
+    whenAborted(signal, stop);
   void mirror.follow(host);
   void keepWatching("cannot go on with the reboots", host, () => serveAsLeader(host, mirror, loadMoves));
 }
@@ -122,7 +123,9 @@ export function createService(systemOf: (directory: string) => System, loadMoves
     status({ nodes }) {
       const report = reportOf(mirror.state, nodes.list());
       const summary = summaryOf(report);
-      return summary === undefined ? undefined : { summary, details: toPlain({ state: report.run?.state, required: report.required }) };
+      return summary === undefined
+        ? undefined
+        : { summary, details: toPlain({ state: report.run?.state, required: report.required }) };
     },
     problems({ nodes, clock }) {
       const message = mirror.state.window && started?.agent.problem;
@@ -135,5 +138,8 @@ export function createService(systemOf: (directory: string) => System, loadMoves
 /** The service behind `revoada reboot`. Give it to every node, together with `whatIf()` of `@revoada/what-if`. */
 export function reboots({ command = [], heedsInhibitors = false }: RebootOptions = {}): NodeService {
   const loadMoves: LoadMoves = async (host) => (await import("./moves/cluster-moves.ts")).clusterMoves(host);
-  return { name: serviceName, create: () => createService((directory) => linuxSystem(directory, command, heedsInhibitors), loadMoves) };
+  return {
+    name: serviceName,
+    create: () => createService((directory) => linuxSystem(directory, command, heedsInhibitors), loadMoves),
+  };
 }

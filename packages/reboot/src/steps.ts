@@ -51,7 +51,8 @@ async function vacate(attempt: Attempt): Promise<Result> {
     return done;
   } catch (error) {
     // Each further attempt could be another outage of the app.
-    if (signal.aborted || !isFabricError(error) || error.retryable || !/^(REBOOT|VOLUME)_/.test(error.code)) throw error;
+    if (signal.aborted || !isFabricError(error) || error.retryable || !/^(REBOOT|VOLUME)_/.test(error.code))
+      throw error;
     return { type: "failed", reason: `${presentName(run)} was not rebooted: ${error.message}` };
   }
 }
@@ -71,16 +72,20 @@ async function askPresent({ host, run, signal }: Attempt, request: MachineReques
 async function reboot(attempt: Attempt): Promise<Result> {
   const { run, isLate } = attempt;
   const { name = "", bootId = "" } = run.targets[0] ?? {};
-  const answer = await askPresent(attempt, isLate ? { verb: "inspect" } : { verb: "reboot", run: run.id, bootId }).catch(
-    (error: unknown) => {
-      attempt.host.logger.debug("the machine does not answer", { machine: name, error });
-    },
-  );
+  const answer = await askPresent(
+    attempt,
+    isLate ? { verb: "inspect" } : { verb: "reboot", run: run.id, bootId },
+  ).catch((error: unknown) => {
+    attempt.host.logger.debug("the machine does not answer", { machine: name, error });
+  });
   const within = `within ${formatSpan(run.timeoutMs)}`;
-  if (answer === undefined) return waiting(isLate ? `${name} has not returned ${within} of its reboot` : `waiting for ${name} to return`);
+  if (answer === undefined)
+    return waiting(isLate ? `${name} has not returned ${within} of its reboot` : `waiting for ${name} to return`);
   if (answer.bootId !== bootId) return done;
   if (isLate) return waiting(`${name} has not rebooted ${within} of the order`);
-  return answer.obstacle === undefined ? waiting(`waiting for ${name} to shut down`) : { type: "failed", reason: `${name} ${answer.obstacle}` };
+  return answer.obstacle === undefined
+    ? waiting(`waiting for ${name} to shut down`)
+    : { type: "failed", reason: `${name} ${answer.obstacle}` };
 }
 
 async function recover(attempt: Attempt): Promise<Result> {

@@ -14,7 +14,10 @@ const maxAttempts = 16;
 const names = ["run", "order", "window"] as const;
 type Name = (typeof names)[number];
 
-export const allKeys: Readonly<Record<"start" | "end", Uint8Array>> = { start: Uint8Array.of(), end: Uint8Array.of(255) };
+export const allKeys: Readonly<Record<"start" | "end", Uint8Array>> = {
+  start: Uint8Array.of(),
+  end: Uint8Array.of(255),
+};
 
 /** Exists only while a machine is to reboot. */
 export interface MachineOrder extends Target {
@@ -82,7 +85,10 @@ export class Store {
 
   /** Linearizable, so that a replica which is behind cannot show an order that is over. */
   async readOrder(): Promise<MachineOrder | undefined> {
-    const entry = await this.#keys.get(Buffer.from("order"), { consistency: "linearizable", signal: this.#host.signal });
+    const entry = await this.#keys.get(Buffer.from("order"), {
+      consistency: "linearizable",
+      signal: this.#host.signal,
+    });
     return entry?.version === 1 ? undefined : decode(entry).order;
   }
 
@@ -103,7 +109,12 @@ export class Store {
       const then = absent.length > 0 ? absent.map((name) => put(name, {})) : [...changed].map((one) => put(...one));
       const compare = names.map(
         (name) =>
-          ({ key: Buffer.from(name), target: "modRevision", is: "=", value: entryOf(entries, name)?.modRevision ?? 0 }) as const,
+          ({
+            key: Buffer.from(name),
+            target: "modRevision",
+            is: "=",
+            value: entryOf(entries, name)?.modRevision ?? 0,
+          }) as const,
       );
       const { succeeded } = await this.#keys.txn({ compare, then, else: [] }, { signal });
       if (succeeded && absent.length === 0) return after;

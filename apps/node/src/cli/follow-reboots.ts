@@ -47,6 +47,9 @@ export async function followRun(invocation: Invocation, first: RunReport, printe
     if (next?.id === run.id) run = next;
     // A replica that has just started may be behind.
     else if (next === undefined || next.startedMs > run.startedMs)
-      throw new FabricError("REBOOT_STOPPED", "the run was replaced by a restore or another run: see revoada reboot status");
+      throw new FabricError(
+        "REBOOT_STOPPED",
+        "the run was replaced by a restore or another run: see revoada reboot status",
+      );
   }
 }

@@ -90,42 +90,45 @@ async function titlesSentBy(machine: Machine): Promise<() => readonly string[]> 
   return () => bodies.map((body) => JSON.parse(body).revoada.title);
 }
 
-test.skipIf(!hasNamespaces)("all machines reboot once and in turn, and one that stays off stops the next run", async () => {
-  const machines = await startCluster();
-  const [a, b, c, worker] = machines;
-  const titles = await titlesSentBy(a);
-  expect((await worker.run("reboot --all", 1)).err).toContain("CLUSTER_NODE_RESTRICTED");
-  expect((await worker.run("reboot window 00:00-24:00", 1)).err).toContain("CLUSTER_NODE_RESTRICTED");
-  expect((await b.run("reboot --all --dry-run")).out).toMatch(/^1\. w: nothing stays down\n.*\n4\. b: /s);
+test.skipIf(!hasNamespaces)(
+  "all machines reboot once and in turn, and one that stays off stops the next run",
+  async () => {
+    const machines = await startCluster();
+    const [a, b, c, worker] = machines;
+    const titles = await titlesSentBy(a);
+    expect((await worker.run("reboot --all", 1)).err).toContain("CLUSTER_NODE_RESTRICTED");
+    expect((await worker.run("reboot window 00:00-24:00", 1)).err).toContain("CLUSTER_NODE_RESTRICTED");
+    expect((await b.run("reboot --all --dry-run")).out).toMatch(/^1\. w: nothing stays down\n.*\n4\. b: /s);
 
-  const command = b.run("reboot --all");
-  const order = await until("the run", async () => (await a.report())?.run?.remaining);
-  expect((await a.run("reboot c", 6)).err).toContain("a run of reboots is under way");
-  for (const [index, name] of order.entries()) {
-    const machine = machines.find((one) => one.name === name)!;
-    await machine.shutDown(1);
-    expect(machines.filter(({ orders }) => orders > 0)).toHaveLength(index + 1);
-    machine.boot();
-  }
-  expect((await command).out).toContain(`rebooted: ${order.join(", ")}`);
-  expect(machines.map(({ orders }) => orders)).toEqual([1, 1, 1, 1]);
-  expect((await a.run("lease list")).out).not.toContain("upgrade");
-  expect((await b.run("audit show")).out).toMatch(/reboot\.start +ok .*--all/);
+    const command = b.run("reboot --all");
+    const order = await until("the run", async () => (await a.report())?.run?.remaining);
+    expect((await a.run("reboot c", 6)).err).toContain("a run of reboots is under way");
+    for (const [index, name] of order.entries()) {
+      const machine = machines.find((one) => one.name === name)!;
+      await machine.shutDown(1);
+      expect(machines.filter(({ orders }) => orders > 0)).toHaveLength(index + 1);
+      machine.boot();
+    }
+    expect((await command).out).toContain(`rebooted: ${order.join(", ")}`);
+    expect(machines.map(({ orders }) => orders)).toEqual([1, 1, 1, 1]);
+    expect((await a.run("lease list")).out).not.toContain("upgrade");
+    expect((await b.run("audit show")).out).toMatch(/reboot\.start +ok .*--all/);
 
-  const failing = a.run("reboot a c --timeout 15s", 1);
-  await c.shutDown(2);
-  expect((await a.run("incidents")).out).not.toMatch(/ (stopped|lost) at /);
-  expect(titles()).toEqual([]);
-  expect((await failing).err).toContain("c has not returned within 15s of its reboot. Not rebooted: c, a");
-  expect((await b.run("health", 1)).out).toContain("the reboots have stopped: c has not returned");
-  await expect.poll(titles).toEqual(["the reboots have stopped: c has not returned within 15s of its reboot"]);
-  expect((await a.run("reboot b", 6)).err).toContain("the last run still waits for c");
+    const failing = a.run("reboot a c --timeout 15s", 1);
+    await c.shutDown(2);
+    expect((await a.run("incidents")).out).not.toMatch(/ (stopped|lost) at /);
+    expect(titles()).toEqual([]);
+    expect((await failing).err).toContain("c has not returned within 15s of its reboot. Not rebooted: c, a");
+    expect((await b.run("health", 1)).out).toContain("the reboots have stopped: c has not returned");
+    await expect.poll(titles).toEqual(["the reboots have stopped: c has not returned within 15s of its reboot"]);
+    expect((await a.run("reboot b", 6)).err).toContain("the last run still waits for c");
 
-  c.boot();
-  await expect.poll(async () => (await a.report())?.run?.state).toBe("resolved");
-  await untilReady(a, b, c);
-  expect(machines.map(({ orders }) => orders)).toEqual([1, 1, 2, 1]);
-});
+    c.boot();
+    await expect.poll(async () => (await a.report())?.run?.state).toBe("resolved");
+    await untilReady(a, b, c);
+    expect(machines.map(({ orders }) => orders)).toEqual([1, 1, 2, 1]);
+  },
+);
 
 test.skipIf(!hasNamespaces)("one machine reboots in its window, and never for a restored order", async () => {
   const a = await Machine.start("a", ...solo);
@@ -153,7 +156,7 @@ test.skipIf(!hasNamespaces)("one machine reboots in its window, and never for a 
   await a.run("reboot cancel");
   await a.run("health");
 
-  await a.run(["snapshot", "restore", snapshot, "--yes"]);
+  await a.run(["snapshot", "restore", snapshot]);
   const restored = { state: "cancelled", reason: "the cluster was restored" };
   await expect.poll(async () => (await a.report())?.run).toMatchObject(restored);
   expect(await a.report()).not.toHaveProperty("window");

@@ -7,7 +7,17 @@ const maxLogLines = 200;
  * Each machine goes through `check`, `vacate`, `confirm`, `reboot`, `admit` and `recover`, and the last is followed by `spread`. A run that is
  * cancelled or stops takes `undo` if a machine is cordoned, and then `await` if that machine or its apps are still missing.
  */
-export type Step = "check" | "vacate" | "confirm" | "reboot" | "admit" | "recover" | "spread" | "undo" | "await" | "over";
+export type Step =
+  | "check"
+  | "vacate"
+  | "confirm"
+  | "reboot"
+  | "admit"
+  | "recover"
+  | "spread"
+  | "undo"
+  | "await"
+  | "over";
 
 /** A machine in the boot that the order is to end. */
 export interface Target {
@@ -171,7 +181,8 @@ function afterTimeout(run: Run, reason: string, nowMs: number): Run {
   if (run.step === "undo" || run.step === "admit") return stop(run, reason, nowMs);
   if (run.step === "spread") return stop(run, `the apps were not spread: ${reason}`, nowMs);
   // Nothing has moved, and the next window tries again.
-  if (run.step === "check" && run.source === "window") return advance(run, { type: "closed", reason }, { nowMs, isLate: false });
+  if (run.step === "check" && run.source === "window")
+    return advance(run, { type: "closed", reason }, { nowMs, isLate: false });
   return stop(run, `${name} was not rebooted: ${reason}`, nowMs);
 }
 

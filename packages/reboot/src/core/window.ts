@@ -49,7 +49,10 @@ export function parseDays(value: unknown, path: string): readonly string[] {
 }
 
 /** The local day on which the window opened, counted from 1970, or undefined while it is closed. `localMinutes` count from that year too. */
-export function openingAt({ days, hours }: Pick<RebootWindow, "days" | "hours">, localMinutes: number): number | undefined {
+export function openingAt(
+  { days, hours }: Pick<RebootWindow, "days" | "hours">,
+  localMinutes: number,
+): number | undefined {
   const [from = 0, to = 0] = minutesOf(hours);
   const day = Math.floor((localMinutes - from) / dayMinutes);
   const openMinutes = localMinutes - from - day * dayMinutes;

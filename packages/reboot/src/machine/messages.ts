@@ -33,7 +33,13 @@ export function parseRequest(bytes: Uint8Array): MachineRequest {
 
 /** The text may be a program's output, and goes into logs and messages. */
 function checked({ bootId, obstacle }: MachineAnswer): MachineAnswer {
-  return { bootId, obstacle: obstacle?.replaceAll(/[\p{Cc}\s]+/gu, " ").slice(0, maxObstacleLength).toWellFormed() };
+  return {
+    bootId,
+    obstacle: obstacle
+      ?.replaceAll(/[\p{Cc}\s]+/gu, " ")
+      .slice(0, maxObstacleLength)
+      .toWellFormed(),
+  };
 }
 
 /** `own` answers for this node. */

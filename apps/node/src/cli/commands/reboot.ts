@@ -20,7 +20,9 @@ const runFlags: readonly FlagSpec[] = [
 
 async function call<Answer>(invocation: Invocation, verb: string, parameters: object = {}): Promise<Answer> {
   const options = { signal: invocation.io.signal, timeoutMs: callTimeoutMs };
-  const answer: unknown = await withNode(invocation, ({ control }) => control.call(`reboot.${verb}`, toPlain(parameters), options));
+  const answer: unknown = await withNode(invocation, ({ control }) =>
+    control.call(`reboot.${verb}`, toPlain(parameters), options),
+  );
   return answer as Answer;
 }
 
@@ -53,7 +55,8 @@ function renderReport({ run, window, required, deferred }: RebootReport, paint: 
   facts.push(["rebooted", rebooted.join(", ") || "none"]);
   if (remaining.length > 0) facts.push([state === "running" ? "to come" : "not rebooted", remaining.join(", ")]);
   if (doing !== undefined) facts.push(["now", doing]);
-  if (state === "stopped") facts.push(["to do", "remove the cause. If that does not end the stop, run: revoada reboot cancel"]);
+  if (state === "stopped")
+    facts.push(["to do", "remove the cause. If that does not end the stop, run: revoada reboot cancel"]);
   return `${renderFacts(facts, paint)}\n${log.map(logLine).join("")}`;
 }
 
@@ -63,7 +66,11 @@ async function consent(invocation: Invocation, order: object): Promise<boolean> 
   if (invocation.has("allow-downtime")) return true;
   if (terminal === undefined || !stderr.isTerminal) return false;
   const plan = await call<RebootPlan>(invocation, "start", { ...order, dryRun: true });
-  if (plan.machines.some(({ obstacles }) => obstacles.length > 0) || plan.machines.every(({ down }) => down.length === 0)) return false;
+  if (
+    plan.machines.some(({ obstacles }) => obstacles.length > 0) ||
+    plan.machines.every(({ down }) => down.length === 0)
+  )
+    return false;
   stderr.write(renderPlan(plan, (_style, text) => text));
   await confirm(invocation, "Reboot anyway?");
   return true;
@@ -72,15 +79,20 @@ async function consent(invocation: Invocation, order: object): Promise<boolean> 
 async function start(invocation: Invocation): Promise<number | void> {
   const { arguments: nodes, io } = invocation;
   const all = invocation.has("all");
-  if (all && nodes.length > 0) throw new CliUsageError("CLI_UNEXPECTED_ARGUMENT", "give either names of nodes or --all");
-  if (!all && nodes.length === 0) throw new CliUsageError("CLI_MISSING_ARGUMENT", "name the nodes to reboot, or give --all");
+  if (all && nodes.length > 0)
+    throw new CliUsageError("CLI_UNEXPECTED_ARGUMENT", "give either names of nodes or --all");
+  if (!all && nodes.length === 0)
+    throw new CliUsageError("CLI_MISSING_ARGUMENT", "name the nodes to reboot, or give --all");
   const order = { nodes, all, timeoutMs: durationFlag(invocation, "timeout") };
   if (invocation.has("dry-run")) {
     const plan = await call<RebootPlan>(invocation, "start", { ...order, dryRun: true });
     show(invocation, plan, (paint) => renderPlan(plan, paint));
     return plan.machines.some(({ obstacles }) => obstacles.length > 0) ? exitCodes.failed : exitCodes.ok;
   }
-  const { run: first } = await call<Required<RebootPlan>>(invocation, "start", { ...order, allowsDowntime: await consent(invocation, order) });
+  const { run: first } = await call<Required<RebootPlan>>(invocation, "start", {
+    ...order,
+    allowsDowntime: await consent(invocation, order),
+  });
   if (first === undefined) return;
   if (outputOf(invocation) === undefined)
     io.stdout.write("The run goes on without this command. To end it, run: revoada reboot cancel\n");
@@ -135,7 +147,10 @@ export const rebootCommands: readonly CommandSpec[] = [
     path: ["reboot", "status"],
     summary: "show which machines need a reboot, the window, and the present or last run",
     details: ["Exits with 1 while a run has stopped."],
-    flags: [{ name: "follow", short: "f", summary: "print the steps of the present run until it ends" }, ...clientFlags],
+    flags: [
+      { name: "follow", short: "f", summary: "print the steps of the present run until it ends" },
+      ...clientFlags,
+    ],
     examples: [{ command: "revoada reboot status --follow", meaning: "after the terminal was closed" }],
     async run(invocation) {
       const report = await call<RebootReport>(invocation, "status");

@@ -180,7 +180,8 @@ export class Observer {
         lostMs: sinceMs,
         term: this.#leaderTerm,
         generation: this.#formation.generation,
-        graceUntilMs: sinceMs + Math.max(rebootMs, isPlanned ? sessionTimings(sessions).restartMs : membership.suspicionMs),
+        graceUntilMs:
+          sinceMs + Math.max(rebootMs, isPlanned ? sessionTimings(sessions).restartMs : membership.suspicionMs),
       };
     return unheard !== undefined || this.#outage !== undefined;
   }
