@@ -36,6 +36,9 @@ catalogs:
     '@libp2p/noise':
       specifier: 17.0.3
       version: 17.0.3
+    '@libp2p/peer-id':
+      specifier: 6.0.15
+      version: 6.0.15
     '@libp2p/ping':
       specifier: 3.1.13
       version: 3.1.13
@@ -958,12 +961,12 @@ importers:
       '@libp2p/kad-dht':
         specifier: 'catalog:'
         version: 16.4.5
-      '@libp2p/mdns':
-        specifier: 'catalog:'
-        version: 12.0.32
       '@libp2p/noise':
         specifier: 'catalog:'
         version: 17.0.3
+      '@libp2p/peer-id':
+        specifier: 'catalog:'
+        version: 6.0.15
       '@libp2p/ping':
         specifier: 'catalog:'
         version: 3.1.13
@@ -988,6 +991,9 @@ importers:
       datastore-core:
         specifier: 'catalog:'
         version: 12.0.1
+      dns-packet:
+        specifier: 'catalog:'
+        version: 5.6.1
       interface-datastore:
         specifier: 'catalog:'
         version: 10.0.1
@@ -998,9 +1004,15 @@ importers:
         specifier: 'catalog:'
         version: 14.0.5
     devDependencies:
+      '@libp2p/mdns':
+        specifier: 'catalog:'
+        version: 12.0.32
       '@revoada/fabric':
         specifier: workspace:^
         version: link:../fabric
+      '@types/dns-packet':
+        specifier: 'catalog:'
+        version: 5.6.5
       '@types/node':
         specifier: 'catalog:'
         version: 24.19.2

@@ -14,6 +14,7 @@ catalog:
   "@libp2p/kad-dht": 16.4.5
   "@libp2p/mdns": 12.0.32
   "@libp2p/noise": 17.0.3
+  "@libp2p/peer-id": 6.0.15
   "@libp2p/ping": 3.1.13
   "@libp2p/pnet": 3.0.27
   "@libp2p/tcp": 11.0.28

@@ -176,16 +176,17 @@ class Libp2pSource implements Libp2pDiscovery {
   }
 
   #createNetwork(privateKey: Ed25519PrivateKey): Promise<Libp2p> {
-    const { mdns = false, dht = true, isWelcome = () => true } = this.#options;
+    const { mdns = false, dht = true, isWelcome = () => true, clock } = this.#options;
+    const { serviceTag } = this.#rendezvous;
+    const lan = { serviceTag, clock, logger: this.#logger, onPeer: (peer: PeerInfo) => this.#onAnnouncement(peer) };
     return createNetwork({
       privateKey,
       rendezvous: this.#rendezvous,
       listen: this.#listen,
       peers: this.#peers.map(String),
-      mdns: mdns === true ? {} : mdns === false ? undefined : mdns,
+      mdns: mdns === false ? undefined : { ...(mdns === true ? {} : mdns), ...lan },
       dht,
       isWelcome,
-      onAnnounced: (peer) => this.#onAnnouncement(peer),
     });
   }
 

@@ -1,5 +1,5 @@
 import { identify, type Identify } from "@libp2p/identify";
-import type { Ed25519PrivateKey, Libp2p, PeerId, PeerInfo, ServiceMap } from "@libp2p/interface";
+import type { Ed25519PrivateKey, Libp2p, PeerId, ServiceMap } from "@libp2p/interface";
 import { kadDHT, passthroughMapper, type KadDHT } from "@libp2p/kad-dht";
 import { noise } from "@libp2p/noise";
 import { ping, type Ping } from "@libp2p/ping";
@@ -11,8 +11,7 @@ import { createLibp2p } from "libp2p";
 import { BoundedDatastore } from "./bounded-datastore.ts";
 import type { Rendezvous } from "./core/rendezvous.ts";
 import { nodeIdOf } from "./keys.ts";
-import { Lan, type LanComponents } from "./lan.ts";
-import type { MdnsOptions } from "./options.ts";
+import { Lan, type LanComponents, type LanOptions } from "./lan.ts";
 import { Reachability, type AddressComponents } from "./reachability.ts";
 
 export interface NetworkOptions {
@@ -20,13 +19,11 @@ export interface NetworkOptions {
   readonly rendezvous: Rendezvous;
   /** Multiaddrs. */
   readonly listen: readonly string[];
-  readonly mdns: MdnsOptions | undefined;
+  readonly mdns: LanOptions | undefined;
   readonly dht: boolean;
   /** The configured multiaddrs, which may contain a host name. */
   readonly peers: readonly string[];
   readonly isWelcome: (id: NodeId) => boolean;
-  /** Called for each announcement on the LAN. */
-  readonly onAnnounced: (peer: PeerInfo) => void;
 }
 
 const maxConnections = 128;
@@ -66,7 +63,7 @@ function swarmKey(key: Uint8Array): Uint8Array {
 
 /** Creates a libp2p node with the node's key, in its group's private network, without starting it. */
 export function createNetwork(options: NetworkOptions): Promise<Libp2p> {
-  const { privateKey, rendezvous, listen, peers, mdns, dht, onAnnounced } = options;
+  const { privateKey, rendezvous, listen, peers, mdns, dht } = options;
   const deny = (peer: PeerId): boolean => {
     const id = nodeIdOf(peer);
     return id === undefined || !options.isWelcome(id);
@@ -112,7 +109,7 @@ export function createNetwork(options: NetworkOptions): Promise<Libp2p> {
       ...(dht ? { dht: privateDht() } : {}),
       ...(mdns === undefined
         ? {}
-        : { lan: (components: LanComponents) => new Lan(components, rendezvous.serviceTag, mdns, onAnnounced) }),
+        : { lan: (components: LanComponents) => new Lan(components, mdns) }),
     },
   });
 }

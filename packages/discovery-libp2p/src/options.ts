@@ -26,7 +26,9 @@ export interface Libp2pDiscoveryOptions {
 }
 
 export interface MdnsOptions {
-  /** The pause between two searches, in milliseconds; 10,000 by default. */
+  /** The IPv4 address whose link is searched. By default it listens on all links, and sends where the route for multicast leads. */
+  readonly address?: string;
+  /** The longest pause between two searches, in milliseconds; 10,000 by default. The first is a second, and each next one twice as long. */
   readonly intervalMs?: number;
   /** 5353 by default. */
   readonly port?: number;

@@ -49,7 +49,6 @@ test("a node answers lookups for a provider that it first saw seven hours ago", 
       ...options,
       privateKey: await privateKeyOf(seedOf(name)),
       isWelcome: () => true,
-      onAnnounced() {},
     });
     onTestFinished(() => network.stop());
     await network.start();

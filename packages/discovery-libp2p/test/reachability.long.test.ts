@@ -32,7 +32,6 @@ test("a network that runs has its addresses confirmed", async () => {
     dht: false,
     peers: [],
     isWelcome: () => true,
-    onAnnounced: () => undefined,
   });
   const { addressManager } = (network as any).components;
   const confirmed: string[] = [];

@@ -54,6 +54,7 @@ const byCode: Readonly<Record<string, number>> = {
   TOPOLOGY_PACKAGE_INVALID: exitCodes.usage,
   OPERATOR_FILE_INVALID: exitCodes.usage,
   NODE_FORMING: exitCodes.noQuorum,
+  NODE_NO_ADDRESS: exitCodes.noQuorum,
   NODE_UNKNOWN_ID: exitCodes.notFound,
   NODE_UNREACHABLE: exitCodes.unreachable,
   CONTROL_CLOSED: exitCodes.unreachable,

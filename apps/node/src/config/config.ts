@@ -134,11 +134,22 @@ function assemble(find: (name: SettingName) => Found | undefined, workingDirecto
     logLevel: read("logLevel") ?? "info",
   };
   checkEntrances(config, find);
+  const twice = whyListensTwice({ interface: read("interface"), listen: read("listen") });
+  if (twice !== undefined) throw new ConfigInvalidError(find("listen")?.source ?? "--listen", twice);
   const auditSize = find("auditSize");
   if (auditSize !== undefined && read("audit") === "none")
     throw new ConfigInvalidError(auditSize.source, "there is no log to limit with --audit none");
   // Drop undefined values: the optional properties are exact.
   return Object.fromEntries(Object.entries(config).filter(([, value]) => value !== undefined)) as unknown as NodeConfig;
+}
+
+/** With `interface`, the setting `listen` gives only the port. */
+export function whyListensTwice(config: {
+  readonly interface?: string | undefined;
+  readonly listen?: string | undefined;
+}): string | undefined {
+  if (config.interface === undefined || config.listen?.startsWith("0.0.0.0:") !== false) return undefined;
+  return `listen fixes the address ${config.listen}, and interface follows that of ${config.interface}: remove one of them`;
 }
 
 /** Checks that at most one of bootstrap, bootstrap-expect and join is set. */

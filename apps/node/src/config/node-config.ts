@@ -46,6 +46,8 @@ export interface NodeConfig {
   /** Overrides of the strategy's autopilot. */
   readonly autopilot?: AutopilotStrategy;
   readonly listen?: string;
+  /** The link whose IPv4 address the node follows. */
+  readonly interface?: string;
   readonly advertise?: string;
   readonly dialBack?: "on" | "off";
   /** An IPv4 address, or `none`. */

@@ -1,10 +1,14 @@
 import { existsSync } from "node:fs";
 import { createNode, type CreateNodeOptions, type Node } from "@revoada/cluster";
 import { type Auditor, FabricError, type Logger } from "@revoada/fabric";
-import { Mutex } from "@revoada/fabric/unstable/failures";
+import { ignore, Mutex } from "@revoada/fabric/unstable/failures";
 import { readNodeFile } from "@revoada/host";
 import { dataPaths, NameChangedError, NotInitialisedError, toPlain } from "@revoada/host/client";
 import type { NodeService } from "@revoada/host/plugins";
+import { addressWatch } from "../address/address-watch.ts";
+import { awaitListen } from "../address/await-address.ts";
+import { fixedAddressOf } from "../address/own-address.ts";
+import { peerSearch } from "../address/peer-search.ts";
 import type { LogLevel, NodeConfig } from "../config/node-config.ts";
 import { FaceDoesNotListenError } from "../errors.ts";
 import { facePlugins } from "../face-packages.ts";
@@ -20,6 +24,10 @@ export type { NodeEnd } from "@revoada/cluster";
 export interface RunningNode extends Pick<Node, "status" | "stop" | "leave" | "rotateKey" | "ended"> {
   /** Applies the reloadable settings. If any setting is invalid, rejects and changes nothing. */
   reload(): Promise<ReloadReport>;
+  /** The settings in effect, with those that were reloaded. */
+  settings?(): NodeConfig;
+  /** True if the node has stopped because its link has another address. Start it again. */
+  hasMoved?(): boolean;
 }
 
 export interface StartOptions {
@@ -33,24 +41,33 @@ export interface StartOptions {
   readonly setLogLevel?: (level: LogLevel) => void;
 }
 
-/** Starts the node that the settings describe. On failure, everything it acquired is released. */
+/** What the daemon changes in a node while it runs. */
+interface LiveState {
+  config: NodeConfig;
+  /** Where the node listens, while it looks for missing members on that link. */
+  searchFrom: string | undefined;
+  hasMoved: boolean;
+  audit: Auditor | undefined;
+  /** Serializes the changes. */
+  readonly mutex: Mutex;
+}
+
+/** Starts the node that the settings describe, once the machine has its address. On failure, everything it acquired is released. */
 export async function startNode(options: StartOptions): Promise<RunningNode> {
-  const { signal, logger } = options;
-  let { config } = options;
+  const { config, signal, logger } = options;
   const { declaration, join, expect } = await entranceOf(config);
   // The declared face has no network endpoint.
   if (config.faceListen !== undefined) throw new FaceDoesNotListenError(rawFace.name);
   const isNew = !existsSync(dataPaths(config.dataDir).node);
-  if ((declaration ?? join ?? (await readNodeFile(dataPaths(config.dataDir)))) === undefined)
-    throw new NotInitialisedError(config.dataDir);
-  const reloads = new Mutex();
-  const reload = (): Promise<ReloadReport> =>
-    reloads.run(async () => reloadNode(await starting, { ...options, config }, (next) => (config = next)));
-  let audit: Auditor | undefined;
+  const file = isNew ? undefined : await readNodeFile(dataPaths(config.dataDir));
+  if ((declaration ?? join ?? file) === undefined) throw new NotInitialisedError(config.dataDir);
+  const listen = await awaitListen(config, file?.listen, options);
+  const live: LiveState = { config, searchFrom: undefined, hasMoved: false, audit: undefined, mutex: new Mutex() };
+  const reload = (): Promise<ReloadReport> => live.mutex.run(async () => reloadNode(await starting, options, live));
   /** For SIGHUP. The control socket records its own calls. */
   const auditedReload = (): Promise<ReloadReport> => {
     const turn = reload();
-    const record = (outcome: "ok" | "failed") => () => audit?.record({ caller: "local", verb: "reload", outcome });
+    const record = (outcome: "ok" | "failed") => () => live.audit?.record({ caller: "local", verb: "reload", outcome });
     turn.then(record("ok"), record("failed"));
     return turn;
   };
@@ -58,15 +75,17 @@ export async function startNode(options: StartOptions): Promise<RunningNode> {
     name: "settings",
     create: () => ({
       start({ control, auditor }) {
-        audit = auditor("control");
+        live.audit = auditor("control");
         control.register("reload", async () => toPlain(await reload()));
         return undefined;
       },
     }),
   };
-  const builtIn = [...servicesOf(config), settings];
+  const following = addressServices(live, () => starting, { listen, previous: file?.listen });
+  const builtIn = [...servicesOf(config), settings, ...following];
   const nodeOptions: CreateNodeOptions = {
     ...plainOptionsOf(config),
+    listen,
     declaration,
     join,
     expect,
@@ -86,15 +105,33 @@ export async function startNode(options: StartOptions): Promise<RunningNode> {
     restarts: false,
   };
   const starting: Promise<Node> = withFastResolution(import.meta.url, () => createNode(nodeOptions));
-  return Object.assign(await starting, { reload: auditedReload });
+  const members = { reload: auditedReload, settings: () => live.config, hasMoved: () => live.hasMoved };
+  return Object.assign(await starting, members);
 }
 
-async function reloadNode(
-  node: Node,
-  options: StartOptions,
-  adopt: (config: NodeConfig) => void,
-): Promise<ReloadReport> {
-  const { config, reread, setLogLevel, logger } = options;
+/** A node at a new address starts again, which renews all that depends on the address and keeps its programs running. */
+function addressServices(
+  live: LiveState,
+  started: () => Promise<Node>,
+  { listen, previous }: Readonly<Record<"listen" | "previous", string | undefined>>,
+): readonly NodeService[] {
+  const link = live.config.interface;
+  const hasMoved = previous !== undefined && fixedAddressOf(previous) !== fixedAddressOf(listen);
+  const onMove = (): void => {
+    live.hasMoved = true;
+    started().then((node) => node.stop(), ignore("the start reports its failure"));
+  };
+  const search = (isOn: boolean): Promise<void> =>
+    live.mutex.run(async () => {
+      const searchFrom = isOn ? listen : undefined;
+      await (await started()).rediscover(discoveryOf(live.config, searchFrom));
+      live.searchFrom = searchFrom;
+    });
+  return [addressWatch({ link, hasMoved, onMove }), ...(link === undefined ? [] : [peerSearch({ hasMoved, search })])];
+}
+
+async function reloadNode(node: Node, options: StartOptions, live: LiveState): Promise<ReloadReport> {
+  const { reread, setLogLevel, logger } = options;
   if (reread === undefined)
     throw new FabricError(
       "NODE_NOT_RELOADABLE",
@@ -102,9 +139,9 @@ async function reloadNode(
     );
   const next = await reread();
   if (next.name !== undefined && next.name !== node.name) throw new NameChangedError(node.name, next.name);
-  const { taken, report } = await compareSettings(config, next, node.cluster.declaration);
-  if (report.changed.some(({ name }) => discoverySettings.includes(name))) await node.rediscover(discoveryOf(taken));
-  adopt(taken);
+  const { taken, report } = await compareSettings(live.config, next, node.cluster.declaration);
+  if (report.changed.some(({ name }) => discoverySettings.includes(name))) await node.rediscover(discoveryOf(taken, live.searchFrom));
+  live.config = taken;
   if (report.changed.some(({ name }) => name === "logLevel")) setLogLevel?.(taken.logLevel);
   await node.cluster.adoption().again();
   logReload(logger, report);

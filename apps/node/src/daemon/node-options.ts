@@ -1,5 +1,6 @@
 /** Translates settings into options of `createNode`. */
 import { appChecks } from "@revoada/apps";
+import { hostOf } from "@revoada/fabric/util";
 import type { HistoryLimits } from "@revoada/formation";
 import { appHistories } from "@revoada/history";
 import { parseExpectedNodes, parseJoinToken, type AskedExpectation, type NodeOptions } from "@revoada/host";
@@ -24,6 +25,7 @@ import { notifications } from "@revoada/notify";
 import { reboots } from "@revoada/reboot";
 import { standbyVolumes } from "@revoada/standby";
 import { risks, whatIf } from "@revoada/what-if";
+import { searchPortOf } from "../address/own-address.ts";
 import { looksLikePath } from "../config/config.ts";
 import type { NodeConfig } from "../config/node-config.ts";
 import { readTextFile } from "../config/text-file.ts";
@@ -124,13 +126,15 @@ export function servicesOf(config: NodeConfig): readonly NodeService[] {
   ];
 }
 
-export function discoveryOf(config: NodeConfig): readonly DiscoverySource[] {
+/** `searchFrom` is where a node listens that follows its link, while it looks for members there. */
+export function discoveryOf(config: NodeConfig, searchFrom?: string): readonly DiscoverySource[] {
   const { seeds: addresses = [], discover = [], libp2pListen: listen, libp2pPeers: peers = [] } = config;
-  const mdns = discover.includes("mdns");
+  const mdns = searchFrom !== undefined || discover.includes("mdns");
+  const onLink = searchFrom === undefined ? {} : { mdnsAddress: hostOf(searchFrom), port: searchPortOf(config) };
   return [
     ...(addresses.length > 0 ? [seeds(addresses)] : []),
     ...discover.filter((source) => source.startsWith("dns:")).map((source) => dns(source.slice("dns:".length))),
-    ...(mdns || listen !== undefined || peers.length > 0 ? [libp2p({ mdns, listen, peers })] : []),
+    ...(mdns || listen !== undefined || peers.length > 0 ? [libp2p({ mdns, listen, peers, ...onLink })] : []),
   ];
 }
 

@@ -7,6 +7,7 @@ import { connectNode } from "../client.ts";
 import type { NodeConfig } from "../config/node-config.ts";
 import { unitName } from "../service/install.ts";
 import { isActive } from "../service/system.ts";
+import { checkAddress } from "./address.ts";
 import { checkClock } from "./clock.ts";
 import { checkContainers } from "./containers.ts";
 import { checkDisk, checkSync } from "./disk.ts";
@@ -29,6 +30,7 @@ const checks: Record<CheckName, (subject: Subject) => readonly Finding[] | Promi
   disk: checkDisk,
   sync: checkSync,
   clock: checkClock,
+  address: checkAddress,
   network: checkNetwork,
   paths: checkPaths,
   ports: checkPorts,

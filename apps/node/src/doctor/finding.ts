@@ -5,6 +5,7 @@ export const checkNames = [
   "disk",
   "sync",
   "clock",
+  "address",
   "network",
   "paths",
   "ports",

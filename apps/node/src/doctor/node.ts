@@ -18,9 +18,9 @@ export function checkNode({ status, isRunning, isRoot }: Subject): readonly Find
   );
   const isListed = (message: string): boolean =>
     condition !== "forming" && faces.some(({ error, problem }) => error !== undefined && problem === message);
-  // The check of the paths has those of the network.
+  // The checks of the paths and of the address have their own.
   for (const { subject, message } of status.problems ?? [])
-    if (subject !== "network" && !isListed(message))
+    if (subject !== "network" && subject !== "node-address" && !isListed(message))
       problems.push(warning(message, "revoada health shows when it is repaired"));
   if (condition === "forming")
     problems.push(warning(awaits ?? "the cluster is forming", "run revoada join on the other machines"));

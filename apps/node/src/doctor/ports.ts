@@ -2,8 +2,9 @@ import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { createServer, isIPv6 } from "node:net";
-import { parseAddress } from "@revoada/fabric/util";
+import { parseAddress, splitAddress } from "@revoada/fabric/util";
 import { defaultListen } from "@revoada/host/client";
+import { listenAt, searchPortOf } from "../address/own-address.ts";
 import type { NodeConfig } from "../config/node-config.ts";
 import { failed, type Finding, ok, orOk } from "./finding.ts";
 import { type Subject, usesPodNetwork } from "./subject.ts";
@@ -20,7 +21,9 @@ export interface Port {
 
 /** The fixed ports that the settings name. */
 export function portsOf(config: NodeConfig): readonly Port[] {
-  const { listen = defaultListen, faces = [], registry = [], podNetwork } = config;
+  const { faces = [], registry = [], podNetwork } = config;
+  const listen = config.listen ?? (config.interface === undefined ? defaultListen : listenAt("0.0.0.0", config));
+  const searchesLink = config.interface !== undefined && config.libp2pListen === undefined;
   const at = (flag: string, address: unknown, protocol: Port["protocol"] = "tcp"): readonly Port[] => {
     const parsed = typeof address === "string" ? parseAddress(address) : undefined;
     return parsed === undefined || parsed.port === 0 ? [] : [{ ...parsed, protocol, flag }];
@@ -36,6 +39,7 @@ export function portsOf(config: NodeConfig): readonly Port[] {
     ...at("--admin-listen", config.adminListen),
     ...at("--metrics-listen", config.metricsListen),
     ...at("--libp2p-listen", config.libp2pListen),
+    ...(searchesLink ? at("--interface", `${splitAddress(listen).host}:${searchPortOf(config)}`) : []),
     ...(hasTunnel ? at("--pod-network", `0.0.0.0:${tunnelPort}`, "udp") : []),
   ];
 }

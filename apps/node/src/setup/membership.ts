@@ -6,6 +6,7 @@ import { createNode } from "@revoada/cluster";
 import { FabricError, isFabricError, type JoinToken } from "@revoada/fabric";
 import { readNodeFile, refuseForeignDirectory } from "@revoada/host";
 import { dataPaths, foundedMark, type NodeFile, OtherClusterError } from "@revoada/host/client";
+import { fixedAddressOf } from "../address/own-address.ts";
 import type { NodeConfig } from "../config/node-config.ts";
 import { checkMember } from "../daemon/check-settings.ts";
 import { checkDeclaration, declare, foundingOperators } from "../daemon/declare.ts";
@@ -40,6 +41,8 @@ export async function checkEntrance(
   token: JoinToken | undefined,
   signal: AbortSignal,
 ): Promise<void> {
+  if (config.interface !== undefined && fixedAddressOf(config.listen) === undefined)
+    throw new SetupRefusedError(`the link ${config.interface} is down or has no IPv4 address: see ip -4 address`);
   if (config.listen === undefined)
     throw new SetupRefusedError("cannot tell at which address the other machines reach this one: give --listen");
   if (config.bootstrapExpect !== undefined) throw new SetupRefusedError("the settings have bootstrapExpect: remove it");

@@ -7,15 +7,16 @@ import { writeDurably } from "@revoada/fabric/node";
 import { splitAddress } from "@revoada/fabric/util";
 import { defaultPort } from "@revoada/host/client";
 import { type Document, parseAllDocuments, parseDocument, YAMLMap } from "yaml";
+import { addressOnLink, fixedAddressOf, lanLinkOf, listenAt } from "../address/own-address.ts";
 import { isBlank } from "../config/config-file.ts";
-import { type ConfigSources, explainConfig, type ExplainedSetting, loadConfig } from "../config/config.ts";
+import { type ConfigSources, explainConfig, type ExplainedSetting, loadConfig, whyListensTwice } from "../config/config.ts";
 import { parseFaces } from "../config/face-setting.ts";
 import type { NodeConfig } from "../config/node-config.ts";
 import { foundingSettings, serviceConfigFile, serviceDataDirectory, type SettingName } from "../config/settings.ts";
 import { textOf } from "../config/text-file.ts";
 import { topologyPackageOf } from "../daemon/topologies.ts";
 import { ConfigInvalidError } from "../errors.ts";
-import { chooseAddress } from "./host-address.ts";
+import { chooseAddress, type HostAddress, hostAddresses } from "./host-address.ts";
 
 export const machineDefaults: Partial<NodeConfig> = {
   dataDir: serviceDataDirectory,
@@ -28,6 +29,7 @@ export const machineDefaults: Partial<NodeConfig> = {
 
 export interface MachineSettings {
   readonly path: string;
+  /** With `interface`, its `listen` has the address that the link has now. */
   readonly config: NodeConfig;
   /** What the file lacks. Nothing that it has is ever changed. */
   readonly additions: Partial<NodeConfig>;
@@ -60,10 +62,27 @@ export function defaultListenOf(neighbours: readonly string[]): string | undefin
   return address && `${address}:${defaultPort}`;
 }
 
+/** An address that the owner has given stays fixed. One that was chosen for them on a LAN is followed. */
+function addressDefaults(
+  chosen: Partial<NodeConfig>,
+  listen: string | undefined,
+  addresses: readonly HostAddress[],
+): Partial<NodeConfig> {
+  if (chosen.listen !== undefined) return {};
+  if (chosen.advertise !== undefined) return { listen: `0.0.0.0:${splitAddress(chosen.advertise).port}` };
+  if (chosen.interface !== undefined || listen === undefined) return {};
+  const { host, port } = splitAddress(listen);
+  // Another listener at this address would fail after a move.
+  const isNamed = JSON.stringify(chosen).includes(`"${host}:`);
+  const link = isNamed || port !== defaultPort ? undefined : lanLinkOf(host, addresses);
+  return link === undefined ? { listen } : { interface: link };
+}
+
 /** A service that is installed gets no defaults: its operator may have removed them. */
 export async function machineSettings(
   sources: ConfigSources,
   machine: { readonly listen: string | undefined; readonly hasService: boolean },
+  addresses: readonly HostAddress[] = hostAddresses(),
 ): Promise<MachineSettings> {
   const { REVOADA_CONFIG: named, ...environment } = sources.environment;
   const path = resolve(sources.workingDirectory, sources.flag("config") ?? (named || serviceConfigFile));
@@ -73,11 +92,10 @@ export async function machineSettings(
   const flag: ConfigSources["flag"] = (name) => (name === "config" ? undefined : sources.flag(name));
   const given = await explicitSettings({ ...sources, environment, flag });
   const chosen = valuesOf([...stored, ...given]);
-  const listen = chosen.advertise === undefined ? machine.listen : `0.0.0.0:${splitAddress(chosen.advertise).port}`;
   const topologyPackage = topologyPackageOf(chosen.topology);
   const defaults = {
     ...machineDefaults,
-    ...(listen === undefined ? {} : { listen }),
+    ...addressDefaults(chosen, machine.listen, addresses),
     ...(topologyPackage === undefined ? {} : { topologyPackages: [topologyPackage] }),
   };
   const missing = Object.entries({
@@ -86,11 +104,14 @@ export async function machineSettings(
   }).filter(([name]) => !stored.some((setting) => setting.name === name));
   // In the file, these would found a second cluster after a reset, or stop the node after a switch of its shape.
   const unstored: readonly SettingName[] = ["bootstrap", "join", ...foundingSettings];
+  const config = { ...(await loadConfig(ofService)), ...Object.fromEntries(missing), ...valuesOf(given) };
+  const twice = whyListensTwice(config);
+  const followed = config.interface && addressOnLink(config.interface, fixedAddressOf(machine.listen), addresses);
   return {
     path,
-    config: { ...(await loadConfig(ofService)), ...Object.fromEntries(missing), ...valuesOf(given) },
+    config: followed && twice === undefined ? { ...config, listen: listenAt(followed.address, config) } : config,
     additions: Object.fromEntries(missing.filter(([name]) => !unstored.includes(name as SettingName))),
-    conflict: conflictOf(stored, given),
+    conflict: conflictOf(stored, given) ?? (twice === undefined ? undefined : new ConfigInvalidError(path, twice)),
   };
 }
 

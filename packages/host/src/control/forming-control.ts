@@ -4,15 +4,17 @@ import { controlRegistry, controlServer, type ControlServer } from "@revoada/fac
 /** The methods that client commands call first. */
 const methods = ["status", "health", "formation", "identity"] as const;
 
-/** Answers control calls with `NODE_FORMING` until the node has a cluster. */
-export async function startFormingControl(options: {
-  readonly path: string;
-  readonly logger: Logger;
-  readonly awaits: () => string;
-}): Promise<ControlServer> {
-  const { path, logger, awaits } = options;
+/** Answers control calls until the node runs: with `NODE_FORMING` and what it `awaits`, or with a `refusal` of the caller's. */
+export async function startFormingControl(
+  options: { readonly path: string; readonly logger: Logger } & (
+    | { readonly awaits: () => string }
+    | { readonly refusal: () => FabricError }
+  ),
+): Promise<ControlServer> {
+  const { path, logger } = options;
   const refuse = (): never => {
-    throw new FabricError("NODE_FORMING", `still forming: ${awaits()}`, { retryable: true });
+    if ("refusal" in options) throw options.refusal();
+    throw new FabricError("NODE_FORMING", `still forming: ${options.awaits()}`, { retryable: true });
   };
   const control = controlRegistry();
   for (const method of methods) control.register(method, async () => refuse());

@@ -36,16 +36,21 @@ export function libp2p(options: {
   readonly mdns?: boolean | undefined;
   readonly listen?: Address | undefined;
   readonly peers?: readonly string[] | undefined;
+  /** The IPv4 address whose link mDNS uses. Default: it listens on all links, and sends where the route for multicast leads. */
+  readonly mdnsAddress?: string | undefined;
+  /** The port without `listen`. Default: any. */
+  readonly port?: number | undefined;
 }): DiscoverySource {
-  refuseUnknown("libp2p", options, ["mdns", "listen", "peers"]);
+  refuseUnknown("libp2p", options, ["mdns", "listen", "peers", "mdnsAddress", "port"]);
   requirePackage("@revoada/discovery-libp2p", "libp2p()");
-  const { mdns = false, peers = [] } = options;
+  const { mdns = false, peers = [], mdnsAddress: address, port = 0 } = options;
   const dht = options.listen !== undefined || peers.length > 0;
   return async (context) => {
     const { libp2pDiscovery } = await import("@revoada/discovery-libp2p");
-    const listen = options.listen ?? context.listen.replace(/:\d+$/, ":0");
+    const listen = options.listen ?? context.listen.replace(/:\d+$/, `:${port}`);
     if (mdns && isLoopback(listen))
       context.logger.warn("mDNS announces a loopback address that other hosts cannot reach: see --listen", { listen });
-    return libp2pDiscovery({ ...context, listen: [listen], peers, mdns, dht });
+    const lan = mdns && (address === undefined || { address });
+    return libp2pDiscovery({ ...context, listen: [listen], peers, mdns: lan, dht });
   };
 }

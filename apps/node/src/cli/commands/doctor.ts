@@ -20,6 +20,7 @@ const entrances: readonly SettingName[] = ["bootstrap", "join", "bootstrapExpect
 const defaults: Partial<Record<SettingName, string>> = {
   dataDir: serviceDataDirectory,
   listen: "this machine's address, port 7400",
+  interface: "on a LAN, the link of that address",
   processes: "on",
   faces: "kubernetes?listen=0.0.0.0:6443",
 };

@@ -16,11 +16,14 @@ interface Current {
   node?: RunningNode;
   /** Set if SIGHUP arrived during startup. */
   isAsked?: boolean;
+  /** The settings of the last run, with those that were reloaded. */
+  config?: NodeConfig | undefined;
+  hasMoved?: boolean;
 }
 
 async function runOnce(options: StartOptions, startNode: StartNode, current: Current): Promise<NodeEnd> {
   const { signal } = options;
-  const node = await startNode(options);
+  const node = await startNode({ ...options, config: current.config ?? options.config });
   current.node = node;
   if (current.isAsked === true) reload(current, options.logger);
   const stop = (): void => void node.stop();
@@ -29,6 +32,8 @@ async function runOnce(options: StartOptions, startNode: StartNode, current: Cur
   try {
     return await node.ended;
   } finally {
+    current.config = node.settings?.();
+    current.hasMoved = node.hasMoved?.() === true;
     delete current.node;
     signal.removeEventListener("abort", stop);
   }
@@ -68,8 +73,11 @@ async function up(invocation: Invocation): Promise<number> {
   const stopListening = io.onHangUp(() => reload(current, logger));
   let end: NodeEnd;
   try {
-    end = await runAgain(() => runOnce(options, startWatched, current), io.signal);
+    do end = await runAgain(() => runOnce(options, startWatched, current), io.signal);
+    while (end.reason === "stopped" && current.hasMoved === true && !io.signal.aborted);
   } catch (error) {
+    // It was stopped while it waited.
+    if (isFabricError(error, "NODE_NO_ADDRESS")) return exitCodes.ok;
     // After a reboot, systemd would restart a node that has left for ever.
     if (!isFabricError(error, "NODE_LEFT") || io.environment["SYSTEMD_EXEC_PID"] !== String(process.pid)) throw error;
     io.stderr.write(renderError(error, undefined));

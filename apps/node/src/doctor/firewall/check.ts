@@ -83,7 +83,7 @@ function checkTransit(needs: readonly Need[], own: HostAddress, table: Table): r
 function closedTo(need: Need, own: HostAddress, table: Table): readonly string[] {
   const { protocol, ports, origin, isTranslated = false, behind } = need;
   const isDropped = (source: string, port: number, changes = {}): boolean => {
-    const route = { hook: "input", destination: own.address, inLink: origin.link, outLink: "" } as const;
+    const route = { hook: "input", destination: need.group ?? own.address, inLink: origin.link, outLink: "" } as const;
     return tableDropping([table], { ...route, protocol, source, port, isTranslated, ...changes }) !== undefined;
   };
   if (need.isForMonitoring === true && new RegExp(`\\b${ports[0]}\\b`).test(table.listing)) return [];

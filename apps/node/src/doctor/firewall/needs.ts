@@ -27,6 +27,8 @@ export interface Need {
   readonly isTranslated?: boolean;
   /** For a monitoring server, which may be anywhere: a rule that names the port is enough. */
   readonly isForMonitoring?: boolean;
+  /** The multicast address that the packets go to. Some firewalls allow mDNS only there. */
+  readonly group?: string;
   /** Needed only if this port is open to the origin. */
   readonly behind?: number;
 }
@@ -86,8 +88,8 @@ function fixedNeeds(subject: Subject, own: HostAddress): readonly Need[] {
     }));
   if ((config.metricsListen ?? "auto") === "auto" && (hasPodNetwork(subject) || runsProcesses(subject)))
     needs.push({ protocol: "tcp", ports: [kubeletPort], purpose: "metrics", origin: local, isForMonitoring: true });
-  if (config.discover?.includes("mdns") === true)
-    needs.push({ protocol: "udp", ports: [mdnsPort], purpose: "mDNS", origin: local });
+  if (config.interface !== undefined || config.discover?.includes("mdns") === true)
+    needs.push({ protocol: "udp", ports: [mdnsPort], purpose: "mDNS", origin: local, group: "224.0.0.251" });
   if (usesPodNetwork(config))
     for (const protocol of protocols)
       needs.push({ protocol, ports: [dnsPort], purpose: "cluster DNS", origin: pods, isTranslated: true });

@@ -196,7 +196,10 @@ export class SupervisedProcesses implements ProcessRuntime {
       .catch(unlessMissing)
       .catch((error: unknown) => this.#options.logger?.warn("failed to read the record of a pod", { uid: id, error }));
     try {
-      if (text !== undefined) this.#pods.set(id, JSON.parse(text) as { pod: RunPod; network: PodNetwork });
+      if (text === undefined) return;
+      const { pod, network } = JSON.parse(text) as { pod: RunPod; network: PodNetwork };
+      // The node may have had another address when it wrote the record.
+      this.#pods.set(id, { pod, network: { ...network, address: this.#options.address } });
     } catch {
       // The file is not synced, so a power loss can empty it. The agent prepares the pod again.
       this.#options.logger?.warn("discarding the damaged record of a pod", { uid: id });
