@@ -131,8 +131,8 @@ class AddressWatch {
     this.stop();
     logger.info("the address has changed; starting again", { from: this.#own?.cidr, to: to.cidr, link: to.link });
     for (const { peer, connected } of transport.statistics()) {
-      for (const channel of connected) transport.disconnect(peer, channel);
-      transport.redial?.(peer);
+      for (const channel of connected) transport.disconnect?.(peer, channel);
+      transport.redial(peer);
     }
     this.#options.onMove();
   }

@@ -36,7 +36,7 @@ const balancer = (name: string, port: number, targetPort: number) => ({
   metadata: metadata(name),
   spec: { type: "LoadBalancer", selector: { app: name }, ports: [{ port, targetPort }] },
 });
-const program = { name: "main", command: ["sh", "-c", serve("busybox", "8083")], ports: [{ containerPort: 8083 }] };
+const program = { name: "main", command: ["sh", "-c", serve("busybox", "$PORT")], ports: [{ containerPort: 8083 }] };
 const apps = { direct: 81, host: 82, process: 83, tunnelled: 84 };
 const objects = [
   pod("direct", "b", { containers: [container(8081)] }),
@@ -45,6 +45,11 @@ const objects = [
   pod("tunnelled", "c", { containers: [container(8084)] }),
   ...Object.entries(apps).map(([name, port]) => balancer(name, port, 8000 + port)),
 ];
+
+/** The addresses outside the pod range that an object has anywhere. */
+function addressesIn(value: unknown): readonly string[] {
+  return [...new Set(JSON.stringify(value).match(/(?<=")(?!10\.244\.)\d+\.\d+\.\d+\.\d+(?=")/g))].toSorted();
+}
 
 describe.skipIf(obstacle !== undefined)("nodes that follow their links", () => {
   let cluster: ContainerCluster;
@@ -74,11 +79,9 @@ describe.skipIf(obstacle !== undefined)("nodes that follow their links", () => {
       }
       for (const { spec, status } of await cluster.list<Service>("Service"))
         if (spec?.type === "LoadBalancer")
-          expect(status?.loadBalancer?.ingress?.map(({ ip = "" }) => ip).toSorted()).toEqual(all);
-      for (const kind of ["Endpoints", "EndpointSlice"]) {
-        const named = JSON.stringify(await cluster.list(kind)).match(/"(?!10\.244\.)\d+\.\d+\.\d+\.\d+"/g);
-        expect([...new Set(named)].toSorted(), kind).toEqual(all.map((address) => `"${address}"`));
-      }
+          expect(addressesIn(status)).toEqual(all);
+      for (const kind of ["Endpoints", "EndpointSlice"])
+        expect(addressesIn(await cluster.list(kind)), kind).toEqual(all);
       for (const address of all) expect(await visit(address)).toEqual(answers);
     });
     const kubeconfig = await cluster.revoada("a", "kubeconfig");
@@ -95,6 +98,7 @@ describe.skipIf(obstacle !== undefined)("nodes that follow their links", () => {
       await cluster.start(...flags);
       await cluster.router.run("ip", "address", "add", "10.77.0.1/24", "dev", "hub");
       await cluster.apply(...objects);
+      await cluster.readyPods("process", 1);
       answers = await eventually(() => visit(now.a));
     },
     logs: () => cluster.nodeLogs(),
