@@ -53,15 +53,18 @@ describe("a running node", () => {
       state.looks += 1;
       return state.cidrs.map((cidr) => ({ link: "lan7", address: cidr.replace(/\/.*/, ""), cidr }));
     };
+    const isOwn = async (own: string): Promise<boolean> => addresses().some(({ address }) => address === own);
     const { link, hasMoved = false } = options;
-    return { state, ...(await running(addressWatch({ link, hasMoved, addresses, onMove: () => (state.moves += 1) }))) };
+    const node = await running(addressWatch({ link, hasMoved, addresses, isOwn, onMove: () => (state.moves += 1) }));
+    await node.pass(1);
+    return { state, ...node };
   }
 
   test("moves as soon as its peers fall silent, and drops the connections from its old address", async () => {
     const node = await watching({ link: "lan7" });
     node.state.cidrs = ["192.0.2.51/24"];
     node.silence("b", "c");
-    await node.pass(100);
+    await node.pass(200);
     expect([node.state.moves, node.disconnected]).toEqual([1, ["b"]]);
     await node.pass(60_000);
     expect(node.state.moves).toBe(1);
@@ -119,7 +122,7 @@ describe("mDNS", () => {
   }
 
   test.for<[string, boolean, readonly string[], number]>([
-    ["soon after a move", true, ["c"], 2_000],
+    ["soon after a move", true, ["c"], 1_000],
     ["later without a quorum", false, ["b", "c"], 30_000],
     ["only long after a failover", false, ["c"], 300_000],
   ])("starts %s, and stops when all members are back", async ([, hasMoved, silent, delayMs]) => {

@@ -312,7 +312,10 @@ export class KernelNetwork implements AsyncDisposable {
     nodes: readonly NetworkNode[],
     { deadNodes }: NetworkState,
   ): Record<"peers" | "cutOff", readonly NetworkNode[]> {
-    const others = nodes.filter(({ pods, address }) => !overlaps(pods, self.pods) && !isLoopback(address));
+    // DHCP may have given this node the last address of one that is off. The kernel refuses a route through it.
+    const others = nodes.filter(
+      ({ pods, address }) => !overlaps(pods, self.pods) && !isLoopback(address) && address !== self.address,
+    );
     const compatible = others.filter((other) => isCompatible(self, other));
     const peers = this.#wireGuard?.keys.verified(compatible) ?? compatible;
     const cutOff = others.filter((other) => !peers.includes(other));

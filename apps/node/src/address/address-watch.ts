@@ -1,10 +1,12 @@
 /** Notices that the machine of a running node has lost its address, or has another. */
 import type { NodeService, ServiceHost, ServiceProblem } from "@revoada/fabric";
+import { TaskFailures } from "@revoada/fabric/unstable/failures";
 import { alignedDelayMs } from "@revoada/fabric/util";
 import { type HostAddress, hostAddresses } from "../setup/host-address.ts";
 import {
   addressOnLink,
   type AddressProblem,
+  canBind,
   fixedAddressGone,
   fixedAddressOf,
   linkRenamed,
@@ -13,10 +15,10 @@ import {
 } from "./own-address.ts";
 
 /**
- * Node has no netlink socket, and `ip monitor` would be one more process. Gossip tells of a lost address instead: the peers fall silent. The slow look is
- * for a node without peers, and falls on a wake-up that it has anyway.
+ * Node has no netlink socket, and `ip monitor` would be one more process. Gossip tells of a lost address instead: the peers fall silent. The check at
+ * rest is for a node without peers, and falls on a wake-up that it has anyway.
  */
-const lookMs = { atRest: 5_000, whilePeersAreSilent: 1_000, withoutAddress: 100 } as const;
+const checkMs = { atRest: 5_000, whilePeersAreSilent: 1_000, soonest: 200 } as const;
 /** A node that has moved this recently moves again only to an address that lasts. */
 const recentMs = 60_000;
 const settleMs = 5_000;
@@ -34,36 +36,37 @@ export interface AddressWatchOptions {
   /** Called once, when the node should start again at another address. */
   readonly onMove: () => void;
   readonly addresses?: () => readonly HostAddress[];
+  readonly isOwn?: (address: string) => Promise<boolean>;
 }
 
 class AddressWatch {
   problem: ServiceProblem | undefined;
   readonly #host: Needs;
-  readonly #options: AddressWatchOptions;
+  readonly #options: Required<AddressWatchOptions>;
   readonly #listen: string;
   readonly #address: string;
   readonly #startedMs: number;
+  readonly #failures: TaskFailures;
   /** The pod network depends on the link and the prefix too. Undefined until the link has had a carrier. */
   #own: HostAddress | undefined;
   #candidate: { readonly cidr: string; readonly sinceMs: number } | undefined;
-  #lookedMs = -Infinity;
+  #checkedMs = -Infinity;
   #cancel = (): void => undefined;
   #isOver = false;
 
   constructor(host: Needs, options: AddressWatchOptions, listen: string, address: string) {
     this.#host = host;
-    this.#options = options;
+    this.#options = { addresses: hostAddresses, isOwn: canBind, ...options };
     this.#listen = listen;
     this.#address = address;
     this.#startedMs = host.clock.monotonicMs();
-    this.#look();
+    this.#failures = new TaskFailures("failed to read the machine's addresses", host);
+    this.#checkIn(0);
   }
 
   /** A large cluster has many changes, and listing the addresses takes longer with each pod. */
-  lookSoon(): void {
-    if (this.#isOver || !this.#hasSilentPeer()) return;
-    const { clock } = this.#host;
-    this.#lookIn(Math.max(0, this.#lookedMs + lookMs.withoutAddress - clock.monotonicMs()));
+  onMembersChange(): void {
+    if (this.#hasSilentPeer()) this.#checkIn(this.#checkedMs + checkMs.soonest - this.#host.clock.monotonicMs());
   }
 
   stop(): void {
@@ -76,50 +79,65 @@ class AddressWatch {
     return members.values().some(({ status }) => status === "suspect" || status === "dead");
   }
 
-  #lookIn(delayMs: number): void {
+  #checkIn(delayMs: number): void {
     this.#cancel();
-    this.#cancel = this.#host.clock.schedule(delayMs, () => this.#look());
+    if (!this.#isOver) this.#cancel = this.#host.clock.schedule(Math.max(0, delayMs), () => void this.#check());
   }
 
-  #look(): void {
-    const { clock, signal } = this.#host;
-    if (signal.aborted) return;
-    const { link, addresses: list = hostAddresses } = this.#options;
-    this.#lookedMs = clock.monotonicMs();
-    const addresses = list();
-    const found =
-      link === undefined
-        ? addresses.find(({ address }) => address === this.#address)
-        : addressOnLink(link, this.#address, addresses);
+  async #check(): Promise<void> {
+    const { clock } = this.#host;
+    const { link } = this.#options;
+    this.#checkedMs = clock.monotonicMs();
+    try {
+      const periodMs = link === undefined ? await this.#checkFixed() : this.#checkLink(link);
+      this.#failures.clear();
+      if (periodMs !== undefined) this.#checkIn(alignedDelayMs(periodMs, clock));
+    } catch (error) {
+      this.#failures.record(error);
+      this.#checkIn(checkMs.atRest);
+    }
+  }
+
+  /** Resolves with the time until the next check, if one is needed. */
+  async #checkFixed(): Promise<number | undefined> {
+    const { isOwn, addresses } = this.#options;
+    const isGone = !(await isOwn(this.#address));
+    if (this.#isOver) return undefined;
+    this.#report(isGone ? fixedAddressGone(this.#listen, addresses()) : undefined, true);
+    return isGone || this.#hasSilentPeer() ? checkMs.atRest : undefined;
+  }
+
+  /** Returns the time until the next check. */
+  #checkLink(link: string): number {
+    const addresses = this.#options.addresses();
+    const found = addressOnLink(link, this.#address, addresses);
     if (found?.address === this.#address) this.#own ??= found;
-    const isElsewhere = found !== undefined && (found.cidr !== this.#own?.cidr || found.link !== this.#own.link);
-    if (link === undefined || !isElsewhere) this.#candidate = undefined;
-    else if (this.#hasSettled(found)) return this.#move(found);
-    this.#report(found, addresses);
-    if (link !== undefined && (found === undefined || isElsewhere)) this.#lookIn(lookMs.withoutAddress);
-    else if (found === undefined || this.#hasSilentPeer())
-      this.#lookIn(alignedDelayMs(lookMs.whilePeersAreSilent, clock));
-    else if (link !== undefined) this.#lookIn(alignedDelayMs(lookMs.atRest, clock));
+    if (found !== undefined && (found.cidr !== this.#own?.cidr || found.link !== this.#own.link)) {
+      if (this.#hasSettled(found)) this.#move(found);
+      return checkMs.soonest;
+    }
+    this.#candidate = undefined;
+    if (found === undefined) {
+      this.#report(noAddressOn(link, addresses), true);
+      return checkMs.soonest;
+    }
+    this.#report(found.link === link ? undefined : linkRenamed(link, found), false);
+    return this.#hasSilentPeer() ? checkMs.whilePeersAreSilent : checkMs.atRest;
   }
 
   #hasSettled({ cidr }: HostAddress): boolean {
     const nowMs = this.#host.clock.monotonicMs();
     if (this.#candidate?.cidr !== cidr) this.#candidate = { cidr, sinceMs: nowMs };
-    const isFlapping = this.#options.hasMoved && nowMs - this.#startedMs < recentMs;
-    return !isFlapping || nowMs - this.#candidate.sinceMs >= settleMs;
+    const mayFlap = this.#options.hasMoved && nowMs - this.#startedMs < recentMs;
+    return !mayFlap || nowMs - this.#candidate.sinceMs >= settleMs;
   }
 
-  #report(found: HostAddress | undefined, addresses: readonly HostAddress[]): void {
-    const { link } = this.#options;
-    let problem: AddressProblem | undefined;
-    if (found === undefined)
-      problem = link === undefined ? fixedAddressGone(this.#listen, addresses) : noAddressOn(link, addresses);
-    else if (link !== undefined && found.link !== link) problem = linkRenamed(link, found);
+  #report(problem: AddressProblem | undefined, failsHealth: boolean): void {
     const message = problem && sentenceOf(problem);
     if (message === this.problem?.message) return;
     if (message === undefined) this.#host.logger.info("the node has its address again");
-    else this.#host.logger.warn("the node's address is in question", { reason: message });
-    this.problem = message === undefined ? undefined : { subject: "node-address", message, failsHealth: found === undefined };
+    else this.#host.logger.warn("the node's address has a problem", { reason: message });
+    this.problem = message === undefined ? undefined : { subject: "node-address", message, failsHealth };
   }
 
   /**
@@ -141,7 +159,7 @@ class AddressWatch {
 /** Reports a lost address. A node that follows a link is also told when it has another. */
 export function addressWatch(options: AddressWatchOptions): NodeService<Needs> {
   return {
-    name: "own-address",
+    name: "node-address",
     create() {
       let watch: AddressWatch | undefined;
       return {
@@ -151,7 +169,7 @@ export function addressWatch(options: AddressWatchOptions): NodeService<Needs> {
           if (listen === undefined || address === undefined) return undefined;
           const started = new AddressWatch(host, options, listen, address);
           watch = started;
-          const unsubscribe = host.nodes.onChange(() => started.lookSoon());
+          const unsubscribe = host.nodes.onChange(() => started.onMembersChange());
           return {
             async [Symbol.asyncDispose]() {
               unsubscribe();

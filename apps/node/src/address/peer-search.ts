@@ -9,7 +9,7 @@ import { replicasOf } from "@revoada/fabric/formation";
 import { TaskFailures } from "@revoada/fabric/unstable/failures";
 
 /** How long members are missing before the search begins. With a quorum, that outlasts a failover and a machine's reboot. */
-const patienceMs = { afterMove: 2_000, withoutQuorum: 30_000, withQuorum: 300_000 } as const;
+const patienceMs = { afterMove: 1_000, withoutQuorum: 30_000, withQuorum: 300_000 } as const;
 const retryMs = 10_000;
 
 type Need = keyof typeof patienceMs;

@@ -205,7 +205,7 @@ export const settings: Settings = {
   listen: setting("listen", hostPort, `where peers connect (default: ${defaultListen}; port 0 for any)`),
   interface: setting(
     "interface",
-    { ...nameLike("the name of a link, such as eth0", /^\w[\w.-]{0,14}$/), value: "LINK" },
+    { ...nameLike("the name of a link other than lo, such as eth0", /^(?!lo$)\w[\w.-]{0,14}$/), value: "LINK" },
     "listen at this link's IPv4 address and follow it when it changes; --listen 0.0.0.0:PORT chooses the port",
   ),
   advertise: setting("advertise", hostPort, "the address that peers connect to (default: the listen address)"),

@@ -127,8 +127,22 @@ describe.skipIf(obstacle !== undefined)("nodes that follow their links", () => {
     for (const name of names) await cluster.node(name).said(/mDNS is off/);
   });
 
+  test("one that gets the address of a machine that is off keeps its pod network", async () => {
+    await cluster.down("c");
+    await move("c", "10.77.0.33");
+    await move("b", "10.77.0.23");
+    await cluster.node("b").until(({ listen }) => listen[0] === "10.77.0.23:7400");
+    await eventually(async () => {
+      const { runtimes } = await cluster.node("b").status();
+      expect(runtimes.find(({ name }) => name === "services")).toMatchObject({ state: "running" });
+      expect(runtimes.flatMap(({ error }) => error ?? [])).toEqual([]);
+    });
+    await cluster.up("c", ...flags);
+    await expectFollowed();
+  });
+
   test("two that swap their addresses follow", async () => {
-    await Promise.all([move("a", "10.77.0.22"), move("b", "10.77.0.21")]);
+    await Promise.all([move("a", now.b), move("b", now.a)]);
     await expectFollowed();
   });
 });
