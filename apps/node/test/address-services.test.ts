@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers/promises";
 import { type ClusterNode, type NodeService, type ServiceHost, silentLogger } from "@revoada/fabric";
 import { virtualClock } from "@revoada/fabric/memory";
 import { describe, expect, test } from "vitest";
@@ -38,7 +39,13 @@ async function running<Needs>(service: NodeService<Needs>, silentAtStart: readon
   return {
     disconnected,
     problems: () => instance.problems?.(host),
-    pass: (ms: number) => clock.advance(ms),
+    /** In steps, so that what a timer has begun can set the next one. */
+    async pass(ms: number): Promise<void> {
+      for (let leftMs = ms; leftMs > 0; leftMs -= 1_000) {
+        clock.advance(Math.min(leftMs, 1_000));
+        await setImmediate();
+      }
+    },
     silence(...ids: readonly string[]) {
       silent = ids;
       for (const listener of listeners) listener();

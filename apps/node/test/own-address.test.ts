@@ -114,7 +114,13 @@ test("settings with a link and a fixed address are refused", async () => {
 
 describe("doctor", () => {
   const subject = (settings: Partial<NodeConfig>): Subject => ({
-    config: { dataDir: temporaryDirectory(), bootstrap: false, adminListen: "127.0.0.1:0", logLevel: "info", ...settings },
+    config: {
+      dataDir: temporaryDirectory(),
+      bootstrap: false,
+      adminListen: "127.0.0.1:0",
+      logLevel: "info",
+      ...settings,
+    },
     isRoot: false,
     isRunning: false,
     status: undefined,
@@ -127,7 +133,9 @@ describe("doctor", () => {
   });
 
   test("asks the firewall for mDNS and libp2p's port", () => {
-    const needs = needsOf(subject({ interface: link }), old, []).map(({ ports, protocol }) => `${ports[0]}/${protocol}`);
+    const needs = needsOf(subject({ interface: link }), old, []).map(
+      ({ ports, protocol }) => `${ports[0]}/${protocol}`,
+    );
     expect(needs).toEqual(expect.arrayContaining(["7400/tcp", "7401/tcp", "5353/udp"]));
   });
 });

@@ -143,7 +143,12 @@ export class Lan implements Startable {
     if (own.length === 0) return;
     const answers: Answer[] = [
       { name: serviceTag, type: "PTR", ttl: ttlSeconds, data: this.#name },
-      ...own.map((one): Answer => ({ name: this.#name, type: "TXT", ttl: ttlSeconds, data: addressPrefix + String(one) })),
+      ...own.map((one): Answer => ({
+        name: this.#name,
+        type: "TXT",
+        ttl: ttlSeconds,
+        data: addressPrefix + String(one),
+      })),
     ];
     this.#send({ type: "response", flags: dns.AUTHORITATIVE_ANSWER, answers });
   }

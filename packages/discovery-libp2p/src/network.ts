@@ -107,9 +107,7 @@ export function createNetwork(options: NetworkOptions): Promise<Libp2p> {
       ping: ping({ protocolPrefix: "revoada" }),
       reachability: (components: AddressComponents) => new Reachability(components),
       ...(dht ? { dht: privateDht() } : {}),
-      ...(mdns === undefined
-        ? {}
-        : { lan: (components: LanComponents) => new Lan(components, mdns) }),
+      ...(mdns === undefined ? {} : { lan: (components: LanComponents) => new Lan(components, mdns) }),
     },
   });
 }

@@ -140,7 +140,8 @@ async function reloadNode(node: Node, options: StartOptions, live: LiveState): P
   const next = await reread();
   if (next.name !== undefined && next.name !== node.name) throw new NameChangedError(node.name, next.name);
   const { taken, report } = await compareSettings(live.config, next, node.cluster.declaration);
-  if (report.changed.some(({ name }) => discoverySettings.includes(name))) await node.rediscover(discoveryOf(taken, live.searchFrom));
+  if (report.changed.some(({ name }) => discoverySettings.includes(name)))
+    await node.rediscover(discoveryOf(taken, live.searchFrom));
   live.config = taken;
   if (report.changed.some(({ name }) => name === "logLevel")) setLogLevel?.(taken.logLevel);
   await node.cluster.adoption().again();

@@ -9,7 +9,13 @@ import { defaultPort } from "@revoada/host/client";
 import { type Document, parseAllDocuments, parseDocument, YAMLMap } from "yaml";
 import { addressOnLink, fixedAddressOf, lanLinkOf, listenAt } from "../address/own-address.ts";
 import { isBlank } from "../config/config-file.ts";
-import { type ConfigSources, explainConfig, type ExplainedSetting, loadConfig, whyListensTwice } from "../config/config.ts";
+import {
+  type ConfigSources,
+  explainConfig,
+  type ExplainedSetting,
+  loadConfig,
+  whyListensTwice,
+} from "../config/config.ts";
 import { parseFaces } from "../config/face-setting.ts";
 import type { NodeConfig } from "../config/node-config.ts";
 import { foundingSettings, serviceConfigFile, serviceDataDirectory, type SettingName } from "../config/settings.ts";

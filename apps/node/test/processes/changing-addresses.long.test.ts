@@ -78,8 +78,7 @@ describe.skipIf(obstacle !== undefined)("nodes that follow their links", () => {
         if (own.name === "host" || own.name === "process") expect(status?.podIP).toBe(now.b);
       }
       for (const { spec, status } of await cluster.list<Service>("Service"))
-        if (spec?.type === "LoadBalancer")
-          expect(addressesIn(status)).toEqual(all);
+        if (spec?.type === "LoadBalancer") expect(addressesIn(status)).toEqual(all);
       for (const kind of ["Endpoints", "EndpointSlice"])
         expect(addressesIn(await cluster.list(kind)), kind).toEqual(all);
       for (const address of all) expect(await visit(address)).toEqual(answers);
@@ -116,7 +115,11 @@ describe.skipIf(obstacle !== undefined)("nodes that follow their links", () => {
 
   test("all find each other in another subnet without a default route, also one that was off", async () => {
     await cluster.down("c");
-    await Promise.all([move("a", "10.77.0.21"), move("b", "10.77.0.22"), cluster.c.run("ip", "-4", "address", "flush", "eth0")]);
+    await Promise.all([
+      move("a", "10.77.0.21"),
+      move("b", "10.77.0.22"),
+      cluster.c.run("ip", "-4", "address", "flush", "eth0"),
+    ]);
     await cluster.node("a").until(({ listen, mode }) => listen[0] === "10.77.0.21:7400" && mode === "read-write");
     const started = cluster.up("c", ...flags);
     await cluster.node("c").said(/waiting for the node's address/);
