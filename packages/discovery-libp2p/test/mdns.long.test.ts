@@ -8,7 +8,11 @@ const hasNamespaces = spawnSync("unshare", ["--net", "sh", "-ec", network]).stat
 if (!hasNamespaces) process.stderr.write("SKIPPED: mDNS needs a network namespace, and so root\n");
 
 test.skipIf(!hasNamespaces)("mDNS finds that of an earlier release, and is found by it", async () => {
-  const program = [process.execPath, "--conditions=@revoada/source", join(import.meta.dirname, "fixtures/meet-mdns.ts")];
+  const program = [
+    process.execPath,
+    "--conditions=@revoada/source",
+    join(import.meta.dirname, "fixtures/meet-mdns.ts"),
+  ];
   const words = ["--net", "sh", "-ec", `${network}; exec "$@"`, "sh", ...program];
   const { stdout } = await promisify(execFile)("unshare", words, { timeout: 30_000 });
   expect(JSON.parse(stdout)).toEqual({ byOurs: ["/ip4/10.0.0.1/tcp/1"], byTheirs: ["/ip4/10.0.0.1/tcp/2"] });
