@@ -261,6 +261,7 @@ const otherPages = [
   "images",
   "installing",
   "notifications",
+  "rented-servers",
   "services",
   "standby-failover",
   "standby-volumes",
