@@ -12,6 +12,7 @@ import { chooseWireGuard, forgetChoice, hasChosenWireGuard } from "./chosen-mode
 import { cniFileName, removeEmptyLeases, removeEmptyResults, writeCniConfig } from "./cni-config.ts";
 import { run } from "./command.ts";
 import { avoidingPodsOf, isCompatible, whyCutOff, withoutPodsOf } from "./core/cut-off.ts";
+import { hostEndpointsOf } from "./core/host-endpoints.ts";
 import { type Cidr, formatCidr, isLoopback, isWithin, overlaps, parseCidr } from "./core/ipv4.ts";
 import { layoutOf, type NetworkLayout } from "./core/layout.ts";
 import { gatewayOf, type NetworkNode, readNodes, type RoutingMode } from "./core/nodes.ts";
@@ -217,7 +218,11 @@ export class KernelNetwork implements AsyncDisposable {
 
     const { peers, cutOff } = this.#choosePeers(self, nodes, state);
     const mtu = podMtu(underlay, mode);
-    const topology: Topology = { owner: this.#owner, self, peers, range, device: underlay.device, mtu };
+    const { hosts, keys: hostEndpoints } = hostEndpointsOf(mode === "wireguard" ? state.services : [], peers, {
+      ...state,
+      range,
+    });
+    const topology: Topology = { owner: this.#owner, self, peers, hosts, range, device: underlay.device, mtu };
     const hasChanged =
       JSON.stringify(topology) !== this.#applied || (mode === "wireguard" && this.encryption === undefined);
     if (hasChanged) await this.#install(topology);
@@ -225,7 +230,7 @@ export class KernelNetwork implements AsyncDisposable {
     const avoided = peers.filter(({ name }) => state.avoidedNodes?.has(name));
     const services = avoidingPodsOf(avoided, withoutPodsOf(cutOff, state.services), state.deadNodes);
     const ports = await this.#reviewPorts(state);
-    this.#rules = { ...state, ...ports, services, self, range, dnsAddress: dnsServiceAddress(services) };
+    this.#rules = { ...state, ...ports, services, self, range, hostEndpoints, dnsAddress: dnsServiceAddress(services) };
     try {
       await this.#applyRules(this.#rules);
     } finally {

@@ -2,6 +2,7 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { FabricError } from "@revoada/fabric";
 import { ignore } from "@revoada/fabric/unstable/failures";
 import { run, succeeds } from "./command.ts";
+import { tunnelBit } from "./core/host-endpoints.ts";
 import { addressAt, type Cidr, formatCidr, overlaps, parseCidr } from "./core/ipv4.ts";
 import { bridgeName, vxlanId, vxlanPort } from "./core/nft-table.ts";
 import { gatewayOf, isDirect, type NetworkNode, type RoutingMode } from "./core/nodes.ts";
@@ -13,6 +14,9 @@ const vxlanOverheadBytes = 50;
 const ownLinks = [vxlanName, wireGuardName, bridgeName];
 /** Tags the routes of this package, so that they are found again after a crash. Unassigned in `rtnetlink.h`. */
 const routeProtocol = 114;
+/** For connections to the processes of other nodes. It comes before the rules of Tailscale, which begin at 5210. */
+const tunnelTable = 7398;
+const tunnelRule = `priority 5114 fwmark ${tunnelBit}/${tunnelBit} table ${tunnelTable}`;
 
 interface Link {
   readonly ifname: string;
@@ -124,6 +128,8 @@ export interface Topology {
   readonly owner: string;
   readonly self: NetworkNode;
   readonly peers: readonly NetworkNode[];
+  /** The names of the peers whose own address the WireGuard link carries. */
+  readonly hosts: readonly string[];
   readonly range: Cidr;
   readonly device: string;
   readonly mtu: number;
@@ -166,13 +172,29 @@ async function syncVxlan({ self, peers, mtu }: Topology, links: readonly Link[])
   ]);
 }
 
+/** Sends the packets with {@link tunnelBit} into the WireGuard link. */
+export async function routeMarked(): Promise<void> {
+  // Replies come from an address whose ordinary route is on another link. The kernel uses the higher of this and the host's setting.
+  writeFileSync(`/proc/sys/net/ipv4/conf/${wireGuardName}/rp_filter`, "2");
+  await run(`ip route replace default dev ${wireGuardName} table ${tunnelTable}`);
+  if ((await run(`ip rule list ${tunnelRule}`)) === "") await run(`ip rule add ${tunnelRule}`);
+}
+
+/** The route of {@link routeMarked} goes with the link, but its rule does not. */
+async function removeTunnelRule(): Promise<void> {
+  await succeeds(`ip rule delete ${tunnelRule}`);
+}
+
 /** Makes the routes and the VXLAN link match the peers. The WireGuard link is created elsewhere. */
 export async function syncRoutes(topology: Topology): Promise<void> {
   const { self, range, device } = topology;
   const links = await ipJson<Link>("address");
   const encrypts = self.mode === "wireguard";
   const hasWireGuard = links.some(({ ifname }) => ifname === wireGuardName);
-  if (hasWireGuard && !encrypts) await run(`ip link delete ${wireGuardName}`);
+  if (hasWireGuard && !encrypts) {
+    await removeTunnelRule();
+    await run(`ip link delete ${wireGuardName}`);
+  }
   await syncVxlan(topology, links);
   const peers = encrypts && !hasWireGuard ? [] : topology.peers;
   const wanted = new Set([range, ...peers.map(({ pods }) => pods)].map(formatCidr));
@@ -196,5 +218,6 @@ export async function syncRoutes(topology: Topology): Promise<void> {
 
 export async function removeLinks(): Promise<void> {
   await run(`ip route flush proto ${routeProtocol}`);
+  await removeTunnelRule();
   for (const name of ownLinks) if (await succeeds(`ip link show ${name}`)) await run(`ip link delete ${name}`);
 }

@@ -5,7 +5,7 @@ import { run, succeeds } from "./command.ts";
 import { addressAt } from "./core/ipv4.ts";
 import type { NetworkNode } from "./core/nodes.ts";
 import { publicKeyOf, wireGuardConfig, wireGuardName, wireGuardPort } from "./core/wireguard.ts";
-import { addressesOf, batch, findLink, type Topology } from "./links.ts";
+import { addressesOf, batch, findLink, routeMarked, type Topology } from "./links.ts";
 import { WireGuardKeys, type WireGuardOptions } from "./wireguard-keys.ts";
 
 const controlSocket = `/var/run/wireguard/${wireGuardName}.sock`;
@@ -55,7 +55,7 @@ export class WireGuardLink implements Disposable {
   }
 
   /** Creates or repairs the link. Like the VXLAN link, it has the first address of the node's pod range. */
-  async sync({ self, peers, mtu }: Topology): Promise<void> {
+  async sync({ self, peers, hosts, mtu }: Topology): Promise<void> {
     let link = await findLink(wireGuardName);
     if (link === undefined) {
       this.implementation = undefined;
@@ -69,7 +69,8 @@ export class WireGuardLink implements Disposable {
       ...stale.map((one) => `address delete ${one} dev ${wireGuardName}`),
       `link set ${wireGuardName} mtu ${mtu} up`,
     ]);
-    await this.#configure(wireGuardConfig(this.keys.privateKey, peers));
+    await this.#configure(wireGuardConfig(this.keys.privateKey, peers, hosts));
+    if (hosts.length > 0) await routeMarked();
     this.#peers = peers;
     this.implementation = link?.linkinfo?.info_kind === "wireguard" ? "kernel" : "wireguard-go";
     if (this.implementation === "wireguard-go") this.#watch ??= this.#watchProcess();

@@ -14,13 +14,16 @@ if (obstacle !== undefined) process.stderr.write(`SKIPPED: the encrypted pod net
 
 const names = ["a", "b", "c"] as const;
 const clusterIp = "10.96.0.80";
-const server = `cd /tmp; echo payload-of-$(hostname) >index.html; head -c 300000 /dev/zero >large
+const server = `cd /tmp; echo payload-of-$NODE >index.html; head -c 300000 /dev/zero >large
   trap exit TERM; httpd -f -p 0.0.0.0:8080 & wait`;
 const pod = (node: NodeName) => ({
   apiVersion: "v1",
   kind: "Pod",
   metadata: { name: node, namespace: "default", labels: { app: "web", remote: String(node !== "a") } },
-  spec: { nodeName: node, containers: [{ name: "main", image: testImage, command: ["sh", "-c", server] }] },
+  spec: {
+    nodeName: node,
+    containers: [{ name: "main", image: testImage, command: ["sh", "-c", `NODE=${node}; ${server}`] }],
+  },
 });
 const service = {
   apiVersion: "v1",
@@ -32,6 +35,17 @@ const service = {
     selector: { remote: "true" },
     ports: [{ port: 80, targetPort: 8080, nodePort: 30_080 }],
   },
+};
+
+const hostPod = {
+  ...pod("b"),
+  metadata: { name: "on-host", namespace: "default", labels: { app: "on-host" } },
+  spec: { ...pod("b").spec, hostNetwork: true },
+};
+const hostService = {
+  ...service,
+  metadata: { name: "on-host", namespace: "default" },
+  spec: { type: "NodePort", selector: { app: "on-host" }, ports: [{ port: 80, targetPort: 8080, nodePort: 30_081 }] },
 };
 
 // The pods start before the cluster encrypts.
@@ -76,6 +90,10 @@ describe.skipIf(obstacle !== undefined)("--pod-network wireguard", () => {
     "a pod, to the node's address": () => sh("a", `curl -sSm 2 --interface ${addresses.a} ${ipOf("b")}:8080`),
     "a Service, to the host": () => sh("a", get(clusterIp)),
     "a node port": () => sh("router", get(`${addresses.a}:30080`)),
+    "a hostNetwork pod, to a pod": () => cluster.exec("a", get(`${addresses.b}:8080`)),
+    "a hostNetwork pod, to the host": () => sh("a", get(`${addresses.b}:8080`)),
+    "a hostNetwork pod's Service": () => cluster.exec("a", get("on-host")),
+    "a hostNetwork pod's node port": () => sh("router", get(`${addresses.a}:30081`)),
   });
   const captureAnswer = (ask: () => Promise<string>) =>
     capture(async () => expect(await eventually(ask)).toMatch(/^payload-of-[bc]/));
@@ -84,7 +102,8 @@ describe.skipIf(obstacle !== undefined)("--pod-network wireguard", () => {
     start: async () => {
       cluster = new ContainerCluster();
       await cluster.start();
-      await cluster.apply(...names.map(pod), service);
+      await cluster.apply(...names.map(pod), service, hostPod, hostService);
+      await cluster.readyPods("on-host", 1);
       pods = await cluster.readyPods("web", 3);
       for (const name of names) await sh(name, "echo 1 >/proc/sys/net/ipv4/conf/all/rp_filter");
     },
@@ -115,6 +134,7 @@ describe.skipIf(obstacle !== undefined)("--pod-network wireguard", () => {
     await restart("c", "wireguard");
     await eventually(() => fromPod("c"));
     expect(await cluster.exec("a", `wget -qO- ${ipOf("c")}:8080/large | wc -c`)).toBe("300000\n");
+    expect(await sh("router", `${get(`${addresses.a}:30081/large`)} | wc -c`)).toBe("300000\n");
     await eventually(async () => expect((await report("a"))?.error).toBeUndefined());
     expect(await cluster.revoada("a", "status")).toMatch(/encrypted by (wireguard-go|the kernel)/);
     expect(await sh("a", "ip link")).not.toContain("vxlan");
@@ -173,8 +193,8 @@ describe.skipIf(obstacle !== undefined)("--pod-network wireguard", () => {
     const key = await publicKey("router");
     await cluster.revoada("router", "leave");
     await eventually(async () => {
-      const left = await sh("router", "ip link; ip route; nft list ruleset; ps -eo comm; find /run -type s");
-      expect(left).not.toMatch(/revoada|wireguard|10\.244/);
+      const left = await sh("router", "ip link; ip route; ip rule; nft list ruleset; ps -eo comm; find /run -type s");
+      expect(left).not.toMatch(/revoada|wireguard|10\.244|fwmark/);
       expect(await peersOfA()).not.toContain(key);
     });
   });
@@ -183,7 +203,9 @@ describe.skipIf(obstacle !== undefined)("--pod-network wireguard", () => {
     for (const name of ["a", "b"] as const) await restart(name, "auto");
     expect(await eventually(() => fromPod("b"))).toBe("payload-of-b\n");
     await eventually(async () =>
-      expect(await sh("a", "ip link; nft list ruleset; ps -eo comm")).not.toMatch(/revoada-wg|wireguard/),
+      expect(await sh("a", "ip link; ip rule; nft list ruleset; ps -eo comm")).not.toMatch(
+        /revoada-wg|wireguard|fwmark/,
+      ),
     );
   });
 });

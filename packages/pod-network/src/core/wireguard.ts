@@ -15,13 +15,19 @@ export function publicKeyOf({ signedKey = "" }: NetworkNode): string {
   return signedKey.split(" ", 1).join("");
 }
 
-/** The input of `wg setconf`. A peer may send from its own pod range only. */
-export function wireGuardConfig(privateKey: string, peers: readonly NetworkNode[]): string {
+/** The input of `wg setconf`. A peer may send from its own pod range only, and one that `hosts` names from its own address too. */
+export function wireGuardConfig(
+  privateKey: string,
+  peers: readonly NetworkNode[],
+  hosts: readonly string[] = [],
+): string {
+  const networksOf = ({ name, pods, address }: NetworkNode): readonly string[] =>
+    hosts.includes(name) ? [formatCidr(pods), `${address}/32`] : [formatCidr(pods)];
   // A node can sign a copy of another's public key. Without an endpoint, the one with the private key makes contact.
   const sections = [...Map.groupBy(peers, publicKeyOf)].flatMap(([key, nodes]) => [
     "[Peer]",
     `PublicKey = ${key}`,
-    `AllowedIPs = ${nodes.map(({ pods }) => formatCidr(pods)).join(", ")}`,
+    `AllowedIPs = ${nodes.flatMap(networksOf).join(", ")}`,
     ...(nodes.length === 1 ? nodes.map(({ address }) => `Endpoint = ${address}:${wireGuardPort}`) : []),
     `PersistentKeepalive = ${keepaliveSeconds}`,
   ]);
