@@ -67,6 +67,12 @@ describe.skipIf(obstacle !== undefined).for(providers)("three rented servers $na
     for (record of live) await expectServed(visitor);
   }
 
+  async function visitHostPod(): Promise<void> {
+    const curl = `curl -fsS --max-time 10 --insecure --cookie ${cookie} --header Host:host.example.org`;
+    for (const address of records)
+      expect(await site.onRouter(`${curl} https://${address}`)).toBe("stored on the host\n");
+  }
+
   /** All that crosses the provider's network while a visitor uses each address. */
   async function captureVisits(): Promise<string> {
     const { router } = site.machines;
@@ -75,6 +81,7 @@ describe.skipIf(obstacle !== undefined).for(providers)("three rented servers $na
     await router.startService(name, "tcpdump -Z root --immediate-mode -s 2000 -lnA -i hub not port 7400".split(" "));
     await eventually(() => expect(read()).toContain("listening on"));
     await visitEach();
+    await visitHostPod();
     await router.run("busybox", "ping", "-c", "1", "192.0.2.10");
     await eventually(() => expect(read()).toContain("ICMP echo reply"));
     await router.signalService(name, "TERM");
@@ -86,6 +93,7 @@ describe.skipIf(obstacle !== undefined).for(providers)("three rented servers $na
       systemctl restart revoada; revoada wait`;
     for (const guest of site.machines.members) await type(guest, block);
     await eventually(visitEach);
+    await eventually(visitHostPod);
   }
 
   sharesCluster({
@@ -123,6 +131,16 @@ describe.skipIf(obstacle !== undefined).for(providers)("three rented servers $na
     await visitEach();
   });
 
+  test("a pod on the host's network answers behind Traefik at each address", async () => {
+    await type(
+      site.machines.workstation,
+      `kubectl run on-host --image busybox:1.37 --overrides '{"spec": {"hostNetwork": true}}' --command -- \\
+        sh -c 'echo stored on the host >/tmp/index.html; exec httpd -f -p 8080 -h /tmp'
+      kubectl expose pod on-host --port 8080; kubectl create ingress on-host --rule 'host.example.org/*=on-host:8080'`,
+    );
+    await eventually(visitHostPod);
+  });
+
   test("the provider sees neither the visitor's cookie nor the app's data", async () => {
     const seen = await captureVisits();
     expect(seen).toContain(".7398: UDP");
@@ -155,7 +173,8 @@ describe.skipIf(obstacle !== undefined).for(providers)("three rented servers $na
     const writtenMs = performance.now();
     const primary = await eventually(async () => {
       const askedMs = performance.now();
-      const [, name, age] = /^gitea\/data .*?\b(\w)-[0-9a-f]{6}\b.*\((\d+) s\)/m.exec(await a.run("revoada volume ls")) ?? [];
+      const [, name, age] =
+        /^gitea\/data .*?\b(\w)-[0-9a-f]{6}\b.*\((\d+) s\)/m.exec(await a.run("revoada volume ls")) ?? [];
       expect(askedMs - 1000 * (Number(age) + 1), "the time of the copy").toBeGreaterThan(writtenMs);
       return members.find((guest) => guest.name === name) as DebianGuest;
     });

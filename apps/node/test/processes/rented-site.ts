@@ -67,7 +67,10 @@ export class RentedSite {
     const { a, workstation } = this.machines;
     await type(a, page.find("on the first machine"));
     const project = new GuidePage("compose.md").find("gitea/compose.yaml");
-    await type(workstation, `apt install -y ./revoada_*.deb; mkdir gitea; cat >gitea/compose.yaml <<'END'\n${project}END`);
+    await type(
+      workstation,
+      `apt install -y ./revoada_*.deb; mkdir gitea; cat >gitea/compose.yaml <<'END'\n${project}END`,
+    );
     return type(workstation, page.find("on the workstation").replace("198.51.100.11", address));
   }
 
