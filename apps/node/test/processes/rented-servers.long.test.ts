@@ -168,6 +168,7 @@ describe.skipIf(obstacle !== undefined).for(providers)("three rented servers $na
 
   test("what-if names the record that a pulled plug then kills, and the others serve the app", async () => {
     const { a, members } = site.machines;
+    await type(site.machines.workstation, "kubectl delete ingress,service,pod on-host --grace-period 1");
     const prediction = await eventually(() => type(a, page.find("on any server")));
     for (const address of records) expect(prediction).toMatch(new RegExp(`${host}.*${address}|${address}.*${host}`));
     const writtenMs = performance.now();
