@@ -1,0 +1,65 @@
+/** The mode that nodes without the setting `podNetwork` choose on public addresses. */
+import { spawnSync } from "node:child_process";
+import { join } from "node:path";
+import { whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
+import { describe, expect, test } from "vitest";
+import { ContainerCluster, type NodeName } from "./container-cluster.ts";
+import { sharesCluster } from "./shared-cluster.ts";
+import { eventually } from "./waiting.ts";
+
+const missing = ["wg", "wireguard-go"].find((program) => spawnSync(program, ["--version"]).error);
+const obstacle = whyNoContainers() ?? (missing && `needs ${missing}`);
+if (obstacle !== undefined) process.stderr.write(`SKIPPED: the mode on public addresses ${obstacle}\n`);
+
+const names = ["a", "b", "c"] as const;
+const addressOf = (name: NodeName) => `203.0.113.${11 + names.indexOf(name)}`;
+
+describe.skipIf(obstacle !== undefined)("revoada up on public addresses", () => {
+  let cluster: ContainerCluster;
+  const up = (name: NodeName, ...flags: readonly string[]) =>
+    cluster.up(name, "--listen", `${addressOf(name)}:7400`, ...flags);
+  const joinFlags = () => ["--join", join(cluster.a.dataDirectory, "join-token")];
+
+  async function restart(name: NodeName, ...flags: readonly string[]): Promise<void> {
+    await cluster.down(name);
+    await up(name, ...flags);
+    await cluster.ready(name);
+  }
+
+  async function encrypts(name: NodeName): Promise<boolean> {
+    await cluster.ready(name);
+    await eventually(async () => expect(await cluster[name].run("ip", "route")).toContain("unreachable 10.244."));
+    return (await cluster[name].run("ip", "link")).includes("revoada-wg");
+  }
+
+  sharesCluster({
+    start: async () => {
+      cluster = new ContainerCluster();
+      await cluster.powerOn();
+      for (const name of names) await cluster[name].run("ip", "address", "add", `${addressOf(name)}/24`, "dev", "eth0");
+    },
+    logs: () => cluster.nodeLogs(),
+    stop: () => cluster[Symbol.asyncDispose](),
+  });
+
+  test("a new cluster encrypts, also after a restart, and so does a node that joins it", async () => {
+    await up("a", "--bootstrap", "--strategy", "solo");
+    expect(await encrypts("a")).toBe(true);
+    await restart("a");
+    await up("b", ...joinFlags());
+    expect([await encrypts("a"), await encrypts("b")]).toEqual([true, true]);
+  });
+
+  test("a cluster that does not encrypt keeps its mode without the setting, passes it on, and is warned", async () => {
+    for (const name of ["a", "b"] as const) {
+      await restart(name, "--pod-network", "auto");
+      await eventually(async () => expect(await encrypts(name)).toBe(false));
+      await restart(name);
+    }
+    await up("c", ...joinFlags());
+    for (const name of names) expect(await encrypts(name), name).toBe(false);
+    await eventually(async () =>
+      expect(await cluster.revoada("a", "status")).toContain("not encrypted on its way to the public addresses of a, b and c"),
+    );
+  });
+});
