@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { checkPrograms } from "../src/doctor/programs.ts";
 import { withEncryption } from "../src/setup/encryption.ts";
 import { joinLine } from "../src/setup/join-line.ts";
 import { machineSettings } from "../src/setup/settings-file.ts";
@@ -25,4 +26,16 @@ test("init keeps the owner's mode, and chooses none on a LAN or without containe
   expect((await founderAt("198.51.100.11:7400", { "pod-network": "auto" })).additions.podNetwork).toBe("auto");
   expect((await founderAt("192.168.1.11:7400")).additions).not.toHaveProperty("podNetwork");
   expect((await founderAt("198.51.100.11:7400", { containers: "off" })).additions).not.toHaveProperty("podNetwork");
+});
+
+test("a missing wg stops init on a public address, and is named to a machine that has no mode yet", async () => {
+  const { config } = await founderAt("198.51.100.11:7400");
+  const { podNetwork: _mode, ...bare } = config;
+  const machine = { isRoot: true, isRunning: false, status: undefined, hasPool: false };
+  const has = (name: string) => name !== "wg";
+  const remedy = "apt install wireguard-tools";
+  expect(checkPrograms({ ...machine, config }, has)).toMatchObject([{ state: "failed", remedy }]);
+  expect(checkPrograms({ ...machine, config: bare }, has)).toMatchObject([
+    { state: "warning", detail: expect.stringContaining("the default on public addresses"), remedy },
+  ]);
 });

@@ -1,7 +1,7 @@
 import { hasProgram } from "../service/system.ts";
 import { failed, type Finding, ok, warning } from "./finding.ts";
 import { hasModule } from "./kernel.ts";
-import { httpsOf, type Subject, usesPodNetwork } from "./subject.ts";
+import { httpsOf, publicPeerAddress, type Subject, usesPodNetwork } from "./subject.ts";
 
 type Program = readonly [name: string, debianPackage: string, purpose: string, isRequired: boolean];
 
@@ -9,16 +9,28 @@ function programsOf(subject: Subject): readonly Program[] {
   const { config, hasPool } = subject;
   const needsNetwork = usesPodNetwork(config) || hasPool;
   const isEncrypted = config.podNetwork === "wireguard";
+  // Without a mode in its settings, a machine learns only after its join whether the cluster encrypts.
+  const mayEncrypt = config.podNetwork === undefined && needsNetwork && publicPeerAddress(config) !== undefined;
   // If it is unknown whether the kernel has WireGuard, a missing fallback is only a warning.
   const inKernel = hasModule("wireguard");
-  const fallback: Program = ["wireguard-go", "wireguard-go", "WireGuard without a kernel module", inKernel === false];
+  const fallback: Program = [
+    "wireguard-go",
+    "wireguard-go",
+    "WireGuard without a kernel module",
+    isEncrypted && inKernel === false,
+  ];
   return [
     ["ip", "iproute2", "routes and addresses", needsNetwork],
     ["nft", "nftables", "Services", needsNetwork],
     ["conntrack", "conntrack", "UDP Services", false],
     ["arping", "iputils-arping", "floating addresses", hasPool && config.addressInterface !== "none"],
-    ["wg", "wireguard-tools", "an encrypted pod network", isEncrypted],
-    ...(isEncrypted && inKernel !== true ? [fallback] : []),
+    [
+      "wg",
+      "wireguard-tools",
+      `an encrypted pod network${mayEncrypt ? ", the default on public addresses" : ""}`,
+      isEncrypted,
+    ],
+    ...((isEncrypted || mayEncrypt) && inKernel !== true ? [fallback] : []),
     ["mount.nfs", "nfs-common", "NFS volumes", false],
     ["tar", "tar", "moving volumes", false],
     ["restic", "restic", "backups", false],

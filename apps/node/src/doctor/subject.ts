@@ -1,5 +1,5 @@
-import { fieldOf } from "@revoada/fabric/util";
-import type { NetworkReport, NodeStatus } from "@revoada/host/client";
+import { fieldOf, isPublicIpv4, splitAddress } from "@revoada/fabric/util";
+import { defaultListen, type NetworkReport, type NodeStatus } from "@revoada/host/client";
 import type { NodeConfig } from "../config/node-config.ts";
 import { hasProgram } from "../service/system.ts";
 
@@ -22,6 +22,12 @@ export function usesContainers({ containers }: NodeConfig): boolean {
 export function usesPodNetwork(config: NodeConfig): boolean {
   const { podNetwork = "auto", publicAddress = "none" } = config;
   return podNetwork === "auto" ? usesContainers(config) || publicAddress !== "none" : podNetwork !== "off";
+}
+
+/** The address at which the other nodes reach this one, if it is a public one. */
+export function publicPeerAddress({ advertise, listen = defaultListen }: NodeConfig): string | undefined {
+  const { host } = splitAddress(advertise ?? listen);
+  return isPublicIpv4(host) ? host : undefined;
 }
 
 /** Undefined unless the node is a master, and automatic HTTPS is on. */

@@ -1,20 +1,11 @@
-import { isPublicIpv4, splitAddress } from "@revoada/fabric/util";
-import { defaultListen } from "@revoada/host/client";
-import type { NodeConfig } from "../config/node-config.ts";
-import { usesContainers } from "../doctor/subject.ts";
+import { publicPeerAddress, usesPodNetwork } from "../doctor/subject.ts";
 import type { MachineSettings } from "./settings-file.ts";
-
-/** The address at which the other nodes reach this one, if it is a public one. */
-function publicPeerAddress({ advertise, listen = defaultListen }: NodeConfig): string | undefined {
-  const { host } = splitAddress(advertise ?? listen);
-  return isPublicIpv4(host) ? host : undefined;
-}
 
 /** The settings of a machine that founds a cluster. On a public address they encrypt the pod network, unless they name a mode. */
 export function withEncryption(settings: MachineSettings): MachineSettings {
   const { config, additions } = settings;
   const address = publicPeerAddress(config);
-  if (address === undefined || config.podNetwork !== undefined || !usesContainers(config)) return settings;
+  if (address === undefined || config.podNetwork !== undefined || !usesPodNetwork(config)) return settings;
   const chosen = { podNetwork: "wireguard" } as const;
   return {
     ...settings,

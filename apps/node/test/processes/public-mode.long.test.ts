@@ -59,7 +59,9 @@ describe.skipIf(obstacle !== undefined)("revoada up on public addresses", () => 
     await up("c", ...joinFlags());
     for (const name of names) expect(await encrypts(name), name).toBe(false);
     await eventually(async () =>
-      expect(await cluster.revoada("a", "status")).toContain("not encrypted on its way to the public addresses of a, b and c"),
+      expect(await cluster.revoada("a", "status")).toContain(
+        "not encrypted on its way to the public addresses of a, b and c",
+      ),
     );
   });
 });
