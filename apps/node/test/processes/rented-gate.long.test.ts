@@ -101,7 +101,7 @@ describe.skipIf(obstacle !== undefined)("two machines at home and a rented one",
   test("the home keeps its quorum without the server, and visitors return with it", async () => {
     const { a, c } = site.machines;
     const prediction = await a.run("revoada what-if gate || true");
-    expect(prediction).toContain(host);
+    expect(prediction).toContain(`A record of ${host} → ${server}`);
     await site.machines.pullPlug(c);
     await eventually(() => a.run("revoada token create"));
     await site.machines.plugIn(c);
