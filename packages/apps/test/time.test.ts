@@ -46,6 +46,24 @@ test("a reboot is planned, also when the leader changes meanwhile", async () => 
   });
 });
 
+test.each([
+  ["c", "the reboot of c"],
+  ["b", undefined],
+])(
+  "an ordered reboot of %s excuses ten minutes of an app on c as %s, until its run gives up",
+  async (node, planned) => {
+    const world = await web();
+    world.reboot = { node, sinceMs: world.clock.wallMs() };
+    world.proxy = () => ({ status: 503 });
+    await world.podOf("web", { ready: false });
+    await world.pass(600);
+    expect((await world.app("web"))?.planned).toBe(planned);
+    world.reboot = undefined;
+    await world.pass(20);
+    expect(await world.app("web")).not.toHaveProperty("planned");
+  },
+);
+
 test("the loss of its machine is the cause, also once its replacement waits, and is not planned", async () => {
   const world = await web();
   world.proxy = () => ({ status: 503 });

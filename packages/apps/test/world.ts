@@ -3,6 +3,8 @@ import {
   type App,
   type AppsQuestion,
   type NodeId,
+  type PresentReboot,
+  rebootsKey,
   type ObjectValue,
   type OverviewAddress,
   overviewKey,
@@ -67,6 +69,7 @@ export class World {
   /** What every node serves at `/metrics`. */
   metrics = "";
   blindSinceMs: number | undefined;
+  reboot: PresentReboot | undefined;
   floating: OverviewAddress = { address, users: ["traefik/traefik"], holder: "a" };
   proxy: (errand: Errand, from: string) => Reply = () => ({ status: 200 });
   pod: (errand: Errand) => Reply = () => ({ status: 200 });
@@ -250,6 +253,7 @@ export class World {
     });
     const services = new Map<unknown, unknown>([
       [overviewKey, overview],
+      [rebootsKey, { present: () => this.reboot }],
       [podAccessKey, { agents: { open } }],
     ]);
     const host = {

@@ -10,6 +10,7 @@ import {
   overviewKey,
   type PrivateCatalog,
   type Protocol,
+  rebootsKey,
   type Risk,
   risksKey,
   type ServiceProblem,
@@ -58,6 +59,9 @@ export class World {
   readonly #random = seededRandom(1);
   readonly #errors: unknown[] = [];
   leader = this.a;
+  learners: Machine[] = [];
+  rebooting: string | undefined;
+  stoppedRun: { id: string; reason: string } | undefined;
   term = 1;
   risks: Risk[] = [];
   assessmentMs = 0;
@@ -159,8 +163,9 @@ export class World {
 
   hostOf(machine: Machine): NotifyHost {
     const byName = (value: (one: Machine) => object) => new Map(this.machines.map((one) => [one.name, value(one)]));
+    const replicaOf = (one: Machine) => ({ replica: this.learners.includes(one) ? "learner" : "voter" });
     const formation = {
-      nodes: byName((one) => (one === this.worker ? { replica: "none", limitedTo: "worker" } : { replica: "voter" })),
+      nodes: byName((one) => (one === this.worker ? { replica: "none", limitedTo: "worker" } : replicaOf(one))),
     };
     const services: Record<string, object | undefined> = {
       [appsKey.name]: this.apps && { report: async () => ({ apps: [...this.apps!.values()] }) },
@@ -171,6 +176,10 @@ export class World {
       [healthChecksKey.name]: {
         problems: () => [...machine.problems, ...(machine.running?.problems ?? [])],
         credentials: async () => this.credentials,
+      },
+      [rebootsKey.name]: {
+        present: () => this.rebooting && { node: this.rebooting, sinceMs: 0 },
+        stopped: () => this.stoppedRun,
       },
       [risksKey.name]: {
         report: async ({ waitMs = 10_000 } = {}) =>

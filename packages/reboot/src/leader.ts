@@ -6,6 +6,7 @@ import type { Mirror } from "./mirror.ts";
 import type { Moves } from "./moves/moves.ts";
 import { lookMs, Opener } from "./opener.ts";
 import type { PlanHost } from "./plan.ts";
+import { heldTurn } from "./turn.ts";
 
 /** Runs until the host's signal aborts. At rest it has no timer. */
 export async function lead(host: PlanHost, moves: Moves, mirror: Mirror): Promise<void> {
@@ -22,7 +23,7 @@ export async function lead(host: PlanHost, moves: Moves, mirror: Mirror): Promis
     host.signal.throwIfAborted();
     const { state } = mirror;
     const names = needy().join();
-    if (state.run !== undefined && state.run.step !== "over") await driver.drive();
+    if ((state.run?.step ?? "over") !== "over" || heldTurn(host) !== undefined) await driver.drive();
     else await opener.look(state);
     const end = new AbortController();
     const signal = AbortSignal.any([end.signal, host.signal]);

@@ -18,6 +18,7 @@ import { Mirror } from "./mirror.ts";
 import type { Moves } from "./moves/moves.ts";
 import type { PlanHost } from "./plan.ts";
 import { presentOf, problemsOf, reportOf, stopOf, summaryOf } from "./report.ts";
+import { heldTurn } from "./turn.ts";
 
 /** Options of {@link reboots}. */
 export interface RebootOptions {
@@ -58,8 +59,12 @@ async function serveAsLeader(host: PlanHost, mirror: Mirror, loadMoves: LoadMove
     const { role, quorum } = host.cluster.replica().consensus.status();
     return role === "leader" && quorum;
   };
-  const hasWork = (): boolean => mirror.state.window !== undefined || (mirror.state.run?.step ?? "over") !== "over";
-  await mirror.changed.until(() => hasWork() && leads(), host.signal);
+  const hasWork = (): boolean => {
+    const { run: last, window } = mirror.state;
+    // A leader may have died between the end of a run and the release of its turn.
+    return window !== undefined || (last !== undefined && (last.step !== "over" || heldTurn(host) !== undefined));
+  };
+  await mirror.changed.until(() => leads() && hasWork(), host.signal);
   const end = new AbortController();
   const leading = { ...host, signal: AbortSignal.any([end.signal, host.signal]) };
   const work = async (): Promise<void> => (await import("./leader.ts")).lead(leading, await loadMoves(leading), mirror);

@@ -1,5 +1,5 @@
 /** Keeps package upgrades from restarting daemons during a run. They take turns under a lease, in all releases, and a run takes the same one. */
-import { isFabricError, type Lease, type ServiceHost } from "@revoada/fabric";
+import { isFabricError, type Lease, type LeaseId, type ServiceHost } from "@revoada/fabric";
 import { unlessCode } from "@revoada/fabric/unstable/failures";
 
 const duty = "upgrade";
@@ -27,8 +27,13 @@ export async function takeTurn({ catalog: { leases }, signal }: TurnHost, timeou
   }
 }
 
-/** It reads the local replica, so call it on the leader. */
-export async function releaseTurn({ catalog: { leases }, signal }: TurnHost): Promise<void> {
-  const own = leases.duties().find((held) => held.duty === duty && held.holder === holder);
-  if (own !== undefined) await leases.revoke(own.lease, { signal }).catch(unlessCode("CATALOG_LEASE_NOT_FOUND"));
+/** The lease of the turn, if a run has it. It reads the local replica, so call it on the leader. */
+export function heldTurn({ catalog }: TurnHost): LeaseId | undefined {
+  return catalog.leases.duties().find((held) => held.duty === duty && held.holder === holder)?.lease;
+}
+
+export async function releaseTurn(host: TurnHost): Promise<void> {
+  const { catalog, signal } = host;
+  const lease = heldTurn(host);
+  if (lease !== undefined) await catalog.leases.revoke(lease, { signal }).catch(unlessCode("CATALOG_LEASE_NOT_FOUND"));
 }

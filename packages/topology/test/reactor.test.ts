@@ -205,7 +205,11 @@ describe("if no other node takes over a seat", () => {
   });
 });
 
-test("a node that announces a restart keeps its place for a while", () => {
+test.each([
+  ["restarting", "1", 10_000],
+  ["rebooting", "900000", 900_000],
+  ["rebooting", "1e12", 7_200_000],
+])("a node that announces %s=%s keeps its place for %i ms", (key, value, graceMs) => {
   const world = formed();
   const victim = replicasOf(world.formation, "voter").find((id) => id !== world.leader) as NodeId;
   const observation = world.observation();
@@ -216,11 +220,11 @@ test("a node that announces a restart keeps its place for a while", () => {
     ...member,
     status: "dead" as const,
     evidence: "closed" as const,
-    keys: new Map([...member.keys, ["restarting", "1"]]),
+    keys: new Map([...member.keys, [key, value]]),
   };
-  members.set(victim, { ...gone, statusSinceMs: 9_999 });
+  members.set(victim, { ...gone, statusSinceMs: graceMs - 1 });
   expect(world.decide({ ...observation, view: { self: world.leader, members } })).toEqual([]);
-  members.set(victim, { ...gone, statusSinceMs: 10_001 });
+  members.set(victim, { ...gone, statusSinceMs: graceMs + 1 });
   expect(world.decide({ ...observation, view: { self: world.leader, members } })[0]?.kind).toBe("evict");
 });
 

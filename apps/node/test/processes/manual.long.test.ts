@@ -207,6 +207,11 @@ spec:
     output: /web +3\/3/,
   },
   "recovery.md": { before: `${solo}; eventually revoada health >/dev/null`, output: /healthy[^]*no incidents/ },
+  // The example orders nothing, and the command could reboot nothing.
+  "reboots.md": {
+    before: `${solo} --reboot-command /bin/false`,
+    output: /down until it is back: the quorum[^]*window +off/,
+  },
   "restore.md": {
     files: {
       password: "correct horse",

@@ -70,13 +70,18 @@ class Machine extends LocalNode {
   }
 }
 
-/** Three voters, and a worker with a restricted token. */
-async function startCluster(): Promise<readonly [Machine, Machine, Machine, Machine]> {
+async function startVoters(): Promise<readonly [Machine, Machine, Machine]> {
   const a = await Machine.start("a", "--bootstrap");
   await a.until(({ consensus }) => consensus.quorum);
   const token = join(a.directory, "join-token");
   const [b, c] = await Promise.all([Machine.start("b", "--join", token), Machine.start("c", "--join", token)]);
   await untilReady(a, b, c);
+  return [a, b, c];
+}
+
+/** Three voters, and a worker with a restricted token. */
+async function startCluster(): Promise<readonly [Machine, Machine, Machine, Machine]> {
+  const [a, b, c] = await startVoters();
   const worker = await Machine.start("w", "--join", (await a.run("token create --role worker")).out.trim());
   await untilAllActive(a, b, c, worker);
   return [a, b, c, worker];
@@ -161,4 +166,32 @@ test.skipIf(!hasNamespaces)("one machine reboots in its window, and never for a 
   await expect.poll(async () => (await a.report())?.run).toMatchObject(restored);
   expect(await a.report()).not.toHaveProperty("window");
   expect((await a.run("health")).out).toContain("the reboot window is off since a restore");
+});
+
+test.skipIf(!hasNamespaces)(
+  "of two machines, the only voter reboots with consent, and the other sees the run end",
+  async () => {
+    const a = await Machine.start("a", ...solo);
+    await untilReady(a);
+    const b = await Machine.start("b", "--join", join(a.directory, "join-token"));
+    await untilReady(a, b);
+    expect((await b.run("reboot --all", 1)).err).toContain("with a, the quorum");
+    const command = b.run("reboot --all --allow-downtime");
+    await a.shutDown(1);
+    await expect.poll(async () => (await b.report())?.run?.remaining).toEqual(["a", "b"]);
+    a.boot();
+    await b.shutDown(1);
+    b.boot();
+    expect((await command).out).toContain("rebooted: a, b");
+  },
+);
+
+test.skipIf(!hasNamespaces)("a voter that has died in its reboot can be removed before the timeout", async () => {
+  const [a, , c] = await startVoters();
+  const command = a.run("reboot c", 1);
+  await c.shutDown(1);
+  await a.run("reboot cancel");
+  await command;
+  await a.until(({ members }) => members.some(({ status }) => status === "dead"));
+  await a.run("node remove c --gone");
 });

@@ -1,4 +1,5 @@
 import type { Formation, Member, MembershipView, NodeId } from "@revoada/fabric";
+import { rebootingKey } from "@revoada/fabric/formation";
 
 /** A server may need minutes to boot. The primary of a standby volume gets as long. */
 const bootMs = 180_000;
@@ -11,9 +12,11 @@ const gossipMs = 10_000;
  */
 export class UnheardMembers {
   #waits = new Map<NodeId, { readonly sinceMs: number; graceMs: number }>();
+  readonly #givenUp = new Set<NodeId>();
 
-  /** Shortens the wait for a node that is not expected to boot. Does nothing for one that gossip knows. */
+  /** Shortens the wait for a node that is not expected to boot, also if it has announced a reboot. */
   giveUp(node: NodeId): void {
+    this.#givenUp.add(node);
     const wait = this.#waits.get(node);
     if (wait !== undefined) wait.graceMs = gossipMs;
   }
@@ -32,6 +35,11 @@ export class UnheardMembers {
       if (statusSinceMs < 0) continue;
       const verdict = { status: "dead", evidence: "silent", statusSinceMs } as const;
       dead.set(id, { id, generation, incarnation, addresses: [], keys: new Map(), ...verdict });
+    }
+    for (const id of this.#givenUp) {
+      const member = view.members.get(id);
+      if (member?.status !== "dead") this.#givenUp.delete(id);
+      else dead.set(id, { ...member, keys: new Map([...member.keys, [rebootingKey, ""]]) });
     }
     return dead.size === 0 ? view : { ...view, members: new Map([...view.members, ...dead]) };
   }

@@ -20,7 +20,7 @@ export class Agent {
   readonly #system: System;
   readonly #mutex = new Mutex();
   #followed: Followed | undefined;
-  #failure: { readonly run: string; readonly reason: string } | undefined;
+  #attempt: { readonly run: string; failure: string | undefined } | undefined;
   /** Why the need for a reboot goes unnoticed. */
   problem: string | undefined;
   /** Set once the daemon stops. The announcement must outlast it. */
@@ -34,7 +34,7 @@ export class Agent {
   async start(): Promise<void> {
     const followed = this.#system.readFollowed();
     this.#followed = followed;
-    this.#host.cluster.gossip().set(serviceName, gossiped.idle);
+    this.#gossip(serviceName, gossiped.idle);
     try {
       if (followed !== undefined && followed.leftoverMs === undefined && followed.bootId !== this.#system.bootId())
         await this.#save({ ...followed, leftoverMs: this.#system.requiredMs() ?? 0 });
@@ -52,15 +52,15 @@ export class Agent {
       if (request.verb === "inspect") return { bootId, obstacle: await this.#system.obstacle() };
       // The leader asks until it sees another boot.
       if (request.bootId !== bootId) return { bootId };
-      if (this.#followed?.run !== request.run && this.#failure?.run !== request.run) await this.#follow(bootId);
-      return { bootId, obstacle: this.#failure?.run === request.run ? this.#failure.reason : undefined };
+      if (!this.#hasBegun(request.run)) await this.#follow(bootId);
+      return { bootId, obstacle: this.#attempt?.run === request.run ? this.#attempt.failure : undefined };
     });
   }
 
   #publish(): void {
     const requiredMs = this.#system.requiredMs();
     const isRequired = requiredMs !== undefined && requiredMs !== this.#followed?.leftoverMs;
-    if (!this.isStopping) this.#host.cluster.gossip().set(serviceName, isRequired ? gossiped.required : gossiped.idle);
+    this.#gossip(serviceName, isRequired ? gossiped.required : gossiped.idle);
   }
 
   async #save(followed: Followed): Promise<void> {
@@ -72,25 +72,34 @@ export class Agent {
   async #follow(bootId: string): Promise<void> {
     const obstacle = await this.#system.obstacle();
     const order = await new Store(this.#host).readOrder();
-    if (order?.name !== this.#host.node.name || order.bootId !== bootId || order.run === this.#followed?.run) return;
-    if (obstacle !== undefined) return void (this.#failure = { run: order.run, reason: obstacle });
-    await this.#save({ run: order.run, bootId });
-    this.#reboot(order).catch((error: unknown) => {
-      this.#failure = { run: order.run, reason: `failed to reboot: ${messageOf(error)}` };
-    });
+    if (order?.name !== this.#host.node.name || order.bootId !== bootId || this.#hasBegun(order.run)) return;
+    const attempt = { run: order.run, failure: obstacle };
+    this.#attempt = attempt;
+    if (obstacle === undefined) void this.#reboot(order).then((failure) => (attempt.failure = failure));
   }
 
-  async #reboot({ run, timeoutMs }: MachineOrder): Promise<void> {
-    const { cluster, logger, signal } = this.#host;
-    const isAlive = (): boolean => !this.isStopping && !signal.aborted;
-    cluster.gossip().set(rebootingKey, String(timeoutMs));
-    logger.warn("rebooting the machine", { run });
+  #hasBegun(run: string): boolean {
+    return this.#followed?.run === run || this.#attempt?.run === run;
+  }
+
+  /** Resolves with the reason if it fails, and never rejects. */
+  async #reboot({ run, bootId, timeoutMs }: MachineOrder): Promise<string | undefined> {
+    const { logger, signal } = this.#host;
+    const isPresent = (): boolean => !this.isStopping && !signal.aborted && this.#attempt?.run === run;
+    this.#gossip(rebootingKey, String(timeoutMs));
     await sleep(announceMs, this.#host);
-    if (!isAlive()) return;
-    const failure = await this.#system.reboot(timeoutMs);
+    if (!isPresent()) return undefined;
+    logger.warn("rebooting the machine", { run });
+    const failure = await this.#save({ run, bootId })
+      .then(() => this.#system.reboot(timeoutMs))
+      .catch(messageOf);
     await sleep(failure === undefined ? timeoutMs : doubtMs, this.#host);
-    if (!isAlive() || this.#followed?.run !== run) return;
-    cluster.gossip().set(rebootingKey, "");
-    if (failure !== undefined) this.#failure = { run, reason: `failed to reboot: ${failure}` };
+    if (!isPresent()) return undefined;
+    this.#gossip(rebootingKey, "");
+    return failure === undefined ? undefined : `failed to reboot: ${failure}`;
+  }
+
+  #gossip(key: string, value: string): void {
+    if (!this.isStopping) this.#host.cluster.gossip().set(key, value);
   }
 }
