@@ -4,6 +4,6 @@ type Code = "REBOOT_BUSY" | "REBOOT_REFUSED" | "REBOOT_NEEDS_CONSENT" | "REBOOT_
 
 export class RebootError extends FabricError {
   constructor(code: Code, message: string) {
-    super(code, message);
+    super(code, message, { retryable: code === "REBOOT_BUSY" });
   }
 }

@@ -16,9 +16,6 @@ import { expect, onTestFinished, vi } from "vitest";
 import type { Followed, System } from "../src/machine/system.ts";
 import type { Moves } from "../src/moves/moves.ts";
 import { createService } from "../src/service.ts";
-// Loaded here, so that the service's own imports take no real time.
-import "../src/commands.ts";
-import "../src/leader.ts";
 
 type Handler = (payload: Uint8Array, call: { peer: string }) => Promise<Uint8Array>;
 
@@ -77,6 +74,8 @@ export class World {
   readonly #defects: unknown[] = [];
 
   static async start(): Promise<World> {
+    // So that the service's own imports take no real time.
+    await Promise.all([import("../src/commands.ts"), import("../src/leader.ts")]);
     const world = new World();
     for (const machine of world.machines) await world.startDaemon(machine);
     onTestFinished(() => {
