@@ -8,7 +8,7 @@ import { standbyIdAt, standbyKind, standbyPlace } from "@revoada/workload/conven
 import { unsoundMark } from "@revoada/workload/objects";
 import { isUnsound, type VolumeEntry, volumePart } from "./core/manifest.ts";
 import type { Place } from "./core/relocation.ts";
-import type { Storage } from "./core/storage.ts";
+import { replicationStep, type Storage } from "./core/storage.ts";
 import type { RestoreOrder } from "./core/types.ts";
 import { BackupError, isUnknownVerb } from "./errors.ts";
 import type { Job } from "./job.ts";
@@ -148,7 +148,7 @@ export async function replicate(
     const { path, storage } = places.get(name) ?? {};
     const id = standbyIdAt(path);
     if (id === undefined || storage === undefined) continue;
-    job.begin(`copying ${name} to its standby`);
+    job.begin(replicationStep(name, storage));
     const lack = await (await poolsOf(job)).replicate(id, storage.formerPool, job.signal);
     if (lack !== undefined) notes.push(`warning: ${name} has no standby copy: ${lack}`);
   }

@@ -6,7 +6,7 @@ import { planClaim } from "../src/core/claim-plan.ts";
 import { planNamespace } from "../src/core/namespace-plan.ts";
 import { parseRestoreOrder } from "../src/core/orders.ts";
 import { type Need, type NodeRoom, whyNoRoom } from "../src/core/room.ts";
-import { bytesOf, storagesFor } from "../src/core/storage.ts";
+import { bytesOf, replicationStep, storagesFor } from "../src/core/storage.ts";
 import type { RestoreOrder } from "../src/core/types.ts";
 import type { Job } from "../src/job.ts";
 import { planTargets } from "../src/targets.ts";
@@ -201,4 +201,11 @@ describe("a restore that meets a node of an earlier release", () => {
   test("is refused if that node has no room for the pool", async () => {
     await expect(plan("a", "it lacks room")).rejects.toThrow("node a: it lacks room");
   });
+});
+
+test.for([
+  [{}, "copying shop/db to its standby"],
+  [{ copies: "0" }, "finishing the pool of shop/db"],
+] as const)("a restore into a class with the parameters %j says %j", ([parameters, step]) => {
+  expect(replicationStep("shop/db", { parameters })).toBe(step);
 });

@@ -174,3 +174,8 @@ export function storageNotes(storages: ReadonlyMap<string, Storage>): readonly s
     return changes.length === 0 ? [] : `${name} gets ${changes.join(" and ")}`;
   });
 }
+
+/** What a restore says while a filled pool gets its first snapshot, and any copies of it. */
+export function replicationStep(name: string, { parameters }: Pick<Storage, "parameters">): string {
+  return Number(parameters?.["copies"] ?? 1) === 0 ? `finishing the pool of ${name}` : `copying ${name} to its standby`;
+}
