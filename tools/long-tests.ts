@@ -56,7 +56,7 @@ export const leftToFullRun: readonly string[] = [
     "workloads",
   ),
   ...daemons("compose-history", "compose-transfer"),
-  ...daemons("beside-docker", "compose-upgrade"),
+  ...daemons("architectures", "beside-docker", "compose-upgrade"),
   ...daemons("compose-addresses", "compose-data", "compose-life", "compose-names", "compose-run"),
   // Further cases of volumes and backups.
   "apps/node/test/ways-back.long.test.ts",

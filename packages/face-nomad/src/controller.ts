@@ -11,6 +11,7 @@ import { messageOf } from "@revoada/fabric/util";
 import { type FaceControllerContext, InvalidObjects, WorkQueue } from "@revoada/workload/controller";
 import { isPodFinished } from "@revoada/workload/objects";
 import type { ScheduledRun } from "@revoada/workload/unstable/dry-run";
+import { refusedRequests } from "@revoada/workload/unstable/images";
 import { networkTaint } from "@revoada/workload/unstable/paths";
 import { isFields } from "./decode.ts";
 import { isSystem } from "./job/spec.ts";
@@ -72,6 +73,8 @@ class Controller {
   readonly #jobs: WorkQueue;
   /** The job of each evaluation that is pending or blocked. */
   readonly #waiting = new Map<string, string>();
+  /** The nodes that cannot run the architecture of some image. */
+  readonly #refusing = new Set<string>();
   readonly #systemJobs = new Set<string>();
   readonly #draining = new Set<string>();
 
@@ -181,6 +184,9 @@ class Controller {
       case "kubeNodes":
         // It may have cleaned up a mount, or got the labels of a CSI driver.
         if (state.get("csiNodes", row.metadata.name) !== undefined) this.#addJobs(this.#waiting.values());
+        // It may have taken back that it cannot run an image.
+        if (this.#refusing.delete(row.metadata.name)) this.#addJobs(this.#waiting.values());
+        if (refusedRequests(row).length > 0) this.#refusing.add(row.metadata.name);
         return this.#nodes.add("all");
       case "nodes":
         if (state.get(table, row.ID)?.DrainStrategy) this.#draining.add(row.ID);

@@ -57,6 +57,44 @@ test.for(Object.entries(moves))(
   },
 );
 
+/** Node `c` has said that it cannot run the image. */
+function refusingNode(request: object = {}) {
+  const node = containerNode("c", [image + digest]);
+  const wanted = { namespace: "default", image, checksPlatform: true, ...request };
+  const result = { state: "failed", message: "the image is not built for", isForeign: true };
+  const annotations = {
+    "revoada.dev/wanted-images": JSON.stringify([wanted]),
+    "revoada.dev/pulled-images": JSON.stringify({ [["default", image, ...Object.values(request)].join(" ")]: result }),
+  };
+  return { ...node, metadata: { ...node.metadata, annotations } };
+}
+
+test("a lost allocation waits rather than go to a node that cannot run its image, until that is taken back", async () => {
+  const nomad = await cluster("");
+  const pod = await started(nomad, shop());
+  await nomad.store(refusingNode({ digest }));
+  await moves["lost"]!(nomad, pod);
+  await nomad.settle();
+  expect(await nomad.objects("Pod")).toEqual([]);
+  await nomad.store(containerNode("c", [image + digest]));
+  await nomad.settle();
+  expect(await nomad.objects("Pod")).toMatchObject([{ spec: { nodeName: "c" } }]);
+});
+
+test.for([
+  [[], 0],
+  [[{ LTarget: "${node.unique.name}", Operand: "=", RTarget: "c" }], 1],
+] as const)(
+  "a job with the constraints %j gets %i allocations on a node that has refused its image",
+  async ([Constraints, count]) => {
+    const nomad = await cluster("");
+    await nomad.store(refusingNode({ rollout: "former" }));
+    await nomad.run(shop({ Constraints }));
+    await nomad.settle();
+    expect(await nomad.objects("Pod")).toHaveLength(count);
+  },
+);
+
 const requests: Ends = {
   "alloc stop": (nomad, pod) => nomad.put(`allocation/${pod.metadata.uid}/stop`, {}),
   "a new version": (nomad) => nomad.run(shop({ Env: { A: "1" } })),

@@ -8,20 +8,26 @@ import {
   type StockedImage,
 } from "@revoada/fabric";
 import { readJsonFile, replaceFile, writeDurably } from "@revoada/fabric/node";
-import { ignore, Mutex } from "@revoada/fabric/unstable/failures";
+import { ignore, Mutex, unlessCode } from "@revoada/fabric/unstable/failures";
 import { unlessFromFuture } from "@revoada/fabric/unstable/time";
-import { clusterRegistry, imageIdOf, isOfRepository, matchesPin, mirrorPath } from "./core/image-identity.ts";
+import { isNative } from "./core/architectures.ts";
+import {
+  addedDigest,
+  clusterRegistry,
+  imageIdOf,
+  isOfRepository,
+  matchesPin,
+  mirrorPath,
+} from "./core/image-identity.ts";
 import { credentialsFor, formatImage, type ImageReference, parseImage } from "./core/image-reference.ts";
-import type { Image } from "./core/messages.ts";
-import { pullFailure } from "./core/pull-failure.ts";
+import { containerState, type Image } from "./core/messages.ts";
+import { foreignCause, lacksPlatform, pullFailure } from "./core/pull-failure.ts";
 import type { CriClient } from "./cri/client.ts";
+import { isEmulated } from "./emulation.ts";
 
 const pullTimeoutMs = 3_600_000;
-/** By Node's name for the machine's architecture. */
-const runnableArchitectures: Readonly<Record<string, readonly string[]>> = {
-  x64: ["amd64", "386"],
-  arm64: ["arm64", "arm"],
-};
+/** A program of the wrong architecture ends at once. */
+const provingRunMs = 10_000;
 const pinRemedy = "the pod must go on with the image that it ran before; delete the pod to run what the tag names now";
 
 /** When images that no container uses are deleted. Only images that this node pulled are affected. */
@@ -50,12 +56,16 @@ interface PrivatePull {
 interface Ledger {
   /** By full name: the name under which the runtime stores it, which differs after a pull from the mirror. */
   readonly sources: Record<string, string>;
+  /** By the full name of a tag: the digest that a pull has last added to an image that had others. */
+  readonly digests: Record<string, string>;
   /** By image id. */
   readonly lastUsedMs: Record<string, number>;
   /** By the id of an image whose pull took credentials. `isSpare`: no container has used it on this node. */
   readonly access: Record<string, { readonly namespaces: readonly string[]; readonly isSpare: boolean }>;
   /** By full name: the id of the image that a pinned container last ran under it. A pull by digest sets no tag. */
   readonly standIns: Record<string, string>;
+  /** The ids of the images that have run here although they state another architecture. */
+  proven: readonly string[];
   /** Those whose outcome is not recorded yet. */
   privatePulls: readonly PrivatePull[];
   kept: Parameters<ImageStock["keep"]>[0];
@@ -84,7 +94,16 @@ export class Images implements ImageStock {
     this.#client = client;
     this.#path = ledgerPath;
     this.#mirror = mirror;
-    const empty = { sources: {}, lastUsedMs: {}, access: {}, standIns: {}, privatePulls: [], kept: [] };
+    const empty = {
+      sources: {},
+      digests: {},
+      lastUsedMs: {},
+      access: {},
+      standIns: {},
+      proven: [],
+      privatePulls: [],
+      kept: [],
+    };
     this.#ledger = { ...empty, ...readJsonFile<Partial<Ledger>>(ledgerPath) };
   }
 
@@ -102,7 +121,8 @@ export class Images implements ImageStock {
     if (image.id in access) this.#grant(image, wanted.namespace, false);
     if (wanted.pinnedDigest !== undefined) standIns[formatImage(reference)] = image.id;
     if (JSON.stringify([access[image.id], standIns]) !== before) await this.#save();
-    return { ...image, imageId: imageIdOf(image, reference, wanted.pinnedDigest) };
+    const digest = wanted.pinnedDigest ?? this.#ledger.digests[formatImage(reference)];
+    return { ...image, imageId: imageIdOf(image, reference, digest) };
   }
 
   async space(): ReturnType<ImageStock["space"]> {
@@ -113,16 +133,25 @@ export class Images implements ImageStock {
   async has(wanted: StockedImage): Promise<boolean> {
     await this.#settlePulls();
     const image = await this.#find(wanted);
-    return image !== null && this.#isOpenTo(image, wanted) && (await this.#foreignArchitecture(image)) === undefined;
+    return image !== null && this.#isOpenTo(image, wanted) && (await this.whyForeign(image, wanted)) === undefined;
   }
 
   async fetch(wanted: StockedImage, { signal }: { readonly signal: AbortSignal }): Promise<void> {
+    const isChecked = wanted.checksPlatform === true || wanted.pinnedDigest !== undefined;
+    if (wanted.checksPlatform === true) await this.#refreshIfForeign(wanted, signal);
     const image = await this.#obtain(wanted, { signal });
-    // An update may rely on emulation, but nothing says that a second machine has it too.
-    const architecture = wanted.pinnedDigest === undefined ? undefined : await this.#foreignArchitecture(image);
-    if (architecture === undefined) return;
-    const message = `the image is not built for this machine's architecture: "${wanted.image}" is for ${architecture}`;
-    throw new PodRuntimeError("RUNTIME_IMAGE_NOT_FOUND", message);
+    const fault = isChecked ? await this.whyForeign(image, wanted) : undefined;
+    if (fault !== undefined) throw new PodRuntimeError("RUNTIME_IMAGE_NOT_FOUND", fault);
+  }
+
+  /** Why this machine cannot run an image that it has. A runtime pulls an image without an index whatever it was built for. */
+  async whyForeign({ id }: Image, wanted: Pick<StockedImage, "image">): Promise<string | undefined> {
+    const { info } = await this.#client.call("ImageStatus", { image: { image: id }, verbose: true });
+    const { imageSpec } = JSON.parse(info["info"] ?? "{}") as { imageSpec?: { architecture?: string } };
+    const architecture = imageSpec?.architecture ?? "";
+    if (isNative(architecture, process.arch) || (await isEmulated(architecture))) return undefined;
+    if (await this.#hasRun(id)) return undefined;
+    return `${foreignCause}: "${wanted.image}" is for ${architecture}`;
   }
 
   /** The next pull or collection saves the list. */
@@ -156,7 +185,11 @@ export class Images implements ImageStock {
       deleted.push(id);
     }
     for (const [name, source] of deleted.length > 0 ? Object.entries(this.#ledger.sources) : [])
-      if ((await this.#status(source)) === null) delete this.#ledger.sources[name];
+      if ((await this.#status(source)) === null) {
+        delete this.#ledger.sources[name];
+        delete this.#ledger.digests[name];
+      }
+    this.#ledger.proven = this.#ledger.proven.filter((id) => !deleted.includes(id));
     for (const [name, id] of Object.entries(this.#ledger.standIns))
       if (deleted.includes(id)) delete this.#ledger.standIns[name];
     await this.#save();
@@ -237,14 +270,30 @@ export class Images implements ImageStock {
     access[id] = { namespaces: [...new Set(access[id]?.namespaces).add(namespace)], isSpare };
   }
 
-  /** A runtime pulls an image without an index whatever it was built for. */
-  async #foreignArchitecture({ id }: Image): Promise<string | undefined> {
-    const { info } = await this.#client.call("ImageStatus", { image: { image: id }, verbose: true });
-    const { imageSpec } = JSON.parse(info["info"] ?? "{}") as { imageSpec?: { architecture?: string } };
-    const architecture = imageSpec?.architecture;
-    return architecture && runnableArchitectures[process.arch]?.includes(architecture) === false
-      ? architecture
-      : undefined;
+  /** An image can state a wrong architecture, or bring its own emulator. What has run here must go on to do so. */
+  async #hasRun(id: string): Promise<boolean> {
+    if (this.#ledger.proven.includes(id)) return true;
+    const { items } = await this.#client.call("ListContainers");
+    const isRunning = items.some(
+      ({ image, imageRef, state, createdAt }) =>
+        [image?.image, imageRef].includes(id) &&
+        state === containerState.running &&
+        Date.now() - createdAt / 1e6 > provingRunMs,
+    );
+    if (!isRunning) return false;
+    this.#ledger.proven = [...this.#ledger.proven, id];
+    await this.#save();
+    return true;
+  }
+
+  /** Pulls a tag again whose image is of no use here: it may have gained this platform. What an operator has loaded stays. */
+  async #refreshIfForeign(wanted: StockedImage, signal: AbortSignal): Promise<void> {
+    const { image: name, pinnedDigest, pullPolicy = "IfNotPresent" } = wanted;
+    const reference = referenceOf(name);
+    if (pinnedDigest !== undefined || name.includes("@") || pullPolicy !== "IfNotPresent") return;
+    const present = formatImage(reference) in this.#ledger.sources ? await this.#find(wanted) : null;
+    if (present === null || (await this.whyForeign(present, wanted)) === undefined) return;
+    await this.#pull(reference, wanted, signal).catch(unlessCode("RUNTIME_IMAGE_NOT_FOUND"));
   }
 
   async #keptIds(): Promise<ReadonlySet<string | undefined>> {
@@ -276,7 +325,7 @@ export class Images implements ImageStock {
     const name = formatImage(reference);
     const isInternal = reference.registry === clusterRegistry;
     const credentials = credentialsFor(reference, wanted.credentials ?? []);
-    const before = credentials.length === 0 ? [] : (await this.#client.call("ListImages")).items;
+    const before = (await this.#client.call("ListImages")).items;
     let failure = "the cluster's registry is unavailable";
     const mirror = await this.#mirror?.().catch(ignore("the pull goes on without the mirror"));
     const mirrored = `${mirror}/${mirrorPath(reference)}${reference.version}`;
@@ -299,12 +348,15 @@ export class Images implements ImageStock {
           this.#grant(image, wanted.namespace, access?.isSpare ?? true);
         this.#forgetPull(pull);
         this.#ledger.sources[name] = source;
+        const added = addedDigest(before, image, reference);
+        if (added !== undefined) this.#ledger.digests[name] = added;
         this.#ledger.lastUsedMs[image.id] = Date.now();
         await this.#save();
         return image;
       } catch (error) {
         if (!isFabricError(error, "CRI_FAILED", "CRI_NOT_FOUND")) throw error;
-        failure = error.message;
+        // The mirror's answer stands while the origin is off.
+        if (!lacksPlatform(failure)) failure = error.message;
         this.#forgetPull(pull);
         if (auth !== undefined) await this.#save();
       } finally {

@@ -131,6 +131,9 @@ export class Sandbox {
     const wanted = { ...spec.container, image: spec.image ?? "", namespace: this.pod.namespace };
     const image = await images.ensure(wanted, options);
     options.onImage?.(image.imageId);
+    // It is started all the same: an image can state a wrong architecture.
+    const fault = await images.whyForeign(image, wanted);
+    if (fault !== undefined) options.onEvent?.("WrongArchitecture", fault);
     const pulled = await this.#pullVolumes(spec, options);
     const files = {
       hosts: join(this.#directory, "hosts"),

@@ -44,3 +44,23 @@ test("an image that was there before an interrupted pull stays open", async () =
   const images = await afterPowerCut({ isPresent: true });
   expect(await images.has(stranger)).toBe(true);
 });
+
+test("an image that states another architecture is refused until it has run here for a while", async () => {
+  const directory = mkdtempSync(join(tmpdir(), "revoada-images-"));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const info = { info: JSON.stringify({ imageSpec: { architecture: "wasm" } }) };
+  let containers: object[] = [];
+  const call = async (method: string) => (method === "ImageStatus" ? { image, info } : { items: containers });
+  const open = () => new Images({ call } as unknown as CriClient, join(directory, "images.json"), undefined);
+  const check = () => open().fetch({ image: name, namespace: "shop", checksPlatform: true }, options);
+  const running = (ageMs: number) => [{ imageRef: image.id, state: 1, createdAt: (Date.now() - ageMs) * 1e6 }];
+  await open().fetch({ image: name, namespace: "shop" }, options);
+  containers = running(0);
+  await expect(check()).rejects.toThrow(
+    `the image is not built for this machine's architecture: "${name}" is for wasm`,
+  );
+  containers = running(60_000);
+  await check();
+  containers = [];
+  await check();
+});

@@ -11,6 +11,7 @@ export { type ImageRequest, takesImageRequests } from "./contract/image-requests
 export { restoredDigestsOf, restoredImagesAnnotation, type RestoredPin } from "./contract/restored-images.ts";
 export { architectureOf, hasPinnedImages, type MissingImage, missingImages } from "./core/images/availability.ts";
 export { describeImage, describePulls, type ImageNeed, imageNeeds, type Surroundings } from "./core/images/needs.ts";
+export { foreignImage, isArchitectureRefusal, refusedRequests, uncheckedImage } from "./core/images/platforms.ts";
 export {
   imageSourceKinds,
   imagesOfWorkloads,

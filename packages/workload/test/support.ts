@@ -53,6 +53,8 @@ export interface TestNode {
   readonly role?: "master" | "worker";
   readonly cpu?: number;
   readonly isVoter?: boolean;
+  /** Of a virtual machine. */
+  readonly architecture?: string;
 }
 
 /** Nodes whose liveness the test decides. */

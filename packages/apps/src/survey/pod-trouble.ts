@@ -72,6 +72,9 @@ export function placementTrouble(pod: unknown, label: string): Trouble | undefin
   const condition = conditionIn(pod, "PodScheduled", "False");
   const { cause } = splitRemedy(textAt(condition, "message"));
   if (cause === "") return { type: "wait", link: "pod", message: `${label} waits for a machine` };
+  const reason = textAt(condition, "reason");
+  if (reason === "WaitingForImage") return { type: "slow", link: "pod", message: `${label} waits: ${cause}` };
+  if (reason === "ErrImagePull") return { type: "error", link: "pod", message: `${label} cannot pull: ${cause}` };
   const link = aboutVolumes.test(cause) ? "volume" : "pod";
   return { type: "wait", link, message: `${label} fits on no machine: ${cause}`, needsMachine: true };
 }

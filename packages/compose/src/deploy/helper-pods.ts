@@ -3,6 +3,7 @@ import { randomBytes } from "node:crypto";
 import { FabricError } from "@revoada/fabric";
 import { ignore } from "@revoada/fabric/unstable/failures";
 import type { Container, KubernetesObject, Pod, PodSpec, Volume } from "@revoada/workload/objects";
+import { isArchitectureRefusal } from "@revoada/workload/unstable/images";
 import { stateOfPod } from "@revoada/workload/unstable/programs";
 import { Progress } from "./caller.ts";
 import type { ProjectApi } from "./project-api.ts";
@@ -101,7 +102,7 @@ export async function removeHelper(api: ProjectApi, helper: KubernetesObject): P
 /** As {@link startHelper}, and removes the pod again. */
 export async function tryHelper(api: ProjectApi, pod: Pod): Promise<Pod> {
   try {
-    return await startHelper(api, pod);
+    return await startHelper(api, pod, isArchitectureRefusal);
   } finally {
     await removeHelper(api, pod);
   }

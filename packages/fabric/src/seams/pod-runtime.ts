@@ -218,6 +218,8 @@ export interface StockedImage extends Pick<RunContainer, "pinnedDigest" | "pullP
   readonly image: string;
   /** The pod's. If the pull takes credentials, the copy serves only that namespace. */
   readonly namespace: string;
+  /** A fetch then rejects an image that the machine cannot run, with a message that begins `the image is not built for`. */
+  readonly checksPlatform?: boolean;
 }
 
 /** The images that a runtime holds for pods that it does not run yet. */

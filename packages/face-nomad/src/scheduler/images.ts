@@ -1,6 +1,14 @@
 // An allocation that replaces a lost, drained or failed one runs the same bytes.
 import type { Pod } from "@revoada/workload/objects";
-import { architectureOf, hasPinnedImages, type ImagePins, pinsOf } from "@revoada/workload/unstable/images";
+import {
+  architectureOf,
+  hasPinnedImages,
+  type ImagePins,
+  pinsOf,
+  refusedRequests,
+} from "@revoada/workload/unstable/images";
+import { driverConfig } from "../job/driver-config.ts";
+import type { TaskGroup } from "../job/types.ts";
 import type { Allocation, ClientNode, Job } from "../state/records.ts";
 import type { State } from "../state/state.ts";
 import type { Transaction } from "../state/transaction.ts";
@@ -20,6 +28,37 @@ export function recordImages(tx: Transaction, allocation: Allocation, pod: Pod):
 export function inheritedImages(job: Job, previous: Allocation | undefined): ImagePins | undefined {
   if (previous?.versionId !== job.versionId || previous.DesiredTransition.ForceReschedule === true) return undefined;
   return previous.images ?? undefined;
+}
+
+/** A job that names the architecture or the node gets it, because an image can state a wrong architecture. */
+function choosesArchitecture(job: Job, group: TaskGroup): boolean {
+  const constraints = [job, group, ...group.Tasks].flatMap((block) => block.Constraints);
+  return constraints.some(
+    ({ LTarget, Operand }) => Operand === "=" && /\.arch\b|unique\.(host)?(name|id)/.test(LTarget),
+  );
+}
+
+/** Why a node is known to be unable to run the group's images. It has said so about an earlier allocation, or a spare copy. */
+export function wrongArchitecture(
+  state: State,
+  {
+    job,
+    group,
+    previous,
+  }: { readonly job: Job; readonly group: TaskGroup; readonly previous?: Allocation | undefined },
+  { Name }: ClientNode,
+): string | undefined {
+  const node = state.get("kubeNodes", Name);
+  const refused = node === undefined ? [] : refusedRequests(node);
+  if (refused.length === 0 || choosesArchitecture(job, group)) return undefined;
+  const images = group.Tasks.filter(({ Driver }) => Driver === "docker").map((task) => driverConfig(task).image);
+  const pins = Object.values(inheritedImages(job, previous)?.containers ?? {});
+  const found = refused.find(({ namespace, image, digest }) => {
+    if (namespace !== job.Namespace) return false;
+    const pin = pins.find((one) => one.image === image);
+    return pin === undefined ? images.includes(image) : pin.digest === digest;
+  });
+  return found && `architecture of image "${found.image}"`;
 }
 
 /** Prefers a node that needs no pull. After a task has failed to start, this outweighs the other scores. */

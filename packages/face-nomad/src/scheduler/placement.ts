@@ -2,7 +2,7 @@
 import { demandOf } from "@revoada/workload/pods";
 import { isPodFinished, notReadyTaint, reachedPort } from "@revoada/workload/objects";
 import { networkTaint } from "@revoada/workload/unstable/paths";
-import { imageScore } from "./images.ts";
+import { imageScore, wrongArchitecture } from "./images.ts";
 import { type Fields, mapValues, own } from "../decode.ts";
 import { resolveTarget, satisfies } from "../job/constraints.ts";
 import { matchesGlob, portsOf } from "../job/spec.ts";
@@ -251,7 +251,11 @@ export function findPlacement(tx: Transaction, request: PlacementRequest): Place
   const claims = claimFilter(tx, { namespace: job.Namespace, group, slot, replacedId: previous?.ID });
   const checked = nodes.map((node) => ({
     node,
-    reason: mismatch(job, group, node) ?? conflict(request, node, peers) ?? claims(node.Name),
+    reason:
+      mismatch(job, group, node) ??
+      wrongArchitecture(tx, request, node) ??
+      conflict(request, node, peers) ??
+      claims(node.Name),
   }));
   const feasible = checked
     .filter(({ reason }) => reason === undefined)

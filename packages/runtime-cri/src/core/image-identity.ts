@@ -47,3 +47,14 @@ export function imageIdOf(image: Listed, reference: ImageReference, pin: string 
   const digest = digests.includes(pin) ? pin : digests[0];
   return digest === undefined ? idOf(image) : `${reference.registry}/${reference.repository}${digest}`;
 }
+
+/**
+ * The digest that the pull of a tag has added to an image that was here before. A tag that has gained a platform names a new index with the same
+ * image, and only that digest is of use to other architectures.
+ */
+export function addedDigest(before: readonly Listed[], image: Listed, reference: ImageReference): string | undefined {
+  const former = before.find(({ id }) => id === image.id);
+  if (former === undefined || reference.version.startsWith("@")) return undefined;
+  const known = digestsOf(former, reference);
+  return digestsOf(image, reference).find((digest) => !known.includes(digest));
+}

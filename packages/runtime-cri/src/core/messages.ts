@@ -22,6 +22,8 @@ export interface ContainerItem {
   readonly image: { readonly image: string } | null;
   readonly imageRef: string;
   readonly state: number;
+  /** In nanoseconds. */
+  readonly createdAt: number;
 }
 
 export interface ContainerStatus {

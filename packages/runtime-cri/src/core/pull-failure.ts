@@ -1,3 +1,4 @@
+import { clusterRegistry } from "./image-identity.ts";
 import type { ImageReference } from "./image-reference.ts";
 
 /** How containerd and CRI-O report a registry's 401 or 403. */
@@ -5,10 +6,20 @@ const denied = /unauthorized|forbidden|denied|authentication required|authorizat
 const unreachable = /dial tcp|no such host|i\/o timeout|handshake timeout|timeout awaiting|connection re(fused|set)/i;
 const credentialsRemedy = "give the pod imagePullSecrets: a node's config.json and credential providers are not used";
 
+/** The agent tells this cause by its words. */
+export const foreignCause = "the image is not built for this machine's architecture";
+
+/** An archive can have an index with platforms that were not exported. The pull then fails at the manifest of this machine's. */
+const missingManifest =
+  /content descriptor \S+ \(\S*manifest\.v\d\S*\).*not found|content at \S+\/manifests\/\S+ not found/;
+
+export function lacksPlatform(detail: string): boolean {
+  return /no match for platform|no image found in (manifest list|image index)/i.test(detail);
+}
+
 function causeOf(detail: string, registry: string): string {
   if (/no space left|disk quota exceeded/i.test(detail)) return "the disk is full";
-  if (/no match for platform|no image found in (manifest list|image index)/i.test(detail))
-    return "the image is not built for this machine's architecture";
+  if (lacksPlatform(detail)) return foreignCause;
   if (/too ?many ?requests/i.test(detail)) return `${registry} limits the rate of pulls`;
   if (/x509:/.test(detail)) return `the certificate of ${registry} is not trusted`;
   if (/HTTP response to HTTPS client/.test(detail)) return `${registry} does not speak HTTPS`;
@@ -28,5 +39,6 @@ export function pullFailure(name: string, { registry }: ImageReference, detail: 
     .filter((word) => word === "i/o" || !word.includes("/"))
     .join(" ");
   const remedy = !hasLogin && denied.test(words) ? `; ${credentialsRemedy}` : "";
-  return `${causeOf(words, registry)}: failed to pull image "${name}": ${detail}${remedy}`;
+  const cause = registry === clusterRegistry && missingManifest.test(detail) ? foreignCause : causeOf(words, registry);
+  return `${cause}: failed to pull image "${name}": ${detail}${remedy}`;
 }

@@ -73,7 +73,7 @@ message CreateContainer { string sandboxId = 1; ContainerConfig config = 2; Sand
 message UpdateContainer { string id = 1; ContainerConfig.Resources linux = 2; }
 message StopContainer { string id = 1; int64 timeout = 2; }
 message Containers {
-  message Item { string id = 1; string sandboxId = 2; ContainerConfig.Metadata metadata = 3; ImageSpec image = 4; string imageRef = 5; int32 state = 6; }
+  message Item { string id = 1; string sandboxId = 2; ContainerConfig.Metadata metadata = 3; ImageSpec image = 4; string imageRef = 5; int32 state = 6; int64 createdAt = 7; }
   repeated Item items = 1;
 }
 message ContainerStatus {

@@ -9,6 +9,8 @@ export interface ImageRecipe {
   readonly name: string;
   /** `Entrypoint`, `Cmd`, `User` and so on, as in the OCI image specification. */
   readonly config?: Readonly<Record<string, unknown>>;
+  /** What the image states. Default: this machine's, which is that of its busybox. */
+  readonly architecture?: string;
   /** Adds files to the root directory. */
   readonly populate?: (root: string) => void;
 }
@@ -16,7 +18,7 @@ export interface ImageRecipe {
 export const busybox = "/bin/busybox";
 
 /** Writes an OCI archive whose one layer holds the host's static busybox. */
-export function buildImage(archive: string, { name, config, populate }: ImageRecipe): void {
+export function buildImage(archive: string, { name, config, architecture, populate }: ImageRecipe): void {
   const work = `${archive}.build`;
   const root = join(work, "root");
   for (const folder of ["bin", "etc", "tmp", "usr", "../blobs/sha256"])
@@ -42,7 +44,7 @@ export function buildImage(archive: string, { name, config, populate }: ImageRec
   };
   const layer = addBlob("layer.v1.tar", readFileSync(join(work, "layer")));
   const image = {
-    architecture: process.arch === "x64" ? "amd64" : process.arch,
+    architecture: architecture ?? (process.arch === "x64" ? "amd64" : process.arch),
     os: "linux",
     config: { Env: ["PATH=/usr/sbin:/usr/bin:/bin"], ...config },
     rootfs: { type: "layers", diff_ids: [layer.digest] },

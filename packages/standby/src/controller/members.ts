@@ -10,6 +10,7 @@ import {
   type PersistentVolume,
   type Pod,
 } from "@revoada/workload/objects";
+import { architectureOf, foreignImage, uncheckedImage } from "@revoada/workload/unstable/images";
 import { isInTopology, whyNotOn } from "@revoada/workload/unstable/volumes";
 import { obstaclesOf, type Placements } from "../core/obstacles.ts";
 import type { VolumeRecord } from "../core/record.ts";
@@ -59,6 +60,20 @@ function fits(cache: ClusterCache, node: Node, pods: readonly Pod[]): boolean {
   return pods.every((pod) => whyNotOn(name, [alone(pod)], cluster) === undefined);
 }
 
+/** Before a volume has pods, only the primary's architecture is known to suit them. */
+function architectureFit(
+  cache: ClusterCache,
+  node: Node,
+  primary: Node | undefined,
+  pods: readonly Pod[],
+): Pick<Member, "foreignImage" | "mayBeForeign"> {
+  const isUnchecked = (pod: Pod): boolean => uncheckedImage(pod, node, primary, cache) !== undefined;
+  return {
+    foreignImage: pods.map((pod) => foreignImage(pod, node, cache)).find(Boolean),
+    mayBeForeign: architectureOf(node) !== architectureOf(primary) && (pods.length === 0 || pods.some(isUnchecked)),
+  };
+}
+
 export function isEligible(node: Node | undefined, storageClass: StorageClass | undefined): boolean {
   return node !== undefined && Boolean(node.status?.runtimeHandlers?.length) && isInTopology(storageClass, node);
 }
@@ -98,6 +113,7 @@ export function membersFor(
   const counted = [...obstacles.keys()].filter((name) => !isRebooting(cache.get<Node>({ kind: "Node", name })?.object));
   const durationsMs = history.obstacles.update(counted, clock.monotonicMs());
   const storageClass = cache.get<StorageClass>(storageClassRef(volume))?.object;
+  const primary = cache.get<Node>({ kind: "Node", name: record.primary })?.object;
   const members = membersOf(context).map(({ id: nodeId, name, isAlive }): Member => {
     const node = cache.get<Node>({ kind: "Node", name })?.object;
     const absence = context.awayMs(name) < (isRebooting(node) ? rebootingLostAfterMs : lostAfterMs) ? "away" : "lost";
@@ -109,6 +125,7 @@ export function membersFor(
       standing: isAlive ? "alive" : absence,
       isEligible: isEligible(node, storageClass),
       fitsPods: node !== undefined && fits(cache, node, pods),
+      ...(node && architectureFit(cache, node, primary, pods)),
       obstacle: obstacle && { reason: obstacle.reason, isLasting },
       isRestricted: !isTrusted(context, nodeId),
       hasCompanion: shared.has(name),

@@ -8,9 +8,12 @@ import { isWilling, type Member, primaryState, type Situation } from "./situatio
 
 function canServe(record: VolumeRecord, member: Member, situation: Situation): boolean {
   if (member.name === record.primary || situation.reports.get(member.name)?.refusal !== undefined) return false;
-  if (standbyOn(record, member.name) !== undefined) return member.standing !== "lost";
-  // A worker gets no data that it could not get by running the pods, unless an operator moves it there.
+  const present = standbyOn(record, member.name);
   const isNamed = member.name === record.move?.to || member.name === situation.attachedTo;
+  // A copy that is there already still saves the data, so it stays until another node can take its place.
+  if (member.foreignImage !== undefined && !isNamed && present?.snapshot === undefined) return false;
+  if (present !== undefined) return member.standing !== "lost";
+  // A worker gets no data that it could not get by running the pods, unless an operator moves it there.
   if (member.isRestricted && !isNamed && !(situation.hasPods && member.fitsPods)) return false;
   return member.standing === "alive" && member.isEligible;
 }
@@ -53,6 +56,7 @@ function costsOf(record: VolumeRecord, member: Member, zones: ReadonlySet<string
     isUnreliable(record, member, situation),
     member.obstacle !== undefined && (member.obstacle.isLasting || present === undefined),
     !member.hasCompanion,
+    member.mayBeForeign === true && present === undefined,
     zones.has(member.zone),
     present === undefined,
     present !== undefined && member.standing !== "alive",

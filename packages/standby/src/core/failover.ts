@@ -96,6 +96,15 @@ function outageOf(record: VolumeRecord, heirs: readonly Standby[], situation: Si
   return { snapshot, lossMs: ages.length === 0 ? undefined : Math.ceil(Math.min(...ages)) };
 }
 
+/** A failover would then give up writes, and bring nothing back. */
+function whyNoneCouldRun({ primary }: VolumeRecord, { members }: Situation): string | undefined {
+  const images = [...members.values()]
+    .filter(({ name, standing, isEligible }) => name !== primary && standing === "alive" && isEligible)
+    .map(({ foreignImage }) => foreignImage);
+  if (images.length === 0 || images.includes(undefined)) return undefined;
+  return `no other node can run the architecture of image "${images[0]}"`;
+}
+
 /** Why the loss of an outage needs an operator's consent. Undefined if the class allows it. */
 export function whyLossIsRefused(record: VolumeRecord, situation: Situation): string | undefined {
   const { maxLossMs } = record.settings;
@@ -106,7 +115,7 @@ export function whyLossIsRefused(record: VolumeRecord, situation: Situation): st
   if (maxLossMs === 0) return "its class has no maxLoss";
   if (record.isStopping) return "the node was shut down, and is expected back";
   if (lossMs === undefined || lossMs > maxLossMs) return `maxLoss is ${maxLossMs / 1000} s`;
-  return situation.needsConsent ?? whyJobsNeedConsent(record, situation);
+  return whyNoneCouldRun(record, situation) ?? situation.needsConsent ?? whyJobsNeedConsent(record, situation);
 }
 
 /** Hands the volume to a standby if that loses nothing, or no more than is allowed. Otherwise records what it would lose. */

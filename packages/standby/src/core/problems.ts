@@ -97,12 +97,16 @@ function standbyFaults(record: VolumeRecord, situation: Situation): readonly str
   });
 }
 
-function shortage(record: VolumeRecord, { reports }: Situation): string | undefined {
+function shortage(record: VolumeRecord, { reports, members }: Situation): string | undefined {
   const { standbys, settings } = record;
   if (standbys.length >= settings.copies) return undefined;
-  const [reason = "no other node can keep one"] = [...reports].flatMap(([node, { refusal }]) =>
+  const refusals = [...reports].flatMap(([node, { refusal }]) =>
     refusal === undefined || standbyOn(record, node) !== undefined ? [] : [`node ${node}: ${refusal}`],
   );
+  const foreign = [...members.values()].flatMap(({ name, foreignImage }) =>
+    foreignImage === undefined ? [] : [`node ${name} cannot run the architecture of image "${foreignImage}"`],
+  );
+  const [reason = "no other node can keep one"] = [...refusals, ...foreign];
   return `claim ${nameOf(record)} has ${standbys.length} of ${settings.copies} standbys; ${reason}`;
 }
 

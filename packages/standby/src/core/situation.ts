@@ -16,6 +16,10 @@ export interface Member {
   readonly isEligible: boolean;
   /** The volume's pods could run on it if it were empty. */
   readonly fitsPods: boolean;
+  /** An image of those pods whose architecture it cannot run. */
+  readonly foreignImage?: string | undefined;
+  /** It has another architecture than the primary, and has not shown yet that it can run the images. */
+  readonly mayBeForeign?: boolean | undefined;
   /** Why they could not start on it now. Only a lasting obstacle costs a standby its place. */
   readonly obstacle?: { readonly reason: string; readonly isLasting: boolean } | undefined;
   /** It joined with a worker token. */

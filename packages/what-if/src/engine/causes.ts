@@ -8,6 +8,7 @@ import {
   runtimeOfPod,
   splitRemedy,
 } from "@revoada/workload/objects";
+import { foreignImage, isArchitectureRefusal } from "@revoada/workload/unstable/images";
 import type { PlacedPod } from "./baseline.ts";
 import type { DryRun } from "./dry-run.ts";
 import { activePod, instanceKey } from "./moves.ts";
@@ -16,6 +17,9 @@ import { placementFailure } from "./nomad.ts";
 import type { Obstacle } from "./outages.ts";
 import { programOf } from "./program.ts";
 import { startObstacle } from "./start-obstacles.ts";
+import type { World } from "./world.ts";
+
+const architectureRemedy = "use an image that is built for both architectures, or add a machine of its architecture";
 
 /** The first that matches a message is the remedy. */
 const remedies: readonly (readonly [RegExp, string])[] = [
@@ -52,7 +56,10 @@ function remedyFor({ world, controllers }: DryRun, { pod }: PlacedPod, message: 
         : `kubectl uncordon ${name}`;
     }
   }
-  return remedies.find(([pattern]) => pattern.test(message))?.[1] ?? constraintRemedy(pod);
+  return (
+    remedies.find(([pattern]) => pattern.test(message))?.[1] ??
+    (isArchitectureRefusal(message) ? architectureRemedy : constraintRemedy(pod))
+  );
 }
 
 /** The pod that was made in its place and does not run. */
@@ -92,8 +99,26 @@ function whyNoneIsMade({ pod, program }: PlacedPod): Omit<Obstacle, "reason"> {
   }
 }
 
+/** Present if every machine that remains for containers is known to be unable to run an image of the pod. */
+function wrongArchitecture(world: World, { pod }: PlacedPod): Obstacle | undefined {
+  const remaining = Array.from(world.index.ofKind<Node>("Node"), ({ object }) => object).filter(
+    ({ metadata, status }) =>
+      world.isAlive(metadata.name) && status?.runtimeHandlers?.some((one) => one?.name === "cri"),
+  );
+  const images = remaining.map((node) => foreignImage(pod, node, world.index));
+  if (images.length === 0 || images.includes(undefined)) return undefined;
+  const names = remaining.map(({ metadata }) => metadata.name).toSorted();
+  return {
+    reason: "image",
+    cause: `no remaining machine (${names.join(", ")}) can run the architecture of image ${images[0]}`,
+    remedy: architectureRemedy,
+  };
+}
+
 export function whyDown(run: DryRun, placed: PlacedPod): Obstacle {
   const { world, controllers, standIns } = run;
+  const foreign = wrongArchitecture(world, placed);
+  if (foreign !== undefined) return foreign;
   const because = (reason: Obstacle["reason"], message: string): Obstacle => ({
     reason: /admission webhook|failed calling webhook|AdmissionPolicy/.test(message) ? "admission" : reason,
     cause: splitRemedy(message)

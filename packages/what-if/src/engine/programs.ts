@@ -1,6 +1,7 @@
 /** What becomes of the pods that a loss affects. */
 import { isSingletonPod, type Node, runtimeOfPod } from "@revoada/workload/objects";
 import { missingImages } from "@revoada/workload/unstable/dry-run";
+import { uncheckedImage } from "@revoada/workload/unstable/images";
 import type { ProgramForecast } from "../prediction.ts";
 import type { PlacedPod } from "./baseline.ts";
 import { whyDown } from "./causes.ts";
@@ -39,8 +40,12 @@ export function failingInPlace(run: DryRun, hasQuorum: boolean): readonly Move[]
     .map((placed) => ({ ...placed, replacement: undefined }));
 }
 
-function noteDoubts(world: World, move: Move, { pod }: Replacement): void {
-  const { unknowns, objects } = world;
+function noteDoubts(world: World, move: Move, { pod, node: name }: Replacement): void {
+  const { unknowns, objects, index } = world;
+  const node = index.usable<Node>({ kind: "Node", name });
+  const unchecked = node && uncheckedImage(pod, node, index.usable({ kind: "Node", name: move.node }), index);
+  if (unchecked !== undefined)
+    unknowns.doubt(`whether the image ${unchecked} exists for the architecture of ${name}`, idsOf(move));
   for (const { nfs } of pod.spec.volumes ?? [])
     if (nfs !== undefined && !isOutsideAddress(world, nfs.server))
       unknowns.doubt(`whether the file server ${nfs.server} depends on the lost machine`, idsOf(move));

@@ -1,6 +1,6 @@
 import { type ImageStock, isFabricError, type ObjectCatalog, type RegistryCredential } from "@revoada/fabric";
 import { messageOf } from "@revoada/fabric/util";
-import { type ImageRequest, type ImageResult, requestKey } from "../contract/image-requests.ts";
+import { type ImageRequest, type ImageResult, isForeign, requestKey } from "../contract/image-requests.ts";
 import { credentialsOf } from "../core/agent/container-spec.ts";
 import { isSame } from "../helpers/canonical.ts";
 import { objectOf } from "../helpers/objects.ts";
@@ -14,6 +14,8 @@ const limits = {
   update: { parallel: 3, lastRetryMs: 60_000 },
   spare: { parallel: 1, lastRetryMs: 900_000 },
 } as const;
+/** A tag rarely gains a platform, and a new owner asks anew anyway. */
+const foreignRetryMs = 3_600_000;
 const maxMessageLength = 500;
 
 export interface ImageFetcherOptions extends TaskContext {
@@ -38,7 +40,8 @@ function limitsOf({ rollout }: ImageRequest): (typeof limits)[keyof typeof limit
 
 /** Failures with the same cause differ in ports and request ids. Storing each would make an idle node write. */
 function summaryOf(result: ImageResult | undefined): string | undefined {
-  return result?.state === "present" ? "" : result && `${result.state} ${result.message.split(": ", 1).join("")}`;
+  if (result === undefined || result.state === "present") return result?.state;
+  return `${isForeign(result) ? "foreign" : result.state} ${result.message.split(": ", 1).join("")}`;
 }
 
 /** Pulls the images that the controllers ask this node for, and keeps them. */
@@ -63,7 +66,8 @@ export class ImageFetcher {
         const key = requestKey(request);
         const known = former.get(key);
         if (known !== undefined && isSame(known.request, request)) return [key, known];
-        return [key, { request, cancel: new AbortController(), result: stored.get(key), phase: "due", failures: 0 }];
+        const result = stored.get(key) ?? (isForeign(known?.result) ? known?.result : undefined);
+        return [key, { request, cancel: new AbortController(), result, phase: "due", failures: 0 }];
       }),
     );
     for (const [key, entry] of former) if (this.#entries.get(key) !== entry) this.#end(entry);
@@ -103,13 +107,17 @@ export class ImageFetcher {
     }
   }
 
-  #finish(entry: Entry, result: ImageResult): void {
+  #finish(entry: Entry, outcome: ImageResult): void {
     const { clock, onResult } = this.#options;
     if (entry.cancel.signal.aborted) return;
+    // An outage of the registry says nothing new about the architecture.
+    const isStanding = outcome.state !== "present" && entry.request.checksPlatform && isForeign(entry.result);
+    const result = (isStanding ? entry.result : undefined) ?? outcome;
     entry.phase = "resting";
     entry.cancelRetry?.();
     if (result.state !== "present") {
-      const delayMs = Math.min(firstRetryMs * 2 ** entry.failures, limitsOf(entry.request).lastRetryMs);
+      const lastRetryMs = isForeign(result) ? foreignRetryMs : limitsOf(entry.request).lastRetryMs;
+      const delayMs = Math.min(firstRetryMs * 2 ** entry.failures, lastRetryMs);
       entry.failures += 1;
       entry.cancelRetry = clock.schedule(delayMs, () => {
         entry.phase = "due";
@@ -127,6 +135,7 @@ export class ImageFetcher {
   async #pull({ request, cancel: { signal }, failures }: Entry): Promise<ImageResult> {
     const { stock, logger } = this.#options;
     const { image, namespace, digest: pinnedDigest, pullPolicy = "IfNotPresent", rollout } = request;
+    const checksPlatform = request.checksPlatform === true;
     const unreadable: string[] = [];
     try {
       if (rollout === undefined) {
@@ -140,12 +149,15 @@ export class ImageFetcher {
         if (found === undefined) unreadable.push(name);
         else credentials.push(...found);
       }
-      await stock.fetch({ image, namespace, pinnedDigest, pullPolicy, credentials }, { signal });
+      await stock.fetch({ image, namespace, pinnedDigest, pullPolicy, credentials, checksPlatform }, { signal });
       return { state: "present" };
     } catch (error) {
       if (!signal.aborted)
         logger[failures === 0 ? "info" : "debug"]("cannot pull an image in advance", { image, error });
-      if (unreadable.length === 0) return { state: "failed", message: messageOf(error).slice(0, maxMessageLength) };
+      const message = messageOf(error).slice(0, maxMessageLength);
+      if (checksPlatform && message.startsWith("the image is not built for"))
+        return { state: "failed", message, isForeign: true };
+      if (unreadable.length === 0) return { state: "failed", message };
       const cause = `the node may read the pull secret ${unreadable.join(", ")} only once it has the pod`;
       return { state: "unknown", message: `${cause}: image "${image}" is not pulled in advance` };
     }

@@ -11,6 +11,9 @@ export const imageResultsAnnotation = "revoada.dev/pulled-images";
 /** The condition of a Deployment whose update pulls before it stops an old pod. It ends with the last old pod. */
 export const imagesPulledCondition = "revoada.dev/ImagesPulled";
 
+/** The reason of a pod that is not scheduled yet, because the node in view has yet to say whether it can run the images. */
+export const imageWaitReason = "WaitingForImage";
+
 /** An image that a node is to pull and keep. */
 export interface ImageRequest {
   readonly namespace: string;
@@ -21,14 +24,25 @@ export interface ImageRequest {
   readonly pullPolicy?: "Always" | "Never";
   /** The names of pull secrets in the namespace. */
   readonly secrets?: readonly string[];
-  /** Identifies the update that waits for this pull, so that each one resolves the tag anew. */
+  /** Identifies the update or the pods that wait for this pull, so that each resolves the tag anew. */
   readonly rollout?: string;
+  /** Asks whether the node can run the image's architecture. An agent of an earlier release ignores it. */
+  readonly checksPlatform?: boolean;
 }
 
 /** `unknown`: the node lacks the image, but may well get it for a pod of its own. It is short of space, or may not read a pull secret yet. */
 export type ImageResult =
   | { readonly state: "present" }
-  | { readonly state: "failed" | "unknown"; readonly message: string };
+  | {
+      readonly state: "failed" | "unknown";
+      readonly message: string;
+      /** The answer to `checksPlatform`: the node cannot run the image, natively or in an emulator. */
+      readonly isForeign?: boolean;
+    };
+
+export function isForeign(result: ImageResult | undefined): boolean {
+  return result?.state === "failed" && result.isForeign === true;
+}
 
 export function requestKey({ namespace, image, digest, rollout }: ImageRequest): string {
   return [namespace, image, digest, rollout].filter(Boolean).join(" ");

@@ -120,6 +120,7 @@ export class ControllerDryRun implements Disposable {
     const { index, keys, strategy, nodes, clock } = context;
     this.#context = context;
     this.#state = new ClusterState(index);
+    this.#state.isDryRun = true;
     this.#state.placement = strategy.placement;
     this.#state.sessionTimings = sessionTimings(strategy.sessions);
     this.#engine = new FailoverEngine(this.#state, true);

@@ -1,3 +1,4 @@
+import { imageWaitReason } from "../contract/image-requests.ts";
 import { dependencyWaitReason } from "../conventions.ts";
 import {
   conditionOf,
@@ -63,6 +64,7 @@ export function stateOfPod(pod: Pod): State {
   if (reason !== undefined && usualWaits.has(reason)) return is("starting", message || "starting");
   if (reason !== undefined) return is("blocked", message || reason);
   const scheduled = conditionOf(pod.status?.conditions, "PodScheduled");
+  if (scheduled?.reason === imageWaitReason) return is("starting", scheduled.message ?? "starting");
   return scheduled?.status === "False"
     ? is("blocked", scheduled.message ?? "no node can run it")
     : is("starting", "starting");

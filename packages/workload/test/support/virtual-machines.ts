@@ -21,6 +21,7 @@ export class VirtualMachine implements Disposable {
   readonly name: string;
   readonly images: VirtualImages | undefined;
   readonly #cluster: VirtualMachines;
+  readonly #architecture: string;
   #supervisor: VirtualHost;
   #runtime: VirtualRuntime;
   #daemon: VirtualHost | undefined;
@@ -29,10 +30,11 @@ export class VirtualMachine implements Disposable {
   #outages = 0;
   #isReachable = true;
 
-  constructor(name: string, cluster: VirtualMachines) {
+  constructor({ name, architecture = "amd64" }: TestNode, cluster: VirtualMachines) {
+    this.#architecture = architecture;
     this.name = name;
     this.#cluster = cluster;
-    this.images = cluster.registry && new VirtualImages(name, cluster.registry);
+    this.images = cluster.registry && new VirtualImages(name, cluster.registry, architecture);
     [this.#supervisor, this.#runtime] = this.#startSupervisor();
     this.startNode();
   }
@@ -69,6 +71,7 @@ export class VirtualMachine implements Disposable {
         strategy: () => this.#cluster.sessions,
       },
       runtimes: [this.#runtime],
+      nodeInfo: { architecture: this.#architecture },
       directory: join(directory, this.name),
       clock: this.#daemon,
       hrtime: () => BigInt(Math.round(clock.monotonicMs() * 1e6)),
@@ -169,7 +172,7 @@ export class VirtualMachines extends TestCluster {
     super(nodes);
     this.registry = options.registry;
     this.ignoresTerm = options.ignoresTerm ?? (() => false);
-    this.machines = new Map(nodes.map(({ name }) => [name, new VirtualMachine(name, this)]));
+    this.machines = new Map(nodes.map((node) => [node.name, new VirtualMachine(node, this)]));
   }
 
   /** Lets the controllers ask the machines of silent nodes. Call before `takeDuty`. */

@@ -1,31 +1,52 @@
 /** Only the nodes know whether they can keep a volume, so `up` tries a new claim before it changes a service. */
 import { FabricError } from "@revoada/fabric";
 import { ignore } from "@revoada/fabric/unstable/failures";
-import type { PersistentVolumeClaim } from "@revoada/workload/objects";
+import { nodeOfClaim } from "@revoada/workload/conventions";
+import type { Node, PersistentVolumeClaim, Pod } from "@revoada/workload/objects";
+import { architectureOf, isArchitectureRefusal } from "@revoada/workload/unstable/images";
 import { stateOfPod } from "@revoada/workload/unstable/programs";
 import type { Translation } from "../../types.ts";
 import { note } from "../caller.ts";
 import { warningsAbout } from "../evidence.ts";
 import { helperPod, idleContainer, tryHelper, usersOf, volumesOf } from "../helper-pods.ts";
 import type { ProjectApi } from "../project-api.ts";
-import { containersIn, type Workload } from "../workloads.ts";
+import { containersIn, replicasOf, type Workload } from "../workloads.ts";
 import { requestOf, resize } from "./size.ts";
 
 const deletionMs = 30_000;
 
 async function isUnbound(api: ProjectApi, { kind, metadata }: PersistentVolumeClaim): Promise<boolean> {
-  return !(await api.get<PersistentVolumeClaim>(kind, metadata.name))?.spec?.volumeName;
+  const live = await api.get<PersistentVolumeClaim>(kind, metadata.name);
+  // A local claim has its node before that has published the volume.
+  return !live?.spec?.volumeName && !(live && isLocal(live) && nodeOfClaim(live));
 }
 
-async function bind(api: ProjectApi, claim: PersistentVolumeClaim, user: Workload): Promise<void> {
+/** With the images of all services, it goes only to a machine whose architecture suits each of them. */
+function claimPod(user: Workload, others: readonly Workload[] | undefined): Pod {
+  const { image: first = "" } = containersIn(user)[0] ?? {};
+  const pod = helperPod("claim", user, { ...idleContainer, image: first }, { volumes: volumesOf(user) });
+  if (others === undefined) return pod;
+  const all = [user, ...others];
+  const images = new Set(all.flatMap(containersIn).map(({ image = "" }) => image));
+  const containers = Array.from(images, (image, at) => ({ ...pod.spec.containers[0], name: `claim-${at}`, image }));
+  const secrets = new Set(all.flatMap(({ spec }) => spec.template.spec.imagePullSecrets ?? []).map(({ name }) => name));
+  const imagePullSecrets = [...secrets].flatMap((name) => (name ? { name } : []));
+  // A service with a `platform` decides for those that share its data.
+  const nodeSelector = Object.fromEntries(
+    all.flatMap(({ spec }) => Object.entries(spec.template.spec.nodeSelector ?? {})),
+  );
+  return { ...pod, spec: { ...pod.spec, containers, imagePullSecrets, nodeSelector } };
+}
+
+async function bind(api: ProjectApi, claim: PersistentVolumeClaim, pod: Pod): Promise<void> {
   const { name } = claim.metadata;
-  const { image = "" } = containersIn(user)[0] ?? {};
-  const pod = helperPod("claim", user, { ...idleContainer, image }, { volumes: volumesOf(user) });
   note(api.caller, `claim ${name}: creating its volume`);
   const { text } = stateOfPod(await tryHelper(api, pod));
   if (!(await isUnbound(api, claim))) return;
   const why = (await warningsAbout(api, claim)).join("; ") || text;
-  const remedy = "Check --size, and run on each node: revoada doctor";
+  const remedy = isArchitectureRefusal(why)
+    ? "The services that share it need images for one architecture"
+    : "Check --size, and run on each node: revoada doctor";
   throw new FabricError("COMPOSE_NO_VOLUME", `the claim ${name} gets no volume: ${why}. ${remedy}`);
 }
 
@@ -41,7 +62,9 @@ export async function applyClaims(
   api: ProjectApi,
   claims: readonly PersistentVolumeClaim[],
   workloads: readonly Workload[],
+  containerNodes: readonly Node[],
 ): Promise<void> {
+  const isMixed = new Set(containerNodes.flatMap((node) => architectureOf(node) ?? [])).size > 1;
   const created: PersistentVolumeClaim[] = [];
   try {
     for (const claim of claims) {
@@ -51,8 +74,12 @@ export async function applyClaims(
       else await api.apply(claim);
     }
     for (const claim of created) {
-      const [user] = usersOf(claim.metadata.name, workloads);
-      if (user !== undefined && !isLocal(claim)) await bind(api, claim, user);
+      const [user, ...others] = usersOf(claim.metadata.name, workloads);
+      if (user === undefined || (isLocal(claim) && !isMixed)) continue;
+      // A service that does not start now has had no pull.
+      const starting = others.filter((other) => replicasOf(other) > 0);
+      if (!isLocal(claim) || replicasOf(user) > 0)
+        await bind(api, claim, claimPod(user, isMixed ? starting : undefined));
     }
   } catch (error) {
     for (const claim of created)

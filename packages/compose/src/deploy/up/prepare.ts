@@ -11,6 +11,7 @@ import { isRecordObject } from "../removal.ts";
 import type { Running } from "../workloads.ts";
 import type { DeployOptions } from "./options.ts";
 import { plan, type Step, withFollowers } from "./plan.ts";
+import { containerNodes } from "./preflight.ts";
 import { pullImages } from "./pull.ts";
 import { recordPulled, recordRestored } from "./pull-record.ts";
 import { obsoleteOf, type Survey } from "./survey.ts";
@@ -95,7 +96,7 @@ export function prepare(
     await (pull === "always" ? recordPulled(api, workloads, running) : recordRestored(api, running));
     await publish(api.uninterrupted(), translation, nodes);
     for (const storageClass of classes) await api.apply(storageClass);
-    await applyClaims(api, claimsIn(translation), workloads);
+    await applyClaims(api, claimsIn(translation), workloads, containerNodes(nodes));
     return { imageVolumes, steps: withFollowers(pulled) };
   });
 }

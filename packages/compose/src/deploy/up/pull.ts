@@ -85,6 +85,14 @@ async function probeWithLogins(
   }
 }
 
+/** A service without data can leave a node that cannot run its new image. */
+async function probeWhereItFits(api: ProjectApi, probe: Probe, pull: Pull): ReturnType<typeof probeWithLogins> {
+  const first = await probeWithLogins(api, probe, pull);
+  const mayLeave = pull.node !== undefined && claimsOf(pull.workload.spec.template.spec).length === 0;
+  if (!mayLeave || !stateOfPod(first.pod).text.startsWith("the image is not built for")) return first;
+  return probeWithLogins(api, probe, { ...pull, node: undefined });
+}
+
 function pullFailure(service: string, image: string, message: string): FabricError {
   // The node's advice is for those who write pods.
   const advice = `if it is private, run docker login ${registryOf(image)}, or pass --pull-secret`;
@@ -118,7 +126,7 @@ async function pullFor(
   const wanted = isAlways
     ? ({ image: tag, imagePullPolicy: "Always" } as const)
     : { image, imagePullPolicy: isHeld ? "IfNotPresent" : imagePullPolicy };
-  const { pod, workload } = await probeWithLogins(api, probe, { workload: step.workload, node, ...wanted });
+  const { pod, workload } = await probeWhereItFits(api, probe, { workload: step.workload, node, ...wanted });
   const { phase, text } = stateOfPod(pod);
   if (phase === "blocked") throw pullFailure(service, tag, text);
   const paths = fleetingVolumesOf(pod);

@@ -11,6 +11,7 @@ import { type Action, type ActionResult, runAction } from "../probes/container-a
 import { type ContainerHealth, ContainerProbes } from "../probes/container-probes.ts";
 import { ContainerState } from "./container-state.ts";
 import { logTail } from "./log-tail.ts";
+import { typeOfStartEvent } from "./pod-images.ts";
 import { type PodWorker, retryMs } from "./pod-worker.ts";
 
 /** How long the status of a pod waits for the end of a log. */
@@ -88,7 +89,8 @@ export class ContainerWorker {
       return this.block("CreateContainerConfigError", spec.problem);
     }
     const pod = this.#pod;
-    const onEvent = (reason: string, message: string): void => pod.event("Normal", reason, message, spec.name);
+    const onEvent = (reason: string, message: string): void =>
+      pod.event(typeOfStartEvent(reason), reason, message, spec.name);
     let imageId: string | undefined;
     const onImage = (id: string): void => void (imageId = id);
     try {

@@ -21,6 +21,7 @@ import { AgentError } from "../calls/call-errors.ts";
 import { foreignClaimProblem } from "../volumes/ephemeral-claims.ts";
 import { removeDirectory } from "../volumes/pod-volumes.ts";
 import { lostRun } from "./container-state.ts";
+import { typeOfStartEvent } from "./pod-images.ts";
 import { PodWorker, retryMs, staleMountsMessage } from "./pod-worker.ts";
 
 /** A pod whose programs are started and stopped by a face's worker. */
@@ -192,7 +193,7 @@ export class FacePod extends PodWorker {
       {
         // Post-stop steps start after the deletion.
         signal: this.deleted.aborted ? this.closed : this.deleted,
-        onEvent: (reason, message) => this.event("Normal", reason, message, spec.name),
+        onEvent: (reason, message) => this.event(typeOfStartEvent(reason), reason, message, spec.name),
       },
     );
     this.dependencies.report(this.uid);

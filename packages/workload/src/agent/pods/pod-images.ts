@@ -23,6 +23,11 @@ import { hostArchitecture } from "../host-info.ts";
 /** These give the controllers time to move the pod to a node that has its bytes. */
 const pinnedAttempts = 2;
 
+/** Of an event that a runtime reports while it starts a program. */
+export function typeOfStartEvent(reason: string): "Normal" | "Warning" {
+  return reason === "WrongArchitecture" ? "Warning" : "Normal";
+}
+
 /** True if waiting will not bring the pinned bytes, as it would after an outage of the registry. A runtime's message begins with the cause. */
 function isGone(error: unknown, digest: string): boolean {
   if (!isFabricError(error, "RUNTIME_IMAGE_NOT_FOUND")) return isFabricError(error, "RUNTIME_IMAGE_NEVER_PULL");

@@ -46,6 +46,8 @@ export interface DaemonSetView {
   readonly sharesName: boolean;
   /** True if a node has the runtime that the set's pods need. */
   readonly hasRuntime: (node: Node) => boolean;
+  /** An image of the set whose architecture a node cannot run. */
+  readonly foreignImageOn: (node: Node) => string | undefined;
 }
 
 /** The node that a pod is bound or pinned to. */
@@ -162,6 +164,15 @@ function statusOf(set: DaemonSet, wanted: PodsByNode, misplaced: number, hash: s
   };
 }
 
+/** Explains why a pod that was made for a node goes again, and none follows. */
+function reportSkipped({ set, nodes, foreignImageOn }: DaemonSetView, pod: Pod, plan: Plan): void {
+  const node = nodes.find(({ metadata }) => metadata.name === nodeOf(pod));
+  const image = node && foreignImageOn(node);
+  if (image === undefined) return;
+  const message = `node ${nodeOf(pod)} is skipped: it cannot run the architecture of image "${image}"`;
+  plan.event({ about: set, type: "Warning", reason: "WrongArchitecture", message, component });
+}
+
 /** Keeps one pod on every eligible node. */
 export function reconcileDaemonSet(view: DaemonSetView, moment: Moment): Plan {
   const plan = new Plan(moment);
@@ -173,6 +184,7 @@ export function reconcileDaemonSet(view: DaemonSetView, moment: Moment): Plan {
   const wantedNodes = new Set(
     nodes
       .filter((node) => view.hasRuntime(node) && isWanted(set, node, occupied.has(node.metadata.name)))
+      .filter((node) => view.foreignImageOn(node) === undefined)
       .map(({ metadata }) => metadata.name),
   );
   const wanted = new Map([...wantedNodes].map((name): [string, Pod[]] => [name, []]));
@@ -191,7 +203,9 @@ export function reconcileDaemonSet(view: DaemonSetView, moment: Moment): Plan {
     for (const pod of new Set([...misplaced, ...removed, ...wanted.values().flatMap(duplicatesAmong)])) {
       if (plan.isFull) break;
       if (pod.metadata.deletionTimestamp !== undefined) continue;
-      if (plan.tryRemove(pod, set)) tell("SuccessfulDelete", `Deleted pod: ${pod.metadata.name}`);
+      if (!plan.tryRemove(pod, set)) continue;
+      tell("SuccessfulDelete", `Deleted pod: ${pod.metadata.name}`);
+      reportSkipped(view, pod, plan);
     }
     const empty = [...wanted].filter(([, pods]) => pods.length === 0).map(([node]) => node);
     for (const node of [...empty, ...surged]) {

@@ -22,6 +22,7 @@ export class ClusterState implements ClusterView {
   readonly loadedNamespaces: Map<string, "partly" | "fully"> = new Map();
   areSessionsComplete = true;
   placement: PlacementStrategy = { policy: "none" };
+  isDryRun = false;
   eventKeepMs: number | undefined;
   certificateAuthority: string | undefined;
 

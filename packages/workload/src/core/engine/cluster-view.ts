@@ -73,6 +73,8 @@ export interface ClusterView {
   /** Terminating namespaces whose passive objects are loaded into the index, a page at a time. */
   readonly loadedNamespaces: ReadonlyMap<string, "partly" | "fully">;
   readonly placement: PlacementStrategy;
+  /** True in a prediction, where no node answers requests for images. */
+  readonly isDryRun?: boolean;
   /** How long an Event is kept, if not for the default time. */
   readonly eventKeepMs?: number | undefined;
   /** The certificate of the cluster's authority, as PEM, once it is known. */

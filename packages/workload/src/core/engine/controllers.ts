@@ -31,7 +31,9 @@ import { admitAppliedPod } from "../controllers/applied-pod.ts";
 import { adopted } from "../controllers/adoption.ts";
 import { controllerOf, createdMs, refOf, refText, refTo, valueOf } from "../../helpers/objects.ts";
 import { imageCopiesDelayMs, reconcileImageCopies } from "../images/copies.ts";
+import { reconcileForeignPod } from "../images/foreign-pods.ts";
 import { reconcileDisrupted, reconcileHandover, wasReplaced } from "../images/handover.ts";
+import { foreignImage, nextPodOf } from "../images/platforms.ts";
 import { reconcileRestoredImages } from "../images/restored-workloads.ts";
 import { reconcileUnpulledPod } from "../images/unpulled-pods.ts";
 import { pullCondition, updatePulls } from "../images/update-pulls.ts";
@@ -181,7 +183,9 @@ const daemonSet = ofObject<DaemonSet>("daemon-set", (set, view, moment) => {
   const pods = view.index.candidates<Pod>(set, "/Pod", set.spec.selector);
   const sharesName = view.index.get({ ...refOf(set), kind: "StatefulSet" }) !== undefined;
   const hasRuntime = (node: Node): boolean => hasRuntimeFor(set.spec.template, node, view.index);
-  return reconcileDaemonSet({ set, nodes, pods, sharesName, hasRuntime, revisions: revisionsOf(set, view) }, moment);
+  const foreignImageOn = (node: Node): string | undefined => foreignImage(nextPodOf(set), node, view.index);
+  const revisions = revisionsOf(set, view);
+  return reconcileDaemonSet({ set, nodes, pods, sharesName, hasRuntime, foreignImageOn, revisions }, moment);
 });
 
 const job = ofObject<Job>("job", (object, view, moment) => {
@@ -325,6 +329,8 @@ const foundDisruptedPod: Controller = {
 
 const unpulledPod = ofObject<Pod>("unpulled-pod", reconcileUnpulledPod);
 
+const foreignPod = ofObject<Pod>("foreign-pod", reconcileForeignPod);
+
 const imageCopies: Controller = {
   name: "image-copies",
   rank: 4,
@@ -365,6 +371,7 @@ export const controllers: ReadonlyMap<string, Controller> = new Map(
     imageHandover,
     restoredImages,
     unpulledPod,
+    foreignPod,
     imageCopies,
     ephemeralClaims,
     volumeClaim,

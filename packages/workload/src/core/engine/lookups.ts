@@ -1,7 +1,7 @@
 /** The secondary indexes of single kinds. They let a controller find related objects without reading the whole kind. */
 import { attachedVolumeAnnotation, uniqueVolumeName, volumesOfNode } from "../../contract/external-volume.ts";
 import { handoverKind, type ImageHandover } from "../../contract/image-pins.ts";
-import { imagesPulledCondition } from "../../contract/image-requests.ts";
+import { imagesPulledCondition, takesImageRequests } from "../../contract/image-requests.ts";
 import { isSingletonPod } from "../../contract/pod-marks.ts";
 import type { Deployment } from "../../types/apps.ts";
 import type { Node } from "../../types/core.ts";
@@ -148,6 +148,9 @@ export const pullingDeployments: Lookup<Deployment> = subset(
   "apps/Deployment",
   ({ status }) => status?.conditions?.some(({ type }) => type === imagesPulledCondition) === true,
 );
+
+/** The nodes that pull images when they are asked. */
+export const containerNodes: Lookup<Node> = subset("/Node", takesImageRequests);
 
 /** Unbound pods for which room is being made on a node. */
 export const nominatedPods: Lookup<Pod> = subset(

@@ -1,4 +1,5 @@
 import type { ResourceRef } from "@revoada/fabric";
+import { refusedRequests } from "../images/platforms.ts";
 import { imageTasks } from "../images/tasks.ts";
 import { volumeHoldKind } from "../../contract/volume-hold.ts";
 import { awaitsRecreation } from "../controllers/displaced-pods.ts";
@@ -247,7 +248,8 @@ function mobilityTasksAfter({ before, after }: IndexChange, view: ClusterView): 
     return view.index.find(podsByClaim, nameKey(ref.namespace, ref.name)).flatMap(tasksOf);
   const [former, next] = [before, after].map((item) => {
     const { metadata, spec, status } = (item?.object ?? {}) as Partial<Node> & { spec?: { template?: Pod } };
-    return kind === "/Node" ? [metadata?.labels, status?.runtimeHandlers] : [spec?.template?.spec?.nodeName];
+    if (kind !== "/Node") return [spec?.template?.spec?.nodeName];
+    return [metadata?.labels, status?.runtimeHandlers, usable<Node>([item]).map((one) => refusedRequests(one.object))];
   });
   if (isSame(former, next)) return [];
   if (kind === "/Node") return mobilityTasks(view);

@@ -20,6 +20,8 @@ import { pullingDeployments } from "../engine/lookups.ts";
 import { externalUsesOf } from "../storage/external-uses.ts";
 import { architectureOf, requestsFor } from "./availability.ts";
 import { awaitedRequests, historyRequests } from "./holds.ts";
+import { awaitedChecks, standingRefusals, surveyRequests } from "./platform-requests.ts";
+import { hasMixedArchitectures, withPlatformChecks } from "./platforms.ts";
 import { type Program, SpareNodes } from "./spare-nodes.ts";
 import { type NodeRequest, updatePulls } from "./update-pulls.ts";
 
@@ -31,13 +33,17 @@ const minJobAgeMs = 300_000;
 const podsWithoutDelay = 250;
 
 /** What a node needs for the pod's replacement. A container that has yet to start may still get other bytes, so it is left out. */
-function requestsOf(pod: Pod, home: Node | undefined): Program["requestsOn"] {
+function requestsOf(pod: Pod, home: Node | undefined, isMixed: boolean): Program["requestsOn"] {
   const pins = pinsOf(pod, architectureOf(home));
   const byArchitecture = new Map<string | undefined, readonly ImageRequest[]>();
   const isSettled = ({ digest }: ImageRequest): boolean => digest !== undefined || pod.status?.phase === "Running";
+  const requestsOn = (architecture: string | undefined): readonly ImageRequest[] => {
+    const requests = requestsFor(pod, pins, architecture).filter(isSettled);
+    return isMixed ? withPlatformChecks(pod, requests) : requests;
+  };
   return (node) => {
     const architecture = architectureOf(node);
-    const requests = byArchitecture.get(architecture) ?? requestsFor(pod, pins, architecture).filter(isSettled);
+    const requests = byArchitecture.get(architecture) ?? requestsOn(architecture);
     byArchitecture.set(architecture, requests);
     return requests;
   };
@@ -60,7 +66,7 @@ function programsOf(view: ClusterView, plan: Plan): readonly Program[] {
     if (standbys.length === 0 && !mayFailOver(view, pod, plan)) continue;
     const { nodeName: name = "" } = pod.spec;
     const key = JSON.stringify([controllerOf(pod)?.uid ?? pod.metadata.uid, standbys.length > 0, pins.containers]);
-    const requestsOn = requestsOf(pod, view.index.usable({ kind: "Node", name }));
+    const requestsOn = requestsOf(pod, view.index.usable({ kind: "Node", name }), hasMixedArchitectures(view.index));
     const program = programs.get(key) ?? { pod, homes: new Set(), standbys: new Set(), requestsOn };
     programs.set(key, program);
     program.homes.add(name);
@@ -76,11 +82,14 @@ function allRequests(view: ClusterView, nodes: readonly Node[], plan: Plan): rea
   const spares = new SpareNodes(view, plan.moment.wallMs);
   const ask = (program: Program, chosen: readonly Node[]): readonly NodeRequest[] =>
     chosen.flatMap((node) => program.requestsOn(node).map((request) => ({ node, request })));
+  const isMixed = hasMixedArchitectures(index);
   return [
+    ...(isMixed ? awaitedChecks(view, nodes) : []),
     ...index
       .find(pullingDeployments)
       .flatMap(({ object }) => updatePulls(view, object, index.controlledBy<ReplicaSet>(object, "apps/ReplicaSet"))),
     ...awaitedRequests(view, nodes, plan),
+    ...(isMixed ? standingRefusals(view, nodes) : []),
     ...programs.flatMap((one) =>
       ask(
         one,
@@ -89,6 +98,7 @@ function allRequests(view: ClusterView, nodes: readonly Node[], plan: Plan): rea
     ),
     ...programs.flatMap((one) => (one.standbys.size > 0 ? [] : ask(one, spares.choose(one)))),
     ...historyRequests(view, nodes, plan),
+    ...(isMixed ? surveyRequests(view, nodes, programs) : []),
   ];
 }
 
@@ -96,7 +106,8 @@ function allRequests(view: ClusterView, nodes: readonly Node[], plan: Plan): rea
 function merged(requests: readonly ImageRequest[]): readonly ImageRequest[] {
   return Array.from(Map.groupBy(requests.filter(fitsInNode), requestKey).values(), (same) => {
     const secrets = [...new Set(same.flatMap((request) => request.secrets ?? []))];
-    const request = same.reduce((first, other) => (first.pullPolicy === "Never" ? other : first));
+    const chosen = same.reduce((first, other) => (first.pullPolicy === "Never" ? other : first));
+    const request = same.some((one) => one.checksPlatform) ? { ...chosen, checksPlatform: true } : chosen;
     return secrets.length > 0 && fitsInNode({ ...request, secrets }) ? { ...request, secrets } : request;
   });
 }

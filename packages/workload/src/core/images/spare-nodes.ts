@@ -11,7 +11,7 @@ import { compareCosts } from "../scheduler/scores.ts";
 import { architectureOf, hasImage, listsImage, resultOf } from "./availability.ts";
 
 /** While nodes fail to pull, further ones are asked, up to this many. */
-const maxAsked = 3;
+export const maxAsked = 3;
 
 /** The pods of one owner that run the same bytes. */
 export interface Program {
@@ -20,7 +20,7 @@ export interface Program {
   readonly homes: Set<string>;
   /** The nodes that have copies of their volumes. */
   readonly standbys: Set<string>;
-  requestsOn(node: Node): readonly ImageRequest[];
+  readonly requestsOn: (node: Node) => readonly ImageRequest[];
 }
 
 /** False if a taint, such as that of a cordon, keeps the pod off the node. */

@@ -8,12 +8,15 @@ import { conditionOf } from "../../helpers/conditions.ts";
 import { controllerOf } from "../../helpers/objects.ts";
 import { isPodActive } from "../../helpers/pods.ts";
 import type { Deployment } from "../../types/apps.ts";
+import type { Node } from "../../types/core.ts";
 import type { Pod } from "../../types/pod.ts";
 import type { ClusterView } from "../engine/cluster-view.ts";
-import { handoversByOwner, pullingDeployments } from "../engine/lookups.ts";
-import { type IndexChange, kindKey, usable } from "../engine/object-index.ts";
+import { handoversByOwner, podsByNode, pullingDeployments } from "../engine/lookups.ts";
+import { type IndexChange, type Indexed, kindKey, usable } from "../engine/object-index.ts";
 import type { Task } from "../engine/tasks.ts";
+import { mayBeForeign } from "./foreign-pods.ts";
 import { handoverRef, mayInherit, passesOnPins } from "./handover.ts";
+import { hasMixedArchitectures, refusedRequests } from "./platforms.ts";
 import { isUnpulled } from "./unpulled-pods.ts";
 
 const copying: Task = { controller: "image-copies", ref: { kind: "Node", name: "all" } };
@@ -26,6 +29,26 @@ function handoverTasks({ index }: ClusterView, owner: string | undefined): reado
 function copiedPart(pod: Pod | undefined): object | undefined {
   const pins = pod !== undefined && isPodActive(pod) ? pinsOf(pod) : undefined;
   return pins && [pins.containers, pod?.spec.nodeName, pod?.status?.phase];
+}
+
+/** All that the checks of a pod's platform depend on. */
+function checkedPart(pod: Pod | undefined): object | undefined {
+  return pod && [pod.metadata.uid, pod.status?.nominatedNodeName, pod.status?.phase, mayBeForeign(pod)];
+}
+
+function platformTasks({ before, after }: IndexChange, { index }: ClusterView): readonly Task[] {
+  const { ref } = after ?? before;
+  const kind = kindKey(ref);
+  if (!["/Pod", "/Node", "apps/DaemonSet"].includes(kind) || !hasMixedArchitectures(index)) return [];
+  if (kind === "apps/DaemonSet") return isSame(before?.object.metadata, after?.object.metadata) ? [] : [copying];
+  const moving = (pods: readonly Indexed<Pod>[]): readonly Task[] =>
+    pods.filter(({ object }) => mayBeForeign(object)).map((pod) => ({ controller: "foreign-pod", ref: pod.ref }));
+  if (kind === "/Node") {
+    const refuses = usable<Node>([after]).some(({ object }) => refusedRequests(object).length > 0);
+    return refuses ? moving(index.find(podsByNode, ref.name)) : [];
+  }
+  const [former, next] = [before, after].map((item) => checkedPart(usable<Pod>([item])[0]?.object));
+  return [...(isSame(former, next) ? [] : [copying]), ...moving(usable<Pod>([after]))];
 }
 
 function podTasks({ before, after }: IndexChange, view: ClusterView): readonly Task[] {
@@ -76,7 +99,7 @@ function kindTasks(change: IndexChange, view: ClusterView): readonly Task[] {
 
 export function imageTasks(change: IndexChange, view: ClusterView): readonly Task[] {
   const { after } = change;
-  const tasks = kindTasks(change, view);
+  const tasks = [...kindTasks(change, view), ...platformTasks(change, view)];
   const isRestored = after?.object.metadata.annotations?.[restoredImagesAnnotation] !== undefined;
   return isRestored ? [...tasks, { controller: "restored-images", ref: after.ref }] : tasks;
 }

@@ -4,6 +4,7 @@ import {
   fitsInNode,
   type ImageRequest,
   imagesPulledCondition,
+  isForeign,
   takesImageRequests,
 } from "../../contract/image-requests.ts";
 import { isPodActive } from "../../helpers/pods.ts";
@@ -12,8 +13,9 @@ import type { Node, ServiceAccount } from "../../types/core.ts";
 import type { Condition } from "../../types/meta.ts";
 import type { Pod } from "../../types/pod.ts";
 import { currentReplicaSet, revisionOf } from "../controllers/deployment/revisions.ts";
-import { couldRun } from "../controllers/nodes/mobility.ts";
+import { couldRun, whyImmovable } from "../controllers/nodes/mobility.ts";
 import type { ClusterView } from "../engine/cluster-view.ts";
+import { hasMixedArchitectures, withPlatformChecks } from "./platforms.ts";
 import { toleratesTaints } from "./spare-nodes.ts";
 import { requestsFor, resultOf } from "./availability.ts";
 
@@ -39,8 +41,13 @@ function wasRewritten(pod: Pod, { spec: { template } }: ReplicaSet): boolean {
   return template !== undefined && imageContainers(template.spec).some(({ image }) => !images.has(image));
 }
 
-/** The nodes of the old pods, if a new pod could run there, or else one other. */
-function nodesFor(view: ClusterView, next: Pod, old: readonly Pod[]): readonly Node[] {
+/** The nodes of the old pods, if a new pod could run there, or else one other. Pods that can move do not depend on a node that `refuses` the architecture. */
+function nodesFor(
+  view: ClusterView,
+  next: Pod,
+  old: readonly Pod[],
+  refuses: (node: Node) => boolean,
+): readonly Node[] {
   const homes = new Set(old.map(({ spec }) => spec.nodeName));
   const isHome = ({ metadata }: Node): boolean => homes.has(metadata.name);
   const possible = Array.from(view.index.ofKind<Node>("Node"), ({ object }) => object)
@@ -49,7 +56,12 @@ function nodesFor(view: ClusterView, next: Pod, old: readonly Pod[]): readonly N
   const alive = possible.filter(({ metadata }) => view.members.get(metadata.name)?.isAlive === true);
   const open = alive.filter((node) => toleratesTaints(next, node));
   const choices = [open.filter(isHome), open.filter(takesImageRequests).slice(0, 1), possible.filter(isHome)];
-  return (choices.find((nodes) => nodes.length > 0) ?? []).filter(takesImageRequests);
+  const chosen = (choices.find((nodes) => nodes.length > 0) ?? []).filter(takesImageRequests);
+  if (!chosen.some(refuses) || old.some((pod) => whyImmovable(view, pod) !== undefined)) return chosen;
+  const others = open.filter((node) => takesImageRequests(node) && !chosen.includes(node));
+  const able = others.filter((node) => !refuses(node));
+  // Those that have refused stay in the list, or they would forget it.
+  return [...chosen, ...others.filter(refuses), ...(chosen.every(refuses) ? able.slice(0, 1) : [])];
 }
 
 /** What must be pulled before the old ReplicaSets shrink. */
@@ -66,15 +78,22 @@ export function updatePulls(
   const old = oldSets.flatMap(podsOf);
   const next = futurePod(view, deployment, old);
   const rollout = `${current.metadata.name}/${revisionOf(current)}`;
-  const requests = requestsFor(next)
+  const plain = requestsFor(next);
+  const requests = (hasMixedArchitectures(view.index) ? withPlatformChecks(next, plain) : plain)
     .map((request) => ({ ...request, rollout }))
     .filter(fitsInNode);
-  return nodesFor(view, next, old).flatMap((node) => requests.map((request) => ({ node, request })));
+  const refuses = (node: Node): boolean => requests.some((request) => isForeign(resultOf(node, request)));
+  return nodesFor(view, next, old, refuses).flatMap((node) => requests.map((request) => ({ node, request })));
 }
 
 /** The Deployment's condition for these pulls. The update waits while it is false. */
-export function pullCondition(pulls: readonly NodeRequest[]): Condition | undefined {
-  if (pulls.length === 0) return undefined;
+export function pullCondition(asked: readonly NodeRequest[]): Condition | undefined {
+  if (asked.length === 0) return undefined;
+  const refusing = new Set(
+    asked.filter(({ node, request }) => isForeign(resultOf(node, request))).map(({ node }) => node),
+  );
+  const elsewhere = asked.filter(({ node }) => !refusing.has(node));
+  const pulls = elsewhere.length > 0 ? elsewhere : asked;
   const type = imagesPulledCondition;
   for (const { node, request } of pulls) {
     const result = resultOf(node, request);

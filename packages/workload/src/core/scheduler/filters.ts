@@ -5,6 +5,7 @@ import { qosClassOf } from "../../helpers/qos-class.ts";
 import { matchesLabels } from "../../helpers/selectors.ts";
 import type { Node, Taint } from "../../types/core.ts";
 import type { Pod, PodSpec, Toleration, TopologySpreadConstraint } from "../../types/pod.ts";
+import { architectureRefusal, foreignImage } from "../images/platforms.ts";
 import { domainOf, matchesNode, matchesPod, podsInDomain, podsOnNode, queryOf } from "./affinity.ts";
 import { demandOf, doPortsClash, exceeds } from "./demand.ts";
 import type { Census } from "./census.ts";
@@ -84,6 +85,11 @@ function lacksRuntime(pod: Pod, { node, index }: NodeState): string | undefined 
   return hasNone ? "node(s) had no runtime switched on" : `node(s) didn't have the runtime "${runtimeOfPod(pod)}"`;
 }
 
+function lacksArchitecture(pod: Pod, { node, index }: NodeState): string | undefined {
+  const image = foreignImage(pod, node, index);
+  return image === undefined ? undefined : architectureRefusal(image);
+}
+
 /** By topology key, the domains from which the anti-affinity of other pods bars this one. */
 function barredDomains(pod: Pod, all: readonly NodeState[]): ReadonlyMap<string, ReadonlySet<string | undefined>> {
   const barred = new Map<string, Set<string>>();
@@ -128,6 +134,7 @@ function skews(constraint: TopologySpreadConstraint, pod: Pod, all: readonly Nod
   const isEligible = (node: NodeState): boolean =>
     node.isAlive &&
     (constraint.nodeAffinityPolicy === "Ignore" || isNodeSelected(pod.spec, node.node)) &&
+    lacksArchitecture(pod, node) === undefined &&
     (constraint.nodeTaintsPolicy !== "Honor" || hasTaint(pod, node) === undefined);
   const counts = new Map<string, number>();
   for (const node of all.filter(isEligible)) {
@@ -160,6 +167,7 @@ const filters: readonly Filter[] = [
   hasTaint,
   isNotSelected,
   lacksRuntime,
+  lacksArchitecture,
   isPortTaken,
   isTooSmall,
   breaksSpread,

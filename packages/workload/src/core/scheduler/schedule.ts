@@ -1,3 +1,4 @@
+import { imageWaitReason } from "../../contract/image-requests.ts";
 import { isSingletonPod } from "../../contract/pod-marks.ts";
 import { isHeldWithProject, projectHoldRef } from "../../contract/project-hold.ts";
 import { ifGone, toRestore } from "../../contract/remedies.ts";
@@ -12,6 +13,8 @@ import type { Pod, PodStatus } from "../../types/pod.ts";
 import type { PersistentVolumeClaim } from "../../types/volume.ts";
 import { externalUsesOf, isSingleWriter } from "../storage/external-uses.ts";
 import { imageCostsFor } from "../images/placement.ts";
+import { type ImageWait, PlatformFit } from "../images/platform-wait.ts";
+import { hasMixedArchitectures } from "../images/platforms.ts";
 import { Census } from "./census.ts";
 import { nodeStates, type NodeState } from "./node-state.ts";
 import { Preemption, schedulerName as component } from "./preemption.ts";
@@ -28,7 +31,13 @@ const reportPauseMs = 100;
 
 /** Why a pod was not placed. */
 interface Refusal {
-  readonly reason: "Unschedulable" | "SchedulerError" | "SchedulingGated" | "WaitingForFormerPod" | "WaitingForVolume";
+  readonly reason:
+    | "Unschedulable"
+    | "SchedulerError"
+    | "SchedulingGated"
+    | "WaitingForFormerPod"
+    | "WaitingForVolume"
+    | ImageWait["reason"];
   readonly message: string;
   /** The node on which room is being made for it. */
   readonly nominatedNode?: string | undefined;
@@ -38,6 +47,8 @@ interface Refusal {
 interface Storage {
   readonly claims: readonly PersistentVolumeClaim[];
   readonly holds: readonly Hold[];
+  /** Only in a cluster of several architectures. */
+  readonly platforms: PlatformFit | undefined;
 }
 
 function isBound({ spec }: Pod): boolean {
@@ -147,12 +158,14 @@ class Placement {
         : this.#bind(pod, state, claims);
     }
     const absence = this.#volumeNodeProblem(pod, claims);
-    const best = absence === undefined ? this.#best(pod, { claims, holds }) : { refusals: [] };
-    if ("state" in best) return this.#bind(pod, best.state, claims);
+    const platforms = hasMixedArchitectures(this.#view.index) ? new PlatformFit(this.#view, pod) : undefined;
+    const storage = { claims, holds, platforms };
+    const best = absence === undefined ? this.#best(pod, storage) : { refusals: [] };
+    if ("state" in best) return this.#awaitImages(pod, best.state, platforms) ?? this.#bind(pod, best.state, claims);
     this.#changeVolumes(() => reopenSelection(this.#view, claims, this.#plan));
     const nominatedNode = predatesPreemption(pod)
       ? undefined
-      : this.preemption.makeRoom(pod, (state) => this.#volumeRefusals(pod, { claims, holds }, state) === undefined);
+      : this.preemption.makeRoom(pod, (state) => this.#volumeRefusals(pod, storage, state) === undefined);
     return { reason: "Unschedulable", message: absence ?? refusalText(best.refusals), nominatedNode };
   }
 
@@ -160,6 +173,15 @@ class Placement {
   releaseVolumes(pod: Pod): void {
     this.hasTakenVolume = false;
     for (const [claim, { by }] of this.#claimed) if (by === pod.metadata.uid) this.#claimed.delete(claim);
+  }
+
+  /** The nomination asks the node for the images, and keeps the pod's room there. */
+  #awaitImages(pod: Pod, state: NodeState, platforms: PlatformFit | undefined): Refusal | undefined {
+    const wait = this.#view.isDryRun === true ? undefined : platforms?.waitOn(state.node);
+    if (wait === undefined) return undefined;
+    // The next pods of this pass must spread as if it were there.
+    if (pod.status?.nominatedNodeName !== state.name) state.add(pod);
+    return { ...wait, nominatedNode: state.name };
   }
 
   get #singletons(): SingletonGroups {
@@ -190,16 +212,24 @@ class Placement {
   ): { readonly state: NodeState } | { readonly refusals: readonly (readonly string[])[] } {
     const refusals: (readonly string[])[] = [];
     let best: { readonly state: NodeState; readonly costs: readonly number[] } | undefined;
-    const states = storage.claims.length === 0 ? this.#states : withAwaitedPods(this.#view, this.#states, pod);
+    const { platforms } = storage;
+    const mayWait = storage.claims.length > 0 || platforms !== undefined;
+    const states = mayWait ? withAwaitedPods(this.#view, this.#states, pod) : this.#states;
     const census = new Census(states);
     const ownCosts = costsFor(pod, census, this.#view.placement);
     const missed = missedVolumes(this.#view, storage.claims);
     const rank = standbyRank(this.#view, pod);
     const { afterFailure } = imageCostsFor(pod);
     const costsOf: typeof ownCosts =
-      storage.claims.length === 0 && afterFailure === undefined
+      !mayWait && afterFailure === undefined
         ? ownCosts
-        : (state) => [afterFailure?.(state.node) ?? 0, missed(state.node), rank(state.name), ...ownCosts(state)];
+        : (state) => [
+            afterFailure?.(state.node) ?? 0,
+            missed(state.node),
+            rank(state.name),
+            platforms?.cost(state.node) ?? 0,
+            ...ownCosts(state),
+          ];
     for (const [at, state] of states.entries()) {
       const actual = this.#states[at] as NodeState;
       const isNominated = state.name === pod.status?.nominatedNodeName;
@@ -216,14 +246,14 @@ class Placement {
     return best ?? { refusals };
   }
 
-  #volumeRefusals(pod: Pod, { claims, holds }: Storage, state: NodeState): readonly string[] | undefined {
+  #volumeRefusals(pod: Pod, { claims, holds, platforms }: Storage, state: NodeState): readonly string[] | undefined {
     if (claims.length === 0 && pod.spec.volumes?.some(({ csi }) => csi) !== true) return undefined;
     if (claims.some((claim) => (this.#nodeOf(claim) ?? state.name) !== state.name)) return [wrongAffinity];
     const hold = holds.find(({ node }) => node !== state.name);
     const refusal = hold
       ? `node(s) couldn't have the volume (${hold.message})`
       : volumeRefusal(this.#view, pod, claims, state);
-    return refusal === undefined ? undefined : [refusal];
+    return refusal === undefined ? platforms?.refusals(state.node) : [refusal];
   }
 
   /** Ends the pass if `change` writes a claim or a volume, which later pods must see. */
@@ -283,8 +313,9 @@ function reportRefusal(pod: Pod, { reason, message, nominatedNode }: Refusal, pl
   if (isKnown && isObserved && pod.status?.nominatedNodeName === nominatedNode) return;
   const status = scheduledStatus(pod, { status: "False", reason, message }, plan);
   plan.put({ ...pod, status: { ...status, ...(nominatedNode && { nominatedNodeName: nominatedNode }) } } as Pod);
-  // A gate, or a wait for a volume with a node in view, is the normal course.
-  if (isKnown || reason === "SchedulingGated" || (reason === "WaitingForVolume" && nominatedNode !== undefined)) return;
+  // A gate, or a wait for a volume or an image with a node in view, is the normal course.
+  const isOnItsWay = reason === imageWaitReason || (reason === "WaitingForVolume" && nominatedNode !== undefined);
+  if (isKnown || reason === "SchedulingGated" || isOnItsWay) return;
   plan.event({ about: pod, type: "Warning", reason: "FailedScheduling", message, component });
 }
 

@@ -1,5 +1,6 @@
 /** What a pod with external volumes waits for before it is bound: provisioners, and the nodes that hold its volumes. */
 import { uniqueVolumeName } from "../../contract/external-volume.ts";
+import { imageWaitReason } from "../../contract/image-requests.ts";
 import { selectedNodeAnnotation } from "../../contract/local-volume.ts";
 import { primaryOf, volumeWaitAnnotation } from "../../contract/standby-volume.ts";
 import { conditionOf } from "../../helpers/conditions.ts";
@@ -24,6 +25,8 @@ import {
 import type { NodeState } from "./node-state.ts";
 import type { VolumeChoice } from "./volume-filters.ts";
 import { bindVolume, isExclusive } from "./volumes.ts";
+
+const awaitedReasons: ReadonlySet<string | undefined> = new Set(["WaitingForVolume", imageWaitReason, "ErrImagePull"]);
 
 /** A node that has one of a pod's single-writer volumes, so that the pod can go nowhere else. */
 export interface Hold {
@@ -79,12 +82,12 @@ export function reopenSelection(view: ClusterView, claims: readonly PersistentVo
   }
 }
 
-/** The nodes as they will be once the other pods that wait for new volumes are bound. Otherwise all pods of a set would select the same node. */
+/** The nodes as they will be once the other pods that wait for new volumes or images are bound. Otherwise all pods of a set would select the same node. */
 export function withAwaitedPods({ index }: ClusterView, states: readonly NodeState[], pod: Pod): readonly NodeState[] {
   const waiting = index
     .find(nominatedPods)
     .map(({ object }) => object)
-    .filter(({ status }) => conditionOf(status?.conditions, "PodScheduled")?.reason === "WaitingForVolume");
+    .filter(({ status }) => awaitedReasons.has(conditionOf(status?.conditions, "PodScheduled")?.reason));
   const byNode = Map.groupBy(waiting, ({ status }) => status?.nominatedNodeName);
   return states.map((state) => {
     const others = byNode

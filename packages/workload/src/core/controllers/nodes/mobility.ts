@@ -13,6 +13,7 @@ import type { PersistentVolumeClaim } from "../../../types/volume.ts";
 import type { ClusterView } from "../../engine/cluster-view.ts";
 import { kindKey } from "../../engine/object-index.ts";
 import { claimRefsOf } from "../../engine/pod-claims.ts";
+import { foreignImage } from "../../images/platforms.ts";
 import { FailoverFit } from "../../scheduler/failover-fit.ts";
 import { isNodeSelected, tolerates } from "../../scheduler/filters.ts";
 import { nodeStates } from "../../scheduler/node-state.ts";
@@ -43,6 +44,7 @@ export function couldRun({ index }: ClusterView, pod: Pod, member: string): bool
   if (node !== undefined && volumes.some(({ volume }) => !isReachableFrom(volume, node))) return false;
   // Nothing is known of a member before its agent has registered.
   if (node === undefined || !Array.isArray(runtimes)) return node === undefined || isNodeSelected(pod.spec, node);
+  if (foreignImage(pod, node, index) !== undefined) return false;
   return hasRuntimeFor(pod, node, index) && isNodeSelected(pod.spec, node);
 }
 
