@@ -41,6 +41,7 @@ import { endQuiescence, refreshPresence, quiesceFollower, isQuiescent, wake, was
 import {
   becomeFollower,
   forgetLeader,
+  delaysCampaign,
   giveUpLeader,
   hasLiveLeader,
   heardLeader,
@@ -366,7 +367,7 @@ export class RaftCore {
   #tick(core: CoreState): void {
     if (isQuiescent(core)) return;
     if (core.isLeader) return tickLeader(core);
-    if (core.nowMs < core.electionDeadlineMs || wasHeard(core) || waitsForLeader(core)) return;
+    if (core.nowMs < core.electionDeadlineMs || wasHeard(core) || waitsForLeader(core) || delaysCampaign(core)) return;
     if (mayCampaign(core) && !core.isTermUnsynced) return preCampaign(core);
     restartElectionTimer(core);
     if (core.leader === undefined) return;

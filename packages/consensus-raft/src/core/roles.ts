@@ -73,6 +73,17 @@ export function waitsForLeader(core: CoreState): boolean {
   return true;
 }
 
+/**
+ * True if the election timer has run out but other voters get a head start. Restarts the timer for that long. A longer election timeout would not do:
+ * this voter would reject their campaigns for as long.
+ */
+export function delaysCampaign(core: CoreState): boolean {
+  if (core.campaignDelayMs === 0 || core.electionDeadlineMs === core.delayedDeadlineMs) return false;
+  core.electionDeadlineMs = core.nowMs + core.campaignDelayMs;
+  core.delayedDeadlineMs = core.electionDeadlineMs;
+  return true;
+}
+
 /** Stops following the leader. `why` defaults to a timeout. */
 export function giveUpLeader(core: CoreState, why?: string): void {
   if (core.leader === undefined) return;

@@ -63,6 +63,7 @@ export class CoreState {
   readonly self: ReplicaId;
   readonly electionTimeoutMs: number;
   readonly stallToleranceMs: number;
+  readonly campaignDelayMs: number;
   readonly heartbeatMs: number;
   /** The heartbeat interval of an idle group. Ten fit into the stall tolerance, and one arrives within the election timeout. */
   readonly idleHeartbeatMs: number;
@@ -90,6 +91,8 @@ export class CoreState {
   forked = false;
 
   electionDeadlineMs = 0;
+  /** The last deadline that included the campaign delay. */
+  delayedDeadlineMs: number | undefined;
   /** When a leader of any term was last heard. No vote is granted for an election timeout after it. */
   leaderHeardMs: number = -Infinity;
   /** The leader's connection has stayed open since then. */
@@ -146,6 +149,7 @@ export class CoreState {
     this.self = self;
     this.electionTimeoutMs = options.electionTimeoutMs;
     this.stallToleranceMs = Math.max(options.electionTimeoutMs, options.stallToleranceMs ?? 0);
+    this.campaignDelayMs = options.campaignDelayMs ?? 0;
     this.heartbeatMs = options.electionTimeoutMs / 5;
     const longestMs = Math.min(this.stallToleranceMs / 10, (2 * options.electionTimeoutMs) / 3);
     this.idleHeartbeatMs = Math.max(this.heartbeatMs, longestMs);

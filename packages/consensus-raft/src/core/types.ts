@@ -78,6 +78,8 @@ export interface CoreOptions {
   readonly electionTimeoutMs: number;
   /** How long a peer with an open connection may be silent. Default and minimum: the election timeout. */
   readonly stallToleranceMs?: number;
+  /** How long this voter lets the others campaign first. Default: 0. */
+  readonly campaignDelayMs?: number;
   /** Uniform in [0, 1). */
   readonly random: () => number;
   readonly log: CoreLogState;

@@ -96,6 +96,8 @@ export interface RaftOptions<Command, Result> {
   readonly codec: RaftCodec<Command, Result>;
   /** T: elections begin after [T, 2T) of silence, heartbeats are sent every T/5. 150 by default. */
   readonly electionTimeoutMs?: number;
+  /** How long this replica lets the other voters campaign first, so that it leads only if they cannot. It grants votes as usual. Default: 0. */
+  readonly campaignDelayMs?: number;
   /**
    * How long a peer with an open connection may be silent, so that a busy host causes no election. A dead process
    * closes its connections and is noticed sooner; a partitioned or stopped one is replaced after this time. Default:
@@ -159,6 +161,7 @@ export interface RaftOptions<Command, Result> {
 export interface ResolvedOptions<Command, Result> extends RaftOptions<Command, Result> {
   readonly electionTimeoutMs: number;
   readonly stallToleranceMs: number;
+  readonly campaignDelayMs: number;
   /** How long reads and proposals wait for a leader: longer than it takes to replace one. */
   readonly leaderWaitMs: number;
   readonly snapshotDirectory: string;
@@ -242,6 +245,8 @@ export function resolveOptions<Command, Result>(
   const snapshotIntervalEntries = options.snapshotIntervalEntries ?? 10_000;
   const stallToleranceMs = options.stallToleranceMs ?? defaultStallToleranceMs;
   checkPositive("electionTimeoutMs", electionTimeoutMs);
+  const { campaignDelayMs = 0 } = options;
+  if (campaignDelayMs !== 0) checkPositive("campaignDelayMs", campaignDelayMs);
   if (!(stallToleranceMs >= 0 && stallToleranceMs < Infinity))
     throw new InvalidValueError("stallToleranceMs", stallToleranceMs, "a number from 0");
   checkPositive("snapshotIntervalEntries", snapshotIntervalEntries);
@@ -257,7 +262,8 @@ export function resolveOptions<Command, Result>(
     ...options,
     electionTimeoutMs,
     stallToleranceMs,
-    leaderWaitMs: Math.max(4 * electionTimeoutMs, stallToleranceMs + 3 * electionTimeoutMs),
+    campaignDelayMs,
+    leaderWaitMs: Math.max(4 * electionTimeoutMs, stallToleranceMs + 3 * electionTimeoutMs) + campaignDelayMs,
     snapshotDirectory: options.snapshotDirectory ?? "snapshots",
     runFile: options.runFile ?? "wal/runs",
     leaseReads: options.leaseReads ?? false,

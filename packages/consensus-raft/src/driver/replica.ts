@@ -261,6 +261,7 @@ export class Replica<Command, Result> {
       storeId: log.storeId,
       electionTimeoutMs: this.#options.electionTimeoutMs,
       stallToleranceMs: this.#options.stallToleranceMs,
+      campaignDelayMs: this.#options.campaignDelayMs,
       snapshotIntervalEntries: this.#options.snapshotIntervalEntries,
       limits: this.#runner.machine.durable
         ? this.#options.limits
