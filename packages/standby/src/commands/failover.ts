@@ -8,19 +8,41 @@ import { refuse } from "../requests.ts";
 import { changeRecord, type CommandContext, pollMs, recordOfClaim, requireRecord } from "./context.ts";
 
 const decisionMs = 15_000;
+/** A session, and the time for the controllers to start and act on its end. */
+const sessionEndMs = 30_000;
 
 function isWaiting({ outage, isSearching }: VolumeRecord): boolean {
   return outage !== undefined || isSearching;
 }
 
-function whyNotWaiting({ nodes }: CommandContext, { primary, claim, final, standbys, problems }: VolumeRecord): string {
+function isPrimaryAlive({ nodes }: CommandContext, { primary }: VolumeRecord): boolean {
+  return nodes.list().some((node) => node.name === primary && node.isAlive);
+}
+
+function hasWholeCopy({ final, standbys }: VolumeRecord): boolean {
+  return final !== undefined && standbys.some(({ snapshot }) => snapshot === final);
+}
+
+/** A volume begins to wait only when the session of its lost primary has ended. After a recovery, that is later than an operator's next command. */
+async function awaitOutage(context: CommandContext, first: VolumeRecord): Promise<VolumeRecord> {
+  const deadlineMs = context.clock.monotonicMs() + sessionEndMs;
+  let record = first;
+  const isEarly = (): boolean => !isWaiting(record) && !isPrimaryAlive(context, record) && !hasWholeCopy(record);
+  while (isEarly() && context.clock.monotonicMs() < deadlineMs) {
+    await sleepOrThrow(pollMs, context);
+    record = await requireRecord(context, first.id);
+  }
+  return record;
+}
+
+function whyNotWaiting(context: CommandContext, record: VolumeRecord): string {
+  const { primary, claim, problems } = record;
   const name = claimText(claim);
   const lack = problems.find(({ message }) => message.startsWith(`node ${primary} lacks`));
   if (lack !== undefined) return `${lack.message}, and a pod there still has it mounted. Delete that pod first`;
-  if (nodes.list().some((node) => node.name === primary && node.isAlive))
+  if (isPrimaryAlive(context, record))
     return `node ${primary} has ${name}, and answers. To move it without a loss, run: revoada volume move ${name} --to NODE`;
-  if (final !== undefined && standbys.some(({ snapshot }) => snapshot === final))
-    return `a standby has every write to ${name}, and takes over when a pod needs it`;
+  if (hasWholeCopy(record)) return `a standby has every write to ${name}, and takes over when a pod needs it`;
   return `a pod may still write to ${name} on node ${primary}, until the session ends or for as long as the pod is not replaced. ${ifGone(primary)}`;
 }
 
@@ -32,7 +54,10 @@ function describeWait({ problems, claim, outage }: VolumeRecord): string {
 /** Resolves with a sentence for the operator. */
 export async function failOver(context: CommandContext, claim: ClaimName, acceptsLoss: boolean): Promise<string> {
   const { clock } = context;
-  const before = await recordOfClaim(context, claim);
+  const first = await recordOfClaim(context, claim);
+  const before = acceptsLoss ? await awaitOutage(context, first) : first;
+  if (before.primary !== first.primary)
+    return `${claimText(claim)} has failed over to node ${before.primary} by itself; see revoada incidents`;
   if (!isWaiting(before)) refuse(whyNotWaiting(context, before));
   if (!acceptsLoss || !describeWait(before).endsWith(toAcceptLoss(claim))) refuse(describeWait(before));
   const isSameWait = (record: VolumeRecord): boolean => record.term === before.term && isWaiting(record);
