@@ -162,7 +162,7 @@ export class BackupNode implements AsyncDisposable {
   async #probe(settings: Partial<BackupSettings>, { signal }: Call): Promise<void> {
     const { restic, clock, transport } = this.#host;
     if (!mayRunRestic(this.#host, transport.localId))
-      throw new BackupError("BACKUP_REFUSED", "it is not a master; revoada status lists them");
+      throw new BackupError("BACKUP_REFUSED", "it is not a master, or only votes; revoada status lists the masters");
     await unlessAborted(requireRepository(settings), signal);
     await run([restic, "version"], { clock, signal });
   }

@@ -1,4 +1,5 @@
-import type { NodeId } from "@revoada/fabric";
+import type { ClusterNode, NodeId } from "@revoada/fabric";
+import { voteOnlyKey } from "@revoada/fabric/formation";
 import type { BackupHost } from "./host.ts";
 
 export function isTrusted({ nodes }: BackupHost, node: NodeId): boolean {
@@ -6,7 +7,16 @@ export function isTrusted({ nodes }: BackupHost, node: NodeId): boolean {
   return record !== undefined && record.limitedTo === undefined;
 }
 
+export function onlyVotes({ facts }: ClusterNode): boolean {
+  return facts.get(voteOnlyKey) === "1";
+}
+
+/** True for a node that may be given the data of any volume. */
+export function mayHoldData(host: BackupHost, node: NodeId): boolean {
+  return isTrusted(host, node) && !host.nodes.list().some((one) => one.id === node && onlyVotes(one));
+}
+
 /** Voters hold the keys and a replica. */
 export function mayRunRestic(host: BackupHost, node: NodeId): boolean {
-  return isTrusted(host, node) && host.nodes.formation().nodes.get(node)?.replica === "voter";
+  return mayHoldData(host, node) && host.nodes.formation().nodes.get(node)?.replica === "voter";
 }

@@ -1,12 +1,14 @@
+import type { ClusterNode } from "@revoada/fabric";
 import { ifGone, type Node } from "@revoada/workload/objects";
 import type { Manifest, VolumeEntry } from "./core/manifest.ts";
 import { mapNodes } from "./core/node-map.ts";
 import type { RestoreOrder } from "./core/types.ts";
 import { BackupError } from "./errors.ts";
 import type { BackupHost } from "./host.ts";
+import { onlyVotes } from "./nodes.ts";
 import { listObjects } from "./objects.ts";
 
-/** The live node that stands for each node of a backup. Those with a worker token come last. */
+/** The live node that stands for each node of a backup. Those with a worker token come last. One that only votes gets no volume. */
 export async function chooseNodes(
   host: BackupHost,
   manifest: Manifest,
@@ -14,7 +16,10 @@ export async function chooseNodes(
 ): Promise<ReadonlyMap<string, string>> {
   const records = host.nodes.formation().nodes;
   const objects = new Map((await listObjects<Node>(host, "Node")).map((node) => [node.metadata.name, node]));
-  const live = host.nodes.list().filter(({ isAlive }) => isAlive);
+  // A namesake would get its former volumes. Otherwise the lack of runtimes keeps data away.
+  const isUnfit = (one: ClusterNode): boolean =>
+    onlyVotes(one) && manifest.volumes.some(({ node }) => node === one.name);
+  const live = host.nodes.list().filter((one) => one.isAlive && !isUnfit(one));
   const rank = ({ id }: (typeof live)[number]): number => Number(records.get(id)?.limitedTo !== undefined);
   const nodes = live
     .toSorted((one, other) => rank(one) - rank(other))

@@ -10,7 +10,7 @@ import { contentPart, gapsOf, reportOf, resourcesPart, type VolumeEntry, volumeP
 import type { BackupOrder, BackupReport, BackupState } from "./core/types.ts";
 import { BackupError, isUnknownVerb } from "./errors.ts";
 import type { Job } from "./job.ts";
-import { isTrusted } from "./nodes.ts";
+import { mayHoldData } from "./nodes.ts";
 import { listVolumes } from "./objects.ts";
 import { openBackup, type OpenedBackup } from "./opened-backup.ts";
 import { chooseNodes, nodeFor } from "./placement.ts";
@@ -67,7 +67,7 @@ async function verifyPools(
 function nodesFor({ host }: Job, { summary }: OpenedBackup, volume: VolumeEntry): readonly string[] {
   const live = host.nodes.list().filter(({ isAlive }) => isAlive);
   const own = live.filter(({ name }) => name === volume.node && summary.cluster === host.clusterId);
-  return [...new Set([...own, ...live.filter(({ id }) => isTrusted(host, id))])].map(({ name }) => name);
+  return [...new Set([...own, ...live.filter(({ id }) => mayHoldData(host, id))])].map(({ name }) => name);
 }
 
 /** Returns a warning if it could only be read. */

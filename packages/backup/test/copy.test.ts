@@ -195,7 +195,7 @@ test.each([
 });
 
 test("a copy is refused while a backup runs, and does not cancel it", async () => {
-  const self = { id: "id-a", name: "a", isAlive: true };
+  const self = { id: "id-a", name: "a", isAlive: true, facts: new Map() };
   const formation = () => ({ nodes: new Map([[self.id, { role: "master", replica: "voter" }]]) });
   const host = fakeHost({
     nodes: { list: () => [self], formation },

@@ -1,8 +1,9 @@
 import { type BackupHost, openBackups } from "@revoada/backup";
-import { type Duplex, FabricError } from "@revoada/fabric";
+import { type Duplex, FabricError, type NodeId } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
 import { expect, test } from "vitest";
 import { BackupNode } from "../src/backup-node.ts";
+import { mayRunRestic } from "../src/nodes.ts";
 
 test.for([
   ["master", "BACKUP_REFUSED"],
@@ -36,4 +37,11 @@ test("the loss of the master that runs a restore leaves its outcome open, and sa
   const ask = (verb: string) => node.ask("attic", { verb, order: {} }, { signal: node.signal });
   await expect(ask("restore")).rejects.toThrow("may have been committed or not: repeat the command");
   await expect(ask("list")).rejects.toThrow(/the connection ended$/);
+});
+
+test("restic runs on any voter but one that only votes", () => {
+  const nodes = new Map(["attic", "board"].map((name) => [name, { replica: "voter" }]));
+  const list = () => [{ id: "board", facts: new Map([["vote-only", "1"]]) }];
+  const host = { nodes: { formation: () => ({ nodes }), list } } as unknown as BackupHost;
+  expect([...nodes.keys()].filter((name) => mayRunRestic(host, name as NodeId))).toEqual(["attic"]);
 });

@@ -182,7 +182,7 @@ describe("a restore that meets a node of an earlier release", () => {
       throw new InvalidValueError("verb", verb, "one that this release knows");
     };
     const nodes = {
-      list: () => names.map((name) => ({ id: name, name, isAlive: true })),
+      list: () => names.map((name) => ({ id: name, name, isAlive: true, facts: new Map() })),
       formation: () => ({ nodes: new Map(names.map((name) => [name, { replica: "voter" }])) }),
     };
     const volumes = { pools: async () => ({ bytesFor, refusalOn: async () => refusal }) };

@@ -38,6 +38,16 @@ test("a file is added with a majority of its copies, and refused with fewer", as
   expect((await first.files.list()).map(({ name }) => name)).toEqual(["two copies"]);
 });
 
+test("a vote-only node gets values but no files, and its cluster takes files with one other machine left", async () => {
+  const { nodes, first, last, holders } = await testCluster("aaa");
+  Object.assign(last.member, { isVoteOnly: true });
+  expect(holders(await addFile(first, "two copies"))).toEqual(nodes.slice(0, 2));
+  expect(last.blobs.list()).toEqual([]);
+  await first.values.publish([bytesOf(100)], async () => expect(last.blobs.list()).toHaveLength(1));
+  nodes[1]!.kill();
+  expect(holders(await addFile(first, "one copy", 1))).toEqual([first]);
+});
+
 test("a blob is released when its last name is moved or removed", async () => {
   const { first, holders, collect } = await testCluster("aaa");
   const hash = await addFile(first, "one");

@@ -23,6 +23,7 @@ import {
   type TokenRecord,
   type TopologyStrategy,
 } from "@revoada/fabric";
+import { isVoteOnly } from "@revoada/fabric/formation";
 import { unlessAborted } from "@revoada/fabric/util";
 import type { ActiveDeclaration } from "./active-declaration.ts";
 import type { FormationView } from "./chain/formation-view.ts";
@@ -378,13 +379,17 @@ export abstract class ClusterOperations {
 
   /** Transfers leadership to the most advanced voter if this node leads; resolves with that voter. */
   async handOver(options: { readonly timeoutMs: number }): Promise<NodeId | undefined> {
-    const { consensus, formationView } = this.running();
+    const { consensus, formationView, membership } = this.running();
     const status = consensus.status();
     if (status.role !== "leader") return undefined;
+    const reluctance = (id: NodeId): number => Number(isVoteOnly(membership.view(), id));
     const formation = formationView.formation();
     const heirs = [...status.progress]
       .filter(([id]) => formation.nodes.get(id)?.replica === "voter" && formation.nodes.get(id)?.state === "active")
-      .toSorted(([, a], [, b]) => b.matchIndex - a.matchIndex || a.silentMs - b.silentMs);
+      .toSorted(
+        ([one, a], [other, b]) =>
+          b.matchIndex - a.matchIndex || reluctance(one) - reluctance(other) || a.silentMs - b.silentMs,
+      );
     const heir = heirs[0]?.[0];
     if (heir !== undefined) await consensus.transferLeadership(heir, options);
     return heir;

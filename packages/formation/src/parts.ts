@@ -37,6 +37,8 @@ export interface ConsensusParts {
   readonly transport: Transport;
   /** True on the founder's first start: the log begins with the founder as the only voter. */
   readonly founding: boolean;
+  /** How long this node should let the other voters campaign first. */
+  readonly campaignDelayMs?: number;
   /** The probable leader, for nodes without a replica. */
   readonly leaderHint: () => NodeId | undefined;
   /** False for nodes whose token keeps them from ever having a vote: nothing that a leader or a candidate sends is to be taken of them. */
@@ -222,6 +224,8 @@ export interface ClusterOrigin {
   readonly founding: boolean;
   /** The version that upgrade migration compares. Default: the node's version. */
   readonly upgradeVersion?: string;
+  /** True if the node leads, and does duties, only while no other can. */
+  readonly voteOnly?: boolean;
   /** A sealed chain to start from, for nodes whose own log does not hold it: the admission that they were given. */
   readonly chain?: Uint8Array;
   /** The recoveries that the join token declared trusted. */

@@ -14,6 +14,7 @@ import {
   type NodeId,
   type Transport,
 } from "@revoada/fabric";
+import { voteOnlyKey } from "@revoada/fabric/formation";
 import { alignedDelayMs, isDiskFull, type ReleaseStack, sleep } from "@revoada/fabric/util";
 import { encodePaths, pathsKey } from "@revoada/fabric/unstable/paths";
 import { clockErrorKey, ClusterClock } from "@revoada/fabric/unstable/time";
@@ -101,6 +102,9 @@ const minDutyLeaseMs = 3_000;
 const minRevocableLeaseMs = 10_000;
 /** A takeover needs one lease and a few writes. Health allows this many leases for it. */
 const takeoverLeases = 4;
+
+/** A vote-only node waits this many election timeouts longer: the others draw their timers from one, and need time to win. */
+const headStartElections = 2;
 
 /** The log still has what a store fails to flush. */
 function unlessDiskFull(error: unknown): void {
@@ -251,11 +255,13 @@ export class RunningCluster {
 
   #createConsensus(): Consensus<Uint8Array, Uint8Array> {
     const { layers, origin, transport } = this;
+    const { electionTimeoutMs } = this.#started.strategy.consensus;
     return layers.consensus({
       declaration: this.#started,
       genesis: origin.genesis,
       transport,
       founding: origin.founding,
+      campaignDelayMs: origin.voteOnly === true ? headStartElections * electionTimeoutMs : 0,
       leaderHint: () => this.likelyLeader(),
       mayLead: (peer) => !this.#isLimited(peer),
       mayPropose: (peer, command) => this.#mayPropose(peer, openEnvelope(command).kind),
@@ -364,6 +370,7 @@ export class RunningCluster {
         [memberKeys.zone, origin.zone],
         ...(origin.rack === undefined ? [] : [[memberKeys.rack, origin.rack] as const]),
         [memberKeys.version, origin.version],
+        ...(origin.voteOnly === true ? [[voteOnlyKey, "1"] as const] : []),
         [commandsKey, knownCommands],
         [pathsKey, encodePaths(new Map())],
         ...(store.upgrade === undefined ? [] : [[storeFormatKey, String(store.upgrade.format)] as const]),

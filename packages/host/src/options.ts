@@ -48,6 +48,11 @@ export interface CoreOptions {
   readonly rack?: string | undefined;
   /** The version that upgrade migration compares. Default: that of this release. */
   readonly upgradeVersion?: string | undefined;
+  /**
+   * For a small machine that is there for its vote: it leads, and does duties, only while no other node can, and gets no backups, certificates or
+   * images to look after. Give it no runtime and no served face.
+   */
+  readonly voteOnly?: boolean | undefined;
   readonly faces?: readonly FacePlugin[] | undefined;
   /** The memory limit of the thread of faces and controllers, at least 128 MiB. Default: a quarter of the machine's, from 256 MiB to 4 GiB. */
   readonly faceMemoryBytes?: number | undefined;
@@ -96,6 +101,7 @@ export const coreOptionNames: readonly (keyof CoreOptions)[] = [
   "zone",
   "rack",
   "upgradeVersion",
+  "voteOnly",
   "faces",
   "duties",
   "policies",

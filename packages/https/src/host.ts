@@ -1,6 +1,7 @@
 /** What the service needs of its node, and which nodes take part. */
 import { join } from "node:path";
 import type { NodeId, ServiceHost } from "@revoada/fabric";
+import { isVoteOnly } from "@revoada/fabric/formation";
 
 export type HttpsHost = Pick<
   ServiceHost,
@@ -40,6 +41,7 @@ export function workDirectory({ directory }: Pick<HttpsHost, "directory">): stri
 export function isMaster({ nodes }: HttpsHost, node: NodeId): boolean {
   const record = nodes.formation().nodes.get(node);
   if (record === undefined || record.limitedTo !== undefined || record.flags.includes("quarantined")) return false;
+  if (isVoteOnly(nodes.membership(), node)) return false;
   if (record.state === "standby") return record.replica === "voter";
   return record.state === "active" && record.role === "master" && record.replica !== "none";
 }

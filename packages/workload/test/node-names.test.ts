@@ -38,3 +38,22 @@ test.each([
   gossip(cluster, name);
   expect(await readiness(cluster)).toEqual(expected);
 });
+
+test("a vote-only node has that role as its only one, also while gossip has not heard it", async () => {
+  await using cluster = new TestCluster([{ name: "n1" }]);
+  await cluster.register();
+  await cluster.takeDuty();
+  const { nodes } = cluster;
+  const rolesWith = async (facts: Record<string, string>): Promise<readonly string[]> => {
+    const node = { id: nodes.idOf("n1"), name: "n1", addresses: [], isAlive: true };
+    nodes.list = () => [{ ...node, facts: new Map(Object.entries({ name: "n1", ...facts })) }];
+    nodes.set("n1", {});
+    await cluster.clock.advanceAsync(1_000);
+    const [stored] = await cluster.list<Node>("Node");
+    return Object.keys(stored?.metadata.labels ?? {}).filter((key) => key.startsWith("node-role."));
+  };
+  const label = "node-role.kubernetes.io/vote-only";
+  expect(await rolesWith({ version: "0.6.0", "vote-only": "1" })).toEqual([label]);
+  expect(await rolesWith({})).toEqual([label]);
+  expect(await rolesWith({ version: "0.6.0" })).not.toContain(label);
+});

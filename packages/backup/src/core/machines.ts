@@ -46,7 +46,7 @@ export function describesMachines(object: KubernetesObject): boolean {
 const derivedKeys = [
   /^(revoada\.dev|kubernetes\.io)\//,
   /^([^/]+\.)?(node|volumes?|alpha|beta|cloudprovider)\.kubernetes\.io\/(?!exclude-from-external-load-balancers$)/,
-  /^node-role\.kubernetes\.io\/(control-plane|worker|observer|arbiter|bootstrap)$/,
+  /^node-role\.kubernetes\.io\/(control-plane|worker|observer|arbiter|bootstrap|vote-only)$/,
   /^topology\.kubernetes\.io\//,
   /^([^/]+\.)?csi\.[^/]+\//,
 ];

@@ -2,6 +2,7 @@ import type { Protocol, Revision, ServiceInstance } from "@revoada/fabric";
 import { auditFields, auditVerb, fieldOf, Notifier, ReleaseStack, retry } from "@revoada/fabric/util";
 import type { BackupService } from "../backups.ts";
 import type { BackupStatus } from "../core/types.ts";
+import { onlyVotes } from "../nodes.ts";
 import { backupsKey, backupStateKey } from "./keys.ts";
 import type { BackupNeeds } from "./needs.ts";
 
@@ -60,6 +61,7 @@ export function nodeBackups(restic: string): ServiceInstance<BackupNeeds> {
       taken.defer(context.transport.handle(protocol, { onStream: async (stream) => (await open()).serve(stream) }));
       started.resolve(context);
       void retry("failed to look for a backup schedule", { ...context, signal }, async () => {
+        if (context.nodes.list().some((one) => one.id === context.node.id && onlyVotes(one))) return;
         await untilNeeded(context, signal);
         status = (await open()).follow();
       });

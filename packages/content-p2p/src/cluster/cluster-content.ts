@@ -71,7 +71,8 @@ export async function openClusterContent(options: ClusterContentOptions): Promis
   const records = new Records(privateCatalog(catalog, recordOwner));
   const replicator: Replicator = new Replicator(node, records, members);
   const repositories = new Repositories(records, replicator, wallMs);
-  const downloaders = (): ContentMember[] => members().filter(({ isLimited }) => isLimited !== true);
+  const downloaders = (): ContentMember[] =>
+    members().filter(({ isLimited, isVoteOnly }) => isLimited !== true && isVoteOnly !== true);
   const mirror = new Mirror(node, records, replicator, options.mirrors ?? new Map(), downloaders);
   const backend: Backend = { node, repositories, replicator, mirror };
   const uploads = new UploadSessions(backend);

@@ -10,6 +10,8 @@ export interface ContentMember {
   readonly isVoter: boolean;
   /** True if the node may be unable to write records. It then downloads for no other node, and does not sweep. */
   readonly isLimited?: boolean;
+  /** True if the node stores only the large values of the catalog, which its vote stands for: no files and no images. */
+  readonly isVoteOnly?: boolean;
 }
 
 /**

@@ -17,6 +17,10 @@ function policyOf(holds: readonly { readonly key: string }[]): Policy {
   return holds.some(({ key }) => parseValueHold(key) !== undefined) ? "voters" : "spread";
 }
 
+function storersAmong(members: readonly ContentMember[]): readonly ContentMember[] {
+  return members.filter(({ isVoteOnly }) => isVoteOnly !== true);
+}
+
 /** How many nodes beyond the preferred holders are tried. */
 const spareHolders = 5;
 /** A commit that failed may still take effect, so the copies stay pinned this much longer. */
@@ -41,7 +45,7 @@ export class Replicator {
 
   /** Copies local blobs to their holders, then runs `commit`, which must write a hold for each. No copy can be collected in between. */
   async publish<T>(hashes: readonly ContentHash[], policy: Policy, commit: () => Promise<T>): Promise<T> {
-    const required = policy === "voters" ? this.#copies() : Math.floor(this.#copies() / 2) + 1;
+    const required = this.#required(policy);
     const { promise: released, resolve: release } = Promise.withResolvers<void>();
     try {
       for (const hash of hashes) await this.#replicate(hash, policy, required, released);
@@ -64,7 +68,7 @@ export class Replicator {
       this.#node.signal.throwIfAborted();
       if (!(await this.#node.has(hash))) continue;
       const policy = policyOf(holds);
-      const holders = this.candidates(hash, policy).slice(0, this.#copies());
+      const holders = this.candidates(hash, policy).slice(0, this.#copies(policy));
       if ((await this.#countComplete(hash, holders)) === holders.length) continue;
       await this.#replicate(hash, policy, holders.length, Promise.resolve()).catch((error: unknown) =>
         failures.push(error),
@@ -85,16 +89,18 @@ export class Replicator {
     const holds = await this.#records.list(holdKey(hash, ""));
     if (holds.length === 0) return false;
     const { transport } = this.#node.context;
-    const order = this.candidates(hash, policyOf(holds));
+    const policy = policyOf(holds);
+    const order = this.candidates(hash, policy);
+    const copies = this.#copies(policy);
     const position = order.indexOf(transport.localId);
     const preceding = position < 0 ? order : order.slice(0, position);
-    return preceding.length < this.#copies() || (await this.#countComplete(hash, preceding)) < this.#copies();
+    return preceding.length < copies || (await this.#countComplete(hash, preceding)) < copies;
   }
 
   /** True if some node has the whole blob. Answers as soon as a likely one confirms it. */
   async isAvailable(hash: ContentHash, likely: readonly NodeId[] = []): Promise<boolean> {
     if (await this.#node.has(hash)) return true;
-    const nodes = [...likely, ...this.#node.context.peers(hash).slice(0, this.#copies())];
+    const nodes = [...likely, ...this.#node.context.peers(hash).slice(0, this.#copies("voters"))];
     const { promise: confirmed, resolve } = Promise.withResolvers<boolean>();
     const answers = nodes.map(async (node) => (await this.#countComplete(hash, [node])) > 0 && resolve(true));
     void Promise.all(answers).then(() => resolve(false));
@@ -105,14 +111,22 @@ export class Replicator {
   candidates(hash: ContentHash, policy: Policy): NodeId[] {
     const members = this.#members();
     const voters = policy === "voters" ? members.filter(({ isVoter }) => isVoter) : [];
-    return [...new Set([...placement(hash, voters), ...placement(hash, members)])].slice(
-      0,
-      this.#copies() + spareHolders,
-    );
+    const order = new Set([...placement(hash, voters), ...placement(hash, storersAmong(members))]);
+    return [...order].slice(0, this.#copies(policy) + spareHolders);
   }
 
-  #copies(): number {
-    return Math.max(1, this.#members().filter(({ isVoter }) => isVoter).length);
+  #copies(policy: Policy): number {
+    const members = this.#members();
+    const voters = members.filter(({ isVoter }) => isVoter).length;
+    return Math.max(1, policy === "voters" ? voters : Math.min(voters, storersAmong(members).length));
+  }
+
+  /** The copies that a commit needs. Any quorum can make those of `spread`, also one that has vote-only nodes. */
+  #required(policy: Policy): number {
+    if (policy === "voters") return this.#copies(policy);
+    const voters = this.#members().filter(({ isVoter }) => isVoter);
+    const voteOnly = voters.length - storersAmong(voters).length;
+    return Math.max(1, Math.floor(voters.length / 2) + 1 - voteOnly);
   }
 
   async #countComplete(hash: ContentHash, nodes: readonly NodeId[]): Promise<number> {
@@ -136,7 +150,9 @@ export class Replicator {
       }
       return false;
     };
-    const stored = (await Promise.all(Array.from({ length: this.#copies() }, placeOneCopy))).filter(Boolean).length;
+    const stored = (await Promise.all(Array.from({ length: this.#copies(policy) }, placeOneCopy))).filter(
+      Boolean,
+    ).length;
     if (stored >= required) return;
     throw new ContentError("CONTENT_UNDER_REPLICATED", `stored ${stored} of ${required} required copies: ${reason}`);
   }

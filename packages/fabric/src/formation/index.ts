@@ -27,3 +27,4 @@ export {
   maxTransitionsPerCommand,
   mayVote,
 } from "./transition.ts";
+export { isVoteOnly, voteOnlyKey } from "./vote-only.ts";

@@ -1,4 +1,5 @@
 import { type ClusterNode, type ClusterNodes, type MemberStatus, type NodeRecord, shortId } from "@revoada/fabric";
+import { isVoteOnly } from "@revoada/fabric/formation";
 import { ifGone, lostSessionOf, type Node, nodeProblemKeys, objectOf } from "@revoada/workload/objects";
 import { type Cache, labelsOf } from "@revoada/workload/unstable/programs";
 import type { Condition, Machine } from "../protocol.ts";
@@ -43,6 +44,7 @@ export function readMachines(nodes: ClusterNodes, cache: Cache): readonly Machin
   return [...nodes.list(), ...former].map((node) => {
     const { id, name, addresses, isAlive, facts } = node;
     const record = formation.nodes.get(id);
+    const role = isVoteOnly({ members }, id) ? "vote-only" : record?.role;
     return {
       id,
       name,
@@ -52,7 +54,7 @@ export function readMachines(nodes: ClusterNodes, cache: Cache): readonly Machin
         ? removed
         : (lostSession(node, cache) ?? conditionOf(node, record, members.get(id)?.status))),
       zone: facts.get("zone") ?? "",
-      role: record?.state === "failed" ? "evicted" : (record?.role ?? record?.state ?? "joining"),
+      role: record?.state === "failed" ? "evicted" : (role ?? record?.state ?? "joining"),
       replica: record?.replica ?? "none",
       isLeader: isAlive && id === leader,
       version: facts.get("version") ?? "",

@@ -63,7 +63,7 @@ export class Duties {
   /** Throws `FABRIC_INVALID_VALUE` for names that are malformed or taken, `CATALOG_LEASES_UNSUPPORTED` for singletons without leases. */
   constructor(options: DutiesOptions) {
     this.#options = options;
-    const { duties, node, catalog, leaseTtlMs, metrics = silentMetrics } = options;
+    const { duties, node, catalog, membership, leaseTtlMs, metrics = silentMetrics } = options;
     const names = new Set<string>();
     for (const { name, kind } of duties) {
       if (names.has(parseDutyName(name))) throw new InvalidValueError("duty", name, "a name that no other duty has");
@@ -78,8 +78,8 @@ export class Duties {
           duty,
           metrics,
           leaseTtlMs: duty.revokeOnEviction === true ? (options.revocableLeaseTtlMs ?? leaseTtlMs) : leaseTtlMs,
-          standing: () => (mayRun(duty) ? dutyStanding(options.formation(), node) : "none"),
-          rank: () => dutyRank(options.formation(), duty.name, node),
+          standing: () => (mayRun(duty) ? dutyStanding(options.formation(), node, membership.view()) : "none"),
+          rank: () => dutyRank(options.formation(), duty.name, node, membership.view()),
           isSoleVoter: () => replicasOf(options.formation(), "voter").join() === node,
           isEvicted: (holder) => options.formation().nodes.get(holder)?.state === "failed",
           onChange: () => this.#announce(),

@@ -1,4 +1,5 @@
-import type { Formation, NodeId, NodeRecord } from "@revoada/fabric";
+import type { Formation, MembershipView, NodeId, NodeRecord } from "@revoada/fabric";
+import { isVoteOnly } from "@revoada/fabric/formation";
 
 /** `none`: may do no duty. `keeps`: continues its duties and takes no new singleton. `takes`: may do all. */
 export type DutyStanding = "none" | "keeps" | "takes";
@@ -14,18 +15,28 @@ function tierOf(record: NodeRecord | undefined): number | undefined {
   return isCordoned && record.state === "standby" && record.replica === "voter" ? 2 : undefined;
 }
 
-/** The nodes with the best claim, which take free singletons. */
-function takersOf({ nodes }: Formation): readonly NodeId[] {
+type Gossip = Pick<MembershipView, "members">;
+
+const noGossip: Gossip = { members: new Map() };
+
+/**
+ * The nodes with the best claim, which take free singletons. A vote-only node gives way to its equals, but not to a cordoned master: one of an earlier
+ * release would leave the duty to it in turn.
+ */
+function takersOf({ nodes }: Formation, gossip: Gossip): readonly NodeId[] {
   let best = Infinity;
   for (const record of nodes.values()) best = Math.min(best, tierOf(record) ?? Infinity);
-  return [...nodes].filter(([, record]) => tierOf(record) === best).map(([id]) => id);
+  const equals = [...nodes].filter(([, record]) => tierOf(record) === best).map(([id]) => id);
+  const preferred = equals.filter((id) => !isVoteOnly(gossip, id));
+  return preferred.length > 0 ? preferred : equals;
 }
 
-/** Whether a node may run duties. A cordoned node starts no singleton, unless no other node could. */
-export function dutyStanding(formation: Formation, node: NodeId): DutyStanding {
+/** Whether a node may run duties. A cordoned node starts no singleton, and a vote-only node runs no duty, unless no other node could. */
+export function dutyStanding(formation: Formation, node: NodeId, gossip: Gossip = noGossip): DutyStanding {
   const tier = tierOf(formation.nodes.get(node));
   if (tier === undefined) return "none";
-  if (tier === 0 || takersOf(formation).includes(node)) return "takes";
+  if (isVoteOnly(gossip, node)) return takersOf(formation, gossip).includes(node) ? "takes" : "none";
+  if (tier === 0 || takersOf(formation, gossip).includes(node)) return "takes";
   return tier === 1 ? "keeps" : "none";
 }
 
@@ -42,8 +53,8 @@ function spread(text: string): number {
  * This node's rank among the candidates for a free singleton; 0 takes it at once. All nodes compute the same order from the formation. The order
  * differs between duties, which spreads them.
  */
-export function dutyRank(formation: Formation, duty: string, self: NodeId): number {
-  const candidates = takersOf(formation)
+export function dutyRank(formation: Formation, duty: string, self: NodeId, gossip: Gossip = noGossip): number {
+  const candidates = takersOf(formation, gossip)
     .map((id) => ({ id, weight: spread(`${duty}/${id}`) }))
     .toSorted((a, b) => b.weight - a.weight || (a.id < b.id ? -1 : 1));
   return Math.max(

@@ -9,6 +9,7 @@ import {
   type NodeId,
   shortId,
 } from "@revoada/fabric";
+import { isVoteOnly } from "@revoada/fabric/formation";
 import { TaskFailures } from "@revoada/fabric/unstable/failures";
 import { alignedDelayMs } from "@revoada/fabric/util";
 import { memberKeys } from "@revoada/topology";
@@ -36,6 +37,8 @@ const maxMoveWaitMs = 600_000;
 /**
  * Hands the leadership to a voter that reaches a node which this leader does not. Such a replica could neither write nor renew its session, and no
  * node could report on its standby volumes.
+ *
+ * A vote-only leader also hands over without such a gain.
  *
  * The successor must also reach all that this leader does, so moves end by themselves while the cuts stay as they are. For cuts that come and go,
  * and for workers of a large cluster that only some voters observe, each node waits twice as long after each of its moves.
@@ -90,27 +93,34 @@ export class LeaderMover {
   }
 
   async #look(): Promise<void> {
-    const { consensus, clock, logger } = this.#options;
+    const { consensus, membership, clock, logger } = this.#options;
     const status = consensus.status();
     if (status.role !== "leader") return;
     const { heard, unheard } = this.#contacts(status);
-    if (unheard.length === 0) this.#lastSearch = undefined;
-    if (unheard.length === 0 || !this.#isSearchDue(unheard)) return;
+    const isReluctant = isVoteOnly(membership.view(), status.id);
+    const hasReason = isReluctant || unheard.length > 0;
+    if (!hasReason) this.#lastSearch = undefined;
+    if (!hasReason || !this.#isSearchDue(unheard)) return;
     const waitMs = this.#lastSearch?.unheard === unheard.join() ? 2 * this.#lastSearch.waitMs : lookMs;
-    const found = await this.#findSuccessor(status, heard, unheard);
+    const found = await this.#findSuccessor(status, heard, unheard, isReluctant);
     const nowMs = clock.monotonicMs();
     this.#lastSearch = { unheard: unheard.join(), atMs: nowMs, waitMs: Math.min(maxSearchWaitMs, waitMs) };
     const { role, term } = consensus.status();
     if (found === undefined || role !== "leader" || term !== status.term) return;
-    logger.warn("handing the leadership to a voter that reaches more nodes", {
-      to: shortId(found.successor),
-      unreached: found.gained.map(shortId),
-    });
+    const to = shortId(found.successor);
+    if (found.gained.length === 0) logger.info("handing the leadership over, since this node only votes", { to });
+    else
+      logger.warn("handing the leadership to a voter that reaches more nodes", {
+        to,
+        unreached: found.gained.map(shortId),
+      });
     // An attempt holds up writes. The first ones are repeated soon, to save the cut node's session; later ones count as moves.
     const isRepeated = waitMs >= maxSearchWaitMs;
     if (isRepeated) this.#noteMove(nowMs);
     await consensus.transferLeadership(found.successor, { signal: this.#abort.signal });
     if (!isRepeated) this.#noteMove(nowMs);
+    // Its reason to move outlasts the move, and so would not end the back-off.
+    if (isReluctant) this.#lastSearch = undefined;
   }
 
   #noteMove(nowMs: number): void {
@@ -143,18 +153,25 @@ export class LeaderMover {
     { id: self, configuration }: ConsensusStatus,
     heard: readonly NodeId[],
     unheard: readonly NodeId[],
+    isReluctant: boolean,
   ): Promise<{ readonly successor: NodeId; readonly gained: readonly NodeId[] } | undefined> {
-    const { transport } = this.#options;
+    const { transport, membership } = this.#options;
     const { signal } = this.#abort;
     const candidates = configuration.voters.map(({ id }) => id).filter((id) => id !== self && heard.includes(id));
     const offers = await Promise.all(
       candidates.map(async (successor) => {
         const reached = await askReach(transport, successor, [self, ...heard, ...unheard], signal);
         const losesNone = [self, ...heard].every((id) => reached.includes(id));
-        return { successor, gained: losesNone ? unheard.filter((id) => reached.includes(id)) : [] };
+        const gained = unheard.filter((id) => reached.includes(id));
+        return losesNone ? [{ successor, gained, isWilling: !isVoteOnly(membership.view(), successor) }] : [];
       }),
     );
-    const [best] = offers.toSorted((one, other) => other.gained.length - one.gained.length);
+    const [best] = offers
+      .flat()
+      .toSorted(
+        (one, other) => other.gained.length - one.gained.length || Number(other.isWilling) - Number(one.isWilling),
+      );
+    if (isReluctant && best?.isWilling === true) return best;
     if (best === undefined || best.gained.length === 0) return undefined;
     // Only now, because a node that has answered the successor may just have returned from a stall.
     const reachedHere = await reachedOf(transport, best.gained, signal);

@@ -1,5 +1,6 @@
 import type { AuditStatus } from "@revoada/audit";
 import type { Formation, Member, NodeId, NodeRecord, ServiceProblem } from "@revoada/fabric";
+import { isVoteOnly } from "@revoada/fabric/formation";
 import {
   type ClusterHealth,
   type ClusterMember,
@@ -23,6 +24,8 @@ export interface MemberStatusLine {
   /** The formation state; `joining` if not yet admitted, `removed` if tombstoned. */
   readonly state: string;
   readonly role?: string;
+  /** Present for a node that is there only for its vote, once it has been heard. */
+  readonly voteOnly?: true;
   readonly replica: string;
   readonly zone: string;
   /** Absent where the node was given none. */
@@ -219,6 +222,7 @@ function describeMembers(
       status: member?.status ?? "unknown",
       state: formation.tombstones.has(id) || names.isRemoved(id) ? "removed" : (record?.state ?? "joining"),
       ...(record?.role === undefined ? {} : { role: record.role }),
+      ...(isVoteOnly({ members }, id) && { voteOnly: true }),
       replica: record?.replica ?? "none",
       zone: record?.zone ?? member?.keys.get("zone") ?? "",
       ...nameOf(id, member, names),

@@ -9,6 +9,7 @@ import {
   podAccessKey,
   type ResourceSelector,
 } from "@revoada/fabric";
+import { isVoteOnly } from "@revoada/fabric/formation";
 import { privateCatalog } from "@revoada/fabric/objects";
 import { quietLogger } from "@revoada/fabric/unstable/failures";
 import { onAbort, retry, sleep } from "@revoada/fabric/util";
@@ -114,6 +115,7 @@ async function runUntilWorkloadsExist(task: Task, services: TaskServices): Promi
 /** Loads the controllers once this node is a master or learner of a cluster with workloads, so that a takeover does not wait for a new thread. */
 export async function standBy(context: CoreContext): Promise<void> {
   const { node, nodes, faces, tasks, signal } = context;
+  if (isVoteOnly(nodes.membership(), node.id)) return;
   const mayTakeOver = Promise.withResolvers<void>();
   const check = (): void => {
     const { role, replica, limitedTo } = nodes.formation().nodes.get(node.id) ?? {};

@@ -124,6 +124,7 @@ export async function finish(
     // A crash may have come between the node file and the log's first record.
     founding: genesis.founder === identity.identity.id && isFresh,
     ...(config.upgradeVersion === undefined ? {} : { upgradeVersion: config.upgradeVersion }),
+    ...(config.voteOnly === true && { voteOnly: true }),
     ...(file.chain === undefined ? {} : { chain: file.chain }),
     ...(file.recoveries === undefined ? {} : { recoveries: file.recoveries }),
   };

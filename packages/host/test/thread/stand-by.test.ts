@@ -10,13 +10,19 @@ test.for([
   ["a learner loads them after a pause", { role: "worker", replica: "learner" }, [0, 1]],
   ["a node without a replica does not load them", { role: "worker", replica: "none" }, [0, 0]],
   ["a learner with a role limit does not load them", { replica: "learner", limitedTo: "observer" }, [0, 0]],
+  ["a vote-only master does not load them", { role: "master", replica: "voter", voteOnly: "1" }, [0, 0]],
 ] as const)("in a cluster with a pod, %s", async ([, record, expected]) => {
   const clock = virtualClock();
   const preloadWorkloads = vi.fn<() => void>();
   const services = testServices({ clock });
   const objects = objectCatalog(services.catalog, storedObjectCodec(defaultFormats()));
   await objects.write({ writes: [{ type: "put", ref: { kind: "Pod", name: "web" }, value: {} }] });
-  const nodes = { formation: () => ({ nodes: new Map([[services.node.id, record]]) }), onChange: () => () => {} };
+  const keys = new Map("voteOnly" in record ? [["vote-only", record.voteOnly]] : []);
+  const nodes = {
+    formation: () => ({ nodes: new Map([[services.node.id, record]]) }),
+    membership: () => ({ members: new Map([[services.node.id, { keys }]]) }),
+    onChange: () => () => {},
+  };
   const faces = ["Pod", "Unused"].map((kind) => ({ triggers: [{ group: "", kind }], controller: () => {} }));
   const preloadController = vi.fn<() => void>();
   void standBy({ ...services, nodes, faces, tasks: { preloadWorkloads, preloadController } } as never);

@@ -47,7 +47,7 @@ export class BackupWorld implements AsyncDisposable {
     const catalog = localCatalog({ clock });
     const members = {
       nodes: {
-        list: () => [{ id: nodeName, name: nodeName, isAlive: true }],
+        list: () => [{ id: nodeName, name: nodeName, isAlive: true, facts: new Map() }],
         formation: () => ({ nodes: new Map([[nodeName, { replica: "voter" }]]) }),
       },
       transport: { localId: nodeName },

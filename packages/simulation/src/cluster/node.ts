@@ -101,6 +101,8 @@ const maxChainBytes = 16 * 1024 * 1024;
 export class SimulatedNode {
   readonly index: number;
   readonly disk: MemoryDisk;
+  /** Counts from the next start. */
+  voteOnly = false;
   readonly zone: string;
   readonly #world: SimulatedWorld;
   readonly #random: SeededRandom;
@@ -394,7 +396,7 @@ export class SimulatedNode {
   #origin(storeId: StoreId): ClusterOrigin {
     const saved = this.#saved;
     if (saved === undefined) throw new Error(`node ${this.index} belongs to no cluster`);
-    return { ...saved, storeId, generation: this.#generation, zone: this.zone, version };
+    return { ...saved, storeId, generation: this.#generation, zone: this.zone, version, voteOnly: this.voteOnly };
   }
 
   #membership(parts: MembershipParts, host: VirtualHost, logger: Logger): Membership {
@@ -444,6 +446,7 @@ export class SimulatedNode {
       ...(parts.founding
         ? { bootstrap: (self) => ({ voters: [self], learners: [], generation: 0 as Generation }) }
         : {}),
+      campaignDelayMs: parts.campaignDelayMs ?? 0,
       hintLeader: parts.leaderHint,
       mayLead: parts.mayLead,
       mayPropose: parts.mayPropose,

@@ -1,4 +1,5 @@
 import type { Candidate, NodeId } from "@revoada/fabric";
+import { isVoteOnly } from "@revoada/fabric/formation";
 import type { PolicyContext } from "../policies/policy.ts";
 import { compareVersions, migrationOf, versionOf } from "./migration.ts";
 import { failureDomainOf } from "./placement.ts";
@@ -8,7 +9,7 @@ import { isReachable, isServing, isSettled, rackOf, type Observation } from "./s
 type Standing = readonly number[];
 
 /**
- * Ranks the nodes that could take a role, without flagged ones: by version during an upgrade; settled before others; by zone, first that of a lost
+ * Ranks the nodes that could take a role, without flagged ones: by version during an upgrade; settled before others; vote-only ones last; by zone, first that of a lost
  * voter where zones are redundant, then the one with the fewest voters; by steadiness; by last contact.
  */
 export function ranked(context: PolicyContext, candidates: readonly Candidate[]): readonly Candidate[] {
@@ -33,6 +34,7 @@ function standingsOf(context: PolicyContext, candidates: readonly Candidate[]): 
         draft.record(id)?.flags.length ?? 0,
         migration === undefined ? 0 : versionRank(migration.wanted, versionOf(id, draft.formation, observation)),
         isSettled(id, observation, limits) ? 0 : 1,
+        Number(isVoteOnly(observation.view, id)),
         failedOver.has(zone) ? 0 : 1,
         domains.get(failureDomainOf({ zone, rack }, observation.strategy)) ?? 0,
         draft.record(id)?.incarnation ?? 0,

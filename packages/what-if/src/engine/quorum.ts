@@ -56,7 +56,9 @@ function remedyFor(snapshot: Snapshot, voters: readonly NodeId[], lost: Readonly
     ({ limitedTo, state }) => limitedTo === undefined && state !== "failed",
   );
   const command = "revoada strategy apply homelab";
-  return eligible.length >= 3 ? command : `join machines until three can vote, then run: ${command}`;
+  return eligible.length >= 3
+    ? command
+    : `join machines until three can vote (a small one with --vote-only will do), then run: ${command}`;
 }
 
 function quorumOutage(

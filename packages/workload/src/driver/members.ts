@@ -1,4 +1,5 @@
 import type { Clock, ClusterNodes, ObjectChange } from "@revoada/fabric";
+import { voteOnlyKey } from "@revoada/fabric/formation";
 import { addressOfferKey } from "../contract/address-offer.ts";
 import { apiPortsOf } from "../contract/address-pool.ts";
 import { agentStartedKey } from "../contract/lost-session.ts";
@@ -108,6 +109,7 @@ export class Members {
         zone: record?.zone ?? facts.get("zone") ?? "default",
         version: record?.version ?? facts.get("version") ?? "",
         record,
+        isVoteOnly: facts.has("version") ? facts.get(voteOnlyKey) === "1" : undefined,
         apiPorts: apiPortsOf(facts),
         addressOffer: facts.get(addressOfferKey),
         notReady: (isAlive && facts.get(nodeProblemKeys.notReady)) || undefined,

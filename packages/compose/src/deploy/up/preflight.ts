@@ -76,12 +76,15 @@ export function checkNodes({ caller, client }: ProjectApi, translation: Translat
     throw refusal(
       `these nodes need Revoada 0.5.0 and containerd: ${outdated.map(({ metadata }) => metadata.name).join(", ")}`,
     );
-  const lack =
-    usable.length === 1
-      ? "the data has no copy, as only one machine runs containers"
-      : "a failover needs three machines, and two run containers";
-  if (usable.length < 3 && translation.objects.some(hasCopies))
-    warn(caller, `--max-loss: ${lack}. Add one with: revoada join`);
+  if (!translation.objects.some(hasCopies)) return;
+  if (usable.length === 1)
+    warn(caller, "--max-loss: the data has no copy, as only one machine runs containers. Add one with: revoada join");
+  // The third is needed only for its vote.
+  else if (nodes.length < 3)
+    warn(
+      caller,
+      "--max-loss: a failover needs three machines, and there are two. A small third will do: revoada join --vote-only",
+    );
 }
 
 async function isMissing(api: ProjectApi, storageClass: KubernetesObject): Promise<boolean> {

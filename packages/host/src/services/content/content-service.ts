@@ -5,6 +5,7 @@ import {
   openClusterContent,
 } from "@revoada/content-p2p/cluster";
 import type { ClusterNodes, ProtocolHandler } from "@revoada/fabric";
+import { isVoteOnly } from "@revoada/fabric/formation";
 import { programsKey } from "@revoada/pod-host";
 import { ContentControl } from "./content-control.ts";
 import type { ContentServiceOptions } from "./options.ts";
@@ -39,7 +40,14 @@ function membersOf(nodes: ClusterNodes): ContentMember[] {
   return Array.from(nodes.formation().nodes, ([id, { zone, replica, limitedTo }]) => {
     const status = members.get(id)?.status;
     const isAlive = status === "alive" || status === "suspect";
-    return { id, zone, isVoter: replica === "voter", isLimited: limitedTo !== undefined, isAlive };
+    return {
+      id,
+      zone,
+      isVoter: replica === "voter",
+      isLimited: limitedTo !== undefined,
+      isVoteOnly: isVoteOnly({ members }, id),
+      isAlive,
+    };
   });
 }
 

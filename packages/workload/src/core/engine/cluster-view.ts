@@ -23,6 +23,8 @@ export interface ClusterMember {
   readonly rack?: string;
   readonly version: string;
   readonly record: NodeRecord | undefined;
+  /** Whether it is there only for its vote. Undefined until gossip has heard it. */
+  readonly isVoteOnly?: boolean | undefined;
   /** The ports of its faces. */
   readonly apiPorts?: readonly number[];
   /** The text of the floating addresses that it could hold. */

@@ -22,7 +22,9 @@ import { Plan, type Moment } from "../plan.ts";
 
 const component = "node-controller";
 const rolePrefix = "node-role.kubernetes.io/";
-const ownRoleLabels = new Set(["master", "worker", "observer", "arbiter", "bootstrap"].map(roleLabel));
+/** Shown in place of the role, since what selects `control-plane` could not run there. */
+const voteOnlyRole = "vote-only";
+const ownRoleLabels = new Set(["master", "worker", "observer", "arbiter", "bootstrap", voteOnlyRole].map(roleLabel));
 /** Records that the formation cordoned the node, so that lifting that cordon makes it schedulable again. */
 const cordonAnnotation = "revoada.dev/cordoned";
 const unschedulableTaint = "node.kubernetes.io/unschedulable";
@@ -45,7 +47,8 @@ function labelsOf(node: Node | undefined, member: ClusterMember): Readonly<Recor
     ([key, value]) => !(ownRoleLabels.has(key) && value === ""),
   );
   const architecture = node?.status?.nodeInfo?.["architecture"];
-  const role = member.record?.role;
+  const isVoteOnly = member.isVoteOnly ?? node?.metadata.labels?.[roleLabel(voteOnlyRole)] !== undefined;
+  const role = isVoteOnly ? voteOnlyRole : member.record?.role;
   return {
     ...Object.fromEntries(own),
     "kubernetes.io/hostname": member.name,
