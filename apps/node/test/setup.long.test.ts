@@ -110,3 +110,17 @@ test("a used token, another cluster's directory and a silent cluster are refused
   await node.stop();
   await expect(checkEntrance(worker, token, signal)).rejects.toMatchObject({ code: "JOIN_UNREACHABLE" });
 });
+
+test("--vote-only is refused for a founder, and with a token that gives no vote, which leaves nothing behind", async () => {
+  const { signal } = new AbortController();
+  const first = (await settingsIn(temporaryDirectory(), { strategy: "solo" })).config;
+  const board = (await settingsIn(temporaryDirectory(), { "vote-only": "true" })).config;
+  await expect(checkEntrance(board, undefined, signal)).rejects.toThrow("add --vote-only to the join line");
+  await enterCluster(first, undefined, signal);
+  await using node = await createNode({ directory: first.dataDir });
+  await node.ready();
+  const token = await node.joinToken({ limitedTo: "worker" });
+  await expect(enterCluster(board, token, signal)).rejects.toThrow("gives no vote");
+  expect(existsSync(board.dataDir)).toBe(false);
+  await expect.poll(() => node.cluster.formation().nodes.size).toBe(1);
+});

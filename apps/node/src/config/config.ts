@@ -15,6 +15,7 @@ import {
   UnfitSetting,
   variableOf,
 } from "./settings.ts";
+import { applyVoteOnly } from "./vote-only.ts";
 
 export interface ConfigSources {
   /** Text of a flag by its long name. */
@@ -140,7 +141,8 @@ function assemble(find: (name: SettingName) => Found | undefined, workingDirecto
   if (auditSize !== undefined && read("audit") === "none")
     throw new ConfigInvalidError(auditSize.source, "there is no log to limit with --audit none");
   // Drop undefined values: the optional properties are exact.
-  return Object.fromEntries(Object.entries(config).filter(([, value]) => value !== undefined)) as unknown as NodeConfig;
+  const exact = Object.fromEntries(Object.entries(config).filter(([, value]) => value !== undefined));
+  return applyVoteOnly(exact as unknown as NodeConfig, (name) => find(name)?.source ?? name);
 }
 
 /** With `interface`, the setting `listen` gives only the port. */

@@ -56,6 +56,8 @@ export interface NodeConfig {
   readonly adminListen: string;
   readonly metricsListen?: string;
   readonly name?: string;
+  /** Implies `containers`, `processes`, `podNetwork` and `addressInterface`. */
+  readonly voteOnly?: boolean;
   readonly faces?: readonly FaceSetting[];
   readonly services?: readonly ServiceSetting[];
   /** Default: `off`. */

@@ -239,6 +239,11 @@ export const settings: Settings = {
     nodeName,
     "the node's name, unique in the cluster and fixed once it has joined (default: host name and id prefix)",
   ),
+  voteOnly: setting(
+    "vote-only",
+    toggle,
+    "for a small third machine: vote, but run no programs, and hold no volumes, images or floating addresses",
+  ),
   faces: setting(
     "face",
     { value: "PACKAGE[?SETTING=VALUE]", repeatable: true, parse: parseFaces },

@@ -1,5 +1,5 @@
 /** Finds what would stop a node at its start, without starting one. `config validate`, `init` and `join` share it. */
-import { ClusterDeclaration } from "@revoada/cluster";
+import { ClusterDeclaration, type Node } from "@revoada/cluster";
 import { type JoinToken, shortId } from "@revoada/fabric";
 import { dataPaths, NameChangedError, type NodeFile, NodeLeftError, OtherClusterError } from "@revoada/host/client";
 import type { NodeConfig } from "../config/node-config.ts";
@@ -33,4 +33,9 @@ export async function checkMember(config: NodeConfig, file: NodeFile, token: Joi
   const genesis = unsignedAttestor().openGenesis(file.genesis);
   const committed = ClusterDeclaration.decode(file.declaration ?? genesis.declaration, namedOnly);
   await checkMemberDeclaration(config, committed, genesis);
+}
+
+/** True if the node has joined with a worker or observer token. A token does not show that beforehand. */
+export function isLimited(node: Node): boolean {
+  return node.cluster.formation().nodes.get(node.status().id)?.limitedTo !== undefined;
 }

@@ -14,6 +14,7 @@ import { FaceDoesNotListenError } from "../errors.ts";
 import { facePlugins } from "../face-packages.ts";
 import { packageServices } from "../service-packages.ts";
 import { withFastResolution } from "../tuning/module-resolution.ts";
+import { isLimited } from "./check-settings.ts";
 import { checkMemberDeclaration, checkOperators, foundingOperators, rawFace } from "./declare.ts";
 import { discoveryOf, entranceOf, plainOptionsOf, servicesOf } from "./node-options.ts";
 import { compareSettings, discoverySettings, logReload, type ReloadReport } from "./reload.ts";
@@ -106,7 +107,10 @@ export async function startNode(options: StartOptions): Promise<RunningNode> {
   };
   const starting: Promise<Node> = withFastResolution(import.meta.url, () => createNode(nodeOptions));
   const members = { reload: auditedReload, settings: () => live.config, hasMoved: () => live.hasMoved };
-  return Object.assign(await starting, members);
+  const node = await starting;
+  if (config.voteOnly === true && isLimited(node))
+    logger.warn("this vote-only node can never vote: it has joined with a worker or observer token");
+  return Object.assign(node, members);
 }
 
 /** A node at a new address starts again, which renews all that depends on the address and keeps its programs running. */

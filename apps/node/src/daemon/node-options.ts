@@ -73,6 +73,7 @@ export function plainOptionsOf(config: NodeConfig): NodeOptions {
     dialBack: config.dialBack && config.dialBack === "on",
     publicAddress: config.publicAddress,
     directory: config.dataDir,
+    voteOnly: config.voteOnly,
     discovery: discoveryOf(config),
     history: historyOf(config),
     chainArchive: { directory: config.chainArchiveDir, keepBlocks: config.chainKeepBlocks },

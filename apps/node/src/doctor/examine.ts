@@ -24,6 +24,9 @@ import type { Subject } from "./subject.ts";
 
 const answerMs = 5_000;
 
+/** A vote-only node needs nothing that these look for. */
+const forPrograms: readonly CheckName[] = ["cgroups", "standby"];
+
 const checks: Record<CheckName, (subject: Subject) => readonly Finding[] | Promise<readonly Finding[]>> = {
   kernel: checkKernel,
   cgroups: checkCgroups,
@@ -65,6 +68,7 @@ export async function findSubject(settings: NodeConfig): Promise<Subject> {
 export async function examine(subject: Subject, names: readonly CheckName[]): Promise<readonly NamedFinding[]> {
   const findings: NamedFinding[] = [];
   for (const check of names) {
+    if (subject.config.voteOnly === true && forPrograms.includes(check)) continue;
     try {
       for (const finding of await checks[check](subject)) findings.push({ check, ...finding });
     } catch (error) {

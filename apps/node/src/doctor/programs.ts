@@ -7,7 +7,8 @@ type Program = readonly [name: string, debianPackage: string, purpose: string, i
 
 function programsOf(subject: Subject): readonly Program[] {
   const { config, hasPool } = subject;
-  const needsNetwork = usesPodNetwork(config) || hasPool;
+  const isVoteOnly = config.voteOnly === true;
+  const needsNetwork = usesPodNetwork(config) || (hasPool && !isVoteOnly);
   const isEncrypted = config.podNetwork === "wireguard";
   // Without a mode in its settings, a machine learns only after its join whether the cluster encrypts.
   const mayEncrypt = config.podNetwork === undefined && needsNetwork && publicPeerAddress(config) !== undefined;
@@ -19,7 +20,7 @@ function programsOf(subject: Subject): readonly Program[] {
     "WireGuard without a kernel module",
     isEncrypted && inKernel === false,
   ];
-  return [
+  const programs: readonly Program[] = [
     ["ip", "iproute2", "routes and addresses", needsNetwork],
     ["nft", "nftables", "Services", needsNetwork],
     ["conntrack", "conntrack", "UDP Services", false],
@@ -36,10 +37,12 @@ function programsOf(subject: Subject): readonly Program[] {
     ["restic", "restic", "backups", false],
     ...(httpsOf(subject) === undefined ? [] : [["lego", "lego", "automatic HTTPS", true] as const]),
   ];
+  return isVoteOnly ? programs.filter(([, , , isRequired]) => isRequired) : programs;
 }
 
 export function checkPrograms(subject: Subject, has: typeof hasProgram = hasProgram): readonly Finding[] {
   const programs = programsOf(subject);
+  if (programs.length === 0) return [];
   const missing = programs.filter(([name]) => !has(name));
   if (missing.length === 0) return [ok(programs.map(([name]) => name).join(", "))];
   return [true, false].flatMap((isRequired) => {

@@ -56,11 +56,11 @@ function closedPart(path: string): string | undefined {
   }
 }
 
-/** The service runs as root only if the settings name a runtime or a routing mode. */
+/** The service runs as root only if the settings name a runtime or a routing mode, or `voteOnly`: `revoada reboot` needs root there too. */
 export function runsAsRoot(config: NodeConfig): boolean {
   const { processes = "off", containers = "off", podNetwork = "auto", publicAddress = "none" } = config;
   const forwards = podNetwork === "auto" ? publicAddress !== "none" : podNetwork !== "off";
-  return processes !== "off" || containers !== "off" || forwards;
+  return processes !== "off" || containers !== "off" || forwards || config.voteOnly === true;
 }
 
 /** Throws `NODE_SERVICE_FAILED` if the service could not run. The settings file need not exist yet. */

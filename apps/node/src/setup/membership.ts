@@ -8,13 +8,15 @@ import { readNodeFile, refuseForeignDirectory } from "@revoada/host";
 import { dataPaths, foundedMark, type NodeFile, OtherClusterError } from "@revoada/host/client";
 import { fixedAddressOf } from "../address/own-address.ts";
 import type { NodeConfig } from "../config/node-config.ts";
-import { checkMember } from "../daemon/check-settings.ts";
+import { checkMember, isLimited } from "../daemon/check-settings.ts";
 import { checkDeclaration, declare, foundingOperators } from "../daemon/declare.ts";
 import { plainOptionsOf } from "../daemon/node-options.ts";
 import { knownTopologies } from "../daemon/topologies.ts";
 import { SetupRefusedError } from "../errors.ts";
 import { unsignedAttestor } from "../operator/keys.ts";
 import { reachCluster, unreachableError } from "./reach-cluster.ts";
+
+const leaveTimeoutMs = 30_000;
 
 /** The membership that the directory already has, if any. Rejects if it is not the one that is asked for. No token means founding. */
 export async function presentMembership(
@@ -45,6 +47,10 @@ export async function checkEntrance(
     throw new SetupRefusedError(`the link ${config.interface} is down or has no IPv4 address: see ip -4 address`);
   if (config.listen === undefined)
     throw new SetupRefusedError("cannot tell at which address the other machines reach this one: give --listen");
+  if (token === undefined && config.voteOnly === true)
+    throw new SetupRefusedError(
+      "run init on a machine that runs programs, and add --vote-only to the join line that it prints",
+    );
   if (config.bootstrapExpect !== undefined) throw new SetupRefusedError("the settings have bootstrapExpect: remove it");
   if (token === undefined ? config.join !== undefined : config.bootstrap)
     throw new SetupRefusedError(`the settings have ${token === undefined ? "join" : "bootstrap"}: remove it`);
@@ -74,16 +80,26 @@ export async function enterCluster(
       signal,
     });
     if (token === undefined) await writeFile(join(dataDir, foundedMark), "");
-    return { isLimited: node.cluster.formation().nodes.get(node.status().id)?.limitedTo !== undefined };
+    if (config.voteOnly !== true || !isLimited(node)) return { isLimited: isLimited(node) };
+    await node.leave({ timeoutMs: leaveTimeoutMs });
   } catch (error) {
     // After any other failure the cluster may have admitted this key, and the next attempt needs it.
     if (!isFabricError(error, "JOIN_REFUSED", "JOIN_DIAL_BACK_FAILED", "CLUSTER_NAME_TAKEN") || error.retryable)
       throw error;
     if (existsSync(dataPaths(dataDir).node)) throw error;
-    const made = before === undefined ? [""] : readdirSync(dataDir).filter((name) => !before.includes(name));
-    for (const name of made) await rm(join(dataDir, name), { recursive: true });
+    await removeNewFiles(dataDir, before);
     if (error.code !== "JOIN_REFUSED") throw error;
     const advice = "if the token has expired, revoada token create on a master makes a new one";
     throw new FabricError(error.code, `${error.message}; ${advice}`, { cause: error });
   }
+  await removeNewFiles(dataDir, before);
+  throw new SetupRefusedError(
+    "a worker or observer token gives no vote: for --vote-only, take one from revoada token create without --role",
+  );
+}
+
+/** `before` is undefined if the directory did not exist. */
+async function removeNewFiles(directory: string, before: readonly string[] | undefined): Promise<void> {
+  const made = before === undefined ? [""] : readdirSync(directory).filter((name) => !before.includes(name));
+  for (const name of made) await rm(join(directory, name), { recursive: true });
 }

@@ -23,6 +23,7 @@ import { listenTowards } from "./reach-cluster.ts";
 import { rejoinSteps } from "./rejoin.ts";
 import { addSettings, defaultListenOf, type MachineSettings, machineSettings, withSettings } from "./settings-file.ts";
 import type { Step } from "./step.ts";
+import { unserved } from "./vote-only.ts";
 
 export interface SetupOrder {
   readonly sources: ConfigSources;
@@ -117,8 +118,7 @@ function nodeSteps(
     async run({ signal }) {
       const { isLimited } = await enterCluster(config, order.token, signal);
       // Such a node may serve no API.
-      if (isLimited && written.faces !== undefined)
-        written.faces = written.faces.map((face) => ({ ...face, serve: false }));
+      if (isLimited && written.faces !== undefined) written.faces = unserved(written.faces);
     },
   };
   const names = Object.keys(additions);

@@ -20,9 +20,11 @@ import { parseFaces } from "../config/face-setting.ts";
 import type { NodeConfig } from "../config/node-config.ts";
 import { foundingSettings, serviceConfigFile, serviceDataDirectory, type SettingName } from "../config/settings.ts";
 import { textOf } from "../config/text-file.ts";
+import { applyVoteOnly } from "../config/vote-only.ts";
 import { topologyPackageOf } from "../daemon/topologies.ts";
 import { ConfigInvalidError } from "../errors.ts";
 import { chooseAddress, type HostAddress, hostAddresses } from "./host-address.ts";
+import { flagsForOthers, unserved, withUnservedFaces } from "./vote-only.ts";
 
 export const machineDefaults: Partial<NodeConfig> = {
   dataDir: serviceDataDirectory,
@@ -31,6 +33,11 @@ export const machineDefaults: Partial<NodeConfig> = {
   // The mirror has no credentials, so it holds only what anyone can pull from these.
   registryMirrors: ["docker.io", "ghcr.io", "quay.io", "registry.k8s.io", "gcr.io", "lscr.io", "public.ecr.aws"],
   faces: parseFaces("kubernetes?listen=0.0.0.0:6443"),
+};
+
+const voteOnlyDefaults: Partial<NodeConfig> = {
+  dataDir: serviceDataDirectory,
+  faces: unserved(machineDefaults.faces ?? []),
 };
 
 export interface MachineSettings {
@@ -95,12 +102,20 @@ export async function machineSettings(
   const file = isAbsent(path) ? undefined : path;
   const ofService = { flag: () => undefined, environment: { REVOADA_CONFIG: file }, workingDirectory: "/" };
   const stored = await explicitSettings(ofService);
-  const flag: ConfigSources["flag"] = (name) => (name === "config" ? undefined : sources.flag(name));
-  const given = await explicitSettings({ ...sources, environment, flag });
+  const explain = (hidden: readonly string[]): Promise<readonly ExplainedSetting[]> =>
+    explicitSettings({
+      ...sources,
+      environment,
+      flag: (name) => (hidden.includes(name) ? undefined : sources.flag(name)),
+    });
+  const forOthers = flagsForOthers(sources);
+  const forVoter = await explain(["config", ...forOthers]);
+  const isVoteOnly = valuesOf([...stored, ...forVoter]).voteOnly === true;
+  const given = isVoteOnly ? withUnservedFaces(forVoter) : await explain(["config"]);
   const chosen = valuesOf([...stored, ...given]);
   const topologyPackage = topologyPackageOf(chosen.topology);
   const defaults = {
-    ...machineDefaults,
+    ...(isVoteOnly ? voteOnlyDefaults : machineDefaults),
     ...addressDefaults(chosen, machine.listen, addresses),
     ...(topologyPackage === undefined ? {} : { topologyPackages: [topologyPackage] }),
   };
@@ -110,12 +125,17 @@ export async function machineSettings(
   }).filter(([name]) => !stored.some((setting) => setting.name === name));
   // In the file, these would found a second cluster after a reset, or stop the node after a switch of its shape.
   const unstored: readonly SettingName[] = ["bootstrap", "join", ...foundingSettings];
-  const config = { ...(await loadConfig(ofService)), ...Object.fromEntries(missing), ...valuesOf(given) };
+  const config = applyVoteOnly(
+    { ...(await loadConfig(ofService)), ...Object.fromEntries(missing), ...valuesOf(given) },
+    (name) => [...given, ...stored].find((one) => one.name === name)?.source ?? name,
+  );
   const twice = whyListensTwice(config);
   const followed = config.interface && addressOnLink(config.interface, fixedAddressOf(machine.listen), addresses);
   return {
     path,
     config: followed && twice === undefined ? { ...config, listen: listenAt(followed.address, config) } : config,
+    ...(isVoteOnly &&
+      forOthers.length > 0 && { note: `this machine only votes, and does without --${forOthers.join(", --")}` }),
     additions: Object.fromEntries(missing.filter(([name]) => !unstored.includes(name as SettingName))),
     conflict: conflictOf(stored, given) ?? (twice === undefined ? undefined : new ConfigInvalidError(path, twice)),
   };

@@ -11,6 +11,7 @@ import { examine } from "../doctor/examine.ts";
 import type { CheckName, NamedFinding } from "../doctor/finding.ts";
 import { SetupRefusedError, SetupUnfinishedError } from "../errors.ts";
 import { readIfPresent } from "../service/system.ts";
+import { growthNote } from "./growth.ts";
 import { joinLine } from "./join-line.ts";
 import { planSetup, type SetupOrder, whyCannotSetUp } from "./plan.ts";
 import { missingPoolNote, noPoolNote, offerPool } from "./pool.ts";
@@ -102,6 +103,8 @@ async function finish(config: NodeConfig, { say, signal, pool, token }: SetupOpt
     const risks = await ask("the risks", (node) => askRisks(node, { waitMs: afterChangeWaitMs }, signal));
     if (risks !== undefined) say(renderRisks(risks).trimEnd());
   }
+  const next = growthNote({ id, condition, members });
+  if (next !== undefined) say(next);
   if (token !== undefined) return;
   const secret = await ask("a join token", (node) => joinToken(node, config.dataDir));
   say("\nRun this as root on each other machine. Keep it secret: for up to a day, it lets any machine join.\n");

@@ -265,6 +265,7 @@ const otherPages = [
   "https",
   "images",
   "installing",
+  "machines",
   "notifications",
   "rented-servers",
   "services",

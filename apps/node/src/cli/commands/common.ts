@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { FabricError, isFabricError, parseFence, parseLeaseId, type Fence, type LeaseId } from "@revoada/fabric";
 import { ignore } from "@revoada/fabric/unstable/failures";
-import { toPlain } from "@revoada/host/client";
+import { NotInitialisedError, toPlain } from "@revoada/host/client";
 import { connectNode, type NodeClient } from "../../client.ts";
 import { type ConfigSources, dataDirectoryOf } from "../../config/config.ts";
 import { dataDirectoryFlag, serviceDataDirectory } from "../../config/settings.ts";
@@ -43,6 +43,13 @@ export function directoryOf(invocation: Invocation): string {
 /** As {@link directoryOf}, or else that of the machine's service. Not for commands that rewrite a stopped node's data. */
 export function daemonDirectoryOf(invocation: Invocation): string {
   return dataDirectoryOf(sourcesOf(invocation), serviceDataDirectory);
+}
+
+/** For commands that rewrite a stopped node's data. They never guess the service's directory, but name it where it must be meant. */
+export function stoppedDirectoryOf(invocation: Invocation): string {
+  const directory = directoryOf(invocation);
+  if (daemonDirectoryOf(invocation) === directory) return directory;
+  throw new NotInitialisedError(directory, `for this machine's service, add --data-dir ${serviceDataDirectory}`);
 }
 
 /** Connects to the daemon, runs the callback and closes the connection. */

@@ -4,7 +4,7 @@ import { CliUsageError } from "../../errors.ts";
 import type { RecoveryReport } from "../../offline/recovery.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { clientFlags, directoryOf, show } from "./common.ts";
+import { clientFlags, stoppedDirectoryOf, show } from "./common.ts";
 
 async function recoverRolledBack(invocation: Invocation): Promise<number> {
   const other = ["lost-majority", "accept-data-loss", "even-if-a-majority-lives", "without-key"].find((flag) =>
@@ -13,7 +13,7 @@ async function recoverRolledBack(invocation: Invocation): Promise<number> {
   if (other !== undefined) throw new CliUsageError("CLI_INVALID_VALUE", `--rolled-back does not go with --${other}`);
   const { recoverFromRollback } = await import("../../offline/recovery.ts");
   const dryRun = invocation.has("dry-run");
-  await recoverFromRollback(directoryOf(invocation), { dryRun });
+  await recoverFromRollback(stoppedDirectoryOf(invocation), { dryRun });
   const effect = "the next start skips revisions, unless this node joined as a worker or observer\n";
   show(invocation, { done: !dryRun }, () => (dryRun ? `nothing was changed; without --dry-run, ${effect}` : effect));
   return exitCodes.ok;
@@ -25,7 +25,7 @@ async function recover(invocation: Invocation): Promise<number> {
     throw new CliUsageError("CLI_MISSING_FLAG", "recover needs --lost-majority or --rolled-back");
   // Imported lazily to keep other commands fast.
   const { recoverNode } = await import("../../offline/recovery.ts");
-  const report = await recoverNode(directoryOf(invocation), {
+  const report = await recoverNode(stoppedDirectoryOf(invocation), {
     dryRun: invocation.has("dry-run") || !invocation.has("accept-data-loss"),
     evenIfAMajorityLives: invocation.has("even-if-a-majority-lives"),
     withoutKey: invocation.has("without-key"),

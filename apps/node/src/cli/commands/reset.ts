@@ -1,11 +1,11 @@
 import type { ResetEntry, ResetReport } from "../../offline/reset.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
-import { clientFlags, directoryOf, durationFlag, show } from "./common.ts";
+import { clientFlags, stoppedDirectoryOf, durationFlag, show } from "./common.ts";
 
 const defaultGraceMs = 30_000;
 
 async function reset(invocation: Invocation): Promise<void> {
-  const directory = directoryOf(invocation);
+  const directory = stoppedDirectoryOf(invocation);
   const graceMs = durationFlag(invocation, "grace-period") ?? defaultGraceMs;
   // Imported lazily to keep other commands fast.
   const { resetNode } = await import("../../offline/reset.ts");

@@ -64,7 +64,10 @@ export const joinCommand: CommandSpec = {
   ],
   arguments: [{ name: "TOKEN|FILE", required: true, completes: "file" }],
   flags,
-  examples: [{ command: "revoada join ./token --zone cellar", meaning: "with a token from revoada token create" }],
+  examples: [
+    { command: "revoada join ./token --zone cellar", meaning: "with a token from revoada token create" },
+    { command: "revoada join ./token --vote-only", meaning: "a small third machine beside two that run the programs" },
+  ],
   run: async (invocation) => {
     const { readToken } = await import("../../daemon/node-options.ts");
     const [given = ""] = invocation.arguments;

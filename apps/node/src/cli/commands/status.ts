@@ -212,10 +212,8 @@ function releaseFacts({ version: running, upgrade }: NodeStatus): readonly (read
 export function renderStatus(status: WithOutlook<NodeStatus>, paint: Paint): string {
   const { consensus, chain } = status;
   const leader = leaderOf(consensus);
-  const seat =
-    status.role === undefined
-      ? `${status.state}, ${status.replica}`
-      : `${status.role}, ${status.state}, ${status.replica}`;
+  const isVoteOnly = status.members.some(({ id, voteOnly }) => id === status.id && voteOnly === true);
+  const seat = [isVoteOnly ? "vote-only" : (status.role ?? []), status.state, status.replica].flat().join(", ");
   const facts = renderFacts(
     [
       ["node", `${shortId(status.id)} (${seat})`],
@@ -243,10 +241,12 @@ export function renderStatus(status: WithOutlook<NodeStatus>, paint: Paint): str
       ["resources", resourcesOf(status)],
       ...status.faces.map((face) => ["face", faceText(face)] as const),
       ...(status.restarts ?? []).map((restart) => ["restarted", restartText(restart)] as const),
-      ["runtimes", runtimesText(status.runtimes)],
+      ["runtimes", isVoteOnly ? "none: this node only votes" : runtimesText(status.runtimes)],
       ...backupFacts(status),
       ...auditFacts(status),
-      ...(status.networkPolicies === undefined ? [] : [["policies", policiesText(status.networkPolicies)] as const]),
+      ...(status.networkPolicies === undefined || isVoteOnly
+        ? []
+        : [["policies", policiesText(status.networkPolicies)] as const]),
       ...(status.services ?? []).map(({ name, summary }) => [name, summary] as const),
       ["listens", status.listen.join(", ")],
       ["admin", status.admin],
@@ -261,7 +261,7 @@ export function renderStatus(status: WithOutlook<NodeStatus>, paint: Paint): str
       ? { text: "alive", style: "green" }
       : { text: member.restarting ? "restarting" : member.status, style: "red" },
     member.state,
-    member.role ?? "-",
+    member.voteOnly === true ? "vote-only" : (member.role ?? "-"),
     member.leader ? { text: `${member.replica}, leads`, style: "bold" } : member.replica,
     member.zone,
     member.name ?? "-",

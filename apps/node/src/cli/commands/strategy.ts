@@ -35,10 +35,16 @@ function givenStrategy(invocation: Invocation): Promise<FabricStrategy> {
   throw new CliUsageError("CLI_MISSING_ARGUMENT", "strategy apply needs NAME or -f FILE, and not both");
 }
 
-/** The topology `solo` has room for one voter, so a cluster that outgrows it gets the topology of a new cluster. */
-async function topologyAfterSolo(invocation: Invocation, strategy: FabricStrategy): Promise<string | undefined> {
-  const { topology } = await withNode(invocation, (client) => client.declaration());
-  return topology.name === "solo" ? defaultTopology(strategy) : undefined;
+/**
+ * The topology of a new cluster, where the present one could not do: `solo` has room for one voter, and a cluster that gives up waiting for its third
+ * machine lacks the nodes for any other.
+ */
+function impliedTopology(invocation: Invocation, strategy: FabricStrategy): Promise<string | undefined> {
+  return withNode(invocation, async (client) => {
+    const { topology } = await client.declaration();
+    const givesUp = strategy.consensus.protocol === "standalone" && (await client.status()).condition === "forming";
+    return topology.name === "solo" || givesUp ? defaultTopology(strategy) : undefined;
+  });
 }
 
 /** `revoada strategy apply`. */
@@ -63,7 +69,7 @@ export const strategyApplyCommand: CommandSpec = {
   ],
   run: async (invocation) => {
     const strategy = await givenStrategy(invocation);
-    const topology = invocation.value("topology") ?? (await topologyAfterSolo(invocation, strategy));
+    const topology = invocation.value("topology") ?? (await impliedTopology(invocation, strategy));
     return runSwitch(invocation, {
       strategy,
       ...(topology === undefined ? {} : { topology }),
