@@ -33,6 +33,8 @@ const completionPaths: Readonly<Record<(typeof shells)[number], string>> = {
   fish: "usr/share/fish/vendor_completions.d/revoada.fish",
 };
 
+const dhclientHook = "etc/dhcp/dhclient-enter-hooks.d/revoada";
+
 const pages = ["CHANGELOG.md", "docs/upgrading.md"];
 
 /** Each maintainer script, and the files that run before its own lines. */
@@ -69,6 +71,7 @@ export async function buildDeb({ program, architecture, staging, output, ...opti
   for (const shell of shells) cpSync(join(completions, `revoada.${shell}`), place(completionPaths[shell]));
   writeFileSync(place("usr/share/doc/revoada/copyright"), copyright(program));
   for (const page of pages) cpSync(join(root, page), place(`usr/share/doc/revoada/${basename(page)}`));
+  cpSync(join(import.meta.dirname, "debian/dhclient-hook"), place(dhclientHook));
 
   const files = readdirSync(staging, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
@@ -77,6 +80,7 @@ export async function buildDeb({ program, architecture, staging, output, ...opti
   const sums = files.map((path) => `${hash("md5", readFileSync(path))}  ${relative(staging, path)}\n`);
   const sizeKiB = files.reduce((sum, path) => sum + Math.ceil(statSync(path).size / 1024), 0);
   writeFileSync(place("DEBIAN/md5sums"), sums.join(""));
+  writeFileSync(place("DEBIAN/conffiles"), `/${dhclientHook}\n`);
   writeFileSync(place("DEBIAN/control"), control(version, architecture, sizeKiB));
   for (const [name, first] of Object.entries(scripts))
     writeFileSync(place(`DEBIAN/${name}`), maintainerScript(name, first, version), { mode: 0o755 });

@@ -76,6 +76,10 @@ describe("the first broken link is known within 90 s", () => {
       (world) => (replies({ failure: "unreachable" })(world).floating = { address, users: [] }),
     ],
     [
+      `address: no visitor reaches ${address}: move the pool`,
+      (world) => (world.floating = { address, users: [], remedy: "move the pool" }),
+    ],
+    [
       `address: no Service has the address ${address} any more`,
       (world) => (world.floating = { address: "192.0.2.101", users: [] }),
     ],

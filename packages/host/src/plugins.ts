@@ -21,6 +21,7 @@ export type { AuditOptions } from "./audit/options.ts";
 export { dns, libp2p, seeds, type DiscoveryContext, type DiscoverySource } from "./peers/sources.ts";
 export type { ContentOptions } from "./services/content/options.ts";
 export { backups, content, workloads } from "./services/factories.ts";
+export { formerAddressKey } from "./services/overview/address-change.ts";
 export type {
   NodeService,
   Provided,

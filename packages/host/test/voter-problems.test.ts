@@ -2,13 +2,27 @@ import { expect, test } from "vitest";
 import type { CoreContext } from "../src/service.ts";
 import { removalService } from "../src/services/removal/service.ts";
 
+interface Own {
+  readonly listen?: string;
+  readonly advertise?: string;
+  readonly former?: string;
+}
+
 /** What health says on b about the voters, once a has been marked as failed. */
-async function adviceWith(alive: readonly string[], ids = ["a", "b", "c"]): Promise<readonly string[] | undefined> {
+async function adviceWith(
+  alive: readonly string[],
+  ids = ["a", "b", "c"],
+  own: Own = {},
+): Promise<readonly string[] | undefined> {
   const quorum = alive.length > ids.length / 2;
   const formation = () => ({
     nodes: new Map(ids.map((id) => [id, { replica: "voter", state: id === "a" ? "failed" : "active" }])),
   });
+  const { listen = "127.0.0.1:7400", advertise, former } = own;
   const context = {
+    node: { advertise, addresses: [advertise ?? listen] },
+    transport: { listening: () => [listen] },
+    service: () => () => former,
     cluster: {
       formation,
       isRunning: () => true,
@@ -30,6 +44,20 @@ async function adviceWith(alive: readonly string[], ids = ["a", "b", "c"]): Prom
 test("health offers the removal of a dead voter only while there is a quorum", async () => {
   expect(await adviceWith(["b", "c"])).toEqual([expect.stringContaining("revoada node remove a --gone")]);
   expect(await adviceWith(["b"])).toEqual([expect.stringContaining("start 1 of these voters: a, c")]);
+});
+
+test.for([
+  ["has moved", { former: "192.0.2.12" }, "has changed from 192.0.2.12 to 127.0.0.1"],
+  ["has lost its fixed address", { listen: "192.0.2.254:7400" }, "address 192.0.2.254 has changed"],
+] as const)("a node that %s says so, and does not point to a recovery", async ([, own, words]) => {
+  const [advice] = (await adviceWith(["b"], undefined, own)) ?? [];
+  expect(advice).toContain(words);
+  expect(advice).not.toContain("recover");
+});
+
+test("an advertised address that no link has is no change of address", async () => {
+  const own = { listen: "0.0.0.0:7400", advertise: "192.0.2.254:7400" };
+  expect(await adviceWith(["b"], undefined, own)).toEqual([expect.stringContaining("revoada recover")]);
 });
 
 test("half of an even number of voters is no majority", async () => {

@@ -7,6 +7,7 @@ import { dataPaths, NameChangedError, NotInitialisedError, toPlain } from "@revo
 import type { NodeService } from "@revoada/host/plugins";
 import { addressWatch } from "../address/address-watch.ts";
 import { awaitListen } from "../address/await-address.ts";
+import { formerAddress } from "../address/former-address.ts";
 import { fixedAddressOf } from "../address/own-address.ts";
 import { peerSearch } from "../address/peer-search.ts";
 import type { LogLevel, NodeConfig } from "../config/node-config.ts";
@@ -131,7 +132,11 @@ function addressServices(
       await (await started()).rediscover(discoveryOf(live.config, searchFrom));
       live.searchFrom = searchFrom;
     });
-  return [addressWatch({ link, hasMoved, onMove }), ...(link === undefined ? [] : [peerSearch({ hasMoved, search })])];
+  return [
+    addressWatch({ link, hasMoved, onMove }),
+    formerAddress(fixedAddressOf(previous), fixedAddressOf(listen ?? previous)),
+    ...(link === undefined ? [] : [peerSearch({ hasMoved, search })]),
+  ];
 }
 
 async function reloadNode(node: Node, options: StartOptions, live: LiveState): Promise<ReloadReport> {

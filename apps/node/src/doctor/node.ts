@@ -25,7 +25,7 @@ export function checkNode({ status, isRunning, isRoot }: Subject): readonly Find
   if (condition === "forming")
     problems.push(warning(awaits ?? "the cluster is forming", "run revoada join on the other machines"));
   if (condition === "degraded") problems.push(warning(`degraded: ${reason}`, "revoada health names the cause"));
-  if (condition === "no-quorum") problems.push(failed("no quorum", "bring a majority of the voters back"));
+  if (condition === "no-quorum") problems.push(failed("no quorum", "revoada health says what it is waiting for"));
   for (const { id, name = id, addresses } of members.filter((one) => one.status === "dead" && one.state !== "removed"))
     problems.push(
       warning(

@@ -124,7 +124,7 @@ export class Machine implements AsyncDisposable {
     );
   }
 
-  async signalService(name: string, signal: "TERM" | "KILL" | "STOP" | "CONT"): Promise<void> {
+  async signalService(name: string, signal: "TERM" | "KILL" | "STOP" | "CONT" | "HUP"): Promise<void> {
     await this.run("sh", "-c", `kill -${signal} "$(cat /run/${name}.pid)"`);
   }
 

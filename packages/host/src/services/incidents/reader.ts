@@ -1,5 +1,6 @@
 import { encodeChainFile, readChainFile } from "@revoada/attest-blake3";
 import type { ChainRecord, Incident, ReadOptions } from "@revoada/fabric";
+import { addressChange } from "../overview/address-change.ts";
 import { type Entry, incidentOf, withoutNeeds } from "./core/entry.ts";
 import type { IncidentContext, Observer } from "./observer.ts";
 import { IncidentStore, sealHeightsOf } from "./store.ts";
@@ -30,7 +31,10 @@ export class IncidentReader {
     if (stored.some((one) => one.id === id)) return stored;
     const facts = { id, kind: "quorum", isLocal: true, nodes, lostMs, blocks: [], programs: [] } as const;
     const awaits = "this node reaches no majority of the voters";
-    const needs = ["Bring the voters back. If their data is lost for good, run: revoada recover --help"];
+    const needs = [
+      addressChange(this.#context) ??
+        "Bring the voters back. If their data is lost for good, run: revoada recover --help",
+    ];
     const own: Incident =
       outage === ended
         ? { ...facts, state: "over", restoredMs: ended.restoredMs }

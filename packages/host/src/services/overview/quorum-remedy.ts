@@ -1,9 +1,11 @@
 import { replicasOf } from "@revoada/fabric/formation";
 import { cutPairs } from "@revoada/fabric/unstable/paths";
 import type { CoreContext } from "../../service.ts";
+import { addressChange } from "./address-change.ts";
 
 /** What to do while this node reaches no quorum. Undefined if it reaches one. */
-export function quorumRemedy({ cluster, nodes }: CoreContext): string | undefined {
+export function quorumRemedy(context: CoreContext): string | undefined {
+  const { cluster, nodes } = context;
   const { members } = nodes.membership();
   const voters = replicasOf(nodes.formation(), "voter");
   const missing = voters.filter((id) => members.get(id)?.status !== "alive");
@@ -12,10 +14,13 @@ export function quorumRemedy({ cluster, nodes }: CoreContext): string | undefine
   const { quorum } = cluster.replica().consensus.status();
   // A node without a replica has only gossip to go by.
   if (cluster.replica().holdsReplica() ? quorum : needed <= 0) return undefined;
+  const change = addressChange(context);
+  if (change !== undefined) return change;
   if (cutPairs(nodes).length > 0) return "Repair the paths between the voters. To see them, run: revoada network check";
   const names = nodes.list().flatMap(({ id, name }) => (missing.includes(id) ? name : []));
   return needed <= 0
     ? "A majority of the voters is alive and has no leader yet. If that lasts, run revoada health on each voter."
     : `Check this node's network, then start ${needed} of these voters: ${names.join(", ")}. ` +
+        "If they run, their addresses may have changed: run revoada health there. " +
         "If their data is lost for good, see revoada recover --help.";
 }

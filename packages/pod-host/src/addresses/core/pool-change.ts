@@ -1,4 +1,5 @@
 /** Turns an order into the next pool, and finds out what that does to the users of the present one. */
+import { ipv4Number } from "@revoada/fabric/util";
 import { type AddressPool, isInSubnet, presentAddress } from "@revoada/workload/conventions";
 import type { AddressMove, AddressOrder } from "../report.ts";
 import type { NodeFit } from "./fit.ts";
@@ -78,6 +79,7 @@ export function changePool(before: AddressPool, given: PoolOrder): PoolChange {
 
   const moves = used
     .filter((from) => !addresses.includes(from))
+    .toSorted((one, other) => ipv4Number(one) - ipv4Number(other))
     .map((from): AddressMove => {
       const services = users.get(from) ?? [];
       const to = successors.get(from);
