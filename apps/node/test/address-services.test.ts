@@ -32,6 +32,7 @@ async function running<Needs>(service: NodeService<Needs>, silentAtStart: readon
   const parts: Partial<Record<keyof ServiceHost, unknown>> = {
     ...{ clock, nodes, transport, logger: silentLogger },
     signal: new AbortController().signal,
+    service: () => undefined,
   };
   const host = parts as Needs;
   const instance = await service.create();

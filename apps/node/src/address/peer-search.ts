@@ -7,13 +7,14 @@
 import type { NodeService, ServiceHost } from "@revoada/fabric";
 import { replicasOf } from "@revoada/fabric/formation";
 import { TaskFailures } from "@revoada/fabric/unstable/failures";
+import { formerAddressKey } from "@revoada/host/plugins";
 
 /** How long members are missing before the search begins. With a quorum, that outlasts a failover and a machine's reboot. */
 const patienceMs = { afterMove: 1_000, withoutQuorum: 30_000, withQuorum: 300_000 } as const;
 const retryMs = 10_000;
 
 type Need = keyof typeof patienceMs;
-type Needs = Pick<ServiceHost, "clock" | "logger" | "signal"> & {
+type Needs = Pick<ServiceHost, "clock" | "logger" | "signal" | "service"> & {
   readonly nodes: Pick<ServiceHost["nodes"], "list" | "formation" | "onChange">;
 };
 
@@ -46,7 +47,8 @@ class PeerSearch {
   constructor(host: Needs, options: PeerSearchOptions) {
     this.#host = host;
     this.#search = options.search;
-    this.#hasMoved = options.hasMoved;
+    // It may have been restarted before it found anybody.
+    this.#hasMoved = options.hasMoved || host.service(formerAddressKey)?.() !== undefined;
     this.#failures = new TaskFailures("cannot look for missing members by mDNS", host);
   }
 

@@ -122,7 +122,7 @@ async function followAdvice({ prefix, gateway }: Lan): Promise<string> {
     return printed;
   });
   await expectWhole();
-  await machines.router.run("curl", "-fsm", "5", `http://${prefix}.101`);
+  await eventually(() => machines.router.run("curl", "-fsm", "1", `http://${prefix}.101`));
   await a.run("revoada kubeconfig >/mnt/kubeconfig");
   expect(await kubectl("config view --minify")).toContain(`server: https://${prefix}.100:6443`);
   await expect.poll(() => kubectl(`exec deploy/notes -- nslookup -type=a ${routerName}`)).toContain(`.${gateway}\n`);

@@ -19,7 +19,7 @@ const changeMs = 15_000;
 /** The loss of a machine this long before a fault can have caused it. */
 const causeMs = 60_000;
 const restartMs = 20_000;
-const maxMessageLength = 240;
+const maxMessageLength = 320;
 
 export interface Moment extends Omit<Evidence, "hasAnswered" | "dispensable"> {
   readonly nowMs: number;

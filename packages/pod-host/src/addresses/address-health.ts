@@ -1,5 +1,6 @@
 import type { Metrics, ServiceProblem } from "@revoada/fabric";
 import { findingAt } from "./core/findings.ts";
+import { someOf } from "./core/fit.ts";
 import { type AddressSample, subnetRemedy } from "./core/remedy.ts";
 
 /** Reports the addresses that nobody holds or can reach. Any node can tell, whether or not it could hold them. */
@@ -33,7 +34,8 @@ export class AddressHealth {
     // One cause and one command, however many addresses it takes down.
     const moved = this.unreachable.size === 0 ? undefined : subnetRemedy({ pool, used, alive });
     const lost = moved?.addresses.filter((one) => problems.delete(one)) ?? [];
-    const message = `no node can serve ${lost.join(", ")}: ${moved?.cause}. ${moved?.action}`;
+    // A notification cuts a long line, which would lose the command.
+    const message = `no node can serve ${someOf(lost, 8)}: ${moved?.cause}. ${moved?.action}`;
     const common = lost.length === 0 ? [] : [{ subject: "address", message, failsHealth: true }];
     this.problems = [...common, ...problems.values()];
   }

@@ -120,11 +120,14 @@ export async function setAddresses(context: AddressNode, given: unknown): Promis
   const { group, kind, name } = addressPoolRef;
   let next: AddressPool | undefined;
   let outcome: Partial<AddressReport> = {};
+  const claims = order.pool === undefined || order.dryRun ? [] : await listValid(context, group, claimKind);
+  let leftOver: readonly CatalogObject[] = [];
   const change: Parameters<typeof updateObject>[2] = (current) => {
     const before = readAddressPool(current !== undefined && isDecodable(current) ? current.value : undefined);
     if (!order.force) checkPoolFit(checked.addresses ?? [], checked.nodes, order.loadBalancer ?? before.loadBalancer);
     const { spec, moves, formerWitness } = changePool(before, checked);
     next = readAddressPool({ spec });
+    leftOver = claims.filter(({ ref }) => !before.addresses.includes(ref.name));
     const formerApi = next.apiAddress === before.apiAddress ? undefined : before.apiAddress;
     outcome = {
       ...(moves.length > 0 && { moves }),
@@ -134,6 +137,12 @@ export async function setAddresses(context: AddressNode, given: unknown): Promis
     return order.dryRun ? "keep" : { apiVersion: `${group}/v1`, kind, metadata: { name }, spec };
   };
   await updateObject(context.objects, addressPoolRef, change, { signal: context.signal });
+  // The claim of an address from an earlier pool would make its next holder wait for witnesses that may be gone.
+  for (const { ref, revision } of leftOver)
+    await context.objects.write(
+      { expect: [{ ref, revision }], writes: [{ type: "delete", ref }] },
+      { signal: context.signal },
+    );
   return { ...(await listAddresses(context, next)), ...outcome };
 }
 

@@ -2,8 +2,6 @@
 import { type AddressOffer, mayHoldAddress } from "@revoada/workload/conventions";
 import { refuse } from "./pool.ts";
 
-const maxNamed = 3;
-
 /** The answer of one live node. */
 export interface NodeFit {
   readonly name: string;
@@ -16,7 +14,7 @@ export interface NodeFit {
   readonly forwardingProblem?: string | undefined;
 }
 
-function someOf(words: readonly string[]): string {
+export function someOf(words: readonly string[], maxNamed = 3): string {
   const more = words.length > maxNamed ? ` and ${words.length - maxNamed} more` : "";
   return words.slice(0, maxNamed).join(", ") + more;
 }
