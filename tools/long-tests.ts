@@ -45,6 +45,7 @@ export const leftToFullRun: readonly string[] = [
   ...inPackage("workload", "damaged-objects", "large-plans", "pod-summaries", "scheduler-state"),
   ...daemons("compose-commands", "content", "home", "https", "https-settings", "ingress", "kubelet-port"),
   ...daemons("compose-hosts", "https-renewal"),
+  ...daemons("changing-addresses"),
   ...daemons("public-mode", "rented-gate", "rented-servers"),
   ...daemons(
     "all-cuts",
