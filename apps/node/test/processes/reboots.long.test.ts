@@ -34,7 +34,7 @@ class Machine extends LocalNode {
   }
 
   static async start(name: string, ...flags: readonly string[]): Promise<Machine> {
-    const machine = new Machine(name, await stableListen());
+    const machine = new Machine(name, [...(await stableListen()), ...(name === "c" ? ["--vote-only"] : [])]);
     machine.boot(...flags);
     await machine.status();
     return machine;
@@ -70,6 +70,7 @@ class Machine extends LocalNode {
   }
 }
 
+/** `c` only votes. */
 async function startVoters(): Promise<readonly [Machine, Machine, Machine]> {
   const a = await Machine.start("a", "--bootstrap");
   await a.until(({ consensus }) => consensus.quorum);
