@@ -42,8 +42,8 @@ export class ContainerWorker {
   #spec: Container;
   #probes: ContainerProbes | undefined;
   #pullFailures = 0;
-  /** The run that is being stopped for a resize. */
-  #resizedRun: number | undefined;
+  /** The run that is being stopped for a resize or a new address. */
+  #restartedRun: number | undefined;
 
   constructor(spec: Container, pod: PodWorker) {
     this.#spec = spec;
@@ -70,11 +70,11 @@ export class ContainerWorker {
   }
 
   /** Restarts the current run once, without a back-off. */
-  restartForResize(): void {
-    if (this.#resizedRun === this.state.nextRun - 1) return;
-    this.#resizedRun = this.state.nextRun - 1;
+  restartOnce(cause: string): void {
+    if (this.#restartedRun === this.state.nextRun - 1) return;
+    this.#restartedRun = this.state.nextRun - 1;
     this.state.resetBackOff();
-    this.#restart("was resized");
+    this.#restart(cause);
   }
 
   /** Keeps the container waiting, with a reason for its status. */
@@ -259,7 +259,7 @@ export class ContainerWorker {
     this.#probes?.stop(["startup", "liveness"]);
     this.#stopRun(graceMs, `Container ${this.#spec.name} ${cause}, will be restarted`).catch((error: unknown) => {
       this.#warn("FailedKillPod", messageOf(error));
-      this.#resizedRun = undefined;
+      this.#restartedRun = undefined;
       if (this.state.isRunning && !this.#pod.closed.aborted) this.#startProbes(this.state.progress);
     });
   }

@@ -28,6 +28,7 @@ import type { Pod, PodStatus } from "../../types/pod.ts";
 import { recordBoot, type RunsBeforeBoot, runsBeforeBoot } from "./boot-record.ts";
 import { ContainerWorker } from "./container-worker.ts";
 import { drain } from "./drain.ts";
+import { GivenAddresses } from "./given-addresses.ts";
 import { recordInterrupted } from "./interrupted-runs.ts";
 import { foreignClaimProblem } from "../volumes/ephemeral-claims.ts";
 import type { PodDependencies } from "./pod-dependencies.ts";
@@ -59,6 +60,7 @@ export class KubernetesPod extends PodWorker {
   readonly #containers = new Map<string, ContainerWorker>();
   readonly #sizes: PodSizes = new PodSizes(this);
   readonly #order: StartOrder = new StartOrder(this, () => this.refresh());
+  readonly #addresses: GivenAddresses = new GivenAddresses(this.directory, this.dependencies.logger);
   #runsBeforeBoot: RunsBeforeBoot;
   #verdict: Verdict | undefined;
   /** Resolves once it is known whether the last failure ends the pod. */
@@ -187,6 +189,7 @@ export class KubernetesPod extends PodWorker {
       if (isPodFinished(this.pod)) await this.removeEphemeralFiles();
       return Number.POSITIVE_INFINITY;
     }
+    this.#followAddress();
     this.#grantSizes();
     if (this.#sizes.facts.isInProgress) await this.#sizes.apply(this.#containers.values());
     if (plan.start.length > 0) await this.#start(plan.start.map((name) => this.#container(name)));
@@ -257,6 +260,17 @@ export class KubernetesPod extends PodWorker {
     const containers = this.runs.running().length > 0 ? [] : [...this.#containers];
     const latest = Object.fromEntries(containers.map(([name, { state }]) => [name, state.nextRun - 1]));
     return runsBeforeBoot(this.directory, this.dependencies.bootId, latest);
+  }
+
+  /** Only servers are restarted: a Job would lose its work. */
+  #followAddress(): void {
+    const { containers, initContainers = [], restartPolicy = "Always" } = this.pod.spec;
+    const servers = containers.filter((spec) => (spec.restartPolicy ?? restartPolicy) === "Always");
+    for (const spec of [...initContainers.filter(isSidecar), ...servers]) {
+      const container = this.#container(spec.name);
+      if (container.state.isRunning && this.#addresses.isOutdated(spec, this.network))
+        container.restartOnce("has the node's former address in a variable");
+    }
   }
 
   /** Files of the downward API show the resources. */
@@ -404,6 +418,7 @@ export class KubernetesPod extends PodWorker {
     const pod = this.grantedPod;
     const container = this.#sizes.sized(wanted);
     this.#sizes.onStart(container);
+    this.#addresses.record(container, this.network);
     const runtime = this.requireRuntime();
     const { images } = runtime.manifest;
     const defaults = { ...this.dependencies.serviceEnvironment?.(pod), ...deviceVariables };

@@ -122,7 +122,8 @@ export class PodSizes {
     const container = this.sized(worker.spec);
     const { name, resources = {} } = container;
     if (runtime.resize === undefined || needsRestart(container, this.#changed(name))) {
-      if ((container.restartPolicy ?? this.pod.spec.restartPolicy) !== "Never") return worker.restartForResize();
+      if ((container.restartPolicy ?? this.pod.spec.restartPolicy) !== "Never")
+        return worker.restartOnce("was resized");
       throw new Error("it needs a restart, which its restart policy forbids");
     }
     const limits = limitsOf(container);
