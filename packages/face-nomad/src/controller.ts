@@ -25,6 +25,7 @@ import { collectGarbage } from "./scheduler/garbage.ts";
 import { applyManifest, launchIfDue } from "./scheduler/jobs.ts";
 import { nextLaunches } from "./scheduler/next-launches.ts";
 import { syncNodes } from "./scheduler/nodes.ts";
+import { followMovedNodes } from "./scheduler/moved-nodes.ts";
 import { observeAllocations } from "./scheduler/observe.ts";
 import { stopAnnotation } from "./scheduler/pods.ts";
 import { scheduleJob } from "./scheduler/schedule.ts";
@@ -51,6 +52,7 @@ const nodeSteps: readonly Step[] = [
 const manifestSteps: readonly Step[] = [["JobRegistered", applyManifest]];
 const jobSteps: readonly Step[] = [
   ["AllocationUpdated", redateJob],
+  ["AllocationUpdated", followMovedNodes],
   ["AllocationUpdated", observeAllocations],
   ["DeploymentStatusUpdate", watchDeployment],
   ["PlanResult", scheduleJob],

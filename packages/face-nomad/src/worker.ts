@@ -10,7 +10,13 @@ import type { AgentFrame, ReadOptions, RunStatus } from "@revoada/fabric";
 import { messageOf } from "@revoada/fabric/util";
 import { type FaceWorker, type FaceWorkerContext, type PodDirectory, retry } from "@revoada/workload/controller";
 import { type ContainerStatus, type Pod, type PodStatus, timestamp, withCondition } from "@revoada/workload/objects";
-import { clientStatusOf, reportAnnotation, stopAnnotation, versionAnnotation } from "./scheduler/pods.ts";
+import {
+  addressAnnotation,
+  clientStatusOf,
+  reportAnnotation,
+  stopAnnotation,
+  versionAnnotation,
+} from "./scheduler/pods.ts";
 import { AllocationRunner } from "./worker/allocation-runner.ts";
 import { readAssignment, rootOf, succeedPrevious } from "./worker/assignment.ts";
 import { listFiles, readFile, statFile } from "./worker/browse.ts";
@@ -46,17 +52,22 @@ function asEnded(container: ContainerStatus, isComplete: boolean): ContainerStat
     : container;
 }
 
+/** Changes whenever the assignment must be read again. */
+function versionOf(annotations: Pod["metadata"]["annotations"] = {}): string {
+  return `${annotations[versionAnnotation]} ${annotations[addressAnnotation]}`;
+}
+
 class AllocationWorker implements FaceWorker {
   readonly #agent: FaceWorkerContext;
   readonly #stopped = new AbortController();
   readonly #finished: Promise<void>;
   #runner: AllocationRunner | undefined;
-  #version: string | undefined;
+  #version: string;
   #isShuttingDown = false;
 
   constructor(agent: FaceWorkerContext) {
     this.#agent = agent;
-    this.#version = agent.pod().metadata.annotations?.[versionAnnotation];
+    this.#version = versionOf(agent.pod().metadata.annotations);
     this.#finished = retry("failed to start an allocation", agent, async () => {
       const runner = await this.#open();
       this.update(agent.pod());
@@ -87,8 +98,8 @@ class AllocationWorker implements FaceWorker {
     if (annotations[stopAnnotation] !== undefined) this.#stopped.abort();
     if (this.#stopped.signal.aborted)
       runner?.stop(annotations[stopAnnotation] === "now").catch((error: unknown) => this.#fail(error));
-    if (runner === undefined || annotations[versionAnnotation] === this.#version) return;
-    this.#version = annotations[versionAnnotation];
+    if (runner === undefined || versionOf(annotations) === this.#version) return;
+    this.#version = versionOf(annotations);
     void retry("failed to update an allocation", this.#agent, async () =>
       runner.updateInPlace(await readAssignment(this.#agent)),
     );

@@ -31,6 +31,8 @@ import { coreMHz } from "./nodes.ts";
 export const stopAnnotation: string = `${apiGroup}/stop`;
 /** Changed by the controller after an update in place. */
 export const versionAnnotation: string = `${apiGroup}/job-version`;
+/** Set by the controller when the node has got another address. */
+export const addressAnnotation: string = `${apiGroup}/address`;
 /** Set by the worker: a {@link Report} as JSON. */
 export const reportAnnotation: string = `${apiGroup}/report`;
 
