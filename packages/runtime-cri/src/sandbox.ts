@@ -21,6 +21,7 @@ import { DockerSetup, notesOf } from "./docker/setup.ts";
 import { amendStoredSpec } from "./docker/stored-spec.ts";
 import { ImageVolumes, type PulledMount } from "./image-volumes.ts";
 import type { Images } from "./images.ts";
+import { followNameServers } from "./name-servers.ts";
 import { PodLogs, type PodLogsContext, unpublishLogs } from "./pod-logs.ts";
 import { stageMounts, unstageMounts } from "./staged-mounts.ts";
 import { killContainer, readIfPresent } from "./watchdog/cgroup.ts";
@@ -286,6 +287,9 @@ export class Sandbox {
     await mkdir(this.#directory, { recursive: true });
     // Running containers may have appended to it. Earlier releases wrote it without the first line, a comment.
     if (!readIfPresent(path).includes(hosts.slice(hosts.indexOf("\n") + 1))) await writeShared(path, hosts, 0o644);
+    await followNameServers(this.#context, { id, pod: this.pod, directory: this.#directory }).catch((error: unknown) =>
+      this.#context.logger.warn("failed to update the name servers of a pod", { pod: this.pod.name, error }),
+    );
     this.id = id;
     this.#attempt = attempt;
     this.isStopped = false;

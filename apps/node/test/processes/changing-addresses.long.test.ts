@@ -1,3 +1,4 @@
+import { writeFileSync } from "node:fs";
 import { testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
 import type { Node, Pod, Service } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
@@ -37,10 +38,21 @@ const balancer = (name: string, port: number, targetPort: number) => ({
   spec: { type: "LoadBalancer", selector: { app: name }, ports: [{ port, targetPort }] },
 });
 const program = { name: "main", command: ["sh", "-c", serve("busybox", "$PORT")], ports: [{ containerPort: 8083 }] };
+/** Listens only at the address in its variable. */
+const bound = {
+  ...container(8085),
+  command: [
+    "sh",
+    "-c",
+    "cd $(mktemp -d); cat /etc/resolv.conf >index.html; trap exit TERM; httpd -f -p $AT:8085 & wait",
+  ],
+  env: [{ name: "AT", valueFrom: { fieldRef: { fieldPath: "status.podIP" } } }],
+};
 const apps = { direct: 81, host: 82, process: 83, tunnelled: 84 };
 const objects = [
   pod("direct", "b", { containers: [container(8081)] }),
   pod("host", "b", { hostNetwork: true, containers: [container(8082)] }),
+  pod("bound", "b", { hostNetwork: true, containers: [bound] }),
   pod("process", "b", { runtimeClassName: "process", containers: [program] }),
   pod("tunnelled", "c", { containers: [container(8084)] }),
   ...Object.entries(apps).map(([name, port]) => balancer(name, port, 8000 + port)),
@@ -60,6 +72,7 @@ describe.skipIf(obstacle !== undefined)("nodes that follow their links", () => {
   /** As a DHCP client does it. Only the router's first two networks have a gateway. */
   const move = async (name: NodeName, address: string): Promise<void> => {
     const gateway = address.startsWith("10.") ? "" : `ip route add default via ${address.replace(/\d+$/, "1")}`;
+    writeFileSync(`${cluster.directory}/resolv.conf`, `nameserver ${address.replace(/\d+$/, "254")}\n`);
     await cluster[name].run("sh", "-ec", `ip -4 address flush eth0; ip address add ${address}/24 dev eth0; ${gateway}`);
     now[name] = address;
   };
@@ -107,6 +120,7 @@ describe.skipIf(obstacle !== undefined)("nodes that follow their links", () => {
   test("two that get other addresses in turn start again once, keep their programs, and need no mDNS", async () => {
     await move("b", "192.0.2.52");
     await expectFollowed();
+    expect(await eventually(() => curl("http://192.0.2.52:8085"))).toContain("nameserver 192.0.2.254");
     await move("c", "198.51.100.53");
     await expectFollowed();
     expect(names.map((name) => count(name, "the address has changed"))).toEqual([0, 1, 1]);

@@ -120,12 +120,14 @@ export async function openContainers(
   if (found === undefined || "skipped" in found) return found;
   rememberSocket(directory, found.socket);
   const { criRuntime } = await import("@revoada/runtime-cri");
+  const { readResolvConf } = await import("@revoada/pod-network");
   // Only the agent causes these calls, and it starts after the network.
   const network = (): RuntimeNetwork => context.network() as RuntimeNetwork;
   const runtime = await criRuntime({
     socket: found.socket,
     directory: containerDirectory(directory),
-    dns: () => network().dns(),
+    // The runtime also asks while it opens, for the pods that use the node's name servers.
+    dns: () => context.network()?.dns() ?? { clusterServers: [], node: readResolvConf(networkOptions.resolvConf) },
     networkReady: (pod) => network().assertReady(pod),
     sandboxReady: async (pod, isNew) => network().protect?.(pod, isNew),
     onHostPorts: () => context.network()?.refresh(),

@@ -71,6 +71,7 @@ export interface Responses {
   readonly RemovePodSandbox: unknown;
   readonly PodSandboxStatus: {
     readonly status: { readonly state: number; readonly network: { readonly ip: string } | null };
+    readonly info: Strings;
   };
   readonly ListPodSandbox: { readonly items: readonly SandboxItem[] };
   readonly CreateContainer: { readonly id: string };

@@ -27,7 +27,7 @@ message RunSandbox { SandboxConfig config = 1; string handler = 2; }
 message SandboxStatus {
   message Network { string ip = 1; }
   message Body { int32 state = 3; Network network = 5; }
-  Body status = 1;
+  Body status = 1; map<string, string> info = 2;
 }
 message ListSandboxes {
   message Filter { map<string, string> labelSelector = 3; }
