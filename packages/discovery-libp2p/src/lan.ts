@@ -14,6 +14,10 @@ const group = "224.0.0.251";
 const addressPrefix = "dnsaddr=";
 const firstPauseMs = 1_000;
 const ttlSeconds = 120;
+/** RFC 6762, section 17. The time to decode nested pointers grows with the square of the size. */
+const maxPacketBytes = 9_000;
+/** RFC 6762, section 6: a flood of queries must not become a flood of answers. */
+const answerPauseMs = 1_000;
 
 /** What mDNS needs of libp2p. */
 export interface LanComponents {
@@ -49,6 +53,8 @@ export class Lan implements Startable {
   #socket: Socket | undefined;
   #isFailing = false;
   #cancel = (): void => {};
+  /** Set during the pause after an answer. */
+  #pause: { isAsked: boolean; readonly cancel: () => void } | undefined;
 
   constructor(components: LanComponents, options: LanOptions) {
     this.#components = components;
@@ -66,6 +72,8 @@ export class Lan implements Startable {
 
   stop(): void {
     this.#cancel();
+    this.#pause?.cancel();
+    this.#pause = undefined;
     this.#socket?.close();
     this.#socket = undefined;
   }
@@ -126,14 +134,26 @@ export class Lan implements Startable {
 
   #receive(bytes: Buffer): void {
     // Most packets on a LAN are about other services.
-    if (!bytes.includes(this.#options.serviceTag.replace(/\..*/, ""))) return;
+    if (bytes.length > maxPacketBytes || !bytes.includes(this.#options.serviceTag.replace(/\..*/, ""))) return;
     try {
       const packet = dns.decode(bytes);
       if (packet.type === "response") this.#read([...(packet.answers ?? []), ...(packet.additionals ?? [])]);
-      else if (packet.questions?.[0]?.name === this.#options.serviceTag) this.#answer();
+      else if (packet.questions?.[0]?.name === this.#options.serviceTag) this.#onQuery();
     } catch (error) {
       this.#options.logger.debug("ignored an invalid mDNS packet", { error });
     }
+  }
+
+  /** The queries during a pause get one answer at its end. */
+  #onQuery(): void {
+    if (this.#pause !== undefined) return void (this.#pause.isAsked = true);
+    const cancel = this.#options.clock.schedule(answerPauseMs, () => {
+      const isAsked = this.#pause?.isAsked === true;
+      this.#pause = undefined;
+      if (isAsked) this.#onQuery();
+    });
+    this.#pause = { isAsked: false, cancel };
+    this.#answer();
   }
 
   /** A public address is announced only on a link that was named. */
