@@ -46,7 +46,10 @@ export function keyProbe(options: KeyProbeOptions): KeyProbe {
         checkServerIdentity: () => undefined,
       });
       wait.onSettled(() => socket.destroy());
-      wait.onSettled(clock.schedule(timeoutMs, () => wait.resolve({ why: `no answer within ${timeoutMs} ms` })));
+      let why = `no answer within ${timeoutMs} ms`;
+      // The handshake has the first packets of full size.
+      socket.once("connect", () => (why = `the port is open, but the handshake gets ${why}; check the MTU`));
+      wait.onSettled(clock.schedule(timeoutMs, () => wait.resolve({ why })));
       socket.once("secureConnect", () => {
         const proof = proofOf(socket);
         wait.resolve(proof.ok ? { peer: proof.peer } : { why: proof.why });

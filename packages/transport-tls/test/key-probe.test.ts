@@ -43,6 +43,12 @@ describe("a key probe", () => {
     const silent = patient(`127.0.0.1:${port}`, { timeoutMs: 3_000 });
     clock.advance(3_000);
     expect(await silent).toEqual({ why: "no answer within 3000 ms" });
+    const stalled = patient(`127.0.0.1:${port}`, { timeoutMs: 3_000 });
+    await new Promise((resolve) => {
+      server.on("connection", (socket) => socket.once("data", resolve));
+    });
+    clock.advance(3_000);
+    expect(await stalled).toEqual({ why: expect.stringMatching(/^the port is open, .* check the MTU$/) });
     const controller = new AbortController();
     const given = patient(`127.0.0.1:${port}`, { timeoutMs: 3_000, signal: controller.signal });
     controller.abort(new Error("enough"));

@@ -19,7 +19,7 @@ import { withEncryption } from "./encryption.ts";
 import { requireIpv4 } from "./ipv4.ts";
 import { checkEntrance, enterCluster, presentMembership } from "./membership.ts";
 import { checkPool } from "./pool.ts";
-import { listenTowards } from "./reach-cluster.ts";
+import { listenTowards, natWarning } from "./reach-cluster.ts";
 import { rejoinSteps } from "./rejoin.ts";
 import { addSettings, defaultListenOf, type MachineSettings, machineSettings, withSettings } from "./settings-file.ts";
 import type { Step } from "./step.ts";
@@ -36,7 +36,7 @@ export interface SetupOrder {
 /** Rejects if the input is wrong, or contradicts what the machine has. */
 export async function planSetup(
   order: SetupOrder,
-): Promise<{ readonly subject: Subject; readonly steps: readonly Step[] }> {
+): Promise<{ readonly subject: Subject; readonly steps: readonly Step[]; readonly warning: string | undefined }> {
   const { sources, pool, signal } = order;
   const token = order.token === undefined ? undefined : parseJoinToken(order.token);
   const peers = token?.addresses.map((address) => splitAddress(address).host) ?? [];
@@ -74,6 +74,7 @@ export async function planSetup(
   return {
     subject: { ...subject, hasPool: subject.hasPool || pool.length > 0 },
     steps: [...steps, ...serviceSteps(settings, steps.length > 0), ...rejoin],
+    warning: member === undefined ? natWarning(config, peers) : undefined,
   };
 }
 

@@ -1,13 +1,16 @@
 /** Finds out, before a machine joins, whether and from which of its addresses it reaches the cluster. */
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
+import { isIPv4 } from "node:net";
 import { type Address, FabricError, type JoinToken } from "@revoada/fabric";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
 import { ignore } from "@revoada/fabric/unstable/failures";
 import { splitAddress } from "@revoada/fabric/util";
 import { defaultPort } from "@revoada/host/client";
 import { keyProbe } from "@revoada/transport-tls";
-import { hostAddresses } from "./host-address.ts";
+import { fixedAddressOf, lanLinkOf } from "../address/own-address.ts";
+import type { NodeConfig } from "../config/node-config.ts";
+import { contains, type HostAddress, hostAddresses } from "./host-address.ts";
 
 const probeTimeoutMs = 5_000;
 
@@ -40,7 +43,8 @@ export function unreachableError({ reasons }: Reach): FabricError {
   return new FabricError(
     "JOIN_UNREACHABLE",
     `no node of the token answers (${reasons.join("; ")}): run revoada doctor there, and open that TCP port to this machine. ` +
-      "If the addresses are out of date, make a new token. From another network, the cluster must listen on a VPN or public address",
+      "If the addresses are out of date, make a new token. From another network, the cluster must listen on a VPN or public address: " +
+      'on each of its machines, write "listen: THAT-ADDRESS:7400" in /etc/revoada.yaml in place of interface, and run systemctl restart revoada. Then make a new token',
   );
 }
 
@@ -61,4 +65,20 @@ export async function listenTowards(token: JoinToken, signal: AbortSignal): Prom
     if (own.some((one) => one.address === source)) return `${source}:${defaultPort}`;
   }
   return undefined;
+}
+
+/** For a dry run, in which nobody connects back. Undefined unless a router lies between the LAN address that the node advertises and the cluster. */
+export function natWarning(
+  { listen, advertise }: Pick<NodeConfig, "listen" | "advertise">,
+  peers: readonly string[],
+  own: readonly HostAddress[] = hostAddresses(),
+): string | undefined {
+  const address = fixedAddressOf(advertise ?? listen);
+  const cidr = own.find((one) => one.address === address)?.cidr;
+  if (address === undefined || cidr === undefined || lanLinkOf(address, own) === undefined) return undefined;
+  if (peers.every((peer) => !isIPv4(peer)) || peers.some((peer) => contains(cidr, peer))) return undefined;
+  return (
+    `warning: ${address} is a private address, and the cluster is in another network. If it cannot connect to that address, as behind NAT, ` +
+    "it refuses the join: then join over a VPN, or forward the port and give --advertise PUBLIC-ADDRESS:PORT"
+  );
 }

@@ -32,7 +32,7 @@ export interface SetupOptions extends SetupOrder {
 /** `revoada init` and `revoada join`. */
 export async function setUpMachine(options: SetupOptions): Promise<void> {
   const { say, pool } = options;
-  const { subject, steps } = await planSetup(options);
+  const { subject, steps, warning } = await planSetup(options);
   const obstacle = whyCannotSetUp();
   if (obstacle !== undefined && !options.isDryRun) throw new SetupRefusedError(obstacle);
   const findings = await examine(subject, options.checks);
@@ -42,6 +42,7 @@ export async function setUpMachine(options: SetupOptions): Promise<void> {
       say(`would ${summary}\n${content.replaceAll(/^(?=.)/gm, "    ")}`.trimEnd());
     if (pool.length > 0)
       say(`would give the cluster the pool ${pool.join(", ")} once it has formed, unless it has one`);
+    if (warning !== undefined) say(warning);
     if (obstacle !== undefined) say(`\nwithout --dry-run, this is refused: ${obstacle}`);
   }
   const failed = [...new Set(findings.filter(({ state }) => state === "failed").map(({ check }) => check))];

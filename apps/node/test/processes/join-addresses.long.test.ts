@@ -64,7 +64,9 @@ test.skipIf(cannot)(
     ip route add 100.64.0.0/10 dev vpn0 table 52; ip rule add lookup 52`;
     await Promise.all([shell(first, wire(11)), shell(second, wire(12))]);
     const token = await found(first, "0.0.0.0:7400");
-    expect(await plan(second, `join ${token}`)).toMatch(/^would join cluster \w+, at 100\.64\.0\.12:7400 /m);
+    const planned = await plan(second, `join ${token}`);
+    expect(planned).toMatch(/^would join cluster \w+, at 100\.64\.0\.12:7400 /m);
+    expect(planned).not.toContain("NAT");
   },
 );
 
@@ -83,6 +85,7 @@ test.skipIf(cannot)("a machine behind NAT is not admitted, and joins once its po
     nft 'table ip nat { chain out { type nat hook postrouting priority 100; oifname wan masquerade; }; }'`,
   );
   const token = await found(server, "203.0.113.11:7400");
+  expect(await plan(home, `join ${token}`)).toMatch(/^warning: 192\.0\.2\.12 is a private address.* NAT/m);
   expect(await revoada(home, `up --join ${token} --listen 192.0.2.12:7400`)).toMatch(
     /cannot connect to it at 192\.0\.2\.12:7400 \(the cluster has no route to it\): open TCP port 7400 .* Behind NAT/,
   );
