@@ -45,6 +45,18 @@ test("a node that has left gossip still stops and releases its duties", async ()
   expect(world.running).toEqual([order[1]]);
 });
 
+test("a holder that hears no majority stops without waiting for the release of its lease", async () => {
+  const { world, order } = masters();
+  await world.pass(5_000);
+  const holder = world.nodes.get(order[0]!)!;
+  holder.isCutOff = true;
+  for (const id of order.slice(1).map((name) => nodeId(name)))
+    world.members.set(id, { ...world.members.get(id)!, status: "suspect" });
+  const startMs = world.clock.monotonicMs();
+  await world.clock.run(holder.duties.stop());
+  expect([world.runs[0]!.ended, world.clock.monotonicMs() - startMs]).toEqual([true, 0]);
+});
+
 test("when the holder dies the next in order takes over once the lease has ended, under a higher token", async () => {
   const { world, order } = masters();
   await world.pass(5_000);

@@ -54,6 +54,13 @@ export interface DutyReport {
   readonly error?: string;
 }
 
+function isCutOff({ formation, membership }: DutiesOptions): boolean {
+  const { members } = membership.view();
+  const voters = replicasOf(formation(), "voter");
+  const silent = voters.filter((id) => ["suspect", "dead"].includes(members.get(id)?.status ?? ""));
+  return 2 * silent.length >= voters.length;
+}
+
 /** All duties of one node, followed by the committed formation. */
 export class Duties {
   readonly #options: DutiesOptions;
@@ -81,6 +88,7 @@ export class Duties {
           standing: () => (mayRun(duty) ? dutyStanding(options.formation(), node, membership.view()) : "none"),
           rank: () => dutyRank(options.formation(), duty.name, node, membership.view()),
           isSoleVoter: () => replicasOf(options.formation(), "voter").join() === node,
+          isCutOff: () => isCutOff(options),
           isEvicted: (holder) => options.formation().nodes.get(holder)?.state === "failed",
           onChange: () => this.#announce(),
         }),

@@ -33,6 +33,8 @@ export interface DutyRunnerOptions {
   /** This node's rank among the candidates for a free singleton; 0 tries first. */
   readonly rank: () => number;
   readonly isSoleVoter: () => boolean;
+  /** True if gossip has lost so many voters that the rest are no majority. */
+  readonly isCutOff: () => boolean;
   readonly isEvicted: (node: NodeId) => boolean;
   /** Called after the state changed. */
   readonly onChange: () => void;
@@ -202,7 +204,9 @@ export class DutyRunner {
       if (mayGoOn) this.#fail(error);
     }
     if (hold?.lost.aborted === true) metrics.count("revoada_cluster_duty_losses_total", 1, { duty: this.duty.name });
-    await hold?.release();
+    const released = hold?.release();
+    // Without a majority, this would only delay a restart, as that at a new address. The next start revokes the lease.
+    if (!this.#isClosed || !this.#options.isCutOff()) await released;
     this.#hold = undefined;
   }
 
