@@ -5,6 +5,8 @@ import { Notifier, sleep, sleepAligned, waitAtMost, whenAborted } from "@revoada
 import { Informer, isDecodable, storedFault } from "@revoada/workload/controller";
 import { PodPaths } from "@revoada/workload/unstable/paths";
 import { type Addresses, readAddresses } from "./ask/addresses.ts";
+import { type Resolve, resolveWithDns } from "./ask/dead-records.ts";
+import { nodeKind } from "./ask/entrances.ts";
 import { FullClaims } from "./ask/full-claims.ts";
 import { UrlChecks } from "./ask/url-checks.ts";
 import { periodMs } from "./ask/url-log.ts";
@@ -30,12 +32,13 @@ const gossipMs = periodMs / 3;
 
 /** Other kinds are read field by field, and an app must not vanish because one of its objects is invalid. */
 function isUsable(object: CatalogObject): boolean {
-  return object.ref.kind === "Pod" ? storedFault(object) === undefined : isDecodable(object);
+  return ["Pod", "Node"].includes(object.ref.kind) ? storedFault(object) === undefined : isDecodable(object);
 }
 
 export interface CheckerOptions {
   readonly store: Store;
   readonly dispatch: Dispatch;
+  readonly resolve?: Resolve | undefined;
   /** When this node was restarted. */
   readonly startedMs: number;
   /** The start of a time without checks that has just ended. */
@@ -54,7 +57,7 @@ export class Checker {
   readonly #judged = new Notifier();
   #survey: Survey | undefined;
   #changes: Changes | undefined;
-  #addresses: Addresses = { pool: [], used: new Map(), filtered: new Set() };
+  #addresses: Addresses = { pool: [], used: new Map(), filtered: new Set(), entrances: new Map() };
   #apps: readonly App[] | undefined;
   #isStale = true;
   #isWoken = true;
@@ -64,10 +67,10 @@ export class Checker {
   #slices = { count: 0, endMs: 0 };
 
   constructor(host: AppsHost, options: CheckerOptions) {
-    const visitor = new Visitor(host, options.dispatch);
+    const visitor = new Visitor(host, options.dispatch, options.resolve ?? resolveWithDns);
     this.#host = host;
     this.#options = options;
-    this.#cache = new Informer(host, surveySelectors, undefined, isUsable);
+    this.#cache = new Informer(host, [...surveySelectors, nodeKind], undefined, isUsable);
     this.#machines = new Machines(host.nodes, { node: host.node.name, atMs: options.startedMs });
     this.#claims = new FullClaims(host);
     this.#urls = new UrlChecks({
@@ -210,6 +213,7 @@ export class Checker {
       machines: this.#machines,
       reboot: this.#host.service(rebootsKey)?.present(),
       addresses: this.#addresses.used,
+      entrances: this.#addresses.entrances,
       paths: new PodPaths(nodes.list(), nodes.formation()),
       resultOf: (url) => this.#urls.resultOf(url),
       isFull: (claim, node) => this.#claims.isFull(claim, node),

@@ -72,6 +72,8 @@ export class World {
   reboot: PresentReboot | undefined;
   floating: OverviewAddress = { address, users: ["traefik/traefik"], holder: "a" };
   proxy: (errand: Errand, from: string) => Reply = () => ({ status: 200 });
+  /** What DNS says of every host. */
+  records: readonly string[] = [];
   pod: (errand: Errand) => Reply = () => ({ status: 200 });
 
   static async start(prepare: (world: World) => Promise<unknown>): Promise<World> {
@@ -231,7 +233,7 @@ export class World {
 
   #refOf(ref: ResourceRef): ResourceRef {
     const group = ref.group ?? groups[ref.kind];
-    const isGlobal = ref.group !== undefined || ref.kind === "IngressClass";
+    const isGlobal = ref.group !== undefined || ["IngressClass", "Node"].includes(ref.kind);
     return { ...(!isGlobal && { namespace: "default" }), ...ref, ...(group && { group }) };
   }
 
@@ -289,9 +291,13 @@ export class World {
       const reply = isUnrouted && !("failure" in asked && asked.failure !== "timeout") ? goNotFound : asked;
       if ("failure" in reply && ["timeout", "unreachable"].includes(reply.failure))
         await new Promise<void>((resolve) => this.clock.schedule(errand.timeoutMs, resolve));
-      return { reply, isFromOutside: from !== this.floating.holder };
+      const isOnLink = errand.address.startsWith("192.0.2.");
+      return { reply, isFromOutside: isOnLink ? from !== this.floating.holder : errand.isVisitor };
     };
     const spells = { beganMs: async () => this.blindSinceMs };
-    this.nodes.set(name, new NodeApps(host as unknown as AppsHost, { spells, dispatch }));
+    this.nodes.set(
+      name,
+      new NodeApps(host as unknown as AppsHost, { spells, dispatch, resolve: async () => this.records }),
+    );
   }
 }

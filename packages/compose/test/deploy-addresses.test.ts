@@ -175,3 +175,32 @@ test("a node of an earlier release is refused a service that depends on another"
   checkStableAddresses(proxied, [nodeWith("cri", endingsHandler)]);
   checkStableAddresses(convert({ api: {} }), [nodeWith("cri")]);
 });
+
+function machine(address: string, external?: string): Node {
+  const addresses = [{ type: "InternalIP", address }, ...(external ? [{ type: "ExternalIP", address: external }] : [])];
+  const metadata = { name: address, annotations: { "revoada.dev/pod-network": "auto" } };
+  return { apiVersion: "v1", kind: "Node", metadata, status: { addresses, runtimeHandlers: [{ name: "cri" }] } };
+}
+
+test.each<[string, readonly Node[], readonly string[], () => Translation]>([
+  ["rented servers", [machine("203.0.113.11"), machine("203.0.113.12")], ["203.0.113.11", "203.0.113.12"], stateless],
+  [
+    "one public machine in a VPN",
+    [machine("192.0.2.11"), machine("192.0.2.12", "203.0.113.11")],
+    ["203.0.113.11"],
+    withData,
+  ],
+])(
+  "on %s, the ports answer wherever their pods run, and up advises DNS records instead of a pool",
+  async (_, machines, addresses, translated) => {
+    const { api, cluster, caller } = clusterThat(() => at(...addresses));
+    const translation = translated();
+    await publish(api, translation, machines);
+    expect(cluster.live?.spec?.externalTrafficPolicy).toBe("Cluster");
+    const applied = await asPublished(api, translation, machines);
+    await awaitAddress(api, translation, machines);
+    const said = JSON.stringify(caller.events) + warningsOf(convert({ mail }, { cluster: after(applied) }));
+    expect(said).toContain("DNS record");
+    expect(said).not.toContain("pool");
+  },
+);

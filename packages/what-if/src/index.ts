@@ -6,6 +6,7 @@
 export { whatIf } from "./factory.ts";
 export { type Question, type WhatIf, whatIfKey } from "./key.ts";
 export type {
+  DeadRecord,
   Doubt,
   Forecast,
   Outage,

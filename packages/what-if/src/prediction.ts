@@ -92,6 +92,16 @@ export interface VolumeForecast extends Forecast {
   readonly lostWritesMs?: number | undefined;
 }
 
+/** A DNS record that would lead to a lost machine, if the host has one for each address of its Ingress. No name is resolved. */
+export interface DeadRecord {
+  readonly host: string;
+  readonly address: string;
+  /** The machine that has the address. */
+  readonly from: string;
+  /** The host's other addresses. Without any, no visitor gets in. */
+  readonly remaining: readonly string[];
+}
+
 /** What would happen if some machines died now, together. */
 export interface Prediction {
   /** Their names, sorted. */
@@ -102,6 +112,8 @@ export interface Prediction {
   readonly programs: readonly ProgramForecast[];
   readonly addresses: readonly Forecast[];
   readonly volumes: readonly VolumeForecast[];
+  /** Absent if there is none, and from an earlier release. */
+  readonly records?: readonly DeadRecord[] | undefined;
   /** One for each id. */
   readonly outages: readonly Outage[];
   /** What the prediction had to assume, one sentence each. */

@@ -25,6 +25,11 @@ export function publishedAddresses(object: KubernetesObject): readonly string[] 
   return at(object, "status", "loadBalancer", "ingress", "ip").map(String);
 }
 
+/** Those of an Ingress's rules. */
+export function hostsOf(ingress: KubernetesObject): readonly string[] {
+  return [...new Set(at(ingress, "spec", "rules", "host").map(String))];
+}
+
 export function isKnownAs({ name, addresses }: ClusterNode, host: string): boolean {
   return host === name || host.startsWith(`${name}.`) || addresses.map(hostOf).includes(host);
 }

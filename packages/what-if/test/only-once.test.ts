@@ -274,3 +274,51 @@ test("an NFS server that a pod gives by name is a doubt, and one at an outside a
   expect(await doubts("nas.lan")).toHaveLength(1);
   expect(await doubts("192.0.2.200")).toEqual([]);
 });
+
+/** A cluster whose nodes have these public addresses, with an Ingress and its controller's Service at them. */
+async function withPublicAddresses(outer: Readonly<Record<string, string>>): Promise<TestCluster> {
+  const cluster = await TestCluster.of();
+  for (const [name, address] of Object.entries(outer))
+    await cluster.changeNode(name, (node) => ({
+      ...node,
+      metadata: { ...node.metadata, annotations: { "revoada.dev/pod-network": "auto" } },
+      status: { ...node.status, addresses: [{ type: "ExternalIP", address }] },
+    }));
+  const addresses = [...new Set(Object.values(outer))];
+  await cluster.put(service("proxy", {}, addresses), ingress("web", addresses));
+  return cluster;
+}
+
+test("the loss of one of several public machines names its DNS record, and those that remain", async () => {
+  const cluster = await withPublicAddresses({ a: "203.0.113.11", b: "203.0.113.12" });
+  expect(await cluster.lose("a")).toMatchObject({
+    survives: true,
+    records: [{ host: "web.example.org", address: "203.0.113.11", from: "a", remaining: ["203.0.113.12"] }],
+    doubts: [{ message: expect.stringContaining("A record of web.example.org → 203.0.113.11 would go dead") }],
+  });
+  expect(await cluster.lose("c")).toMatchObject({ survives: true, doubts: [] });
+});
+
+test("ports that only one public machine serves go down with it, but not the Ingresses", async () => {
+  const cluster = await withPublicAddresses({ a: "203.0.113.11", b: "203.0.113.12" });
+  await cluster.put(service("mail", { ports: [{ port: 25 }] }, ["203.0.113.11"]));
+  expect(downIn(await cluster.lose("a"))).toEqual(["address/203.0.113.11 no-holder"]);
+});
+
+test("the loss of the only public machine is one risk for all visitors, whose remedy is no pool", async () => {
+  const cluster = await withPublicAddresses({ a: "203.0.113.11" });
+  expect(assess([await cluster.lose("a")]).findings).toMatchObject([
+    {
+      id: "address/203.0.113.11",
+      message: expect.stringMatching(/no visitor would get in.*A record of web\.example\.org → 203\.0\.113\.11/),
+      remedy: expect.stringContaining("--public-address"),
+      affects: expect.arrayContaining(["ingress/default/web"]),
+    },
+  ]);
+});
+
+test("an address that leads to two machines loses no record with one of them", async () => {
+  const prediction = await (await withPublicAddresses({ a: "203.0.113.11", b: "203.0.113.11" })).lose("a");
+  expect(prediction).toMatchObject({ survives: true, doubts: [{ message: expect.stringContaining("what forwards") }] });
+  expect(prediction.records).toBeUndefined();
+});

@@ -148,7 +148,13 @@ export {
   withStandbyParameters,
   withoutStandby,
 } from "./contract/standby-volume.ts";
-export { entrancesOf, externalAddressOf, noEntranceCondition, visitorAddressOf } from "./contract/visitor-addresses.ts";
+export {
+  entrancesOf,
+  externalAddressOf,
+  noEntranceCondition,
+  suitsPool,
+  visitorAddressOf,
+} from "./contract/visitor-addresses.ts";
 export type { HistoryTier } from "./contract/history-schedule.ts";
 export { holdAnnotation, holdRef, type VolumeHold, volumeHoldKind, whyHeld } from "./contract/volume-hold.ts";
 export { type MachinePath, machinePathsOf } from "./contract/host-paths.ts";

@@ -207,3 +207,82 @@ test("a Service says which of its node ports and external IPs programs use", asy
     },
   ]);
 });
+
+/** Registers a node of the pod network with this `publicAddress`. */
+function setPublicAddress(
+  cluster: Awaited<ReturnType<typeof started>>,
+  name: "a" | "b",
+  given: string | undefined,
+  used = "",
+) {
+  const internal = { type: "InternalIP", address: name === "a" ? "192.0.2.1" : "192.0.2.2" };
+  const external = given === undefined || given === "none" ? [] : [{ type: "ExternalIP", address: given }];
+  const annotations = {
+    ...{ "revoada.dev/pod-network": "auto", "revoada.dev/used-ports": used },
+    ...(given === "none" && { "revoada.dev/public-address": "none" }),
+  };
+  return cluster.change<Node>({ kind: "Node", name }, (node) => ({
+    ...node,
+    metadata: { ...node.metadata, annotations },
+    status: { ...node.status, addresses: [internal, ...external] },
+  }));
+}
+
+/** Its addresses, and the messages of its conditions. */
+async function shown(cluster: Awaited<ReturnType<typeof started>>, given: Service): Promise<string> {
+  await cluster.clock.advanceAsync(50);
+  const { status } = (await cluster.get<Service>(refOf(given))) ?? {};
+  const { ingress = [] } = (status?.loadBalancer ?? {}) as { ingress?: readonly { ip: string }[] };
+  return [...ingress.map(({ ip }) => ip), ...(status?.conditions ?? []).map(({ message }) => message)].join(" ");
+}
+
+test("a load balancer follows the nodes' public addresses", async () => {
+  await using cluster = await started();
+  const web = await apply<Service>(cluster, service("web", "LoadBalancer"));
+  for (const [a, b, expected] of [
+    ["203.0.113.11", undefined, "203.0.113.11"],
+    ["203.0.113.11", "203.0.113.12", "203.0.113.11 203.0.113.12"],
+    ["203.0.113.11", "203.0.113.11", "203.0.113.11"],
+    ["none", "none", "no node takes visitors: give one a --public-address"],
+    ["none", undefined, "192.0.2.2"],
+  ] as const) {
+    await setPublicAddress(cluster, "a", a);
+    await setPublicAddress(cluster, "b", b);
+    expect(await shown(cluster, web)).toBe(expected);
+  }
+});
+
+test("only the ports in use at a public address keep a load balancer waiting", async () => {
+  await using cluster = await started();
+  await setPublicAddress(cluster, "a", "203.0.113.11", "203.0.113.11:80/tcp");
+  await setPublicAddress(cluster, "b", undefined, "192.0.2.2:80/tcp");
+  const web = await apply<Service>(cluster, service("web", "LoadBalancer"));
+  expect(await shown(cluster, web)).toBe("port 80/TCP is used by a program on node a");
+  await setPublicAddress(cluster, "a", "203.0.113.11");
+  expect(await shown(cluster, web)).toBe("203.0.113.11");
+});
+
+test.for([
+  [{}, "visitors come in at a, where the Service has no pod: run one there, or set externalTrafficPolicy to Cluster"],
+  [{ "revoada.dev/forward-without-local-pod": "true" }, "203.0.113.11"],
+] as const)(
+  "with the policy Local, a pod at home and the annotations %j, a load balancer shows: %s",
+  async ([annotations, expected]) => {
+    await using cluster = await started();
+    await setPublicAddress(cluster, "a", "203.0.113.11");
+    await setPublicAddress(cluster, "b", undefined);
+    const given = object("Service", "web", {
+      type: "LoadBalancer",
+      externalTrafficPolicy: "Local",
+      ports: [{ port: 80 }],
+    });
+    const web = await apply<Service>(cluster, { ...given, metadata: { ...given.metadata, annotations } });
+    await cluster.apply({
+      apiVersion: "discovery.k8s.io/v1",
+      kind: "EndpointSlice",
+      metadata: { name: "own", namespace: "default", labels: { "kubernetes.io/service-name": "web" } },
+      endpoints: [{ addresses: ["10.244.0.2"], nodeName: "b", conditions: { ready: true } }],
+    } as KubernetesObject);
+    expect(await shown(cluster, web)).toBe(expected);
+  },
+);

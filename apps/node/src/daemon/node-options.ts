@@ -4,7 +4,7 @@ import { hostOf } from "@revoada/fabric/util";
 import type { HistoryLimits } from "@revoada/formation";
 import { appHistories } from "@revoada/history";
 import { parseExpectedNodes, parseJoinToken, type AskedExpectation, type NodeOptions } from "@revoada/host";
-import { readBounded } from "@revoada/host/client";
+import { defaultPodRange, readBounded } from "@revoada/host/client";
 import {
   backups,
   containers,
@@ -29,6 +29,8 @@ import { searchPortOf } from "../address/own-address.ts";
 import { looksLikePath } from "../config/config.ts";
 import type { NodeConfig } from "../config/node-config.ts";
 import { readTextFile } from "../config/text-file.ts";
+import { ConfigInvalidError } from "../errors.ts";
+import { contains } from "../setup/host-address.ts";
 import { declare } from "./declare.ts";
 import { rebootOptionsOf } from "./reboot-options.ts";
 
@@ -65,13 +67,19 @@ async function readExpectation(config: NodeConfig): Promise<AskedExpectation | u
   };
 }
 
+function publicAddressOf({ publicAddress, podRange = defaultPodRange }: NodeConfig): string | undefined {
+  if (publicAddress !== undefined && contains(podRange, publicAddress))
+    throw new ConfigInvalidError("publicAddress", `${publicAddress} is in the pod range ${podRange}`);
+  return publicAddress;
+}
+
 /** The options that need no file to be read. */
 export function plainOptionsOf(config: NodeConfig): NodeOptions {
   const { listen, advertise, adminListen, name, zone, rack, upgradeVersion, leaseReads, stateCheckSeconds } = config;
   return {
     ...{ listen, advertise, adminListen, name, zone, rack, upgradeVersion, leaseReads },
     dialBack: config.dialBack && config.dialBack === "on",
-    publicAddress: config.publicAddress,
+    publicAddress: publicAddressOf(config),
     directory: config.dataDir,
     voteOnly: config.voteOnly,
     discovery: discoveryOf(config),

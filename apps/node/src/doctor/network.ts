@@ -1,4 +1,5 @@
-import { defaultPodRange } from "@revoada/host/client";
+import { hostOf, isPublicIpv4 } from "@revoada/fabric/util";
+import { defaultListen, defaultPodRange } from "@revoada/host/client";
 import { contains, type HostAddress, hostAddresses } from "../setup/host-address.ts";
 import { failed, type Finding, orOk } from "./finding.ts";
 import { type Subject, usesPodNetwork } from "./subject.ts";
@@ -14,5 +15,8 @@ export function checkNetwork(
     .map(({ cidr, link }) =>
       failed(`the pod range ${podRange} overlaps ${cidr} on ${link}`, "give all machines another --pod-range"),
     );
-  return orOk(problems, `no network of this machine overlaps the pod range ${podRange}`);
+  const { publicAddress = hostOf(config.advertise ?? defaultListen) } = config;
+  const isBehindNat = isPublicIpv4(publicAddress) && !addresses.some(({ address }) => address === publicAddress);
+  const nat = `; ${publicAddress} is on no link, so a NAT must lead it here: open the ports of Services, such as 80 and 443, there too`;
+  return orOk(problems, `no network of this machine overlaps the pod range ${podRange}${isBehindNat ? nat : ""}`);
 }

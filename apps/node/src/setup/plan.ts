@@ -24,6 +24,7 @@ import { rejoinSteps } from "./rejoin.ts";
 import { addSettings, defaultListenOf, type MachineSettings, machineSettings, withSettings } from "./settings-file.ts";
 import type { Step } from "./step.ts";
 import { unserved } from "./vote-only.ts";
+import { checkPublicAddress } from "./visitors.ts";
 
 export interface SetupOrder {
   readonly sources: ConfigSources;
@@ -56,6 +57,7 @@ export async function planSetup(
   checkCombination(config);
   if (unit === undefined) checkService(config, settings.path, { root: "/", command: ownCommand() });
   checkPool(pool, config, peers);
+  if (member === undefined) checkPublicAddress(config, peers);
   checkFiles(config);
   await checkFaces(config);
   await checkServicePackages(config);

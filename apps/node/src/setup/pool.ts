@@ -6,6 +6,7 @@ import type { NodeClient } from "../client.ts";
 import type { NodeConfig } from "../config/node-config.ts";
 import { runsAsRoot } from "../service/install.ts";
 import { contains, type HostAddress, hostAddresses } from "./host-address.ts";
+import { dnsRecordsNote } from "./visitors.ts";
 
 /** Throws `ADDRESS_INVALID` if the cluster would refuse the pool, or this machine could not hold its addresses. */
 export function checkPool(
@@ -45,7 +46,10 @@ export function missingPoolNote(pool: readonly string[]): string {
 export async function noPoolNote(node: NodeClient): Promise<string | undefined> {
   const report = await ask(node, "address.list").catch(ignore("the node may have no quorum"));
   if (report?.pool.length !== 0) return undefined;
-  return "the cluster has no pool of floating addresses; revoada address set --pool RANGE gives it one";
+  return (
+    (await dnsRecordsNote(node)) ??
+    "the cluster has no pool of floating addresses; revoada address set --pool RANGE gives it one"
+  );
 }
 
 /** Sets the pool of a cluster that never had one: an old join line must not undo what an operator has set since. Resolves with the outcome. */

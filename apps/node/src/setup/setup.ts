@@ -17,6 +17,7 @@ import { planSetup, type SetupOrder, whyCannotSetUp } from "./plan.ts";
 import { missingPoolNote, noPoolNote, offerPool } from "./pool.ts";
 import { awaitService, whileServiceWorks } from "./service-start.ts";
 import type { Step } from "./step.ts";
+import { unusedAddressNote } from "./visitors.ts";
 import { waitFor } from "./waiting.ts";
 
 /** The least time for which a printed token stays valid. */
@@ -93,6 +94,8 @@ async function finish(config: NodeConfig, { say, signal, pool, token }: SetupOpt
   const name = members.find((member) => member.id === id)?.name ?? shortId(id);
   say(`\n${name} runs in cluster ${shortId(cluster)}: ${awaits ?? condition}`);
   if (config.dataDir !== serviceDataDirectory) say(`other commands find it with --data-dir ${config.dataDir}`);
+  const unused = unusedAddressNote(config);
+  if (unused !== undefined) say(unused);
   const ask = <T>(what: string, call: (node: NodeClient) => Promise<T>): Promise<T> =>
     waitFor(what, () => withNode(config, signal, call), waiting);
   // A forming cluster takes no writes. The join line carries the pool to the machine that completes it.

@@ -4,6 +4,7 @@ import { addressPoolRef, readAddressPool } from "@revoada/workload/conventions";
 import { type Cache, listAt, textAt } from "@revoada/workload/unstable/programs";
 import type { AppsHost } from "../host.ts";
 import { addressesOf, isWeb, serviceKind } from "../survey/services.ts";
+import { type Entrance, readEntrances } from "./entrances.ts";
 import { isWithin } from "./sender.ts";
 
 /** The addresses of the cluster, beside those of its nodes. */
@@ -12,13 +13,15 @@ export interface Addresses {
   readonly used: ReadonlyMap<string, OverviewAddress>;
   /** Those at which the Service of port 80 or 443 does not admit all nodes. */
   readonly filtered: ReadonlySet<string>;
+  /** Empty while load balancers use the pool, or are left to another program. */
+  readonly entrances: ReadonlyMap<string, Entrance>;
 }
 
 export async function readAddresses(
   { nodes, service }: Pick<AppsHost, "nodes" | "service">,
   cache: Cache,
 ): Promise<Addresses> {
-  const { addresses: pool } = readAddressPool(cache.get(addressPoolRef)?.value);
+  const { addresses: pool, loadBalancer } = readAddressPool(cache.get(addressPoolRef)?.value);
   const used = pool.length === 0 ? [] : ((await service(overviewKey)?.addresses()) ?? []);
   const keepsNodesOut = (value: unknown): boolean => {
     const ranges = listAt(value, "spec", "loadBalancerSourceRanges").map((range) => textAt(range).trim());
@@ -29,5 +32,6 @@ export async function readAddresses(
     );
   };
   const filtered = cache.list(serviceKind).flatMap(({ value }) => (keepsNodesOut(value) ? addressesOf(value) : []));
-  return { pool, used: new Map(used.map((one) => [one.address, one])), filtered: new Set(filtered) };
+  const entrances = pool.length === 0 && loadBalancer ? readEntrances({ nodes }, cache) : new Map<string, Entrance>();
+  return { pool, entrances, used: new Map(used.map((one) => [one.address, one])), filtered: new Set(filtered) };
 }

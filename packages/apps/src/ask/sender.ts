@@ -17,6 +17,8 @@ const maxPortAttempts = 8;
 export interface Errand extends Request {
   /** `proxy`: at an address of the cluster. `pod`: one on the node that sends. */
   readonly to: "proxy" | "pod";
+  /** True to take a visitor's way also to an address that is on no link of the node. An earlier release ignores it. */
+  readonly isVisitor?: boolean | undefined;
 }
 
 export interface Result {
@@ -35,6 +37,7 @@ export function parseErrand(value: unknown): Errand {
     });
   const errand = {
     to: fields.oneOf("to", ["proxy", "pod"]),
+    isVisitor: fields.take("isVisitor") === true,
     address: fields.string("address", { maxLength: 45 }),
     port: fields.number("port"),
     isTls: fields.boolean("isTls"),
@@ -72,13 +75,12 @@ export class Sender {
         );
       return isOwn ? { reply: await send(errand, { signal }) } : {};
     }
-    const isOnLink =
-      !isLocal &&
-      isWithin(
-        address,
-        ownInterfaces().map(({ cidr }) => cidr),
-      );
-    const reply = isOnLink ? await this.#sendFromOutside(errand, signal) : undefined;
+    const isOnLink = isWithin(
+      address,
+      ownInterfaces().map(({ cidr }) => cidr),
+    );
+    const reply =
+      !isLocal && (isOnLink || errand.isVisitor === true) ? await this.#sendFromOutside(errand, signal) : undefined;
     return reply === undefined ? { reply: await send(errand, { signal }) } : { reply, isFromOutside: true };
   }
 

@@ -17,6 +17,8 @@ export interface Sample {
   readonly address: string;
   /** What the visit has left out. */
   readonly notes: readonly string[];
+  /** Why some visitors fail, although this one had an answer. */
+  readonly partial?: AppFault | undefined;
 }
 
 export interface UrlResult extends Sample {

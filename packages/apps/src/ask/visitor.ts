@@ -8,12 +8,16 @@ import type { Url } from "../survey/urls.ts";
 import type { Reply, Request } from "../visit/request.ts";
 import { explainMs, type Outcome, visit } from "../visit/visit.ts";
 import type { Addresses } from "./addresses.ts";
+import { type Resolve, withDeadRecords } from "./dead-records.ts";
+import type { Entrance } from "./entrances.ts";
 import type { Errand, Result } from "./sender.ts";
 import type { Sample } from "./url-log.ts";
 
 const maxAddresses = 3;
 /** For this long, other URLs take over the finding that their address is silent. Each would wait for its timeouts otherwise. */
 const sharedMs = 8_000;
+/** How long a public address is asked only from inside, after the nodes have failed to reach it from outside. */
+const insideOnlyMs = 300_000;
 /** A cloud has its metadata there. */
 const linkLocal = /^(169\.254\.|fe[89ab].:)/i;
 
@@ -24,6 +28,9 @@ const hasAddress = ({ addresses }: ClusterNode, address: string): boolean =>
   addresses.some((one) => hostOf(one) === address);
 const isUnconnected = (outcome: Outcome): boolean =>
   outcome.type === "fails" && (outcome.failure === "unreachable" || outcome.failure === "refused");
+
+const isConnected = ({ reply }: Result): boolean =>
+  isRecord(reply) && ("status" in reply || !["unreachable", "refused"].includes(reply.failure));
 
 /** A worker's reply goes into messages, so only its numbers and known words pass. */
 function podReplyOf(reply: unknown): Reply | undefined {
@@ -39,11 +46,17 @@ export class Visitor {
   readonly #dispatch: Dispatch;
   /** By address and scheme. */
   readonly #silences = new Map<string, { readonly url: string; readonly sample: Sample; readonly untilMs: number }>();
+  readonly #resolve: Resolve;
+  /** For each public address: the nodes that have reached it from outside. */
+  readonly #reachers = new Map<string, ReadonlySet<string>>();
+  /** For each that none has reached: when they try again. */
+  readonly #insideUntilMs = new Map<string, number>();
   #turn = 0;
 
-  constructor(host: Pick<AppsHost, "node" | "nodes" | "clock" | "logger">, dispatch: Dispatch) {
+  constructor(host: Pick<AppsHost, "node" | "nodes" | "clock" | "logger">, dispatch: Dispatch, resolve: Resolve) {
     this.#host = host;
     this.#dispatch = dispatch;
+    this.#resolve = resolve;
   }
 
   /** Never rejects. */
@@ -63,7 +76,7 @@ export class Visitor {
     if (isSlow && outcome.fault.cause !== undefined)
       this.#silences.set(key, { url: url.key, sample, untilMs: clock.monotonicMs() + sharedMs });
     else if (outcome.type === "answers") this.#silences.delete(key);
-    return sample;
+    return withDeadRecords(sample, url.target.host, known.entrances, this.#resolve);
   }
 
   async #visitAny(url: Url, known: Addresses): Promise<Sample> {
@@ -71,9 +84,12 @@ export class Visitor {
     const isOwn = (address: string): boolean =>
       isIP(address) !== 0 &&
       !linkLocal.test(address) &&
-      (known.pool.includes(address) || members.some((one) => hasAddress(one, address)));
+      (known.pool.includes(address) || known.entrances.has(address) || members.some((one) => hasAddress(one, address)));
     const isLive = (address: string): number =>
-      Number(!members.some((one) => !one.isAlive && hasAddress(one, address)));
+      Number(
+        known.entrances.get(address)?.loss === undefined &&
+          !members.some((one) => !one.isAlive && hasAddress(one, address)),
+      );
     const addresses = url.addresses.filter(isOwn).toSorted((one, other) => isLive(other) - isLive(one));
     const [first, ...others] = addresses.slice(0, maxAddresses);
     if (first === undefined) {
@@ -85,12 +101,17 @@ export class Visitor {
     // Without a floating address each master has its own, and one may be starting.
     const rest = await Promise.all(others.map((address) => this.#visitAt(address, url, known)));
     const answered = rest.find(({ outcome }) => !isUnconnected(outcome));
-    return answered === undefined
-      ? sample
-      : { ...answered, notes: [...answered.notes, `${first} accepts no connection`] };
+    if (answered === undefined) return sample;
+    const message = `${first} accepts no connection`;
+    // A public address has a DNS record of its own.
+    if (!known.entrances.has(first)) return { ...answered, notes: [...answered.notes, message] };
+    return {
+      ...answered,
+      partial: { link: "address", message: `some visitors fail: ${message}`, cause: `address/${first}` },
+    };
   }
 
-  async #visitAt(address: string, url: Url, { pool, used, filtered }: Addresses): Promise<Sample> {
+  async #visitAt(address: string, url: Url, { pool, used, filtered, entrances }: Addresses): Promise<Sample> {
     if (pool.includes(address) && !used.has(address)) {
       const fault = {
         link: "address",
@@ -99,10 +120,11 @@ export class Visitor {
       } as const;
       return { address, notes: [], outcome: { type: "fails", fault } };
     }
-    const askers = this.#askersOf(address, used.get(address)?.holder);
+    const entrance = entrances.get(address);
+    const askers = this.#askersOf(address, entrance?.nodes ?? [used.get(address)?.holder]);
     let isFromOutside = false;
     const askProxy = async (request: Request): Promise<Reply | undefined> => {
-      const result = await this.#askProxy(askers, request);
+      const result = await (entrance ? this.#askEntrance(entrance, askers, request) : this.#askProxy(askers, request));
       isFromOutside ||= result?.isFromOutside === true;
       return result?.reply;
     };
@@ -120,36 +142,89 @@ export class Visitor {
         notes: [],
         outcome: { type: "unknown", why: "loadBalancerSourceRanges may keep the nodes out" },
       };
-    return { address, outcome, notes: isFromOutside ? [] : [`the way to ${address} from other machines`] };
+    if (isFromOutside) return { address, outcome, notes: [] };
+    const doubt = entrance && outcome.type === "answers" ? this.#doubtOf(address, entrance, askers) : undefined;
+    return { address, outcome: doubt ?? outcome, notes: [`the way to ${address} from other machines`] };
   }
 
-  /** This node first, unless it has the address. A worker's word would decide nothing. */
-  #askersOf(address: string, holder: string | undefined): readonly ClusterNode[] {
+  /** What speaks against an answer that a public address has given only from inside. */
+  #doubtOf(
+    address: string,
+    { nodes, isBehindNat, cut }: Entrance,
+    askers: readonly ClusterNode[],
+  ): Outcome | undefined {
+    if (cut !== undefined) return { type: "fails", fault: cut };
+    // Many providers and routers do not lead a packet from behind their NAT back in.
+    const mayLackHairpin = isBehindNat || askers.every(({ name }) => nodes.includes(name));
+    if (mayLackHairpin || !this.#insideUntilMs.has(address)) return undefined;
+    return {
+      type: "unknown",
+      why: `the other nodes get no connection to ${address}. A firewall may keep visitors out too`,
+    };
+  }
+
+  /** Takes a visitor's way. If that has never worked for these nodes, their failure proves nothing, and they ask through their own rules. */
+  async #askEntrance(
+    { nodes }: Entrance,
+    askers: readonly ClusterNode[],
+    request: Request,
+  ): Promise<Result | undefined> {
+    const { address } = request;
+    const { clock } = this.#host;
+    const proven = askers.filter(({ name }) => this.#reachers.get(address)?.has(name));
+    if (proven.length > 0) return this.#askProxy([...new Set([...proven, ...askers])], { ...request, isVisitor: true });
+    const isDue = (this.#insideUntilMs.get(address) ?? 0) <= clock.monotonicMs();
+    const outside = isDue
+      ? await this.#askProxy(askers, { ...request, isVisitor: true, timeoutMs: explainMs })
+      : undefined;
+    if (outside !== undefined && isConnected(outside)) return outside;
+    // A node outside the pod network has no such rules, so the machine itself is the last to try.
+    const own = this.#ableNodes().filter(({ name }) => nodes.includes(name));
+    const inside = await this.#askProxy([...new Set([...askers, ...own])], request);
+    if (isDue && outside !== undefined && inside !== undefined && isConnected(inside))
+      this.#insideUntilMs.set(address, clock.monotonicMs() + insideOnlyMs);
+    return inside;
+  }
+
+  /** A worker's word would decide nothing. */
+  #ableNodes(): readonly ClusterNode[] {
     const { node, nodes } = this.#host;
-    const able = nodes
+    return nodes
       .list()
       .filter(
         ({ id, isAlive, facts }) => id === node.id || (isAlive && facts.has(serviceName) && !isLimited(this.#host, id)),
       );
-    const others = able.filter((one) => one.name !== holder && !hasAddress(one, address));
+  }
+
+  /** This node first, unless it has the address. */
+  #askersOf(address: string, holders: readonly (string | undefined)[]): readonly ClusterNode[] {
+    const { node } = this.#host;
+    const able = this.#ableNodes();
+    const others = able.filter((one) => !holders.includes(one.name) && !hasAddress(one, address));
     return (others.length > 0 ? others : able)
       .toSorted((one, other) => Number(other.id === node.id) - Number(one.id === node.id))
       .slice(0, 2);
   }
 
   /** The fault may be the asking machine's, so a second one tries if there is no connection. */
-  async #askProxy(askers: readonly ClusterNode[], request: Request): Promise<Result | undefined> {
+  async #askProxy(askers: readonly ClusterNode[], request: Omit<Errand, "to">): Promise<Result | undefined> {
     let first: Result | undefined;
     for (const node of askers) {
       const errand = { ...request, to: "proxy", ...(first !== undefined && { timeoutMs: explainMs }) } as const;
       const result = await this.#dispatch(node, errand).catch(ignore("the node is down, and another one asks"));
       if (result === undefined || !isRecord(result.reply)) continue;
-      const isConnected = "status" in result.reply || !["unreachable", "refused"].includes(result.reply.failure);
+      if (request.isVisitor === true && result.isFromOutside === true && isConnected(result))
+        this.#noteReached(request.address, node);
       // A node that translates the address itself does not test it.
-      if (isConnected && (first?.isFromOutside !== true || result.isFromOutside === true)) return result;
+      if (isConnected(result) && (first?.isFromOutside !== true || result.isFromOutside === true)) return result;
       first ??= result;
     }
     return first;
+  }
+
+  #noteReached(address: string, { name }: ClusterNode): void {
+    this.#reachers.set(address, new Set(this.#reachers.get(address)).add(name));
+    this.#insideUntilMs.delete(address);
   }
 
   /** From the pod's own node, which no NetworkPolicy keeps out. */

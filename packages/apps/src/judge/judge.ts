@@ -1,6 +1,8 @@
 /** What an app's state is at one moment, by its objects and the last requests. */
 import type { AppFault, OverviewAddress } from "@revoada/fabric";
+import { noEntranceCondition } from "@revoada/workload/conventions";
 import type { PodPaths } from "@revoada/workload/unstable/paths";
+import { type Entrance, lossOfAll } from "../ask/entrances.ts";
 import type { UrlResult } from "../ask/url-log.ts";
 import type { Part, Trouble } from "../survey/part.ts";
 import { worstOf } from "../survey/pod-trouble.ts";
@@ -28,6 +30,8 @@ export interface Evidence {
   readonly dispensable: ReadonlySet<string>;
   /** The floating addresses that are in use. */
   readonly addresses: ReadonlyMap<string, OverviewAddress>;
+  /** The public addresses at which visitors come in instead. */
+  readonly entrances: ReadonlyMap<string, Entrance>;
   readonly paths: Pick<PodPaths, "blameOf" | "delivers" | "dropsLocally" | "isPodAddress">;
 }
 
@@ -111,6 +115,9 @@ function doubtFinding(
 
 function urlFinding(url: Url, app: Surveyed, evidence: Evidence): Finding | undefined {
   const { backend } = url;
+  // An Ingress of another controller may have an address of its own.
+  const closed = url.addresses.every((one) => evidence.entrances.has(one)) ? lossOfAll(evidence.entrances) : undefined;
+  if (closed !== undefined) return { trouble: waiting(closed) };
   if (url.fault !== undefined) return { trouble: waiting(url.fault) };
   if (url.addresses.length === 0 && evidence.hasAnswered)
     return {
@@ -151,22 +158,31 @@ function urlFinding(url: Url, app: Surveyed, evidence: Evidence): Finding | unde
   };
 }
 
+function onlyEntranceOf({ addresses }: Published, { entrances }: Evidence): string | undefined {
+  const nodes = addresses.flatMap((address) => entrances.get(address)?.nodes ?? []);
+  return nodes.length === 1 ? nodes[0] : undefined;
+}
+
 /** No connection is opened to a port that is not known to speak HTTP: servers ban clients for that. */
 function publishedFault(published: Published, evidence: Evidence): AppFault | undefined {
   const { service, backend, addresses, refusal } = published;
   if (areStopped(backend.parts)) return undefined;
+  const isShutOut = refusal === noEntranceCondition;
+  const command = isShutOut ? `kubectl -n ${service.ref.namespace} describe service` : "revoada address list";
   if (refusal !== undefined)
-    return {
-      link: "address",
-      message: `the Service ${service.ref.name} has no address (${refusal}). To see why, run: revoada address list`,
-    };
+    return (
+      (isShutOut ? lossOfAll(evidence.entrances) : undefined) ?? {
+        link: "address",
+        message: `the Service ${service.ref.name} has no address (${refusal}). To see why, run: ${command}`,
+      }
+    );
   const [address = ""] = addresses;
   // An address without a ready pod may have no holder, and the pod says more.
   if (backend.fault === undefined && backend.endpoints.length === 0) return undefined;
   return (
     addressFault(address, evidence) ??
     backend.fault ??
-    pathFault(published, evidence.addresses.get(address)?.holder, evidence)
+    pathFault(published, evidence.addresses.get(address)?.holder ?? onlyEntranceOf(published, evidence), evidence)
   );
 }
 
@@ -192,8 +208,10 @@ function uncheckedOf(app: Surveyed, evidence: Evidence): readonly string[] {
 /** Faults that visitors do not notice, or only some of them. */
 function lesserTrouble(app: Surveyed, urls: readonly Url[], evidence: Evidence): Trouble | undefined {
   const erratic = urls.map((url) => evidence.resultOf(url)?.erratic).find(Boolean);
+  const partial = urls.map((url) => evidence.resultOf(url)?.partial).find(Boolean);
   const contested = urls.find(({ isContested }) => isContested);
   return (
+    (partial && waiting(partial)) ??
     unreadyOf(app.parts) ??
     fullVolumeOf(app, evidence) ??
     worstOf(app.parts.map(({ trouble }) => trouble)) ??

@@ -17,9 +17,10 @@ const setting = "keep-client-address";
 export const clientAddressKey: string = "client-address";
 
 /** What only the cluster knows, once it has given the ports an address. */
-export const obstacles: Readonly<Record<"shared" | "no-pool", string>> = {
+export const obstacles: Readonly<Record<"shared" | "no-pool" | "public", string>> = {
   shared: `the pool had no address for this project alone. Add one with revoada address set, pass it with --address, and set x-revoada.${setting}: true`,
   "no-pool": `without a floating address, theirs would change with every update. Add a pool with revoada address set, then set x-revoada.${setting}: true`,
+  public: `visitors may come in at another machine than the one that runs the services. Put them on one with a public address with --node NODE, then set x-revoada.${setting}: true`,
 };
 
 export function unseenClients(why: string): string {
@@ -28,7 +29,7 @@ export function unseenClients(why: string): string {
 
 function whyUnwanted(state: string | undefined): string | undefined {
   if (state === "wanted" || state === "kept") return undefined;
-  if (state === "shared" || state === "no-pool") return obstacles[state];
+  if (state === "shared" || state === "no-pool" || state === "public") return obstacles[state];
   return `an earlier release made this project. Set x-revoada.${setting} to true, or to false to end this warning`;
 }
 

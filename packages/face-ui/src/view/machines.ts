@@ -1,5 +1,6 @@
 import { type ClusterNode, type ClusterNodes, type MemberStatus, type NodeRecord, shortId } from "@revoada/fabric";
 import { isVoteOnly } from "@revoada/fabric/formation";
+import { publicAddressOf } from "@revoada/fabric/unstable/paths";
 import { ifGone, lostSessionOf, type Node, nodeProblemKeys, objectOf } from "@revoada/workload/objects";
 import { type Cache, labelsOf } from "@revoada/workload/unstable/programs";
 import type { Condition, Machine } from "../protocol.ts";
@@ -45,10 +46,11 @@ export function readMachines(nodes: ClusterNodes, cache: Cache): readonly Machin
     const { id, name, addresses, isAlive, facts } = node;
     const record = formation.nodes.get(id);
     const role = isVoteOnly({ members }, id) ? "vote-only" : record?.role;
+    const outer = publicAddressOf(facts)?.address;
     return {
       id,
       name,
-      addresses,
+      addresses: outer === undefined ? addresses : [...addresses, `${outer} (public)`],
       isAlive,
       ...(former.includes(node)
         ? removed

@@ -5,6 +5,7 @@ import type { NodeServices } from "../node-services.ts";
 import { apiProbeKey } from "../service.ts";
 import { readUserOrder, registerCredentialControl } from "./credential-control.ts";
 import type { Answer } from "./plain.ts";
+import { type Server, withPublicAddresses } from "./public-servers.ts";
 
 /** By default a kubeconfig grants administrator rights for a year. */
 const defaults = { user: "admin", groups: ["system:masters"], ttlMs: 365 * 86_400_000 };
@@ -23,12 +24,11 @@ export async function issueKubeconfig(services: NodeServices, clusterId: string,
   const fields = new FieldReader(order ?? {}, "kubeconfig");
   const { user, groups, ttlMs } = readUserOrder(fields, defaults);
   fields.finish();
-  const { servers, note = "" } = await withFloatingAddress(services, await awaitServers(services));
+  const own = await withPublicAddresses(services.nodes, await awaitServers(services));
+  const { servers, note = "" } = await withFloatingAddress(services, own);
   const clusterName = `revoada-${clusterId.slice(0, 12)}`;
   return note + (await createKubeconfig(services.access, { servers, clusterName, user, groups, ttlMs }));
 }
-
-type Server = { readonly node: string; readonly url: string };
 
 /** Puts the floating address first. If it does not answer it comes last, and a comment says why. */
 async function withFloatingAddress(

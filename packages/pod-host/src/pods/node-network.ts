@@ -41,6 +41,7 @@ import { EndpointsWatch } from "./endpoints-watch.ts";
 import { NetworkMembers } from "./network-members.ts";
 import { shouldEncrypt } from "./network-mode.ts";
 import type { PodNetworkOptions } from "./options.ts";
+import { publicAddressProblems } from "./public-address.ts";
 
 const recheckMs = 10_000;
 const retryMs = 1_000;
@@ -183,6 +184,23 @@ export class NodeNetwork implements AsyncDisposable {
     const ports = this.#kernel?.portsOfDocker ?? [];
     if (ports.length === 0) return undefined;
     return `Docker publishes a pod's hostPort on this machine, and gets its visitors: change either port (${ports.join(", ")})`;
+  }
+
+  publicAddressProblems(): readonly ServiceProblem[] {
+    const { node, nodes, addresses } = this.#options;
+    if (node.publicAddress === undefined) return [];
+    const isUsed = this.#services?.some(({ externalIps, loadBalancerIps }) =>
+      [...externalIps, ...loadBalancerIps].includes(node.publicAddress ?? ""),
+    );
+    const whyNoRules = this.#proxy && this.#proxyReason;
+    return publicAddressProblems({
+      node,
+      members: nodes.list(),
+      isWorker: ({ id }) => nodes.formation().nodes.get(id)?.limitedTo !== undefined,
+      pool: addresses.pool.addresses,
+      whyNoRules,
+      isUsed: isUsed ?? true,
+    });
   }
 
   /** Health passes: any user can ask for such a port, and the node has nothing to mend. */

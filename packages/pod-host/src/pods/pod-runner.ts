@@ -122,6 +122,7 @@ export class PodRunner implements AsyncDisposable {
       ...announcedProblems(nodes.list(), nodes.formation(), node.id),
       ...own.filter((message) => message !== undefined).map(podsProblem),
       ...(this.#network?.loopbackProblems() ?? []),
+      ...(this.#network?.publicAddressProblems() ?? []),
     ];
   }
 

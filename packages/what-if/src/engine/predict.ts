@@ -3,9 +3,10 @@ import type { Snapshot } from "../snapshot.ts";
 import { forecastAddresses } from "./addresses.ts";
 import { type Baseline, baselineOf, type PlacedPod, type PredictOptions } from "./baseline.ts";
 import { DryRun } from "./dry-run.ts";
+import { Entrances } from "./entrances.ts";
 import { forecastFileClients } from "./file-servers.ts";
 import { forecastIdlePrograms, type IdleProgram, idlePrograms } from "./idle-programs.ts";
-import { forecastIngresses } from "./ingresses.ts";
+import { deadRecords, forecastIngresses } from "./ingresses.ts";
 import { forecastRepository } from "./inner-servers.ts";
 import { forecastPaths } from "./machine-paths.ts";
 import { isLastOfItsKind, onlyMachine } from "./machine-pods.ts";
@@ -61,13 +62,16 @@ async function predictLoss(
   for (const one of last) outages.add("program", one.program, lostPath(outages, one) ?? onlyMachine(one), idsOf(one));
   forecastFileClients(world, outages);
   forecastIdlePrograms(world, idle, outages);
-  const addresses = forecastAddresses(world, quorum, outages);
-  forecastIngresses(world, outages);
+  const entrances = new Entrances(world);
+  const records = deadRecords(world, entrances);
+  const addresses = [...forecastAddresses(world, quorum, outages), ...entrances.forecast(records, outages)];
+  forecastIngresses(world, entrances, records, outages);
   forecastRepository(world, outages);
   return {
     lost: [...lost].toSorted(),
     survives: outages.all.length === 0,
     ...{ quorum, programs, addresses, volumes },
+    ...(records.length > 0 && { records }),
     outages: outages.all,
     unknowns: unknowns.all,
     doubts: unknowns.doubts,

@@ -1,4 +1,6 @@
 /** Where visitors reach a node, by its Node object. */
+import { isVisitable } from "@revoada/fabric/unstable/paths";
+import { isPublicIpv4 } from "@revoada/fabric/util";
 import type { Node } from "../types/core.ts";
 
 /** Has the value `none` on a Node that visitors cannot reach. An address is in its status, as `ExternalIP`. */
@@ -12,6 +14,8 @@ export const noEntranceCondition = "NoPublicAddress";
 export const forwardsElsewhereAnnotation = "revoada.dev/forward-without-local-pod";
 /** Set by nodes that forward Services in the kernel. */
 const networkAnnotation = "revoada.dev/pod-network";
+/** Their address, with the prefix length of its link. Behind NAT that is 32. */
+const underlayAnnotation = "revoada.dev/underlay";
 const exclusionLabel = "node.kubernetes.io/exclude-from-external-load-balancers";
 
 export function internalAddressOf({ status }: Node): string | undefined {
@@ -20,7 +24,7 @@ export function internalAddressOf({ status }: Node): string | undefined {
 
 /** The node's setting `publicAddress`, if that is an address. */
 export function externalAddressOf({ status }: Node): string | undefined {
-  return status?.addresses?.find(({ type }) => type === "ExternalIP")?.address;
+  return status?.addresses?.find(({ type, address }) => type === "ExternalIP" && isVisitable(address))?.address;
 }
 
 /** The address at which a node serves load balancers, in a cluster without a pool. */
@@ -38,9 +42,24 @@ export function isRouter({ metadata }: Node): boolean {
  */
 export function entrancesOf(nodes: readonly Node[], isWorker: (name: string) => boolean): readonly Node[] {
   const able = nodes.filter((node) => {
+    if (visitorAddressOf(node) === undefined) return false;
     const { labels = {}, annotations = {} } = node.metadata;
     return isRouter(node) && !(exclusionLabel in labels) && annotations[publicAddressAnnotation] !== "none";
   });
   const declared = able.filter((node) => externalAddressOf(node) !== undefined);
   return declared.some(({ metadata }) => !isWorker(metadata.name)) ? declared : able;
+}
+
+/**
+ * False where floating addresses would get no visitors, who then need a DNS record for each machine: they come to a public address, or no machine
+ * is in a LAN. A provider routes only a server's own address to it, even if the server's link has a whole subnet.
+ */
+export function suitsPool(nodes: readonly Node[]): boolean {
+  if (nodes.some((node) => externalAddressOf(node) !== undefined)) return false;
+  const isInLan = (node: Node): boolean =>
+    !isPublicIpv4(internalAddressOf(node) ?? "") &&
+    !/\/3[12]$/.test(node.metadata.annotations?.[underlayAnnotation] ?? "");
+  const registered = nodes.filter((node) => internalAddressOf(node) !== undefined);
+  const candidates = registered.some(isRouter) ? registered.filter(isRouter) : registered;
+  return candidates.length === 0 || candidates.some(isInLan);
 }

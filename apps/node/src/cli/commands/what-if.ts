@@ -1,5 +1,13 @@
 import { formatSpan } from "@revoada/fabric/unstable/commands";
-import type { Forecast, Outage, Prediction, ProgramForecast, QuorumForecast, VolumeForecast } from "@revoada/what-if";
+import type {
+  DeadRecord,
+  Forecast,
+  Outage,
+  Prediction,
+  ProgramForecast,
+  QuorumForecast,
+  VolumeForecast,
+} from "@revoada/what-if";
 import type { CommandSpec } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type Cell, counted, oneLine, type Paint, renderFacts, renderTable } from "../output.ts";
@@ -18,7 +26,7 @@ function verdictOf({ survives, doubts = [] }: Prediction): Cell {
     : { text: "survives, with doubts", style: "yellow" };
 }
 
-function summaryOf({ outages, programs, addresses, volumes }: Prediction): string {
+function movesOf({ outages, programs, addresses, volumes }: Prediction): string {
   if (outages.length > 0) {
     const named = outages.slice(0, maxNamed).map(({ subject }) => subject);
     return `down: ${named.join(", ")}${outages.length > maxNamed ? ` and ${outages.length - maxNamed} more` : ""}`;
@@ -34,6 +42,11 @@ function summaryOf({ outages, programs, addresses, volumes }: Prediction): strin
   const lostMs = Math.max(0, ...volumes.map(({ lostWritesMs = 0 }) => lostWritesMs));
   const loss = lostMs > 0 ? `, and about ${roughly(lostMs)} of writes would be lost` : "";
   return `${counts.join(", ")} would move in about ${roughly(Math.max(...moved.map(({ awayMs = 0 }) => awayMs)))}${loss}`;
+}
+
+function summaryOf(prediction: Prediction): string {
+  const dead = new Set(prediction.records?.map(({ address }) => address));
+  return movesOf(prediction) + (dead.size === 0 ? "" : `; the DNS records of ${[...dead].join(", ")} would go dead`);
 }
 
 function describeQuorum({ remains, voters, remaining, needed, votersAfter }: QuorumForecast): Cell {
@@ -61,6 +74,18 @@ function rowOf(forecast: Forecast & Partial<ProgramForecast & VolumeForecast>): 
   ];
 }
 
+function recordRow({ host, address, from, remaining }: DeadRecord): readonly Cell[] {
+  const isLast = remaining.length === 0;
+  const note = isLast ? "no other remains" : `others remain: ${remaining.join(", ")}`;
+  return [
+    `A record of ${oneLine(host)} → ${address}`,
+    from,
+    { text: "goes dead", style: isLast ? "red" : "yellow" },
+    "-",
+    note,
+  ];
+}
+
 function adviceFor({ subject, cause, remedy }: Outage, paint: Paint): string {
   return `${paint("red", oneLine(subject))}: ${oneLine(cause)}\n  to prevent it: ${oneLine(remedy)}\n`;
 }
@@ -70,8 +95,8 @@ function renderUnknowns(unknowns: Iterable<string>, paint: Paint): string {
 }
 
 export function renderOne(prediction: Prediction, paint: Paint): string {
-  const { lost, quorum, programs, volumes, addresses, unknowns } = prediction;
-  const rows = [...programs, ...volumes, ...addresses].map(rowOf);
+  const { lost, quorum, programs, volumes, addresses, records = [], unknowns } = prediction;
+  const rows = [...[...programs, ...volumes, ...addresses].map(rowOf), ...records.map(recordRow)];
   const sections = [
     renderFacts(
       [

@@ -11,7 +11,7 @@ import { hasProgram, outputOf } from "../../service/system.ts";
 import { contains, type HostAddress, hostAddresses } from "../../setup/host-address.ts";
 import { failed, type Finding, needsRoot, orOk, warning } from "../finding.ts";
 import type { Subject } from "../subject.ts";
-import { hasPodNetwork, type Need, needsOf, originsOf, ownAddress, transitNeeds } from "./needs.ts";
+import { hasPodNetwork, type Need, needsOf, originsOf, type OwnAddress, ownAddress, transitNeeds } from "./needs.ts";
 import { type Backend, parseNftables } from "./nftables.ts";
 import { forwardingRemedy, openingRemedy, transitRemedy } from "./remedies.ts";
 
@@ -36,18 +36,23 @@ async function readFirewalls(subject: Subject): Promise<Firewalls> {
 }
 
 /** Only what certainly cuts pods off from each other is a failure. */
-function checkForwarding(subject: Subject, own: HostAddress, tables: readonly Table[]): readonly Finding[] {
+function checkForwarding(subject: Subject, own: OwnAddress, tables: readonly Table[]): readonly Finding[] {
   const { pods, anywhere } = originsOf(subject, own);
   const [pod = ""] = pods.samples;
   const [outside = ""] = anywhere.samples;
   const base = { hook: "forward", protocol: "tcp", port: 443, isTranslated: false } as const;
   const outgoing = { ...base, source: pod, inLink: pods.link, outLink: own.link };
   const incoming = { ...base, destination: pod, inLink: own.link, outLink: pods.link, isTranslated: true };
-  const routes: readonly (readonly [string, Packet])[] = [
+  const routes: (readonly [string, Packet])[] = [
     ["pods cannot reach other machines", { ...outgoing, destination: pod }],
-    ["pods cannot reach the internet", { ...outgoing, destination: outside }],
+    ["pods cannot reach the internet", { ...outgoing, destination: outside, outLink: anywhere.link }],
     ["clients cannot reach the Services of containers", { ...incoming, source: own.address }],
   ];
+  if (own.visitorLink !== undefined)
+    routes.push([
+      "visitors cannot reach the Services of containers",
+      { ...incoming, source: outside, inLink: own.visitorLink },
+    ]);
   for (const [index, [effect, packet]] of routes.entries()) {
     const table = tableDropping(tables, packet);
     if (table === undefined) continue;
@@ -59,8 +64,13 @@ function checkForwarding(subject: Subject, own: HostAddress, tables: readonly Ta
 }
 
 /** A node passes the clients of its floating addresses and node ports on to processes, and to `hostNetwork` pods, on other machines. */
-function checkTransit(needs: readonly Need[], own: HostAddress, table: Table): readonly Finding[] {
-  const route = { hook: "forward", source: own.address, inLink: own.link, outLink: own.link } as const;
+function checkTransit(needs: readonly Need[], own: OwnAddress, table: Table): readonly Finding[] {
+  const route = {
+    hook: "forward",
+    source: own.address,
+    inLink: own.visitorLink ?? own.link,
+    outLink: own.link,
+  } as const;
   const closed = needs.flatMap((need) => {
     const { protocol, ports, origin } = need;
     const isDropped = (destination: string): boolean =>
@@ -80,7 +90,7 @@ function checkTransit(needs: readonly Need[], own: HostAddress, table: Table): r
 }
 
 /** The networks, or single nodes outside them, to which a table closes the ports. */
-function closedTo(need: Need, own: HostAddress, table: Table): readonly string[] {
+function closedTo(need: Need, own: OwnAddress, table: Table): readonly string[] {
   const { protocol, ports, origin, isTranslated = false, behind } = need;
   const isDropped = (source: string, port: number, changes = {}): boolean => {
     const route = { hook: "input", destination: need.group ?? own.address, inLink: origin.link, outLink: "" } as const;
@@ -104,7 +114,7 @@ function describeNeeds(needs: readonly Need[]): string {
 }
 
 /** Only warnings: a single machine, or one whose clients are elsewhere, may not need a port. */
-function checkInput(needs: readonly Need[], own: HostAddress, table: Table): readonly Finding[] {
+function checkInput(needs: readonly Need[], own: OwnAddress, table: Table): readonly Finding[] {
   const closed = new Map<string, Need[]>();
   for (const need of needs) {
     for (const network of closedTo(need, own, table)) {

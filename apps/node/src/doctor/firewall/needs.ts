@@ -1,5 +1,5 @@
 /** The connections that a node must accept. */
-import { splitAddress } from "@revoada/fabric/util";
+import { isPublicIpv4, splitAddress } from "@revoada/fabric/util";
 import { defaultListen, defaultPodRange } from "@revoada/host/client";
 import type { Packet } from "@revoada/pod-network/unstable/host-firewall";
 import { chooseAddress, contains, type HostAddress, networkOf } from "../../setup/host-address.ts";
@@ -39,19 +39,33 @@ const nodePorts = [30_000, 32_767] as const;
 const kubeletPort = 10_250;
 const mdnsPort = 5353;
 
-/** The address at which other machines reach the node. Undefined if they do not. */
-export function ownAddress({ config }: Subject, addresses: readonly HostAddress[]): HostAddress | undefined {
+/** The address at which other nodes reach this one. */
+export interface OwnAddress extends HostAddress {
+  /** Where visitors from the internet arrive, if the node has a public address. It may be another link than that of the peers. */
+  readonly visitorLink?: string | undefined;
+}
+
+/** Behind NAT, packets arrive on the link of the default route. */
+function visitorLinkOf(address: string, addresses: readonly HostAddress[]): string | undefined {
+  const arrival = addresses.some((one) => one.address === address) ? address : chooseAddress([], addresses);
+  return addresses.find((one) => one.address === arrival)?.link;
+}
+
+/** Undefined if other machines do not reach the node. */
+export function ownAddress({ config }: Subject, addresses: readonly HostAddress[]): OwnAddress | undefined {
   const { host } = splitAddress(config.listen ?? defaultListen);
   if (host.startsWith("127.")) return undefined;
   const named = [host, splitAddress(config.advertise ?? defaultListen).host];
   const chosen = named.find((one) => addresses.some(({ address }) => address === one)) ?? chooseAddress([], addresses);
-  return addresses.find(({ address }) => address === chosen);
+  const own = addresses.find(({ address }) => address === chosen);
+  const outer = config.publicAddress ?? named.find(isPublicIpv4) ?? "none";
+  return own && { ...own, visitorLink: outer === "none" ? undefined : visitorLinkOf(outer, addresses) };
 }
 
 /** Those who connect to the node at `own`. Until it knows other nodes, the local network stands for them. */
 export function originsOf(
   { config, status }: Subject,
-  own: HostAddress,
+  own: OwnAddress,
 ): Readonly<Record<"local" | "nodes" | "pods" | "anywhere", Origin>> {
   const { link } = own;
   const local = { network: networkOf(own.cidr), samples: [own.address], link };
@@ -64,7 +78,7 @@ export function originsOf(
     local,
     nodes: peers.length === 0 ? local : { ...local, samples: peers },
     pods: { network: podRange, samples: [podRange.replace(/\d+\/\d+$/, "2")], link: "revoada0" },
-    anywhere: { network: "0.0.0.0/0", samples: ["203.0.113.1"], link },
+    anywhere: { network: "0.0.0.0/0", samples: ["203.0.113.1"], link: own.visitorLink ?? link },
   };
 }
 
@@ -74,7 +88,7 @@ export function hasPodNetwork({ config, hasPool }: Subject): boolean {
 }
 
 /** The ports that the settings name or imply. */
-function fixedNeeds(subject: Subject, own: HostAddress): readonly Need[] {
+function fixedNeeds(subject: Subject, own: OwnAddress): readonly Need[] {
   const { config } = subject;
   const { local, nodes, pods } = originsOf(subject, own);
   const needs: Need[] = portsOf(config)
@@ -110,7 +124,7 @@ function runsProcesses({ config }: Subject): boolean {
 }
 
 /** A Service changes the port before the firewall sees it, so opening the Service's own port is not enough for a program on the host. */
-function serviceNeeds(subject: Subject, own: HostAddress, backends: readonly Backend[]): readonly Need[] {
+function serviceNeeds(subject: Subject, own: OwnAddress, backends: readonly Backend[]): readonly Need[] {
   const { local, nodes, pods, anywhere } = originsOf(subject, own);
   const purpose = "Services of processes";
   const onHost = backends.filter(({ address }) => address === own.address);
@@ -141,7 +155,7 @@ function serviceNeeds(subject: Subject, own: HostAddress, backends: readonly Bac
 }
 
 /** The ports of other machines to which this node passes the clients of Services. Such packets have no pod's address. */
-export function transitNeeds(subject: Subject, own: HostAddress, backends: readonly Backend[]): readonly Need[] {
+export function transitNeeds(subject: Subject, own: OwnAddress, backends: readonly Backend[]): readonly Need[] {
   const { local, pods } = originsOf(subject, own);
   const base = { purpose: "Services", origin: local, isTranslated: true };
   const elsewhere = backends.filter(
@@ -160,6 +174,6 @@ export function transitNeeds(subject: Subject, own: HostAddress, backends: reado
 }
 
 /** `backends` are those of all Services. */
-export function needsOf(subject: Subject, own: HostAddress, backends: readonly Backend[]): readonly Need[] {
+export function needsOf(subject: Subject, own: OwnAddress, backends: readonly Backend[]): readonly Need[] {
   return [...fixedNeeds(subject, own), ...serviceNeeds(subject, own, backends)];
 }

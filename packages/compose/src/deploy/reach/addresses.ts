@@ -8,14 +8,10 @@ import type { Translation } from "../../types.ts";
 import { note, warn } from "../caller.ts";
 import { keyOf, type ProjectApi } from "../project-api.ts";
 import { refusal } from "../refusal.ts";
+import { adviceFor, needsDnsRecords } from "./advice.ts";
 
 const addressMs = 20_000;
 const reassignMs = 10_000;
-const addressRemedy = "Publish others, or run on a master: revoada address set --pool FIRST-LAST";
-const noPool =
-  "the app is at the nodes' own addresses, which do not move when a machine dies. Run on a master: revoada address set --pool FIRST-LAST";
-const followsWithoutPool =
-  "the ports answer only at the machine that runs them, so a failover changes their address. For one that stays, make a pool with an address for each project. Run on a master: revoada address set --pool FIRST-LAST";
 
 interface Rule {
   readonly host?: string;
@@ -60,13 +56,17 @@ export function seesClients(service: Exposed | undefined): boolean {
   return service?.spec?.externalTrafficPolicy === "Local";
 }
 
-function withRemedy(why: string): string {
+function withRemedy(why: string, nodes: readonly Node[]): string {
+  if (why.includes("externalTrafficPolicy"))
+    return `${why}. For that, pass --node with such a machine, or set x-revoada.keep-client-address: false`;
+  // These name the machines that visitors need, or the setting that they lack.
+  if (why.includes("visitors")) return why;
   const sharing = ". To share that one, set x-revoada.keep-client-address: false";
-  return `${why}. ${addressRemedy}${why.includes("already follows") ? sharing : ""}`;
+  return `${why}. ${adviceFor(nodes).taken}${why.includes("already follows") ? sharing : ""}`;
 }
 
 /** A dry run assigns no address, so this writes changed ports, and takes them back if they get none. Rejects with `COMPOSE_REFUSED`. */
-export async function publishPorts(api: ProjectApi, { objects }: Translation): Promise<void> {
+export async function publishPorts(api: ProjectApi, { objects }: Translation, nodes: readonly Node[]): Promise<void> {
   const wanted: Exposed | undefined = objects.find((object) => keyOf(object) === `Service ${publishedName}`);
   if (wanted === undefined) return;
   const read = () => api.get<Exposed>("Service", publishedName);
@@ -87,13 +87,14 @@ export async function publishPorts(api: ProjectApi, { objects }: Translation): P
     );
     await api.apply({ ...wanted, spec: Object.fromEntries(own) });
   }
-  throw refusal(`the published ports get no address: ${withRemedy(why)}`);
+  throw refusal(`the published ports get no address: ${withRemedy(why, nodes)}`);
 }
 
 /** The address of the published ports, if there are any. Rejects with `COMPOSE_NO_ADDRESS`. */
 export async function awaitAddress(
   api: ProjectApi,
   { ports }: Pick<Translation, "ports">,
+  nodes: readonly Node[] = [],
 ): Promise<string | undefined> {
   if (ports.length === 0) return undefined;
   const read = () => api.get<Exposed>("Service", publishedName);
@@ -105,11 +106,14 @@ export async function awaitAddress(
     const why = whyUnserved(service) ?? "no load balancer has assigned one";
     throw new FabricError(
       "COMPOSE_NO_ADDRESS",
-      `the services run, but their ports have no address: ${withRemedy(why)}`,
+      `the services run, but their ports have no address: ${withRemedy(why, nodes)}`,
     );
   }
-  if (conditionOf(conditions, "FloatingAddress") === undefined)
-    warn(api.caller, seesClients(service) ? followsWithoutPool : noPool);
+  const advice = adviceFor(nodes, addressesOf(service));
+  // A single server has nowhere to fail over to, and no pool to get.
+  const isSettled = nodes.length === 1 && needsDnsRecords(nodes);
+  if (conditionOf(conditions, "FloatingAddress") === undefined && !isSettled)
+    warn(api.caller, seesClients(service) ? advice.following : advice.fixed);
   return address;
 }
 
@@ -158,6 +162,16 @@ export async function describeHosts(api: ProjectApi, nodes: readonly Node[]): Pr
     }
   }
   const fixed = new Set(nodes.flatMap(({ status }) => status?.addresses?.map(({ address }) => address) ?? []));
-  if (nodes.length > 1 && ingresses.flatMap(addressesOf).some((address) => fixed.has(address)))
-    warn(api.caller, noPool);
+  const addresses = [...new Set(ingresses.flatMap(addressesOf))].filter((address) => fixed.has(address));
+  if (addresses.length === 0) return;
+  if (needsDnsRecords(nodes)) {
+    const records =
+      addresses.length === 1
+        ? `an A record for ${addresses.join()}`
+        : `an A record for each of ${addresses.join(", ")}`;
+    note(
+      api.caller,
+      `in DNS, each host needs ${records}. To see which go dead with a machine, run on a master: revoada what-if`,
+    );
+  } else if (nodes.length > 1) warn(api.caller, adviceFor(nodes).fixed);
 }

@@ -1,6 +1,6 @@
 /** Lets the published ports see their clients where the cluster's addresses allow it. */
 import { isFabricError } from "@revoada/fabric";
-import { apiAddressReason } from "@revoada/workload/conventions";
+import { apiAddressReason, entrancesOf } from "@revoada/workload/conventions";
 import { type Condition, conditionOf, type Event, type KubernetesObject, type Node } from "@revoada/workload/objects";
 import { publishedName } from "../../names.ts";
 import { clientAddressKey, obstacles, unseenClients } from "../../network/client-address.ts";
@@ -11,6 +11,7 @@ import { keyOf, type ProjectApi, unlessForbidden } from "../project-api.ts";
 import { isRecordObject } from "../removal.ts";
 import { membersOf, readRunning } from "../workloads.ts";
 import { addressesOf, type Exposed, publishPorts, seesClients } from "./addresses.ts";
+import { needsDnsRecords } from "./advice.ts";
 
 /** An address moves within a second or two. This leaves time for a node that first probes whether it is free. */
 const followMs = 20_000;
@@ -26,35 +27,47 @@ function masqueraded(object: Exposed): Exposed {
   return isPublished(object) ? { ...object, spec: { ...object.spec, externalTrafficPolicy: "Cluster" } } : object;
 }
 
+/** True if pods can run on a machine that visitors do not reach. Ports that see their clients would have no address there. */
+function hasInnerMachines(nodes: readonly Node[]): boolean {
+  const entrances = entrancesOf(nodes, () => false);
+  const runsPods = ({ status }: Node): boolean => status?.runtimeHandlers?.some(({ name }) => name === "cri") === true;
+  return entrances.length > 0 && nodes.some((node) => runsPods(node) && !entrances.includes(node));
+}
+
 /**
  * Whether it would cost availability if the address followed the pods. That of the APIs stays on masters, and is the last one left for an ingress
  * controller. Without a pool, the ports would be at the address of whichever machine an update has chosen.
  */
-function mustNotFollow(service: Exposed | undefined, { clientAddress }: Translation, mayTakeApis: boolean): boolean {
+function mustNotFollow(
+  service: Exposed | undefined,
+  { clientAddress }: Translation,
+  mayTakeApis: boolean,
+  nodes: readonly Node[],
+): boolean {
   const floating = floatingOf(service);
   if (floating !== undefined) return floating.reason === apiAddressReason && !mayTakeApis;
-  return addressesOf(service).length > 1 && clientAddress?.isTied !== true;
+  return hasInnerMachines(nodes) || (addressesOf(service).length > 1 && clientAddress?.isTied !== true);
 }
 
 /** As {@link publishPorts}. Ports that have never seen their clients do without them rather than without a good address. */
 export async function publish(api: ProjectApi, translation: Translation, nodes: readonly Node[]): Promise<void> {
-  if (translation.clientAddress?.isPromised !== false) return publishPorts(api, translation);
+  if (translation.clientAddress?.isPromised !== false) return publishPorts(api, translation, nodes);
   const plain = { ...translation, objects: translation.objects.map(masqueraded) };
   const before = await readPublished(api);
   const mayTakeApis = nodes.length === 1 && translation.urls.length === 0;
   if (before !== undefined) {
     // If it already sees them, an `up` has failed after this step.
-    const staysPlain = mustNotFollow(before, translation, mayTakeApis && seesClients(before));
-    return publishPorts(api, staysPlain ? plain : translation);
+    const staysPlain = mustNotFollow(before, translation, mayTakeApis && seesClients(before), nodes);
+    return publishPorts(api, staysPlain ? plain : translation, nodes);
   }
   try {
-    await publishPorts(api, translation);
+    await publishPorts(api, translation, nodes);
   } catch (error) {
     // The ports may still fit on an address that follows other pods. If not, this is refused too.
     if (!isFabricError(error, "COMPOSE_REFUSED")) throw error;
-    return publishPorts(api, plain);
+    return publishPorts(api, plain, nodes);
   }
-  if (!mustNotFollow(await readPublished(api), translation, mayTakeApis)) return;
+  if (!mustNotFollow(await readPublished(api), translation, mayTakeApis, nodes)) return;
   for (const service of plain.objects.filter(isPublished)) await api.apply(service);
 }
 
@@ -66,13 +79,18 @@ function withState(translation: Translation, state: string): Translation {
 }
 
 /** The translation as {@link publish} has changed it. Its record keeps the next `up` from trying again, which could change the address. */
-export async function asPublished(api: ProjectApi, translation: Translation): Promise<Translation> {
+export async function asPublished(
+  api: ProjectApi,
+  translation: Translation,
+  nodes: readonly Node[] = [],
+): Promise<Translation> {
   if (translation.clientAddress?.isPromised !== false) return translation;
   const live = translation.objects.some(isPublished) ? await readPublished(api) : undefined;
   // This command leaves out the services that have ports, so nothing is promised yet.
   if (live === undefined) return withState(translation, "wanted");
   if (seesClients(live)) return translation;
-  const obstacle = floatingOf(live) === undefined ? "no-pool" : "shared";
+  const withoutPool = needsDnsRecords(nodes, addressesOf(live)) ? "public" : "no-pool";
+  const obstacle = floatingOf(live) === undefined ? withoutPool : "shared";
   warn(api.caller, `ports: ${unseenClients(obstacles[obstacle])}`);
   return withState({ ...translation, objects: translation.objects.map(masqueraded) }, obstacle);
 }

@@ -62,7 +62,7 @@ export async function awaitOutcome(
     for (const message of [pods[0]?.status?.message, crash])
       if (message) warn(caller, `${serviceOf(workload)}: ${message}`);
   }
-  const address = await awaitAddress(api, translation);
+  const address = await awaitAddress(api, translation, nodes);
   await awaitHolder(api, translation);
   const { isUp, unchecked } = await awaitHosts(api, check);
   await warnOfSilence(api, translation);

@@ -113,7 +113,12 @@ export async function surroundingsOf(
         );
       const own = steps.find(({ workload }) => keyOf(workload) === keyOf(source.workload));
       if (own === undefined) throw new InvariantError(`the plan lacks the service ${service}`);
-      await install(api, { ...found, translation: await asPublished(api, found.translation) }, steps, imageVolumes);
+      await install(
+        api,
+        { ...found, translation: await asPublished(api, found.translation, found.nodes) },
+        steps,
+        imageVolumes,
+      );
       await startDependencies(api, found, steps, own);
       return withImageOf(own, source);
     },

@@ -70,7 +70,7 @@ async function carryOut(api: ProjectApi, pulled: Pulled, options: DeployOptions)
   const { translation, nodes } = found;
   const update = await install(
     api,
-    { ...found, translation: await asPublished(api, translation) },
+    { ...found, translation: await asPublished(api, translation, nodes) },
     steps,
     imageVolumes,
   );
