@@ -60,7 +60,6 @@ export const leftToFullRun: readonly string[] = [
   ...daemons("compose-history", "compose-transfer"),
   ...daemons("architectures", "beside-docker", "compose-upgrade"),
   ...daemons("new-router"),
-  ...daemons("public-addresses"),
   ...daemons("compose-addresses", "compose-data", "compose-life", "compose-names", "compose-run"),
   // Further cases of volumes and backups.
   "apps/node/test/ways-back.long.test.ts",

@@ -12,11 +12,11 @@ import { chooseWireGuard, forgetChoice, hasChosenWireGuard } from "./chosen-mode
 import { cniFileName, removeEmptyLeases, removeEmptyResults, writeCniConfig } from "./cni-config.ts";
 import { run } from "./command.ts";
 import { avoidingPodsOf, isCompatible, whyCutOff, withoutPodsOf } from "./core/cut-off.ts";
-import { hostEndpointsOf } from "./core/host-endpoints.ts";
+import { hasUdpEndpoint, hostEndpointsOf } from "./core/host-endpoints.ts";
 import { type Cidr, formatCidr, isLoopback, isWithin, overlaps, parseCidr } from "./core/ipv4.ts";
 import { layoutOf, type NetworkLayout } from "./core/layout.ts";
 import { gatewayOf, type NetworkNode, readNodes, type RoutingMode } from "./core/nodes.ts";
-import { type Arrivals, returnPorts } from "./core/own-addresses.ts";
+import { arrivalOf, type Arrivals, returnPorts } from "./core/own-addresses.ts";
 import { type HostPort, type PortRules, RuleCache } from "./core/port-rules.ts";
 import { dnsPort, dnsServiceAddress, type RuleInput, serviceRules, shadowedHostPorts } from "./core/service-rules.ts";
 import { wireGuardPort } from "./core/wireguard.ts";
@@ -222,14 +222,26 @@ export class KernelNetwork implements AsyncDisposable {
       ...state,
       range,
     });
-    const topology: Topology = { owner: this.#owner, self, peers, hosts, range, device: underlay.device, mtu };
+    const arrivals = (this.#arrivals ??= await findArrivals([node.address, node.publicAddress ?? node.address]));
+    const hasUdp = mode === "wireguard" && hasUdpEndpoint(state.services, self);
+    const udpAddress = hasUdp ? arrivalOf(self.address, arrivals) : undefined;
+    const topology: Topology = {
+      owner: this.#owner,
+      self,
+      peers,
+      hosts,
+      udpAddress,
+      range,
+      device: underlay.device,
+      mtu,
+    };
     const hasChanged =
       JSON.stringify(topology) !== this.#applied || (mode === "wireguard" && this.encryption === undefined);
     if (hasChanged) await this.#install(topology);
     if (this.#dns?.host !== gatewayOf(self)) await this.#serveDns(self, state);
     const avoided = peers.filter(({ name }) => state.avoidedNodes?.has(name));
     const services = avoidingPodsOf(avoided, withoutPodsOf(cutOff, state.services), state.deadNodes);
-    const ports = await this.#reviewPorts(state);
+    const ports = await this.#reviewPorts(state, arrivals);
     this.#rules = { ...state, ...ports, services, self, range, hostEndpoints, dnsAddress: dnsServiceAddress(services) };
     try {
       await this.#applyRules(this.#rules);
@@ -271,9 +283,9 @@ export class KernelNetwork implements AsyncDisposable {
   /** What the rules must know of the machine's own addresses, and of the programs that listen there. */
   async #reviewPorts(
     state: KernelNetworkState,
+    arrivals: Arrivals,
   ): Promise<Pick<RuleInput, "hostPorts" | "withheld" | "publicAddress" | "arrivals" | "returnPorts">> {
-    const { name, address, publicAddress } = this.#options.node;
-    const arrivals = (this.#arrivals ??= await findArrivals([address, publicAddress ?? address]));
+    const { name, publicAddress } = this.#options.node;
     const podPorts = await this.#docker.yieldHostPorts(state.hostPorts);
     const withheld = await this.#guard.review({ ...state, hostPorts: podPorts }, this.#range, arrivals);
     return {

@@ -130,6 +130,8 @@ export interface Topology {
   readonly peers: readonly NetworkNode[];
   /** The names of the peers whose own address the WireGuard link carries. */
   readonly hosts: readonly string[];
+  /** The address at which the host's UDP endpoints get their requests, if it has any. */
+  readonly udpAddress?: string | undefined;
   readonly range: Cidr;
   readonly device: string;
   readonly mtu: number;
@@ -187,7 +189,7 @@ async function removeTunnelRule(): Promise<void> {
 
 /** Makes the routes and the VXLAN link match the peers. The WireGuard link is created elsewhere. */
 export async function syncRoutes(topology: Topology): Promise<void> {
-  const { self, range, device } = topology;
+  const { self, range, device, udpAddress } = topology;
   const links = await ipJson<Link>("address");
   const encrypts = self.mode === "wireguard";
   const hasWireGuard = links.some(({ ifname }) => ifname === wireGuardName);
@@ -197,7 +199,9 @@ export async function syncRoutes(topology: Topology): Promise<void> {
   }
   await syncVxlan(topology, links);
   const peers = encrypts && !hasWireGuard ? [] : topology.peers;
-  const wanted = new Set([range, ...peers.map(({ pods }) => pods)].map(formatCidr));
+  // Requests come from the peers' ends of the tunnel. A UDP socket on all addresses would answer from this end, and not from the address that was asked.
+  const ends = encrypts && udpAddress !== undefined ? peers.map(({ pods }) => addressAt(pods, 0)) : [];
+  const wanted = new Set([...[range, ...peers.map(({ pods }) => pods)].map(formatCidr), ...ends]);
   const existing = await ipJson<{ dst: string }>(`route show proto ${routeProtocol}`);
   const nextHop = (peer: NetworkNode): string => {
     if (encrypts) return `dev ${wireGuardName}`;
@@ -209,6 +213,7 @@ export async function syncRoutes(topology: Topology): Promise<void> {
     // Keeps packets for unassigned ranges off the default route.
     `route replace unreachable ${formatCidr(range)}`,
     ...peers.map((peer) => `route replace ${formatCidr(peer.pods)} ${nextHop(peer)}`),
+    ...ends.map((end) => `route replace ${end} dev ${wireGuardName} src ${udpAddress}`),
   ];
   await batch(
     "ip",

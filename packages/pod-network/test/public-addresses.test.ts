@@ -95,3 +95,11 @@ test("with the policy Local, only a Service that allows it is forwarded to a pod
     true,
   ]);
 });
+
+test("pods reach the API of their own node without the provider", () => {
+  const objects = service("kubernetes", {}, [outer], 6443).map(({ ref, value }) => ({
+    ref: { ...ref, namespace: "default" },
+    value,
+  }));
+  expect(rules(objects, advertised).chain("any/default/kubernetes/tcp/80")).toContain(`dnat to ${inner}:6443`);
+});

@@ -14,6 +14,8 @@ if (obstacle !== undefined) process.stderr.write(`SKIPPED: public addresses ${ob
 const api = ["--face", "kubernetes?listen=0.0.0.0:6443"];
 const metadata = (name: string, more = {}) => ({ name, namespace: "default", labels: { app: name }, ...more });
 const get = (url: string) => `timeout 4 busybox wget -qO- http://${url}`;
+/** A TLS server closes the connection at once. */
+const knock = (hostAndPort: string) => `echo no handshake | timeout 4 busybox nc ${hostAndPort}`;
 const sh = async (machine: Machine, script: string) => (await machine.run("sh", "-ec", script)).trim();
 
 /** Answers with its name over HTTP. */
@@ -44,24 +46,17 @@ async function startPair(cluster: ContainerCluster, second: NodeName, flags: (na
   await cluster.ready("a", second);
 }
 
-describe.skipIf(obstacle !== undefined).each(["wireguard", "vxlan"])(
-  "two servers behind one-to-one NAT, with %s",
-  (mode) => {
-    const outer = { a: "203.0.113.11", b: "203.0.113.12", c: "" };
-    let cluster: ContainerCluster;
-    const visit = (url: string) => sh(cluster.c, get(url));
+const outer = { a: "203.0.113.11", b: "203.0.113.12", c: "" };
 
-    sharesCluster({
-      async start() {
-        cluster = new ContainerCluster();
-        await cluster.powerOn();
-        // The provider leads no server back to itself.
-        const nat = (name: NodeName) => `add rule ip provider in ip daddr ${outer[name]} dnat to ${addresses[name]}
+async function startBehindNat(cluster: ContainerCluster, mode: string) {
+  await cluster.powerOn();
+  // The provider leads no server back to itself.
+  const nat = (name: NodeName) => `add rule ip provider in ip daddr ${outer[name]} dnat to ${addresses[name]}
         add rule ip provider out ip saddr ${addresses[name]} snat to ${outer[name]}
         add rule ip provider wall ip saddr ${addresses[name]} ip daddr ${outer[name]} drop`;
-        await sh(
-          cluster.router,
-          `echo 0 >/proc/sys/net/bridge/bridge-nf-call-iptables || true
+  await sh(
+    cluster.router,
+    `echo 0 >/proc/sys/net/bridge/bridge-nf-call-iptables || true
         nft 'table ip provider {
           chain wall { type filter hook prerouting priority -300; }
           chain in { type nat hook prerouting priority -100; }
@@ -69,24 +64,33 @@ describe.skipIf(obstacle !== undefined).each(["wireguard", "vxlan"])(
         }
         ${nat("a")}
         ${nat("b")}'`,
-        );
-        await startPair(cluster, "b", (name) => [
-          ...["--listen", "0.0.0.0:7400", "--advertise", `${outer[name]}:7400`, "--pod-network", mode],
-          ...(name === "a" ? api : []),
-        ]);
-        await cluster.apply(
-          server("near", "a", 8080, {}, [
-            { containerPort: 8080, hostPort: 8081, hostIP: outer.a },
-            { containerPort: 8080, hostPort: 8082 },
-          ]),
-          server("far", "b", 8080),
-          server("host", "a", 8090, { hostNetwork: true }),
-          service("web", "far", [{ port: 80, targetPort: 8080, nodePort: 30_080 }]),
-          service("host", "host", [{ port: 90, targetPort: 8090 }]),
-          service("external", "near", [{ port: 91, targetPort: 8080 }], { type: "ClusterIP", externalIPs: [outer.b] }),
-        );
-        for (const name of ["near", "far", "host"]) await cluster.readyPods(name, 1);
-      },
+  );
+  await startPair(cluster, "b", (name) => [
+    ...["--listen", "0.0.0.0:7400", "--advertise", `${outer[name]}:7400`, "--pod-network", mode],
+    ...(name === "a" ? api : []),
+  ]);
+  await cluster.apply(
+    server("near", "a", 8080, {}, [
+      { containerPort: 8080, hostPort: 8081, hostIP: outer.a },
+      { containerPort: 8080, hostPort: 8082 },
+    ]),
+    server("far", "b", 8080),
+    server("host", "a", 8090, { hostNetwork: true }),
+    service("web", "far", [{ port: 80, targetPort: 8080, nodePort: 30_080 }]),
+    service("host", "host", [{ port: 90, targetPort: 8090 }]),
+    service("external", "near", [{ port: 91, targetPort: 8080 }], { type: "ClusterIP", externalIPs: [outer.b] }),
+  );
+  for (const name of ["near", "far", "host"]) await cluster.readyPods(name, 1);
+}
+
+describe.skipIf(obstacle !== undefined).each(["wireguard", "vxlan"])(
+  "two servers behind one-to-one NAT, with %s",
+  (mode) => {
+    let cluster: ContainerCluster;
+    const visit = (url: string) => sh(cluster.c, get(url));
+
+    sharesCluster({
+      start: () => startBehindNat((cluster = new ContainerCluster()), mode),
       logs: () => cluster.nodeLogs(),
       stop: () => cluster[Symbol.asyncDispose](),
     });
@@ -130,9 +134,8 @@ describe.skipIf(obstacle !== undefined).each(["wireguard", "vxlan"])(
         expect((await cluster.exec("near", get(url))).trim(), url).toBe(name);
         expect(await sh(cluster.a, get(url)), url).toBe(name);
       }
-      for (const address of ["10.96.0.1 443", `${outer.a} 6443`])
-        await cluster.exec("near", `timeout 4 nc ${address} </dev/null`);
-      await sh(cluster.a, `timeout 4 busybox nc ${outer.a} 6443 </dev/null`);
+      for (const address of ["10.96.0.1 443", `${outer.a} 6443`]) await cluster.exec("near", knock(address));
+      await sh(cluster.a, knock(`${outer.a} 6443`));
       await eventually(() => cluster.revoada("a", "network", "check"));
     });
 
@@ -149,7 +152,7 @@ describe.skipIf(obstacle !== undefined).each(["wireguard", "vxlan"])(
 );
 
 describe.skipIf(obstacle !== undefined)("a machine at home and a public one, in a VPN", () => {
-  const outer = addresses.c;
+  const gate = addresses.c;
   const ports = (port: number) => [{ port, targetPort: 8080 }];
   let cluster: ContainerCluster;
   const visit = (url: string) => sh(cluster.b, get(url));
@@ -169,7 +172,7 @@ describe.skipIf(obstacle !== undefined)("a machine at home and a public one, in 
         `ip address flush dev eth0; ip address add 203.0.113.50/24 dev eth0; ip route add default via 203.0.113.1
         nft 'table ip deaf { chain in { type filter hook input priority 0; ip protocol icmp drop; }; }'`,
       );
-      const ofPublic = ["--listen", "192.0.2.13:7400", "--public-address", outer, "--containers", "off"];
+      const ofPublic = ["--listen", "192.0.2.13:7400", "--public-address", gate, "--containers", "off"];
       await startPair(cluster, "c", (name) => [...(name === "a" ? [] : ofPublic), "--pod-network", "vxlan", ...api]);
       await cluster.apply(server("web", "a", 8080), service("web", "web", ports(80)));
       await cluster.readyPods("web", 1);
@@ -180,11 +183,11 @@ describe.skipIf(obstacle !== undefined)("a machine at home and a public one, in 
 
   test("a load balancer shows only the public address, and passes large requests and replies", async () => {
     const nodes = await cluster.list<Node>("Node");
-    expect(nodes.at(-1)?.status?.addresses).toContainEqual({ type: "ExternalIP", address: outer });
-    await expect.poll(() => statusOf(cluster, "web")).toBe(outer);
-    expect(await eventually(() => visit(outer))).toBe("web");
-    expect(await sh(cluster.b, `${get(`${outer}/large`)} | wc -c`)).toBe("300000");
-    expect(await sh(cluster.b, `${get(`${outer}/cgi-bin/count`)} --post-data $(printf %060000d 0)`)).toBe("60000");
+    expect(nodes.at(-1)?.status?.addresses).toContainEqual({ type: "ExternalIP", address: gate });
+    await expect.poll(() => statusOf(cluster, "web")).toBe(gate);
+    expect(await eventually(() => visit(gate))).toBe("web");
+    expect(await sh(cluster.b, `${get(`${gate}/large`)} | wc -c`)).toBe("300000");
+    expect(await sh(cluster.b, `${get(`${gate}/cgi-bin/count`)} --post-data $(printf %060000d 0)`)).toBe("60000");
   });
 
   test("with the policy Local it has no address, unless it lets the public machine forward", async () => {
@@ -197,15 +200,15 @@ describe.skipIf(obstacle !== undefined)("a machine at home and a public one, in 
     await expect
       .poll(() => statusOf(cluster, "strict"))
       .toMatch(/^visitors come in at c, where the Service has no pod/);
-    expect(await eventually(() => visit(`${outer}:82`))).toBe("web");
+    expect(await eventually(() => visit(`${gate}:82`))).toBe("web");
     await cluster.delete("Service", "strict");
   });
 
   test("the kubeconfig of the public machine leads to its public address, which its certificate has", async () => {
     const kubeconfig = await cluster.revoada("c", "kubeconfig");
-    expect(/server: "?([^"\s]+)/.exec(kubeconfig)?.[1]).toBe(`https://${outer}:6443`);
+    expect(/server: "?([^"\s]+)/.exec(kubeconfig)?.[1]).toBe(`https://${gate}:6443`);
     const authority = Buffer.from(/certificate-authority-data: "?([^"\s]+)/.exec(kubeconfig)?.[1] ?? "", "base64");
-    const script = `const socket = tls.connect({ host: "${outer}", port: 6443, ca: process.argv[1] }, () => socket.end())`;
+    const script = `const socket = tls.connect({ host: "${gate}", port: 6443, ca: process.argv[1] }, () => socket.end())`;
     await cluster.b.run(process.execPath, "-e", script, "--", authority.toString());
   });
 
@@ -214,21 +217,21 @@ describe.skipIf(obstacle !== undefined)("a machine at home and a public one, in 
     await cluster.apply({
       ...{ apiVersion: "networking.k8s.io/v1", kind: "Ingress", metadata: metadata("web") },
       spec: { rules: [{ host: "web.example", http: { paths } }] },
-      status: { loadBalancer: { ingress: [{ ip: outer }] } },
+      status: { loadBalancer: { ingress: [{ ip: gate }] } },
     });
     const says = (verb: string, ...words: readonly string[]) =>
       cluster.revoada("a", verb, ...words).catch((error: { stdout: string }) => error.stdout);
     await expect.poll(() => says("apps", "--check")).toMatch(/web\.example +up/);
     const prediction = await says("what-if", "c");
     expect(prediction).toContain(
-      `no other machine has a public address, so the A record of web.example → ${outer} would go dead`,
+      `no other machine has a public address, so the A record of web.example → ${gate} would go dead`,
     );
     await sh(
       cluster.c,
-      `nft 'table ip wall { chain in { type filter hook prerouting priority -300; tcp dport 80 ip daddr ${outer} reject with tcp reset; }; }'`,
+      `nft 'table ip wall { chain in { type filter hook prerouting priority -300; tcp dport 80 ip daddr ${gate} reject with tcp reset; }; }'`,
     );
     await expect.poll(() => says("apps", "--check")).toMatch(/web\.example +down/);
     await cluster.c.powerOff();
-    await expect.poll(() => says("apps")).toContain(`no visitor gets in: ${outer} leads to c, which does not answer`);
+    await expect.poll(() => says("apps")).toContain(`no visitor gets in: ${gate} leads to c, which does not answer`);
   });
 });

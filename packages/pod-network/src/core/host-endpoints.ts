@@ -46,6 +46,15 @@ export function hostEndpointsOf(
   return { keys: [...keys], hosts: hosts.toSorted() };
 }
 
+/** True if a Service leads UDP to a program at the node's own address. */
+export function hasUdpEndpoint(services: readonly Service[], { name, address }: NetworkNode): boolean {
+  return services.some(
+    ({ ports, endpoints }) =>
+      ports.some(({ protocol }) => protocol === "udp") &&
+      endpoints.some((one) => one.node === name && one.address === address),
+  );
+}
+
 /** A connection keeps its way when its endpoint leaves the set, so that it can drain. */
 export function hostEndpointChains(): readonly (readonly [string, Chain])[] {
   const isTunnelled = `ct direction original ct mark & ${tunnelBit} != 0`;

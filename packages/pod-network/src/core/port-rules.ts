@@ -76,8 +76,9 @@ export class PortRules {
     const { self, publicAddress = self.address } = this.#context;
     const id = `${service.namespace}/${service.name}/${protocol}/${port}`;
     const backends = {
-      any: this.#backendsOf(endpoints, name),
+      any: this.#backendsOf(service, endpoints, name),
       local: this.#backendsOf(
+        service,
         endpoints.filter(({ node }) => node === self.name),
         name,
       ),
@@ -146,10 +147,12 @@ export class PortRules {
   }
 
   /** A program on this host is reached without the way through the NAT. */
-  #backendsOf(endpoints: Service["endpoints"], portName: string): readonly Backend[] {
+  #backendsOf(service: Service, endpoints: Service["endpoints"], portName: string): readonly Backend[] {
     const { self, deadNodes, arrivals } = this.#context;
+    // The endpoints of the API name no node.
+    const isApi = service.namespace === "default" && service.name === "kubernetes";
     return backendsOf(endpoints, portName, deadNodes).map((backend) =>
-      backend.node === self.name ? { ...backend, address: arrivalOf(backend.address, arrivals) } : backend,
+      isApi || backend.node === self.name ? { ...backend, address: arrivalOf(backend.address, arrivals) } : backend,
     );
   }
 
