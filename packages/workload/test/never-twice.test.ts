@@ -58,13 +58,13 @@ describe("a program that must not run twice", () => {
     expect(cluster.overlaps()).toEqual([]);
   });
 
-  test("has its whole grace period at a shutdown, and then moves as after a power cut", async () => {
+  test("has its whole grace period at a shutdown, and then moves at once", async () => {
     await using cluster = new VirtualMachines(nodes, { ignoresTerm: () => true });
     const before = await start(cluster);
     void cluster.machine(before.node).shutDown();
     await cluster.clock.advanceAsync(29_000);
     expect(before.toMs).toBeUndefined();
-    expect(await replacement(cluster, before)).toBeLessThan(16_000);
+    expect(await replacement(cluster, before)).toBeLessThan(3_000);
     expect(cluster.overlaps()).toEqual([]);
   });
 

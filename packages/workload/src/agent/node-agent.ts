@@ -46,7 +46,7 @@ import type { NodeMetrics } from "./metrics/node-metrics.ts";
 import { NodeDevices } from "./node-devices.ts";
 import { NodeImages } from "./node-images.ts";
 import { NodeSession } from "./node-session.ts";
-import { shutDownPods } from "./shutdown.ts";
+import { endSession, shutDownPods } from "./shutdown.ts";
 import { callPod, podStatistics, textStream } from "./calls/pod-calls.ts";
 import type { PodDependencies, SingletonGuard } from "./pods/pod-dependencies.ts";
 import { SourceReader } from "./pods/pod-sources.ts";
@@ -145,7 +145,7 @@ export interface NodeAgent extends AsyncDisposable {
   checkFreezer?(selects: (pod: Pod) => boolean): Promise<void>;
   /** Extends the node's session to two minutes, so that its pods stay in place during a planned restart. */
   prepareRestart(): Promise<void>;
-  /** Stops all programs, and starts no more, because the machine shuts down. Grace periods are capped at `graceMs`. */
+  /** Stops all programs, and starts no more, because the machine shuts down. Grace periods are capped at `graceMs`. Disposal then ends the session. */
   prepareShutdown(options: { readonly graceMs: number }): Promise<void>;
 }
 
@@ -294,6 +294,9 @@ class RunningAgent implements NodeAgent {
     this.#statuses.close();
     this.#events.close();
     this.#workers.close();
+    const { clock, logger } = this.#context;
+    if (this.#shutdown.signal.aborted && this.#session !== undefined)
+      await endSession(this.#session.lease, this.#options.runtimes, { clock, logger });
     await this.#session?.lease[Symbol.asyncDispose]();
     await this.#plugins[Symbol.asyncDispose]();
     await this.#devices[Symbol.asyncDispose]();

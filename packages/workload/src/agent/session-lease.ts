@@ -119,6 +119,19 @@ export class SessionLease implements AsyncDisposable {
     await this.#establish();
   }
 
+  /** Gives the session up, so that no replacement waits for it to expire. Does nothing unless the runtimes confirm that no program runs. */
+  async end(isIdle: () => Promise<boolean>): Promise<void> {
+    await this[Symbol.asyncDispose]();
+    const lease = this.#lease;
+    if (lease === undefined || !(await isIdle())) return;
+    // A renewal that is under way must not move the deadline again.
+    this.#lease = undefined;
+    const { ttlMs } = this.#options.timings();
+    // From here on the runtimes refuse a start that was still on its way.
+    await this.#extend(this.#options.hrtime() - nanoseconds(ttlMs), ttlMs);
+    if (await isIdle()) await this.#revoke(lease.id);
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isClosed = true;
     this.#failures.clear();
@@ -261,7 +274,7 @@ export class SessionLease implements AsyncDisposable {
     try {
       await leases.revoke(lease, { timeoutMs: renewalTimeoutMs });
     } catch (error) {
-      logger.debug("failed to revoke the previous lease of the session; it will expire", { error });
+      logger.debug("failed to revoke a lease of the session; it will expire", { error });
     }
   }
 

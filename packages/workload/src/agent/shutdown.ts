@@ -1,4 +1,5 @@
 /** Stops the programs of a node whose machine shuts down. */
+import type { PodRuntime } from "@revoada/fabric";
 import { waitAtMost } from "@revoada/fabric/util";
 import { isSingletonPod } from "../contract/pod-marks.ts";
 import { containersOf } from "../helpers/pods.ts";
@@ -39,7 +40,7 @@ function attempt<Result>(
   step: string,
   waitMs: number,
   work: Promise<Result>,
-  context: TaskContext,
+  context: Omit<TaskContext, "signal">,
 ): Promise<Result | void> {
   const warn = (error: unknown): void => context.logger.warn("a step of the shutdown failed", { step, error });
   return waitAtMost(waitMs, work.catch(warn), context);
@@ -76,6 +77,19 @@ export async function shutDownPods(options: ShutdownOptions): Promise<void> {
     ...unknown().map((pod) => stopUnknownPod(pod, options)),
   ]);
   await Promise.all(all.filter(servesOthers).map((worker) => stopPod(worker, options)));
-  // Replacements wait for the session's end.
+  // In case the daemon cannot end the session: replacements wait for that.
   if (needsSession) await attempt("shorten the session", answerMs, lease.setLong(false), options);
+}
+
+/** Call it last. Until the daemon stops, its standby volumes need the session to send their last changes. */
+export async function endSession(
+  lease: SessionLease,
+  runtimes: readonly PodRuntime[],
+  context: Omit<TaskContext, "signal">,
+): Promise<void> {
+  const isIdle = async (): Promise<boolean> => {
+    const held = await Promise.all(runtimes.map((runtime) => runtime.pods()));
+    return held.flat().every(({ runs }) => runs.every(({ state }) => state === "exited"));
+  };
+  await attempt("end the session", answerMs, lease.end(isIdle), context);
 }

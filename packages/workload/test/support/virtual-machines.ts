@@ -7,6 +7,7 @@ import { objectCatalog, privateCatalog } from "@revoada/fabric/objects";
 import type { WitnessAnswer } from "@revoada/fabric/runtime";
 import { WitnessedNodes, workloadKeys } from "@revoada/workload";
 import { type NodeAgent, nodeAgent } from "@revoada/workload/agent";
+import { nodeProblemKeys, shuttingDown } from "@revoada/workload/objects";
 import { TestCluster, type TestNode } from "../support.ts";
 import { CatalogLink, MemoryLeases } from "./memory-leases.ts";
 import { VirtualImages, type VirtualRegistry } from "./virtual-images.ts";
@@ -117,7 +118,9 @@ export class VirtualMachine implements Disposable {
   }
 
   async shutDown(): Promise<void> {
+    this.#cluster.nodes.set(this.name, { facts: { [nodeProblemKeys.notReady]: shuttingDown } });
     await this.#agent?.prepareShutdown({ graceMs: Infinity });
+    await this.#agent?.[Symbol.asyncDispose]();
     this.powerOff();
   }
 
@@ -129,6 +132,7 @@ export class VirtualMachine implements Disposable {
   }
 
   boot(): void {
+    this.#cluster.nodes.set(this.name, { facts: {} });
     [this.#supervisor, this.#runtime] = this.#startSupervisor();
     this.startNode();
   }

@@ -98,7 +98,8 @@ export abstract class PodWorker {
   #fencingToken: number | undefined;
   #stage: "active" | "released" | "removed" = "active";
   #isOrphan = false;
-  #isHalting = false;
+  /** `stopped`: a shutdown has ended its programs and unmounted its volumes. */
+  #halt: "none" | "stopping" | "stopped" = "none";
   /** True from a start that failed because of the machine until the next that does not. */
   #isStartBlocked = false;
   /** False while no runtime was asked to start a program of the pod. */
@@ -222,15 +223,15 @@ export abstract class PodWorker {
     return this.#stage === "removed";
   }
 
-  /** A pod that is deleted while a shutdown stops it is removed after the boot. */
+  /** A pod that is deleted while a shutdown stops it is removed only after that, so that no hook runs twice. */
   get #isTerminating(): boolean {
-    return this.deleted.aborted && !this.#isHalting;
+    return this.deleted.aborted && this.#halt !== "stopping";
   }
 
   /** Resolves once the programs have stopped. Those of a deleted pod are stopping already, and no hook may run twice. */
   async shutDown(graceMs: number): Promise<void> {
     const isTerminating = this.#isTerminating;
-    this.#isHalting ||= !isTerminating;
+    if (!isTerminating) this.#halt = "stopping";
     try {
       if (!isTerminating) recordInterrupted(this.directory, this.runs.running());
     } catch (error) {
@@ -241,9 +242,12 @@ export abstract class PodWorker {
     return isTerminating ? this.#terminated.promise : this.halt(graceMs);
   }
 
-  /** Unmounts the volumes of plugins, unless a program has outlived the shutdown. */
+  /** Unmounts the volumes of plugins, unless a program has outlived the shutdown. From then on a deletion frees the pod's claim at once. */
   async unmountAfterShutdown(): Promise<void> {
-    if (this.runs.running().length === 0) await this.#unmount();
+    if (this.runs.running().length > 0) return;
+    await this.#unmount();
+    if (this.#halt === "stopping") this.#halt = "stopped";
+    this.wake();
   }
 
   /** The number of a program's latest run. After a reboot only the stored status knows it. */
@@ -279,7 +283,7 @@ export abstract class PodWorker {
     this.#isOrphan = true;
     if (isSingletonPod(this.#pod) || !this.dependencies.singletons.isReturning()) {
       this.#maxGraceMs = orphanGraceMs;
-      if (this.deleted.aborted || this.#isHalting) this.#stopWithin(orphanGraceMs);
+      if (this.deleted.aborted || this.#halt !== "none") this.#stopWithin(orphanGraceMs);
     }
     this.#onDeleted();
     this.wake();
@@ -453,7 +457,7 @@ export abstract class PodWorker {
   }
 
   async #remove(): Promise<void> {
-    await this.terminate(Math.min(this.graceMs, this.#maxGraceMs));
+    if (this.#halt === "none") await this.terminate(Math.min(this.graceMs, this.#maxGraceMs));
     this.#stage = "released";
     await this.runs.stopAll(0);
     this.#terminated.resolve();

@@ -6,34 +6,14 @@ import { timeOf } from "../../../helpers/time.ts";
 import type { Node, Taint } from "../../../types/core.ts";
 import type { Pod } from "../../../types/pod.ts";
 import type { ClusterView } from "../../engine/cluster-view.ts";
-import { claimRefsOf } from "../../engine/pod-claims.ts";
 import { tolerates } from "../../scheduler/filters.ts";
 import { concernsOtherRuntime } from "../../scheduler/runtimes.ts";
 import type { Plan } from "../plan.ts";
 import { movableNow, toleratedMs } from "./mobility.ts";
+import { groupByClaims, isReplaceable } from "./pod-groups.ts";
 
 /** How often a pod that has to stay looks for another node. */
 const recheckMs = 5_000;
-
-/** A Job may need no network, and would lose its work. Other controllers may have no other place for the pod. */
-function isReplaceable(pod: Pod): boolean {
-  return ["ReplicaSet", "ReplicationController", "StatefulSet"].includes(controllerOf(pod)?.kind ?? "");
-}
-
-/** The pods that share claims, directly or through others. A volume can follow its pods only once all of them have left. */
-function groupByClaims(pods: readonly Pod[]): readonly (readonly Pod[])[] {
-  const groups = new Set<{ readonly pods: Pod[]; readonly claims: Set<string> }>();
-  for (const pod of pods) {
-    const claims = new Set(claimRefsOf(pod).map(({ namespace, name }) => `${namespace}/${name}`));
-    const joined = [...groups].filter((group) => !group.claims.isDisjointFrom(claims));
-    for (const group of joined) groups.delete(group);
-    groups.add({
-      pods: [...joined.flatMap((group) => group.pods), pod],
-      claims: joined.reduce((all, group) => all.union(group.claims), claims),
-    });
-  }
-  return Array.from(groups, (group) => group.pods);
-}
 
 /** The wall time at which the pods of a group leave. Infinity if they stay. */
 function dueMsOf(group: readonly Pod[], node: Node, taint: Taint): number {

@@ -14,6 +14,7 @@ import { tolerates } from "../../scheduler/filters.ts";
 import { type Moment, Plan } from "../plan.ts";
 import { cutOffPods } from "./cut-off-pods.ts";
 import { movableNow, toleratedMs } from "./mobility.ts";
+import { shutdownPods } from "./shutdown-pods.ts";
 
 /** The wait of a pod that is newer than the `not-ready` taint. Its owner may have named the node, and would do so again. */
 const latePodWaitMs = 60_000;
@@ -63,13 +64,15 @@ function disrupted(pod: Pod, { wallMs }: Moment): Pod {
   return { ...pod, status: { ...pod.status, conditions } };
 }
 
-/** Evicts the pods of a node that do not tolerate its `NoExecute` taints, those that it cannot start, and those that nobody reaches there. */
+/** Evicts the pods of a node that do not tolerate its `NoExecute` taints, those that it cannot start or stops for a shutdown, and those that nobody reaches there. */
 export function reconcileTaints(node: Node, view: ClusterView, moment: Moment): Plan {
   const plan = new Plan(moment);
   const taints = (node.spec?.taints ?? []).filter(({ effect }) => effect === "NoExecute");
   const notReady = node.spec?.taints?.find(({ key }) => key === notReadyTaint);
-  const cutOff = cutOffPods(node, view, plan);
-  if (taints.length === 0 && notReady === undefined && cutOff.size === 0) return plan;
+  // Without the taint, a replacement could get the same node.
+  const stopping = notReady === undefined ? [] : shutdownPods(node.metadata.name, view, moment.wallMs);
+  const leaving = new Set([...cutOffPods(node, view, plan), ...stopping]);
+  if (taints.length === 0 && notReady === undefined && leaving.size === 0) return plan;
   const pods = Array.from(view.index.podsOnNode(node.metadata.name), ({ object }) => object as Pod).filter(
     (pod) => isPodActive(pod) && pod.metadata.annotations?.[mirrorAnnotation] === undefined,
   );
@@ -83,7 +86,7 @@ export function reconcileTaints(node: Node, view: ClusterView, moment: Moment): 
     const strands = movable.has(pod);
     if (!strands) plan.again(moveAtMs > moment.wallMs ? moveAtMs : moment.wallMs + recheckMs);
     const limitsMs = taints.map((taint) => toleratedUntilMs(pod, taint, moment.wallMs));
-    const untilMs = Math.min(strands ? moveAtMs : Infinity, cutOff.has(pod) ? moment.wallMs : Infinity, ...limitsMs);
+    const untilMs = Math.min(strands ? moveAtMs : Infinity, leaving.has(pod) ? moment.wallMs : Infinity, ...limitsMs);
     // A template with `nodeName` would otherwise be created and evicted in a tight loop.
     const evictAtMs = Math.max(untilMs, (pastTimeOf(pod.metadata.creationTimestamp, moment.wallMs) ?? 0) + 2_000);
     plan.again(evictAtMs);
