@@ -281,6 +281,9 @@ importers:
       '@revoada/pod-network':
         specifier: workspace:^
         version: link:../../packages/pod-network
+      '@revoada/reboot':
+        specifier: workspace:^
+        version: link:../../packages/reboot
       '@revoada/runtime-cri':
         specifier: workspace:^
         version: link:../../packages/runtime-cri

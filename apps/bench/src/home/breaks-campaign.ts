@@ -5,7 +5,8 @@ import { whyNoApps } from "../apps/cluster.ts";
 import { bundle } from "../packaged.ts";
 import { figure, tableBy, words } from "../table.ts";
 import { type Break, breaks, bystanders } from "./breaks.ts";
-import { Home, type Message } from "./home.ts";
+import { Home } from "./home.ts";
+import type { Message } from "./webhook.ts";
 import {
   agreementMs,
   falseAlarms,

@@ -8,6 +8,8 @@ export interface HomeApp {
   readonly kind: "compose" | "kubernetes";
   /** An app without data has two replicas, which are updated in turn. */
   readonly data: "local" | "standby" | "none";
+  /** For an app without data, instead of two. */
+  readonly replicas?: number;
   /** Keeps its records in PostgreSQL. For Compose only. */
   readonly hasDatabase?: boolean;
   /** What it answers at `/`, if not its records. */
@@ -52,7 +54,7 @@ export function composeFileOf({ name, data, hasDatabase, frontPage, hasAutomatic
   return { name, "x-revoada": settings, services: { web: client, db }, volumes: { files: {}, database: {} } };
 }
 
-function deploymentOf({ name, data, frontPage }: HomeApp): object {
+function deploymentOf({ name, data, frontPage, replicas = 2 }: HomeApp): object {
   const labels = { app: name };
   const container = {
     name: "web",
@@ -65,7 +67,7 @@ function deploymentOf({ name, data, frontPage }: HomeApp): object {
   };
   const volume = data === "none" ? { emptyDir: {} } : { persistentVolumeClaim: { claimName: name } };
   const spec = {
-    ...(data === "none" ? { replicas: 2 } : { strategy: { type: "Recreate" } }),
+    ...(data === "none" ? { replicas } : { strategy: { type: "Recreate" } }),
     selector: { matchLabels: labels },
     template: { metadata: { labels }, spec: { containers: [container], volumes: [{ name: "data", ...volume }] } },
   };

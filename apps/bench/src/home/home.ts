@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { AppsReport } from "@revoada/fabric";
 import { connectNode } from "@revoada/node";
@@ -7,23 +7,13 @@ import type { Claim } from "../standby/cluster.ts";
 import { standbyClass } from "../standby/objects.ts";
 import type { ClusterOptions } from "../volumes/cluster.ts";
 import { hubAddress, type Server } from "../volumes/server.ts";
-import { composeFileOf, type HomeApp, hostOf, namespaceOf, objectsOf } from "./home-app.ts";
+import { authorityScript, certificateScript } from "./certificates.ts";
+import { composeFileOf, type HomeApp, hostOf, objectsOf } from "./home-app.ts";
 import { buildHomeImages } from "./images.ts";
+import { type Message, readMessages, startWebhook, webhookUrl } from "./webhook.ts";
 
 /** The authorities that the hub trusts. */
 export const authorityFile = "/etc/ssl/certs/ca-certificates.crt";
-
-const receiverPort = 8099;
-const newKey = "-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes";
-
-/** What the webhook has received. */
-export interface Message {
-  /** By `Date.now()`, as all times of these campaigns. */
-  readonly atMs: number;
-  /** The title and the lines. */
-  readonly text: string;
-  readonly body: string;
-}
 
 /** A cluster with Traefik, its owner's workstation and certificates, and a webhook. */
 export class Home extends AppCluster {
@@ -33,11 +23,10 @@ export class Home extends AppCluster {
 
   override async start(): Promise<void> {
     await super.start();
-    await this.type(`openssl req -x509 ${newKey} -subj /CN=home -keyout ca.key -out ca.pem
+    await this.type(`${authorityScript}
       cat ca.pem >>${authorityFile}`);
     await this.servers[0].apply(standbyClass());
-    const receiver = join(import.meta.dirname, "receiver-main.ts");
-    await this.hub.startService("receiver", [process.execPath, receiver, hubAddress, String(receiverPort)]);
+    await startWebhook(this.hub, hubAddress);
   }
 
   /** Runs a script in the workstation's home directory. It and its output also go to `workstation.log`. */
@@ -70,11 +59,7 @@ export class Home extends AppCluster {
 
   /** With negative `days`, the certificate has expired. */
   async storeCertificate(app: HomeApp, days: number): Promise<void> {
-    const { name } = app;
-    await this.type(`openssl req -new ${newKey} -subj /CN=${name} -addext subjectAltName=DNS:${hostOf(name)} -keyout ${name}.key |
-        openssl x509 -req -CA ca.pem -CAkey ca.key -copy_extensions copy -days ${days} -out ${name}.pem
-      kubectl -n ${namespaceOf(app)} create secret tls ${name}-tls --cert ${name}.pem --key ${name}.key --dry-run=client -o yaml |
-        kubectl apply --validate=false -f -`);
+    await this.type(certificateScript(app, days));
   }
 
   async claimOf(app: Pick<HomeApp, "name" | "kind">): Promise<Claim> {
@@ -99,18 +84,12 @@ export class Home extends AppCluster {
   /** Makes the cluster send its messages to the webhook. */
   async addWebhook(): Promise<void> {
     const file = join(this.hub.directory, "webhook");
-    writeFileSync(file, `http://${hubAddress}:${receiverPort}/`, { mode: 0o600 });
+    writeFileSync(file, webhookUrl(hubAddress), { mode: 0o600 });
     await this.servers[0].revoada("notify", "add", "webhook", "--url-file", file);
   }
 
   messages(): readonly Message[] {
-    // The last line is empty, or still being written.
-    const lines = readFileSync(join(this.hub.directory, "receiver.log"), "utf8").split("\n").slice(0, -1);
-    return lines.map((line) => {
-      const { atMs, body } = JSON.parse(line) as { atMs: number; body: string };
-      const { revoada } = JSON.parse(body) as { revoada: { title: string; lines: readonly string[] } };
-      return { atMs, body, text: [revoada.title, ...revoada.lines].join(" / ") };
-    });
+    return readMessages(this.hub);
   }
 
   /** What `revoada apps` would print, without the cost of starting it. */

@@ -77,7 +77,8 @@ function addScript(root: string, name: string, script: string): void {
   writeFileSync(join(root, name), `#!/bin/sh -e${script}\n`, { mode: 0o755 });
 }
 
-function web(version: number): ImageRecipe {
+/** The web app. Its versions differ only in what they answer. */
+export function web(version: number): ImageRecipe {
   const client = join(postgresDirectory ?? "", "psql");
   return {
     name: `home/web:${version}`,

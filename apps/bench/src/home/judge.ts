@@ -1,5 +1,5 @@
 /** Holds what the cluster said during a break against what the visitor saw. */
-import type { Message } from "./home.ts";
+import type { Message } from "./webhook.ts";
 import { logMarker } from "./images.ts";
 import type { Timeline, Verdict } from "./observer.ts";
 

@@ -7,6 +7,7 @@ import { runGitea } from "../apps/campaign.ts";
 import { runHistories } from "../histories/campaign.ts";
 import { runBreaks } from "../home/breaks-campaign.ts";
 import { runQuiet } from "../home/quiet-campaign.ts";
+import { runReboots } from "../home/reboots-campaign.ts";
 import { say } from "../host.ts";
 import { runRewrites } from "../pools/rewrites.ts";
 import { upgradePools } from "../pools/upgrade.ts";
@@ -34,6 +35,7 @@ const kinds = [
   "rollback",
   "breaks",
   "quiet",
+  "reboots",
   "histories",
 ] as const;
 
@@ -49,6 +51,7 @@ const usage = `usage: pnpm torture kills [--kills N] [--all N] [--seed N]
        pnpm torture rollback [--only PART,...] [--parallel N] [--logs DIRECTORY]
        pnpm torture breaks [--only NAME,...] [--logs DIRECTORY]
        pnpm torture quiet [--minutes N] [--logs DIRECTORY]
+       pnpm torture reboots [--only PART,...] [--apps N] [--vote-only] [--logs DIRECTORY]
        pnpm torture histories [--seeds N] [--seed N] [--parallel N] [--logs DIRECTORY]
        pnpm torture disk [${diskFaults.join(" | ")}]...`;
 
@@ -76,6 +79,8 @@ const options = {
   parallel: { type: "string" },
   only: { type: "string" },
   minutes: { type: "string", default: "60" },
+  apps: { type: "string", default: "12" },
+  "vote-only": { type: "boolean", default: false },
   from: { type: "string" },
   json: { type: "string" },
   keep: { type: "boolean", default: false },
@@ -342,6 +347,12 @@ function quiet(flags: Flags, signal: AbortSignal): Promise<boolean> {
   return atHome("quiet", flags, (directory) => runQuiet({ directory, signal, say, minutes }));
 }
 
+function reboots(flags: Flags, signal: AbortSignal): Promise<boolean> {
+  const appCount = wholeNumber("apps", flags.apps, { from: 2, to: 12 });
+  const choices = { appCount, only: flags.only?.split(","), hasVoteOnly: flags["vote-only"] };
+  return atHome("reboots", flags, (directory) => runReboots({ directory, signal, say, ...choices }));
+}
+
 /** `--seed` is the first seed. Without `--seeds`, it is the only one. */
 function histories(flags: Flags, signal: AbortSignal): Promise<boolean> {
   const first = seedOf(flags, 1);
@@ -370,6 +381,7 @@ async function main(): Promise<void> {
     if (kind === "rollback") return rollback(values, signal);
     if (kind === "breaks") return breaks(values, signal);
     if (kind === "quiet") return quiet(values, signal);
+    if (kind === "reboots") return reboots(values, signal);
     if (kind === "histories") return histories(values, signal);
     if (kind === "burst") return bursts(values, signal);
     return kind === "kills" ? kills(values, signal) : disk(rest, values, signal);
