@@ -30,7 +30,12 @@ export const parsePeerRequest: Parser<PeerRequest> = fieldsOf((fields) => ({
 }));
 
 /** Its pods may still run from before a downgrade. */
-export const unsupported: Report = { ...noPool, isInUse: true, refusal: "it runs without standby volumes: upgrade it" };
+export const unsupported: Report = {
+  ...noPool,
+  isInUse: true,
+  lacksService: true,
+  refusal: "it runs without standby volumes: upgrade it",
+};
 
 export class Peers {
   readonly #host: StandbyHost;

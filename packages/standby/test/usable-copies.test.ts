@@ -4,6 +4,7 @@ import { VolumeHistory } from "../src/controller/volume-history.ts";
 import { decide, type Decision } from "../src/core/decide.ts";
 import { obstaclesOf } from "../src/core/obstacles.ts";
 import { noPool } from "../src/core/report.ts";
+import { unsupported } from "../src/peers.ts";
 import { primary, recordWith, situation, snapshot, standby } from "./situations.ts";
 
 const fenced = { attachedTo: undefined, hasSessionEnded: true };
@@ -32,6 +33,12 @@ test.for([
   ["is still being made", noPool],
 ] as const)("a copy that %s fails health at once", ([fault, b]) => {
   expect(faultsOf(decide(recordWith(), situation({ ...reports, b })))).toContain(fault);
+});
+
+test("a standby whose daemon is stopping or starting is kept, and one that stays without the service is replaced", () => {
+  const decideWith = (lagging: string) =>
+    decide(recordWith(), situation({ ...reports, b: unsupported }, { lagging: new Set(lagging) }));
+  expect([standbysOf(decideWith("")), standbysOf(decideWith("b"))]).toEqual([["b"], ["b", "c"]]);
 });
 
 test("a standby that has long lagged gets one replacement, and no more if that lags too", () => {

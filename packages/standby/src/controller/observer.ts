@@ -1,5 +1,5 @@
 import { type PersistentVolume, type Pod, singletonAnnotation } from "@revoada/workload/objects";
-import { chooseStandbys, sharedNodes } from "../core/choice.ts";
+import { chooseStandbys, hasRefused, sharedNodes } from "../core/choice.ts";
 import { holdersOf, type JobRun, type VolumeRecord } from "../core/record.ts";
 import type { Report } from "../core/report.ts";
 import type { Jobs, Situation } from "../core/situation.ts";
@@ -121,7 +121,7 @@ export class Observer {
       if (report !== undefined) situation.reports.set(node, report);
     }
     for (const [node, report] of situation.reports)
-      if (report.refusal !== undefined && !this.#refusals.has(keyOf(node)))
+      if (hasRefused(record, node, situation) && !this.#refusals.has(keyOf(node)))
         this.#refusals.set(keyOf(node), { report, untilMs: nowMs + refusalMs });
   }
 

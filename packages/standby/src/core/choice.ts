@@ -6,8 +6,14 @@ import { holdersOf, standbyOn, type VolumeRecord } from "./record.ts";
 import { hasNoPool } from "./report.ts";
 import { isWilling, type Member, primaryState, type Situation } from "./situation.ts";
 
+/** A standby without the service may only be stopping or starting. If that lasts, it is replaced like one that lags. */
+export function hasRefused(record: VolumeRecord, node: string, { reports }: Pick<Situation, "reports">): boolean {
+  const { refusal, lacksService = false } = reports.get(node) ?? {};
+  return refusal !== undefined && !(lacksService && standbyOn(record, node)?.snapshot !== undefined);
+}
+
 function canServe(record: VolumeRecord, member: Member, situation: Situation): boolean {
-  if (member.name === record.primary || situation.reports.get(member.name)?.refusal !== undefined) return false;
+  if (member.name === record.primary || hasRefused(record, member.name, situation)) return false;
   const present = standbyOn(record, member.name);
   const isNamed = member.name === record.move?.to || member.name === situation.attachedTo;
   // A copy that is there already still saves the data, so it stays until another node can take its place.

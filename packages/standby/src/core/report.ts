@@ -35,6 +35,8 @@ export interface Report extends PoolState {
   readonly hasPool: boolean;
   /** Why it cannot open or create its pool. */
   readonly refusal?: string | undefined;
+  /** The node runs without the service, as each does for a moment while it starts or stops. The asker notes it. */
+  readonly lacksService?: boolean | undefined;
   /** Why its work keeps failing. */
   readonly failure?: string | undefined;
   /** Why its pool keeps a former size. Its work goes on. */
