@@ -29,7 +29,7 @@ import type { PodDns } from "@revoada/runtime-cri";
 import { changedRef, Informer, isDecodable, sleep, type TaskContext, WorkQueue } from "@revoada/workload/controller";
 import { apiPortsOf, isRebooting } from "@revoada/workload/conventions";
 import { metricsFact } from "@revoada/workload/metrics";
-import { type Node, objectOf, type Pod, runtimeOfPod } from "@revoada/workload/objects";
+import { isSingletonPod, type Node, objectOf, type Pod, runtimeOfPod } from "@revoada/workload/objects";
 import { probePortOf } from "../addresses/core/probes.ts";
 import type { NodeAddresses } from "../addresses/node-addresses.ts";
 import type { PodHostNeeds } from "../needs.ts";
@@ -50,6 +50,8 @@ const pauseMs = 50;
 const servicesPerTurn = 500;
 /** Twice the time in which all nodes drop an endpoint. */
 const endpointDrainMs = 1_000;
+/** For the only pod of its Services, whose replacement waits for its end. No request could go elsewhere, so only those under way count. */
+const lastEndpointDrainMs = 200;
 /** A pod waits this long for the network of a node that has just started, before it reports a failure. */
 const startupMs = 10_000;
 
@@ -240,9 +242,12 @@ export class NodeNetwork implements AsyncDisposable {
     return serviceEnvironment(this.#index.list(), namespace);
   }
 
-  drainMs({ metadata }: Pod): number {
-    const isEndpoint = this.#services?.some(({ endpoints }) => endpoints.some(({ podUid }) => podUid === metadata.uid));
-    return isEndpoint === true ? endpointDrainMs : 0;
+  drainMs(pod: Pod): number {
+    const { uid } = pod.metadata;
+    const own = (this.#services ?? []).filter(({ endpoints }) => endpoints.some(({ podUid }) => podUid === uid));
+    if (own.length === 0) return 0;
+    const isLast = own.every(({ endpoints }) => endpoints.every(({ podUid }) => podUid === uid));
+    return isLast && isSingletonPod(pod) ? lastEndpointDrainMs : endpointDrainMs;
   }
 
   /** Headless Services have no rules, except for their stable addresses. */
