@@ -64,7 +64,8 @@ export function overlappingPod(state: ClusterObjects, { pods, claims }: Group): 
   if (pod === undefined || pods.length > 1 || claims.length > 0) return undefined;
   const owner = state.ownerOf<ReplicaSet>(pod);
   if (!["ReplicaSet", "ReplicationController"].includes(owner?.kind ?? "")) return undefined;
-  const maxSurge = state.ownerOf<Deployment>(owner)?.spec?.strategy?.rollingUpdate?.maxSurge ?? 1;
+  const { type, rollingUpdate } = state.ownerOf<Deployment>(owner)?.spec?.strategy ?? {};
+  const maxSurge = type === "Recreate" ? 0 : (rollingUpdate?.maxSurge ?? 1);
   return isPodReady(pod) && !isSingletonPod(pod) && resolveIntOrPercent(maxSurge, 1, "up") !== 0 ? pod : undefined;
 }
 

@@ -69,7 +69,11 @@ export class GuestMachines implements AsyncDisposable {
   async start(...recipes: readonly ImageRecipe[]): Promise<void> {
     const defaults = execFileSync("containerd", ["config", "default"], { encoding: "utf8" });
     const names = ["docker.io/library/busybox:1.37", /sandbox_image = "(.+)"/.exec(defaults)![1]!];
-    const sleepers = names.map((name) => ({ name, config: { Cmd: ["sleep", "1000000"] } }));
+    // Like the real sandbox image, they end at SIGTERM. A shutdown would otherwise wait 90 s for them.
+    const sleepers = names.map((name) => ({
+      name,
+      config: { Cmd: ["sh", "-c", "trap exit TERM; sleep 1000000 & wait"] },
+    }));
     for (const [index, recipe] of [...sleepers, ...recipes].entries())
       buildImage(join(this.shared, `image-${index}.tar`), recipe);
     await this.router.powerOn();
