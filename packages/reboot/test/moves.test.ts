@@ -80,9 +80,9 @@ describe("vacate", () => {
     await vacate(cluster, "a");
     expect(await cluster.all<Pod>("Pod")).toEqual(before);
     expect(cluster.reports.filter((line) => line.includes("stays"))).toEqual([
-      "Deployment default/local stays, and is down during the reboot: its volume files is local",
-      "Deployment default/photos stays, and is down during the reboot: it uses /srv/photos of the machine",
-      "Deployment default/pinned stays, and is down during the reboot: no other node can run it now",
+      "Deployment default/local stays, and stops with the machine: its volume files is local",
+      "Deployment default/photos stays, and stops with the machine: it uses /srv/photos of the machine",
+      "Deployment default/pinned stays, and stops with the machine: no other node can run it now",
     ]);
   });
 

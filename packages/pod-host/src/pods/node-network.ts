@@ -50,8 +50,8 @@ const pauseMs = 50;
 const servicesPerTurn = 500;
 /** Twice the time in which all nodes drop an endpoint. */
 const endpointDrainMs = 1_000;
-/** For the only pod of its Services, whose replacement waits for its end. No request could go elsewhere, so only those under way count. */
-const lastEndpointDrainMs = 200;
+/** For the only pod of its Services, whose replacement waits for its end. With less, a proxy would still dial its address, and wait for a timeout. */
+const lastEndpointDrainMs = 500;
 /** A pod waits this long for the network of a node that has just started, before it reports a failure. */
 const startupMs = 10_000;
 

@@ -68,7 +68,7 @@ async function moveApp(step: Step, node: string, key: string, before: Whole): Pr
   // At once, so that the app has one outage.
   const reasons = await Promise.all(app.groups.map((group) => moveAway(step, group, before)));
   const reason = reasons.find(Boolean);
-  if (reason !== undefined) report(`${app.name} stays, and is down during the reboot: ${reason}`);
+  if (reason !== undefined) report(`${app.name} stays, and stops with the machine: ${reason}`);
 }
 
 /** The nodes move the addresses when they see the mark. */

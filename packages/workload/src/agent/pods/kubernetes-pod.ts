@@ -202,10 +202,11 @@ export class KubernetesPod extends PodWorker {
   }
 
   protected async terminate(graceMs: number): Promise<void> {
-    const { clock, shutdown } = this.dependencies;
+    const { clock, shutdown, singletons } = this.dependencies;
     const isServing = (this.deleted.aborted || shutdown.aborted) && this.runs.running().length > 0;
     // A machine that shuts down may have no quorum to change the endpoints.
-    const isRouted = (): boolean => this.deleted.aborted && this.dependencies.isRouted?.(this.pod) === true;
+    const isRouted = (): boolean =>
+      (this.deleted.aborted || singletons.hasSession()) && this.dependencies.isRouted?.(this.pod) === true;
     const drainMs = await drain(
       { drainMs: isServing ? (this.dependencies.drainMs?.(this.pod) ?? 0) : 0, isRouted, limitMs: graceMs / 2 },
       { clock, signal: this.closed },
