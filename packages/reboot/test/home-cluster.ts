@@ -3,7 +3,6 @@ import {
   type App,
   appsKey,
   type ClusterNodes,
-  type DutyContext,
   type Formation,
   type NodeId,
   silentLogger,
@@ -93,7 +92,7 @@ export class HomeCluster implements AsyncDisposable {
       ...{ catalog: this.#catalog, clock: this.clock, logger: silentLogger, metrics: silentMetrics },
       signal: new AbortController().signal,
       isHeld: () => true,
-    } as unknown as DutyContext);
+    });
     // A new holder of the duty takes sessions without a lease for those of a backup.
     await this.pass(stepMs);
     for (const name of this.#names) await this.setSession(name, true);

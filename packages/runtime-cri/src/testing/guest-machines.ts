@@ -68,7 +68,7 @@ export class GuestMachines implements AsyncDisposable {
   /** The machines get the images of the getting-started page, these, and any archives `image-*.tar` in {@link shared}. */
   async start(...recipes: readonly ImageRecipe[]): Promise<void> {
     const defaults = execFileSync("containerd", ["config", "default"], { encoding: "utf8" });
-    const names = ["docker.io/library/busybox:1.37", /sandbox_image = "(.+)"/.exec(defaults)![1]!];
+    const names = ["docker.io/library/busybox:1.37", /sandbox_image = "(.+)"/.exec(defaults)?.[1] ?? ""];
     // Like the real sandbox image, they end at SIGTERM. A shutdown would otherwise wait 90 s for them.
     const sleepers = names.map((name) => ({
       name,

@@ -11,10 +11,12 @@ export const rebootingAnnotation: string = "revoada.dev/rebooting";
  */
 export const leavingAnnotation: string = "revoada.dev/leaving";
 
+/** True while a Node has {@link rebootingAnnotation}. */
 export function isRebooting(node: Node | undefined): boolean {
   return node?.metadata.annotations?.[rebootingAnnotation] !== undefined;
 }
 
+/** True while a pod has {@link leavingAnnotation}. */
 export function isLeaving({ metadata }: Pod): boolean {
   return metadata.annotations?.[leavingAnnotation] !== undefined;
 }
