@@ -212,6 +212,17 @@ describe("spread", () => {
     expect([await loads(cluster), cluster.reports.length]).toEqual(["a a b b c c", 2]);
   });
 
+  test("leaves no cordon when it is cancelled", async () => {
+    await using cluster = await allOnA(deployment("db", recreate), deployment("mail", recreate));
+    const before = await note(cluster);
+    const cut = new AbortController();
+    cluster.broken.add("db").add("mail");
+    cluster.clock.schedule(3_000, () => cut.abort(new Error("cancelled")));
+    const spreading = cluster.moves.spread(before, { ...cluster.options, signal: cut.signal });
+    await expect(cluster.finish(spreading)).rejects.toThrow("cancelled");
+    expect([await loads(cluster), (await cluster.node("a")).spec?.unschedulable]).toEqual(["a b", undefined]);
+  });
+
   test("moves nothing to a machine that its owner has cordoned", async () => {
     await using cluster = await allOnA(deployment("shop"), deployment("web"));
     await setCordon(cluster, "b", true);

@@ -7,12 +7,13 @@ import { randomUUID } from "node:crypto";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { RebootReport } from "@revoada/reboot";
+import { isPodActive, isPodReady, type Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { revoada } from "./cli.ts";
 import { LocalNode, solo, stableListen, workspace } from "./daemons.ts";
 import { httpReceiver } from "./receivers.ts";
 import { untilAllActive, untilReady } from "./test-node.ts";
-import { until } from "./waiting.ts";
+import { eventually, until } from "./waiting.ts";
 
 const hasNamespaces = spawnSync("unshare", ["--mount", "true"]).status === 0;
 const isolate = 'mount --bind "$0/boot-id" /proc/sys/kernel/random/boot_id && mount --bind "$0/run" /run && exec "$@"';
@@ -133,6 +134,66 @@ test.skipIf(!hasNamespaces)(
     await expect.poll(async () => (await a.report())?.run?.state).toBe("resolved");
     await untilReady(a, b, c);
     expect(machines.map(({ orders }) => orders)).toEqual([1, 1, 2, 1]);
+  },
+);
+
+const sleepers = {
+  "web.json": JSON.stringify({
+    apiVersion: "apps/v1",
+    kind: "Deployment",
+    metadata: { name: "web" },
+    spec: {
+      selector: { matchLabels: { app: "web" } },
+      template: {
+        metadata: { labels: { app: "web" } },
+        spec: { containers: [{ name: "main", command: ["sleep", "600"] }] },
+      },
+    },
+  }),
+  "unit.service": "[Service]\nExecStart=sleep 600\n",
+  "supervised.conf": "[program:supervised]\ncommand=sleep 600\n",
+  "task.nomad.hcl": `job "task" {
+    task "main" {
+      driver = "raw_exec"
+      config {
+        command = "sleep"
+        args = ["600"]
+      }
+    }
+  }`,
+};
+
+test.skipIf(!hasNamespaces)(
+  "the programs of all faces leave a machine before its reboot, and some return",
+  async () => {
+    const flags = ["--processes", "on", "--face", "systemd"];
+    const a = await Machine.start("a", "--bootstrap", ...flags);
+    await a.until(({ consensus }) => consensus.quorum);
+    const joining = ["--join", join(a.directory, "join-token"), ...flags];
+    const [b, c] = await Promise.all([Machine.start("b", ...joining), Machine.start("c", ...joining)]);
+    await untilReady(a, b, c);
+    const readyOn = async (): Promise<readonly (string | undefined)[]> => {
+      const { items } = await b.ask(({ face }) => face.list({ group: "", kind: "Pod" }, { format: "json" }));
+      const pods = items.map(({ body }): Pod => JSON.parse(Buffer.from(body).toString()));
+      return pods.filter((pod) => isPodActive(pod) && isPodReady(pod)).map(({ spec }) => spec.nodeName);
+    };
+    for (const name of ["b", "c"]) await a.run(`formation propose cordon ${name}`);
+    for (const [name, text] of Object.entries(sleepers)) {
+      const file = join(workspace(), name);
+      writeFileSync(file, text);
+      await a.run(["apply", "-f", file]);
+    }
+    await eventually(() => a.run("systemctl start unit"));
+    await expect.poll(readyOn).toEqual(["a", "a", "a", "a"]);
+    await a.run("formation propose restore b");
+
+    const command = b.run("reboot a");
+    await until("the order", () => a.orders === 1);
+    expect(await readyOn()).toEqual(["b", "b", "b", "b"]);
+    await a.stop();
+    a.boot(...flags);
+    await command;
+    expect((await readyOn()).toSorted()).toEqual(["a", "a", "b", "b"]);
   },
 );
 

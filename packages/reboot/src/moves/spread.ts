@@ -6,7 +6,7 @@ import { appsOn, type Group, type LocalApp } from "./groups.ts";
 import { faultOf, ownerKey, type Whole } from "./layout.ts";
 import { cordon, unmark } from "./marks.ts";
 import { replaceFirst, stopFirst } from "./move-group.ts";
-import type { Step } from "./step.ts";
+import { runStep, type Step } from "./step.ts";
 import { lackedImage, overlappingPod, refusingBudget, targetsOf, taskOf, whyTied } from "./targets.ts";
 
 const cleanupMs = 10_000;
@@ -80,8 +80,10 @@ async function carryOut(step: Step, { app, target: { metadata } }: Move): Promis
       return pod === undefined ? stopFirst(step, group, metadata.name) : replaceFirst(step, pod, metadata.name);
     }),
   );
+  const lift = (own: Step): Promise<void> => unmark(own, app.node);
   // Also after the run was cancelled, since nothing else would lift the cordon.
-  await unmark({ ...step, signal: AbortSignal.timeout(cleanupMs) }, app.node);
+  if (step.signal.aborted) await runStep(step, { ...step, signal: AbortSignal.timeout(cleanupMs) }, lift);
+  else await lift(step);
   for (const result of results.filter((one) => one.status === "rejected")) {
     const error: unknown = result.reason;
     if (step.signal.aborted || !isFabricError(error)) throw error;
