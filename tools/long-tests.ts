@@ -58,8 +58,8 @@ export const leftToFullRun: readonly string[] = [
     "workloads",
   ),
   ...daemons("compose-history", "compose-transfer"),
-  ...daemons("architectures", "beside-docker", "compose-upgrade"),
   ...daemons("new-router"),
+  ...daemons("architectures", "beside-docker", "compose-upgrade", "peer-images"),
   ...daemons("compose-addresses", "compose-data", "compose-life", "compose-names", "compose-run"),
   // Further cases of volumes and backups.
   "apps/node/test/ways-back.long.test.ts",

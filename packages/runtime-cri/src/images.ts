@@ -21,9 +21,10 @@ import {
 } from "./core/image-identity.ts";
 import { credentialsFor, formatImage, type ImageReference, parseImage } from "./core/image-reference.ts";
 import { containerState, type Image } from "./core/messages.ts";
-import { foreignCause, lacksPlatform, pullFailure } from "./core/pull-failure.ts";
+import { foreignCause, isRegistryFailure, lacksPlatform, pullFailure } from "./core/pull-failure.ts";
 import type { CriClient } from "./cri/client.ts";
 import { isEmulated } from "./emulation.ts";
+import { type BlobSource, findPart, type ImageBlob, openRelay, type PinnedImage, type Relay } from "./peer-images.ts";
 
 const pullTimeoutMs = 3_600_000;
 /** A program of the wrong architecture ends at once. */
@@ -71,6 +72,8 @@ interface Ledger {
   kept: Parameters<ImageStock["keep"]>[0];
 }
 
+type Peers = (image: PinnedImage) => Promise<readonly BlobSource[]>;
+
 /** An image, with the `imageId` of the runs that use it. */
 export type ResolvedImage = Image & { readonly imageId: string };
 
@@ -86,14 +89,16 @@ export class Images implements ImageStock {
   readonly #path: string;
   readonly #startedMs = performance.now();
   readonly #mirror: (() => Promise<string>) | undefined;
+  readonly #peers: Peers | undefined;
   readonly #ledger: Ledger;
   readonly #runningPulls = new Set<PrivatePull>();
   readonly #saves = new Mutex();
 
-  constructor(client: CriClient, ledgerPath: string, mirror: (() => Promise<string>) | undefined) {
+  constructor(client: CriClient, ledgerPath: string, mirror: (() => Promise<string>) | undefined, peers?: Peers) {
     this.#client = client;
     this.#path = ledgerPath;
     this.#mirror = mirror;
+    this.#peers = peers;
     const empty = {
       sources: {},
       digests: {},
@@ -152,6 +157,15 @@ export class Images implements ImageStock {
     if (isNative(architecture, process.arch) || (await isEmulated(architecture))) return undefined;
     if (await this.#hasRun(id)) return undefined;
     return `${foreignCause}: "${wanted.image}" is for ${architecture}`;
+  }
+
+  /** A part of an image for another machine. Undefined unless a pod of that namespace could run the image here. */
+  async read(wanted: PinnedImage, digest: string, signal: AbortSignal): Promise<ImageBlob | undefined> {
+    await this.#settlePulls();
+    const image = wanted.pinnedDigest.startsWith("@") ? await this.#find(wanted) : null;
+    if (image === null || !this.#isOpenTo(image, wanted)) return undefined;
+    const part = await findPart(this.#client, wanted.pinnedDigest.slice(1), digest);
+    return part && { mediaType: part.mediaType, size: part.size, chunks: this.#client.streamBlob(digest, signal) };
   }
 
   /** The next pull or collection saves the list. */
@@ -242,14 +256,31 @@ export class Images implements ImageStock {
   async #pullWanted(wanted: StockedImage, signal: AbortSignal | undefined): Promise<Image> {
     const { image: name, pinnedDigest } = wanted;
     const reference = referenceOf(name);
-    if (pinnedDigest === undefined || pinnedDigest.startsWith("@"))
-      return this.#pull({ ...reference, version: pinnedDigest ?? reference.version }, wanted, signal);
+    if (pinnedDigest === undefined) return this.#pull(reference, wanted, signal);
+    if (pinnedDigest.startsWith("@")) return this.#pullPinned({ ...reference, version: pinnedDigest }, wanted, signal);
     // An id cannot be pulled, but the tag may lead to it. A pull must not replace what an operator has loaded under that tag.
     const isLoaded = !(formatImage(reference) in this.#ledger.sources) && (await this.#find({ image: name })) !== null;
     const image = isLoaded ? undefined : await this.#pull(reference, wanted, signal);
     if (image !== undefined && matchesPin(image, reference, pinnedDigest)) return image;
     const message = `the image came from no registry: "${name}" is not ${pinnedDigest} on this node`;
     throw new PodRuntimeError("RUNTIME_IMAGE_NOT_FOUND", message);
+  }
+
+  /** If the registry fails, the machines that have the image stand in for it. */
+  async #pullPinned(reference: ImageReference, wanted: StockedImage, signal: AbortSignal | undefined): Promise<Image> {
+    try {
+      return await this.#pull(reference, wanted, signal);
+    } catch (error) {
+      if (!isFabricError(error, "RUNTIME_IMAGE_NOT_FOUND") || !isRegistryFailure(error.message)) throw error;
+      const pinned = { namespace: wanted.namespace, image: wanted.image, pinnedDigest: reference.version };
+      const sources = await this.#peers?.(pinned).catch(ignore("the registry's failure says more"));
+      for (const source of sources ?? []) {
+        using relay = await openRelay(source);
+        const image = await this.#pull(reference, wanted, signal, relay).catch(unlessCode("RUNTIME_IMAGE_NOT_FOUND"));
+        if (image !== undefined) return image;
+      }
+      throw error;
+    }
   }
 
   #isOpenTo({ id }: Image, { namespace }: StockedImage): boolean {
@@ -320,8 +351,13 @@ export class Images implements ImageStock {
     return (await this.#client.call("ImageStatus", { image: { image } })).image;
   }
 
-  /** Tries the mirror, which never gets credentials, then the origin with each matching pull secret. */
-  async #pull(reference: ImageReference, wanted: StockedImage, signal: AbortSignal | undefined): Promise<Image> {
+  /** Tries the mirror, which never gets credentials, then the origin with each matching pull secret. An image from a `relay` counts as private. */
+  async #pull(
+    reference: ImageReference,
+    wanted: StockedImage,
+    signal: AbortSignal | undefined,
+    relay?: Relay,
+  ): Promise<Image> {
     const name = formatImage(reference);
     const isInternal = reference.registry === clusterRegistry;
     const credentials = credentialsFor(reference, wanted.credentials ?? []);
@@ -333,7 +369,10 @@ export class Images implements ImageStock {
       ...(mirror === undefined ? [] : [{ source: mirrored, auth: undefined }]),
       ...(isInternal ? [] : credentials.length > 0 ? credentials : [undefined]).map((auth) => ({ source: name, auth })),
     ];
-    for (const { source, auth } of attempts) {
+    const relayed = relay && [
+      { source: `${relay.host}/${mirrorPath(reference)}${reference.version}`, auth: relay.auth },
+    ];
+    for (const { source, auth } of relayed ?? attempts) {
       const pull = { name, earlierIds: before.map(({ id }) => id) };
       try {
         if (auth !== undefined) await this.#beginPull(pull);

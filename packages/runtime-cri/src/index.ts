@@ -6,4 +6,5 @@
 export type { PodDns, PortMapping, Resolver } from "./core/sandbox-config.ts";
 export type { ImageRetention } from "./images.ts";
 export { inspectRuntime, type RuntimeInfo } from "./inspect.ts";
+export type { BlobSource, ImageBlob, PinnedImage } from "./peer-images.ts";
 export { type CriRuntime, criRuntime, type CriRuntimeOptions } from "./runtime.ts";

@@ -32,6 +32,7 @@ import { portStream } from "./cri/streams.ts";
 import { type ImageRetention, Images } from "./images.ts";
 import { inspectRuntime, type RuntimeInfo } from "./inspect.ts";
 import { cgroupOf, ownerOf, removeCgroups } from "./owner.ts";
+import type { BlobSource, ImageBlob, PinnedImage } from "./peer-images.ts";
 import { unpublishLogs } from "./pod-logs.ts";
 import { RuntimeProcesses } from "./runtime-processes.ts";
 import { Sandbox, type SandboxContext } from "./sandbox.ts";
@@ -60,6 +61,8 @@ export interface CriRuntimeOptions {
   readonly dns?: () => PodDns;
   /** Resolves with `host:port` of a registry that is tried first, with the origin's host in front of the repository. */
   readonly mirror?: () => Promise<string>;
+  /** Resolves with the machines from which containerd can get a pinned image whose registry fails. */
+  readonly peers?: (image: PinnedImage) => Promise<readonly BlobSource[]>;
   /** Awaited before a sandbox is created. Rejects while the pod cannot get an address. */
   readonly networkReady?: (pod: RunPod) => Promise<void>;
   /** Awaited once the sandbox has its address, before containers start in it. `isNew`: the pod has not had a container yet. */
@@ -82,6 +85,8 @@ export interface CriRuntime extends PodRuntime {
   readonly problem: string | undefined;
   /** For pod networks that forward host ports without CNI's `portmap`. */
   hostPorts(): readonly (PortMapping & { readonly address: string })[];
+  /** Reads a blob of an image for the `peers` of another machine. Undefined if it is not here, or not open to that namespace. */
+  readImage?(image: PinnedImage, digest: string, signal: AbortSignal): Promise<ImageBlob | undefined>;
   /** Deletes unused images and returns their ids. Also runs every five minutes. */
   collectImages(retention?: Partial<ImageRetention>): Promise<readonly string[]>;
   /** Stops and removes all pods, and deletes the pulled images and the directory. */
@@ -150,7 +155,12 @@ class Runtime implements CriRuntime {
       cgroupParent: { cgroupfs: cgroupOf(owner), systemd: "revoada.slice", default: "" }[
         info.cgroupDriver ?? "default"
       ],
-      images: new Images(client, join(directory, "images.json"), options.mirror),
+      images: new Images(
+        client,
+        join(directory, "images.json"),
+        options.mirror,
+        info.name === "containerd" ? options.peers : undefined,
+      ),
       watchdog: new Watchdog(join(directory, "watchdog")),
       dns: options.dns ?? (() => ({ clusterServers: [], node: { servers: [], searches: [], options: [] } })),
       onExit: (status) => this.#listeners.forEach((listener) => listener(status)),
@@ -409,6 +419,10 @@ class Runtime implements CriRuntime {
       await sandbox.stop(id);
       this.#announcePorts(sandbox);
     }
+  }
+
+  readImage(image: PinnedImage, digest: string, signal: AbortSignal): Promise<ImageBlob | undefined> {
+    return this.#context.images.read(image, digest, signal);
   }
 
   /** Includes exited containers: one that has filled the disk often crashes. */

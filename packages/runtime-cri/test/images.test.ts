@@ -64,3 +64,20 @@ test("an image that states another architecture is refused until it has run here
   containers = [];
   await check();
 });
+
+test("a private copy is passed on to no other namespace", async () => {
+  const pinnedDigest = `@sha256:${"2".repeat(64)}`;
+  const copy = { ...image, repoDigests: [`registry.test/shop${pinnedDigest}`] };
+  const directory = mkdtempSync(join(tmpdir(), "revoada-images-"));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const ledger = join(directory, "images.json");
+  writeFileSync(ledger, JSON.stringify({ access: { [image.id]: { namespaces: ["shop"], isSpare: false } } }));
+  const manifest = JSON.stringify({ layers: [{ digest: "sha256:3", size: 7 }] });
+  const client = { call: async () => ({ items: [copy] }), readBlob: async () => manifest, streamBlob: () => [] };
+  const images = new Images(client as unknown as CriClient, ledger, undefined);
+  const read = (namespace: string, digest: string) =>
+    images.read({ namespace, image: name, pinnedDigest }, digest, options.signal);
+  expect(await read("shop", "sha256:3")).toMatchObject({ size: 7 });
+  expect(await read("other", "sha256:3")).toBeUndefined();
+  expect(await read("shop", "sha256:4"), "a blob of another image").toBeUndefined();
+});

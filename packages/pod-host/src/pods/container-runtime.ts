@@ -1,10 +1,11 @@
 import { existsSync, mkdirSync, readFileSync, readlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { PodRuntimeError } from "@revoada/fabric";
-import { isLoopback } from "@revoada/fabric/util";
-import type { RuntimeInfo } from "@revoada/runtime-cri";
+import { isLoopback, whenAborted } from "@revoada/fabric/util";
+import type { CriRuntime, RuntimeInfo } from "@revoada/runtime-cri";
 import { registryKey } from "../keys.ts";
 import { admitRegistry } from "./crio-registry.ts";
+import { imageProtocol } from "./image-protocol.ts";
 import type { PodNetworkOptions } from "./options.ts";
 import type { RuntimeContext, RuntimeNetwork, RuntimePlugin } from "./runtime-plugin.ts";
 
@@ -102,6 +103,15 @@ async function findRuntime(
   return reasons.length === 0 ? undefined : { skipped: reasons.join("; ") };
 }
 
+/** Passes images to other nodes, until this one stops. */
+function serveImages(context: RuntimeContext, runtime: CriRuntime): void {
+  const withdraw = context.transport.handle(imageProtocol, {
+    onStream: async (stream, { signal }) =>
+      (await import("./peer-images.ts")).serveBlob(context, runtime, stream, signal),
+  });
+  whenAborted(context.signal, withdraw);
+}
+
 /** Opens the runtime at a socket, or the machine's own for `auto`. `off` removes the containers of earlier starts. */
 export async function openContainers(
   socket: string,
@@ -132,11 +142,13 @@ export async function openContainers(
     sandboxReady: async (pod, isNew) => network().protect?.(pod, isNew),
     onHostPorts: () => context.network()?.refresh(),
     ...(mirror === undefined ? {} : { mirror }),
+    peers: async (image) => (await import("./peer-images.ts")).peersWith(context, image),
     address,
     witness,
     logger,
     logRoot,
   });
+  serveImages(context, runtime);
   const { name, version, cniConfigDirectory, stateDirectories = [] } = runtime.info;
   if (name === "cri-o")
     mirror?.().then(

@@ -31,6 +31,11 @@ function causeOf(detail: string, registry: string): string {
   return `the pull from ${registry} failed`;
 }
 
+/** True for a {@link pullFailure} that a copy from another machine may get around. A registry that denies access has the last word. */
+export function isRegistryFailure(message: string): boolean {
+  return /^\S+ (cannot be reached|is out of service|limits the rate of pulls|has no such image or tag):/.test(message);
+}
+
 /** Leads with the cause, which the runtime's own `detail` has at the end of a long chain. The agent reads it to tell whether a pinned image is gone. */
 export function pullFailure(name: string, { registry }: ImageReference, detail: string, hasLogin: boolean): string {
   // Image names and URLs may contain any word, such as "forbidden".

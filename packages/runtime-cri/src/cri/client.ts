@@ -119,20 +119,26 @@ export class CriClient implements Disposable {
     return value as Responses[Name];
   }
 
-  /** Reads a text from containerd's content store. The id of an image is the digest of its configuration. */
-  async readBlob(digest: string): Promise<string> {
+  /** Streams a blob from containerd's content store. */
+  async *streamBlob(digest: string, signal: AbortSignal): AsyncGenerator<Uint8Array> {
     const call = {
       service: "containerd.services.content.v1.Content",
       method: "Read",
       metadata,
       request: this.#types.lookupType("Id"),
       response: this.#types.lookupType("Chunk"),
-      signal: AbortSignal.timeout(blobTimeoutMs),
+      signal,
     };
+    for await (const chunk of this.#channel.stream(call, { id: digest }))
+      yield (chunk as { readonly data: Uint8Array }).data;
+  }
+
+  /** Reads a text from containerd's content store. The id of an image is the digest of its configuration. */
+  async readBlob(digest: string): Promise<string> {
     let blob = Buffer.alloc(0);
     try {
-      for await (const chunk of this.#channel.stream(call, { id: digest })) {
-        blob = Buffer.concat([blob, (chunk as { readonly data: Uint8Array }).data]);
+      for await (const chunk of this.streamBlob(digest, AbortSignal.timeout(blobTimeoutMs))) {
+        blob = Buffer.concat([blob, chunk]);
         if (blob.length > maxBlobBytes) throw new Error(`it has over ${maxBlobBytes} bytes`);
       }
     } catch (cause) {

@@ -1,0 +1,85 @@
+/**
+ * Nodes get a pinned image from each other when its registry fails. Restricted workers take no part: only the others may read every pull secret anyway.
+ *
+ * A stream carries one blob: the request, then its type and size or `null`, then its bytes.
+ */
+import type { Duplex, NodeId } from "@revoada/fabric";
+import { FieldReader, whenAborted } from "@revoada/fabric/util";
+import type { BlobSource, CriRuntime, PinnedImage } from "@revoada/runtime-cri";
+import { type Node, objectOf } from "@revoada/workload/objects";
+import { architectureOf, hasPinnedImages } from "@revoada/workload/unstable/images";
+import { isTrusted, type VolumeNode } from "../volumes/context.ts";
+import { imageProtocol } from "./image-protocol.ts";
+
+type Context = Pick<VolumeNode, "node" | "nodes" | "objects" | "transport" | "clock" | "signal">;
+
+const answerMs = 30_000;
+const maxPeers = 3;
+const limits = { maxLength: 1024 };
+const maxMessageBytes = 256 * 1024;
+
+const encode = (value: unknown): Uint8Array => Buffer.from(JSON.stringify(value));
+
+/** The first message of a stream. */
+async function header({ clock }: Context, stream: Duplex, messages: AsyncIterator<Uint8Array>): Promise<unknown> {
+  const cancel = clock.schedule(answerMs, () => stream.abort());
+  const first = await messages.next().finally(cancel);
+  return first.done === true ? null : JSON.parse(Buffer.from(first.value).toString());
+}
+
+function sourceOn(context: Context, peer: NodeId, image: PinnedImage): BlobSource {
+  return async (digest, signal) => {
+    const stream = await context.transport.open(peer, imageProtocol, { signal });
+    whenAborted(signal, () => stream.abort());
+    await stream.send(encode({ ...image, digest }));
+    const messages = stream.receive()[Symbol.asyncIterator]();
+    const answer = await header(context, stream, messages);
+    if (answer === null) return undefined;
+    const fields = new FieldReader(answer, "blob");
+    const chunks = { [Symbol.asyncIterator]: () => messages };
+    return { mediaType: fields.string("mediaType", limits), size: Number(fields.take("size")), chunks };
+  };
+}
+
+/** The live nodes of this architecture that report to have the image. */
+export async function peersWith(context: Context, wanted: PinnedImage): Promise<readonly BlobSource[]> {
+  const { node, nodes, objects, signal } = context;
+  if (!isTrusted(context, node.id)) return [];
+  const { items } = await objects.list({ group: "", kind: "Node" }, { signal });
+  const byName = new Map(items.map((item) => [item.ref.name, objectOf<Node>(item)]));
+  const pins = { containers: { wanted: { image: wanted.image, digest: wanted.pinnedDigest } } };
+  const hasImage = (other: Node | undefined): boolean =>
+    other !== undefined &&
+    architectureOf(other) === architectureOf(byName.get(node.name)) &&
+    hasPinnedImages(other, wanted.namespace, pins);
+  return nodes
+    .list()
+    .filter(
+      ({ id, name, isAlive }) => isAlive && id !== node.id && isTrusted(context, id) && hasImage(byName.get(name)),
+    )
+    .slice(0, maxPeers)
+    .map(({ id }) => sourceOn(context, id, wanted));
+}
+
+/** Answers one request of another node. */
+export async function serveBlob(
+  context: Context,
+  runtime: Pick<CriRuntime, "readImage">,
+  stream: Duplex,
+  signal: AbortSignal,
+): Promise<void> {
+  const fields = new FieldReader(await header(context, stream, stream.receive()[Symbol.asyncIterator]()), "request");
+  const image = {
+    namespace: fields.string("namespace", limits),
+    image: fields.string("image", limits),
+    pinnedDigest: fields.string("pinnedDigest", limits),
+  };
+  const blob = isTrusted(context, stream.peer)
+    ? await runtime.readImage?.(image, fields.string("digest", limits), signal)
+    : undefined;
+  await stream.send(encode(blob === undefined ? null : { mediaType: blob.mediaType, size: blob.size }));
+  for await (const chunk of blob?.chunks ?? [])
+    for (let at = 0; at < chunk.length; at += maxMessageBytes)
+      await stream.send(chunk.subarray(at, at + maxMessageBytes));
+  await stream.close();
+}
