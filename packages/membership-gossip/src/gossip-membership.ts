@@ -362,7 +362,8 @@ class GossipMembership implements Membership {
   #pushNow(): void {
     if (!this.#pushDue || this.#phase !== "running") return;
     this.#pushDue = false;
-    this.#core.pushOwnRecord();
+    // In its first round a node is known to its partner before it knows any member.
+    this.#core.pushOwnRecord(this.#asking);
     this.#perform();
   }
 

@@ -39,6 +39,19 @@ test("an update made just before shutdown is delivered", async () => {
     expect(world.node(number).membership.view().members.get(identityOf(2).id)?.keys.get("restarting")).toBe("1");
 });
 
+test("a node that stops in its first round tells the partner that has just learnt of it", async () => {
+  await using world = new World(2);
+  await world.start(0);
+  await world.clock.advanceAsync(1_000);
+  const { membership } = await world.start(1);
+  for (let ms = 0; ms < 2_000 && world.sees(0, 1) === "unknown"; ms += 1) await world.clock.advanceAsync(1);
+  expect([world.sees(0, 1), world.sees(1, 0)]).toEqual(["alive", "unknown"]);
+  membership.set("restarting", "1");
+  await membership.shutdown();
+  await world.clock.advanceAsync(200);
+  expect(world.node(0).membership.view().members.get(identityOf(1).id)?.keys.get("restarting")).toBe("1");
+});
+
 test("start-up islands merge once they can reach each other", async () => {
   await using world = new World(3);
   const left = [0, 1];

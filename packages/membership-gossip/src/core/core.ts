@@ -105,9 +105,9 @@ export class GossipCore {
     return { frame, peers: [...peers] };
   }
 
-  /** Pushes the local record to a few peers without waiting for a round. */
-  pushOwnRecord(): void {
-    this.#context.push(this.#context.audience(), this.#intake.ownItems());
+  /** Pushes the local record to a few members, and to `partners`, without waiting for a round. */
+  pushOwnRecord(partners: Iterable<NodeId> = []): void {
+    this.#context.push(new Set([...this.#context.audience(), ...partners]), this.#intake.ownItems());
   }
 
   /** Call when the driver starts its timers. */
