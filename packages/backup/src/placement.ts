@@ -1,4 +1,3 @@
-import type { ClusterNode } from "@revoada/fabric";
 import { ifGone, type Node } from "@revoada/workload/objects";
 import type { Manifest, VolumeEntry } from "./core/manifest.ts";
 import { mapNodes } from "./core/node-map.ts";
@@ -16,15 +15,13 @@ export async function chooseNodes(
 ): Promise<ReadonlyMap<string, string>> {
   const records = host.nodes.formation().nodes;
   const objects = new Map((await listObjects<Node>(host, "Node")).map((node) => [node.metadata.name, node]));
-  // A namesake would get its former volumes. Otherwise the lack of runtimes keeps data away.
-  const isUnfit = (one: ClusterNode): boolean =>
-    onlyVotes(one) && manifest.volumes.some(({ node }) => node === one.name);
-  const live = host.nodes.list().filter((one) => one.isAlive && !isUnfit(one));
+  const live = host.nodes.list().filter(({ isAlive }) => isAlive);
   const rank = ({ id }: (typeof live)[number]): number => Number(records.get(id)?.limitedTo !== undefined);
   const nodes = live
     .toSorted((one, other) => rank(one) - rank(other))
     .map(({ name }): Node => objects.get(name) ?? { apiVersion: "v1", kind: "Node", metadata: { name } });
-  return mapNodes(manifest, nodes, order.nodes);
+  const voteOnly = live.filter(onlyVotes).map(({ name }) => name);
+  return mapNodes(manifest, nodes, order.nodes, voteOnly);
 }
 
 /** A claim that exists stays on its node, `home`, unless that is down or the order names another. */

@@ -162,6 +162,20 @@ test("a node is replaced by the given one, its namesake, or a free one with its 
   expect(() => mapNodes(backup, nodes, { a: "q" })).toThrow("a, x, y, z");
 });
 
+test("a node that only votes stands for none that had volumes, also as a namesake or on request", () => {
+  const backup = { nodes: [node("pi")], volumes: [volume("v", "board"), volume("w", "gone")] };
+  const nodes = [node("board"), node("y")];
+  const map = (given = {}) => Object.fromEntries(mapNodes(backup, nodes, given, ["board"]));
+  expect(map()).toEqual({ board: "y", gone: "y", pi: "board" });
+  expect(() => map({ gone: "board" })).toThrow("only votes");
+});
+
+test("a node is replaced by a loaded one of its architecture rather than by a free one of another", () => {
+  const on = (name: string, architecture: string) => ({ ...node(name), status: { nodeInfo: { architecture } } });
+  const backup = { nodes: [on("a", "amd64"), on("b", "amd64")], volumes: [volume("v", "b")] };
+  expect(mapNodes(backup, [on("a", "amd64"), on("pi", "arm64")]).get("b")).toBe("a");
+});
+
 test("a bare pod starts anew on the new node, and a controlled one is left to its controller", () => {
   const relocation = { nodes: new Map([["a", "x"]]), places: new Map(), newUid: () => "new" };
   expect(relocated(pod([{ name: "a" }]), relocation)).toMatchObject({
