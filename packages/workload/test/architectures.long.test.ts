@@ -12,6 +12,7 @@ import {
 } from "@revoada/workload/objects";
 import { foreignImage, refusedRequests } from "@revoada/workload/unstable/images";
 import { stateOfPod } from "@revoada/workload/unstable/programs";
+import { whyNotOn } from "@revoada/workload/unstable/volumes";
 import { describe, expect, test } from "vitest";
 import { deployment, refOfDeployment, type TestNode } from "./support.ts";
 import { claim, volumes } from "./support/storage.ts";
@@ -236,6 +237,15 @@ describe("a running program", () => {
     cluster.machine("board").powerOff();
     expect(await cluster.homes(1, ({ spec }) => spec.nodeName !== "board")).toEqual(["one"]);
     expect(cluster.registry.starts).toEqual(["main 3", "main 3"]);
+  });
+
+  test("with a local volume is known not to fit on the board, before anyone moves it there", async () => {
+    await using cluster = new Machines([{ name: "one" }, { name: "pi", architecture: "arm64" }]);
+    await cluster.start(localClaim(), shop(intel, { volumes }));
+    expect(await cluster.homes()).toEqual(["one"]);
+    await cluster.wait(() => cluster.refuses("pi"));
+    const around = { nodes: await cluster.list<Node>("Node"), others: [], index: { get: () => undefined } };
+    expect(whyNotOn("pi", await cluster.pods(), around)).toContain(`couldn't run the architecture of image "${intel}"`);
   });
 
   test("costs no write at rest, and leaves no request behind", async () => {

@@ -7,16 +7,19 @@ import {
   requestKey,
   takesImageRequests,
 } from "../../contract/image-requests.ts";
+import { nodeOfClaim } from "../../contract/local-volume.ts";
 import { nodesOfStandby } from "../../contract/standby-volume.ts";
 import { controllerOf, createdMs } from "../../helpers/objects.ts";
 import { isPodActive } from "../../helpers/pods.ts";
 import type { ReplicaSet } from "../../types/apps.ts";
 import type { Node } from "../../types/core.ts";
 import type { Pod } from "../../types/pod.ts";
+import type { PersistentVolumeClaim } from "../../types/volume.ts";
 import { whyImmovable } from "../controllers/nodes/mobility.ts";
 import { type Moment, Plan } from "../controllers/plan.ts";
 import type { ClusterView } from "../engine/cluster-view.ts";
 import { pullingDeployments } from "../engine/lookups.ts";
+import { claimRefsOf } from "../engine/pod-claims.ts";
 import { externalUsesOf } from "../storage/external-uses.ts";
 import { architectureOf, requestsFor } from "./availability.ts";
 import { awaitedRequests, historyRequests } from "./holds.ts";
@@ -56,14 +59,22 @@ function mayFailOver(view: ClusterView, pod: Pod, plan: Plan): boolean {
   return !pod.spec.nodeName || whyImmovable(view, pod) === undefined;
 }
 
-/** In an order that does not depend on that of the index. */
-function programsOf(view: ClusterView, plan: Plan): readonly Program[] {
+/** Such a pod moves only on an order, which has to know whether its target can run it. */
+function hasLocalVolume({ index }: ClusterView, pod: Pod): boolean {
+  return claimRefsOf(pod).some((ref) => {
+    const claim = index.usable<PersistentVolumeClaim>(ref);
+    return claim !== undefined && nodeOfClaim(claim) !== undefined;
+  });
+}
+
+/** Those that have standbys or `mayMove`, in an order that does not depend on that of the index. */
+function programsOf(view: ClusterView, mayMove: (pod: Pod) => boolean): readonly Program[] {
   const programs = new Map<string, Program>();
   for (const { object: pod } of view.index.ofKind<Pod>("Pod")) {
     const pins = isPodActive(pod) ? pinsOf(pod) : undefined;
     if (pins === undefined) continue;
     const standbys = externalUsesOf(view, pod).flatMap(({ volume }) => nodesOfStandby(volume));
-    if (standbys.length === 0 && !mayFailOver(view, pod, plan)) continue;
+    if (standbys.length === 0 && !mayMove(pod)) continue;
     const { nodeName: name = "" } = pod.spec;
     const key = JSON.stringify([controllerOf(pod)?.uid ?? pod.metadata.uid, standbys.length > 0, pins.containers]);
     const requestsOn = requestsOf(pod, view.index.usable({ kind: "Node", name }), hasMixedArchitectures(view.index));
@@ -78,11 +89,12 @@ function programsOf(view: ClusterView, plan: Plan): readonly Program[] {
 /** The most urgent first. */
 function allRequests(view: ClusterView, nodes: readonly Node[], plan: Plan): readonly NodeRequest[] {
   const { index } = view;
-  const programs = programsOf(view, plan);
+  const programs = programsOf(view, (pod) => mayFailOver(view, pod, plan));
   const spares = new SpareNodes(view, plan.moment.wallMs);
   const ask = (program: Program, chosen: readonly Node[]): readonly NodeRequest[] =>
     chosen.flatMap((node) => program.requestsOn(node).map((request) => ({ node, request })));
   const isMixed = hasMixedArchitectures(index);
+  const mayMove = (pod: Pod): boolean => mayFailOver(view, pod, plan) || hasLocalVolume(view, pod);
   return [
     ...(isMixed ? awaitedChecks(view, nodes) : []),
     ...index
@@ -98,7 +110,7 @@ function allRequests(view: ClusterView, nodes: readonly Node[], plan: Plan): rea
     ),
     ...programs.flatMap((one) => (one.standbys.size > 0 ? [] : ask(one, spares.choose(one)))),
     ...historyRequests(view, nodes, plan),
-    ...(isMixed ? surveyRequests(view, nodes, programs) : []),
+    ...(isMixed ? surveyRequests(view, nodes, programsOf(view, mayMove)) : []),
   ];
 }
 
