@@ -3,7 +3,7 @@
  *
  * A stream carries one blob: the request, then its type and size or `null`, then its bytes.
  */
-import type { Duplex, NodeId } from "@revoada/fabric";
+import { type Duplex, type NodeId, NodeRestrictedError } from "@revoada/fabric";
 import { FieldReader, whenAborted } from "@revoada/fabric/util";
 import type { BlobSource, CriRuntime, PinnedImage } from "@revoada/runtime-cri";
 import { type Node, objectOf } from "@revoada/workload/objects";
@@ -37,7 +37,7 @@ function sourceOn(context: Context, peer: NodeId, image: PinnedImage): BlobSourc
     if (answer === null) return undefined;
     const fields = new FieldReader(answer, "blob");
     const chunks = { [Symbol.asyncIterator]: () => messages };
-    return { mediaType: fields.string("mediaType", limits), size: Number(fields.take("size")), chunks };
+    return { mediaType: fields.string("mediaType", limits), size: fields.number("size"), chunks };
   };
 }
 
@@ -68,15 +68,14 @@ export async function serveBlob(
   stream: Duplex,
   signal: AbortSignal,
 ): Promise<void> {
+  if (!isTrusted(context, stream.peer)) throw new NodeRestrictedError("get images from other nodes");
   const fields = new FieldReader(await header(context, stream, stream.receive()[Symbol.asyncIterator]()), "request");
   const image = {
     namespace: fields.string("namespace", limits),
     image: fields.string("image", limits),
     pinnedDigest: fields.string("pinnedDigest", limits),
   };
-  const blob = isTrusted(context, stream.peer)
-    ? await runtime.readImage?.(image, fields.string("digest", limits), signal)
-    : undefined;
+  const blob = await runtime.readImage?.(image, fields.string("digest", limits), signal);
   await stream.send(encode(blob === undefined ? null : { mediaType: blob.mediaType, size: blob.size }));
   for await (const chunk of blob?.chunks ?? [])
     for (let at = 0; at < chunk.length; at += maxMessageBytes)
