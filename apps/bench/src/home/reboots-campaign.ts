@@ -117,7 +117,7 @@ async function followRun(stage: Stage, begin: () => Promise<unknown>): Promise<R
 
 /** Types the command, and closes the terminal once the cluster has the order. */
 function order({ home }: Stage, command: string): Promise<string> {
-  const script = `systemd-run --quiet --property StandardOutput=truncate:/root/order --property StandardError=inherit ${command}
+  const script = `systemd-run --quiet --property StandardOutput=truncate:"$PWD"/order --property StandardError=inherit ${command}
     timeout 60 sh -c 'until grep -qs "goes on" order; do sleep 0.2; done' || { cat order; false; }; rm order`;
   return home.type(script, home.machines.a);
 }
