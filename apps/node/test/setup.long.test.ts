@@ -9,7 +9,7 @@ import { isStockConfig } from "../src/setup/containerd.ts";
 import { chooseAddress } from "../src/setup/host-address.ts";
 import { joinLine } from "../src/setup/join-line.ts";
 import { checkEntrance, enterCluster, presentMembership } from "../src/setup/membership.ts";
-import { checkPool } from "../src/setup/pool.ts";
+import { checkJoinPool, checkPool } from "../src/setup/pool.ts";
 import { addSettings, machineSettings, withSettings } from "../src/setup/settings-file.ts";
 import { temporaryDirectory } from "./helpers.ts";
 
@@ -63,6 +63,11 @@ test("a pool outside the machine's networks is refused, unless a link is named f
   const own = [{ link: "eth0", address: "192.0.2.11", cidr: "192.0.2.11/24" }];
   expect(() => checkPool(["198.51.100.7"], config, [], own)).toThrow("in no network of this machine");
   expect(() => checkPool(["198.51.100.7"], { ...config, addressInterface: "eth0" }, [], own)).not.toThrow();
+});
+
+test("a join line whose pool does not fit the machine is told to leave the pool out", async () => {
+  const { config } = await settingsIn(temporaryDirectory());
+  expect(() => checkJoinPool(["192.0.2.7"], config, ["192.0.2.7"])).toThrow(/node address.*leave out --pool$/);
 });
 
 test("a containerd configuration with a setting of the operator is not the package's", () => {

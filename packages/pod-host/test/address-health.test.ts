@@ -1,7 +1,9 @@
 import type { ClusterNode, LeaseId, Metrics } from "@revoada/fabric";
 import { expect, test, vi } from "vitest";
 import { AddressHealth } from "../src/addresses/address-health.ts";
+import { checkAddressPool } from "../src/addresses/core/pool.ts";
 import { YieldDelay } from "../src/addresses/core/reach.ts";
+import { routersIn } from "../src/addresses/core/routers.ts";
 import { checkLink } from "../src/addresses/link-check.ts";
 
 const address = "192.0.2.100";
@@ -29,6 +31,25 @@ test("a pool that no node can hold fails health and sets the gauge, until it is 
   health.sample({ pool: [], used: new Map(), alive: [] });
   expect(health.problems).toEqual([]);
   expect(gauge).toHaveBeenLastCalledWith("revoada_address_unreachable", 0, { address });
+});
+
+test("a node with an address of the pool is named, and fails health only once that address is in use", () => {
+  const alive = [node("b", { scores: "0", offer: `subnets ${address}/24` })];
+  const message = expect.stringMatching(/^192.0.2.100 is in the pool, but node b has it .*DHCP.*address set/);
+  const health = new AddressHealth({ gauge: () => undefined });
+  health.sample({ pool: [address], used: new Map(), alive });
+  expect(health.problems).toMatchObject([{ message, failsHealth: false }]);
+  expect(sampled(4, ...alive).health.problems).toMatchObject([{ message, failsHealth: true }]);
+});
+
+test("a pool with the address of the router is refused", () => {
+  const routers = routersIn(
+    "Iface\tDestination\tGateway \tFlags\neth0\t00000000\tFE0200C0\t0003\t0\neth0\t000200C0\t00000000\t0001\t0\n",
+  );
+  expect(routers).toEqual(["192.0.2.254"]);
+  expect(() => checkAddressPool(["192.0.2.250-192.0.2.254"], { nodeAddresses: [], routers })).toThrow(
+    "overlaps the router 192.0.2.254",
+  );
 });
 
 function afterNewRouter(ownAddresses: readonly string[], gossip: Record<string, string> = {}, wasHeld = true) {

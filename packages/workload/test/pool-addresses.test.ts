@@ -177,3 +177,10 @@ test("a restricted node may claim only an address that follows its own pod", asy
   expect(await claim("a", second)).toBe("it follows no pod of this node");
   expect(await claim("a", api)).toBe("it is the address of the APIs");
 });
+
+test("an address of the pool that a node has got as its own goes to no load balancer", async () => {
+  await using cluster = await PoolCluster.start(api, first, second);
+  await cluster.offer(`subnets ${first}/24`);
+  await cluster.expose("a", 80);
+  expect(await cluster.outcomes()).toEqual({ a: second });
+});

@@ -18,7 +18,7 @@ import { containerdSteps } from "./containerd.ts";
 import { withEncryption } from "./encryption.ts";
 import { requireIpv4 } from "./ipv4.ts";
 import { checkEntrance, enterCluster, presentMembership } from "./membership.ts";
-import { checkPool } from "./pool.ts";
+import { checkJoinPool, checkPool } from "./pool.ts";
 import { listenTowards, natWarning } from "./reach-cluster.ts";
 import { rejoinSteps } from "./rejoin.ts";
 import { addSettings, defaultListenOf, type MachineSettings, machineSettings, withSettings } from "./settings-file.ts";
@@ -56,7 +56,8 @@ export async function planSetup(
   if (member === undefined) requireIpv4(config);
   checkCombination(config);
   if (unit === undefined) checkService(config, settings.path, { root: "/", command: ownCommand() });
-  checkPool(pool, config, peers);
+  if (token === undefined) checkPool(pool, config, peers);
+  else checkJoinPool(pool, config, peers);
   if (member === undefined) checkPublicAddress(config, peers);
   checkFiles(config);
   await checkFaces(config);

@@ -33,6 +33,18 @@ export function checkPool(
     );
 }
 
+/** The line may be from before the pool has moved, and a cluster that has a pool keeps it. */
+export function checkJoinPool(pool: readonly string[], config: NodeConfig, peers: readonly string[]): void {
+  try {
+    checkPool(pool, config, peers);
+  } catch (error) {
+    if (!isFabricError(error, "ADDRESS_INVALID")) throw error;
+    throw new FabricError(error.code, `${error.message}. If the cluster has a pool, leave out --pool`, {
+      cause: error,
+    });
+  }
+}
+
 async function ask(node: NodeClient, method: string, order = {}): Promise<AddressReport> {
   return (await node.control.call(method, order)) as unknown as AddressReport;
 }

@@ -1,7 +1,7 @@
 import type { Metrics, ServiceProblem } from "@revoada/fabric";
 import { findingAt } from "./core/findings.ts";
 import { someOf } from "./core/fit.ts";
-import { type AddressSample, subnetRemedy } from "./core/remedy.ts";
+import { type AddressSample, overlapsOf, subnetRemedy } from "./core/remedy.ts";
 
 /** Reports the addresses that nobody holds or can reach. Any node can tell, whether or not it could hold them. */
 export class AddressHealth {
@@ -31,6 +31,8 @@ export class AddressHealth {
     }
     for (const address of this.#samples.keys()) if (!used.has(address)) this.#measure(address, false);
     this.#samples = samples;
+    for (const [address, message] of overlapsOf(pool, alive))
+      problems.set(address, { subject: "address", message, failsHealth: this.unreachable.has(address) });
     // One cause and one command, however many addresses it takes down.
     const moved = this.unreachable.size === 0 ? undefined : subnetRemedy({ pool, used, alive });
     const lost = moved?.addresses.filter((one) => problems.delete(one)) ?? [];

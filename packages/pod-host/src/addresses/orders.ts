@@ -1,7 +1,9 @@
 /** `revoada address set` and `list`. */
+import { readFile } from "node:fs/promises";
 import { type CatalogObject, InvalidValueError, type ServiceHost } from "@revoada/fabric";
 import { ownInterfaces } from "@revoada/fabric/node";
 import { updateObject } from "@revoada/fabric/objects";
+import { unlessMissing } from "@revoada/fabric/unstable/failures";
 import { FieldReader, hostOf } from "@revoada/fabric/util";
 import { faultOf } from "@revoada/workload/admission";
 import { isDecodable } from "@revoada/workload/controller";
@@ -22,6 +24,7 @@ import { type Balancer, changePool, type PoolOrder } from "./core/pool-change.ts
 import { checkAddressPool, isAddress, type PoolSurroundings, refuse } from "./core/pool.ts";
 import { failedAskers } from "./core/probes.ts";
 import { remedyAt, subnetRemedy } from "./core/remedy.ts";
+import { routersIn } from "./core/routers.ts";
 import { askNodeFits } from "./node-fits.ts";
 import type { AddressOrder, AddressReport } from "./report.ts";
 
@@ -77,6 +80,7 @@ async function surroundingsOf(context: AddressNode): Promise<PoolSurroundings> {
       ...registered.map(({ address }) => address),
       ...ownInterfaces().flatMap(({ cidr }) => cidr ?? []),
     ],
+    routers: routersIn((await readFile("/proc/net/route", "utf8").catch(unlessMissing)) ?? ""),
     podRange: context.service(programsKey)?.podRange,
     serviceRange: range?.cidrs?.[0],
   };

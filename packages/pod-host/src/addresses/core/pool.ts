@@ -11,6 +11,8 @@ const reservedRanges = ["0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "224.0.0.0
 export interface PoolSurroundings {
   /** With a prefix length, as in `192.0.2.7/24`, the first and the last address of the subnet are refused too. */
   readonly nodeAddresses: readonly string[];
+  /** The gateways of the nodes' routes. */
+  readonly routers?: readonly string[] | undefined;
   readonly podRange?: string | undefined;
   readonly serviceRange?: string | undefined;
 }
@@ -32,7 +34,7 @@ function boundsOf(range: string): readonly [first: number, last: number] | undef
 }
 
 function obstaclesOf(around: PoolSurroundings): readonly (readonly [range: string, name: string])[] {
-  const { nodeAddresses, podRange = defaultPodRange, serviceRange = "10.96.0.0/16" } = around;
+  const { nodeAddresses, routers = [], podRange = defaultPodRange, serviceRange = "10.96.0.0/16" } = around;
   const edges = nodeAddresses.flatMap((cidr) => {
     const [first = 0, last = 0] = boundsOf(cidr) ?? [];
     return last - first > 1 ? [first, last] : [];
@@ -40,6 +42,7 @@ function obstaclesOf(around: PoolSurroundings): readonly (readonly [range: strin
   return [
     ...nodeAddresses.map((one) => [one.replace(/\/.*/, ""), "the node address"] as const),
     [podRange, "the pod range"],
+    ...routers.map((one) => [one, "the router"] as const),
     [serviceRange, "the Service range"],
     ...reservedRanges.map((one) => [one, "the reserved range"] as const),
     ...edges.map((one) => [formatIpv4(one), "the network or broadcast address"] as const),

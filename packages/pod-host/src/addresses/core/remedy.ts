@@ -95,6 +95,21 @@ export function subnetRemedy({ pool, used, alive }: AddressSample): PoolRemedy |
   };
 }
 
+/** For each address of the pool that is a node's own, as after a new lease of DHCP: what that means, and what to do. */
+export function overlapsOf(pool: readonly string[], alive: readonly ClusterNode[]): ReadonlyMap<string, string> {
+  const action =
+    "Keep the pool out of the router's DHCP range and renew that machine's lease, or run: revoada address set --pool RANGE";
+  const overlaps = alive.flatMap((node) =>
+    (offerOf(node)?.subnets ?? [])
+      .map((one) => one.replace(/\/.*/, ""))
+      .filter((own) => pool.includes(own))
+      .map(
+        (own) => [own, `${own} is in the pool, but node ${node.name} has it as its own address. ${action}`] as const,
+      ),
+  );
+  return new Map(overlaps);
+}
+
 /** What to do about an address that all nodes have ruled out; undefined for any other. */
 export function remedyAt(
   address: string,
@@ -102,6 +117,8 @@ export function remedyAt(
   alive: readonly ClusterNode[],
 ): string | undefined {
   if (moved?.addresses.includes(address)) return `${moved.cause}. ${moved.action}`;
+  const overlap = overlapsOf([address], alive).get(address);
+  if (overlap !== undefined) return overlap;
   if (alive.length === 0 || alive.some((node) => mayHoldAddress(offerOf(node), address))) return undefined;
   return "no node can hold it. To see why, run: revoada address list";
 }

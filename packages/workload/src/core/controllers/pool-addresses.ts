@@ -47,9 +47,17 @@ function whyNotShared(address: string, service: Service, pool: AddressPool, view
   return undefined;
 }
 
+/** A router may hand an address of the pool to a node. A worker is not believed, or it could empty the pool. */
+function belongsToNode(address: string, { members }: ClusterView): boolean {
+  return [...members.values()]
+    .filter(({ record }) => record?.limitedTo === undefined)
+    .some(({ addressOffer }) => readAddressOffer(addressOffer)?.subnets.some((own) => own.startsWith(`${address}/`)));
+}
+
 /** After a move of the pool, the users of an address's predecessor may not have arrived yet. */
 function isFree(address: string, service: Service, pool: AddressPool, view: ClusterView): boolean {
   if (address === pool.apiAddress || otherUsers(address, service, view).length > 0) return false;
+  if (belongsToNode(address, view)) return false;
   return Object.entries(pool.moved ?? {}).every(
     ([from, to]) => to !== address || otherUsers(from, service, view).length === 0,
   );
