@@ -5,7 +5,7 @@ import { Notifier, sleep, sleepAligned, waitAtMost, whenAborted } from "@revoada
 import { Informer, isDecodable, storedFault } from "@revoada/workload/controller";
 import { PodPaths } from "@revoada/workload/unstable/paths";
 import { type Addresses, readAddresses } from "./ask/addresses.ts";
-import { type Resolve, resolveWithDns } from "./ask/dead-records.ts";
+import { EntranceLog } from "./ask/entrance-log.ts";
 import { nodeKind } from "./ask/entrances.ts";
 import { FullClaims } from "./ask/full-claims.ts";
 import { UrlChecks } from "./ask/url-checks.ts";
@@ -38,7 +38,6 @@ function isUsable(object: CatalogObject): boolean {
 export interface CheckerOptions {
   readonly store: Store;
   readonly dispatch: Dispatch;
-  readonly resolve?: Resolve | undefined;
   /** When this node was restarted. */
   readonly startedMs: number;
   /** The start of a time without checks that has just ended. */
@@ -55,6 +54,7 @@ export class Checker {
   readonly #trackers = new Map<string, AppTracker>();
   readonly #woken = new Notifier();
   readonly #judged = new Notifier();
+  readonly #entranceLog = new EntranceLog();
   #survey: Survey | undefined;
   #changes: Changes | undefined;
   #addresses: Addresses = { pool: [], used: new Map(), filtered: new Set(), entrances: new Map() };
@@ -67,7 +67,7 @@ export class Checker {
   #slices = { count: 0, endMs: 0 };
 
   constructor(host: AppsHost, options: CheckerOptions) {
-    const visitor = new Visitor(host, options.dispatch, options.resolve ?? resolveWithDns);
+    const visitor = new Visitor(host, options.dispatch, this.#entranceLog);
     this.#host = host;
     this.#options = options;
     this.#cache = new Informer(host, [...surveySelectors, nodeKind], undefined, isUsable);
@@ -120,7 +120,8 @@ export class Checker {
   async run(): Promise<void> {
     const { signal } = this.#host;
     const records = await this.#options.store.records({ signal });
-    const recorder = new Recorder(this.#host, this.#options.store, records);
+    const recorder = new Recorder(this.#host, this.#options.store, records, this.#entranceLog.records);
+    this.#entranceLog.load(await this.#options.store.entrances({ signal }), () => recorder.refresh());
     await this.#cache.synced();
     // Otherwise an app that is failing for its volume would seem to have recovered.
     const wasFailing = [...records.values()].some(({ changes }) => changes.at(-1)?.state === "failing");
@@ -204,7 +205,11 @@ export class Checker {
     }
     const { apps } = this.#survey;
     const isServed = apps.values().some(({ urls, published }) => urls.length + published.length > 0);
-    if (isServed) this.#addresses = await readAddresses(this.#host, this.#cache);
+    if (isServed) {
+      this.#addresses = await readAddresses(this.#host, this.#cache);
+      const ofIngresses = apps.values().flatMap(({ urls }) => urls.flatMap(({ addresses }) => addresses));
+      this.#entranceLog.update(this.#addresses.entrances, ofIngresses);
+    }
     const nowMs = clock.wallMs();
     this.#machines.observe(nowMs);
     const moment: Moment = {
@@ -214,6 +219,7 @@ export class Checker {
       reboot: this.#host.service(rebootsKey)?.present(),
       addresses: this.#addresses.used,
       entrances: this.#addresses.entrances,
+      ingressEntrances: this.#entranceLog.records,
       paths: new PodPaths(nodes.list(), nodes.formation()),
       resultOf: (url) => this.#urls.resultOf(url),
       isFull: (claim, node) => this.#claims.isFull(claim, node),

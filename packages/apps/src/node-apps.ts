@@ -10,7 +10,6 @@ import {
 } from "@revoada/fabric";
 import { ignore } from "@revoada/fabric/unstable/failures";
 import { hint, keepWatching, messageOf, Notifier, sleep, waitAtMost, whenAborted } from "@revoada/fabric/util";
-import type { Resolve } from "./ask/dead-records.ts";
 import type { Errand, Result } from "./ask/sender.ts";
 import type { BlindSpells } from "./blind-spell.ts";
 import type { Checker } from "./checker.ts";
@@ -28,8 +27,6 @@ const leadMs = 2_000;
 export interface NodeAppsOptions {
   readonly spells: Pick<BlindSpells, "beganMs">;
   readonly dispatch: (node: NodeId, errand: Errand) => Promise<Result>;
-  /** Default: the name servers of the machine. */
-  readonly resolve?: Resolve;
 }
 
 function unavailable(message: string): FabricError {
@@ -146,7 +143,6 @@ export class NodeApps {
           store: this.#store,
           startedMs: this.#startedMs,
           blindSinceMs,
-          resolve: this.#options.resolve,
           dispatch: ({ id }, errand) => this.#options.dispatch(id, errand),
         },
       );

@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { AppChange } from "@revoada/fabric";
 import { TaskFailures } from "@revoada/fabric/unstable/failures";
 import { Notifier, sleep } from "@revoada/fabric/util";
+import type { EntranceRecord } from "./ask/entrance-log.ts";
 import type { AppsHost } from "./host.ts";
 import { withChange } from "./judge/history.ts";
 import type { AppRecord, Store } from "./store.ts";
@@ -18,17 +19,21 @@ export class Recorder {
   readonly #host: Pick<AppsHost, "clock" | "logger" | "signal">;
   readonly #store: Store;
   readonly #records: Map<string, AppRecord>;
+  readonly #entrances: ReadonlyMap<string, EntranceRecord>;
   readonly #changed = new Notifier();
   #isDirty = false;
 
+  /** Call `refresh` after a change of `entrances`. */
   constructor(
     host: Pick<AppsHost, "clock" | "logger" | "signal">,
     store: Store,
     records: ReadonlyMap<string, AppRecord>,
+    entrances: ReadonlyMap<string, EntranceRecord>,
   ) {
     this.#host = host;
     this.#store = store;
     this.#records = new Map(records);
+    this.#entrances = entrances;
   }
 
   historyOf(id: string): readonly AppChange[] {
@@ -88,6 +93,8 @@ export class Recorder {
 
   async #write(): Promise<void> {
     const { signal } = this.#host;
+    // First, because the state `down` can rest on them.
+    await this.#store.replaceEntrances(this.#entrances, signal);
     const stored = await this.#store.records({ signal });
     const changed = [...this.#records.values()].filter(({ id, changes, goneMs }) => {
       const before = stored.get(id);

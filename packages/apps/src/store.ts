@@ -1,6 +1,8 @@
-/** The apps' histories and mutes, in private keys of the catalog. */
+/** The apps' histories and mutes, and what is known of the public addresses, in private keys of the catalog. */
+import { isDeepStrictEqual } from "node:util";
 import type { AppChange, CatalogOperation, PrivateCatalog, ReadOptions } from "@revoada/fabric";
 import { privateCatalog } from "@revoada/fabric/objects";
+import type { EntranceRecord } from "./ask/entrance-log.ts";
 import { serviceName } from "./host.ts";
 import type { Identity } from "./survey/survey.ts";
 
@@ -20,6 +22,10 @@ function put(key: string, value: object): CatalogOperation {
   return { type: "put", key: Buffer.from(key), value: Buffer.from(JSON.stringify({ version: 1, ...value })) };
 }
 
+function remove(key: string): CatalogOperation {
+  return { type: "delete", key: Buffer.from(key) };
+}
+
 export class Store {
   readonly #keys: PrivateCatalog;
 
@@ -37,20 +43,37 @@ export class Store {
     return this.#read("mute", options);
   }
 
+  /** By address. */
+  async entrances(options: ReadOptions): Promise<ReadonlyMap<string, EntranceRecord>> {
+    const stored = await this.#read<EntranceRecord>("entrance", options);
+    return new Map([...stored].map(([address, { reachers, closedPorts }]) => [address, { reachers, closedPorts }]));
+  }
+
   async save(records: readonly AppRecord[], removed: readonly string[], signal: AbortSignal): Promise<void> {
-    const operations: CatalogOperation[] = [
-      ...records.map((record) => put(`app/${record.id}`, record)),
-      ...removed.map((id) => ({ type: "delete", key: Buffer.from(`app/${id}`) }) as const),
-    ];
-    for (let first = 0; first < operations.length; first += maxOperations)
-      await this.#keys.txn({ compare: [], then: operations.slice(first, first + maxOperations), else: [] }, { signal });
+    const puts = records.map((record) => put(`app/${record.id}`, record));
+    await this.#write([...puts, ...removed.map((id) => remove(`app/${id}`))], signal);
+  }
+
+  /** Writes only the differences. */
+  async replaceEntrances(records: ReadonlyMap<string, EntranceRecord>, signal: AbortSignal): Promise<void> {
+    const stored = await this.entrances({ signal });
+    const operations = [...new Set([...stored.keys(), ...records.keys()])].flatMap((address) => {
+      const record = records.get(address);
+      if (isDeepStrictEqual(record, stored.get(address))) return [];
+      return record === undefined ? remove(`entrance/${address}`) : put(`entrance/${address}`, record);
+    });
+    await this.#write(operations, signal);
   }
 
   /** Undefined ends the mute. */
   async setMute(id: string, mute: Mute | undefined, signal: AbortSignal): Promise<void> {
     const key = `mute/${id}`;
-    const operation = mute === undefined ? ({ type: "delete", key: Buffer.from(key) } as const) : put(key, mute);
-    await this.#keys.txn({ compare: [], then: [operation], else: [] }, { signal });
+    await this.#write([mute === undefined ? remove(key) : put(key, mute)], signal);
+  }
+
+  async #write(operations: readonly CatalogOperation[], signal: AbortSignal): Promise<void> {
+    for (let first = 0; first < operations.length; first += maxOperations)
+      await this.#keys.txn({ compare: [], then: operations.slice(first, first + maxOperations), else: [] }, { signal });
   }
 
   async #read<Value>(folder: string, options: ReadOptions): Promise<ReadonlyMap<string, Value>> {

@@ -72,8 +72,6 @@ export class World {
   reboot: PresentReboot | undefined;
   floating: OverviewAddress = { address, users: ["traefik/traefik"], holder: "a" };
   proxy: (errand: Errand, from: string) => Reply = () => ({ status: 200 });
-  /** What DNS says of every host. */
-  records: readonly string[] = [];
   pod: (errand: Errand) => Reply = () => ({ status: 200 });
 
   static async start(prepare: (world: World) => Promise<unknown>): Promise<World> {
@@ -209,7 +207,7 @@ export class World {
 
   async ingress(
     name: string,
-    more: Place & { annotations?: object; spec?: object; path?: string; ip?: string; service?: string } = {},
+    more: Place & { annotations?: object; spec?: object; path?: string; ip?: string | readonly string[]; service?: string } = {},
   ) {
     const { namespace, annotations, path = "/", ip = address, service = name } = more;
     const paths = [{ path, backend: { service: { name: service, port: { number: 80 } } } }];
@@ -218,7 +216,7 @@ export class World {
       {
         metadata: { annotations },
         spec: { rules: [{ host: `${name}.example.org`, http: { paths } }], ...more.spec },
-        status: { loadBalancer: { ingress: ip === "" ? [] : [{ ip }] } },
+        status: { loadBalancer: { ingress: ip === "" ? [] : [ip].flat().map((one) => ({ ip: one })) } },
       },
     );
   }
@@ -297,7 +295,7 @@ export class World {
     const spells = { beganMs: async () => this.blindSinceMs };
     this.nodes.set(
       name,
-      new NodeApps(host as unknown as AppsHost, { spells, dispatch, resolve: async () => this.records }),
+      new NodeApps(host as unknown as AppsHost, { spells, dispatch }),
     );
   }
 }

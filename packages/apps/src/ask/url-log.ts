@@ -48,7 +48,7 @@ export class UrlLog {
   /** From the start of one visit to the next. Undefined for the usual period. */
   get soonerMs(): number | undefined {
     if (this.#faults.length === kept && this.#faults.every(Boolean)) return downMs;
-    return this.#faults.slice(-calmCount).some(Boolean) ? retryMs : undefined;
+    return this.#last?.partial !== undefined || this.#faults.slice(-calmCount).some(Boolean) ? retryMs : undefined;
   }
 
   add(sample: Sample, nowMs: number): void {

@@ -8,7 +8,7 @@ import type { Url } from "../survey/urls.ts";
 import type { Reply, Request } from "../visit/request.ts";
 import { explainMs, type Outcome, visit } from "../visit/visit.ts";
 import type { Addresses } from "./addresses.ts";
-import { type Resolve, withDeadRecords } from "./dead-records.ts";
+import type { EntranceLog } from "./entrance-log.ts";
 import type { Entrance } from "./entrances.ts";
 import type { Errand, Result } from "./sender.ts";
 import type { Sample } from "./url-log.ts";
@@ -41,22 +41,33 @@ function podReplyOf(reply: unknown): Reply | undefined {
   return known && { failure: known };
 }
 
+/** The result of a URL, from those of its public addresses. */
+function joined(samples: readonly [Sample, ...Sample[]]): Sample {
+  const answered = samples.find(({ outcome }) => outcome.type === "answers");
+  if (answered === undefined) return samples.find(({ outcome }) => !isUnconnected(outcome)) ?? samples[0];
+  const notes = samples.flatMap((sample) => sample.notes);
+  for (const { address, outcome } of samples) {
+    if (outcome.type !== "fails") continue;
+    const message = `some visitors fail, at ${address}: ${outcome.fault.message}`;
+    return { ...answered, notes, partial: { ...outcome.fault, message, cause: `address/${address}` } };
+  }
+  return { ...(samples.find(({ outcome }) => outcome.type === "unknown") ?? answered), notes };
+}
+
 export class Visitor {
   readonly #host: Pick<AppsHost, "node" | "nodes" | "clock" | "logger">;
   readonly #dispatch: Dispatch;
   /** By address and scheme. */
   readonly #silences = new Map<string, { readonly url: string; readonly sample: Sample; readonly untilMs: number }>();
-  readonly #resolve: Resolve;
-  /** For each public address: the nodes that have reached it from outside. */
-  readonly #reachers = new Map<string, ReadonlySet<string>>();
-  /** For each that none has reached: when they try again. */
+  readonly #log: EntranceLog;
+  /** For each public address that the askers have never reached from outside: when they try again. */
   readonly #insideUntilMs = new Map<string, number>();
   #turn = 0;
 
-  constructor(host: Pick<AppsHost, "node" | "nodes" | "clock" | "logger">, dispatch: Dispatch, resolve: Resolve) {
+  constructor(host: Pick<AppsHost, "node" | "nodes" | "clock" | "logger">, dispatch: Dispatch, log: EntranceLog) {
     this.#host = host;
     this.#dispatch = dispatch;
-    this.#resolve = resolve;
+    this.#log = log;
   }
 
   /** Never rejects. */
@@ -76,7 +87,7 @@ export class Visitor {
     if (isSlow && outcome.fault.cause !== undefined)
       this.#silences.set(key, { url: url.key, sample, untilMs: clock.monotonicMs() + sharedMs });
     else if (outcome.type === "answers") this.#silences.delete(key);
-    return withDeadRecords(sample, url.target.host, known.entrances, this.#resolve);
+    return sample;
   }
 
   async #visitAny(url: Url, known: Addresses): Promise<Sample> {
@@ -96,19 +107,19 @@ export class Visitor {
       const [address = ""] = url.addresses;
       return { address, notes: [], outcome: { type: "unknown", why: `${address} is not an address of the cluster` } };
     }
+    // Each public address has a DNS record, and so a share of the visitors.
+    if (known.entrances.has(first))
+      return joined(
+        await Promise.all([this.#visitAt(first, url, known), ...others.filter(isLive).map((one) => this.#visitAt(one, url, known))]),
+      );
     const sample = await this.#visitAt(first, url, known);
     if (!isUnconnected(sample.outcome)) return sample;
     // Without a floating address each master has its own, and one may be starting.
     const rest = await Promise.all(others.map((address) => this.#visitAt(address, url, known)));
     const answered = rest.find(({ outcome }) => !isUnconnected(outcome));
-    if (answered === undefined) return sample;
-    const message = `${first} accepts no connection`;
-    // A public address has a DNS record of its own.
-    if (!known.entrances.has(first)) return { ...answered, notes: [...answered.notes, message] };
-    return {
-      ...answered,
-      partial: { link: "address", message: `some visitors fail: ${message}`, cause: `address/${first}` },
-    };
+    return answered === undefined
+      ? sample
+      : { ...answered, notes: [...answered.notes, `${first} accepts no connection`] };
   }
 
   async #visitAt(address: string, url: Url, { pool, used, filtered, entrances }: Addresses): Promise<Sample> {
@@ -155,7 +166,8 @@ export class Visitor {
   ): Outcome | undefined {
     if (cut !== undefined) return { type: "fails", fault: cut };
     // Many providers and routers do not lead a packet from behind their NAT back in.
-    const mayLackHairpin = isBehindNat || askers.every(({ name }) => nodes.includes(name));
+    const isUnreachedNat = isBehindNat && this.#log.recordOf(address).reachers.length === 0;
+    const mayLackHairpin = isUnreachedNat || askers.every(({ name }) => nodes.includes(name));
     if (mayLackHairpin || !this.#insideUntilMs.has(address)) return undefined;
     return {
       type: "unknown",
@@ -169,10 +181,14 @@ export class Visitor {
     askers: readonly ClusterNode[],
     request: Request,
   ): Promise<Result | undefined> {
-    const { address } = request;
+    const { address, port } = request;
     const { clock } = this.#host;
-    const proven = askers.filter(({ name }) => this.#reachers.get(address)?.has(name));
-    if (proven.length > 0) return this.#askProxy([...new Set([...proven, ...askers])], { ...request, isVisitor: true });
+    const { reachers, closedPorts } = this.#log.recordOf(address);
+    if (closedPorts.includes(port) || askers.some(({ name }) => reachers.includes(name))) {
+      const result = await this.#askProxy(askers, { ...request, isVisitor: true });
+      if (result !== undefined && !isConnected(result)) this.#log.noteClosed(address, port);
+      return result;
+    }
     const isDue = (this.#insideUntilMs.get(address) ?? 0) <= clock.monotonicMs();
     const outside = isDue
       ? await this.#askProxy(askers, { ...request, isVisitor: true, timeoutMs: explainMs })
@@ -196,14 +212,14 @@ export class Visitor {
       );
   }
 
-  /** This node first, unless it has the address. */
+  /** First those that have reached a public address before, then this node, unless it has the address. */
   #askersOf(address: string, holders: readonly (string | undefined)[]): readonly ClusterNode[] {
     const { node } = this.#host;
     const able = this.#ableNodes();
     const others = able.filter((one) => !holders.includes(one.name) && !hasAddress(one, address));
-    return (others.length > 0 ? others : able)
-      .toSorted((one, other) => Number(other.id === node.id) - Number(one.id === node.id))
-      .slice(0, 2);
+    const { reachers } = this.#log.recordOf(address);
+    const rank = ({ id, name }: ClusterNode): number => 2 * Number(reachers.includes(name)) + Number(id === node.id);
+    return (others.length > 0 ? others : able).toSorted((one, other) => rank(other) - rank(one)).slice(0, 2);
   }
 
   /** The fault may be the asking machine's, so a second one tries if there is no connection. */
@@ -214,7 +230,7 @@ export class Visitor {
       const result = await this.#dispatch(node, errand).catch(ignore("the node is down, and another one asks"));
       if (result === undefined || !isRecord(result.reply)) continue;
       if (request.isVisitor === true && result.isFromOutside === true && isConnected(result))
-        this.#noteReached(request.address, node);
+        this.#noteReached(request, node);
       // A node that translates the address itself does not test it.
       if (isConnected(result) && (first?.isFromOutside !== true || result.isFromOutside === true)) return result;
       first ??= result;
@@ -222,8 +238,8 @@ export class Visitor {
     return first;
   }
 
-  #noteReached(address: string, { name }: ClusterNode): void {
-    this.#reachers.set(address, new Set(this.#reachers.get(address)).add(name));
+  #noteReached({ address, port }: Request, { name }: ClusterNode): void {
+    this.#log.noteReached(address, port, name);
     this.#insideUntilMs.delete(address);
   }
 

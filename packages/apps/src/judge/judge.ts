@@ -32,6 +32,8 @@ export interface Evidence {
   readonly addresses: ReadonlyMap<string, OverviewAddress>;
   /** The public addresses at which visitors come in instead. */
   readonly entrances: ReadonlyMap<string, Entrance>;
+  /** Those of them that an Ingress has had, so that DNS records may lead there. */
+  readonly ingressEntrances: { has(address: string): boolean };
   readonly paths: Pick<PodPaths, "blameOf" | "delivers" | "dropsLocally" | "isPodAddress">;
 }
 
@@ -205,10 +207,17 @@ function uncheckedOf(app: Surveyed, evidence: Evidence): readonly string[] {
   return [...new Set(notes)];
 }
 
+/** A DNS record stays when its machine dies. Whether the owner has removed it is not known, because no name is resolved. */
+function deadRecordFault(urls: readonly Url[], { entrances, ingressEntrances }: Evidence): AppFault | undefined {
+  if (!urls.some(({ addresses }) => addresses.some((address) => entrances.has(address)))) return undefined;
+  const [loss] = [...entrances].flatMap(([address, one]) => (ingressEntrances.has(address) && one.loss) || []);
+  return loss && { ...loss, message: `some visitors may fail: ${loss.message}. If it stays away, remove its DNS records` };
+}
+
 /** Faults that visitors do not notice, or only some of them. */
 function lesserTrouble(app: Surveyed, urls: readonly Url[], evidence: Evidence): Trouble | undefined {
   const erratic = urls.map((url) => evidence.resultOf(url)?.erratic).find(Boolean);
-  const partial = urls.map((url) => evidence.resultOf(url)?.partial).find(Boolean);
+  const partial = deadRecordFault(urls, evidence) ?? urls.map((url) => evidence.resultOf(url)?.partial).find(Boolean);
   const contested = urls.find(({ isContested }) => isContested);
   return (
     (partial && waiting(partial)) ??
