@@ -251,12 +251,16 @@ export class KernelNetwork implements AsyncDisposable {
     }
     const alive = peers.filter((peer) => !state.deadNodes.has(peer.name) && !avoided.includes(peer));
     const standby = alive.find(({ pods }) => pods.base > self.pods.base) ?? alive[0];
-    this.#ready = {
-      podRange: formatCidr(self.pods),
-      nameServers: (standby === undefined ? [self] : [self, standby]).map(gatewayOf),
-    };
-    // Last, so that an unreachable peer does not keep pods from starting.
-    if (hasChanged) await this.#connect(topology);
+    try {
+      if (hasChanged) await this.#connect(topology);
+    } finally {
+      // A peer that is unreachable does not keep pods from starting. Without the tunnel they would reach none.
+      if (mode !== "wireguard" || this.encryption !== undefined || alive.length === 0)
+        this.#ready = {
+          podRange: formatCidr(self.pods),
+          nameServers: (standby === undefined ? [self] : [self, standby]).map(gatewayOf),
+        };
+    }
     this.#layout = layoutOf(self, { peers, cutOff }, mtu);
     this.#applied = JSON.stringify(topology);
   }

@@ -1,8 +1,9 @@
 /** The mode that nodes without the setting `podNetwork` choose on public addresses. */
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
-import { whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
+import { testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
 import { describe, expect, test } from "vitest";
+import { whyNodeNotReady } from "../../src/readiness.ts";
 import { ContainerCluster, type NodeName } from "./container-cluster.ts";
 import { sharesCluster } from "./shared-cluster.ts";
 import { eventually } from "./waiting.ts";
@@ -42,11 +43,25 @@ describe.skipIf(obstacle !== undefined)("revoada up on public addresses", () => 
     stop: () => cluster[Symbol.asyncDispose](),
   });
 
-  test("a new cluster encrypts, also after a restart, and so does a node that joins it", async () => {
+  test("a new cluster encrypts, also after a restart", async () => {
     await up("a", "--bootstrap", "--strategy", "solo");
     expect(await encrypts("a")).toBe(true);
     await restart("a");
+    expect(await encrypts("a")).toBe(true);
+  });
+
+  test("a node that joins it without wg is not ready and starts no pod, and encrypts once it has wg", async () => {
+    const cause = "the mode wireguard needs the package wireguard-tools";
+    const wg = (await cluster.b.run("sh", "-c", "command -v wg")).trim();
+    await cluster.b.run("mount", "--bind", "/bin/false", wg);
     await up("b", ...joinFlags());
+    const containers = [{ name: "main", image: testImage, command: ["sleep", "600"] }];
+    const metadata = { name: "web", namespace: "default", labels: { app: "web" } };
+    await eventually(() => cluster.apply({ apiVersion: "v1", kind: "Pod", metadata, spec: { nodeName: "b", containers } }));
+    await eventually(async () => expect(JSON.stringify(await cluster.list("Pod"))).toContain(cause));
+    expect(whyNodeNotReady(await cluster.ask("b", (node) => node.status()))).toContain(cause);
+    await cluster.b.run("umount", wg);
+    await cluster.readyPods("web", 1);
     expect([await encrypts("a"), await encrypts("b")]).toEqual([true, true]);
   });
 
