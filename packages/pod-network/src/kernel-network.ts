@@ -81,6 +81,8 @@ export interface KernelNetworkState extends NetworkState {
   readonly dnsClientAt?: DnsClientLookup | undefined;
   /** Live nodes whose pods do not answer probes from here. Services use those pods only if they have no others. */
   readonly avoidedNodes?: ReadonlySet<string> | undefined;
+  /** Nodes of a release whose processes cannot rely on answering through the tunnel. Connections to them stay outside it. */
+  readonly earlierNodes?: ReadonlySet<string> | undefined;
   /** Forwarded like `hostPorts`, but not reported as used. */
   readonly probePorts?: readonly HostPort[] | undefined;
 }

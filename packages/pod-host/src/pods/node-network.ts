@@ -39,7 +39,7 @@ import type { RuntimeReport } from "../programs.ts";
 import { CustomDnsWatch } from "./custom-dns.ts";
 import { EndpointsWatch } from "./endpoints-watch.ts";
 import { NetworkMembers } from "./network-members.ts";
-import { shouldEncrypt } from "./network-mode.ts";
+import { earlierNodesOf, shouldEncrypt } from "./network-mode.ts";
 import type { PodNetworkOptions } from "./options.ts";
 import { publicAddressProblems } from "./public-address.ts";
 
@@ -427,6 +427,7 @@ export class NodeNetwork implements AsyncDisposable {
     await this.#kernel?.sync({
       ...state,
       avoidedNodes: this.#prober?.avoidedNodes,
+      earlierNodes: earlierNodesOf(members),
       probePorts: probe?.hostPorts(this.#options.addresses.held, probePort),
       hostPorts: hostPorts(),
       reserved: [

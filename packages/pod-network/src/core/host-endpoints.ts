@@ -19,11 +19,17 @@ export interface HostEndpoints {
   readonly hosts: readonly string[];
 }
 
-/** `reserved` has the `address:port` of the daemons. */
+interface HostContext {
+  readonly range: Cidr;
+  /** The `address:port` of the daemons. */
+  readonly reserved: readonly string[];
+  readonly earlierNodes?: ReadonlySet<string> | undefined;
+}
+
 export function hostEndpointsOf(
   services: readonly Service[],
   peers: readonly NetworkNode[],
-  { range, reserved }: { readonly range: Cidr; readonly reserved: readonly string[] },
+  { range, reserved, earlierNodes }: HostContext,
 ): HostEndpoints {
   // A node states its address itself, and must not draw the traffic of pods with it.
   const addresses = new Map(peers.filter((one) => !contains(range, one.address)).map((one) => [one.name, one.address]));
@@ -32,7 +38,7 @@ export function hostEndpointsOf(
   const used = new Set<string>();
   for (const service of services)
     for (const { node, address, ports } of service.endpoints) {
-      if (addresses.get(node) !== address) continue;
+      if (addresses.get(node) !== address || earlierNodes?.has(node) === true) continue;
       for (const { name, protocol } of service.ports) {
         const port = ports.get(name);
         if (port === undefined || ofDaemons.has(`${address}:${port}`)) continue;
