@@ -147,6 +147,23 @@ describe.skipIf(obstacle !== undefined)("--pod-network wireguard", () => {
     expect(seen).not.toMatch(/payload-of|GET \/|10\.244\./);
   });
 
+  test("a pod's connection to a port of another node is reset once a Service leads there", async () => {
+    await cluster.b.startService("sink", [process.execPath, "-e", "net.createServer((one) => one.resume()).listen(9099)"]);
+    await eventually(async () => expect(await sh("b", "ss -Htln sport = 9099")).toContain("9099"));
+    const held = cluster.exec("a", `while echo secret; do sleep 0.2; done | nc ${addresses.b} 9099; echo ended`);
+    await eventually(async () => expect(await sh("b", "ss -Htn sport = 9099")).toContain(addresses.a));
+    const metadata = { name: "late", namespace: "default", labels: { "kubernetes.io/service-name": "late" } };
+    await cluster.apply(
+      { ...service, metadata, spec: { ports: [{ port: 9099 }] } },
+      {
+        ...{ apiVersion: "discovery.k8s.io/v1", kind: "EndpointSlice", addressType: "IPv4", metadata },
+        endpoints: [{ addresses: [addresses.b], nodeName: "b" }],
+        ports: [{ port: 9099 }],
+      },
+    );
+    expect(await held).toContain("ended");
+  });
+
   test("a route past the tunnel carries no packet, in either direction", async () => {
     const pingsReceived = () => cluster.exec("a", "awk '/^Icmp: [0-9]/ { print $2 }' /proc/net/snmp");
     const before = await pingsReceived();

@@ -3,13 +3,16 @@
  * apart by address and port, so the daemons' own traffic never depends on a link that is configured through it.
  */
 import { type Cidr, contains } from "./ipv4.ts";
-import type { Chain } from "./nft-table.ts";
+import { bridgeName, type Chain } from "./nft-table.ts";
 import type { NetworkNode } from "./nodes.ts";
 import type { Service } from "./services.ts";
 import { wireGuardName, wireGuardPort } from "./wireguard.ts";
 
 /** A bit of the marks of packets and connections that kube-proxy, CNI's portmap, Tailscale and wg-quick do not use. */
 export const tunnelBit = "0x10000000";
+/** On the TCP connections that pods have opened under these rules. */
+const podBit = "0x20000000";
+const bothBits = "0x30000000";
 
 /** The endpoints at the addresses of other nodes. */
 export interface HostEndpoints {
@@ -72,6 +75,14 @@ export function hostEndpointChains(): readonly (readonly [string, Chain])[] {
     // After the addresses of Services are translated.
     "hosts-prerouting": { hook: "type filter hook prerouting priority -80", rules },
     "hosts-output": { hook: "type route hook output priority -80", rules },
+    // A proxy can learn of an endpoint before its node does, and would keep sending visitors through that unencrypted connection.
+    "hosts-forward": {
+      hook: "type filter hook forward priority -140",
+      rules: [
+        `iifname "${bridgeName}" meta l4proto tcp ct state new ct mark set ct mark | ${podBit}`,
+        `meta l4proto tcp ct direction original ct mark & ${bothBits} == ${podBit} ip daddr . meta l4proto . th dport @host-endpoints reject with tcp reset`,
+      ],
+    },
     "hosts-out": {
       hook: "type filter hook postrouting priority 200",
       rules: [`${isTunnelled} oifname != "${wireGuardName}" drop`],
