@@ -1,30 +1,38 @@
-import type { ServiceHost } from "@revoada/fabric";
-import { fieldOf, isPublicIpv4 } from "@revoada/fabric/util";
+import type { CatalogObject, ServiceHost } from "@revoada/fabric";
+import { isPublicIpv4 } from "@revoada/fabric/util";
+import { listAt, textAt } from "@revoada/workload/unstable/programs";
 import { distinct, listed, type Warning } from "./report.ts";
 
-/** A node of the pod network, by the annotations of its Node. */
+/** A node that gets the traffic of pods. */
 export interface PodRouter {
   readonly name: string;
+  /** `off` for one that runs processes outside the pod network. */
   readonly mode: string;
   readonly address: string;
 }
 
-export async function readPodRouters({ objects, signal }: ServiceHost): Promise<readonly PodRouter[]> {
+function routerOf({ ref: { name }, value }: CatalogObject): PodRouter | undefined {
+  const annotation = (key: string): string => textAt(value, "metadata", "annotations", `revoada.dev/${key}`);
+  const mode = annotation("pod-network");
+  if (mode !== "") return { name, mode, address: annotation("underlay").replace(/\/.*/, "") };
+  if (!listAt(value, "status", "runtimeHandlers").some((one) => textAt(one, "name") === "process")) return undefined;
+  const internal = listAt(value, "status", "addresses").find((one) => textAt(one, "type") === "InternalIP");
+  return { name, mode: "off", address: textAt(internal, "address") };
+}
+
+export async function readPodRouters({ objects, signal }: Pick<ServiceHost, "objects" | "signal">): Promise<readonly PodRouter[]> {
   const { items } = await objects.list({ group: "", kind: "Node" }, { consistency: "stale", signal });
-  return items.flatMap(({ ref, value }) => {
-    const annotations = fieldOf(value["metadata"], "annotations");
-    const mode = fieldOf(annotations, "revoada.dev/pod-network");
-    const underlay = fieldOf(annotations, "revoada.dev/underlay");
-    if (typeof mode !== "string" || typeof underlay !== "string") return [];
-    return { name: ref.name, mode, address: underlay.replace(/\/.*/, "") };
-  });
+  return items.flatMap((item) => routerOf(item) ?? []);
 }
 
 /** Each node with a public address is a reason, so that an acceptance covers no later one. */
 export function plaintextWarnings(routers: readonly PodRouter[]): readonly Warning[] {
-  const plain = routers.filter(({ mode }) => mode !== "wireguard");
-  const reasons = distinct(plain.filter(({ address }) => isPublicIpv4(address)).map(({ name }) => name));
-  if (plain.length < 2 || reasons.length === 0) return [];
+  const plain = routers.filter(({ mode }) => mode !== "wireguard" && mode !== "off");
+  // Without any node of the built-in network, another one may do the encryption.
+  const outside = routers.some(({ mode }) => mode !== "off") ? routers.filter(({ mode }) => mode === "off") : [];
+  const exposed = [...(plain.length + outside.length < 2 ? [] : plain), ...outside];
+  const reasons = distinct(exposed.filter(({ address }) => isPublicIpv4(address)).map(({ name }) => name));
+  if (reasons.length === 0) return [];
   const place = reasons.length === 1 ? "address" : "addresses";
   return [
     {
