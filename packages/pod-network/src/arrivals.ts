@@ -1,19 +1,8 @@
-import { isLocalAddress } from "@revoada/fabric/node";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { run } from "./command.ts";
-import { isAddress } from "./core/ipv4.ts";
+import { arrivalAddressOf } from "@revoada/fabric/node";
 import type { Arrivals } from "./core/own-addresses.ts";
 
-/**
- * Finds where the packets for this machine's addresses arrive. A one-to-one NAT translates the source of the machine's own packets too, so it is the
- * source of the route to the outer address. This only reads the routing table.
- */
+/** Finds where the packets for those of this machine's addresses arrive that no link has. */
 export async function findArrivals(addresses: readonly string[]): Promise<Arrivals> {
-  const arrivals = new Map<string, string>();
-  for (const address of new Set(addresses.filter((one) => !isLocalAddress(one)))) {
-    const routes = await run(`ip -json route get ${address}`).catch(ignore("without a route no reply leaves", "[]"));
-    const [{ prefsrc } = {}] = JSON.parse(routes) as readonly { readonly prefsrc?: unknown }[];
-    if (isAddress(prefsrc) && prefsrc !== address) arrivals.set(address, prefsrc);
-  }
-  return arrivals;
+  const pairs = await Promise.all(addresses.map(async (outer) => [outer, await arrivalAddressOf(outer)] as const));
+  return new Map(pairs.filter(([outer, inner]) => inner !== outer));
 }

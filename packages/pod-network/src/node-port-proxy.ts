@@ -2,7 +2,7 @@ import { createSocket, type Socket as UdpSocket } from "node:dgram";
 import { once } from "node:events";
 import { connect, createServer, isIPv6, type Socket } from "node:net";
 import { FabricError } from "@revoada/fabric";
-import { isLocalAddress } from "@revoada/fabric/node";
+import { arrivalAddressOf, isLocalAddress } from "@revoada/fabric/node";
 import { RecentFailures } from "@revoada/fabric/unstable/outgoing";
 import { contains } from "./core/ipv4.ts";
 import { readNodes } from "./core/nodes.ts";
@@ -160,8 +160,8 @@ export class NodePortProxy implements Disposable {
   async sync({ services, nodes, deadNodes }: NetworkState): Promise<void> {
     const routers = readNodes(nodes).filter(({ name }) => name !== this.#node.name);
     // Behind one-to-one NAT, the node can neither listen at its address nor rely on reaching it.
-    const isBehindNat = !isLocalAddress(this.#node.address);
-    const host = isBehindNat ? "0.0.0.0" : this.#node.address;
+    const host = isLocalAddress(this.#node.address) ? this.#node.address : "0.0.0.0";
+    const arrival = await arrivalAddressOf(this.#node.address);
     const obsolete = new Map(this.#listeners);
     const failures: string[] = [];
     for (const service of services) {
@@ -173,7 +173,7 @@ export class NodePortProxy implements Disposable {
         balancer.affinitySeconds = service.affinitySeconds;
         // This node has no route into the pod network, but a pod's own node forwards the same port.
         balancer.backends = backendsOf(endpoints, name, deadNodes).map((backend) => {
-          if (isBehindNat && backend.address === this.#node.address) return { ...backend, address: "127.0.0.1" };
+          if (backend.address === this.#node.address) return { ...backend, address: arrival };
           const router = routers.find(({ pods }) => contains(pods, backend.address));
           return router === undefined ? backend : { ...backend, address: router.address, port: nodePort };
         });

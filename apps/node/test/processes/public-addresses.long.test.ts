@@ -19,10 +19,10 @@ const knock = (hostAndPort: string) => `echo no handshake | timeout 4 busybox nc
 const sh = async (machine: Machine, script: string) => (await machine.run("sh", "-ec", script)).trim();
 
 /** Answers with its name over HTTP. */
-function server(name: string, node: NodeName, port: number, spec = {}, ports: readonly object[] = []) {
+function server(name: string, node: NodeName, port: number, spec = {}, ports: readonly object[] = [], bound = "0.0.0.0") {
   const script = `mkdir -p /tmp/cgi-bin; cd /tmp; echo ${name} >index.html; head -c 300000 /dev/zero >large
     printf '#!/bin/sh\\necho; wc -c' >cgi-bin/count; chmod +x cgi-bin/*
-    trap exit TERM; httpd -f -p 0.0.0.0:${port} & wait`;
+    trap exit TERM; httpd -f -p ${bound}:${port} & wait`;
   const readinessProbe = { httpGet: { port }, periodSeconds: 1, timeoutSeconds: 5 };
   const containers = [{ name: "main", image: testImage, command: ["sh", "-c", script], readinessProbe, ports }];
   return { apiVersion: "v1", kind: "Pod", metadata: metadata(name), spec: { nodeName: node, containers, ...spec } };
@@ -137,6 +137,12 @@ describe.skipIf(obstacle !== undefined).each(["wireguard", "vxlan"])(
       for (const address of ["10.96.0.1 443", `${outer.a} 6443`]) await cluster.exec("near", knock(address));
       await sh(cluster.a, knock(`${outer.a} 6443`));
       await eventually(() => cluster.revoada("a", "network", "check"));
+    });
+
+    test("a program that listens only at the inner address passes its probe", async () => {
+      await cluster.apply(server("inner", "a", 8091, { hostNetwork: true }, [], addresses.a));
+      await cluster.readyPods("inner", 1);
+      expect(await visit(`${outer.a}:8091`)).toBe("inner");
     });
 
     test("a program that listens behind the NAT keeps its port", async () => {

@@ -11,7 +11,7 @@ export { acceptRequestBeforeDrain } from "./https-keep-alive.ts";
 export { keepCertificate, type KeepCertificateOptions, type ServerCredentials } from "./keep-certificate.ts";
 export { makeDirectories } from "./make-directories.ts";
 export { nodeDisk } from "./node-disk.ts";
-export { isLocalAddress, ownInterfaces } from "./own-interfaces.ts";
+export { arrivalAddressOf, isLocalAddress, ownInterfaces } from "./own-interfaces.ts";
 export { type HttpListener, type HttpTlsOptions, serveHttp, type ServeHttpOptions } from "./serve-http.ts";
 export { readJsonFile, replaceFile } from "./state-file.ts";
 export { syncDirectory } from "./sync-directory.ts";

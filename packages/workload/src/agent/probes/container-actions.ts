@@ -1,6 +1,6 @@
 import { connect } from "node:net";
 import type { AgentStream, Clock, PodNetwork, RuntimeStreams } from "@revoada/fabric";
-import { isLocalAddress } from "@revoada/fabric/node";
+import { arrivalAddressOf } from "@revoada/fabric/node";
 import { messageOf } from "@revoada/fabric/util";
 import { expander } from "../../core/agent/expand.ts";
 import { durationMs } from "../../helpers/int64.ts";
@@ -79,8 +79,8 @@ function openTcp(host: string, port: number, signal: AbortSignal): Promise<void>
 }
 
 /** A program on a machine behind NAT has an address that the provider may not lead back to it. */
-function hostOf({ address, hostAddress = address }: PodNetwork): string {
-  return address === hostAddress && !isLocalAddress(address) ? "127.0.0.1" : address;
+async function hostOf({ address, hostAddress = address }: PodNetwork): Promise<string> {
+  return address === hostAddress ? arrivalAddressOf(address) : address;
 }
 
 async function networkResult(
@@ -94,7 +94,7 @@ async function networkResult(
   if (named === undefined) return { isSuccess: false, message: "the handler names no action" };
   const port = portOf(named, target);
   if (port === undefined) return { isSuccess: false, isError: true, message: `unknown port ${named}` };
-  const host = (httpGet ?? tcpSocket)?.host || hostOf(target.network);
+  const host = (httpGet ?? tcpSocket)?.host || (await hostOf(target.network));
   if (httpGet !== undefined) {
     const status = await httpStatus(httpGet, host, port, signal);
     if (isProbe && (status < 200 || status >= 400))
