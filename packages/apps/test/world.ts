@@ -207,7 +207,13 @@ export class World {
 
   async ingress(
     name: string,
-    more: Place & { annotations?: object; spec?: object; path?: string; ip?: string | readonly string[]; service?: string } = {},
+    more: Place & {
+      annotations?: object;
+      spec?: object;
+      path?: string;
+      ip?: string | readonly string[];
+      service?: string;
+    } = {},
   ) {
     const { namespace, annotations, path = "/", ip = address, service = name } = more;
     const paths = [{ path, backend: { service: { name: service, port: { number: 80 } } } }];
@@ -293,9 +299,6 @@ export class World {
       return { reply, isFromOutside: isOnLink ? from !== this.floating.holder : errand.isVisitor };
     };
     const spells = { beganMs: async () => this.blindSinceMs };
-    this.nodes.set(
-      name,
-      new NodeApps(host as unknown as AppsHost, { spells, dispatch }),
-    );
+    this.nodes.set(name, new NodeApps(host as unknown as AppsHost, { spells, dispatch }));
   }
 }

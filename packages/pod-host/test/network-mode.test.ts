@@ -40,6 +40,9 @@ test("a worker's mode does not outweigh that of a master", () => {
 
 test("a node that is starting, or has not been heard, does not count as one of an earlier release", () => {
   const facts = { old: [agentStartedKey], current: [modeFact, agentStartedKey], starting: ["version"], unheard: [] };
-  const members = Object.entries(facts).map(([name, keys]) => ({ name, facts: new Map(keys.map((key) => [key, "1"])) }));
+  const members = Object.entries(facts).map(([name, keys]) => ({
+    name,
+    facts: new Map(keys.map((key) => [key, "1"])),
+  }));
   expect([...earlierNodesOf(members)]).toEqual(["old"]);
 });

@@ -26,7 +26,10 @@ test("an encrypted cluster, one in a VPN and a single server are not warned", ()
 
 test("an encrypted cluster is warned of a public node that runs processes outside the pod network", async () => {
   const node = (name: string, address: string, handlers: readonly string[], annotations = {}) => {
-    const status = { addresses: [{ type: "InternalIP", address }], runtimeHandlers: handlers.map((one) => ({ name: one })) };
+    const status = {
+      addresses: [{ type: "InternalIP", address }],
+      runtimeHandlers: handlers.map((one) => ({ name: one })),
+    };
     return { ref: { name }, value: { metadata: { annotations }, status } };
   };
   const encrypted = { "revoada.dev/pod-network": "wireguard", "revoada.dev/underlay": "198.51.100.11/32" };

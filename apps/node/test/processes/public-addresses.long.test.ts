@@ -19,7 +19,14 @@ const knock = (hostAndPort: string) => `echo no handshake | timeout 4 busybox nc
 const sh = async (machine: Machine, script: string) => (await machine.run("sh", "-ec", script)).trim();
 
 /** Answers with its name over HTTP. */
-function server(name: string, node: NodeName, port: number, spec = {}, ports: readonly object[] = [], bound = "0.0.0.0") {
+function server(
+  name: string,
+  node: NodeName,
+  port: number,
+  spec = {},
+  ports: readonly object[] = [],
+  bound = "0.0.0.0",
+) {
   const script = `mkdir -p /tmp/cgi-bin; cd /tmp; echo ${name} >index.html; head -c 300000 /dev/zero >large
     printf '#!/bin/sh\\necho; wc -c' >cgi-bin/count; chmod +x cgi-bin/*
     trap exit TERM; httpd -f -p ${bound}:${port} & wait`;

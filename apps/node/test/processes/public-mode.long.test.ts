@@ -57,7 +57,9 @@ describe.skipIf(obstacle !== undefined)("revoada up on public addresses", () => 
     await up("b", ...joinFlags());
     const containers = [{ name: "main", image: testImage, command: ["sleep", "600"] }];
     const metadata = { name: "web", namespace: "default", labels: { app: "web" } };
-    await eventually(() => cluster.apply({ apiVersion: "v1", kind: "Pod", metadata, spec: { nodeName: "b", containers } }));
+    await eventually(() =>
+      cluster.apply({ apiVersion: "v1", kind: "Pod", metadata, spec: { nodeName: "b", containers } }),
+    );
     await eventually(async () => expect(JSON.stringify(await cluster.list("Pod"))).toContain(cause));
     expect(whyNodeNotReady(await cluster.ask("b", (node) => node.status()))).toContain(cause);
     await cluster.b.run("umount", wg);

@@ -148,7 +148,11 @@ describe.skipIf(obstacle !== undefined)("--pod-network wireguard", () => {
   });
 
   test("a pod's connection to a port of another node is reset once a Service leads there", async () => {
-    await cluster.b.startService("sink", [process.execPath, "-e", "net.createServer((one) => one.resume()).listen(9099)"]);
+    await cluster.b.startService("sink", [
+      process.execPath,
+      "-e",
+      "net.createServer((one) => one.resume()).listen(9099)",
+    ]);
     await eventually(async () => expect(await sh("b", "ss -Htln sport = 9099")).toContain("9099"));
     const held = cluster.exec("a", `while echo secret; do sleep 0.2; done | nc ${addresses.b} 9099; echo ended`);
     await eventually(async () => expect(await sh("b", "ss -Htn sport = 9099")).toContain(addresses.a));

@@ -110,7 +110,10 @@ export class Visitor {
     // Each public address has a DNS record, and so a share of the visitors.
     if (known.entrances.has(first))
       return joined(
-        await Promise.all([this.#visitAt(first, url, known), ...others.filter(isLive).map((one) => this.#visitAt(one, url, known))]),
+        await Promise.all([
+          this.#visitAt(first, url, known),
+          ...others.filter(isLive).map((one) => this.#visitAt(one, url, known)),
+        ]),
       );
     const sample = await this.#visitAt(first, url, known);
     if (!isUnconnected(sample.outcome)) return sample;

@@ -211,7 +211,9 @@ function uncheckedOf(app: Surveyed, evidence: Evidence): readonly string[] {
 function deadRecordFault(urls: readonly Url[], { entrances, ingressEntrances }: Evidence): AppFault | undefined {
   if (!urls.some(({ addresses }) => addresses.some((address) => entrances.has(address)))) return undefined;
   const [loss] = [...entrances].flatMap(([address, one]) => (ingressEntrances.has(address) && one.loss) || []);
-  return loss && { ...loss, message: `some visitors may fail: ${loss.message}. If it stays away, remove its DNS records` };
+  return (
+    loss && { ...loss, message: `some visitors may fail: ${loss.message}. If it stays away, remove its DNS records` }
+  );
 }
 
 /** Faults that visitors do not notice, or only some of them. */

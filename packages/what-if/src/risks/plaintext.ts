@@ -20,7 +20,10 @@ function routerOf({ ref: { name }, value }: CatalogObject): PodRouter | undefine
   return { name, mode: "off", address: textAt(internal, "address") };
 }
 
-export async function readPodRouters({ objects, signal }: Pick<ServiceHost, "objects" | "signal">): Promise<readonly PodRouter[]> {
+export async function readPodRouters({
+  objects,
+  signal,
+}: Pick<ServiceHost, "objects" | "signal">): Promise<readonly PodRouter[]> {
   const { items } = await objects.list({ group: "", kind: "Node" }, { consistency: "stale", signal });
   return items.flatMap((item) => routerOf(item) ?? []);
 }
