@@ -9,6 +9,7 @@ import { ProjectApi } from "../src/deploy/project-api.ts";
 import { awaitAddress, type Exposed, seesClients } from "../src/deploy/reach/addresses.ts";
 import { asPublished, publish } from "../src/deploy/reach/client-address.ts";
 import { checkLoopbackPorts, warnIfTaken } from "../src/deploy/reach/loopback-ports.ts";
+import { whyPartial } from "../src/deploy/reach/visit.ts";
 import { unstableDependenciesOf } from "../src/deploy/up/early-pods.ts";
 import { withFollowers } from "../src/deploy/up/plan.ts";
 import type { Workload } from "../src/deploy/workloads.ts";
@@ -204,3 +205,11 @@ test.each<[string, readonly Node[], readonly string[], () => Translation]>([
     expect(said).not.toContain("pool");
   },
 );
+
+test("a host that fails at one of its public addresses is in doubt, and one that fails at a master in a LAN is not", () => {
+  const visits = [{ type: "answers" }, { type: "fails", why: "no connection" }] as const;
+  expect(whyPartial(["198.51.100.11", "203.0.113.12"], visits)).toBe(
+    "some visitors may fail, at 203.0.113.12: no connection",
+  );
+  expect(whyPartial(["192.0.2.11", "192.0.2.12"], visits)).toBeUndefined();
+});

@@ -6,11 +6,13 @@ import type { ProjectApi } from "../project-api.ts";
 import type { HostGaps } from "../up/preflight.ts";
 import { serviceOf } from "../workloads.ts";
 import { addressesOf, asksForCertificate, certificateOf, certificateProblem, type Exposed } from "./addresses.ts";
-import { visitHost } from "./visit.ts";
+import { visitHost, whyPartial } from "./visit.ts";
 
 const httpsPort = 443;
 /** For the controller and the certificate, once the app listens. Outlasts a failed order and the next. */
 const routeMs = 120_000;
+/** For the controller on the other machines, once one answers. */
+const partialMs = 10_000;
 
 export interface HostCheck {
   /** By default, those of all services. */
@@ -43,8 +45,8 @@ interface Route {
 
 interface Fault {
   readonly text: string;
-  /** `app` if the app itself is silent, `doubt` if it may be answering, `final` if waiting cannot help. */
-  readonly type: "app" | "route" | "doubt" | "final";
+  /** `app` if the app itself is silent, `doubt` if it may be answering, `partial` if only some addresses answer, `final` if waiting cannot help. */
+  readonly type: "app" | "route" | "doubt" | "partial" | "final";
 }
 
 function routesOf(ingress: Exposed): readonly Route[] {
@@ -93,9 +95,12 @@ async function visit(
   const { program, path = "/" } = route;
   const target = { port: httpsPort, host: route.host.replace("*", "any"), path, program, needsCertificate, own };
   const visits = await Promise.all(addresses.map((address) => visitHost({ ...target, address }, api.caller.signal)));
-  // Without a floating address each master has its own, and one may be down.
   const unanswered = visits.filter((one) => one.type !== "answers");
-  if (unanswered.length < visits.length) return undefined;
+  // Without a floating address each master has its own, and one may be down.
+  if (unanswered.length < visits.length) {
+    const text = whyPartial(addresses, visits);
+    return text === undefined ? undefined : { type: "partial", text };
+  }
   const doubt = unanswered.find(({ type }) => type === "unknown");
   if (doubt !== undefined) return { type: "doubt", text: doubt.why };
   const fault = unanswered[0]?.why ?? "";
@@ -110,7 +115,7 @@ async function faultOf(api: ProjectApi, route: Route, { gaps, skipsVisit }: Host
   const ofApp: Fault | undefined = app === "silent" ? { type: "app", text: silence } : undefined;
   if (skipsVisit) return ofApp;
   const ofVisit = await visit(api, route, gaps, app === "silent" ? undefined : app);
-  return ofVisit === undefined || ofVisit.type === "final" ? ofVisit : (ofApp ?? ofVisit);
+  return ofVisit === undefined || ofVisit.type === "final" || ofVisit.type === "partial" ? ofVisit : (ofApp ?? ofVisit);
 }
 
 /** Resolves with why the host does not answer in the end, if so. */
@@ -118,12 +123,14 @@ async function awaitRoute(api: ProjectApi, route: Route, check: HostCheck): Prom
   const progress = new Progress(api.caller);
   let fault: Fault | undefined;
   let listensSinceMs = performance.now();
+  let partialSinceMs = Infinity;
   await api.poll(check.timeoutMs, async () => {
     fault = await faultOf(api, route, check);
     if (fault === undefined || fault.type === "final") return true;
     if (fault.type === "app") listensSinceMs = performance.now();
     progress.show(route.host, `waiting: ${fault.text}`);
-    return performance.now() - listensSinceMs > routeMs;
+    partialSinceMs = fault.type === "partial" ? Math.min(partialSinceMs, performance.now()) : Infinity;
+    return performance.now() > Math.min(listensSinceMs + routeMs, partialSinceMs + partialMs);
   });
   return fault && { ...fault, text: `${route.host}: ${fault.text}` };
 }
@@ -135,7 +142,9 @@ export async function awaitHosts(api: ProjectApi, check: HostCheck): Promise<Hos
     .filter(({ host }) => check.urls?.includes(`https://${host}`) ?? true);
   const asked = routes.filter(({ path }) => path !== undefined);
   const found = await Promise.all(asked.map((route) => awaitRoute(api, route, check)));
-  const faults = found.flatMap((fault) => (fault === undefined || fault.type === "doubt" ? [] : fault.text));
+  const faults = found.flatMap((fault) =>
+    fault === undefined || fault.type === "doubt" || fault.type === "partial" ? [] : fault.text,
+  );
   if (faults.length > 0)
     throw new FabricError("COMPOSE_NO_ANSWER", `the services run, but visitors cannot reach ${faults.join("; ")}`);
   const doubts = check.skipsVisit

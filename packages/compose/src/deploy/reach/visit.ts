@@ -1,6 +1,7 @@
 /** The cluster's app check, from this machine. It connects to the given address, because the name may not lead to the cluster yet. */
 import { type Answer, type Outcome, send, type Target, visit } from "@revoada/apps/unstable/visit";
 import { ignore } from "@revoada/fabric/unstable/failures";
+import { isPublicIpv4 } from "@revoada/fabric/util";
 
 export interface Visit extends Omit<Target, "isTls"> {
   readonly port: number;
@@ -30,4 +31,14 @@ export async function visitHost({ port, own, ...target }: Visit, signal: AbortSi
   );
   signal.throwIfAborted();
   return outcome.type === "fails" ? { type: "fails", why: outcome.fault.message + remedyFor(outcome) } : outcome;
+}
+
+/** Why some visitors may fail although an address answers: a public one has a DNS record of its own. `visits` are in the order of `addresses`. */
+export function whyPartial(addresses: readonly string[], visits: readonly Visited[]): string | undefined {
+  for (const [index, visited] of visits.entries()) {
+    const address = addresses[index] ?? "";
+    if (visited.type !== "answers" && isPublicIpv4(address))
+      return `some visitors may fail, at ${address}: ${visited.why}`;
+  }
+  return undefined;
 }
