@@ -1,5 +1,6 @@
 /** Asks the machines and `what-if` about reboots, and changes nothing. */
 import type { ClusterNode, ServiceHost } from "@revoada/fabric";
+import { announcedRebootMs } from "@revoada/fabric/formation";
 import { messageOf } from "@revoada/fabric/util";
 import { recordOf } from "@revoada/standby/unstable/reports";
 import { whatIfKey } from "@revoada/what-if";
@@ -95,6 +96,8 @@ export async function plan(
     ...nodes.list().map((member) => memberObstacle(host, member, needsAll)),
     ...(await workObstacles(host)),
   ];
+  // Their run was cancelled, and a shutdown can be delayed.
+  const told = nodes.list().filter(({ isAlive, facts }) => isAlive && announcedRebootMs(facts) > 0);
   const alive = new Set(nodes.list().flatMap(({ name, isAlive }) => (isAlive ? name : [])));
   const records = (await objects.list(standbyKind, { signal })).items.flatMap((item) => recordOf(item) ?? []);
   const asked = names.filter((name) => alive.has(name));
@@ -105,7 +108,9 @@ export async function plan(
     const { bootId, obstacles: own } = await inspect(host, name);
     const prediction = predictions.find(({ lost }) => lost[0] === name);
     const ofQuorum = prediction === undefined ? `${name} is down` : quorumObstacle(name, prediction);
-    const all = [...own, ofQuorum, ...common, ...records.map((record) => volumeObstacle(name, record, alive))];
+    const ofTold = told.flatMap((other) => (other.name === name ? [] : `${other.name} has been told to reboot`));
+    const ofVolumes = records.map((record) => volumeObstacle(name, record, alive));
+    const all = [...own, ofQuorum, ...common, ...ofTold, ...ofVolumes];
     const down = prediction === undefined || ofQuorum !== undefined ? [] : downtimeOf(prediction);
     return { name, bootId, down, obstacles: [...new Set(all)].filter((one) => one !== undefined) };
   };

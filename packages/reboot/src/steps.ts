@@ -1,7 +1,6 @@
 /** One attempt at each step of a run. All are idempotent, since a leader can die between an attempt and the write of its result. */
 import { isFabricError } from "@revoada/fabric";
 import { formatSpan } from "@revoada/fabric/unstable/commands";
-import { ignore } from "@revoada/fabric/unstable/failures";
 import { presentName, type Result, type Run } from "./core/run.ts";
 import type { RebootWindow } from "./core/window.ts";
 import { openingOf } from "./local-time.ts";
@@ -64,24 +63,37 @@ async function confirm(attempt: Attempt): Promise<Result> {
   return result.type === "skipped" ? done : result;
 }
 
-async function askPresent({ host, run, signal }: Attempt, request: MachineRequest): Promise<MachineAnswer | undefined> {
+/** Undefined while the machine does not answer. */
+async function askPresent({ host, run, signal }: Attempt, verb: MachineRequest["verb"]): Promise<MachineAnswer | void> {
   const member = host.nodes.list().find(({ name, isAlive }) => isAlive && name === presentName(run));
-  return member && host.ask(member, request, signal);
+  if (member === undefined) return;
+  return host.ask(member, { verb, run: run.id }, signal).catch((error: unknown) => {
+    host.logger.debug("the machine does not answer", { machine: member.name, error });
+  });
+}
+
+/** The leader that has confirmed the order may have died before it told the machine, and its vote with it. So the last check is the teller's. */
+async function tell(attempt: Attempt): Promise<Result> {
+  const name = presentName(attempt.run);
+  const result = await confirm(attempt);
+  if (attempt.isLate) {
+    const reason = result.type === "waiting" ? result.reason : "it was not told within the timeout";
+    return { type: "failed", reason: `${name} was not rebooted: ${reason}` };
+  }
+  if (result.type === "waiting") return result;
+  await askPresent(attempt, "reboot");
+  return waiting(`waiting for ${name} to shut down`);
 }
 
 async function reboot(attempt: Attempt): Promise<Result> {
   const { run, isLate } = attempt;
   const { name = "", bootId = "" } = run.targets[0] ?? {};
-  const answer = await askPresent(
-    attempt,
-    isLate ? { verb: "inspect" } : { verb: "reboot", run: run.id, bootId },
-  ).catch((error: unknown) => {
-    attempt.host.logger.debug("the machine does not answer", { machine: name, error });
-  });
+  const answer = await askPresent(attempt, "inspect");
   const within = `within ${formatSpan(run.timeoutMs)}`;
   if (answer === undefined)
     return waiting(isLate ? `${name} has not returned ${within} of its reboot` : `waiting for ${name} to return`);
   if (answer.bootId !== bootId) return done;
+  if (!answer.hasBegun) return tell(attempt);
   if (isLate) return waiting(`${name} has not rebooted ${within} of the order`);
   return answer.obstacle === undefined
     ? waiting(`waiting for ${name} to shut down`)
@@ -94,7 +106,7 @@ async function recover(attempt: Attempt): Promise<Result> {
 }
 
 async function awaitReturn(attempt: Attempt): Promise<Result> {
-  const answer = await askPresent(attempt, { verb: "inspect" }).catch(ignore("it is still starting"));
+  const answer = await askPresent(attempt, "inspect");
   if (answer !== undefined && answer.bootId !== attempt.run.targets[0]?.bootId) return recover(attempt);
   return waiting(`waiting for ${presentName(attempt.run)} to ${answer === undefined ? "return" : "reboot"}`);
 }

@@ -9,7 +9,7 @@ const vault = {
   reason: "local-volume",
   cause: "its volume is on c",
 } as const;
-const request = (run: string, bootId: string) => Buffer.from(JSON.stringify({ verb: "reboot", run, bootId }));
+const request = (run: string) => Buffer.from(JSON.stringify({ verb: "reboot", run }));
 
 async function ordered(parameters?: object, prepare?: (world: World) => unknown): Promise<World> {
   const world = await World.start();
@@ -178,6 +178,46 @@ describe("a run stops, and no other machine reboots,", () => {
   });
 });
 
+describe("two machines are not away at once", () => {
+  test("if the leader dies just after it has ordered the reboot of another voter", async () => {
+    const world = await ordered({ nodes: ["c"] });
+    const isOrdered = () => world.report(world.a)?.endsWith("c: rebooting") === true;
+    // The request of the leader that dies is lost.
+    const { handler } = world.c;
+    world.c.handler = (payload, call) => {
+      if (call.peer !== "a" || !isOrdered()) return handler!(payload, call);
+      world.kill(world.a);
+      return Promise.reject(new FabricError("TRANSPORT_TIMEOUT", "no answer"));
+    };
+    await world.pass(200);
+    expect([world.a.isAlive, world.events]).toEqual([false, []]);
+    expect((await world.run())?.reason).toContain("c was not rebooted: a reboot of c would cost the quorum");
+    expectWhole(world);
+  });
+
+  test("if a run was cancelled after its machine had been told, and that is slow to shut down", async () => {
+    const world = await ordered({ nodes: ["c"] }, (it) => (it.c.effect = "nothing"));
+    await world.pass(10);
+    await world.call("cancel");
+    await world.pass(1);
+    await expect(world.order({ nodes: ["a"] })).rejects.toThrow("c has been told to reboot");
+  });
+});
+
+test("an obstacle that comes up just before the command is waited for", async () => {
+  const world = await ordered({ nodes: ["c"] });
+  const { handler } = world.c;
+  world.c.handler = (payload, call) => {
+    if (Buffer.from(payload).includes('"reboot"')) [world.c.obstacle, world.c.handler] = ["installs", handler];
+    return handler!(payload, call);
+  };
+  await world.pass(20);
+  expect([(await world.run())?.doing, world.events]).toEqual(["c installs", []]);
+  world.c.obstacle = undefined;
+  await world.pass(60);
+  expect([(await world.run())?.state, world.events]).toEqual(["done", ["c", "spread"]]);
+});
+
 test("the late return of a machine resolves the stop, and the others still do not reboot", async () => {
   const world = await ordered(undefined, (it) => (it.worker.bootMs = 300_000));
   await world.pass(200);
@@ -228,8 +268,8 @@ describe("a machine does not reboot", () => {
   test("for a request without an order of its own, or from a worker", async () => {
     const world = await ordered({ nodes: ["w"] });
     await world.pass(10);
-    await world.c.handler!(request((await world.run())!.id, "c-1"), { peer: "a" });
-    await expect(world.c.handler!(request("1", "c-1"), { peer: "w" })).rejects.toThrow("reboot machines");
+    await world.c.handler!(request((await world.run())!.id), { peer: "a" });
+    await expect(world.c.handler!(request("1"), { peer: "w" })).rejects.toThrow("reboot machines");
     await world.pass(10);
     expect(world.c.orders).toBe(0);
   });
@@ -245,7 +285,7 @@ describe("a machine does not reboot", () => {
     await world.startDaemon(world.c);
     await world.pass(5);
     const restoring = restore();
-    await world.c.handler!(request(id, "c-1"), { peer: "a" });
+    await world.c.handler!(request(id), { peer: "a" });
     await restoring;
     await world.pass(30);
     expect(await world.run()).toMatchObject({ state: "cancelled", reason: "the cluster was restored" });

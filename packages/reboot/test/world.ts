@@ -123,6 +123,12 @@ export class World {
     return instance.problems!(host).map(({ message }) => message);
   }
 
+  /** The line in `revoada status`. */
+  report(machine: Machine): string | undefined {
+    const { instance, host } = machine.daemon ?? {};
+    return host && (instance!.status!(host) as { summary: string } | undefined)?.summary;
+  }
+
   /** The machine whose absence other services are to excuse. */
   excused(): string | undefined {
     const offer = this.leader!.daemon!.instance.offers!.find(({ name }) => name === rebootsKey.name);

@@ -15,12 +15,18 @@ const doubtMs = 3_000;
 
 type AgentHost = Pick<ServiceHost, "node" | "cluster" | "catalog" | "clock" | "logger" | "signal">;
 
+/** The order that this daemon has followed. */
+interface Attempt {
+  readonly run: string;
+  failure?: string | undefined;
+}
+
 export class Agent {
   readonly #host: AgentHost;
   readonly #system: System;
   readonly #mutex = new Mutex();
   #followed: Followed | undefined;
-  #attempt: { readonly run: string; failure: string | undefined } | undefined;
+  #attempt: Attempt | undefined;
   /** Why the need for a reboot goes unnoticed. */
   problem: string | undefined;
   /** Set once the daemon stops. The announcement must outlast it. */
@@ -46,14 +52,15 @@ export class Agent {
     }
   }
 
-  answer(request: MachineRequest): Promise<MachineAnswer> {
+  answer({ verb, run }: MachineRequest): Promise<MachineAnswer> {
     return this.#mutex.run(async () => {
       const bootId = this.#system.bootId();
-      if (request.verb === "inspect") return { bootId, obstacle: await this.#system.obstacle() };
       // The leader asks until it sees another boot.
-      if (request.bootId !== bootId) return { bootId };
-      if (!this.#hasBegun(request.run)) await this.#follow(bootId);
-      return { bootId, obstacle: this.#attempt?.run === request.run ? this.#attempt.failure : undefined };
+      if (this.#hasBegun(run))
+        return { bootId, hasBegun: true, obstacle: this.#attempt?.run === run ? this.#attempt?.failure : undefined };
+      const obstacle = await this.#system.obstacle();
+      if (verb === "reboot" && obstacle === undefined) await this.#follow(bootId);
+      return { bootId, hasBegun: this.#hasBegun(run), obstacle };
     });
   }
 
@@ -70,16 +77,15 @@ export class Agent {
 
   /** A request only makes the node look. What counts is the order in the catalog. */
   async #follow(bootId: string): Promise<void> {
-    const obstacle = await this.#system.obstacle();
     const order = await new Store(this.#host).readOrder();
     if (order?.name !== this.#host.node.name || order.bootId !== bootId || this.#hasBegun(order.run)) return;
-    const attempt = { run: order.run, failure: obstacle };
+    const attempt: Attempt = { run: order.run };
     this.#attempt = attempt;
-    if (obstacle === undefined) void this.#reboot(order).then((failure) => (attempt.failure = failure));
+    void this.#reboot(order).then((failure) => (attempt.failure = failure));
   }
 
-  #hasBegun(run: string): boolean {
-    return this.#followed?.run === run || this.#attempt?.run === run;
+  #hasBegun(run: string | undefined): boolean {
+    return run !== undefined && (this.#followed?.run === run || this.#attempt?.run === run);
   }
 
   /** Resolves with the reason if it fails, and never rejects. */

@@ -7,12 +7,16 @@ const timeoutMs = 10_000;
 const maxIdLength = 64;
 const maxObstacleLength = 300;
 
-export type MachineRequest =
-  | { readonly verb: "inspect" }
-  | { readonly verb: "reboot"; readonly run: string; readonly bootId: string };
+/** `reboot` makes the machine read its order, and is answered like `inspect`. */
+export interface MachineRequest {
+  readonly verb: "inspect" | "reboot";
+  readonly run?: string | undefined;
+}
 
 export interface MachineAnswer {
   readonly bootId: string;
+  /** True once it has followed its order in the run that was named. */
+  readonly hasBegun: boolean;
   /** Why it cannot reboot, or has failed to. It completes a sentence that begins with the machine's name. */
   readonly obstacle?: string | undefined;
 }
@@ -26,15 +30,14 @@ function fieldsOf(bytes: Uint8Array): FieldReader {
 export function parseRequest(bytes: Uint8Array): MachineRequest {
   const fields = fieldsOf(bytes);
   const verb = fields.oneOf("verb", ["inspect", "reboot"]);
-  if (verb === "inspect") return { verb };
-  const limits = { maxLength: maxIdLength };
-  return { verb, run: fields.string("run", limits), bootId: fields.string("bootId", limits) };
+  const run = fields.take("run");
+  return { verb, run: typeof run === "string" ? run : undefined };
 }
 
 /** The text may be a program's output, and goes into logs and messages. */
-function checked({ bootId, obstacle }: MachineAnswer): MachineAnswer {
+function checked({ obstacle, ...rest }: MachineAnswer): MachineAnswer {
   return {
-    bootId,
+    ...rest,
     obstacle: obstacle
       ?.replaceAll(/[\p{Cc}\s]+/gu, " ")
       .slice(0, maxObstacleLength)
@@ -53,6 +56,7 @@ export function machineAsker(
     const fields = fieldsOf(await transport.request(node.id, peerProtocol, payload, { timeoutMs, signal }));
     const obstacle = fields.take("obstacle");
     const bootId = fields.string("bootId", { maxLength: maxIdLength });
-    return checked({ bootId, obstacle: typeof obstacle === "string" ? obstacle : undefined });
+    const hasBegun = fields.boolean("hasBegun", false);
+    return checked({ bootId, hasBegun, obstacle: typeof obstacle === "string" ? obstacle : undefined });
   };
 }
