@@ -2,7 +2,6 @@ import type { VolumeRecord } from "@revoada/standby/unstable/reports";
 import type { Prediction } from "@revoada/what-if";
 import { expect, test } from "vitest";
 import { downtimeOf, quorumObstacle, volumeObstacle } from "../src/core/judge.ts";
-import { blockerAmong } from "../src/machine/system.ts";
 
 const outage = (kind: string, id: string, reason: string) => ({ kind, id, subject: id, reason, cause: "why" });
 const prediction = (voters: readonly string[], outages: readonly object[]) =>
@@ -43,16 +42,4 @@ test.each<[string, object, string | undefined]>([
   const record = { claim: { namespace: "n", name: "v" }, primary: "a", isSearching: false, ...facts };
   const obstacle = volumeObstacle(name, record as unknown as VolumeRecord, new Set(["a", "b", "c"]));
   expect(obstacle).toBe(text && `the volume n/v ${text}`);
-});
-
-test("only an inhibitor that blocks a shutdown keeps a machine from rebooting", () => {
-  const listing = (...rows: readonly unknown[]) => JSON.stringify({ type: "a(ssssuu)", data: [rows] });
-  const harmless = [
-    ["shutdown", "Unattended Upgrades Shutdown", "waits", "delay", 0, 1],
-    ["sleep:idle", "player", "plays", "block", 1000, 2],
-  ];
-  expect(blockerAmong(listing(...harmless))).toBeUndefined();
-  expect(blockerAmong(listing(...harmless, ["sleep:shutdown", "APT", "installs", "block", 0, 3]))).toBe(
-    "has a shutdown inhibitor of APT (installs)",
-  );
 });

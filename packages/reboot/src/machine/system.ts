@@ -8,7 +8,7 @@ import { fieldOf, messageOf, whenAborted } from "@revoada/fabric/util";
 
 const requiredDirectory = "/run";
 const requiredName = "reboot-required";
-const listTimeoutMs = 2_000;
+const listTimeoutMs = 5_000;
 const listInhibitors = [
   ...["busctl", "--system", "--json=short", "call"],
   ...["org.freedesktop.login1", "/org/freedesktop/login1", "org.freedesktop.login1.Manager", "ListInhibitors"],
@@ -38,13 +38,12 @@ export interface System {
 }
 
 /** The end of the daemon, which a reboot brings about, must not end the program. */
-function run(command: readonly string[], timeoutMs: number): ReturnType<typeof runProgram> {
-  const context = { environment: process.env, workingDirectory: "/", signal: new AbortController().signal };
-  return runProgram(command, context, { timeoutMs });
+function run(command: readonly string[], timeoutMs: number, signal = new AbortController().signal) {
+  return runProgram(command, { environment: process.env, workingDirectory: "/", signal }, { timeoutMs });
 }
 
-/** Reads logind's list, whose rows are what, who, why, mode, uid and pid. Package managers take such a lock while they install. */
-export function blockerAmong(listing: string): string | undefined {
+/** Reads logind's list, whose rows are what, who, why, mode, uid and pid. Package managers take such a lock while they install. The mode `block-weak` does not bind root. */
+function blockerAmong(listing: string): string | undefined {
   const rows = fieldOf(fieldOf(JSON.parse(listing), "data"), 0) as readonly (readonly string[])[];
   const row = rows.find(([what = "", , , mode]) => what.split(":").includes("shutdown") && mode === "block");
   return row && `has a shutdown inhibitor of ${row[1]} (${row[2]})`;
@@ -52,9 +51,14 @@ export function blockerAmong(listing: string): string | undefined {
 
 /** `systemctl reboot` ignores inhibitors without a terminal, and `--check-inhibitors=yes` also refuses while anyone is logged in. */
 async function inhibitor(): Promise<string | undefined> {
-  const result = await run(listInhibitors, listTimeoutMs);
-  // Without logind there are none.
-  return result?.isSuccess === true ? blockerAmong(result.stdout) : undefined;
+  try {
+    // The signal makes a late answer an error: a machine that installs packages may be slow.
+    const result = await run(listInhibitors, 2 * listTimeoutMs, AbortSignal.timeout(listTimeoutMs));
+    // Without logind there are none.
+    return result?.isSuccess === true ? blockerAmong(result.stdout) : undefined;
+  } catch (error) {
+    return `cannot list its shutdown inhibitors: ${messageOf(error)}`;
+  }
 }
 
 async function obstacleOf([program]: readonly string[], heedsInhibitors: boolean): Promise<string | undefined> {
