@@ -1,15 +1,6 @@
 /** Takes a run through its steps, on the leader. */
 import { messageOf, sleep } from "@revoada/fabric/util";
-import {
-  advance,
-  isRunning,
-  mayHaveCordon,
-  presentName,
-  type Result,
-  type Run,
-  type Step,
-  withProgress,
-} from "./core/run.ts";
+import { advance, isRunning, mayHaveCordon, type Result, type Run, type Step, withProgress } from "./core/run.ts";
 import type { Mirror } from "./mirror.ts";
 import type { Moves } from "./moves/moves.ts";
 import type { PlanHost } from "./plan.ts";
@@ -59,7 +50,7 @@ export class Driver {
     const run = this.#last?.run;
     if (run === undefined || run.id === present?.id) return;
     const options = { signal: this.#host.signal, report: () => undefined };
-    if (mayHaveCordon(run)) await this.#moves.admit(presentName(run), run.before ?? null, options);
+    if (mayHaveCordon(run)) await this.#moves.undo(options);
     this.#last = undefined;
   }
 

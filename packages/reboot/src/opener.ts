@@ -1,6 +1,6 @@
 /** Begins a run when the window is open and machines need a reboot, on the leader. */
 import { isClockSet } from "@revoada/fabric/unstable/time";
-import { toHex } from "@revoada/fabric/util";
+import { joinWords, toHex } from "@revoada/fabric/util";
 import { newRun, type Target } from "./core/run.ts";
 import type { RebootWindow, WindowProgress } from "./core/window.ts";
 import { needsReboot } from "./host.ts";
@@ -70,14 +70,18 @@ export class Opener {
   async #write(seen: State, progress: WindowProgress, targets: readonly Target[]): Promise<void> {
     if (isSame(progress, seen.progress)) return;
     const { clock, random } = this.#host;
-    await this.#store.update((state) => {
+    const id = toHex(random.bytes(8));
+    const { run } = await this.#store.update((state) => {
       const { window } = state;
       if (window === undefined || !isSame([window, state.progress], [seen.window, seen.progress])) return state;
       if (targets.length === 0) return { ...state, progress };
       if (!isFree(state)) return state;
       const { allowsDowntime, timeoutMs } = window;
-      const order = { id: toHex(random.bytes(8)), opening: progress.opening, targets, allowsDowntime, timeoutMs };
+      const order = { id, opening: progress.opening, targets, allowsDowntime, timeoutMs };
       return { ...state, progress, run: newRun({ ...order, source: "window" }, Math.round(clock.wallMs())) };
     });
+    if (run?.id !== id) return;
+    const resource = joinWords([run.allowsDowntime && "--allow-downtime", ...targets.map(({ name }) => name)]);
+    this.#host.auditor("control")?.record({ caller: "window", verb: "reboot.start", resource, outcome: "ok" });
   }
 }

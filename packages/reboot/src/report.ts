@@ -65,14 +65,16 @@ export function summaryOf({ run, window, required }: RebootReport): string | und
 }
 
 export function stopOf({ run }: State): ReturnType<Reboots["stopped"]> {
-  return run?.interruption?.type === "stopped" ? { id: run.id, reason: run.interruption.reason } : undefined;
+  if (run?.interruption?.type !== "stopped") return undefined;
+  // A run whose machine has returned late can stop again while it spreads the apps.
+  return { id: `${run.id}/${run.targets.length}`, reason: run.interruption.reason };
 }
 
-/** Without a quorum no leader ends a step, so the timeout is applied here too. */
+/** Without a quorum no leader ends a step, so the timeout is applied here too. A clock that is far behind must not extend it. */
 export function presentOf({ run }: State, nowMs: number): PresentReboot | undefined {
   if (run?.turnMs === undefined || !["vacate", "confirm", "reboot", "admit", "recover"].includes(run.step))
     return undefined;
-  return nowMs - run.stepMs < run.timeoutMs ? { node: presentName(run), sinceMs: run.turnMs } : undefined;
+  return Math.abs(nowMs - run.stepMs) < run.timeoutMs ? { node: presentName(run), sinceMs: run.turnMs } : undefined;
 }
 
 export function problemsOf(state: State, members: readonly ClusterNode[], nowMs: number): readonly ServiceProblem[] {

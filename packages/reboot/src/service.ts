@@ -36,6 +36,7 @@ const audits: Readonly<Record<"start" | "status" | "cancel" | "window", MethodAu
   start: {
     input: (given) => ({
       resource: joinWords([
+        flagOf(given, "dryRun", "--dry-run"),
         flagOf(given, "all", "--all"),
         flagOf(given, "allowsDowntime", "--allow-downtime"),
         auditFields("nodes")(given).resource,

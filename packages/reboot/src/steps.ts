@@ -42,18 +42,23 @@ async function check(attempt: Attempt): Promise<Result> {
   return result;
 }
 
-async function vacate(attempt: Attempt): Promise<Result> {
-  const { moves, run, isLate, signal } = attempt;
-  if (isLate) return waiting(run.doing ?? "its apps have not moved in time");
+/** A move that has failed is not repeated: each further attempt could be another outage of the app. */
+async function afterMoves({ signal }: Attempt, moving: Promise<void>, failure: string): Promise<Result> {
   try {
-    await moves.vacate(presentName(run), run.before ?? null, attempt);
+    await moving;
     return done;
   } catch (error) {
-    // Each further attempt could be another outage of the app.
     if (signal.aborted || !isFabricError(error) || error.retryable || !/^(REBOOT|VOLUME)_/.test(error.code))
       throw error;
-    return { type: "failed", reason: `${presentName(run)} was not rebooted: ${error.message}` };
+    return { type: "failed", reason: `${failure}: ${error.message}` };
   }
+}
+
+async function vacate(attempt: Attempt): Promise<Result> {
+  const { moves, run, isLate } = attempt;
+  const name = presentName(run);
+  if (isLate) return waiting(run.doing ?? "its apps have not moved in time");
+  return afterMoves(attempt, moves.vacate(name, run.before ?? null, attempt), `${name} was not rebooted`);
 }
 
 /** The moves took time, in which a voter may have failed or a restore begun. */
@@ -124,16 +129,17 @@ export async function attemptStep(attempt: Attempt): Promise<Result> {
     case "reboot":
       return reboot(attempt);
     case "admit":
-    case "undo":
       await moves.admit(presentName(run), before, attempt);
+      return done;
+    case "undo":
+      await moves.undo(attempt);
       return done;
     case "recover":
       return recover(attempt);
     case "await":
       return awaitReturn(attempt);
     case "spread":
-      await moves.spread(first, attempt);
-      return done;
+      return afterMoves(attempt, moves.spread(first, attempt), "the apps were not spread");
     case "over":
       return done;
   }

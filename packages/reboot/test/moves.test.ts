@@ -46,7 +46,9 @@ async function vacate(cluster: HomeCluster, node: string): Promise<void> {
   await cluster.finish(cluster.moves.vacate(node, await note(cluster), cluster.options));
 }
 
-const admit = (cluster: HomeCluster, node: string) => cluster.finish(cluster.moves.admit(node, null, cluster.options));
+async function admit(cluster: HomeCluster, node: string): Promise<void> {
+  await cluster.finish(cluster.moves.admit(node, await note(cluster), cluster.options));
+}
 
 describe("vacate", () => {
   test("starts the new pod first where two may run, and else stops the old one first", async () => {
@@ -110,6 +112,13 @@ describe("vacate", () => {
     expect([await cluster.places(), cluster.interrupted.size]).toEqual([{ web: "a" }, 0]);
   });
 
+  test("moves no second app to a machine on which the first does not start", async () => {
+    await using cluster = await allOnA(deployment("db", recreate), deployment("mail", recreate));
+    cluster.broken.add("db").add("mail");
+    await expect(vacate(cluster, "a")).rejects.toThrow("of Deployment default/db to be ready on node b");
+    expect([...cluster.interrupted]).toEqual(["db"]);
+  });
+
   test("goes on where a call that was cut off has stopped", async () => {
     await using cluster = await allOnA(deployment("web"));
     const before = await note(cluster);
@@ -135,6 +144,21 @@ test.for([false, true])("after admit, a node is cordoned only if its owner had d
   await admit(cluster, "a");
   const { metadata, spec } = await cluster.node("a");
   expect([metadata.annotations, spec]).toEqual([before.metadata.annotations, before.spec]);
+});
+
+test("a pod with a hostPath stays on a machine whose daemon answers before the controllers know that", async () => {
+  const volumes = [{ name: "data", hostPath: { path: "/srv/photos" } }];
+  await using cluster = await allOnA(deployment("photos", {}, { volumes }));
+  const before = await note(cluster);
+  await vacate(cluster, "a");
+  cluster.setAlive("a", false);
+  await cluster.setSession("a", false);
+  await cluster.pass(5_000);
+  const admitting = cluster.moves.admit("a", before, cluster.options);
+  await cluster.pass(2_000);
+  cluster.setAlive("a", true);
+  await cluster.finish(admitting);
+  expect([await cluster.places(), (await cluster.node("a")).spec?.unschedulable]).toEqual([{ photos: "a" }, undefined]);
 });
 
 test("missing names the node, its log, its pods and the apps in turn, but nothing that was broken", async () => {
@@ -212,7 +236,16 @@ describe("spread", () => {
     expect([await loads(cluster), cluster.reports.length]).toEqual(["a a b b c c", 2]);
   });
 
-  test("leaves no cordon when it is cancelled", async () => {
+  test.for([1, 2])("fails at an app that does not start, and moves no other of %i", async (count) => {
+    const names = ["db", "mail", "queue", "wiki"].slice(0, 2 * count);
+    await using cluster = await allOnA(...names.map((name) => deployment(name, recreate)));
+    for (const name of names) cluster.broken.add(name);
+    const spreading = cluster.moves.spread(await note(cluster), cluster.options);
+    await expect(cluster.finish(spreading)).rejects.toMatchObject({ code: "REBOOT_MOVE_FAILED" });
+    expect(cluster.interrupted.size).toBe(1);
+  });
+
+  test.for(["undo", "spread"])("leaves its cordon to %s when it is cut off, also on a dead node", async (next) => {
     await using cluster = await allOnA(deployment("db", recreate), deployment("mail", recreate));
     const before = await note(cluster);
     const cut = new AbortController();
@@ -220,7 +253,12 @@ describe("spread", () => {
     cluster.clock.schedule(3_000, () => cut.abort(new Error("cancelled")));
     const spreading = cluster.moves.spread(before, { ...cluster.options, signal: cut.signal });
     await expect(cluster.finish(spreading)).rejects.toThrow("cancelled");
-    expect([await loads(cluster), (await cluster.node("a")).spec?.unschedulable]).toEqual(["a b", undefined]);
+    expect((await cluster.node("a")).spec?.unschedulable).toBe(true);
+    cluster.broken.clear();
+    cluster.setAlive("a", false);
+    const { moves, options } = cluster;
+    await cluster.finish(next === "undo" ? moves.undo(options) : moves.spread(before, options));
+    expect((await cluster.node("a")).spec?.unschedulable).toBeUndefined();
   });
 
   test("moves nothing to a machine that its owner has cordoned", async () => {

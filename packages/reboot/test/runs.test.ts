@@ -1,4 +1,5 @@
 import { FabricError } from "@revoada/fabric";
+import { sleepOrThrow } from "@revoada/fabric/util";
 import { describe, expect, test } from "vitest";
 import { World } from "./world.ts";
 
@@ -227,10 +228,36 @@ test("the late return of a machine resolves the stop, and the others still do no
   expect([world.events, world.problems()]).toEqual([["w", "spread"], []]);
 });
 
+test("an app that does not start in the spreading is a stop of its own, also after a late return", async () => {
+  const world = await ordered(undefined, (it) => (it.worker.bootMs = 300_000));
+  world.onSpread = () => Promise.reject(new FabricError("REBOOT_MOVE_FAILED", "web does not start"));
+  await world.pass(200);
+  const first = world.offered.stopped()!;
+  await world.pass(120);
+  expect(world.offered.stopped()).toEqual({
+    id: expect.not.stringMatching(`^${first.id}$`),
+    reason: "the apps were not spread: web does not start",
+  });
+});
+
+test.each(["cancelled", "restored"])("the cordon of a spreading that is %s is lifted by any leader", async (end) => {
+  const world = await ordered({ nodes: ["w"] });
+  world.onSpread = (signal) => (world.cordoned.add("a"), sleepOrThrow(60_000, { clock: world.clock, signal }));
+  await world.pass(50);
+  expect([...world.cordoned]).toEqual(["a"]);
+  const restore = await world.snapshot();
+  world.kill(world.a);
+  await (end === "cancelled" ? world.call("cancel") : restore());
+  await world.pass(5);
+  expect((await world.run())?.state).toBe("cancelled");
+  expectWhole(world);
+});
+
 test("a clock that is set back does not extend the timeout", async () => {
   const world = await ordered(undefined, (it) => (it.worker.bootMs = Infinity));
   await world.pass(10);
   world.clock.jumpWall(-86_400_000);
+  expect(world.excused()).toBeUndefined();
   await world.pass(130);
   expect(await world.run()).toMatchObject({ state: "stopped" });
 });

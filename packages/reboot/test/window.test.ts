@@ -50,6 +50,7 @@ test("the machines that need it reboot once the window opens", async () => {
   await world.pass(600);
   expect(world.events).toEqual(["w", "a", "spread"]);
   expect(await world.run()).toMatchObject({ state: "done", source: "window" });
+  expect(world.audited).toEqual([{ caller: "window", verb: "reboot.start", resource: "w a", outcome: "ok" }]);
 });
 
 test("no machine begins after the window's end, and the next window takes the rest", async () => {

@@ -1,7 +1,9 @@
 /** Three voters and a restricted worker on a virtual clock. The service is real; the test plays machines, moves and predictions. */
 import {
+  type AuditEvent,
   FabricError,
   type PlainValue,
+  type Reboots,
   rebootsKey,
   type ServiceHost,
   type ServiceInstance,
@@ -65,6 +67,8 @@ export class World {
   leases: { id: number; duty: string; holder: string }[] = [];
   missing: string[] = [];
   vacateError: Error | undefined;
+  onSpread: (signal: AbortSignal) => unknown = () => undefined;
+  readonly audited: AuditEvent[] = [];
   mostDown = 0;
   /** Called before each write and each move, and after each write. */
   onEffect: () => void = () => undefined;
@@ -129,10 +133,14 @@ export class World {
     return host && (instance!.status!(host) as { summary: string } | undefined)?.summary;
   }
 
-  /** The machine whose absence other services are to excuse. */
+  /** What other services are told. */
+  get offered(): Reboots {
+    return this.leader!.daemon!.instance.offers!.find(({ name }) => name === rebootsKey.name)!.api as Reboots;
+  }
+
+  /** The machine whose absence they are to excuse. */
   excused(): string | undefined {
-    const offer = this.leader!.daemon!.instance.offers!.find(({ name }) => name === rebootsKey.name);
-    return (offer!.api as ReturnType<typeof rebootsKey.offer>["api"]).present()?.node;
+    return this.offered.present()?.node;
   }
 
   require(...machines: readonly Machine[]): void {
@@ -224,10 +232,15 @@ export class World {
         begin(signal);
         this.cordoned.delete(node);
       },
+      undo: async ({ signal }) => {
+        begin(signal);
+        this.cordoned.clear();
+      },
       missing: async () => this.missing,
       spread: async (_before, { signal }) => {
         begin(signal);
         if (this.events.at(-1) !== "spread") this.events.push("spread");
+        await this.onSpread(signal);
       },
     };
   }
@@ -328,6 +341,7 @@ export class World {
       catalog: this.#catalogOf(),
       objects: { list: async () => ({ items: [] }) },
       service: () => ({ ask }),
+      auditor: () => ({ record: (event: AuditEvent) => this.audited.push(event) }),
       clock: this.clock,
       random: this.#random,
       logger,

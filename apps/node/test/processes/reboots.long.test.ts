@@ -119,7 +119,9 @@ test.skipIf(!hasNamespaces)(
     expect((await command).out).toContain(`rebooted: ${order.join(", ")}`);
     expect(machines.map(({ orders }) => orders)).toEqual([1, 1, 1, 1]);
     expect((await a.run("lease list")).out).not.toContain("upgrade");
-    expect((await b.run("audit show")).out).toMatch(/reboot\.start +ok .*--all/);
+    const audited = (await b.run("audit show")).out;
+    for (const flags of ["--dry-run --all", "(?<!--dry-run )--all"])
+      expect(audited).toMatch(RegExp(`reboot.start +ok .*${flags}`));
 
     const failing = a.run("reboot a c --timeout 15s", 1);
     await c.shutDown(2);
@@ -208,6 +210,7 @@ test.skipIf(!hasNamespaces)("one machine reboots in its window, and never for a 
   await a.shutDown(1);
   a.boot();
   await expect.poll(() => a.report()).toMatchObject({ run: { state: "done", source: "window" }, required: [] });
+  expect((await a.run("audit show")).out).toMatch(/window .*reboot\.start +ok .*--allow-downtime a/);
 
   // This time the command succeeds, and nothing happens.
   const cancelled = a.run("reboot a --allow-downtime", 1);

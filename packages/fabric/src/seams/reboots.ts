@@ -12,7 +12,7 @@ export interface PresentReboot {
 export interface Reboots {
   /** Undefined between two machines, and once a step has outlasted the run's timeout. */
   present(): PresentReboot | undefined;
-  /** A run that has stopped and awaits its owner. `reason` is a lower-case sentence. */
+  /** A run that has stopped and awaits its owner. `id` differs for each stop, and `reason` is a lower-case sentence. */
   stopped(): { readonly id: string; readonly reason: string } | undefined;
 }
 

@@ -23,7 +23,7 @@ export interface Journal {
   readonly risks?: readonly ReportedCondition[];
   /** When the return of the quorum was last reported. */
   readonly quorumBackMs?: number;
-  /** The id of the last run of reboots whose stop was reported. */
+  /** The id of the last reported stop of a run of reboots. */
   readonly stoppedRun?: string | undefined;
   /** The oldest first. */
   readonly queue: readonly { readonly message: Message; readonly targets: readonly string[] }[];

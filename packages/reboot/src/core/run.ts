@@ -5,7 +5,7 @@ const maxLogLines = 200;
 
 /**
  * Each machine goes through `check`, `vacate`, `confirm`, `reboot`, `admit` and `recover`, and the last is followed by `spread`. A run that is
- * cancelled or stops takes `undo` if a machine is cordoned, and then `await` if that machine or its apps are still missing.
+ * cancelled or stops takes `undo` if a machine may be cordoned, and then `await` if that machine or its apps are still missing.
  */
 export type Step =
   | "check"
@@ -103,9 +103,9 @@ export function presentName({ targets }: Run): string {
   return targets[0]?.name ?? "";
 }
 
-/** True if the present machine may be cordoned. */
+/** True if a machine may be cordoned. */
 export function mayHaveCordon({ step }: Run): boolean {
-  return ["vacate", "confirm", "reboot", "admit", "undo"].includes(step);
+  return ["vacate", "confirm", "reboot", "admit", "spread", "undo"].includes(step);
 }
 
 /** True until it has ended, or only waits for what it has reported as missing. */
@@ -122,7 +122,7 @@ function interrupt(run: Run, interruption: Interruption, nowMs: number): Run {
 function stop(run: Run, reason: string, nowMs: number, awaitsReturn?: boolean): Run {
   // The first cause stays, and the owner learns of the cordon.
   if (run.step !== "undo") return interrupt(run, { type: "stopped", reason, awaitsReturn }, nowMs);
-  const both = `${run.interruption?.reason}; ${presentName(run)} may still be cordoned: ${reason}`;
+  const both = `${run.interruption?.reason}; a machine may still be cordoned: ${reason}`;
   return enter({ ...run, interruption: { type: "stopped", reason: both } }, "over", nowMs, `stopped: ${both}`);
 }
 
@@ -177,8 +177,9 @@ function afterDone(run: Run, layout: PlainValue | undefined, nowMs: number): Run
 function afterTimeout(run: Run, reason: string, nowMs: number): Run {
   const name = presentName(run);
   if (run.step === "reboot") return stop(run, reason, nowMs, true);
-  if (run.step === "recover") return stop(run, `not back after the reboot of ${name}: ${reason}`, nowMs, true);
-  if (run.step === "undo" || run.step === "admit") return stop(run, reason, nowMs);
+  if (run.step === "admit" || run.step === "recover")
+    return stop(run, `not back after the reboot of ${name}: ${reason}`, nowMs, true);
+  if (run.step === "undo") return stop(run, reason, nowMs);
   if (run.step === "spread") return stop(run, `the apps were not spread: ${reason}`, nowMs);
   // Nothing has moved, and the next window tries again.
   if (run.step === "check" && run.source === "window")

@@ -52,10 +52,9 @@ export function markLeaving(step: Step, pod: Pod, target: string | undefined): P
   return change(step, pod, (now) => annotated(now, leavingAnnotation, target));
 }
 
-/** Takes back all marks of a node and its pods. */
-export async function unmark(step: Step, name: string): Promise<void> {
-  for (const pod of step.state.activePods())
-    if (pod.spec.nodeName === name && isLeaving(pod)) await markLeaving(step, pod, undefined);
-  const node = step.state.node(name);
-  if (node !== undefined) await change(step, node, unmarked);
+/** Takes back all marks, also those of a node that is down: a leader may have died with its own cordon set. */
+export async function unmark(step: Step): Promise<void> {
+  const { state } = step;
+  for (const pod of state.activePods().filter(isLeaving)) await markLeaving(step, pod, undefined);
+  for (const node of state.all<Node>("Node")) if (unmarked(node) !== "keep") await change(step, node, unmarked);
 }

@@ -6,10 +6,9 @@ import { appsOn, type Group, type LocalApp } from "./groups.ts";
 import { faultOf, ownerKey, type Whole } from "./layout.ts";
 import { cordon, unmark } from "./marks.ts";
 import { replaceFirst, stopFirst } from "./move-group.ts";
-import { runStep, type Step } from "./step.ts";
+import { awaitStarts, isOnUntriedNode } from "./starts.ts";
+import type { Step } from "./step.ts";
 import { lackedImage, overlappingPod, refusingBudget, targetsOf, taskOf, whyTied } from "./targets.ts";
-
-const cleanupMs = 10_000;
 
 interface Move {
   readonly app: LocalApp;
@@ -80,13 +79,12 @@ async function carryOut(step: Step, { app, target: { metadata } }: Move): Promis
       return pod === undefined ? stopFirst(step, group, metadata.name) : replaceFirst(step, pod, metadata.name);
     }),
   );
-  const lift = (own: Step): Promise<void> => unmark(own, app.node);
-  // Also after the run was cancelled, since nothing else would lift the cordon.
-  if (step.signal.aborted) await runStep(step, { ...step, signal: AbortSignal.timeout(cleanupMs) }, lift);
-  else await lift(step);
+  step.signal.throwIfAborted();
+  await unmark(step);
   for (const result of results.filter((one) => one.status === "rejected")) {
     const error: unknown = result.reason;
-    if (step.signal.aborted || !isFabricError(error)) throw error;
+    // The next app might not start there either, and its old pod may not stay.
+    if (!isFabricError(error) || error.code === "REBOOT_MOVE_FAILED") throw error;
     step.report(`${app.name} stays on ${app.node}: ${error.message}`);
   }
 }
@@ -94,19 +92,20 @@ async function carryOut(step: Step, { app, target: { metadata } }: Move): Promis
 export async function spread(step: Step, before: Whole): Promise<void> {
   const { state } = step;
   const names = state.liveNodes().map(({ metadata }) => metadata.name);
-  for (const name of names) await unmark(step, name);
+  await unmark(step);
+  const unmoved = new Set(state.activePods().map(({ metadata }) => metadata.uid));
+  const isMoved = ({ metadata }: Pod): boolean => !unmoved.has(metadata.uid);
   const fillsAny = names.filter((name) => appsOn(state, name).length > 0).length === 1;
   // The scheduler may not choose the target, so the number of moves is bounded, and no pod is tried twice.
-  const tried = new Set<string | undefined>();
   for (let left = names.flatMap((name) => appsOn(state, name)).length; left > 0; left -= 1) {
+    await awaitStarts(step, before, (pod) => isMoved(pod) && isOnUntriedNode(step, pod));
     const move = usefulMoves(step, before, fillsAny)
-      .filter(({ app }) => podsOf(app).every(({ metadata }) => !tried.has(metadata.uid)))
+      .filter(({ app }) => !podsOf(app).some(isMoved))
       .toSorted(compareMoves)
       .find(({ app, target }) => app.groups.every((group) => canMoveNow(step, group, target)));
-    if (move === undefined) return;
-    const known = new Set(state.activePods().map(({ metadata }) => metadata.uid));
+    if (move === undefined) break;
     await carryOut(step, move);
-    for (const { metadata } of podsOf(move.app)) tried.add(metadata.uid);
-    for (const { metadata } of state.activePods()) if (!known.has(metadata.uid)) tried.add(metadata.uid);
+    for (const { metadata } of podsOf(move.app)) unmoved.delete(metadata.uid);
   }
+  await awaitStarts(step, before, isMoved);
 }

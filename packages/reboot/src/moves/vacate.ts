@@ -1,14 +1,14 @@
-/** Empties a node as far as that keeps its apps up. */
-import { FabricError, isFabricError } from "@revoada/fabric";
+/** Empties a node as far as that keeps its apps up, and opens it again. */
+import { isFabricError } from "@revoada/fabric";
 import { sleepOrThrow } from "@revoada/fabric/util";
 import { claimKind, readClaim } from "@revoada/pod-host/unstable/address-forecast";
 import { addressPoolRef } from "@revoada/workload/conventions";
-import type { Node, Pod } from "@revoada/workload/objects";
+import { conditionOf, type Node, type Pod } from "@revoada/workload/objects";
 import { appsOn, type Group, isPerNode } from "./groups.ts";
 import type { Whole } from "./layout.ts";
-import { cordon } from "./marks.ts";
-import { describeUnready, unreadyPods } from "./missing.ts";
+import { cordon, unmark } from "./marks.ts";
 import { awaitBudgets, patienceMs, replaceFirst, stopFirst } from "./move-group.ts";
+import { awaitStarts, isOnUntriedNode } from "./starts.ts";
 import type { Step } from "./step.ts";
 import { lackedImage, overlappingPod, targetsOf, taskOf, whyTied } from "./targets.ts";
 
@@ -17,6 +17,7 @@ const taskWaitMs = 2 * 60_000;
 /** An address that is still there by then has no node as good. The shutdown begins with its handover. */
 const addressWaitMs = 5_000;
 const addressPollMs = 200;
+const readyReportMs = 5_000;
 
 /** The target with the fewest apps among those that have the images, or why the group stays. */
 async function chooseTarget({ state, report }: Step, group: Group): Promise<Node | string> {
@@ -81,27 +82,29 @@ async function awaitAddresses(step: Step, node: string): Promise<void> {
   }
 }
 
-/** An app that does not start on its new node stops the run while its former node is still there. */
-async function awaitStarts(step: Step, node: string, before: Whole): Promise<void> {
-  const starting = (): Pod | undefined =>
-    unreadyPods(step, before).find(({ spec }) => spec.nodeName && spec.nodeName !== node);
-  const first = starting();
-  if (first === undefined) return;
-  step.report(`waiting for ${describeUnready(step, first)}`);
-  if (await step.state.until(() => starting() === undefined, 2 * patienceMs)) return;
-  const what = describeUnready(step, starting() ?? first);
-  throw new FabricError("REBOOT_MOVE_FAILED", `waited ${(2 * patienceMs) / 60_000} minutes for ${what}`);
-}
-
 export async function vacate(step: Step, node: string, before: Whole): Promise<void> {
   const { state } = step;
+  const isElsewhere = ({ spec }: Pod): boolean => spec.nodeName !== node;
   await cordon(step, node, { isRebooting: true });
   // One after the other: pods that start together are each slower, and the outage of one is as long as its start.
-  for (const { key } of appsOn(state, node)) await moveApp(step, node, key, before);
-  await awaitStarts(step, node, before);
+  for (const { key } of appsOn(state, node)) {
+    await awaitStarts(step, before, (pod) => isElsewhere(pod) && isOnUntriedNode(step, pod));
+    await moveApp(step, node, key, before);
+  }
+  // An app that does not start on its new node stops the run while its former node is still there.
+  await awaitStarts(step, before, isElsewhere);
   await awaitBudgets(
     step,
     state.activePods().filter((pod) => pod.spec.nodeName === node && !isPerNode(state, pod)),
   );
   await awaitAddresses(step, node);
+}
+
+/** The mark keeps pods with a `hostPath` waiting for the node, so it stays until the controllers know that the node is back. */
+export async function admit(step: Step, node: string, before: Whole): Promise<void> {
+  const ready = () => conditionOf(step.state.node(node)?.status?.conditions, "Ready");
+  const isBack = (): boolean => before.nodes[node]?.isReady !== true || ready()?.status === "True";
+  while (!(await step.state.until(isBack, readyReportMs)))
+    step.report(`waiting for node ${node} to be ready: ${ready()?.message ?? "it has no Node"}`);
+  await unmark(step);
 }
