@@ -65,6 +65,22 @@ describe("a shutdown", () => {
     expect(await cluster.until(runsElsewhere(cluster, "db"))).toBeLessThan(3_000);
   });
 
+  test("starts no second pod beside one that must not run twice, and is no singleton yet", async () => {
+    await using cluster = new VirtualMachines(nodes, { ignoresTerm: () => true });
+    await start(cluster, deployment("db", "RollingUpdate", { terminationGracePeriodSeconds: 3600 }));
+    await cluster.change<Deployment>(
+      { group: "apps", kind: "Deployment", namespace: "default", name: "db" },
+      (now) => ({
+        ...now,
+        spec: { ...now.spec, strategy: { type: "Recreate" } },
+      }),
+    );
+    await cluster.clock.advanceAsync(5_000);
+    void cluster.machine("one").shutDown();
+    await cluster.clock.advanceAsync(20_000);
+    expect(nodesOf(cluster, "db")).toEqual(["one"]);
+  });
+
   test("leaves a pod alone that no other node can run", async () => {
     await using cluster = new VirtualMachines(nodes);
     await start(cluster, deployment("db", "Recreate", { nodeSelector: { "kubernetes.io/hostname": "one" } }));
