@@ -171,15 +171,15 @@ test.skipIf(!hasNamespaces)(
     const flags = ["--processes", "on", "--face", "systemd"];
     const a = await Machine.start("a", "--bootstrap", ...flags);
     await a.until(({ consensus }) => consensus.quorum);
-    const joining = ["--join", join(a.directory, "join-token"), ...flags];
-    const [b, c] = await Promise.all([Machine.start("b", ...joining), Machine.start("c", ...joining)]);
+    const joining = ["--join", join(a.directory, "join-token")];
+    const [b, c] = await Promise.all([Machine.start("b", ...joining, ...flags), Machine.start("c", ...joining)]);
     await untilReady(a, b, c);
     const readyOn = async (): Promise<readonly (string | undefined)[]> => {
       const { items } = await b.ask(({ face }) => face.list({ group: "", kind: "Pod" }, { format: "json" }));
       const pods = items.map(({ body }): Pod => JSON.parse(Buffer.from(body).toString()));
       return pods.filter((pod) => isPodActive(pod) && isPodReady(pod)).map(({ spec }) => spec.nodeName);
     };
-    for (const name of ["b", "c"]) await a.run(`formation propose cordon ${name}`);
+    await a.run("formation propose cordon b");
     for (const [name, text] of Object.entries(sleepers)) {
       const file = join(workspace(), name);
       writeFileSync(file, text);
