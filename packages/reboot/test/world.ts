@@ -130,7 +130,7 @@ export class World {
   /** The line in `revoada status`. */
   report(machine: Machine): string | undefined {
     const { instance, host } = machine.daemon ?? {};
-    return host && (instance!.status!(host) as { summary: string } | undefined)?.summary;
+    return host && instance!.status!(host)?.summary;
   }
 
   /** What other services are told. */
