@@ -1,7 +1,8 @@
 /** The methods of the control socket. They are the only way to order a run or to set the window. */
 import { InvalidValueError, NodeRestrictedError } from "@revoada/fabric";
 import { maxRebootMs } from "@revoada/fabric/formation";
-import { FieldReader, toHex } from "@revoada/fabric/util";
+import { formatSpan } from "@revoada/fabric/unstable/commands";
+import { FieldReader, hint, toHex } from "@revoada/fabric/util";
 import { cancel, isRunning, newRun, presentName } from "./core/run.ts";
 import { parseDays, parseHours, type RebootWindow } from "./core/window.ts";
 import { RebootError } from "./errors.ts";
@@ -27,7 +28,8 @@ function parseTimeout(value: unknown, path: string): number {
   if (value === undefined) return defaultTimeoutMs;
   if (typeof value === "number" && Number.isInteger(value) && value >= minTimeoutMs && value <= maxRebootMs)
     return value;
-  throw new InvalidValueError(path, value, "from 10 seconds to 2 hours");
+  if (typeof value !== "number") throw new InvalidValueError(path, value, "a number of milliseconds");
+  throw new InvalidValueError("timeout", formatSpan(value), "from 10 seconds to 2 hours");
 }
 
 function parseWindow(value: unknown, path: string): RebootWindow {
@@ -133,8 +135,10 @@ export class Commands {
     if (!Array.isArray(value) || isAll === value.length > 0)
       throw new InvalidValueError(path, value, "either names of nodes, or --all");
     const known = this.#host.nodes.list().map(({ name }) => name);
-    for (const name of value)
-      if (!known.includes(name)) throw new InvalidValueError(path, name, `one of ${known.join(", ")}`);
-    return value;
+    const unknown: unknown = value.find((name) => !known.includes(name));
+    if (unknown === undefined) return value;
+    const meant =
+      hint(String(unknown), [...known, "status", "cancel", "window"]) || hint(String(unknown), ["all"], "--");
+    throw new InvalidValueError("node", unknown, `one of ${known.join(", ")}${meant}`);
   }
 }

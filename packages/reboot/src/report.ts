@@ -83,7 +83,11 @@ export function problemsOf(state: State, members: readonly ClusterNode[], nowMs:
   const warn = (message: string): void => void problems.push({ subject: "reboot-window", message, failsHealth: false });
   const stop = stopOf(state);
   if (stop !== undefined) {
-    const message = `the reboots have stopped: ${stop.reason}. For the steps, run: revoada reboot status`;
+    const remedy =
+      state.run?.interruption?.awaitsReturn === true
+        ? "For the steps, run: revoada reboot status"
+        : "That was so at the time, and may have passed. Order the reboots again, or run: revoada reboot cancel";
+    const message = `the reboots have stopped: ${stop.reason}. ${remedy}`;
     problems.push({ subject: "reboot", message, failsHealth: true });
   }
   if (restoredWindow !== undefined)

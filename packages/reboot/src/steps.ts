@@ -111,6 +111,8 @@ async function recover(attempt: Attempt): Promise<Result> {
 }
 
 async function awaitReturn(attempt: Attempt): Promise<Result> {
+  if (!attempt.host.nodes.list().some(({ name }) => name === presentName(attempt.run)))
+    return { type: "skipped", reason: "it has been removed" };
   const answer = await askPresent(attempt, "inspect");
   if (answer !== undefined && answer.bootId !== attempt.run.targets[0]?.bootId) return recover(attempt);
   return waiting(`waiting for ${presentName(attempt.run)} to ${answer === undefined ? "return" : "reboot"}`);

@@ -94,6 +94,8 @@ describe("an order is refused, and nothing moves,", () => {
       "with c, vault: its volume is on c",
     ],
     ["for an unknown name", () => undefined, { nodes: ["d"] }, "one of a, b, c, w"],
+    ["for a misspelt subcommand", () => undefined, { nodes: ["stauts"] }, "did you mean status?"],
+    ["for the name all", () => undefined, { nodes: ["all"] }, "did you mean --all?"],
     ["without a name", () => undefined, {}, "either names of nodes, or --all"],
     ["with a timeout of a day", () => undefined, { all: true, timeoutMs: 86_400_000 }, "2 hours"],
   ])("%s", async (_name, prepare, parameters, message) => {
@@ -226,6 +228,24 @@ test("the late return of a machine resolves the stop, and the others still do no
   await world.pass(200);
   expect(await world.run()).toMatchObject({ state: "resolved", rebooted: ["w"], remaining: ["c", "a", "b"] });
   expect([world.events, world.problems()]).toEqual([["w", "spread"], []]);
+});
+
+test("the removal of a machine that stays off resolves the stop, and a new order is accepted", async () => {
+  const world = await ordered(undefined, (it) => (it.worker.bootMs = Infinity));
+  await world.pass(200);
+  world.machines.pop();
+  await world.pass(10);
+  expect(await world.run()).toMatchObject({ state: "resolved", rebooted: [], remaining: ["c", "a", "b"] });
+  expect([world.events, world.problems()]).toEqual([["w"], []]);
+  await expect(world.order({ nodes: ["c"] })).resolves.toBeDefined();
+});
+
+test("a stop for an obstacle says in health that the obstacle may have passed, and how to end the stop", async () => {
+  const world = await ordered();
+  await world.pass(20);
+  world.c.obstacle = "installs";
+  await world.pass(300);
+  expect(world.problems()).toEqual([expect.stringMatching(/c installs.*may have passed.*revoada reboot cancel$/)]);
 });
 
 test("an app that does not start in the spreading is a stop of its own, also after a late return", async () => {

@@ -174,6 +174,13 @@ function afterDone(run: Run, layout: PlainValue | undefined, nowMs: number): Run
   }
 }
 
+/** Resolves the stop for a machine that will not return. */
+function withoutMachine(run: Run, reason: string, nowMs: number): Run {
+  const interruption = { type: "resolved", reason: run.interruption?.reason ?? "" } as const;
+  const resolved = { ...run, interruption, targets: run.targets.slice(1) };
+  return enter(resolved, "over", nowMs, `resolved without ${presentName(run)}: ${reason}`);
+}
+
 function afterTimeout(run: Run, reason: string, nowMs: number): Run {
   const name = presentName(run);
   if (run.step === "reboot") return stop(run, reason, nowMs, true);
@@ -210,5 +217,6 @@ export function advance(run: Run, result: Result, { nowMs, isLate }: Moment): Ru
     return stop({ ...run, rebooted }, `the turn of ${presentName(run)} has outlasted the timeout`, nowMs);
   }
   if (result.type === "done") return afterDone(run, result.layout, nowMs);
+  if (run.step === "await") return withoutMachine(run, result.reason, nowMs);
   return goOn(logged(run, `left out ${presentName(run)}: ${result.reason}`, nowMs), run.targets.slice(1), nowMs);
 }
