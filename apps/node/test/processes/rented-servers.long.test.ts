@@ -133,11 +133,12 @@ for (const provider of providers)
     });
 
     test("a pod on the host's network answers behind Traefik at each address", async () => {
+      // Without `tls`, the check of apps would fetch the page at port 80, as any visitor may.
       await type(
         site.machines.workstation,
         `kubectl run on-host --image busybox:1.37 --overrides '{"spec": {"hostNetwork": true}}' --command -- \\
         sh -c 'echo stored on the host >/tmp/index.html; exec httpd -f -p 8080 -h /tmp'
-      kubectl expose pod on-host --port 8080; kubectl create ingress on-host --rule 'host.example.org/*=on-host:8080'`,
+      kubectl expose pod on-host --port 8080; kubectl create ingress on-host --rule 'host.example.org/*=on-host:8080,tls'`,
       );
       await eventually(visitHostPod);
     });
