@@ -29,7 +29,7 @@ const orderSeconds = 10;
 export const ingressIn = (namespace: string) => ({ ...ingressKind, namespace, name: "web" });
 /** Of the first, second or a later certificate. */
 export const certificateId = (serial: number) => `a2V5.${Buffer.of(serial).toString("base64url")}`;
-export const secretIn = (namespace: string) => ({ kind: "Secret", namespace, name: "tls" });
+const secretIn = (namespace: string) => ({ kind: "Secret", namespace, name: "tls" });
 
 class Master {
   readonly id: string;

@@ -135,10 +135,9 @@ export class Commands {
     if (!Array.isArray(value) || isAll === value.length > 0)
       throw new InvalidValueError(path, value, "either names of nodes, or --all");
     const known = this.#host.nodes.list().map(({ name }) => name);
-    const unknown: unknown = value.find((name) => !known.includes(name));
-    if (unknown === undefined) return value;
-    const meant =
-      hint(String(unknown), [...known, "status", "cancel", "window"]) || hint(String(unknown), ["all"], "--");
+    const unknown = value.map(String).find((name) => !known.includes(name));
+    if (unknown === undefined) return value.map(String);
+    const meant = hint(unknown, [...known, "status", "cancel", "window"]) || hint(unknown, ["all"], "--");
     throw new InvalidValueError("node", unknown, `one of ${known.join(", ")}${meant}`);
   }
 }

@@ -174,10 +174,10 @@ test.skipIf(!hasNamespaces)(
     const joining = ["--join", join(a.directory, "join-token")];
     const [b, c] = await Promise.all([Machine.start("b", ...joining, ...flags), Machine.start("c", ...joining)]);
     await untilReady(a, b, c);
-    const readyOn = async (): Promise<readonly (string | undefined)[]> => {
+    const readyOn = async (): Promise<readonly string[]> => {
       const { items } = await b.ask(({ face }) => face.list({ group: "", kind: "Pod" }, { format: "json" }));
       const pods = items.map(({ body }): Pod => JSON.parse(Buffer.from(body).toString()));
-      return pods.filter((pod) => isPodActive(pod) && isPodReady(pod)).map(({ spec }) => spec.nodeName);
+      return pods.filter((pod) => isPodActive(pod) && isPodReady(pod)).map(({ spec }) => spec.nodeName ?? "");
     };
     await a.run("formation propose cordon b");
     for (const [name, text] of Object.entries(sleepers)) {
