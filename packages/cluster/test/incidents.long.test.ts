@@ -3,6 +3,8 @@ import { Cluster, cluster3mnw, type Node, type NodeLayers, prescribedHomelab } f
 import type { ArchiveSink } from "@revoada/fabric";
 import { memoryNetwork } from "@revoada/fabric/memory";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
+import { objectCatalog } from "@revoada/fabric/objects";
+import { defaultFormats, storedObjectCodec } from "@revoada/format";
 import { expect, onTestFinished, test, vi } from "vitest";
 
 vi.setConfig({ testTimeout: 120_000 });
@@ -69,6 +71,27 @@ test("a leader that is cut off is one incident, and its own lack of a quorum is 
   network.heal();
   const outage = { kind: "quorum", state: "over", proof: "unsigned", restoredMs: expect.any(Number) };
   for (const node of nodes) await expect.poll(() => told(node), patiently).toMatchObject([outage, loss]);
+});
+
+test("lost writes are the first incident of a cluster in which no node counts as lost", async () => {
+  const { nodes, having } = await start(3);
+  const [from, to] = having("voter");
+  const failovers = [{ from: from.name, to: to.name, atMs: 1_000, lostWritesMs: 12_936 }];
+  const annotations = { "revoada.dev/failovers": JSON.stringify({ id: "pvc-1", failovers }) };
+  const spec = {
+    ...{ capacity: { storage: "1Gi" }, accessModes: ["ReadWriteOnce"] },
+    claimRef: { namespace: "notes", name: "data" },
+    flexVolume: { driver: "revoada.dev/standby", options: { id: "pvc-1" } },
+  };
+  const value = { apiVersion: "v1", kind: "PersistentVolume", metadata: { name: "pvc-1", annotations }, spec };
+  const objects = objectCatalog(to.cluster.catalog(), storedObjectCodec(defaultFormats()));
+  await objects.write({
+    expect: [],
+    writes: [{ type: "put", ref: { kind: "PersistentVolume", name: "pvc-1" }, value }],
+  });
+  const volumes = [{ namespace: "notes", name: "data", node: to.name, lostWritesMs: 12_936 }];
+  const incident = { kind: "volume", state: "over", proof: "unsigned", nodes: [{ id: idOf(from) }], volumes };
+  for (const node of nodes) await expect.poll(() => told(node), patiently).toMatchObject([incident]);
 });
 
 test("losses at once are timed by their observers and verify once archived; a leave and a restart are none", async () => {

@@ -82,7 +82,7 @@ export type { FaceFile, FaceFileContent, FaceFileFormat, FaceFileReader, FileRes
 export type { FaceKinds, FaceKindsContext, ListedKind, ResourceReader, ResourceReview } from "./seams/face-kinds.ts";
 export type { FormatAdapter, FormatRegistry, PlainValue, ResourceDocument } from "./seams/format-adapter.ts";
 export type { Identity, SignatureVerifier } from "./seams/identity.ts";
-export type { Incident, IncidentBlock, IncidentProgram } from "./seams/incident.ts";
+export type { Incident, IncidentBlock, IncidentProgram, IncidentVolume } from "./seams/incident.ts";
 export {
   compareTokens, type Fence, type FencingToken, type HeldDuty, type Leadership, type Lease, type LeaseId,
   type LeaseOptions, type LeaseRequest, type Leases, type LeaseStatus, LeasesUnsupportedError, noLeases, parseDutyName,

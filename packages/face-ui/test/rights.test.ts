@@ -18,6 +18,7 @@ const overview: ClusterOverview = {
       kind: "node",
       state: "over",
       programs: pods.map(({ namespace, name }) => ({ namespace, name, pod: name, state: "kept" })),
+      volumes: [{ namespace: "hidden", name: "data", node: "node-1", failedOverMs: 1, lostWritesMs: 1 }],
     },
   ],
   risks: async () => ({

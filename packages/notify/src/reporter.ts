@@ -56,11 +56,12 @@ export class Reporter {
       const notBeforeMs = quorumBackMs ?? unlessFromFuture(journal.quorumBackMs, nowMs) ?? 0;
       const statuses = this.#apps.statuses(before, notBeforeMs);
       const view = report && { apps: report.apps, statuses, nowMs };
-      const losses = this.#incidents.due(journal.losses, journal.sinceMs, view);
-      if (report === undefined) return { ...journal, losses: losses.reported, drafts: losses.drafts };
+      const losses = this.#incidents.due(journal, view);
+      const told = { ...journal, losses: losses.reported, failovers: unlessEmpty(losses.failovers) };
+      if (report === undefined) return { ...told, drafts: losses.drafts };
       const apps = this.#apps.due(before, statuses, losses);
       const drafts = [...losses.drafts, ...apps.drafts];
-      return { ...journal, losses: losses.reported, apps: unlessEmpty(apps.reported), drafts };
+      return { ...told, apps: unlessEmpty(apps.reported), drafts };
     });
   }
 

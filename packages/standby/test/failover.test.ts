@@ -1,5 +1,8 @@
-import { splitRemedy } from "@revoada/workload/objects";
+import { failoversOf } from "@revoada/workload/conventions";
+import { type PersistentVolume, splitRemedy } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
+import type { ClusterCache } from "../src/controller/cluster-cache.ts";
+import { storageChanges, type Subject } from "../src/controller/effects.ts";
 import { decide } from "../src/core/decide.ts";
 import { isOpen } from "../src/core/record.ts";
 import { noPool } from "../src/core/report.ts";
@@ -17,6 +20,16 @@ describe("a silent primary", () => {
       lostMs: 12_000,
       record: { primary: "c", since: 2, origin: { snapshot: snapshot(6) }, forks: [{ node: "a" }] },
     });
+  });
+
+  test("leaves its loss on the volume, which has no pod to tell", () => {
+    const volume = { object: { apiVersion: "v1", kind: "PersistentVolume", metadata: { name: "pvc-1" } } };
+    const now = situation({ b: standby(5, { ageMs: 12_000 }) }, fenced);
+    const subject = { volume, pods: [] } as unknown as Subject;
+    const [change] = storageChanges({} as ClusterCache, subject, "a", decide(recordWith(), now), now);
+    expect(failoversOf(change?.next as unknown as PersistentVolume)).toEqual([
+      { from: "a", to: "b", atMs: now.wallMs, lostWritesMs: 12_000 },
+    ]);
   });
 
   test.for([

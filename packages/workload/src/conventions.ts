@@ -126,6 +126,7 @@ export {
 } from "./contract/session.ts";
 export {
   asStandbyVolume,
+  failoversAnnotation,
   isStandbyReclaimable,
   leastMaxLossMs,
   lostWritesAnnotation,
@@ -148,6 +149,7 @@ export {
   withStandbyParameters,
   withoutStandby,
 } from "./contract/standby-volume.ts";
+export { failoversOf, type VolumeFailover, withFailover } from "./contract/volume-failovers.ts";
 export {
   entrancesOf,
   externalAddressOf,

@@ -144,11 +144,17 @@ describe.skipIf(!canRun)("a standby volume", () => {
     expect(removal).toContain(command);
     expect(removal).not.toContain("are lost with");
     expect((await a.run("volume failover data-db-0", 1)).err).toMatch(/lacks up to \d+ s of writes/);
+    // No pod is left that could tell the incident of the loss.
+    await cluster.kubectl("scale", "statefulset/db", "--replicas=0");
+    await expect.poll(async () => (await cluster.kubectl("get", "pods")).out).not.toContain("db-0");
     expect((await a.run(command)).out).toMatch(/is on node a; up to \d+ s of writes were lost/);
+    await expect
+      .poll(async () => (await a.run("incidents")).out)
+      .toMatch(/b lost .* volume default\/data-db-0 moved to a \(up to \d+ s of writes lost\)/);
+    await cluster.kubectl("scale", "statefulset/db", "--replicas=1");
     await expect
       .poll(async () => (await inPod("ls /data; tail -n 1 /data/notes")).out, { message: "lost write" })
       .toBe("notes\nstart a");
-    await expect.poll(async () => (await a.run("incidents")).out).toMatch(/up to \d+ s of writes lost/);
 
     await b.up();
     await expect.poll(health).toContain("node b has set aside writes");

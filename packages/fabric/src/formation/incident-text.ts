@@ -1,4 +1,4 @@
-import type { Incident, IncidentBlock, IncidentProgram } from "../seams/incident.ts";
+import type { Incident, IncidentBlock, IncidentProgram, IncidentVolume } from "../seams/incident.ts";
 
 /** An incident in words. */
 export interface IncidentText {
@@ -52,8 +52,19 @@ function onNode({ node }: IncidentProgram): string {
   return node === undefined ? "" : ` on ${node}`;
 }
 
-function lostWrites({ lostWritesMs }: IncidentProgram): string {
+function lostWrites({ lostWritesMs }: IncidentProgram | IncidentVolume): string {
   return lostWritesMs === undefined ? "" : ` (up to ${Math.ceil(lostWritesMs / 1000)} s of writes lost)`;
+}
+
+function volumeText(volume: IncidentVolume): string {
+  return `volume ${volume.namespace}/${volume.name} moved to ${volume.node}${lostWrites(volume)}`;
+}
+
+/** The greatest losses first. */
+function volumesInSummary({ volumes = [] }: Incident): readonly string[] {
+  const worst = volumes.toSorted((one, other) => other.lostWritesMs - one.lostWritesMs).slice(0, downInSummary);
+  const more = volumes.length - worst.length;
+  return [...worst.map(volumeText), ...(more === 0 ? [] : [`${more} more with lost writes`])];
 }
 
 /** A pod whose app has not answered is only called ready. */
@@ -116,7 +127,8 @@ function stepsOf(incident: Incident, names: string): IncidentText["steps"] {
     { text: kind === "quorum" ? "quorum back" : `${names} has a session again`, atMs: restoredMs },
   ];
   const steps: IncidentText["steps"] = [
-    ...observed.filter(({ atMs }) => atMs !== undefined),
+    ...observed.filter(({ atMs }) => atMs !== undefined && kind !== "volume"),
+    ...(incident.volumes ?? []).map((volume) => ({ text: volumeText(volume), atMs: volume.failedOverMs })),
     ...blocks.map((block) => ({ text: blockText(block), atMs: block.timeMs, block })),
     ...(awaits === undefined ? [] : [{ text: `waiting: ${awaits}` }]),
     ...programs.flatMap(stepsOfProgram),
@@ -134,15 +146,19 @@ export function describeIncident(incident: Incident, formatTime: (timeMs: number
   const after = (atMs: number | undefined): string =>
     atMs === undefined || fromMs === undefined || atMs < fromMs ? "" : ` after ${duration(atMs - fromMs)}`;
   const fate = cause === "stopped" ? cause : cause === "session" ? "lost its session" : "lost";
-  const subject = kind === "quorum" ? "quorum lost" : `${names} ${fate}`;
-  const firstSeen = lostMs !== undefined ? "" : noticedMs === undefined ? ", evicted" : ", noticed";
+  const subject = { node: `${names} ${fate}`, quorum: "quorum lost", volume: `failover from ${names}` }[kind];
+  const firstSeen =
+    lostMs !== undefined || kind === "volume" ? "" : noticedMs === undefined ? ", evicted" : ", noticed";
   const parts = [fromMs === undefined ? subject : `${subject}${firstSeen} at ${formatTime(fromMs)}`];
   if (kind === "quorum") parts.push(`without ${names}`);
   else if (cause === "stopped") parts.push("not back in time");
   else if (lostMs !== undefined && noticedMs !== undefined) parts.push(`noticed${after(noticedMs)}`);
   if (restoredMs !== undefined) parts.push(`back${after(restoredMs)}`);
+  const volumes = volumesInSummary(incident);
+  // Only the pods tell of a failover by a leader of an earlier release.
+  const loss = (one: IncidentProgram): string => (volumes.length === 0 ? lostWrites(one) : "");
   const told = (one: IncidentProgram): string =>
-    `${nameOf(one)} ${programState(one)}${lostWrites(one)}${after(timeOf(one))}${one.check ? doubts[one.check] : ""}`;
+    `${nameOf(one)} ${programState(one)}${loss(one)}${after(timeOf(one))}${one.check ? doubts[one.check] : ""}`;
   const programs = worstOfEach(incident.programs);
   const down = programs.filter((one) => !isRecovered(one)).slice(0, downInSummary);
   const recovered = programs.filter(isRecovered).slice(0, recoveredInSummary);
@@ -152,7 +168,7 @@ export function describeIncident(incident: Incident, formatTime: (timeMs: number
       .filter(({ verb, node }) => verb === "admit" || node !== blocks[0]?.node)
       .map((block) => ({ text: blockText(block) + after(block.timeMs), atMs: block.timeMs })),
   ]);
-  parts.push(...down.map(told), ...repairs.map(({ text }) => text));
+  parts.push(...down.map(told), ...volumes, ...repairs.map(({ text }) => text));
   const more = programs.length - down.length - recovered.length;
   if (more > 0) parts.push(`${more} more ${more === 1 ? "program" : "programs"}`);
   if (incident.omittedPrograms) parts.push(`${incident.omittedPrograms} of its pods not followed`);

@@ -58,11 +58,24 @@ export interface IncidentProgram {
   readonly lostWritesMs?: number | undefined;
 }
 
+/** A standby volume that went on with a copy, and lost writes. Observed, not signed. */
+export interface IncidentVolume {
+  /** Of its claim. */
+  readonly namespace: string;
+  readonly name: string;
+  /** The new primary. */
+  readonly node: string;
+  readonly failedOverMs: number;
+  /** The most time for which writes were lost. */
+  readonly lostWritesMs: number;
+}
+
 /** The loss of a node or of the quorum, and its repair. Times are milliseconds since the epoch; one that no node observed is absent. */
 export interface Incident {
   /** The same on every node. */
   readonly id: string;
-  readonly kind: "node" | "quorum";
+  /** `volume`: volumes lost writes while their node did not count as lost, as during an ordered reboot or after damage to its copy. */
+  readonly kind: "node" | "quorum" | "volume";
   /** `repairing` while a vote, a program, its app's answer or the quorum is missing. */
   readonly state: "repairing" | "over";
   /** What a person must do, each a sentence that ends in a command. Absent while the cluster repairs it alone. */
@@ -92,6 +105,8 @@ export interface Incident {
   /** The eviction, the moves of role and vote, and the node's return or removal. */
   readonly blocks: readonly IncidentBlock[];
   readonly programs: readonly IncidentProgram[];
+  /** The node's volumes that have lost writes, whether or not they had pods. One may be added after the incident is over. */
+  readonly volumes?: readonly IncidentVolume[] | undefined;
   /** Whether the cluster would have survived another loss when this one was over: the summary of a `RiskReport`. Added a moment later. */
   readonly nextLoss?: string | undefined;
   /** How many more pods the node had, of any namespace. */

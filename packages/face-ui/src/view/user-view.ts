@@ -158,13 +158,14 @@ export class UserView {
   }
 
   #narrowed(incident: Incident, pods: ReadonlySet<string>): Incident {
-    if (this.#mayList("pods")) return incident;
+    const volumes = incident.volumes?.filter(({ namespace }) => this.#mayList("persistentvolumeclaims", namespace));
+    if (this.#mayList("pods")) return { ...incident, volumes };
     const programs = incident.programs.filter(({ namespace, pod, replacement = pod }) =>
       pods.has(`${namespace}/${replacement}`),
     );
     // They name pods and claims of any namespace.
     const needs = incident.needs && ["Tell the cluster's administrator."];
-    return { ...incident, needs, programs, omittedPrograms: undefined };
+    return { ...incident, needs, programs, volumes, omittedPrograms: undefined };
   }
 
   #programs(): readonly StoredProgram[] {

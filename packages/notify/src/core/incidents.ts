@@ -1,10 +1,11 @@
 /** Decides which losses of nodes, and which of their ends, are due to be reported. */
-import type { Incident } from "@revoada/fabric";
+import type { App, Incident, IncidentProgram, IncidentVolume } from "@revoada/fabric";
 import { describeIncident } from "@revoada/fabric/formation";
 import type { AppsOfLosses } from "./apps.ts";
 import { Durations } from "./durations.ts";
 import { type AppsView, awaitsApp, impactOf, type LossImpact } from "./loss-impact.ts";
-import type { Draft } from "./message.ts";
+import { keyOf, lossesOf, lostWritesDraft } from "./lost-writes.ts";
+import { type Draft, isSentWhole } from "./message.ts";
 import { formatTime } from "./text.ts";
 
 /** How long a node that announced its stop is expected back. */
@@ -18,6 +19,8 @@ const settleMs = 1_500;
 const appsMs = { recovered: 0, down: 45_000, open: 65_000 };
 /** For how long the message about a repair or a return waits for the apps to start. */
 const restartMs = 90_000;
+/** For how long lost writes wait for a message about their node. */
+const lostWritesWaitMs = 70_000;
 const flapping = { losses: 3, withinMs: 3_600_000, downMs: 5 * 60_000, upMs: 30 * 60_000 };
 
 /** An incident is reported again only for a later phase. */
@@ -29,6 +32,13 @@ export interface ReportedLoss {
   readonly node: string;
   readonly id: string;
   readonly phase: Phase;
+}
+
+/** What the journal holds about incidents. */
+interface Reported {
+  readonly sinceMs: number;
+  readonly losses: readonly ReportedLoss[];
+  readonly failovers?: readonly string[] | undefined;
 }
 
 interface Loss extends ReportedLoss {
@@ -59,8 +69,8 @@ export function startOf({ lostMs, noticedMs, blocks }: Incident): number {
 
 const isEnd = (phase: Phase): boolean => phase === "back" || phase === "removed";
 
-function isPlanned({ cause, programs }: Incident): boolean {
-  return cause === "stopped" && !programs.some(({ lostWritesMs = 0 }) => lostWritesMs > 0);
+function isPlanned({ cause, programs, volumes }: Incident): boolean {
+  return cause === "stopped" && volumes === undefined && !programs.some(({ lostWritesMs = 0 }) => lostWritesMs > 0);
 }
 
 function phaseOf({ state, needs }: Incident, isUp: boolean | undefined): Phase {
@@ -120,39 +130,69 @@ function headWithApps(
   };
 }
 
+function programsOf({ incident, told }: Loss): readonly IncidentProgram[] {
+  return told === incident ? told.programs : [...told.programs, ...incident.programs];
+}
+
+function volumesOf({ incident, told }: Loss): readonly IncidentVolume[] {
+  return [...new Set([told, incident])].flatMap(({ volumes = [] }) => volumes);
+}
+
 /** The summary has none of the reasons why pods wait, which may quote their output. */
-function draftOf({ node, told }: Loss, phase: Phase, isFirst: boolean, impact: LossImpact | undefined): Draft {
-  const { summary } = describeIncident({ ...told, programs: impact?.strays ?? told.programs }, formatTime);
-  const lines = [...(impact?.lines ?? []), summary, ...(told.needs ?? [])];
+function draftOf(
+  { node, told }: Loss,
+  phase: Phase,
+  isFirst: boolean,
+  impact: LossImpact | undefined,
+  lostWrites: string,
+): Draft {
+  const { summary } = describeIncident({ ...told, programs: impact?.strays ?? told.programs, volumes: [] }, formatTime);
+  const lines = [...(impact?.lines ?? []), ...(lostWrites === "" ? [] : [lostWrites]), summary, ...(told.needs ?? [])];
   if (phase === "flapping") lines.push("The next message about it comes when it stays up or down.");
   const head = impact === undefined ? headOf(node, phase, isFirst) : headWithApps(node, phase, isFirst, impact);
   return { event: "incident", ...head, lines, action: `For the steps, run: revoada incidents ${told.id}` };
 }
 
-function impactOfLoss({ node, phase, incident, told }: Loss, isFirst: boolean, view: AppsView): LossImpact {
-  const programs = told === incident ? told.programs : [...told.programs, ...incident.programs];
+function impactOfLoss(loss: Loss, isFirst: boolean, view: AppsView): LossImpact {
+  const { node, phase, incident } = loss;
+  const programs = programsOf(loss);
   return impactOf({ node, lostMs: startOf(incident), programs, isClosing: !isFirst && isEnd(phase) }, view);
 }
 
 export interface DueLosses extends AppsOfLosses {
   readonly reported: readonly ReportedLoss[];
+  readonly failovers: readonly string[];
   readonly drafts: readonly Draft[];
+}
+
+/** What a round has decided about the nodes. */
+interface Round {
+  readonly drafts: readonly Draft[];
+  /** The volumes that those drafts name, each with its line. */
+  readonly named: ReadonlyMap<IncidentVolume, string>;
+  /** Those that a message will name which waits only a short while. */
+  readonly awaited: ReadonlySet<IncidentVolume>;
 }
 
 export class IncidentTracker {
   readonly #durations = new Durations();
   #losses: readonly Loss[] = [];
+  #incidents: readonly Incident[] = [];
 
   observe(view: IncidentView, monotonicMs: number): void {
     this.#losses = latestLosses(view);
+    this.#incidents = view.incidents;
+    const failovers = view.incidents.flatMap(({ volumes = [] }) => volumes.map(keyOf));
     this.#durations.observe(
-      this.#losses.flatMap(({ id, phase }) => [id, `${id} ${phase}`]),
+      [...this.#losses.flatMap(({ id, phase }) => [id, `${id} ${phase}`]), ...failovers],
       monotonicMs,
     );
   }
 
   /** Incidents that began before `sinceMs` are reported only if they are not over. `apps` is absent on a node without their service. */
-  due(before: readonly ReportedLoss[], sinceMs: number, apps: AppsView | undefined): DueLosses {
+  due(journal: Reported, apps: AppsView | undefined): DueLosses {
+    const { losses: before, sinceMs } = journal;
+    const volumes = { named: new Map<IncidentVolume, string>(), awaited: new Set<IncidentVolume>() };
     const drafts: Draft[] = [];
     const named = new Map<string, string>();
     const held = new Set<string>();
@@ -171,11 +211,44 @@ export class IncidentTracker {
         if (isDue) named.set(app.id, loss.node);
         else if (!next.isDamped) held.add(app.id);
       }
+      const lost = lossesOf(apps?.apps ?? [], volumesOf(loss), programsOf(loss)).join(", ");
+      for (const volume of volumesOf(loss)) {
+        if (isDue) volumes.named.set(volume, lost);
+        else if (!next.isDamped) volumes.awaited.add(volume);
+      }
       if (!isDue) return last ?? [];
-      drafts.push(draftOf(loss, next.phase, isFirst, impact));
+      drafts.push(draftOf(loss, next.phase, isFirst, impact, lost));
       return { node: loss.node, id: loss.id, phase: next.phase };
     });
-    return { reported: reported.toSorted((one, other) => (one.node < other.node ? -1 : 1)), drafts, named, held };
+    const withLostWrites = this.#withLostWrites(journal, { ...volumes, drafts }, apps?.apps ?? []);
+    return {
+      reported: reported.toSorted((one, other) => (one.node < other.node ? -1 : 1)),
+      named,
+      held,
+      ...withLostWrites,
+    };
+  }
+
+  /** A message of its own comes alone in its round: merged with others, its lines might be cut off. */
+  #withLostWrites(
+    { sinceMs, failovers = [] }: Reported,
+    { drafts, named, awaited }: Round,
+    apps: readonly App[],
+  ): Pick<DueLosses, "failovers" | "drafts"> {
+    const all = this.#incidents.flatMap(({ volumes = [] }) => volumes);
+    const isInDrafts = (volume: IncidentVolume): boolean => {
+      const line = named.get(volume);
+      return line !== undefined && isSentWhole(line, drafts);
+    };
+    const told = all.filter((volume) => failovers.includes(keyOf(volume)) || isInDrafts(volume));
+    const isDue = (volume: IncidentVolume): boolean =>
+      !told.includes(volume) &&
+      volume.failedOverMs >= sinceMs &&
+      this.#durations.of(keyOf(volume)) >= (awaited.has(volume) ? lostWritesWaitMs : settleMs);
+    const incident = drafts.length > 0 ? undefined : this.#incidents.findLast(({ volumes }) => volumes?.some(isDue));
+    if (incident === undefined) return { failovers: told.map(keyOf).toSorted(), drafts };
+    const due = (incident.volumes ?? []).filter(isDue);
+    return { failovers: [...told, ...due].map(keyOf).toSorted(), drafts: [lostWritesDraft(incident, due, apps)] };
   }
 
   #nextPhase({ id, phase, incident, isFlapping }: Loss, last: ReportedLoss | undefined): NextPhase | undefined {

@@ -15,6 +15,8 @@ export interface Journal {
   readonly losses: readonly ReportedLoss[];
   /** Release 0.5 does not write this field, `withheld` or `pausedUntilMs`, but keeps them. */
   readonly apps?: readonly ReportedApp[] | undefined;
+  /** The failovers whose lost writes were reported. */
+  readonly failovers?: readonly string[] | undefined;
   readonly problems: readonly ReportedSubject[];
   /** The identities of the problems that another message has covered. */
   readonly withheld?: readonly string[] | undefined;

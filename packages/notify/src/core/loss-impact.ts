@@ -45,7 +45,8 @@ export function awaitsApp({ state, check }: IncidentProgram): boolean {
   return state === "waiting" && check !== undefined;
 }
 
-function ownsPod({ programs }: App, { namespace, name, pod, replacement }: IncidentProgram): boolean {
+/** True if the pod, or its replacement, belongs to the app. */
+export function ownsPod({ programs }: App, { namespace, name, pod, replacement }: IncidentProgram): boolean {
   return programs.some(
     (program) =>
       program.pods.some((one) => one === `${namespace}/${pod}` || one === `${namespace}/${replacement}`) ||
@@ -69,16 +70,6 @@ function namesOf(statuses: readonly AppStatus[]): string {
     statuses.map(({ app }) => app.name),
     namesInLine,
   );
-}
-
-/** Lost writes are told of muted apps too. */
-function lostWritesLines(apps: readonly App[], programs: readonly IncidentProgram[]): readonly string[] {
-  const losing = programs.filter(({ lostWritesMs }) => lostWritesMs !== undefined);
-  const losses = apps.flatMap((app) => {
-    const own = losing.filter((one) => ownsPod(app, one)).map(({ lostWritesMs = 0 }) => lostWritesMs);
-    return own.length === 0 ? [] : `${app.name} lost up to ${Math.ceil(Math.max(...own) / 1000)} s of writes`;
-  });
-  return losses.length === 0 ? [] : [losses.join(", ")];
 }
 
 export function impactOf(loss: LostNode, { apps, statuses: all, nowMs }: AppsView): LossImpact {
@@ -114,7 +105,6 @@ export function impactOf(loss: LostNode, { apps, statuses: all, nowMs }: AppsVie
   if (recovered.length > 0)
     lines.push(`${recovered.length} ${recovered.length === 1 ? "app" : "apps"} recovered: ${namesOf(recovered)}`);
   if (short.length > 0) lines.push(`Running with fewer pods: ${namesOf(short)}`);
-  lines.push(...lostWritesLines(apps, programs));
   const settled = faults.length > 0 ? "down" : "recovered";
   return {
     statuses,

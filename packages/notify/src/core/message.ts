@@ -31,6 +31,11 @@ export function toMessage(draft: Draft, stamp: Omit<Message, keyof Draft>): Mess
   return { ...stamp, event, severity, title, lines, action: oneLine(draft.action, maxLineLength) };
 }
 
+/** False if this line of the drafts is cut off in their messages. */
+export function isSentWhole(line: string, drafts: readonly Draft[]): boolean {
+  return line.length <= maxLineLength && merge(drafts).some(({ lines }) => lines.slice(0, maxLines).includes(line));
+}
+
 /** One draft for all of the same event and severity, such as the nodes of a rack that has failed. */
 export function merge(drafts: readonly Draft[]): readonly Draft[] {
   const groups = Map.groupBy(drafts, ({ event, severity }) => `${event} ${severity}`);

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { toPlain } from "@revoada/fabric/util";
 import type { Stored } from "@revoada/pod-host/volumes";
-import { asStandbyVolume, lostWritesAnnotation } from "@revoada/workload/conventions";
+import { asStandbyVolume, lostWritesAnnotation, withFailover } from "@revoada/workload/conventions";
 import {
   controllerOf,
   type KubernetesObject,
@@ -33,16 +33,25 @@ function changeOf<Type extends KubernetesObject>(stored: Stored<Type>, next: Typ
   return isDeepStrictEqual(toPlain(stored.object), toPlain(next)) ? [] : [{ ...stored, next: valueOf(next) }];
 }
 
-/** A larger request becomes the capacity once the primary has raised the limit. */
+/** A loss is noted in the commit of its failover, from where it reaches the incidents. */
+function placedVolume(volume: PersistentVolume, from: string, decision: Decision, wallMs: number): PersistentVolume {
+  const { record, nodes, wait, lostMs } = decision;
+  const { id, primary, origin } = record;
+  const placed = asStandbyVolume(volume, { id, primary, nodes, wait, seed: origin?.directory });
+  if (lostMs === undefined) return placed;
+  return withFailover(placed, { from, to: primary, atMs: Math.round(wallMs), lostWritesMs: lostMs });
+}
+
+/** `from` was the primary before the decision. A larger request becomes the capacity once the primary has raised the limit. */
 export function storageChanges(
   cache: ClusterCache,
   { volume, claim }: Subject,
+  from: string,
   decision: Decision,
-  { reports }: Situation,
+  { reports, wallMs }: Situation,
 ): readonly Change[] {
-  const { record, nodes, wait } = decision;
-  const { id, primary, origin } = record;
-  const placed = asStandbyVolume(volume.object, { id, primary, nodes, wait, seed: origin?.directory });
+  const { primary } = decision.record;
+  const placed = placedVolume(volume.object, from, decision, wallMs);
   const capacity = claim?.object.spec?.resources?.requests ?? {};
   const isLarger = (parseQuantity(capacity["storage"]) ?? 0) > (parseQuantity(placed.spec?.capacity?.["storage"]) ?? 0);
   if (claim === undefined) return changeOf(volume, placed);

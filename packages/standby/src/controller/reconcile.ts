@@ -126,7 +126,7 @@ async function steer(
   const changes = [
     changeTo(decision.record),
     ...(isFenced ? [grant] : []),
-    ...storageChanges(context.cache, subject, decision, situation),
+    ...storageChanges(context.cache, subject, record.primary, decision, situation),
     ...jobChanges(context, decision),
     ...(await podChanges(context, subject, decision)),
   ];

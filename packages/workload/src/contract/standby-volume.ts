@@ -26,6 +26,8 @@ const historyAnnotation = "revoada.dev/history";
 export const volumeWaitAnnotation: string = "revoada.dev/waits";
 /** On a restored volume: the id of the standby volume that its claim had before. */
 export const replacedPoolAnnotation: string = "revoada.dev/replaced-pool";
+/** On a standby volume: its last failovers that have lost writes, in JSON. */
+export const failoversAnnotation: string = "revoada.dev/failovers";
 /** On a pod that got its volume by a failover: the most milliseconds of writes that were lost. */
 export const lostWritesAnnotation: string = "revoada.dev/lost-writes-ms";
 
@@ -193,7 +195,7 @@ export function asStandbyVolume(volume: PersistentVolume, placement: StandbyPlac
 /** A standby volume without its pool and its marks, which can be given a directory. */
 export function withoutStandby(volume: PersistentVolume): PersistentVolume {
   const { flexVolume: _flexVolume, ...spec } = volume.spec ?? {};
-  const marks = [primaryAnnotation, volumeWaitAnnotation, historyAnnotation];
+  const marks = [primaryAnnotation, volumeWaitAnnotation, historyAnnotation, failoversAnnotation];
   const kept = Object.entries(volume.metadata.annotations ?? {}).filter(([key]) => !marks.includes(key));
   return { ...volume, metadata: { ...volume.metadata, annotations: Object.fromEntries(kept) }, spec };
 }

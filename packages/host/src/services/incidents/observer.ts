@@ -1,4 +1,12 @@
-import { type Formation, type Incident, type NodeId, type NodeRecord, sessionTimings, shortId } from "@revoada/fabric";
+import {
+  type CatalogEntry,
+  type Formation,
+  type Incident,
+  type NodeId,
+  type NodeRecord,
+  sessionTimings,
+  shortId,
+} from "@revoada/fabric";
 import { announcedRebootMs, replicasOf } from "@revoada/fabric/formation";
 import { ignore } from "@revoada/fabric/unstable/failures";
 import { nameKey } from "@revoada/formation";
@@ -41,6 +49,8 @@ export class Observer {
   readonly absences: Map<NodeId, Absence> = new Map();
   /** The names of the Nodes that may be marked as lost for their session. */
   readonly sessionless: Set<string> = new Set();
+  /** The PersistentVolumes that have lost writes in a failover. Absent until this node records, and has read them. */
+  failedOver: readonly CatalogEntry[] | undefined;
   readonly #context: IncidentContext;
   /** Of nodes that are not evicted yet. */
   readonly #deaths = new Map<NodeId, Sighting>();

@@ -3,17 +3,19 @@ import { encodeChainFile, readExcerpt } from "@revoada/attest-blake3";
 import { appsKey, FabricError, isFabricError, type NodeId, risksKey } from "@revoada/fabric";
 import { ignore } from "@revoada/fabric/unstable/failures";
 import { onAbort, sleep, waitAtMost } from "@revoada/fabric/util";
+import type { PersistentVolume } from "@revoada/workload/objects";
 import { AppChecks } from "./app-checks.ts";
 import { withAbsence } from "./core/absence.ts";
 import { awaitsApp, withAnswers } from "./core/answers.ts";
 import { withBlocks, withSeal, withVote } from "./core/blocks.ts";
 import { appended, awaitsReport, bounded, type Entry, isWaiting, justEnded } from "./core/entry.ts";
+import { withFailovers } from "./core/failovers.ts";
 import { awaitsSession } from "./core/lost-session.ts";
 import { withNeeds } from "./core/needs.ts";
 import { reportMs, withLostPods, withPods } from "./core/programs.ts";
 import { incidentOwner, incidentProtocol, type Testimony } from "./names.ts";
 import type { IncidentContext, Observer } from "./observer.ts";
-import { podsAt, podsOfWaiting, untilPodChange } from "./pod-history.ts";
+import { objectOfEntry, podsAt, podsOfWaiting, untilPodChange } from "./pod-history.ts";
 import { withSessionLosses } from "./session-history.ts";
 import { IncidentStore, type Journal, sealHeightsOf } from "./store.ts";
 
@@ -143,6 +145,8 @@ export class Recorder {
     const catalog = cluster.catalog();
     const before = await this.#store.read({ signal });
     const formation = cluster.formation();
+    // Before the chain is read, which then has the evictions that preceded these failovers.
+    const { failedOver } = this.#observer;
     const { after, runs } = await this.#readChain(before);
     const isNew = ({ sequence }: Entry): boolean => sequence > (before.entries.at(-1)?.sequence ?? 0);
     const timed = await Promise.all(
@@ -164,11 +168,20 @@ export class Recorder {
     const checked = apps === undefined ? followed : withAnswers(listed, followed, { ...now, findings });
     const entries = checked.map((entry) => withNeeds(entry, now));
     const restMs = Math.min(maxRestMs, restFactor * (clock.monotonicMs() - startedMs));
-    if (!(await this.#write(before, { ...after, entries }, runs))) return this.#wake();
+    if (!(await this.#write(before, this.#withFailovers({ ...after, entries }, failedOver), runs))) return this.#wake();
     const asked = entries.flatMap((entry) => entry.pods.filter(awaitsApp).map(({ program }) => program));
     if (apps !== undefined) this.#checks.follow(apps, asked, isRecorder);
     if (entries.some((entry) => entry.pods.some(isWaiting)) && !signal.aborted)
       void this.#wakeAtPodChange(entries, revision, restMs);
+  }
+
+  #withFailovers(journal: Journal, failedOver: Observer["failedOver"]): Journal {
+    if (failedOver === undefined) return journal;
+    const volumes = failedOver.flatMap((stored) => objectOfEntry<PersistentVolume>(stored) ?? []);
+    const known = [...journal.entries.flatMap(({ nodes }) => nodes), ...this.#context.nodes.list()];
+    const idOf = (node: string): NodeId => known.findLast(({ name }) => name === node)?.id ?? ("" as NodeId);
+    const { entries, failovers } = withFailovers(journal, volumes, idOf);
+    return { ...journal, entries: bounded(entries, this.#maxIncidents), failovers };
   }
 
   async #wakeAtPodChange(entries: readonly Entry[], revision: number, restMs: number): Promise<void> {

@@ -1,13 +1,14 @@
-import { type NodeService, type ServiceKey, serviceKey } from "@revoada/fabric";
+import { type CatalogEntry, type NodeService, type ServiceKey, serviceKey } from "@revoada/fabric";
 import { replicasOf } from "@revoada/fabric/formation";
 import { privateKey } from "@revoada/fabric/objects";
 import { quietLogger } from "@revoada/fabric/unstable/failures";
 import { Notifier, onAbort, retry, sleep } from "@revoada/fabric/util";
 import { retentionDefaults } from "../../defaults.ts";
+import { watchFailovers } from "./failover-watch.ts";
 import { cursorKey, incidentOwner, incidentProtocol } from "./names.ts";
 import { type IncidentContext, Observer } from "./observer.ts";
 import type { Recorder } from "./recorder.ts";
-import { SessionWatch } from "./session-watch.ts";
+import { watchSessions } from "./session-watch.ts";
 
 /** What this node has seen of outages. */
 export const observerKey: ServiceKey<Promise<Observer>> = serviceKey("revoada.incident-observer");
@@ -28,12 +29,34 @@ function isRecorder({ cluster, nodes, transport }: IncidentContext): boolean {
   return first === transport.localId;
 }
 
+/** Only the node that records needs to watch the catalog. The returned function ends that. */
+function watchCatalog(context: IncidentContext, observer: Observer, onChange: () => void): () => void {
+  const watching = new AbortController();
+  const { signal } = watching;
+  const task = { ...context, signal };
+  const { cluster } = context;
+  const onFailovers = (volumes: readonly CatalogEntry[]): void => {
+    observer.failedOver = volumes;
+    if (volumes.length > 0) onChange();
+  };
+  void retry("failed to watch nodes for incidents", task, () =>
+    watchSessions(cluster.catalog(), observer.sessionless, onChange, signal),
+  );
+  void retry("failed to watch volumes for incidents", task, () =>
+    watchFailovers(cluster.catalog(), onFailovers, signal),
+  );
+  return () => {
+    watching.abort();
+    observer.failedOver = undefined;
+  };
+}
+
 /** Observes until the signal aborts, and calls `onChange` when there may be something to record. */
 function observe(context: IncidentContext, observer: Observer, onChange: () => void): void {
   const { cluster, nodes, transport, clock, signal } = context;
   const { machine, consensus } = cluster.replica();
   const catalog = cluster.catalog();
-  const sessions = new SessionWatch(context, observer.sessionless, onChange);
+  let stopWatching: (() => void) | undefined;
   let cancelPoll: (() => void) | undefined;
   let sealedHeight: number | undefined;
   let situation = "";
@@ -41,7 +64,11 @@ function observe(context: IncidentContext, observer: Observer, onChange: () => v
     cancelPoll?.();
     if (!cluster.isRunning()) return;
     if (observer.look()) cancelPoll = clock.schedule(quorumPollMs, look);
-    sessions.setActive(isRecorder(context));
+    if (isRecorder(context)) stopWatching ??= watchCatalog(context, observer, onChange);
+    else {
+      stopWatching?.();
+      stopWatching = undefined;
+    }
     // Most changes in gossip concern no incident.
     const now = [
       nodes.formation().generation,
@@ -66,7 +93,7 @@ function observe(context: IncidentContext, observer: Observer, onChange: () => v
     nodes.onChange(look),
     consensus.onChange(look),
     () => cancelPoll?.(),
-    () => sessions.setActive(false),
+    () => stopWatching?.(),
     transport.handle(incidentProtocol, {
       onRequest: async (node) =>
         Buffer.from(JSON.stringify(observer.testify(Buffer.from(node.subarray(0, 64)).toString()))),
@@ -94,6 +121,7 @@ function recordIncidents(context: IncidentContext, maxIncidents: number): Observ
     if (observer.outages.length > 0 || recorder?.hasPending === true) return true;
     if (!isRecorder(context)) return false;
     if (observer.absences.size > 0 || observer.sessionless.size > 0) return true;
+    if (observer.failedOver !== undefined && observer.failedOver.length > 0) return true;
     const key = privateKey(incidentOwner, cursorKey);
     return observer.hasSeenLoss || (await cluster.catalog().get(key, { consistency: "stale" })) !== undefined;
   };

@@ -1,6 +1,7 @@
 import type { CatalogOperation, ClusterId, PrivateCatalog, ReadOptions } from "@revoada/fabric";
 import { privateCatalog } from "@revoada/fabric/objects";
 import type { Entry } from "./core/entry.ts";
+import type { RecordedFailovers } from "./core/failovers.ts";
 import { cursorKey, incidentOwner } from "./names.ts";
 
 /** The stored incidents. */
@@ -12,6 +13,7 @@ export interface Journal {
   readonly sealHeight: number;
   /** The oldest first. */
   readonly entries: readonly Entry[];
+  readonly failovers?: RecordedFailovers | undefined;
   /** The keys come from a snapshot of another cluster, whose chain is not here. */
   readonly isForeign?: boolean;
 }
@@ -45,11 +47,11 @@ export class IncidentStore {
     if (((await this.#keys.get(cursorKey, options))?.modRevision ?? 0) === this.#known.revision) return this.#known;
     const [cursor, ...stored] = (await this.#keys.range({ start: cursorKey, end: entryKey("~") }, options)).entries;
     if (cursor === undefined) return (this.#known = empty);
-    const { cluster, height, sealHeight } = decode(cursor.value) as Journal & { readonly cluster: string };
+    const { cluster, height, sealHeight, failovers } = decode(cursor.value) as Journal & { readonly cluster: string };
     const revision = cursor.modRevision;
     if (cluster !== this.#cluster) return (this.#known = { ...empty, revision, isForeign: true });
     const entries = stored.map(({ value }) => decode(value) as Entry).toSorted((a, b) => a.sequence - b.sequence);
-    return (this.#known = { revision, height, sealHeight, entries });
+    return (this.#known = { revision, height, sealHeight, entries, failovers });
   }
 
   async run(sealHeight: number, options: ReadOptions): Promise<Uint8Array | undefined> {
@@ -88,7 +90,8 @@ export class IncidentStore {
       if (needed.has(height)) writes.push({ type: "put", key: runKey(height), value });
     for (const height of sealHeightsOf(before.entries))
       if (!needed.has(height)) writes.push({ type: "delete", key: runKey(height) });
-    const cursor = { version: 1, cluster: this.#cluster, height: after.height, sealHeight: after.sealHeight };
+    const { height, sealHeight, failovers } = after;
+    const cursor = { version: 1, cluster: this.#cluster, height, sealHeight, failovers };
     return commit([...writes, { type: "put", key: cursorKey, value: Buffer.from(JSON.stringify(cursor)) }]);
   }
 }

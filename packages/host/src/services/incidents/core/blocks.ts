@@ -8,7 +8,7 @@ const successionMs = 60_000;
 /** A node that learns of a death this long after the eviction was away. */
 const lateNoticeMs = 1_000;
 /** An eviction this long after a power cut is put down to a later one, unless pods still wait. */
-const powerCutMs = 15 * 60_000;
+export const powerCutMs: number = 15 * 60_000;
 
 /** What one node saw of another's death. */
 export interface Sighting extends Pick<NodeRecord, "role" | "replica"> {
