@@ -55,6 +55,14 @@ test.for([
   expect(advice).not.toContain("recover");
 });
 
+test.for([{}, { former: "192.0.2.12" }])(
+  "a node without a quorum says that it may have been removed: %j",
+  async (own) => {
+    const [advice] = (await adviceWith(["b"], undefined, own)) ?? [];
+    expect(advice?.split("recover")[0]).toMatch(/may have been removed.*revoada status on another machine/);
+  },
+);
+
 test("an advertised address that no link has is no change of address", async () => {
   const own = { listen: "0.0.0.0:7400", advertise: "192.0.2.254:7400" };
   expect(await adviceWith(["b"], undefined, own)).toEqual([expect.stringContaining("revoada recover")]);

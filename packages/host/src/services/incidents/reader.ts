@@ -1,6 +1,6 @@
 import { encodeChainFile, readChainFile } from "@revoada/attest-blake3";
 import type { ChainRecord, Incident, ReadOptions } from "@revoada/fabric";
-import { addressChange } from "../overview/address-change.ts";
+import { addressChange, mayBeRemoved } from "../overview/address-change.ts";
 import { type Entry, incidentOf, withoutNeeds } from "./core/entry.ts";
 import type { IncidentContext, Observer } from "./observer.ts";
 import { IncidentStore, sealHeightsOf } from "./store.ts";
@@ -30,16 +30,13 @@ export class IncidentReader {
     const { id, nodes, lostMs } = outage;
     if (stored.some((one) => one.id === id)) return stored;
     const facts = { id, kind: "quorum", isLocal: true, nodes, lostMs, blocks: [], programs: [] } as const;
+    if (outage === ended) return [{ ...facts, state: "over", restoredMs: ended.restoredMs }, ...stored];
     const awaits = "this node reaches no majority of the voters";
-    const needs = [
+    const need =
       addressChange(this.#context) ??
-        "Bring the voters back. If their data is lost for good, run: revoada recover --help",
-    ];
-    const own: Incident =
-      outage === ended
-        ? { ...facts, state: "over", restoredMs: ended.restoredMs }
-        : { ...facts, state: "repairing", awaits, needs };
-    return [own, ...stored];
+      `Bring the voters back. If they run, their addresses may have changed. ${mayBeRemoved} ` +
+        "Only if their data is lost for good, run: revoada recover --help";
+    return [{ ...facts, state: "repairing", awaits, needs: [need] }, ...stored];
   }
 
   #mayBeRebooting({ cause, blocks: [eviction] }: Entry): boolean {

@@ -6,6 +6,10 @@ import { hostOf } from "@revoada/fabric/util";
 /** Tells the address that a node had when it last knew a leader, while it has another. */
 export const formerAddressKey: ServiceKey<() => string | undefined> = serviceKey("revoada.former-address");
 
+/** A node that reaches no member cannot know whether it still is one. */
+export const mayBeRemoved: string =
+  "This node may have been removed: run revoada status on another machine, and if it is missing or removed there, stop it and run revoada reset here.";
+
 /** The address at which the node was started. What it advertises may be that of a NAT. */
 function boundAddress({ node, transport }: Pick<ServiceHost, "node" | "transport">): string | undefined {
   const hosts = [...transport.listening(), ...(node.advertise === undefined ? node.addresses : [])].map(hostOf);
@@ -25,6 +29,6 @@ export function addressChange(context: Pick<ServiceHost, "node" | "transport" | 
   return (
     former &&
     `This node's address has changed from ${former} to ${own}, and it is waiting to find the other voters again. ` +
-      "They must be on this network, and follow their addresses too. If that lasts, run revoada health on each of them."
+      `They must be on this network, and follow their addresses too. If that lasts, run revoada health on each of them. ${mayBeRemoved}`
   );
 }

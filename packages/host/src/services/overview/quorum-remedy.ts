@@ -1,7 +1,7 @@
 import { replicasOf } from "@revoada/fabric/formation";
 import { cutPairs } from "@revoada/fabric/unstable/paths";
 import type { CoreContext } from "../../service.ts";
-import { addressChange } from "./address-change.ts";
+import { addressChange, mayBeRemoved } from "./address-change.ts";
 
 /** What to do while this node reaches no quorum. Undefined if it reaches one. */
 export function quorumRemedy(context: CoreContext): string | undefined {
@@ -21,6 +21,6 @@ export function quorumRemedy(context: CoreContext): string | undefined {
   return needed <= 0
     ? "A majority of the voters is alive and has no leader yet. If that lasts, run revoada health on each voter."
     : `Check this node's network, then start ${needed} of these voters: ${names.join(", ")}. ` +
-        "If they run, their addresses may have changed: run revoada health there. " +
-        "If their data is lost for good, see revoada recover --help.";
+        `If they run, their addresses may have changed: run revoada health there. ${mayBeRemoved} ` +
+        "Only if their data is lost for good, see revoada recover --help.";
 }
