@@ -11,7 +11,7 @@ import {
   silentMetrics,
 } from "@revoada/fabric";
 import { ignore } from "@revoada/fabric/unstable/failures";
-import { HintFeed, messageOf, setBounded } from "@revoada/fabric/util";
+import { formatAddress, HintFeed, messageOf, parseAddress, setBounded } from "@revoada/fabric/util";
 import type { CID } from "multiformats/cid";
 import { multiaddrOf } from "./core/endpoint.ts";
 import { groupLength, rendezvousOf, type Rendezvous } from "./core/rendezvous.ts";
@@ -303,6 +303,8 @@ class Libp2pSource implements Libp2pDiscovery {
     const kind = isKnown ? "known" : "unknown";
     const isAtDialLimit = this.#dialling[kind] >= (isKnown ? maxKnownDials : maxUnknownDials);
     if (plain.length === 0 || isAtDialLimit || network.getConnections().length >= targetConnections) return;
+    const isUnanswered = isKnown && source === "mdns" && this.#dialledMs.has(key) && !this.#isFresh(id);
+    if (isUnanswered && this.#options.isWelcome?.(node) !== false) this.#guess(plain);
     setBounded(this.#dialledMs, key, nowMs, maxRemembered);
     setBounded(this.#sources, key, source, maxRemembered);
     this.#dialling[kind] += 1;
@@ -311,6 +313,17 @@ class Libp2pSource implements Libp2pDiscovery {
         this.#dialling[kind] -= 1;
       }),
     );
+  }
+
+  /**
+   * For a member that is announced again and has not sent its addresses. Members refuse a removed node here, and say why only at their
+   * transport, which usually has the port of this node's. The hint has no id, so it displaces no signed one.
+   */
+  #guess(announced: readonly Multiaddr[]): void {
+    const port = parseAddress(this.#options.addresses()[0])?.port;
+    if (port === undefined) return;
+    const addresses = announced.map((address) => formatAddress(address.toString().split("/")[2] ?? "", port));
+    this.#feed.offer({ source: "mdns", addresses });
   }
 
   async #dial(network: Libp2p, id: PeerId, addresses: readonly Multiaddr[]): Promise<void> {
