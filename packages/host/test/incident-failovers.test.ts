@@ -1,10 +1,12 @@
-import type { IncidentBlock, NodeId } from "@revoada/fabric";
+import type { ClusterId, IncidentBlock, NodeId } from "@revoada/fabric";
 import { describeIncident } from "@revoada/fabric/formation";
+import { memoryCatalog } from "@revoada/fabric/memory";
 import { asStandbyVolume, failoversAnnotation, withFailover } from "@revoada/workload/conventions";
 import type { PersistentVolume } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { type Entry, incidentOf } from "../src/services/incidents/core/entry.ts";
 import { withFailovers } from "../src/services/incidents/core/failovers.ts";
+import { IncidentStore } from "../src/services/incidents/store.ts";
 
 const idOf = (name: string) => name as NodeId;
 const block = (verb: string, timeMs: number) => ({ verb, timeMs, node: "a", name: "a" }) as IncidentBlock;
@@ -41,6 +43,7 @@ test.for<[string, readonly Entry[]]>([
   ["has no incident, as in an ordered reboot", []],
   ["is back from its last one", [{ ...lost, blocks: [...lost.blocks, block("admit", 5_000)] }]],
   ["was late after an earlier power cut", [{ ...lost, blocks: [] }]],
+  ["has the name of a removed one", [{ ...lost, nodes: [{ id: idOf("former"), name: "a" }] }]],
 ])("a failover from a node that %s opens one", ([, before]) => {
   const { entries } = withFailovers({ entries: before }, [failedOver([9_000_000])], idOf);
   expect(summaries(entries)).toEqual([...summaries(before), `failover from a at 9000000, ${loss}`]);
@@ -52,6 +55,20 @@ test("a failover is recorded once, also if its incident or its mark is gone, and
   // By a leader whose clock is behind.
   const next = withFailovers({ ...first, entries: [] }, [failedOver([14_000, 9_000])], idOf);
   expect(next.entries).toMatchObject([{ volumes: [{ failedOverMs: 9_000 }] }]);
+});
+
+test("the failovers in another cluster's snapshot are no incidents of this one", async () => {
+  const catalog = memoryCatalog();
+  const record = async (cluster: string) => {
+    const store = new IncidentStore(catalog, cluster as ClusterId);
+    const before = await store.read({});
+    const after = { ...before, ...withFailovers(before, [failedOver([14_000])], idOf) };
+    const isWritten = await store.write(before, after, new Map(), new AbortController().signal);
+    return [isWritten, (await store.read({})).entries.length];
+  };
+  expect(await record("former")).toEqual([true, 1]);
+  expect(await record("own")).toEqual([false, 0]);
+  expect(await record("own")).toEqual([true, 0]);
 });
 
 test("volumes that do not fit one incident are in another", () => {

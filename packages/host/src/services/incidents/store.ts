@@ -49,7 +49,7 @@ export class IncidentStore {
     if (cursor === undefined) return (this.#known = empty);
     const { cluster, height, sealHeight, failovers } = decode(cursor.value) as Journal & { readonly cluster: string };
     const revision = cursor.modRevision;
-    if (cluster !== this.#cluster) return (this.#known = { ...empty, revision, isForeign: true });
+    if (cluster !== this.#cluster) return (this.#known = { ...empty, revision, failovers, isForeign: true });
     const entries = stored.map(({ value }) => decode(value) as Entry).toSorted((a, b) => a.sequence - b.sequence);
     return (this.#known = { revision, height, sealHeight, entries, failovers });
   }
@@ -69,7 +69,9 @@ export class IncidentStore {
     const commit = async (then: readonly CatalogOperation[]): Promise<boolean> =>
       (await this.#keys.txn({ compare, then, else: [] }, { signal })).succeeded;
     if (before.isForeign === true) {
-      await commit([{ type: "delete", key: cursorKey, end: Buffer.from("~") }]);
+      // The snapshot's volumes still note their failovers, which are no incidents of this cluster.
+      const cursor = this.#putCursor({ ...empty, failovers: before.failovers });
+      await commit([{ type: "delete", key: entryKey(""), end: Buffer.from("~") }, cursor]);
       return false;
     }
     const writes: CatalogOperation[] = [];
@@ -90,8 +92,11 @@ export class IncidentStore {
       if (needed.has(height)) writes.push({ type: "put", key: runKey(height), value });
     for (const height of sealHeightsOf(before.entries))
       if (!needed.has(height)) writes.push({ type: "delete", key: runKey(height) });
-    const { height, sealHeight, failovers } = after;
+    return commit([...writes, this.#putCursor(after)]);
+  }
+
+  #putCursor({ height, sealHeight, failovers }: Journal): CatalogOperation {
     const cursor = { version: 1, cluster: this.#cluster, height, sealHeight, failovers };
-    return commit([...writes, { type: "put", key: cursorKey, value: Buffer.from(JSON.stringify(cursor)) }]);
+    return { type: "put", key: cursorKey, value: Buffer.from(JSON.stringify(cursor)) };
   }
 }

@@ -13,9 +13,11 @@ const togetherMs = 60_000;
 /** The time of the last recorded failover, by the id of its volume. Without it, one would return when its incident is dropped. */
 export type RecordedFailovers = Readonly<Record<string, number>>;
 
-function covers(entry: Entry, { from, atMs }: VolumeFailover): boolean {
+/** By the id of the node, because a new machine may have the name of one that was removed. */
+function covers(entry: Entry, from: Entry["nodes"][number], atMs: number): boolean {
   const { kind, cause, nodes, lostMs, noticedMs, restoredMs, blocks, pods, volumes = [] } = entry;
-  if (kind === "quorum" || nodes[0]?.name !== from || volumes.length >= maxVolumes) return false;
+  const isOfNode = nodes[0]?.id === from.id && nodes[0].name === from.name;
+  if (kind === "quorum" || !isOfNode || volumes.length >= maxVolumes) return false;
   const afterMs = atMs - (lostMs ?? noticedMs ?? blocks[0]?.timeMs ?? 0);
   if (kind === "volume") return Math.abs(afterMs) < togetherMs;
   const backMs = restoredMs ?? blocks.find(({ verb }) => verb === "admit")?.timeMs ?? Infinity;
@@ -36,11 +38,12 @@ function withVolume(
   // A recorder of an earlier release keeps the entries' volumes, but not the marks.
   if (entries.some(({ volumes }) => volumes?.some(isSame) === true)) return entries;
   const volume = { ...claim, node: to, failedOverMs: atMs, lostWritesMs };
-  const owner = entries.findLast((entry) => covers(entry, failover));
+  const node = { id: idOf(from), name: from };
+  const owner = entries.findLast((entry) => covers(entry, node, atMs));
   if (owner !== undefined)
     return entries.with(entries.indexOf(owner), { ...owner, volumes: [...(owner.volumes ?? []), volume] });
   const id = `v${(entries.at(-1)?.sequence ?? 0) + 1}`;
-  const nodes = [{ id: idOf(from), name: from }];
+  const nodes = [node];
   return appended(entries, { id, kind: "volume", nodes, noticedMs: atMs, blocks: [], pods: [], volumes: [volume] });
 }
 
