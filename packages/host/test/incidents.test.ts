@@ -307,7 +307,8 @@ test("a node that was cut off stores no lost quorum while the leader does not an
   const request = vi.fn<() => Promise<Uint8Array>>().mockRejectedValueOnce(new Error("timeout"));
   const context = {
     ...{ signal, logger: silentLogger, metrics: silentMetrics, clock: { wallMs: () => 10_000 } },
-    transport: { localId: "a", request },
+    node: { addresses: [] },
+    transport: { localId: "a", request, listening: () => [] },
     nodes: { membership: () => ({ members: new Map([["b", { keys: new Map([["incidents", "1"]]) }]]) }) },
     cluster: {
       catalog: () => catalog,
