@@ -46,8 +46,9 @@ export interface StartOptions {
 /** What the daemon changes in a node while it runs. */
 interface LiveState {
   config: NodeConfig;
-  /** Where the node listens, while it looks for missing members on that link. */
-  searchFrom: string | undefined;
+  readonly listen: string | undefined;
+  /** True while the node looks for missing members on its link. */
+  isSearching: boolean;
   hasMoved: boolean;
   audit: Auditor | undefined;
   /** Serializes the changes. */
@@ -64,7 +65,7 @@ export async function startNode(options: StartOptions): Promise<RunningNode> {
   const file = isNew ? undefined : await readNodeFile(dataPaths(config.dataDir));
   if ((declaration ?? join ?? file) === undefined) throw new NotInitialisedError(config.dataDir);
   const listen = await awaitListen(config, file?.listen, options);
-  const live: LiveState = { config, searchFrom: undefined, hasMoved: false, audit: undefined, mutex: new Mutex() };
+  const live: LiveState = { config, listen, isSearching: false, hasMoved: false, audit: undefined, mutex: new Mutex() };
   const reload = (): Promise<ReloadReport> => live.mutex.run(async () => reloadNode(await starting, options, live));
   /** For SIGHUP. The control socket records its own calls. */
   const auditedReload = (): Promise<ReloadReport> => {
@@ -83,11 +84,12 @@ export async function startNode(options: StartOptions): Promise<RunningNode> {
       },
     }),
   };
-  const following = addressServices(live, () => starting, { listen, previous: file?.listen });
+  const following = addressServices(live, () => starting, file?.listen);
   const builtIn = [...servicesOf(config), settings, ...following];
   const nodeOptions: CreateNodeOptions = {
     ...plainOptionsOf(config),
     listen,
+    discovery: discoveryOf(config, listen),
     declaration,
     join,
     expect,
@@ -118,8 +120,9 @@ export async function startNode(options: StartOptions): Promise<RunningNode> {
 function addressServices(
   live: LiveState,
   started: () => Promise<Node>,
-  { listen, previous }: Readonly<Record<"listen" | "previous", string | undefined>>,
+  previous: string | undefined,
 ): readonly NodeService[] {
+  const { listen } = live;
   const link = live.config.interface;
   const hasMoved = previous !== undefined && fixedAddressOf(previous) !== fixedAddressOf(listen);
   const onMove = (): void => {
@@ -128,9 +131,8 @@ function addressServices(
   };
   const search = (isOn: boolean): Promise<void> =>
     live.mutex.run(async () => {
-      const searchFrom = isOn ? listen : undefined;
-      await (await started()).rediscover(discoveryOf(live.config, searchFrom));
-      live.searchFrom = searchFrom;
+      await (await started()).rediscover(discoveryOf(live.config, listen, isOn));
+      live.isSearching = isOn;
     });
   return [
     addressWatch({ link, hasMoved, onMove }),
@@ -150,7 +152,7 @@ async function reloadNode(node: Node, options: StartOptions, live: LiveState): P
   if (next.name !== undefined && next.name !== node.name) throw new NameChangedError(node.name, next.name);
   const { taken, report } = await compareSettings(live.config, next, node.cluster.declaration);
   if (report.changed.some(({ name }) => discoverySettings.includes(name)))
-    await node.rediscover(discoveryOf(taken, live.searchFrom));
+    await node.rediscover(discoveryOf(taken, live.listen, live.isSearching));
   live.config = taken;
   if (report.changed.some(({ name }) => name === "logLevel")) setLogLevel?.(taken.logLevel);
   await node.cluster.adoption().again();

@@ -135,11 +135,12 @@ export function servicesOf(config: NodeConfig): readonly NodeService[] {
   ];
 }
 
-/** `searchFrom` is where a node listens that follows its link, while it looks for members there. */
-export function discoveryOf(config: NodeConfig, searchFrom?: string): readonly DiscoverySource[] {
+/** `at` is where the node listens. One that follows its link uses mDNS on that link, also unasked while it looks for members. */
+export function discoveryOf(config: NodeConfig, at?: string, isSearching = false): readonly DiscoverySource[] {
   const { seeds: addresses = [], discover = [], libp2pListen: listen, libp2pPeers: peers = [] } = config;
-  const mdns = searchFrom !== undefined || discover.includes("mdns");
-  const onLink = searchFrom === undefined ? {} : { mdnsAddress: hostOf(searchFrom), port: searchPortOf(config) };
+  const mdns = isSearching || discover.includes("mdns");
+  const isOnLink = mdns && config.interface !== undefined && at !== undefined;
+  const onLink = isOnLink ? { mdnsAddress: hostOf(at), port: searchPortOf(config) } : {};
   return [
     ...(addresses.length > 0 ? [seeds(addresses)] : []),
     ...discover.filter((source) => source.startsWith("dns:")).map((source) => dns(source.slice("dns:".length))),

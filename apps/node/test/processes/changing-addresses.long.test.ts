@@ -169,7 +169,6 @@ describe.skipIf(obstacle !== undefined)("nodes that follow their links", () => {
     await eventually(() => cluster.revoada("a", "node", "remove", "c", "--gone", "--yes"));
     await Promise.all([cluster.down("a"), cluster.down("b")]);
     await Promise.all([move("a", "10.77.0.41"), move("b", "10.77.0.42"), move("c", "10.77.0.43")]);
-    await cluster.a.run("ip", "route", "add", "224.0.0.0/4", "dev", "eth0");
     await Promise.all([cluster.up("a", ...flags, "--discover", "mdns"), cluster.up("b", ...flags)]);
     await cluster.up("c", ...flags);
     await cluster.node("c").said(/this node was removed/);
