@@ -5,7 +5,7 @@ import { silentLogger } from "@revoada/fabric";
 import { privateKey } from "@revoada/fabric/objects";
 import { workloadKeys } from "@revoada/workload";
 import { grantedAnnotation, patienceKey, selectedNodeAnnotation } from "@revoada/workload/conventions";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { type RunningNode, startNode } from "../src/daemon/daemon.ts";
 import { desk, type Desk } from "./desk.ts";
 
@@ -67,6 +67,9 @@ beforeAll(async () => {
   const config = { ...local, dataDir: join(master.folder, "attic"), name: "attic", join: token };
   attic = await startNode({ config, logger: silentLogger, signal: new AbortController().signal });
   releases.unshift(() => attic.stop());
+  // Gossip follows the admission.
+  const seen = () => master.node.status().members.find(({ name }) => name === "attic")?.status;
+  await vi.waitFor(() => expect(seen()).toBe("alive"), patiently);
   const objects = [
     localVolume("cache", "attic"),
     ...hostPathVolume("files", "attic"),
