@@ -42,8 +42,8 @@ import { NetworkMembers } from "./network-members.ts";
 import { earlierNodesOf, shouldEncrypt } from "./network-mode.ts";
 import type { PodNetworkOptions } from "./options.ts";
 import { publicAddressProblems } from "./public-address.ts";
+import { recheckMs, RepairSchedule } from "./repair-schedule.ts";
 
-const recheckMs = 10_000;
 const retryMs = 1_000;
 /** The least time between two passes, so that a burst of changes shares them. */
 const pauseMs = 50;
@@ -110,7 +110,7 @@ export class NodeNetwork implements AsyncDisposable {
   readonly #startedMs: number;
   #services: readonly Service[] | undefined;
   #syncing: Promise<number> | undefined;
-  #checkedMs: number;
+  readonly #repairs: RepairSchedule;
   #error: string | undefined;
   #hasNoUpstreams = false;
   readonly #failures: TaskFailures;
@@ -122,7 +122,8 @@ export class NodeNetwork implements AsyncDisposable {
     this.#proxyReason = proxyReason;
     if (mode !== "off" && proxyReason === undefined) this.#kernel = this.#createKernel(mode);
     else if (mode !== "off") this.#proxy = new NodePortProxy(options.node);
-    this.#startedMs = this.#checkedMs = options.clock.monotonicMs();
+    this.#startedMs = options.clock.monotonicMs();
+    this.#repairs = new RepairSchedule(this.#startedMs);
     this.#queue = new WorkQueue(options, async () => {
       const delayMs = await (this.#syncing = this.#trySync());
       this.#reportForwarding();
@@ -283,7 +284,7 @@ export class NodeNetwork implements AsyncDisposable {
         await this.policies.catchUp();
       },
       repair: () => {
-        this.#checkedMs = -Infinity;
+        this.#repairs.request();
         this.refresh();
       },
       onChange: () => this.refresh(),
@@ -402,13 +403,10 @@ export class NodeNetwork implements AsyncDisposable {
       await withdrawNode(objects, node.name, signal);
       await removeKernelNetwork(directory);
     }
-    if (clock.monotonicMs() - this.#checkedMs >= recheckMs) {
-      this.#checkedMs = clock.monotonicMs();
-      await this.#kernel?.recheck();
-    }
     // The limit grows, so that the loop ends however fast Services change.
     for (let limit = servicesPerTurn; !this.#index.readChanges(limit); limit += 10)
       await new Promise<void>((resolve) => clock.nextTurn(resolve));
+    if (this.#repairs.take(this.#index.list(), clock.monotonicMs())) await this.#kernel?.recheck();
     const members = nodes.list();
     this.#services = this.#index.list();
     const state = {
