@@ -279,7 +279,7 @@ export abstract class ClusterOperations {
 
   /**
    * Leaves the cluster: transfers leadership and seat, and waits until the formation has released this node. The cluster still has to be shut down.
-   * Rejects with `CLUSTER_LEAVE_REFUSED` or `CLUSTER_LEAVE_TIMEOUT`.
+   * Rejects with `CLUSTER_LEAVE_REFUSED` or `CLUSTER_LEAVE_TIMEOUT`, and with `RAFT_NO_QUORUM` if no leader is known for 10 s.
    */
   async leave(options: { readonly timeoutMs: number }): Promise<void> {
     const { departures, membership } = this.running();

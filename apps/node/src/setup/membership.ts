@@ -81,8 +81,6 @@ export async function enterCluster(
     });
     if (token === undefined) await writeFile(join(dataDir, foundedMark), "");
     if (config.voteOnly !== true || !isLimited(node)) return { isLimited: isLimited(node) };
-    // It can ask to leave only once it knows the leader.
-    await node.ready({ timeoutMs: leaveTimeoutMs });
     await node.leave({ timeoutMs: leaveTimeoutMs });
   } catch (error) {
     // After any other failure the cluster may have admitted this key, and the next attempt needs it.

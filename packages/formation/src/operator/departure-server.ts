@@ -7,6 +7,9 @@ import { CommandRefusedError } from "../errors.ts";
 import { protocols } from "../protocols.ts";
 import { mayHoldSeat, type LeaderTools } from "./tools.ts";
 
+/** Long enough for an election, and for gossip to name the leader to a node that has just joined. */
+const leaderWaitMs = 10_000;
+
 /** Lets nodes leave: the leader commits the departure, and the node waits until it is out of the formation. */
 export class DepartureServer {
   readonly #options: LeaderTools;
@@ -53,6 +56,8 @@ export class DepartureServer {
   /** Asks to leave and resolves once the formation has released this node. Rejects as {@link request} does, and with the signal's reason. */
   async leave(signal: AbortSignal): Promise<void> {
     const { formationView, attestor, clock } = this.#options;
+    const giveUpAt = clock.monotonicMs() + leaderWaitMs;
+    while (this.#options.leader() === undefined && clock.monotonicMs() < giveUpAt) await pause(clock, signal);
     await unlessAborted(this.request({ signal }), signal);
     while (formationView.isKnown(attestor.identity.id)) {
       await pause(clock, signal);
