@@ -1,6 +1,7 @@
+import { basename } from "node:path";
 import { expect, test } from "vitest";
 import { withRelease } from "./changelog.ts";
-import { publishedPackages, readSource } from "./workspace.ts";
+import { publishedPackages, readSource, sourceFiles } from "./workspace.ts";
 
 function releasesIn(path: string): readonly string[] {
   return readSource(path).match(/(?<=^## )\d+\.\d+\.\d+$/gm) ?? [];
@@ -21,10 +22,12 @@ test("all published packages have the version that heads the changelog", () => {
   expect([...versions]).toEqual(releasesIn("CHANGELOG.md").slice(0, 1));
 });
 
-test("the upgrade notes name releases of the changelog, in its order", () => {
-  const noted = releasesIn("docs/upgrading.md");
+test("the page on upgrades links the page of each release, and these are releases of the changelog, oldest first", () => {
+  const links = readSource("docs/upgrading.md").match(/(?<=\]\()releases\/[\d.]+\.md(?=\))/g) ?? [];
+  expect(links.map((link) => `docs/${link}`).toSorted()).toEqual(sourceFiles("docs/releases").toSorted());
+  const noted = links.map((link) => basename(link, ".md")).toReversed();
   const released = releasesIn("CHANGELOG.md");
-  // The first section may be about the release that is being prepared.
+  // The newest page may be about the release that is being prepared.
   const isAhead = String(noted[0]).localeCompare(String(released[0]), "en", { numeric: true }) > 0;
   expect(released.filter((release) => noted.includes(release))).toEqual(noted.slice(isAhead ? 1 : 0));
 });

@@ -1,5 +1,5 @@
 /**
- * Runs the examples of each package's README and pages as a reader would: one process each, imports by package name.
+ * Runs the examples of the README, and of each package's README and pages, as a reader would: one process each, imports by package name.
  */
 import { spawnSync } from "node:child_process";
 import { existsSync, readdirSync } from "node:fs";
@@ -35,6 +35,19 @@ const machineCases = stateMachineContract(() => {
 });
 for (const { run } of machineCases) await run();
 `;
+
+test("the README's example runs unchanged as JavaScript, on the Node that the README names", () => {
+  expect(readSource("README.md")).toContain(`run it with Node ${process.versions.node.split(".")[0]} or newer`);
+  const [example, ...others] = examplesOf("README.md");
+  expect(others).toEqual([]);
+  const done = spawnSync(process.execPath, ["--conditions=@revoada/source", "--input-type=module", "-"], {
+    cwd: join(root, "examples/kubernetes-in-tests"),
+    input: example?.code ?? "",
+    encoding: "utf8",
+    timeout: 60_000,
+  });
+  expect(done).toMatchObject({ status: 0, stderr: "", stdout: expect.stringMatching(/https:\/\/127\.0\.0\.1:\d+/) });
+});
 
 const libraries = workspacePackages().filter(({ folder }) => folder.startsWith("packages/"));
 

@@ -35,7 +35,7 @@ const completionPaths: Readonly<Record<(typeof shells)[number], string>> = {
 
 const dhclientHook = "etc/dhcp/dhclient-enter-hooks.d/revoada";
 
-const pages = ["CHANGELOG.md", "docs/upgrading.md"];
+const pages = ["CHANGELOG.md", "docs/upgrading.md", "docs/releases"];
 
 /** Each maintainer script, and the files that run before its own lines. */
 const scripts = {
@@ -70,7 +70,8 @@ export async function buildDeb({ program, architecture, staging, output, ...opti
   symlinkSync("../lib/revoada/current/revoada", place("usr/bin/revoada"));
   for (const shell of shells) cpSync(join(completions, `revoada.${shell}`), place(completionPaths[shell]));
   writeFileSync(place("usr/share/doc/revoada/copyright"), copyright(program));
-  for (const page of pages) cpSync(join(root, page), place(`usr/share/doc/revoada/${basename(page)}`));
+  for (const page of pages)
+    cpSync(join(root, page), place(`usr/share/doc/revoada/${basename(page)}`), { recursive: true });
   cpSync(join(import.meta.dirname, "debian/dhclient-hook"), place(dhclientHook));
 
   const files = readdirSync(staging, { recursive: true, withFileTypes: true })

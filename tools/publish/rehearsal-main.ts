@@ -49,9 +49,8 @@ async function runExample(registry: Registry): Promise<void> {
   const cwd = await install(registry, "@revoada/cluster", "@revoada/face-k8s");
   const example = /^```ts\n(.*?)^```$/ms.exec(readSource("README.md"))?.[1];
   assert.ok(example, "README.md has no example");
-  const body = "apiVersion: v1\nkind: ConfigMap\nmetadata: { name: greeting }\ndata: { text: hello }\n";
-  writeFileSync(join(cwd, "main.mts"), `const body = ${JSON.stringify(body)};\n${example}console.log(kubeconfig);\n`);
-  assert.match(await runProgram(process.execPath, ["main.mts"], { cwd }), /https:\/\/127\.0\.0\.1:\d+/);
+  writeFileSync(join(cwd, "main.mjs"), example);
+  assert.match(await runProgram(process.execPath, ["main.mjs"], { cwd }), /https:\/\/127\.0\.0\.1:\d+/);
 }
 
 try {

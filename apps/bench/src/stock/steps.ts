@@ -6,11 +6,11 @@ import { buildImage } from "@revoada/runtime-cri/unstable/testing";
 import { eventually, type Guest } from "./guest.ts";
 import { standby } from "./standby.ts";
 
-/** A block of the getting-started page, by the comment in its first line. */
-function page(place: string): string {
-  const text = readFileSync(join(import.meta.dirname, "../../../../docs/getting-started.md"), "utf8");
+/** A block of a page of the manual, by the comment in its first line. */
+function page(place: string, name = "getting-started.md"): string {
+  const text = readFileSync(join(import.meta.dirname, "../../../../docs", name), "utf8");
   const block = new RegExp(`^\`\`\`sh\\n# ${place}\\n(.*?)^\`\`\`$`, "ms").exec(text)?.[1];
-  assert.ok(block !== undefined, `the page has no block "# ${place}"`);
+  assert.ok(block !== undefined, `${name} has no block "# ${place}"`);
   return block;
 }
 
@@ -63,13 +63,13 @@ async function app(guest: Guest): Promise<void> {
   // Under emulation, the first request for the API's schemas outlasts kubectl's timeout.
   await ask(guest, "ssh root@192.0.2.11 revoada kubeconfig >kubeconfig");
   await eventually(() => ask(guest, "kubectl explain deployment; kubectl explain service"));
-  assert.match(await guest.workstation(page("on the workstation")), /hello from web-/);
+  assert.match(await guest.workstation(page("on the workstation", "deployment.md")), /hello from web-/);
   await guest.workstation(`kubectl apply -f '${join(import.meta.dirname, "programs.yaml")}'
     kubectl rollout status deployment/db; kubectl rollout status deployment/process`);
   await eventually(() => expectAnswers(guest));
   await eventually(() => inDatabase(guest, "wget -qO- http://process.default.svc.cluster.local"), 60_000);
   // The guest is the only machine, so the command exits with 1.
-  assert.match(await guest.run(`! ${page("on any machine, before the loss")}`), /quorum/);
+  assert.match(await guest.run(`! ${page("on any machine, before the loss", "deployment.md")}`), /quorum/);
 }
 
 /** Runs a pod with 32 MiB to its end. Without an image, it is a process. */

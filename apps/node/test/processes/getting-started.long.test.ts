@@ -1,5 +1,5 @@
 /**
- * Types the getting-started page and then the Compose page into empty Debian machines, block by block. A visitor on another machine judges the app.
+ * Types the handbook and the page of the first Deployment into empty Debian machines, block by block. A visitor on another machine judges the app.
  * Only downloads, the contents of images and the authority are stood in for.
  */
 import { readFileSync, writeFileSync } from "node:fs";
@@ -23,7 +23,13 @@ const obstacle =
 if (obstacle !== undefined) process.stderr.write(`SKIPPED: the guides: ${obstacle}\n`);
 
 const gettingStarted = new GuidePage("getting-started.md");
+const deployment = new GuidePage("deployment.md");
+const https = new GuidePage("https.md");
 const compose = new GuidePage("compose.md");
+const updates = new GuidePage("updates.md");
+const backups = new GuidePage("backups.md");
+const restore = new GuidePage("restore.md");
+const deadMachine = new GuidePage("dead-machine.md");
 const host = "git.example.org";
 
 let machines: GuideMachines;
@@ -89,7 +95,9 @@ describe.skipIf(obstacle !== undefined)("the guides", () => {
   });
 
   test("the app runs on all three, and answers at one address", async () => {
-    expect(await onWorkstation(gettingStarted.next("on the workstation"))).toContain("hello from web-");
+    await onWorkstation(gettingStarted.next("on the workstation, as root"));
+    await onWorkstation(gettingStarted.next("on the workstation"));
+    expect(await onWorkstation(deployment.next("on the workstation"))).toContain("hello from web-");
     expect(await visitWeb()).toContain("hello from web-");
     expect(await podMachines()).toEqual(["a", "b", "c"]);
   });
@@ -108,28 +116,28 @@ describe.skipIf(obstacle !== undefined)("the guides", () => {
   });
 
   test("the app and kubectl outlive the holder of the address, which rejoins when it boots", async () => {
-    expect(await type(machines.b, gettingStarted.next("on any machine, before the loss"))).toMatch(/survives/);
-    const list = await type(machines.c, gettingStarted.next("on any machine"));
+    expect(await type(machines.b, deployment.next("on any machine, before the loss"))).toMatch(/survives/);
+    const list = await type(machines.c, deployment.next("on any machine"));
     const lost = machineIn(/192.0.2.100 .*/.exec(list)?.[0] ?? list);
     expect(await machines.holdersOf("192.0.2.100"), "two holders").toEqual([lost]);
     await machines.pullPlug(lost);
-    expect(await onWorkstation(gettingStarted.next("on the workstation again"))).toContain("hello from web-");
+    expect(await onWorkstation(deployment.next("on the workstation again"))).toContain("hello from web-");
     await expect.poll(async () => (await podMachines()).filter((name) => name !== lost.name)).toHaveLength(3);
     expect(await visitWeb()).toContain("hello from web-");
     await machines.plugIn(lost);
-    await type(lost, gettingStarted.next("on that machine"));
+    await type(lost, deployment.next("on that machine"));
     expect((await onWorkstation("kubectl get nodes")).match(/ Ready /g)).toHaveLength(3);
   });
 
-  test("doctor passes, and the getting-started page has no other block", async () => {
+  test("doctor passes, and the first two pages have no other block", async () => {
     const report = await type(machines.a, gettingStarted.next("on any machine, at any time"));
     expect(report).toMatch(/ok +standby[^]*ok +containers +containerd 1[^]*node/);
-    expect(gettingStarted.rest).toEqual([]);
+    expect([...gettingStarted.rest, ...deployment.rest]).toEqual([]);
   });
 
   test("the cluster gets Traefik and an account with the authority", async () => {
-    await onEach(machines.members, compose.next("on each machine"));
-    const output = await type(machines.b, compose.next("on any machine"));
+    await onEach(machines.members, https.next("on each machine"));
+    const output = await type(machines.b, https.next("on any machine"));
     const address = /^(192\.0\.2\.\d+) .*traefik/m.exec(output)?.[1];
     expect(address, output).toBeDefined();
     await pebble.addRecord(host, address as string);
@@ -137,7 +145,6 @@ describe.skipIf(obstacle !== undefined)("the guides", () => {
   });
 
   test("when up says that the app is up, a visitor can use it", async () => {
-    await onWorkstation("apt install -y ./release/revoada_*.deb");
     await onWorkstation(`mkdir gitea; cat >gitea/compose.yaml <<'END'\n${compose.next("gitea/compose.yaml")}END`);
     const output = await onWorkstation(compose.next("on the workstation"));
     await expectServed("1.24");
@@ -154,7 +161,7 @@ describe.skipIf(obstacle !== undefined)("the guides", () => {
 
   test("after an update the new version answers, with every record", async () => {
     await visitor.writeDuring(async () => {
-      expect(await onWorkstation(compose.next("on the workstation"))).toMatch(/^db: .*unchanged[^]*^gitea is up/m);
+      expect(await onWorkstation(updates.next("on the workstation"))).toMatch(/^db: .*unchanged[^]*^gitea is up/m);
       await expectServed("1.25");
     });
   });
@@ -162,19 +169,19 @@ describe.skipIf(obstacle !== undefined)("the guides", () => {
   test("after a rollback the old version answers without later records, and after its undo the new one with them", async () => {
     const { record } = await visitor.write();
     const { records } = await visitor.read();
-    expect(await onWorkstation(compose.next("on the workstation"))).toMatch(/^gitea is up/m);
+    expect(await onWorkstation(updates.next("on the workstation"))).toMatch(/^gitea is up/m);
     const earlier = await visitor.read();
     expect(earlier.version).toBe("1.24");
     expect(earlier.records).toEqual(expect.arrayContaining([1, 2]));
     expect(earlier.records).not.toContain(record);
-    expect(await onWorkstation(compose.next("on the workstation"))).toMatch(/^gitea is up/m);
+    expect(await onWorkstation(updates.next("on the workstation"))).toMatch(/^gitea is up/m);
     expect(await visitor.read(), "lost write").toMatchObject({ version: "1.25", records });
   });
 
   test("a restore brings back the records of the backup, and no later one", async () => {
-    await type(machines.c, compose.next("on any machine"));
+    await type(machines.c, backups.next("on any machine"));
     const later = await visitor.write();
-    const output = await type(machines.a, compose.next("on any machine"));
+    const output = await type(machines.a, restore.next("on any machine"));
     await visitor.read();
     expect(output).toMatch(/^restored namespace gitea [^]*^gitea +answering +https:/m);
     expect(await visitor.takeLost(), "lost write").toEqual([later]);
@@ -182,7 +189,7 @@ describe.skipIf(obstacle !== undefined)("the guides", () => {
   });
 
   test("after a pulled plug the app answers at its name, with every record older than the stated loss", async () => {
-    const listVolumes = compose.next("on any machine");
+    const listVolumes = deadMachine.next("on any machine");
     const first = await visitor.write();
     const { copiedMs, cutMs } = await visitor.writeDuring(async () => {
       const copy = await until("a copy that has a record of this test", async () => {
@@ -193,10 +200,12 @@ describe.skipIf(obstacle !== undefined)("the guides", () => {
       });
       await machines.pullPlug(copy.primary);
       const pulledMs = performance.now();
-      expect(await onWorkstation(compose.next("on the workstation"))).toMatch(/"version": "1.25"[^]*^web .* running/m);
+      expect(await onWorkstation(deadMachine.next("on the workstation"))).toMatch(
+        /"version": "1.25"[^]*^web .* running/m,
+      );
       return { copiedMs: copy.atMs, cutMs: pulledMs };
     });
-    const incidents = await type(anyMachine(), compose.next("on a machine that is left"));
+    const incidents = await type(anyMachine(), deadMachine.next("on a machine that is left"));
     const statedMs = 1000 * Number(/up to (\d+) s of writes lost/.exec(incidents)?.[1]);
     expect(statedMs, incidents).toBeLessThanOrEqual(60_000);
     const isPromised = ({ atMs }: { atMs: number }) => atMs < cutMs - statedMs || atMs < copiedMs || atMs > cutMs;
@@ -207,7 +216,8 @@ describe.skipIf(obstacle !== undefined)("the guides", () => {
   test("the app keeps its records when the lost machine returns", async () => {
     const lost = machines.members.find(({ isOff }) => isOff) as DebianGuest;
     await machines.plugIn(lost);
-    await type(lost, compose.next("on that machine"));
+    await type(lost, deadMachine.next("on that machine"));
+    await type(lost, deadMachine.inline("revoada volume discard"));
     await expectServed("1.25");
   });
 
@@ -218,10 +228,15 @@ describe.skipIf(obstacle !== undefined)("the guides", () => {
     await expectServed("1.25");
   });
 
-  test("down --volumes deletes the data, and the Compose page has no other block", async () => {
+  test("down --volumes deletes the data, and only the blocks that need a DNS provider or other machines are left", async () => {
     await onWorkstation(compose.next("on the workstation"));
     await expect(visitor.read()).rejects.toThrow("curl: (");
     expect(await anyMachine().run("revoada volume ls")).not.toContain("gitea/");
-    expect(compose.rest).toEqual([]);
+    expect([https, compose, updates, backups, restore, deadMachine].flatMap(({ rest }) => rest)).toEqual([
+      https.find("on any machine, without port 80"),
+      expect.stringMatching(/^error BACKUP_REFUSED/),
+      restore.find("on a new cluster"),
+      expect.stringMatching(/^\$ revoada node remove/),
+    ]);
   });
 });

@@ -9,6 +9,7 @@ const obstacle = whyNoGuideMachines();
 if (obstacle !== undefined) process.stderr.write(`SKIPPED: init and join: ${obstacle}\n`);
 
 const page = new GuidePage("getting-started.md");
+const deployment = new GuidePage("deployment.md");
 const files = "find /etc /var/lib/revoada* -type f -printf '%p %T@\\n' 2>&1 | sort";
 const network =
   "ip -brief link | cut -d@ -f1; ip -4 -oneline address | awk '{print $4}'; ip route; ip rule; nft list ruleset";
@@ -78,7 +79,8 @@ describe.skipIf(obstacle !== undefined)("init and join", () => {
     await c.run("mkdir -p /run/containerd/io.containerd.grpc.v1.cri/sandboxes/{1..2000}");
     expect(await c.run(joinLine)).toMatch(/^next loss /m);
     await a.run(page.find("on any machine, after the joins"));
-    expect(await onWorkstation(page.find("on the workstation"))).toContain("hello from web-");
+    await onWorkstation(page.find("on the workstation"));
+    expect(await onWorkstation(deployment.find("on the workstation"))).toContain("hello from web-");
     expect(await a.run("revoada status -o json")).toContain('"mode": "enforced"');
     expect(await a.run("ls /var/lib/revoada")).not.toContain("just-founded");
   });
@@ -131,6 +133,6 @@ describe.skipIf(obstacle !== undefined)("init and join", () => {
     expect(await leaver.run(network)).toBe(emptyNetworks.get(leaver));
     await leaver.run("systemctl start revoada");
     await expect.poll(state).toBe("NRestarts=0\nSubState=dead\n");
-    expect(await onWorkstation(page.find("on the workstation again"))).toContain("hello from web-");
+    expect(await onWorkstation(deployment.find("on the workstation again"))).toContain("hello from web-");
   });
 });

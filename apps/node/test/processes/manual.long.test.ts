@@ -84,7 +84,7 @@ const settings: Record<string, Setting> = {
     after: "kubectl --as anna -n team run root --image none --privileged 2>&1 || true",
     output: /violates PodSecurity/,
   },
-  "apps.md": {
+  "app-checks.md": {
     before: `${solo} --face kubernetes; revoada kubeconfig >kubeconfig; export KUBECONFIG=kubeconfig
       kubectl create ingress shop --rule 'shop.example.org/*=shop:80'`,
     after: "eventually sh -c 'revoada apps | grep off'",
@@ -181,12 +181,11 @@ spec:
     edit: (example) => `import { execFile } from "node:child_process";
       import { writeFileSync } from "node:fs";
       import { promisify } from "node:util";
-      const body = "{ apiVersion: v1, kind: ConfigMap, metadata: { name: written } }";
       ${example}
       writeFileSync("kubeconfig", kubeconfig);
       console.log(await promisify(execFile)("kubectl", ["--kubeconfig", "kubeconfig", "get", "configmaps"]));`,
     after: "node example.ts",
-    output: /written/,
+    output: /greeting/,
   },
   "monitoring.md": {
     before: `${solo} --name attic --face kubernetes; revoada kubeconfig >kubeconfig; export KUBECONFIG=kubeconfig
@@ -215,11 +214,11 @@ spec:
   "restore.md": {
     files: {
       password: "correct horse",
-      "map.yaml": "{ apiVersion: v1, kind: ConfigMap, metadata: { name: prices, namespace: shop } }",
+      "map.yaml": "{ apiVersion: v1, kind: ConfigMap, metadata: { name: prices, namespace: gitea } }",
     },
     before: `${solo}; revoada apply -f map.yaml
       revoada backup configure --repository "$PWD/backups" --password-file password; revoada backup create`,
-    output: /would restore namespace shop[^]*restored namespace shop/,
+    output: /would restore namespace gitea[^]*restored namespace gitea/,
   },
   "scheduling.md": {
     before: `${solo} --name attic --face kubernetes; revoada kubeconfig >kubeconfig; export KUBECONFIG=kubeconfig
@@ -254,10 +253,14 @@ spec:
 
 /** These have tests of their own, or are made from the code. */
 const otherPages = [
+  "backup-reference",
+  "certificates",
   "commands",
   "compose",
   "compose-reference",
   "database",
+  "dead-machine",
+  "deployment",
   "devices",
   "faces",
   "getting-started",
@@ -268,10 +271,12 @@ const otherPages = [
   "machines",
   "notifications",
   "rented-servers",
+  "restore-reference",
   "services",
   "standby-failover",
   "standby-volumes",
   "topologies",
+  "updates",
   "upgrading",
   "what-if",
 ];
