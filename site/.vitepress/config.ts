@@ -44,8 +44,8 @@ export default defineConfig({
   vite: { build: { chunkSizeWarningLimit: 4_000 } },
   themeConfig: {
     nav: [
-      { text: "Interfaces", link: "/", activeMatch: "^/(interfaces/|$)" },
       { text: "Manual", link: "/docs/", activeMatch: "^/docs/" },
+      { text: "Interfaces", link: "/interfaces/", activeMatch: "^/interfaces/" },
       { text: "API reference", link: "/reference/" },
     ],
     sidebar: sidebar(),

@@ -1,4 +1,4 @@
-/** The pages that are made from the API: the home page, one for each narrow interface, and the list of exports. */
+/** The pages that are made from the API: the list of the narrow interfaces, one for each, and the list of exports. */
 import { DeclarationReflection, ReflectionKind, type SomeType } from "typedoc";
 import { readSource } from "../../tools/workspace.ts";
 import type { Api } from "./api.ts";
@@ -99,15 +99,14 @@ async function interfacePage(api: Api, entry: NarrowInterface): Promise<string> 
   ].join("\n\n");
 }
 
-function homePage(): string {
+function interfacesPage(): string {
   const tables = Object.entries(interfaceGroups).map(([title, group]) => {
     const rows = group.map(({ name, purpose }) => `| ${purpose} | [\`${name}\`](/interfaces/${name}.md) |`);
     return [`## ${title}\n`, "| to | use |", "|---|---|", ...rows].join("\n");
   });
   return [
-    "# Revoada",
-    "Machines that are equal at boot become one cluster whose shape is a declaration. Read [the overview](/overview.md), [start a cluster](/docs/getting-started.md), or [embed one](/docs/library.md).",
-    "Each part stands behind one of the interfaces below. Implement one to add a feature or to replace a layer.",
+    "# Interfaces",
+    "Each part of Revoada stands behind one of the interfaces below. Implement one to add a feature or to replace a layer.",
     ...tables,
   ].join("\n\n");
 }
@@ -126,7 +125,7 @@ function exportsPage(api: Api): string {
   });
   return [
     "# API reference",
-    "The entry points of all packages. To write a plugin, begin with [the interfaces](/index.md).",
+    "The entry points of all packages. To write a plugin, begin with [the interfaces](/interfaces/index.md).",
     ...sections,
     "## Plumbing",
     "These entry points connect Revoada's own packages. They are exported with their types, but left out of this reference.",
@@ -137,7 +136,7 @@ function exportsPage(api: Api): string {
 /** The Markdown of each page, by its file on the site. */
 export async function apiPages(api: Api): Promise<ReadonlyMap<string, string>> {
   const pages = new Map([
-    ["index.md", homePage()],
+    ["interfaces/index.md", interfacesPage()],
     ["reference/index.md", exportsPage(api)],
   ]);
   for (const entry of Object.values(interfaceGroups).flat())

@@ -46,8 +46,8 @@ export function sidebar(): Item[] {
   const libraries = publishedPackages().filter(({ folder }) => folder.startsWith("packages/"));
   const examples = workspacePackages().filter(({ folder }) => folder.startsWith("examples/"));
   return [
-    { text: "Interfaces", link: "/", items: interfaces },
     ...manualSections(readSource("docs/README.md")),
+    { text: "Interfaces", link: "/interfaces/", items: interfaces },
     { text: "Packages", collapsed: true, items: libraries.map(({ folder }) => packageItem(folder)) },
     { text: "Examples", collapsed: true, items: examples.map(({ folder }) => packageItem(folder)) },
   ];

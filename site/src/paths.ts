@@ -11,7 +11,6 @@ export const base = posix.join("/", process.env["SITE_BASE"] ?? "", "/");
 
 /** The file below `pagesFolder` that shows a file or a folder of the repository. */
 export function pageFileOf(path: string): string {
-  if (path === "README.md") return "overview.md";
   if (path.endsWith(".md")) return path.replace(/README\.md$/, "index.md");
   // Web servers hide names that begin with a dot.
   return `source/${path.replaceAll(".", "_")}.md`;

@@ -94,6 +94,13 @@ void test("plumbing is named, but has no reference", async () => {
   assert.equal(await page.locator('a[href$="fabric_util.FieldReader.html"]').count(), 1);
 });
 
+void test("the home page shows an app and the library, and the navigation begins with the handbook", async () => {
+  await page.goto(home);
+  await page.getByText("revoada compose up").first().waitFor();
+  await page.getByText("await using cluster").first().waitFor();
+  assert.equal(await page.locator(".VPSidebar h2").first().textContent(), "Handbook");
+});
+
 void test("the home page fits a phone", async () => {
   await page.setViewportSize({ width: 390, height: 800 });
   await page.goto(home);
