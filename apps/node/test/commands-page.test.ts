@@ -9,20 +9,38 @@ import { commonFlags } from "../src/cli/parse.ts";
 
 const prose = (text: string): string => text.replaceAll(/[<*|]/g, "\\$&");
 
-function flagTable(flags: CommandSpec["flags"]): readonly string[] {
-  const rows = flags.map(
-    (flag) => `| \`${flagLabel(flag).trim().replaceAll("|", "\\|")}\` | ${prose(flagMeaning(flag))} |`,
-  );
-  return rows.length === 0 ? [] : ["| flag | meaning |", "|---|---|", ...rows, ""];
+type Flag = CommandSpec["flags"][number];
+
+const labelOf = (flag: Flag): string => `\`${flagLabel(flag).trim().replaceAll("|", "\\|")}\``;
+const rowOf = (flag: Flag): string => `| ${labelOf(flag)} | ${prose(flagMeaning(flag))} |`;
+
+function flagTable(flags: readonly Flag[]): readonly string[] {
+  return flags.length === 0 ? [] : ["| flag | meaning |", "|---|---|", ...flags.map(rowOf), ""];
+}
+
+/** A flag that means the same in most commands is explained once. */
+const usesOfFlags = Map.groupBy(
+  commands.flatMap(({ flags }) => flags),
+  rowOf,
+);
+const sharedFlags = [...usesOfFlags.values()].flatMap((uses) =>
+  uses.length > commands.length / 2 ? uses.slice(0, 1) : [],
+);
+const isShared = (flag: Flag): boolean => sharedFlags.some((one) => rowOf(one) === rowOf(flag));
+
+function flagList(flags: readonly Flag[]): readonly string[] {
+  const shared = flags.filter(isShared).map(labelOf);
+  const table = flagTable(flags.filter((flag) => !isShared(flag)));
+  return shared.length === 0 ? table : [...table, `[Shared flags](#shared-flags): ${shared.join(", ")}`, ""];
 }
 
 /** Commands that take the daemon's settings link to their page. */
 function flagsOf(command: CommandSpec): readonly string[] {
   const settings = commands.find((one) => commandName(one) === "up")?.flags ?? [];
-  const isSetting = (flag: CommandSpec["flags"][number]): boolean => settings.some(({ name }) => name === flag.name);
-  if (command.flags.filter(isSetting).length < settings.length / 2) return flagTable(command.flags);
+  const isSetting = (flag: Flag): boolean => settings.some(({ name }) => name === flag.name);
+  if (command.flags.filter(isSetting).length < settings.length / 2) return flagList(command.flags);
   const own = command.flags.filter((flag) => !isSetting(flag));
-  return ["It takes [the daemon's settings](settings.md) as flags.", "", ...flagTable(own)];
+  return ["It takes [the daemon's settings](settings.md) as flags.", "", ...flagList(own)];
 }
 
 function section(command: CommandSpec): readonly string[] {
@@ -58,9 +76,14 @@ test("the page of commands is the help of the command line", async () => {
     "|---|---|",
     ...groups.map(({ title, links }) => `| ${title} | ${links.join(" · ")} |`),
     "",
+    "## Shared flags",
+    "",
     "Every command takes these flags:",
     "",
     ...flagTable(commonFlags),
+    "Most take these:",
+    "",
+    ...flagTable(sharedFlags),
     ...groups.flatMap(({ title, members }) => [`## ${title}`, "", ...members.flatMap(section)]),
   ];
   await expect(page.join("\n")).toMatchFileSnapshot(join(import.meta.dirname, "../../../docs/commands.md"));
