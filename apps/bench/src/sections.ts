@@ -30,6 +30,7 @@ export const suites: Readonly<Record<string, Readonly<Record<string, Section>>>>
     ...table("etcd-deletions", async () => ({ measure: (await import("./etcd/suite.ts")).measureDeletions })),
   },
   idle: table("idle", () => import("./faces/idle.ts")),
+  home: table("home", () => import("./rest/suite.ts")),
   objects: table("objects", () => import("./faces/objects.ts")),
   containers: table("containers", () => import("./containers/containers.ts")),
   policies: table("policies", () => import("./containers/policies.ts")),

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { cgroupOf, type Machine, ownerOf, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
 import { pathOf } from "../apps/images.ts";
 
-/** The address that {@link bootDockerMachine} gives. */
+/** The address that {@link bootDockerMachine} gives by default. */
 export const dockerAddress = "192.0.2.20";
 
 /** A running dockerd. It ends with its machine. */
@@ -25,11 +25,15 @@ export function whyNoDocker(): string | undefined {
 }
 
 /** Powers on a further machine at the bridge of a cluster's hub. It has no route out. */
-export async function bootDockerMachine(machine: Machine, hub: Machine): Promise<void> {
+export async function bootDockerMachine(
+  machine: Machine,
+  hub: Machine,
+  address: string = dockerAddress,
+): Promise<void> {
   await machine.powerOn();
-  const cable = `ip link add docker master hub up type veth peer eth0 netns ${machine.pid}`;
+  const cable = `ip link add port${machine.pid} master hub up type veth peer eth0 netns ${machine.pid}`;
   execFileSync("nsenter", [`--target=${hub.pid}`, "--net", ...cable.split(" ")]);
-  await machine.run("sh", "-ec", `ip link set eth0 up; ip address add ${dockerAddress}/24 dev eth0`);
+  await machine.run("sh", "-ec", `ip link set eth0 up; ip address add ${address}/24 dev eth0`);
 }
 
 /** Starts containerd and dockerd on a machine that is on. `moreSettings` go into `daemon.json`. */
