@@ -32,7 +32,7 @@ export const interfaceGroups: Readonly<Record<string, readonly NarrowInterface[]
       name: "TopologyStrategy",
       purpose: "decide which node has which role",
       guide: "docs/topologies.md",
-      example: { mentions: "TopologyStrategy" },
+      example: { file: "examples/topology-three-regions/src/index.ts" },
     },
     {
       name: "Policy",
