@@ -1,5 +1,5 @@
 /** Process statistics, clocks and output of the host. */
-import { readFileSync } from "node:fs";
+import { globSync, readFileSync } from "node:fs";
 
 /** Linux reports CPU time to user space in hundredths of a second, regardless of the kernel tick. */
 const ticksPerSecond = 100;
@@ -17,10 +17,29 @@ export function cpuSecondsOf(pid: number): number {
   return cpuSecondsIn(readOrEmpty(`/proc/${pid}/stat`));
 }
 
-/** Reads a line of proc(5): the name of the program, in brackets, may hold anything. */
+/** The same with all its descendants, those that have ended too. */
+export function treeCpuSecondsOf(pid: number): number {
+  const stat = readOrEmpty(`/proc/${pid}/stat`);
+  const children = globSync(`/proc/${pid}/task/*/children`).flatMap((path) => readOrEmpty(path).match(/\d+/g) ?? []);
+  // A child that has just ended has no figure. It is in its parent's next one.
+  const childSeconds = children.reduce((sum, child) => sum + (treeCpuSecondsOf(Number(child)) || 0), 0);
+  return cpuSecondsIn(stat) + endedChildrenSecondsIn(stat) + childSeconds;
+}
+
+/** Splits a line of proc(5) behind the name of the program, which is in brackets and may hold anything. */
+function fieldsIn(stat: string): readonly string[] {
+  return stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+}
+
+/** The user and system time of all threads. */
 export function cpuSecondsIn(stat: string): number {
-  const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+  const fields = fieldsIn(stat);
   return (Number(fields[11]) + Number(fields[12])) / ticksPerSecond;
+}
+
+function endedChildrenSecondsIn(stat: string): number {
+  const fields = fieldsIn(stat);
+  return (Number(fields[13]) + Number(fields[14])) / ticksPerSecond;
 }
 
 /** Bytes that a process has sent to disks, in whole pages, or NaN if unavailable. */

@@ -3,11 +3,12 @@ import { appendFileSync } from "node:fs";
 import { availableParallelism, cpus, loadavg, release, tmpdir, totalmem, type as systemName } from "node:os";
 import { inspect } from "node:util";
 import { parseCommand, usage, UsageError, type Command } from "./command.ts";
+import { bundleOfCommit } from "./earlier-build.ts";
 import { etcdVersion } from "./etcd/cluster.ts";
 import { fileSystemOf, say } from "./host.ts";
 import { boundRun } from "./leftovers.ts";
 import { chooseBundle } from "./packaged.ts";
-import type { Scope } from "./scope.ts";
+import type { Build, Scope } from "./scope.ts";
 import { measureSection } from "./sections.ts";
 import { figure } from "./table.ts";
 
@@ -25,9 +26,27 @@ function conditionsNow({ quick, etcd }: Scope): string {
   ].join(", ");
 }
 
+function build(commit: string): Promise<string> {
+  say(`building ${commit}, unless it is cached`);
+  return bundleOfCommit(commit);
+}
+
+/** Chooses the measured build. Resolves with the builds that `--against` compares. */
+async function prepareBuilds({ commit, bundle, against }: Command): Promise<readonly Build[] | undefined> {
+  const measured = commit === undefined ? bundle : await build(commit);
+  if (measured !== undefined) chooseBundle(measured);
+  if (against === undefined) return undefined;
+  const builds: Build[] = [{ name: commit ?? bundle ?? "working tree", bundle: measured }];
+  for (const name of against) builds.push({ name, bundle: await build(name) });
+  return builds;
+}
+
 /** Reports each section at once, so that an aborted run loses only one. Continues after a failure. */
-async function measure({ sections, quick, rounds, before, report }: Command): Promise<void> {
-  const scope: Scope = { quick, rounds, before, etcd: etcdVersion(), say };
+async function measure(command: Command): Promise<void> {
+  const { sections, leftOut, quick, rounds, before, report } = command;
+  if (leftOut.length > 0) say(`left out, as they cannot run these builds: ${leftOut.join(", ")}`);
+  const builds = await prepareBuilds(command);
+  const scope: Scope = { quick, rounds, before, builds, etcd: etcdVersion(), say };
   const failed: string[] = [];
   for (const name of sections) {
     say(`measuring ${name}`);
@@ -50,7 +69,6 @@ async function measure({ sections, quick, rounds, before, report }: Command): Pr
 async function main(): Promise<void> {
   if (process.argv.includes("--help")) return void process.stdout.write(usage);
   const command = parseCommand(process.argv.slice(2));
-  if (command.bundle !== undefined) chooseBundle(command.bundle);
   const unbound = boundRun(command.limitMs, say);
   await measure(command).finally(unbound);
 }

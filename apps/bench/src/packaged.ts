@@ -42,9 +42,14 @@ export async function installPackage(directory: string): Promise<Installation> {
   return install(directory, chosenBundle);
 }
 
+/** The command of a new installation of a bundle, or else of the working tree. It is removed at the end of the run. */
+export function installCommand(source: string | undefined): string {
+  return install(new TemporaryDirectory("package").path, source).command;
+}
+
 /** The command of a bundle, by default of the measured build. It is installed at first use, and removed at the end of the run. */
 export function packagedCommand(source: string | undefined = chosenBundle): string {
-  const command = commands.get(source) ?? install(new TemporaryDirectory("package").path, source).command;
+  const command = commands.get(source) ?? installCommand(source);
   commands.set(source, command);
   return command;
 }

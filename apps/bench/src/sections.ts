@@ -76,6 +76,16 @@ export const suites: Readonly<Record<string, Readonly<Record<string, Section>>>>
   },
 };
 
+/** The sections in which a second build can take turns. */
+export const comparingSections: readonly string[] = ["faces", "etcd-calls", "nomad", "k8s"];
+
+/** The sections that run layers of the working tree, and no packaged daemon. */
+export const layerSections: readonly string[] = [
+  ...["raft", "transport", "gossip", "chain", "policies"].flatMap((suite) => Object.keys(suites[suite] ?? {})),
+  "content",
+  "content-faults",
+];
+
 /** Measures one section. */
 export async function measureSection(name: string, scope: Scope): Promise<string> {
   const section = Object.values(suites).find((suite) => Object.hasOwn(suite, name))?.[name];

@@ -1,5 +1,9 @@
+import { mkdirSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
 import { parseCommand, UsageError } from "../src/command.ts";
+import { TemporaryDirectory } from "../src/leftovers.ts";
+import { bundleMain } from "../src/packaged.ts";
 
 test("with nothing said, everything is measured", () => {
   const { sections, quick } = parseCommand([]);
@@ -32,4 +36,42 @@ test("an unknown suite is refused with the known ones", () => {
 
 test.each(["--bundle", "--before"])("%s refuses a directory that holds no bundle", (flag) => {
   expect(() => parseCommand([flag, import.meta.dirname])).toThrow('expected the output of "pnpm bundle"');
+});
+
+test.each(["--against", "--commit"])("%s refuses a commit that the history lacks", (flag) => {
+  expect(() => parseCommand(["k8s", flag, "v0"])).toThrow(UsageError);
+  expect(() => parseCommand(["k8s", flag, "v0"])).toThrow(`${flag}: the history has no commit "v0"`);
+});
+
+test.each(["--against", "--before"])("%s refuses a suite or a section that cannot compare builds", (flag) => {
+  expect(() => parseCommand(["k8s", "idle", flag, "HEAD"])).toThrow(`idle cannot compare builds, as ${flag} asks`);
+  expect(() => parseCommand(["--only", "etcd-calls,etcd-kills", flag, "HEAD"])).toThrow("etcd-kills cannot compare");
+});
+
+test.each(["--commit", "--bundle"])("%s refuses a suite that starts no packaged daemon", (flag) => {
+  expect(() => parseCommand(["raft", flag, "HEAD"])).toThrow(
+    `raft runs layers of the working tree, not the build of ${flag}`,
+  );
+});
+
+test("of a suite, the sections that would ignore a build are left out by name", async () => {
+  await using bundle = new TemporaryDirectory("command");
+  mkdirSync(dirname(join(bundle.path, bundleMain)), { recursive: true });
+  writeFileSync(join(bundle.path, bundleMain), "");
+  expect(parseCommand(["etcd", "--before", bundle.path])).toMatchObject({
+    sections: ["etcd-calls"],
+    leftOut: ["etcd-kills", "etcd-deletions"],
+  });
+  expect(parseCommand(["--before", bundle.path]).sections).toEqual(["faces", "etcd-calls", "nomad", "k8s"]);
+  expect(parseCommand(["content", "--bundle", bundle.path]).sections).toEqual(["content-writes"]);
+  expect(parseCommand(["etcd", "--bundle", bundle.path]).leftOut).toEqual([]);
+});
+
+test("two flags for the same build are refused", () => {
+  expect(() => parseCommand(["k8s", "--commit", "HEAD", "--bundle", "."])).toThrow("both name the measured build");
+  expect(() => parseCommand(["k8s", "--against", "HEAD", "--before", "."])).toThrow("both name the other build");
+});
+
+test("a comparison of builds needs enough rounds for an interval", () => {
+  expect(() => parseCommand(["k8s", "--against", "HEAD", "--rounds", "2"])).toThrow("needs at least 3");
 });

@@ -1,6 +1,7 @@
 import { seededRandom } from "@revoada/fabric/memory";
 import { describe, expect, test } from "vitest";
-import { fitLine, judgeSlope, studentQuantile } from "../src/torture/slope.ts";
+import { studentQuantile } from "../src/student.ts";
+import { fitLine, judgeSlope } from "../src/torture/slope.ts";
 
 describe("a slope with its interval", () => {
   test("quantiles of Student's distribution are those of the printed tables", () => {

@@ -18,20 +18,26 @@ export interface Operation {
   readonly count: number;
   /** Of one turn under lasting load. */
   readonly turnMs: number;
+  /** Requests that follow the first burst when builds are compared, which must all do the same work. */
+  readonly warmCount: number;
   /** Whether servers go on working after their answer. That is waited for, and counts as CPU time. */
   readonly hasBackgroundWork?: boolean;
   /** The least ratio to the peer's rate: in the first burst, and from then on. */
   readonly aims?: { readonly first?: number; readonly later: number };
 }
 
-/** What a suite compares. */
-export interface Plan {
+/** What a suite asks of our daemons. */
+export interface OwnPlan {
   /** In the order of a burst. The first writes the objects that the others use. */
   readonly operations: readonly Operation[];
+  /** `command` stands for `revoada`. */
+  startOurs(stack: AsyncDisposableStack, command: string): Promise<System>;
+}
+
+/** What a suite compares with its peer. */
+export interface Plan extends OwnPlan {
   /** Under lasting load. */
   readonly rounds: number;
   readonly peerName: string;
   startPeer(stack: AsyncDisposableStack): Promise<System>;
-  /** `command` stands for `revoada`. */
-  startOurs(stack: AsyncDisposableStack, command: string): Promise<System>;
 }

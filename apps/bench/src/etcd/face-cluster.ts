@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { Fleet, stablePort, type Daemon } from "@revoada/node/unstable/fleet";
-import { cpuSecondsOf, residentBytesOf } from "../host.ts";
+import { residentBytesOf, treeCpuSecondsOf } from "../host.ts";
 import { noteEnding, startOrDispose, TemporaryDirectory } from "../leftovers.ts";
 import type { ClientFiles } from "./client.ts";
 import { Servers, type Roles, type Server } from "./servers.ts";
@@ -56,7 +56,7 @@ export class FaceCluster extends Servers {
       kill: () => daemon.kill(),
       start: () => fleet.restart(daemon),
       get cpuSeconds() {
-        return cpuSecondsOf(daemon.pid ?? 0);
+        return treeCpuSecondsOf(daemon.pid ?? 0);
       },
       get residentBytes() {
         return residentBytesOf(daemon.pid ?? 0);

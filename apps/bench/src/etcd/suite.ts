@@ -1,7 +1,8 @@
 /** The etcd API of three daemons beside three members of etcd, with the same gRPC client. */
+import { compareBuilds } from "../against/compare.ts";
 import { objects } from "../bursts/clients.ts";
 import { compareWithPeer } from "../bursts/compare.ts";
-import type { Operation, Plan } from "../bursts/plan.ts";
+import type { Operation, Plan, System } from "../bursts/plan.ts";
 import { packagedCommand } from "../packaged.ts";
 import type { Scope } from "../scope.ts";
 import { median } from "../statistics.ts";
@@ -13,19 +14,24 @@ import type { Servers } from "./servers.ts";
 
 const aims = { first: 0.7, later: 1 };
 const operations: readonly Operation[] = [
-  { name: "put", verb: "put", callers: 100, count: objects, turnMs: 2_000, aims },
-  { name: "linearizable get", verb: "get", callers: 100, count: 4_000, turnMs: 1_200, aims },
+  { name: "put", verb: "put", callers: 100, count: objects, warmCount: 12_000, turnMs: 2_000, aims },
+  { name: "linearizable get", verb: "get", callers: 100, count: 4_000, warmCount: 16_000, turnMs: 1_200, aims },
 ];
+
+async function startOurs(stack: AsyncDisposableStack, command: string): Promise<System> {
+  return await stack.use(await FaceCluster.open({ tls: true, command })).system();
+}
 
 /** Puts and gets at the leader. Both sides require TLS and a client certificate, as the face does by default. */
 export async function measureCalls(scope: Scope): Promise<string> {
+  if (scope.builds !== undefined) return await compareBuilds({ operations, startOurs }, scope.builds, scope);
   if (scope.etcd === undefined) return noEtcd;
   const plan: Plan = {
     operations,
     rounds: 5,
     peerName: `etcd ${scope.etcd}`,
     startPeer: async (stack) => stack.use(await EtcdCluster.open({ tls: true })).system(),
-    startOurs: async (stack, command) => stack.use(await FaceCluster.open({ tls: true, command })).system(),
+    startOurs,
   };
   return await compareWithPeer(plan, scope);
 }

@@ -1,5 +1,5 @@
 import { type Daemon, Fleet } from "@revoada/node/unstable/fleet";
-import { cpuSecondsOf, residentBytesOf } from "../host.ts";
+import { residentBytesOf, treeCpuSecondsOf } from "../host.ts";
 import { noteEnding, TemporaryDirectory } from "../leftovers.ts";
 import { packagedCommand } from "../packaged.ts";
 import { Worker } from "../processes.ts";
@@ -47,7 +47,7 @@ export class Daemons implements AsyncDisposable {
     const followers = this.fleet.daemons.filter((daemon) => daemon !== leader);
     return [leader, ...followers].map(({ pid = 0 }) => ({
       get cpuSeconds() {
-        return cpuSecondsOf(pid);
+        return treeCpuSecondsOf(pid);
       },
       get residentBytes() {
         return residentBytesOf(pid);

@@ -1,5 +1,6 @@
 /** The Kubernetes API of three daemons, beside one kube-apiserver on three members of etcd. */
 import { stablePort, until } from "@revoada/node/unstable/fleet";
+import { compareBuilds } from "../against/compare.ts";
 import { objects, pageSize } from "../bursts/clients.ts";
 import { compareWithPeer } from "../bursts/compare.ts";
 import type { Operation, System } from "../bursts/plan.ts";
@@ -15,11 +16,27 @@ const callers = 32;
 const turnMs = 900;
 
 const operations: readonly Operation[] = [
-  { name: "create", verb: "create", callers, count: objects, turnMs, aims: { first: 1.5, later: 2 } },
-  { name: "get", verb: "get", callers, count: 3_000, turnMs, aims: { first: 2, later: 3 } },
-  { name: "patch", verb: "patch", callers, count: 1_000, turnMs },
-  { name: `list in pages of ${pageSize}`, verb: "list", callers: 1, count: 3, turnMs, aims: { first: 1.5, later: 2 } },
-  { name: "create", verb: "create", callers: 1, count: 200, turnMs, aims: { later: 1 } },
+  {
+    name: "create",
+    verb: "create",
+    callers,
+    count: objects,
+    warmCount: 3_200,
+    turnMs,
+    aims: { first: 1.5, later: 2 },
+  },
+  { name: "get", verb: "get", callers, count: 3_000, warmCount: 8_000, turnMs, aims: { first: 2, later: 3 } },
+  { name: "patch", verb: "patch", callers, count: 1_000, warmCount: 2_400, turnMs },
+  {
+    name: `list in pages of ${pageSize}`,
+    verb: "list",
+    callers: 1,
+    count: 3,
+    warmCount: 40,
+    turnMs,
+    aims: { first: 1.5, later: 2 },
+  },
+  { name: "create", verb: "create", callers: 1, count: 200, warmCount: 800, turnMs, aims: { later: 1 } },
 ];
 
 async function startOurs(stack: AsyncDisposableStack, command: string): Promise<System> {
@@ -37,6 +54,7 @@ async function startPeer(stack: AsyncDisposableStack): Promise<System> {
 }
 
 export async function measure(scope: Scope): Promise<string> {
+  if (scope.builds !== undefined) return await compareBuilds({ operations, startOurs }, scope.builds, scope);
   const version = kubernetesVersion("kube-apiserver");
   const hasEtcd = scope.etcd !== undefined && scope.etcd.localeCompare(oldestEtcd, "en", { numeric: true }) >= 0;
   if (version === undefined || !hasEtcd)

@@ -3,6 +3,7 @@ import { randomUUID } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { until } from "@revoada/node/unstable/fleet";
+import { compareBuilds } from "../against/compare.ts";
 import { type Access, variables } from "../bursts/clients.ts";
 import { compareWithPeer } from "../bursts/compare.ts";
 import type { Operation, System } from "../bursts/plan.ts";
@@ -15,13 +16,14 @@ const turnMs = 900;
 const patienceMs = 60_000;
 
 const operations: readonly Operation[] = [
-  { name: "write a variable", verb: "put", callers, count: variables, turnMs, aims: { later: 1 } },
-  { name: "read a variable", verb: "get", callers, count: 3_000, turnMs, aims: { later: 1 } },
+  { name: "write a variable", verb: "put", callers, count: variables, warmCount: 4_000, turnMs, aims: { later: 1 } },
+  { name: "read a variable", verb: "get", callers, count: 3_000, warmCount: 8_000, turnMs, aims: { later: 1 } },
   {
     name: "register a job",
     verb: "register",
     callers: 16,
     count: 100,
+    warmCount: 400,
     turnMs,
     hasBackgroundWork: true,
     aims: { later: 0.7 },
@@ -53,6 +55,7 @@ async function startPeer(stack: AsyncDisposableStack): Promise<System> {
 }
 
 export async function measure(scope: Scope): Promise<string> {
+  if (scope.builds !== undefined) return await compareBuilds({ operations, startOurs }, scope.builds, scope);
   const version = nomadVersion();
   if (version === undefined) return "Not measured: `nomad` is not on the path.";
   return await compareWithPeer({ operations, rounds: 3, peerName: `Nomad ${version}`, startPeer, startOurs }, scope);
