@@ -1,5 +1,5 @@
 /** Watches the projects on the leader. While nothing changes, it neither reads nor writes. */
-import type { ObjectChange, Revision } from "@revoada/fabric";
+import type { CatalogObject, ObjectChange, ResourceRef, Revision } from "@revoada/fabric";
 import { keepWatching, Notifier } from "@revoada/fabric/util";
 import { recordOf } from "@revoada/standby/unstable/reports";
 import { changedRef, WorkQueue } from "@revoada/workload/controller";
@@ -13,6 +13,10 @@ import { reconcile } from "./requests.ts";
 import { Store } from "./store.ts";
 
 const watched = [...namespaceKinds, { group: historyGroup }, standbyKind];
+
+function isVolume({ group, kind }: ResourceRef): boolean {
+  return group === standbyKind.group && kind === standbyKind.kind;
+}
 
 class Controller {
   readonly #host: HistoryHost;
@@ -43,7 +47,8 @@ class Controller {
     this.#advanced.notify();
     for (const namespace of namespaces) this.#queue.add(namespace);
     const fromRevision = (revision + 1) as Revision;
-    for await (const batch of objects.watch({}, { fromRevision, signal, within: watched, previous: false })) {
+    const ignores = ({ ref }: CatalogObject): boolean => !isVolume(ref) && !this.#isOfProject(ref);
+    for await (const batch of objects.watch({}, { fromRevision, signal, within: watched, ignores, previous: false })) {
       const changes = batch.type === "changes" ? batch.changes : [];
       const isRelevant = changes.map((change) => this.#note(change)).includes(true);
       this.#timeline.advance(batch.revision, isRelevant ? clock.wallMs() : undefined);
@@ -51,14 +56,17 @@ class Controller {
     }
   }
 
+  #isOfProject(ref: ResourceRef): boolean {
+    return ref.namespace !== undefined && (marksProject(ref) || this.#namespaces.has(ref.namespace));
+  }
+
   /** Returns true if it may have changed a project's objects. */
   #note(change: ObjectChange): boolean {
     const ref = changedRef(change);
     const { namespace } = ref;
-    if (ref.group === standbyKind.group && ref.kind === standbyKind.kind) this.#noteVolume(change);
-    if (namespace === undefined) return false;
-    if (marksProject(ref)) this.#namespaces.add(namespace);
-    if (!this.#namespaces.has(namespace)) return false;
+    if (isVolume(ref)) this.#noteVolume(change);
+    if (namespace === undefined || !this.#isOfProject(ref)) return false;
+    this.#namespaces.add(namespace);
     if (marksProject(ref) || ref.kind === "PersistentVolumeClaim") this.#queue.add(namespace);
     return ref.group !== historyGroup;
   }

@@ -1,5 +1,5 @@
 /** Finds the namespaces that concern the service. It reads only keys, so a cluster without projects pays next to nothing. */
-import type { ResourceRef, Revision } from "@revoada/fabric";
+import type { CatalogObject, ResourceRef, Revision } from "@revoada/fabric";
 import { findResourceRef, privateCatalog, resourceRange } from "@revoada/fabric/objects";
 import { keyAfter } from "@revoada/fabric/util";
 import { historyGroup } from "@revoada/workload/unstable/history";
@@ -7,6 +7,8 @@ import { recordName } from "./core/names.ts";
 import { type HistoryHost, serviceName } from "./host.ts";
 
 const selectors = [{ group: "", kind: "ConfigMap" }, { group: historyGroup }];
+/** The watch has no use for progress, which would wake it after every write. */
+const progressMs = 3_600_000;
 
 type Reader = Pick<HistoryHost["catalog"], "range">;
 
@@ -58,7 +60,9 @@ export async function untilFirstUse(host: HistoryHost): Promise<void> {
   const { revision, namespaces } = await findNamespaces(host);
   if (namespaces.size > 0) return;
   const fromRevision = (revision + 1) as Revision;
-  for await (const batch of objects.watch({}, { fromRevision, signal, within: selectors, previous: false }))
+  const ignores = ({ ref }: CatalogObject): boolean => !marksProject(ref);
+  const options = { fromRevision, signal, within: selectors, ignores, progressMs, previous: false };
+  for await (const batch of objects.watch({}, options))
     if (batch.type === "changes" && batch.changes.some((one) => one.type === "put" && marksProject(one.object.ref)))
       return;
   signal.throwIfAborted();

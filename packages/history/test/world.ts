@@ -9,6 +9,7 @@ import {
   type Revision,
   silentLogger,
   silentMetrics,
+  type WatchBatch,
 } from "@revoada/fabric";
 import { memoryCatalog, seededRandom, virtualClock } from "@revoada/fabric/memory";
 import { objectCatalog, privateCatalog, updateObject } from "@revoada/fabric/objects";
@@ -214,9 +215,13 @@ export class World {
       get: (key) => memory.get(key),
       range: (request) => memory.range(request),
       watch: (request) =>
-        mapAsync(memory.watch(request), (batch) =>
-          batch.type === "events" ? { ...batch, events: batch.events.map(leased) } : batch,
-        ),
+        mapAsync(memory.watch(request), (batch): WatchBatch => {
+          if (batch.type !== "events") return batch;
+          const events = batch.events.map(leased);
+          // A catalog in memory takes no hints.
+          const isIgnored = events.every((event) => event.type === "put" && request.ignores?.(event.entry) === true);
+          return isIgnored ? { type: "progress", revision: batch.revision } : { ...batch, events };
+        }),
     };
   }
 

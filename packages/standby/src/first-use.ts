@@ -9,6 +9,8 @@ const selectors = [
   { group: "storage.k8s.io", kind: "StorageClass" },
   { group: "", kind: "PersistentVolume" },
 ];
+/** The watch has no use for progress, which would wake every replica after every write. */
+const progressMs = 3_600_000;
 
 function showsUse(stored: CatalogObject): boolean {
   const { kind } = stored.ref;
@@ -28,7 +30,7 @@ async function findsUse({ objects }: ServiceHost, signal: AbortSignal): Promise<
   const pages = await Promise.all(selectors.map((selector) => objects.list(selector, { signal, count: false })));
   if (pages.some(({ items }) => items.some(showsUse))) return true;
   const fromRevision = (Math.min(...pages.map(({ revision }) => revision)) + 1) as Revision;
-  for await (const batch of objects.watch({}, { fromRevision, signal, within: selectors, previous: false }))
+  for await (const batch of objects.watch({}, { fromRevision, signal, within: selectors, progressMs, previous: false }))
     if (batch.type === "changes" && batch.changes.some((one) => one.type === "put" && showsUse(one.object)))
       return true;
   return false;
