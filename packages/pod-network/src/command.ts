@@ -1,28 +1,39 @@
-import { execFile } from "node:child_process";
 import { FabricError } from "@revoada/fabric";
 import { ignore } from "@revoada/fabric/unstable/failures";
+import { launch, type Outcome } from "@revoada/fabric/unstable/launcher";
+import { messageOf } from "@revoada/fabric/util";
 
-const limits = { timeout: 60_000, maxBuffer: 64 * 1024 * 1024 };
+const notInstalled = 127;
 
-export function commandEnvironment(): NodeJS.ProcessEnv {
+export function commandEnvironment(): { readonly PATH: string } {
   return { PATH: `${process.env["PATH"] ?? "/usr/bin"}:/usr/sbin:/sbin` };
 }
 
-/** Runs a command without a shell and resolves with its output. Rejects with `NETWORK_COMMAND_FAILED`. */
-export function run(line: string | readonly string[], input = ""): Promise<string> {
-  const [program = "", ...words] = typeof line === "string" ? line.split(" ") : line;
-  const env = commandEnvironment();
-  return new Promise((resolve, reject) => {
-    const child = execFile(program, words, { ...limits, env }, (error, stdout, stderr) => {
-      if (error === null) return resolve(stdout);
-      const reason = stderr.trim().split("\n").slice(0, 2).join(": ").slice(0, 500) || error.message;
-      const message =
-        error.code === "ENOENT" ? `${program} is not installed` : `${program} ${words.join(" ")} failed: ${reason}`;
-      reject(new FabricError("NETWORK_COMMAND_FAILED", message, { retryable: true }));
-    });
-    // The exit status reports a command that ended without reading.
-    child.stdin?.on("error", () => undefined).end(input);
+export function commandFailure(message: string): FabricError {
+  return new FabricError("NETWORK_COMMAND_FAILED", message, { retryable: true });
+}
+
+/** Runs a program in `/`, and resolves with how it ended. Rejects with `NETWORK_COMMAND_FAILED` if it is not installed or takes too long. */
+export async function attempt(
+  words: readonly string[],
+  { input, timeoutMs = 60_000 }: { readonly input?: string; readonly timeoutMs?: number },
+): Promise<Outcome> {
+  const outcome = await launch(words, { env: commandEnvironment(), input, timeoutMs }).catch((error: unknown) => {
+    throw commandFailure(`${words.join(" ")} failed: ${messageOf(error)}`);
   });
+  // A program that starts another passes the status on, and its message names the missing one.
+  if (outcome.status === notInstalled && outcome.stderr.includes(`${words[0]}: not found`))
+    throw commandFailure(`${words[0]} is not installed`);
+  return outcome;
+}
+
+/** Runs a program in `/`, and resolves with its output. Rejects with `NETWORK_COMMAND_FAILED`. */
+export async function run(line: string | readonly string[], input = ""): Promise<string> {
+  const words = typeof line === "string" ? line.split(" ") : line;
+  const { status, stdout, stderr } = await attempt(words, { input });
+  if (status === 0) return stdout;
+  const reason = stderr.trim().split("\n").slice(0, 2).join(": ").slice(0, 500) || `status ${status}`;
+  throw commandFailure(`${words.join(" ")} failed: ${reason}`);
 }
 
 export function succeeds(line: string): Promise<boolean> {

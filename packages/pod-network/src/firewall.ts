@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { ignore } from "@revoada/fabric/unstable/failures";
 import { run, succeeds } from "./command.ts";
 import { deleteTableScript, type Table, tableName, updateScript } from "./core/nft-table.ts";
@@ -22,7 +22,7 @@ export class Firewall {
   #flows: Rules["flows"] = new Map();
 
   constructor(directory: string) {
-    this.#scriptPath = join(directory, "update.nft");
+    this.#scriptPath = resolve(directory, "update.nft");
   }
 
   async apply({ table, flows }: Rules): Promise<void> {
@@ -48,7 +48,7 @@ export class Firewall {
     await this.#execute(deleteTableScript);
   }
 
-  /** `nft -f -` opens `/dev/stdin`, which fails for the socket that Node gives a child. */
+  /** From a file, because a script can have megabytes. */
   async #execute(script: string): Promise<void> {
     await writeFile(this.#scriptPath, script);
     await run(["nft", "-f", this.#scriptPath]);

@@ -1,11 +1,9 @@
-import { execFile } from "node:child_process";
 import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
 import { setImmediate } from "node:timers/promises";
-import { FabricError } from "@revoada/fabric";
 import { ignore } from "@revoada/fabric/unstable/failures";
-import { commandEnvironment, run, succeeds } from "./command.ts";
+import { attempt, commandFailure, run, succeeds } from "./command.ts";
 import { contains, isAddress, parseCidr } from "./core/ipv4.ts";
-import { readListeners } from "./host-listeners.ts";
+import { readWildcardPorts } from "./host-listeners.ts";
 import { IpSession } from "./ip-session.ts";
 
 /** `networkInterfaces()` lists an address under its label, whose end tells a floating address from the node's own. */
@@ -23,6 +21,8 @@ export async function removeFloatingAddresses(): Promise<void> {
 export class FloatingLinks implements AsyncDisposable {
   readonly #ip = new IpSession();
   #own: readonly (NetworkInterfaceInfo & { readonly device: string })[] = [];
+  /** Asked many times a second for each address, and emptied at each refresh. */
+  readonly #devices = new Map<string, string | undefined>();
   #turn: Promise<void> = Promise.resolve();
   #hasMuted = false;
 
@@ -40,6 +40,7 @@ export class FloatingLinks implements AsyncDisposable {
       .filter(([label]) => !label.startsWith("revoada") && !label.endsWith(floatingSuffix))
       .flatMap(([label, entries = []]) => entries.map((one) => ({ ...one, device: label.replace(/:.*/, "") })))
       .filter(({ family }) => family === "IPv4");
+    this.#devices.clear();
   }
 
   isOwn(address: string): boolean {
@@ -62,21 +63,22 @@ export class FloatingLinks implements AsyncDisposable {
 
   /** The link whose subnet has the address. */
   deviceOf(address: string): string | undefined {
-    return this.#own.find(({ cidr }) => {
+    if (this.#devices.has(address)) return this.#devices.get(address);
+    const device = this.#own.find(({ cidr }) => {
       const subnet = parseCidr(cidr);
       return subnet !== undefined && isAddress(address) && contains(subnet, address);
     })?.device;
+    this.#devices.set(address, device);
+    return device;
   }
 
   async gatewayOf(device: string): Promise<string | undefined> {
     return /via ([\d.]+) /.exec(await run(`ip -4 route show default dev ${device}`))?.[1];
   }
 
-  /** The TCP ports that answer at any address of the host. */
-  async wildcardPorts(): Promise<readonly number[]> {
-    return (await readListeners()).flatMap(({ address, protocol, port }) =>
-      !address && protocol === "tcp" ? port : [],
-    );
+  /** The TCP ports that answer at any address of the host. With `wanted`, which is far cheaper, only those of them. */
+  wildcardPorts(wanted?: readonly number[]): Promise<readonly number[]> {
+    return readWildcardPorts(wanted);
   }
 
   /** Adds or renews an address. `seconds` is asked for the lifetime at the last moment; if it is below 1, nothing changes and the result is false. */
@@ -113,7 +115,9 @@ export class FloatingLinks implements AsyncDisposable {
   async announce(address: string, device: string): Promise<void> {
     await this.#arping("-U", address, device);
     // Linux ignores the announcement of the next holder while the address lingers here. Probes would then go to the former one, which may be dead.
-    await succeeds(`ip -4 neighbor flush to ${address} dev ${device}`);
+    await this.#ip
+      .run(() => `neighbor flush to ${address} dev ${device}`)
+      .catch(ignore("the next announcement repeats it"));
   }
 
   /** An ARP probe (RFC 5227). Resolves with the MAC address of another host that has the address, or with undefined after a second. */
@@ -133,16 +137,12 @@ export class FloatingLinks implements AsyncDisposable {
   }
 
   async #arping(mode: string, address: string, device: string): Promise<string | undefined> {
-    // One start per turn of the event loop, however many addresses move at once.
+    // One start per turn of the event loop, however many addresses move at once: each may need a new shell.
     await (this.#turn = this.#turn.then(() => setImmediate()));
-    const options = { env: commandEnvironment(), timeout: 5_000 };
-    return new Promise((resolve, reject) => {
-      // The exit status does not tell silence from a probe that was never sent.
-      execFile("arping", [mode, "-c", "1", "-w", "1", "-I", device, address], options, (error, stdout, stderr) => {
-        if (/^Sent [1-9]/m.test(stdout)) return resolve(/\[([\dA-F:]+)\]/i.exec(stdout)?.[1]?.toLowerCase());
-        const reason = (stderr || stdout).trim() || error?.message;
-        reject(new FabricError("NETWORK_COMMAND_FAILED", `arping on ${device} failed: ${reason}`, { retryable: true }));
-      });
-    });
+    const words = ["arping", mode, "-c", "1", "-w", "1", "-I", device, address];
+    const { status, stdout, stderr } = await attempt(words, { timeoutMs: 5_000 });
+    // The exit status does not tell silence from a probe that was never sent.
+    if (/^Sent [1-9]/m.test(stdout)) return /\[([\dA-F:]+)\]/i.exec(stdout)?.[1]?.toLowerCase();
+    throw commandFailure(`arping on ${device} failed: ${(stderr || stdout).trim() || `status ${status}`}`);
   }
 }

@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
 import { readFile, rename, rm, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { resolve } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { ignore } from "@revoada/fabric/unstable/failures";
 import { run } from "../command.ts";
@@ -42,7 +42,7 @@ export class SavedTables {
   #version: string | undefined;
 
   constructor(directory: string) {
-    this.#path = join(directory, policyFileName);
+    this.#path = resolve(directory, policyFileName);
   }
 
   async apply(tables: Tables): Promise<void> {
