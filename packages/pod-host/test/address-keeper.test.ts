@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { successorRank } from "../src/addresses/core/offers.ts";
+import { tickMs } from "../src/addresses/core/tenure.ts";
 import type { KeeperPorts } from "../src/addresses/keeper-ports.ts";
 import { Segment, type SimulatedMachine } from "./address-segment.ts";
 
@@ -142,4 +143,40 @@ test("a sole voter that stops keeps its address only for the time of a restart",
   expect(segment.answering()).toHaveLength(1);
   await segment.clock.advanceAsync(5_000);
   expect(segment.answering()).toEqual([]);
+});
+
+test("while the holder renews, its successors ask for its lease about once in its lifetime, and not at each tick", async () => {
+  let questions = 0;
+  const segment = new Segment(1, (ports) => ({
+    ...ports,
+    leases: {
+      ...ports.leases,
+      remainingMs(claim) {
+        questions += 1;
+        return ports.leases.remainingMs(claim);
+      },
+    },
+  }));
+  await segment.clock.advanceAsync(10_000);
+  questions = 0;
+  await segment.clock.advanceAsync(36_000);
+  expect(questions).toBeGreaterThan(2 * 8);
+  expect(questions).toBeLessThan(2 * 12);
+});
+
+test("keepers that start at different times come to tick at the same moment", async () => {
+  const askedMs = new Set<number>();
+  const segment = new Segment(1, (ports) => ({
+    ...ports,
+    situation() {
+      askedMs.add(ports.clock.monotonicMs() % tickMs);
+      return { ...ports.situation(), isUsed: false, claim: undefined };
+    },
+  }));
+  await segment.clock.advanceAsync(400);
+  expect(askedMs.size).toBeGreaterThan(1);
+  await segment.clock.advanceAsync(5_000);
+  askedMs.clear();
+  await segment.clock.advanceAsync(2_000);
+  expect([...askedMs]).toEqual([0]);
 });

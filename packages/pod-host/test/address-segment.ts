@@ -146,7 +146,8 @@ export class Segment {
         grant: (ttlMs) => call(() => extend((this.#count += 1) as LeaseId, ttlMs)),
         renew: (id) => call(() => isLive(id) && extend(id, this.#leases.get(id)?.ttlMs ?? 0) === id),
         revoke: (id) => call(() => void this.#leases.delete(id)),
-        hasEnded: ({ lease }) => call(() => !isLive(lease)),
+        remainingMs: ({ lease }) =>
+          call(() => (isLive(lease) ? (this.#leases.get(lease)?.untilMs ?? 0) - this.clock.monotonicMs() : undefined)),
       },
       write: async (claim, revision) => {
         await call(() => revision === this.#stored.revision && (this.#stored = { claim, revision: revision + 1 }));

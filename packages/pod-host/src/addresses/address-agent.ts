@@ -1,7 +1,7 @@
 import type { ClusterNode } from "@revoada/fabric";
 import { replicasOf } from "@revoada/fabric/formation";
 import { ignore } from "@revoada/fabric/unstable/failures";
-import { waitAtMost } from "@revoada/fabric/util";
+import { sleepAligned, waitAtMost } from "@revoada/fabric/util";
 import type { Service } from "@revoada/pod-network";
 import { type Informer, retry, sleep } from "@revoada/workload/controller";
 import { addressOfferKey, type AddressPool, apiPortsOf, encodeAddressOffer } from "@revoada/workload/conventions";
@@ -81,6 +81,7 @@ export class AddressAgent implements AsyncDisposable {
   readonly #stop = new AbortController();
   readonly #unsubscribe: () => void;
   #members: readonly ClusterNode[] = [];
+  #apiPortsByNode: ReadonlyMap<string, readonly number[]> = new Map();
   #suspects: ReadonlySet<string> = new Set();
   #services: ReadonlyMap<string | undefined, readonly Service[]> = new Map();
   /** Defined while the node stops: the addresses that it gives up. */
@@ -105,9 +106,9 @@ export class AddressAgent implements AsyncDisposable {
     this.#unsubscribe = context.nodes.onChange(() => this.refresh());
     const task = { ...context, signal: this.#stop.signal };
     void retry("failed to check the links for floating addresses", task, async () => {
-      for (; !task.signal.aborted; await sleep(refreshMs, task)) {
+      for (; !task.signal.aborted; await sleepAligned(refreshMs, task)) {
         const hasPool = sources.pool().addresses.length > 0;
-        if (hasPool) await this.#host.refresh();
+        if (hasPool) await this.#host.refresh(this.#ownApiPorts());
         this.#gossip(addressOfferKey, hasPool ? encodeAddressOffer(this.#host.offer()) : "unchecked");
         this.#isChecked = true;
         sources.onChecked(sources.pool().addresses.some((one) => this.#host.deviceOf(one) !== undefined));
@@ -207,6 +208,7 @@ export class AddressAgent implements AsyncDisposable {
     metrics.gauge("revoada_address_pending_services", this.#services.get(undefined)?.length ?? 0);
     const addresses = pool.addresses.slice(0, maxPoolSize);
     this.#members = nodes.list();
+    this.#apiPortsByNode = new Map(this.#members.map(({ id, facts }) => [id, apiPortsOf(facts)]));
     this.#paths.update(this.#members);
     const problems = this.used().map((one) => [this.#positionOf(one), this.#problemOf(one)] as const);
     this.#isSoleVoter = replicasOf(nodes.formation(), "voter").join() === node.id;
@@ -359,11 +361,17 @@ export class AddressAgent implements AsyncDisposable {
     );
   }
 
+  /** Read from the node list itself, because the first check comes before the first update. */
+  #ownApiPorts(): readonly number[] {
+    const { nodes, node } = this.#context;
+    return nodes.list().flatMap(({ id, facts }) => (id === node.id ? apiPortsOf(facts) : []));
+  }
+
   /** The ports of the APIs that belong on an address, and those of them that would not answer here. */
   #apiPorts(address: string): { readonly wanted: readonly number[]; readonly missing: readonly number[] } {
     if (address !== this.#sources.pool().apiAddress) return { wanted: [], missing: [] };
     const portsOf = (members: readonly ClusterNode[]): readonly number[] =>
-      members.flatMap(({ facts }) => apiPortsOf(facts));
+      members.flatMap(({ id }) => this.#apiPortsByNode.get(id) ?? []);
     const own = portsOf(this.#members.filter(({ id }) => id === this.#context.node.id));
     const wanted = [...new Set(portsOf(this.#members.filter((one) => this.#mayHold(one, address))))];
     return {

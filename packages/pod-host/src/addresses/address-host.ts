@@ -64,7 +64,8 @@ export class AddressHost {
     return { holds: named === undefined ? "subnets" : "any", subnets: this.links.subnets() };
   }
 
-  async refresh(): Promise<void> {
+  /** `apiPorts`: those to look for among the listeners. */
+  async refresh(apiPorts: readonly number[] = []): Promise<void> {
     const nowMs = this.#context.clock.monotonicMs();
     if (this.#options.interface === "none") return;
     if (nowMs >= this.#checkAtMs) {
@@ -73,7 +74,7 @@ export class AddressHost {
     }
     if (this.#unusable !== undefined) return;
     this.links.refresh();
-    this.wildcardPorts = await this.links.wildcardPorts();
+    this.wildcardPorts = await this.links.wildcardPorts(apiPorts);
   }
 
   /** The link on which this machine can hold the address. */

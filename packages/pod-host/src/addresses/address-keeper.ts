@@ -1,6 +1,6 @@
 import type { LeaseId } from "@revoada/fabric";
 import { ignore } from "@revoada/fabric/unstable/failures";
-import { waitAtMost } from "@revoada/fabric/util";
+import { alignedDelayMs, waitAtMost } from "@revoada/fabric/util";
 import type { Claim } from "./core/claim.ts";
 import { goneMs, restartMs, tickMs } from "./core/tenure.ts";
 import { Holding } from "./holding.ts";
@@ -44,9 +44,10 @@ export class AddressKeeper {
 
   /** Starts the keeper, or tells it that the situation may have changed. */
   poke(): void {
-    const { isHolderSuspect } = this.#ports.situation();
+    const situation = this.#ports.situation();
+    const { isHolderSuspect } = situation;
     if (this.#cancelTimer === undefined || (isHolderSuspect && !this.#wasSuspect)) this.#tick();
-    else this.#step(false);
+    else this.#step(false, situation);
     this.#wasSuspect = isHolderSuspect;
   }
 
@@ -86,13 +87,14 @@ export class AddressKeeper {
   #tick(): void {
     if (this.#isStopped) return;
     this.#cancelTimer?.();
-    this.#cancelTimer = this.#ports.clock.schedule(tickMs, () => this.#tick());
+    const { clock } = this.#ports;
+    // The keepers of a node fall into step, so that their renewals share one write and one round of the leader.
+    this.#cancelTimer = clock.schedule(alignedDelayMs(tickMs, clock), () => this.#tick());
     this.#step(true);
   }
 
-  #step(isTick: boolean): void {
+  #step(isTick: boolean, situation: Situation = this.#ports.situation()): void {
     if (this.#isStopped) return;
-    const situation = this.#ports.situation();
     const { claim, device, isUsed, hasBetter } = situation;
     // An old claim of this node may come from a backup, so it counts only with its lease or the address.
     const isLapsed = claim?.lease === this.#ended && claim?.lease !== this.#abandoned && !this.#holding?.isOnLink;

@@ -32,10 +32,10 @@ export function catalogPorts(
       grant: async (ttlMs) => (await leases.grant({ ttlMs, holder: node.name }, { timeoutMs })).id,
       renew: async (lease) => (await unlessEnded(leases.keepAlive(lease, { timeoutMs }))) !== undefined,
       revoke: async (lease) => void (await unlessEnded(leases.revoke(lease, { timeoutMs }))),
-      async hasEnded({ lease, holder }) {
+      async remainingMs({ lease, holder }) {
         const status = await unlessEnded(leases.timeToLive(lease, { timeoutMs }));
         // The id in a claim from another cluster's snapshot may be that of any lease here.
-        return status?.holder !== holder || status.ttlMs > restartMs;
+        return status?.holder !== holder || status.ttlMs > restartMs ? undefined : status.remainingMs;
       },
     },
     async write(claim, revision) {

@@ -35,7 +35,8 @@ export interface KeeperPorts {
     /** False if the lease has ended. */
     renew(lease: LeaseId): Promise<boolean>;
     revoke(lease: LeaseId): Promise<void>;
-    hasEnded(claim: Claim): Promise<boolean>;
+    /** How long the lease of a claim lasts without a renewal. Undefined if it has ended. */
+    remainingMs(claim: Claim): Promise<number | undefined>;
   };
   situation(): Situation;
   /** Replaces or deletes the claim if it still has this revision. Resolves once `situation` shows the outcome. */

@@ -1,5 +1,6 @@
 import { ignore } from "@revoada/fabric/unstable/failures";
-import { beaconOf, Silence, witnessesNeeded } from "./core/tenure.ts";
+import type { Claim } from "./core/claim.ts";
+import { beaconOf, goneMs, Silence, witnessesNeeded } from "./core/tenure.ts";
 import { type KeeperPorts, reachesWitnesses, routedDevice, type Situation } from "./keeper-ports.ts";
 
 /** The head start of each successor over the next. */
@@ -15,6 +16,7 @@ export class Succession {
   readonly #onNews: () => void;
   readonly #silence = new Silence();
   #hasLeaseEnded: boolean;
+  #leasedUntilMs = -Infinity;
   #freeSinceMs: number | undefined;
   #pausedUntilMs = -Infinity;
 
@@ -28,11 +30,10 @@ export class Succession {
   /** Call once per tick. Probes begin while the lease runs out, so that the two waits overlap. */
   async look(situation: Situation, device: string): Promise<void> {
     const { claim, isHolderSuspect } = situation;
-    if (claim !== undefined && !this.#hasLeaseEnded)
-      void this.#ports.leases.hasEnded(claim).then((hasEnded) => {
-        this.#hasLeaseEnded ||= hasEnded;
-        if (hasEnded) this.#onNews();
-      }, ignore("the next round tries again"));
+    // A lease ends early only if its holder revokes it, which then changes the claim, or fails.
+    const mayHaveEnded = isHolderSuspect || this.#ports.clock.monotonicMs() >= this.#leasedUntilMs;
+    if (claim !== undefined && !this.#hasLeaseEnded && mayHaveEnded)
+      this.#askForLease(claim).catch(ignore("the next round tries again"));
     if (device === routedDevice || claim?.released === true) return;
     if (this.#hasLeaseEnded || isHolderSuspect) await this.#probe(situation, device);
   }
@@ -42,6 +43,15 @@ export class Succession {
     const isSilent = device === routedDevice || claim?.released === true || this.#silence.isLongEnough(nowMs);
     this.#freeSinceMs = this.#hasLeaseEnded && isSilent ? (this.#freeSinceMs ?? nowMs) : undefined;
     return this.#freeSinceMs !== undefined && nowMs - this.#freeSinceMs >= rank * rankMs;
+  }
+
+  async #askForLease(claim: Claim): Promise<void> {
+    const askedMs = this.#ports.clock.monotonicMs();
+    const remainingMs = await this.#ports.leases.remainingMs(claim);
+    this.#leasedUntilMs = askedMs + Math.min(remainingMs ?? 0, goneMs);
+    if (remainingMs !== undefined) return;
+    this.#hasLeaseEnded = true;
+    this.#onNews();
   }
 
   async #probe({ claim, ignoresWitnesses }: Situation, device: string): Promise<void> {
@@ -62,7 +72,7 @@ export class Succession {
     if (answer === undefined) this.#onNews();
     else if (claim === undefined) this.#pausedUntilMs = endedMs + conflictMs;
     // Asked again, because only a node that has a quorum now could replace the holder.
-    else if (await ports.leases.hasEnded(claim).catch(ignore("there is no quorum", false)))
+    else if ((await ports.leases.remainingMs(claim).catch(ignore("there is no quorum", 0))) === undefined)
       await links.put(beaconOf(address), device, () => beaconSeconds);
   }
 }
