@@ -1,10 +1,9 @@
 /** Measures and rewrites files while a program changes them. */
 import { constants } from "node:fs";
 import { type FileHandle, open, stat } from "node:fs/promises";
-import { runTool } from "@revoada/fabric/runtime";
 import { dayMs } from "@revoada/fabric/util";
 import { mebibyte } from "../core/space.ts";
-import { btrfs, startFilter } from "./tools.ts";
+import { attempt, btrfs, failureOf, startFilter } from "./tools.ts";
 
 const stepBytes = 32 * mebibyte;
 const maxFilesPerStep = 128;
@@ -16,9 +15,12 @@ const unreachable = new Set(["ENOENT", "ENOTDIR", "ELOOP", "ENAMETOOLONG"]);
 
 /** As on other file systems: holes are free, and a file with several names counts once. */
 export async function sizeOfFiles(directory: string, signal: AbortSignal): Promise<number> {
+  const command = ["du", "-sk", "--", directory];
+  const outcome = await attempt(command, { signal, timeoutMs: dayMs });
   // `du` fails if a file is deleted under it, and still prints the total.
-  const script = 'total=$(du -sk -- "$0"); [ -n "$total" ] && echo "$total"';
-  return 1024 * Number.parseInt(await runTool(["sh", "-c", script, directory], { signal, timeoutMs: dayMs }), 10);
+  const kibibytes = Number.parseInt(outcome.stdout, 10);
+  if (Number.isNaN(kibibytes)) throw failureOf(command, outcome);
+  return 1024 * kibibytes;
 }
 
 /** Names need not be UTF-8. The exit status is not checked, since files may vanish meanwhile. */

@@ -1,7 +1,7 @@
 /** `btrfs send` and `btrfs receive`. */
 import { dirname } from "node:path";
 import { hasAcls, withoutInheritedAcls } from "./inherited-acls.ts";
-import { btrfs, startFilter } from "./tools.ts";
+import { btrfs, startPiped, streamFailure } from "./tools.ts";
 
 /** A sync of gigabytes at the end would hold up the syncs of the Raft log on the same disk. */
 const syncBytes = 64 * 2 ** 20;
@@ -17,16 +17,12 @@ export async function* sendStream(
   parent: string | undefined,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array, void> {
-  const { child, ended } = startFilter(["btrfs", "-q", "send", ...(parent ? ["-p", parent] : []), snapshot], signal);
-  try {
-    yield* child.stdout as AsyncIterable<Buffer>;
-    const failure = await ended;
-    signal.throwIfAborted();
-    if (failure !== undefined) throw failure;
-  } finally {
-    child.kill("SIGKILL");
-    await ended;
-  }
+  const command = ["btrfs", "-q", "send", ...(parent ? ["-p", parent] : []), snapshot];
+  await using sender = await startPiped(command, "stdout", signal);
+  yield* sender.stream as AsyncIterable<Buffer>;
+  const { status, stderr } = await sender.outcome;
+  signal.throwIfAborted();
+  if (status !== 0) throw streamFailure(stderr);
 }
 
 /** Applies a stream inside a subvolume at the top of a pool, and syncs it. Nothing writes there once this has settled. `check` runs at times, and may reject. */
@@ -36,25 +32,29 @@ export async function receiveStream(
   { signal, check }: { readonly signal: AbortSignal; readonly check: () => Promise<void> },
 ): Promise<void> {
   const exact = (await hasAcls(dirname(directory))) ? withoutInheritedAcls(chunks) : chunks;
-  const { child, ended } = startFilter(["unshare", "--mount", "sh", "-c", confinedReceive, directory], signal);
-  child.stdout.resume();
+  await using receiver = await startPiped(
+    ["unshare", "--mount", "sh", "-c", confinedReceive, directory],
+    "stdin",
+    signal,
+  );
+  const checkOutcome = async (): Promise<void> => {
+    const { status, stderr } = await receiver.outcome;
+    if (status !== 0) throw streamFailure(stderr);
+  };
   let unsyncedBytes = 0;
-  try {
-    for await (const chunk of exact) {
-      const refusal = await new Promise((resolve) => child.stdin.write(chunk, resolve));
-      if (refusal instanceof Error) throw (await ended) ?? refusal;
-      unsyncedBytes += chunk.length;
-      if (unsyncedBytes < syncBytes) continue;
-      unsyncedBytes = 0;
-      await btrfs("filesystem", "sync", directory);
-      await check();
+  for await (const chunk of exact) {
+    const refusal = await new Promise((resolve) => receiver.stream.write(chunk, resolve));
+    if (refusal instanceof Error) {
+      await checkOutcome();
+      throw refusal;
     }
-    child.stdin.end();
-    const failure = await ended;
-    if (failure !== undefined) throw failure;
-  } finally {
-    child.kill("SIGKILL");
-    await ended;
+    unsyncedBytes += chunk.length;
+    if (unsyncedBytes < syncBytes) continue;
+    unsyncedBytes = 0;
+    await btrfs("filesystem", "sync", directory);
+    await check();
   }
+  receiver.stream.end();
+  await checkOutcome();
   await btrfs("filesystem", "sync", directory);
 }

@@ -1,9 +1,9 @@
 /** Runs the programs of btrfs-progs. */
 import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { lstat } from "node:fs/promises";
-import { runTool } from "@revoada/fabric/runtime";
 import { fieldOf, messageOf } from "@revoada/fabric/util";
 import { ignore, unlessMissing } from "@revoada/fabric/unstable/failures";
+import { launch, launchPiped, type Outcome, type PipedProgram } from "@revoada/fabric/unstable/launcher";
 import { VolumeError } from "@revoada/pod-host/volumes";
 
 /** A commit waits for all dirty data of a volume. */
@@ -14,10 +14,29 @@ const subvolumeInode = 256;
 const uncleanErrno = -117;
 const maxErrorLength = 32_000;
 
-export function run(...command: readonly string[]): Promise<string> {
-  return runTool(command, { timeoutMs }).catch((error: unknown) => {
-    throw new VolumeError("VOLUME_COPY_FAILED", messageOf(error).replace(/^ERROR:/, `${command[0]}:`));
+/** From util-linux 2.39 on, `mount` prefers move_mount(2), which does not follow a pinned target. */
+const env = { PATH: "/usr/sbin:/usr/bin:/sbin:/bin", LIBMOUNT_FORCE_MOUNT2: "always" };
+
+/** Resolves with how a program has ended. */
+export function attempt(
+  command: readonly string[],
+  options: { readonly timeoutMs: number; readonly signal?: AbortSignal },
+): Promise<Outcome> {
+  return launch(command, { env, ...options }).catch((error: unknown) => {
+    options.signal?.throwIfAborted();
+    throw new VolumeError("VOLUME_COPY_FAILED", `${messageOf(error)}: the volume may hang`);
   });
+}
+
+export function failureOf([program]: readonly string[], { status, stderr }: Outcome): VolumeError {
+  const reason = stderr.split("\n", 1)[0] || `${program} ended with ${status}`;
+  return new VolumeError("VOLUME_COPY_FAILED", reason.replace(/^ERROR:/, `${program}:`));
+}
+
+export async function run(...command: readonly string[]): Promise<string> {
+  const outcome = await attempt(command, { timeoutMs });
+  if (outcome.status !== 0) throw failureOf(command, outcome);
+  return outcome.stdout;
 }
 
 export function btrfs(...words: readonly string[]): Promise<string> {
@@ -69,22 +88,32 @@ export interface Filter {
   readonly ended: Promise<VolumeError | undefined>;
 }
 
+export function streamFailure(stderr: string): VolumeError {
+  // These errors quote a value, which may be long or private.
+  const output = stderr.replace(/(lsetxattr [^=]*)=.* failed:/s, "$1 failed:").replace(/ -> .* failed:/s, " failed:");
+  const cause = /^ERROR: (.*)/m.exec(output)?.[1] ?? output.trim().split("\n").at(-1);
+  return new VolumeError("VOLUME_COPY_FAILED", `btrfs: ${cause || "it was killed"}`);
+}
+
 /** Starts a program that reads or writes a stream. */
+export function startPiped(
+  command: readonly string[],
+  piped: "stdin" | "stdout",
+  signal: AbortSignal,
+): Promise<PipedProgram> {
+  return launchPiped(command, piped, { env, signal });
+}
+
+/** Starts a program as a child of this process, for a caller that needs more of it than {@link startPiped} gives. */
 export function startFilter([file = "", ...words]: readonly string[], signal: AbortSignal): Filter {
   signal.throwIfAborted();
-  const env = { PATH: "/usr/sbin:/usr/bin:/sbin:/bin" };
-  const child = spawn(file, words, { env, cwd: "/", signal, killSignal: "SIGKILL" });
+  const child = spawn(file, words, { env: { PATH: env.PATH }, cwd: "/", signal, killSignal: "SIGKILL" });
   let output = "";
   child.stderr.setEncoding("utf8").on("data", (text: string) => (output = (output + text).slice(-maxErrorLength)));
   child.on("error", (error) => (output += `\n${error.message}`));
   child.stdin.on("error", ignore("its exit status tells why it stopped reading"));
   const ended = new Promise<VolumeError | undefined>((resolve) => {
-    child.on("close", (code) => {
-      // These errors quote a value, which may be long or private.
-      output = output.replace(/(lsetxattr [^=]*)=.* failed:/s, "$1 failed:").replace(/ -> .* failed:/s, " failed:");
-      const cause = /^ERROR: (.*)/m.exec(output)?.[1] ?? output.trim().split("\n").at(-1);
-      resolve(code === 0 ? undefined : new VolumeError("VOLUME_COPY_FAILED", `btrfs: ${cause || "it was killed"}`));
-    });
+    child.on("close", (code) => resolve(code === 0 ? undefined : streamFailure(output)));
   });
   return { child, ended };
 }

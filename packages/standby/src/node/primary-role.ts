@@ -1,4 +1,4 @@
-import { messageOf, Notifier, toHex, waitAtMost } from "@revoada/fabric/util";
+import { alignedDelayMs, messageOf, Notifier, toHex, waitAtMost } from "@revoada/fabric/util";
 import { VolumeError } from "@revoada/pod-host/volumes";
 import type { KeptPoint, PointCause } from "../core/points.ts";
 import { isAheadOf, isOpen } from "../core/record.ts";
@@ -16,6 +16,8 @@ import type { CopyRequest, Offer, Offerer } from "./transfer.ts";
 const roomCheckMs = 1_000;
 const turnWaitMs = 3_000;
 const idleMs = 60_000;
+/** What a failed snapshot or transfer has left is not in the state, and is looked for this often. */
+const leftoversMs = 10_000;
 
 interface Sending {
   readonly standby: string;
@@ -42,6 +44,7 @@ export class PrimaryRole implements Role {
   #currentAtMs = Number.NEGATIVE_INFINITY;
   /** The wall time at which a scheduled point was last taken, or found needless. */
   #scheduledAtMs: number;
+  #prunedAtMs = Number.NEGATIVE_INFINITY;
   #limitBytes: number | undefined;
   #growthFailure: string | undefined;
 
@@ -71,18 +74,19 @@ export class PrimaryRole implements Role {
   }
 
   async step(): Promise<number> {
-    const { store, record, isBusy } = this.#context;
+    const { store, record, isBusy, node } = this.#context;
     if (store.contents.live !== this.#since) await store.exclusively(() => this.#createLive());
     await this.#withLive(async () => {
       await this.#applySize();
       const hasRoom = await this.#keepRoom();
       if (!isBusy() && store.state.closed?.term !== record().term) await this.#close();
-      await this.#prune();
+      await this.#pruneIfDue();
       if (!hasRoom && store.state.closed === undefined) throw this.#space.fullError();
       await this.#points.save();
     });
     void this.#points.makeRoom();
-    return Math.min(isBusy() ? roomCheckMs : idleMs, this.#keepSchedule(), this.#fetcher.step());
+    const pauseMs = isBusy() ? alignedDelayMs(roomCheckMs, node.clock) : idleMs;
+    return Math.min(pauseMs, this.#keepSchedule(), this.#fetcher.step());
   }
 
   /** Adds a point with all writes so far. The controller has yet to record it. */
@@ -322,10 +326,26 @@ export class PrimaryRole implements Role {
     node.tellController(id);
   }
 
-  #prune(): Promise<void> {
+  /** Most steps only check the room, and need not list the pool. */
+  async #pruneIfDue(): Promise<void> {
+    const { store, node } = this.#context;
+    const kept = this.#keptSnapshots();
+    const hasSurplus = store.state.snapshots.some((name) => !kept.includes(name));
+    const mayHaveLeftovers = node.clock.monotonicMs() - this.#prunedAtMs >= leftoversMs;
+    if (hasSurplus || mayHaveLeftovers || this.#space.growth.obstacle !== undefined) await this.#prune();
+  }
+
+  async #prune(): Promise<void> {
+    const { store, node } = this.#context;
+    this.#prunedAtMs = Number.NEGATIVE_INFINITY;
+    await store.keepOnly(this.#keptSnapshots(), [...this.#views]);
+    this.#prunedAtMs = node.clock.monotonicMs();
+  }
+
+  #keptSnapshots(): readonly (string | undefined)[] {
     const { store, record } = this.#context;
     const parents = record().standbys.flatMap(({ node, snapshot }) => [snapshot, this.#offered.get(node)]);
     const inUse = [...this.#sending].flatMap(({ snapshot, parent }) => [snapshot, parent]);
-    return store.keepOnly([store.state.newest, ...parents, ...inUse, ...this.#points.snapshots], [...this.#views]);
+    return [store.state.newest, ...parents, ...inUse, ...this.#points.snapshots];
   }
 }
