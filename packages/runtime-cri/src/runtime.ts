@@ -1,6 +1,5 @@
 import { mkdir, readdir } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import {
   type AgentFrame,
   type AgentStream,
@@ -22,8 +21,10 @@ import {
   type RunUsage,
   silentLogger,
 } from "@revoada/fabric";
+import { systemClock } from "@revoada/fabric/node";
 import { mountMemory, removeTree, unmountMemory, type WitnessedNode } from "@revoada/fabric/runtime";
 import { unlessMissing } from "@revoada/fabric/unstable/failures";
+import { sleepAligned } from "@revoada/fabric/util";
 import type { Container } from "./container.ts";
 import { containerState, type SandboxItem, sandboxReady } from "./core/messages.ts";
 import { ownerLabel, podAnnotation, type PodDns, type PortMapping, portMappings } from "./core/sandbox-config.ts";
@@ -191,7 +192,8 @@ class Runtime implements CriRuntime {
     const { logFileBytes = 10 * 1024 * 1024 } = this.#options;
     this.#loops = [
       this.#every(processPollMs, "detect exits", () => this.#detectExits()),
-      this.#every(processPollMs, "detect pauses", async () => this.#running().forEach((one) => one.followPause())),
+      this.#every(processPollMs, "detect pauses", async () => watchdog.mayHavePaused() && this.#followPauses()),
+      this.#every(relistMs, "detect late pauses", async () => this.#followPauses()),
       this.#every(processPollMs, "allow pauses", async () => this.#pauses.update(this.#running())),
       this.#every(processPollMs, "run the watchdog", () => watchdog.ensureRunning()),
       this.#every(processPollMs, "update the witness", async () => this.#updateWitness()),
@@ -382,6 +384,10 @@ class Runtime implements CriRuntime {
       if (!this.#sandboxes.has(pod)) await unpublishLogs(join(directory, "pods", pod), logger);
   }
 
+  #followPauses(): void {
+    for (const container of this.#running()) container.followPause();
+  }
+
   #updateWitness(): void {
     const node = this.#options.witness;
     const pids = this.#running().flatMap(({ status }) => status.pid ?? []);
@@ -446,9 +452,11 @@ class Runtime implements CriRuntime {
   async #every(intervalMs: number, task: string, run: () => Promise<unknown>): Promise<void> {
     const { logger } = this.#context;
     const { signal } = this.#closed;
+    const clock = systemClock();
     for (;;) {
+      await sleepAligned(this.#failures.has(task) ? Math.max(intervalMs, relistMs) : intervalMs, { clock, signal });
+      if (signal.aborted) return;
       try {
-        await sleep(this.#failures.has(task) ? Math.max(intervalMs, relistMs) : intervalMs, undefined, { signal });
         await run();
         this.#failures.delete(task);
       } catch (error) {

@@ -14,6 +14,8 @@ import { killContainer, readIfPresent, signalContainer } from "./cgroup.ts";
 import type { Pause } from "./pauses.ts";
 
 const tickMs = 100;
+/** While nothing is due, the containers are looked at only once in this many ticks. */
+const quietTicksPerPass = 20;
 const directory = process.argv[2] as string;
 /** When to kill each container that got SIGTERM. A later extension of the session does not revoke this. */
 const expired = new Map<string, bigint>();
@@ -79,17 +81,19 @@ function enforce(
   }
 }
 
-// A failed write must not empty the file, which would end the previous watchdog too.
-writeFileSync(join(directory, "pid.new"), String(process.pid));
-renameSync(join(directory, "pid.new"), join(directory, "pid"));
-process.stdout.write("ready\n");
-while (readIfPresent(join(directory, "pid")) === String(process.pid)) {
+function readDeadlines(): { readonly termNs: bigint; readonly killNs: bigint } {
+  const [termNs = 0n, killNs = 0n] = readIfPresent(join(directory, "deadlines")).split(" ").map(BigInt);
+  return { termNs, killNs };
+}
+
+function enforceAll(): void {
   // Listed first: the daemon writes the deadlines before it adds a container.
   const guarded = readdirSync(join(directory, "guarded"));
-  const [termNs = 0n, killNs = 0n] = readIfPresent(join(directory, "deadlines")).split(" ").map(BigInt);
+  const { termNs, killNs } = readDeadlines();
   const patience = guarded.length === 0 ? {} : readJson<Record<string, number | null>>("patience");
   const pauses = guarded.length === 0 ? {} : readJson<Record<string, Pause>>("pauses");
-  for (const id of pausedSince.keys()) if (!guarded.includes(id)) pausedSince.delete(id);
+  for (const known of [expired, pausedSince])
+    for (const id of known.keys()) if (!guarded.includes(id)) known.delete(id);
   for (const id of guarded) {
     try {
       const { [id]: patienceMs = 0 } = patience;
@@ -98,6 +102,17 @@ while (readIfPresent(join(directory, "pid")) === String(process.pid)) {
       // The marker was removed meanwhile or cannot be written. The kill follows regardless.
     }
   }
+}
+
+// A failed write must not empty the file, which would end the previous watchdog too.
+writeFileSync(join(directory, "pid.new"), String(process.pid));
+renameSync(join(directory, "pid.new"), join(directory, "pid"));
+process.stdout.write("ready\n");
+let quietTicks = 0;
+while (readIfPresent(join(directory, "pid")) === String(process.pid)) {
+  // Before the deadline, no container is due, unless it was stopped or paused earlier.
+  const isQuiet = expired.size + pausedSince.size === 0 && process.hrtime.bigint() < readDeadlines().termNs;
+  if (!isQuiet || quietTicks++ % quietTicksPerPass === 0) enforceAll();
   const { node, pids = [] } = readJson<{ node: WitnessedNode; pids: readonly number[] }>("witness");
   witness.answerFor(pids.some((pid) => existsSync(`/proc/${pid}`)) ? node : undefined);
   await sleep(tickMs);

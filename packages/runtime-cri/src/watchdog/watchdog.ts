@@ -11,6 +11,8 @@ const isSource = import.meta.url.endsWith(".ts");
 const main = fileURLToPath(new URL(isSource ? "main.ts" : "main.js", import.meta.url));
 const nodeFlags = ["--max-semi-space-size=1", ...(isSource ? ["--conditions=@revoada/source"] : [])];
 const startTimeoutMs = 30_000;
+/** How long the process may still act on a deadline that has been extended. */
+const lateMs = 5_000;
 /** Fixed, so that the file can be overwritten in place. */
 const deadlinesBytes = 48;
 
@@ -22,6 +24,8 @@ export class Watchdog {
   readonly #guarded: Set<string>;
   #process: { readonly child: ChildProcess; readonly ready: Promise<void> } | undefined;
   #untilNs = 0n;
+  /** When the session last went on after a lapse. */
+  #resumedMs = -Infinity;
   #termBeforeMs = termBeforeEndMs;
   /** The content of the file `patience`: by container, with null for no limit. */
   readonly #patience: Map<string, number | null>;
@@ -47,11 +51,19 @@ export class Watchdog {
   }
 
   extend(untilNs: bigint, graceMs: number = termBeforeEndMs - killBeforeEndMs): void {
-    if (this.#hasLapsed()) this.session += 1;
+    if (this.#hasLapsed()) {
+      this.session += 1;
+      this.#resumedMs = performance.now();
+    }
     this.#termBeforeMs = killBeforeEndMs + graceMs;
     this.#untilNs = untilNs;
     // A write can block on a busy disk, so it is left out while no container depends on it.
     if (this.guarded().some((id) => this.#patience.get(id) !== null)) this.#writeDeadlines();
+  }
+
+  /** The process pauses containers only after a deadline, which it may have read just before an extension. */
+  mayHavePaused(): boolean {
+    return this.#hasLapsed() || performance.now() - this.#resumedMs < lateMs;
   }
 
   /** Sets the patience of a pod's later containers, and of those that it has. `recovered` names any that an earlier process started. */
