@@ -5,6 +5,10 @@ const sampleMs = 1_000;
 const loadingSamples = 15;
 /** The young generation doubles only while it is smaller than this. V8's own limit is 128 MiB on large hosts. */
 const youngGrowthBytes = 24 * 1024 * 1024;
+/** The same while the process is quiet. V8 counts the survivors since the last growth, so it would reach any limit in time. */
+const quietGrowthBytes = 12 * 1024 * 1024;
+/** The share of a core from which the process is busy. */
+const busyShare = 0.3;
 /** V8 flags are not a stable interface. In these versions (Node 22 to 24) the ones below are read at each use, so they can change at run time. */
 const knownV8 = /^1[23]\./;
 /** Some flags were checked only in V8 13 (Node 24). */
@@ -23,14 +27,14 @@ const fixedFlags = [
   ...(isV8Version13 ? ["--scavenger-max-new-space-capacity-mb=4"] : []),
 ].join(" ");
 
-/** Chooses V8's flags. They do not depend on the load, so a burst after a quiet time has nothing to wait for. */
+/** Chooses V8's flags. Only the last doubling of the young generation waits for a load, so a burst after a quiet time is not held back. */
 export class V8Policy {
   #samples = 0;
   #isLoading = true;
 
-  /** Takes the size of the young generation, once a second. */
-  flagsFor(youngBytes: number): string {
-    const mayGrow = youngBytes < youngGrowthBytes;
+  /** Takes the size of the young generation and the share of a core that the process has used, once a second. */
+  flagsFor(youngBytes: number, cpuShare: number): string {
+    const mayGrow = youngBytes < (cpuShare < busyShare && !this.#isLoading ? quietGrowthBytes : youngGrowthBytes);
     // Once a flag has changed, V8 rejects all cached code, that of Node's own modules too. So a start runs with the defaults while its heap is small.
     this.#isLoading &&= mayGrow && ++this.#samples <= loadingSamples;
     return this.#isLoading ? "" : `${fixedFlags} --semi-space-growth-factor=${mayGrow ? 2 : 1}`;
@@ -48,9 +52,13 @@ export function tuneV8(): void {
   new ArrayBuffer(1).transfer();
   const policy = new V8Policy();
   let applied = "";
+  let usedMs = 0;
   const adjust = (): void => {
+    const { user, system } = process.cpuUsage();
+    const beforeMs = usedMs;
+    usedMs = (user + system) / 1000;
     const young = getHeapSpaceStatistics().find((space) => space.space_name === "new_space");
-    const flags = policy.flagsFor(young?.space_size ?? 0);
+    const flags = policy.flagsFor(young?.space_size ?? 0, (usedMs - beforeMs) / sampleMs);
     if (flags !== applied) setFlagsFromString(flags);
     applied = flags;
   };
