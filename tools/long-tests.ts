@@ -65,7 +65,7 @@ export const leftToFullRun: readonly string[] = [
   "apps/node/test/ways-back.long.test.ts",
   "apps/bench/test/nfs.long.test.ts",
   ...inPackage("backup", "full-repository"),
-  ...inPackage("standby", "space", "verification"),
+  ...inPackage("standby", "margins", "space", "verification"),
   ...daemons("backup-new-machines", "copies", "csi", "database", "local-snapshots", "volume-move"),
   ...daemons("compose-restore", "restore-kills"),
   ...torture("pool-upgrade", "standby-volumes", "volume-failover"),

@@ -125,3 +125,16 @@ test("a standby tells why its pool cannot grow until it has room again", async (
   await standby.prepare();
   expect(standby.lackOfRoom).toBeUndefined();
 });
+
+test.each([
+  ["are mostly empty, is balanced", 4 * gibibyte, 1],
+  ["are full, is not balanced", 0, 0],
+])("a pool without room for metadata or growth, whose block groups of data %s", async (_, freeInGroups, balances) => {
+  const balance = vi.fn<() => Promise<void>>(nothing);
+  const { context, space } = wastefulPool({ pool: { balance, enlarge: () => Promise.reject(new Error("no space")) } });
+  // This is what statfs(2) then says.
+  Object.assign(space, { usedBytes: space.capacityBytes, freeBytes: 0 });
+  Object.assign(space, { metadataFreeBytes: 4 * mebibyte, dataGroupsFreeBytes: freeInGroups });
+  await new StandbySpace(context).reserve();
+  expect(balance).toHaveBeenCalledTimes(balances);
+});

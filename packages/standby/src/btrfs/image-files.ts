@@ -113,6 +113,8 @@ export class ImageFiles implements Backing {
       if ((await diskSpaceAt(target)).totalBytes < poolBytes) await resize();
     };
     const balance = async (): Promise<void> => {
+      // Empty block groups go first, since moving data needs room for metadata.
+      await btrfs("balance", "start", "-dusage=0", target);
       await btrfs("balance", "start", "-dusage=75,limit=2", target);
     };
     return {

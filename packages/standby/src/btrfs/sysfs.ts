@@ -51,13 +51,15 @@ export async function spaceMeter(target: string): Promise<() => Promise<Space>> 
   return async () => {
     const { freeBytes, totalBytes } = await diskSpaceAt(target);
     const pendingBytes = read("data/bytes_may_use") + read("data/bytes_reserved");
-    const takenBytes = read("data/total_bytes") + read("system/total_bytes") + read("metadata/bytes_used");
+    const dataGroupsBytes = read("data/total_bytes");
+    const takenBytes = dataGroupsBytes + read("system/total_bytes") + read("metadata/bytes_used");
     return {
       capacityBytes: totalBytes,
       usedBytes: totalBytes - freeBytes,
       pendingBytes,
       freeBytes: Math.max(0, freeBytes - pendingBytes),
       metadataFreeBytes: totalBytes - takenBytes,
+      dataGroupsFreeBytes: dataGroupsBytes - read("data/bytes_used") - pendingBytes,
     };
   };
 }

@@ -25,9 +25,14 @@ export interface Space {
   readonly freeBytes: number;
   /** Metadata cannot use the free space in block groups of data. */
   readonly metadataFreeBytes: number;
+  /** That free space. Once metadata runs out, Btrfs no longer counts it in `freeBytes`. */
+  readonly dataGroupsFreeBytes?: number;
 }
 
-/** A new pool: the live files, as much again for old blocks, and room for metadata. */
+/**
+ * A new pool: the live files, as much again for old blocks, and three margins of 256 MiB. The files must always have one, the second takes what is
+ * written while the pool grows or is compacted, and the third holds metadata. The margins follow the speed of a disk and not the claim.
+ */
 export function poolBytesFor(sizeBytes: number): number {
   return (2 * Math.ceil(sizeBytes / mebibyte) + 768) * mebibyte;
 }
@@ -72,8 +77,14 @@ export function historyLimitsFor(
   return { bytes, lastBytes: bytes + sizeBytes + 1_024 * mebibyte };
 }
 
-export function lacksMetadataRoom({ metadataFreeBytes }: Space, sizeBytes: number): boolean {
+function lacksMetadataRoom({ metadataFreeBytes }: Space, sizeBytes: number): boolean {
   return metadataFreeBytes < headroomOf(sizeBytes) / 2;
+}
+
+/** True if metadata lacks room that block groups of data hold without using it. */
+export function needsBalance(space: Space, sizeBytes: number): boolean {
+  const { freeBytes, dataGroupsFreeBytes = 0 } = space;
+  return lacksMetadataRoom(space, sizeBytes) && Math.max(freeBytes, dataGroupsFreeBytes) > headroomOf(sizeBytes);
 }
 
 /** By how much a pool must grow to have `wantedBytes` free. It grows in large steps, so that it does so seldom. */

@@ -1,6 +1,6 @@
 import { messageOf } from "@revoada/fabric/util";
 import { VolumeError } from "@revoada/pod-host/volumes";
-import { growthFor, headroomOf, lacksMetadataRoom, maxPoolBytesFor, mebibyte, type Space } from "../core/space.ts";
+import { growthFor, maxPoolBytesFor, mebibyte, needsBalance, type Space } from "../core/space.ts";
 import type { RoleContext } from "./role.ts";
 
 const balanceEveryMs = 60_000;
@@ -39,7 +39,7 @@ export class PoolGrowth {
       this.#obstacle = messageOf(error);
       if (this.#loggedAtBytes !== space.capacityBytes) node.logger.warn("a pool cannot grow", { volume: id, error });
       this.#loggedAtBytes = space.capacityBytes;
-      if (lacksMetadataRoom(space, sizeBytes) && space.freeBytes > headroomOf(sizeBytes)) await this.#balance();
+      if (needsBalance(space, sizeBytes)) await this.#balance();
     }
   }
 
