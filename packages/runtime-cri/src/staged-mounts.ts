@@ -1,10 +1,10 @@
 import { execFile } from "node:child_process";
-import { mkdir, readdir, rmdir, stat, symlink, unlink, writeFile } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { mkdir, readdir, readFile, rmdir, stat, symlink, unlink, writeFile } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { PodRuntimeError, type RunMount } from "@revoada/fabric";
-import { pinPath, resolveMountSource } from "@revoada/fabric/runtime";
-import { unlessMissing } from "@revoada/fabric/unstable/failures";
+import { parseMountTable, pinPath, resolveMountSource } from "@revoada/fabric/runtime";
+import { unlessCode, unlessMissing } from "@revoada/fabric/unstable/failures";
 import { runHelper } from "./run-helper.ts";
 
 const toolTimeoutMs = 30_000;
@@ -62,16 +62,32 @@ export async function stageMounts(
   return mounts.map((mount, index) => (mount.within === undefined ? mount : { ...mount, source: targetOf(index) }));
 }
 
+async function detach(directory: string): Promise<void> {
+  // Otherwise the unmount would propagate to the mounts below a source.
+  await runMountTool("mount", "--make-rprivate", directory);
+  await runMountTool("umount", "--lazy", directory);
+}
+
+/** Another path at which a stage is still mounted. A bind mount of the data directory has one, which gets each mount and keeps it through {@link detach}. */
+async function findCopy(directory: string): Promise<string | undefined> {
+  const parent = await stat(dirname(directory));
+  for (const { path } of parseMountTable(await readFile("/proc/self/mountinfo", "utf8"))) {
+    if (basename(path) !== basename(directory)) continue;
+    const other = await stat(dirname(path)).catch(unlessMissing);
+    if (other?.dev === parent.dev && other.ino === parent.ino) return path;
+  }
+  return undefined;
+}
+
 /** Undoes {@link stageMounts}, even an interrupted one. Started containers keep their mounts. */
 export async function unstageMounts(directory: string): Promise<void> {
   const stats = await stat(directory).catch(unlessMissing);
   if (stats === undefined) return;
-  if (stats.dev !== (await stat(dirname(directory))).dev) {
-    // Otherwise the unmount would propagate to the mounts below a source.
-    await runMountTool("mount", "--make-rprivate", directory);
-    await runMountTool("umount", "--lazy", directory);
-  }
+  if (stats.dev !== (await stat(dirname(directory))).dev) await detach(directory);
   // Never recursive: a remaining mount leads into a volume.
   for (const name of await readdir(directory)) await unlink(join(directory, name));
+  const isRemoved = await rmdir(directory).then(() => true, unlessCode("EBUSY"));
+  if (isRemoved === true) return;
+  for (let copy = await findCopy(directory); copy !== undefined; copy = await findCopy(directory)) await detach(copy);
   await rmdir(directory);
 }

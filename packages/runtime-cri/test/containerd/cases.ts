@@ -239,6 +239,19 @@ const ownCases: Record<string, (fixture: Fixture) => Promise<void>> = {
     assert.equal(await fixture.output("cat /data/key /data/inner/key", { mounts: [mount] }), "inside\nmounted\n");
   },
 
+  async "a directory that is also mounted elsewhere keeps no staged mount at either path"(fixture) {
+    const { mount } = volumeOn(fixture);
+    const [disk = "", bound = ""] = ["disk-", "bound-"].map((name) => mkdtempSync(join(fixture.machine.directory, name)));
+    execFileSync("mount", ["--bind", disk, bound]);
+    const stage = join(bound, "mounts/twice");
+    const mounted = () => readFileSync("/proc/self/mountinfo", "utf8").match(/\/mounts\/twice\/0 /g)?.length;
+    await stageMounts(stage, [mount]);
+    assert.equal(mounted(), 2);
+    await unstageMounts(stage);
+    assert.deepEqual([mounted(), existsSync(stage)], [undefined, false]);
+    assert.equal(readFileSync(join(mount.source, "key"), "utf8"), "inside\n");
+  },
+
   async "an exit carries the termination message"(fixture) {
     const exit = fixture.nextExit();
     await fixture.start("printf why >/dev/bye", {
