@@ -180,3 +180,22 @@ test("keepers that start at different times come to tick at the same moment", as
   await segment.clock.advanceAsync(2_000);
   expect([...askedMs]).toEqual([0]);
 });
+
+test("a handover that nobody takes up is repeated within seconds, and then ever more rarely", async () => {
+  const { segment, holder, others } = await settled();
+  segment.soleVoter = holder;
+  holder.wantsToYield = true;
+  const attemptsIn = async (durationMs: number): Promise<number> => {
+    const before = segment.takeovers;
+    await segment.clock.advanceAsync(durationMs);
+    return segment.takeovers - before;
+  };
+  for (const other of others) segment.kill(other);
+  expect(await attemptsIn(8_000)).toBe(2);
+  await attemptsIn(60_000);
+  expect(await attemptsIn(300_000)).toBeLessThanOrEqual(10);
+  segment.soleVoter = undefined;
+  segment.heal(others);
+  await attemptsIn(35_000);
+  expect(others).toContain(segment.answering()[0]);
+});

@@ -9,8 +9,8 @@ import { Succession } from "./succession.ts";
 
 /** The witnesses are asked if the lease has not been renewed within this time. */
 const slowRenewalMs = 200;
-/** A node that was given the address and did not take it is not tried again sooner. */
-const handoverRetryMs = 30_000;
+/** A node that was given the address and did not take it may only have been busy. The pause before the next attempt doubles. */
+const handoverRetry = { firstMs: 5_000, maxMs: 30_000 };
 
 /** Takes, holds and hands over one address on one node. `core/tenure.ts` has the rules. */
 export class AddressKeeper {
@@ -28,7 +28,8 @@ export class AddressKeeper {
   /** Witnesses that may have been committed without this node knowing. */
   #proposed: { readonly revision: number; readonly witnesses: readonly string[] } | undefined;
   #renewedMs = -Infinity;
-  #handoverAtMs = -Infinity;
+  /** Present until another node has taken the address. */
+  #handover: { readonly atMs: number; readonly pauseMs: number } | undefined;
   #cancelTimer: (() => void) | undefined;
   #wasSuspect = false;
   #isStopped = false;
@@ -101,9 +102,10 @@ export class AddressKeeper {
     if (!this.#isOwn(claim) || (isLapsed && isUsed)) return this.#contend(situation, isTick);
     const nowMs = this.#ports.clock.monotonicMs();
     const isUnfit = !isUsed || device === undefined || device !== (this.#holding?.device ?? device);
-    const yields = hasBetter && nowMs - this.#renewedMs < 2 * tickMs && nowMs >= this.#handoverAtMs;
+    const { atMs, pauseMs } = this.#handover ?? { atMs: -Infinity, pauseMs: handoverRetry.firstMs / 2 };
+    const yields = hasBetter && nowMs - this.#renewedMs < 2 * tickMs && nowMs >= atMs + pauseMs;
     if (isUnfit || yields || claim.lease === this.#abandoned) {
-      if (yields) this.#handoverAtMs = nowMs + handoverRetryMs;
+      if (yields) this.#handover = { atMs: nowMs, pauseMs: Math.min(2 * pauseMs, handoverRetry.maxMs) };
       this.#abandoned = claim.lease;
       this.#drop(isUsed);
       return this.#change(() => this.#release(claim, situation));
@@ -117,7 +119,7 @@ export class AddressKeeper {
   #contend(situation: Situation, isTick: boolean): void {
     const { claim, revision, device, isUsed, rank } = situation;
     this.#drop(false);
-    if (claim?.nodeId !== this.#ports.node.id) this.#handoverAtMs = -Infinity;
+    if (claim?.nodeId !== this.#ports.node.id) this.#handover = undefined;
     const isCandidate = isUsed && device !== undefined && rank !== undefined;
     if (!isCandidate || this.#succession?.revision !== revision) {
       this.#succession = undefined;
