@@ -48,7 +48,9 @@ export async function rollback(invocation: Invocation): Promise<void> {
       note(io, "interrupted. The cluster finishes a rollback that has begun; to wait for it, repeat this command");
       throw io.signal.reason;
     });
-    const state = `${isUp ? "is up" : "is back"} as of point ${plan.to}`;
+    const { to, changedSince = [] } = plan;
+    const rest = changedSince.length === 0 ? "" : `, except for ${changedSince.join(", ")}`;
+    const state = `${isUp ? "is up" : "is back"} as of point ${to}${rest}`;
     io.stdout.write([`${target.name} ${state}`, ...ports, ...urls, ""].join("\n"));
   });
 }

@@ -38,7 +38,7 @@ describe.skipIf(obstacle !== undefined || lacksPools)("the history of a Compose 
     );
     expect([await visit("orders"), await visit("version")]).toEqual(["paid\n200", "1\n200"]);
     await sh("revoada compose exec -T web sh -c 'echo later >>/data/orders'");
-    expect(await sh("revoada compose rollback")).toContain("was already done");
+    expect(await sh("revoada compose rollback")).toMatch(/was already done[^]*is back as of point \d+\n/);
     expect(await sh("revoada compose exec -T web cat /data/orders")).toBe("paid\nlater\n");
 
     expect(await sh("revoada compose up"), "without a pull, it keeps the version").toContain("web: running, unchanged");
@@ -46,6 +46,9 @@ describe.skipIf(obstacle !== undefined || lacksPools)("the history of a Compose 
     await sh("revoada compose rollback --undo --yes");
     expect(await visit("version")).toBe("2\n200");
     expect(await sh("revoada compose up"), "the files are those of that time").toContain("web: running, unchanged");
+
+    await sh("k set env deployment/web EDITED=yes; k rollout status deployment/web");
+    expect(await sh("revoada compose rollback --undo")).toMatch(/already done[^]*point \d+, except for service web\n/);
     await sh("revoada compose down -vy");
   });
 

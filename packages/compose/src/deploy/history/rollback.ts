@@ -1,5 +1,6 @@
 /** Brings back the files, images, services and settings of a point. */
 import { FabricError, isFabricError } from "@revoada/fabric";
+import { ignore } from "@revoada/fabric/unstable/failures";
 import {
   type AppPoint,
   chooseRollback,
@@ -45,6 +46,8 @@ export interface RollbackPlan {
   readonly to: number;
   /** False if an earlier command has begun or done it, so that {@link run} only waits. */
   readonly isNew: boolean;
+  /** Of a rollback that was done: what differs from its point now and stays so, as after an edit with kubectl. Such as `service web`. */
+  readonly changedSince?: readonly string[] | undefined;
   /** Sentences for people: the point, and the writes that are set aside. */
   readonly summary: readonly string[];
   readonly changes: readonly Change[];
@@ -121,6 +124,20 @@ function summaryOf(history: ProjectHistory, point: AppPoint, { to, undo }: Rollb
   ];
 }
 
+/** Other tools take no point, so only a dry run shows their edits. A point that can no longer come back has none. */
+async function changesSince(
+  api: ProjectApi,
+  history: ProjectHistory,
+  { to }: PastRollback,
+): Promise<readonly string[]> {
+  if (!history.points.some(({ number, obstacle }) => number === to && obstacle === undefined)) return [];
+  const status = await ask(api, { action: "rollback", to, dryRun: true }, dryRunMs).catch(
+    ignore("a rollback that could not be made now is still done"),
+  );
+  const edits = (status?.changes ?? []).filter(({ action }) => /^(recreate|remove|add|set back)/.test(action));
+  return edits.map(({ subject }) => subject);
+}
+
 /** Changes nothing. Rejects with `COMPOSE_NO_HISTORY`, `HISTORY_NO_POINT` or `COMPOSE_REFUSED`, or with the cluster's refusal. */
 export async function planRollback(target: ProjectTarget, options: RollbackOptions = {}): Promise<RollbackPlan> {
   const api = apiOf({ ...target, caller: warningOnce(target.caller) });
@@ -138,8 +155,11 @@ export async function planRollback(target: ProjectTarget, options: RollbackOptio
   }
   const { point, done } = choose(history, wish);
   if (done !== undefined) {
+    const changedSince = await changesSince(api, history, done);
     const summary = [describeRepeat(done, Date.now())];
-    return { to: done.to, isNew: false, summary, changes: [], run: () => finish(api, done, options) };
+    if (changedSince.length > 0)
+      summary.push(`These have been changed since, and stay so without --again: ${changedSince.join(", ")}`);
+    return { to: done.to, isNew: false, changedSince, summary, changes: [], run: () => finish(api, done, options) };
   }
   if (point.obstacle !== undefined) throw refusal(`point ${point.number} cannot be brought back: ${point.obstacle}`);
   const spec = { action: "rollback", to: point.number } as const;
