@@ -10,6 +10,7 @@ import {
 } from "@revoada/fabric";
 import { jsonObjectCodec, memoryCatalog, seededRandom, virtualClock } from "@revoada/fabric/memory";
 import { objectCatalog, privateCatalog, updateObject } from "@revoada/fabric/objects";
+import { reportsKey } from "@revoada/standby/unstable/reports";
 import { workloadDuty, workloadKeys } from "@revoada/workload";
 import { claimKey, encodeSession, registeredNode, sessionKey } from "@revoada/workload/conventions";
 import {
@@ -26,6 +27,9 @@ import type { Moves, StepOptions } from "../src/moves/moves.ts";
 import type { MovesHost } from "../src/moves/step.ts";
 
 const stepMs = 500;
+
+/** No standby answers. */
+const noReports = async () => new Map();
 
 export class HomeCluster implements AsyncDisposable {
   readonly clock = virtualClock();
@@ -71,7 +75,8 @@ export class HomeCluster implements AsyncDisposable {
       node: { id: "self" },
       cluster: { replica: () => ({ holdsReplica: () => false }) },
       transport: { request: async () => new Uint8Array() },
-      service: ({ name }: { readonly name: string }) => (name === appsKey.name ? checks : undefined),
+      service: ({ name }: { readonly name: string }) =>
+        ({ [appsKey.name]: checks, [reportsKey.name]: noReports })[name],
     } as unknown as MovesHost);
   }
 

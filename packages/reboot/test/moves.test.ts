@@ -1,3 +1,4 @@
+import { standbyKind } from "@revoada/workload/conventions";
 import type { KubernetesObject, Pod, PodSpec } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
 import type { Layout } from "../src/moves/moves.ts";
@@ -190,6 +191,32 @@ test("missing names the node, its log, its pods and the apps in turn, but nothin
   expect(await missing()).toEqual(["app shop to answer"]);
   cluster.apps = apps("up");
   expect(await missing()).toEqual([]);
+});
+
+test("missing waits for the copy of a volume, but not of a pool that a restore has replaced", async () => {
+  await using cluster = await allOnA();
+  const pool = (id: string) => ({
+    apiVersion: `${standbyKind.group}/v1`,
+    kind: standbyKind.kind,
+    metadata: { name: id },
+    spec: {
+      ...{ id, claim: { namespace: "default", name: id }, sizeBytes: 2 ** 24, primary: "b", term: 1, since: 1 },
+      ...{ isStopping: false, isSearching: false, isLossAccepted: false, isDeleted: false },
+      ...{ standbys: [{ node: "a" }], forks: [], retired: [], problems: [] },
+      settings: { copies: 1, intervalMs: 10_000, maxLossMs: 60_000 },
+    },
+  });
+  const volume = {
+    apiVersion: "v1",
+    kind: "PersistentVolume",
+    metadata: { name: "restored" },
+    spec: { flexVolume: { driver: "revoada.dev/standby", options: { id: "restored" } } },
+  };
+  await cluster.apply(pool("former"), pool("restored"), volume);
+  const before = await note(cluster);
+  expect(await cluster.finish(cluster.moves.missing(before, cluster.options))).toEqual([
+    "the copy of default/restored on node a to catch up",
+  ]);
 });
 
 describe("spread", () => {

@@ -92,15 +92,15 @@ export class ClusterObjects {
     return owner && this.get<Type>(refTo(owner, owner.name, object.metadata.namespace));
   }
 
+  /** Without the pools that no PersistentVolume names, as after a restore. Nothing updates their copies. */
   volumes(): readonly VolumeRecord[] {
-    return [...this.informer.ofKind(standbyKind.kind)].flatMap((stored) => recordOf(stored) ?? []);
+    return this.all<PersistentVolume>("PersistentVolume").flatMap((volume) => this.#recordOf(volume) ?? []);
   }
 
   /** Undefined unless the claim has a standby volume. */
   volumeOf({ spec }: PersistentVolumeClaim): VolumeRecord | undefined {
     const volume = this.get<PersistentVolume>({ kind: "PersistentVolume", name: spec?.volumeName ?? "" });
-    const id = volume && standbyIdOf(volume);
-    return id === undefined ? undefined : recordOf(this.informer.get({ ...standbyKind, name: id }));
+    return volume && this.#recordOf(volume);
   }
 
   /** Resolves with whether the condition came true in time. */
@@ -114,5 +114,10 @@ export class ClusterObjects {
       signal.throwIfAborted();
     }
     return true;
+  }
+
+  #recordOf(volume: PersistentVolume): VolumeRecord | undefined {
+    const id = standbyIdOf(volume);
+    return id === undefined ? undefined : recordOf(this.informer.get({ ...standbyKind, name: id }));
   }
 }
