@@ -1,11 +1,17 @@
 /** A real DHCP server moves one machine of the getting-started page, and then all three. A visitor judges an app with its data on a standby volume. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type ImageRecipe, Visitor } from "@revoada/runtime-cri/unstable/testing";
+import {
+  askForAddress,
+  DhcpRouter,
+  type ImageRecipe,
+  type Lan,
+  routerName,
+  Visitor,
+} from "@revoada/runtime-cri/unstable/testing";
 import { whyNoStandbyVolumes } from "@revoada/standby";
 import { describe, expect, test } from "vitest";
 import type { DebianGuest } from "./debian-guest.ts";
-import { askForAddress, DhcpRouter, type Lan, routerName } from "./dhcp-router.ts";
 import { GuideMachines, whyNoGuideMachines } from "./guide-machines.ts";
 import { sharesCluster } from "./shared-cluster.ts";
 import { eventually, until } from "./waiting.ts";

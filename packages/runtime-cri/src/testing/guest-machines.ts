@@ -58,6 +58,7 @@ export class GuestMachines implements AsyncDisposable {
   readonly members: readonly DebianGuest[] = [this.a, this.b, this.c];
   readonly #guests = [this.workstation, ...this.members];
   readonly #logs: Record<string, string> = {};
+  readonly #ports = new Map<DebianGuest, string>();
   readonly #wiring: Wiring;
 
   constructor(wiring: Wiring = homeWiring) {
@@ -112,11 +113,18 @@ export class GuestMachines implements AsyncDisposable {
   plugIn(guest: DebianGuest): Promise<void> {
     const host = 10 + this.#guests.indexOf(guest);
     return guest.powerOn(async (pid) => {
+      this.#ports.set(guest, `port${pid}`);
       const cable = `ip link add port${pid} master hub up type veth peer eth0 netns ${pid}`;
       execFileSync("nsenter", [`--target=${this.router.pid}`, "--net", ...cable.split(" ")]);
       await guest.run(`ip link set eth0 address 02:00:00:00:00:${host} up`);
       await this.#wiring(guest, host);
     });
+  }
+
+  /** Lets the switch pass the frames of a running guest, or drop them. Its link stays up, as behind a second switch. */
+  async setConnected(guest: DebianGuest, isConnected: boolean): Promise<void> {
+    const membership = isConnected ? ["master", "hub"] : ["nomaster"];
+    await this.router.run("ip", "link", "set", this.#ports.get(guest) ?? "", ...membership);
   }
 
   /** The link goes first, because the kernel would tell the peers of the killed processes. */

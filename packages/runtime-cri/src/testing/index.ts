@@ -6,6 +6,7 @@
 export { CriClient } from "../cri/client.ts";
 export { cgroupOf, ownerOf } from "../owner.ts";
 export { DebianGuest, debianRoot, type GuestOptions } from "./debian-guest.ts";
+export { askForAddress, type DhcpOptions, DhcpRouter, type Lan, routerName } from "./dhcp-router.ts";
 export {
   GuestMachines,
   homeWiring,

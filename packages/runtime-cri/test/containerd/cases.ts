@@ -241,7 +241,9 @@ const ownCases: Record<string, (fixture: Fixture) => Promise<void>> = {
 
   async "a directory that is also mounted elsewhere keeps no staged mount at either path"(fixture) {
     const { mount } = volumeOn(fixture);
-    const [disk = "", bound = ""] = ["disk-", "bound-"].map((name) => mkdtempSync(join(fixture.machine.directory, name)));
+    const [disk = "", bound = ""] = ["disk-", "bound-"].map((name) =>
+      mkdtempSync(join(fixture.machine.directory, name)),
+    );
     execFileSync("mount", ["--bind", disk, bound]);
     const stage = join(bound, "mounts/twice");
     const mounted = () => readFileSync("/proc/self/mountinfo", "utf8").match(/\/mounts\/twice\/0 /g)?.length;

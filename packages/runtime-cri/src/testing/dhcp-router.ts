@@ -1,8 +1,8 @@
 /** The router of the guests as a home has it: dnsmasq hands out addresses, the gateway and the name server, and dhclient takes them. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Machine } from "@revoada/runtime-cri/unstable/testing";
 import type { DebianGuest } from "./debian-guest.ts";
+import type { Machine } from "./machine.ts";
 
 /** A /24 by its first three numbers, and the router's own last number. */
 export interface Lan {
@@ -13,8 +13,13 @@ export interface Lan {
 /** Resolves to the router itself, so that a client can tell which one has answered. */
 export const routerName = "router.home.arpa";
 
-/** Real leases are renewed after hours. Here a client asks its server every 3 s, and any server after 6 s without an answer. */
-const renewals = ["--dhcp-option=option:T1,3", "--dhcp-option=option:T2,6"];
+/** The settings of a {@link DhcpRouter}. */
+export interface DhcpOptions {
+  /** Real leases are renewed after hours. Here a client asks its server this often, and any server after twice the time without an answer. Default: 3. */
+  readonly renewalSeconds?: number;
+  /** Further names that resolve to the router, as of servers that it stands in for. */
+  readonly names?: readonly string[];
+}
 
 /** Starts the DHCP client of a guest, and resolves once it has its address. */
 export function askForAddress(guest: DebianGuest): Promise<unknown> {
@@ -22,19 +27,23 @@ export function askForAddress(guest: DebianGuest): Promise<unknown> {
     dhclient eth0 </dev/null >/dev/null 2>&1`);
 }
 
+/** dnsmasq on the router of `GuestMachines`. */
 export class DhcpRouter {
   readonly #machine: Machine;
+  readonly #options: DhcpOptions;
   readonly #leases: string;
   #lan: Lan | undefined;
 
-  constructor(machine: Machine) {
+  constructor(machine: Machine, options: DhcpOptions = {}) {
     this.#machine = machine;
+    this.#options = options;
     this.#leases = join(machine.directory, "reservations");
   }
 
   /** Takes the place of the present router, of whose leases it knows nothing. `hosts` is as for {@link reserve}. */
   async install(lan: Lan, hosts: Readonly<Record<number, number>>): Promise<void> {
     const machine = this.#machine;
+    const { renewalSeconds = 3, names = [] } = this.#options;
     const own = `${lan.prefix}.${lan.gateway}`;
     if (this.#lan !== undefined) await machine.signalService("dnsmasq", "KILL");
     this.#lan = lan;
@@ -42,9 +51,10 @@ export class DhcpRouter {
     await machine.run("sh", "-ec", `ip -4 address flush hub; ip address add ${own}/24 dev hub`);
     await machine.startService("dnsmasq", [
       ...["dnsmasq", "--keep-in-foreground", "--conf-file=/dev/null", "--user=root", "--log-facility=-", "--pid-file="],
-      ...["--interface=hub", "--no-resolv", "--no-hosts", `--host-record=${routerName},${own}`, "--leasefile-ro"],
+      ...["--interface=hub", "--no-resolv", "--no-hosts", "--leasefile-ro"],
+      ...[routerName, ...names].map((name) => `--host-record=${name},${own}`),
       ...["--dhcp-authoritative", `--dhcp-range=${lan.prefix}.0,static,2m`, `--dhcp-hostsfile=${this.#leases}`],
-      ...renewals,
+      ...[`--dhcp-option=option:T1,${renewalSeconds}`, `--dhcp-option=option:T2,${2 * renewalSeconds}`],
     ]);
   }
 
