@@ -1,23 +1,9 @@
 /** Images of the host's Gitea, PostgreSQL, Redis and Traefik. Like their makers', they have users, volumes and entry points that read variables. */
 import { execFileSync, spawnSync } from "node:child_process";
-import { createHash } from "node:crypto";
-import {
-  appendFileSync,
-  chownSync,
-  existsSync,
-  mkdirSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from "node:fs";
-import { homedir } from "node:os";
+import { appendFileSync, chownSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { buildImage, type ImageRecipe } from "@revoada/runtime-cri/unstable/testing";
 import { postgresDirectory } from "../chaos/host.ts";
-
-/** Where `.ci/install` and the campaigns keep their files. */
-export const cacheDirectory: string = process.env["XDG_CACHE_HOME"] ?? join(homedir(), ".cache");
 
 const postgresBin = postgresDirectory ?? "";
 
@@ -162,17 +148,4 @@ export function publishImage(directory: string, recipe: ImageRecipe): void {
   buildImage(`${layout}.tar`, recipe);
   execFileSync("tar", ["-xf", `${layout}.tar`, "-C", layout]);
   rmSync(`${layout}.tar`);
-}
-
-/** Returns the directory for the registry. It is kept between runs, while the recipes and programs stay the same. */
-export function buildGiteaImages(traefikImage: string): string {
-  const directory = join(cacheDirectory, "revoada-apps");
-  const programs = [...["gitea", "redis-server", "traefik"].map(pathOf), join(postgresBin, "postgres")];
-  const inputs = [readFileSync(import.meta.filename), traefikImage, ...programs.map((path) => statSync(path).mtimeMs)];
-  const stamp = join(directory, createHash("sha256").update(inputs.join("\n")).digest("hex"));
-  if (existsSync(stamp)) return directory;
-  rmSync(directory, { recursive: true, force: true });
-  for (const recipe of [gitea(1), gitea(2), postgres, redis, traefik(traefikImage)]) publishImage(directory, recipe);
-  writeFileSync(stamp, "");
-  return directory;
 }

@@ -1,9 +1,13 @@
-/** `registry-main.ts DIRECTORY ADDRESS PORT`: a read-only registry. `DIRECTORY/REPOSITORY/TAG` is the OCI layout of one image. */
+/**
+ * `registry-main.ts DIRECTORY ADDRESS PORT [PEM]`: a read-only registry. `DIRECTORY/REPOSITORY/TAG` is the OCI layout of one image.
+ * With the file of a key and its certificate, it speaks HTTPS.
+ */
 import { createReadStream, existsSync, globSync, readFileSync, statSync } from "node:fs";
-import { createServer } from "node:http";
+import { createServer, type RequestListener } from "node:http";
+import { createServer as createSecureServer } from "node:https";
 import { basename, join } from "node:path";
 
-const [directory = "", address, port] = process.argv.slice(2);
+const [directory = "", address, port, pemFile] = process.argv.slice(2);
 
 function digestOfTag(repository: string, tag: string): string | undefined {
   const index = join(directory, repository, tag, "index.json");
@@ -17,7 +21,7 @@ function fileOf(url: string): string | undefined {
   return digest && globSync(join(directory, repository, "*/blobs", digest.replace(":", "/")))[0];
 }
 
-createServer(({ method, url = "" }, response) => {
+const answer: RequestListener = ({ method, url = "" }, response) => {
   const file = fileOf(url);
   if (file === undefined) return void response.writeHead(404).end();
   response.writeHead(200, {
@@ -29,4 +33,8 @@ createServer(({ method, url = "" }, response) => {
   });
   if (method === "HEAD") response.end();
   else createReadStream(file).pipe(response);
-}).listen(Number(port), address);
+};
+
+const pem = pemFile === undefined ? undefined : readFileSync(pemFile);
+const server = pem === undefined ? createServer(answer) : createSecureServer({ key: pem, cert: pem }, answer);
+server.listen(Number(port), address);

@@ -19,8 +19,8 @@ export class Firmware implements AsyncDisposable {
   readonly #loops: Promise<unknown>;
   #isStopped = false;
 
-  constructor(machines: GuestMachines, onFailure: (error: unknown) => void) {
-    this.#loops = Promise.all(machines.members.map((guest) => this.#keepOn(machines, guest).catch(onFailure)));
+  constructor(machines: GuestMachines, guests: readonly DebianGuest[], onFailure: (error: unknown) => void) {
+    this.#loops = Promise.all(guests.map((guest) => this.#keepOn(machines, guest).catch(onFailure)));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

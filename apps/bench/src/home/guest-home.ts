@@ -3,7 +3,8 @@ import { execFile } from "node:child_process";
 import { appendFileSync, copyFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { connectNode } from "@revoada/node";
+import type { PlainValue } from "@revoada/fabric";
+import { connectNode, type NodeClient } from "@revoada/node";
 import {
   type DebianGuest,
   GuestMachines,
@@ -11,6 +12,7 @@ import {
   typeInto,
   Visitor,
   whyNoGuestMachines,
+  type Wiring,
 } from "@revoada/runtime-cri/unstable/testing";
 import { postgres, traefik } from "../apps/images.ts";
 import { postgresDirectory } from "../chaos/host.ts";
@@ -33,12 +35,13 @@ const standbyClass = {
 };
 
 /** Why a {@link GuestHome} cannot run on this host; undefined if it can. */
-export function whyNoGuestHome(): string | undefined {
+export function whyNoGuestHome(...programs: readonly string[]): string | undefined {
   if (postgresDirectory === undefined) return "needs PostgreSQL";
-  return whyNoGuestMachines("btrfs", "curl", "docker-compose", "traefik");
+  return whyNoGuestMachines("btrfs", "curl", "docker-compose", "traefik", ...programs);
 }
 
-function inGuest(file: string, content: object): string {
+/** A script that writes a file of JSON. */
+export function inGuest(file: string, content: object): string {
   return `cat >${file} <<'END'\n${JSON.stringify(content)}\nEND`;
 }
 
@@ -46,15 +49,25 @@ async function runNode(...words: readonly string[]): Promise<string> {
   return (await promisify(execFile)(process.execPath, words, { cwd: repository })).stdout;
 }
 
+/** Writes the `.deb` of the working tree into `directory`. */
+export async function buildPackage(directory: string): Promise<void> {
+  await runNode("tools/package/main.ts", "--quick", "--output", directory);
+}
+
 export class GuestHome implements AsyncDisposable {
-  readonly machines: GuestMachines = new GuestMachines();
+  readonly machines: GuestMachines;
+  /** The machines of the cluster. */
+  members: readonly DebianGuest[];
   /** Gets the logs. */
-  readonly #directory: string;
-  readonly #authorityFile = join(this.machines.shared, "ca.pem");
+  protected readonly directory: string;
+  protected readonly authorityFile: string;
   #proxyAddress = "";
 
-  constructor(directory: string) {
-    this.#directory = directory;
+  constructor(directory: string, wiring?: Wiring) {
+    this.directory = directory;
+    this.machines = new GuestMachines(wiring);
+    this.members = this.machines.members;
+    this.authorityFile = join(this.machines.shared, "ca.pem");
   }
 
   /** Forms the cluster. With `hasVoteOnly`, its third machine runs nothing. */
@@ -64,7 +77,7 @@ export class GuestHome implements AsyncDisposable {
     const manifest = await runNode("--conditions=@revoada/source", "apps/node/src/main.ts", "manifest", "traefik");
     const images = [web(1), postgres, traefik(/image: (\S+)/.exec(manifest)?.[1] ?? "")];
     await Promise.all([
-      runNode("tools/package/main.ts", "--quick", "--output", machines.shared),
+      buildPackage(machines.shared),
       machines.start(...images.map((recipe) => ({ ...recipe, name: `docker.io/${recipe.name}` }))),
     ]);
     await machines.download("docker-compose");
@@ -84,11 +97,16 @@ export class GuestHome implements AsyncDisposable {
 
   /** Types a script, by default on the workstation. It and its output go to `terminal.log`. */
   async type(script: string, guest: DebianGuest = this.machines.workstation): Promise<string> {
-    const log = (text: string): void => appendFileSync(join(this.#directory, "terminal.log"), text);
+    const log = (text: string): void => appendFileSync(join(this.directory, "terminal.log"), text);
     log(`${new Date().toISOString()} ${guest.name}$ ${script}\n`);
-    const output = await typeInto(guest, script);
-    log(output);
-    return output;
+    try {
+      const output = await typeInto(guest, script);
+      log(output);
+      return output;
+    } catch (error) {
+      log(`${String(error)}\n`);
+      throw error;
+    }
   }
 
   /** Resolves once its programs are ready. */
@@ -107,12 +125,12 @@ export class GuestHome implements AsyncDisposable {
   visitorOf({ name }: HomeApp): Visitor {
     const options = ["--resolve", `${hostOf(name)}:443:${this.#proxyAddress}`];
     const run = (...command: readonly string[]): Promise<string> => this.machines.router.run(...command, ...options);
-    return new Visitor(run, `https://${hostOf(name)}/cgi-bin/records`, this.#authorityFile);
+    return new Visitor(run, `https://${hostOf(name)}/cgi-bin/records`, this.authorityFile);
   }
 
   /** Makes the cluster send its messages to the webhook. */
-  async addWebhook(): Promise<void> {
-    const script = `(umask 077; echo ${webhookUrl(routerAddress)} >webhook); revoada notify add webhook --url-file webhook`;
+  async addWebhook(host: string = routerAddress): Promise<void> {
+    const script = `(umask 077; echo ${webhookUrl(host)} >webhook); revoada notify add webhook --url-file webhook`;
     await this.type(script, this.machines.a);
   }
 
@@ -120,34 +138,45 @@ export class GuestHome implements AsyncDisposable {
     return readMessages(this.machines.router);
   }
 
-  /** Calls a method of the first daemon that answers. That costs no start of a command, and holds up no shutdown, as a shell in a guest would. */
-  async call<Answer>(method: string): Promise<Answer> {
+  /** Asks the first of these daemons that answers. That costs no start of a command, and holds up no shutdown, as a shell in a guest would. */
+  async ask<Answer>(
+    question: (node: NodeClient) => Promise<Answer>,
+    guests: readonly DebianGuest[] = this.members,
+  ): Promise<Answer> {
     const failures: unknown[] = [];
-    for (const guest of this.machines.members.filter(({ isOff }) => !isOff)) {
+    for (const guest of guests.filter(({ isOff }) => !isOff)) {
       try {
         await using node = await connectNode(join(guest.root, "var/lib/revoada"));
-        const answer: unknown = await node.control.call(method, {});
-        return answer as Answer;
+        return await question(node);
       } catch (error) {
         failures.push(error);
       }
     }
-    throw new AggregateError(failures, `no daemon answers ${method}: ${String(failures[0])}`);
+    throw new AggregateError(failures, `no daemon answers: ${String(failures[0])}`);
+  }
+
+  /** Calls a method of the control socket, as {@link ask} does. */
+  async call<Answer>(method: string, parameters: PlainValue = {}): Promise<Answer> {
+    const answer: unknown = await this.ask((node) => node.control.call(method, parameters));
+    return answer as Answer;
   }
 
   /** The machine of a node, whose name begins with that of the machine. */
   machineOf(node: string): DebianGuest {
-    const guest = this.machines.members.find(({ name }) => node.startsWith(`${name}-`));
+    const guest = this.members.find(({ name }) => node.startsWith(`${name}-`));
     if (guest === undefined) throw new Error(`no machine has the node ${node}`);
     return guest;
   }
 
+  /** Copies the journal of a running machine to the logs. */
+  async saveJournal(guest: DebianGuest): Promise<void> {
+    await guest.run(`journalctl --quiet --merge -o short-iso-precise >/mnt/${guest.name}.log`);
+    copyFileSync(join(this.machines.shared, `${guest.name}.log`), join(this.directory, `${guest.name}.log`));
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     try {
-      for (const guest of this.machines.members.filter(({ isOff }) => !isOff)) {
-        await guest.run(`journalctl --quiet -o short-iso-precise >/mnt/${guest.name}.log`);
-        copyFileSync(join(this.machines.shared, `${guest.name}.log`), join(this.#directory, `${guest.name}.log`));
-      }
+      for (const guest of this.members.filter(({ isOff }) => !isOff)) await this.saveJournal(guest);
     } finally {
       await this.machines[Symbol.asyncDispose]();
     }

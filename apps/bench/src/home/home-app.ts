@@ -13,9 +13,7 @@ export interface HomeApp {
   /** Keeps its records in PostgreSQL. For Compose only. */
   readonly hasDatabase?: boolean;
   /** What it answers at `/`, if not its records. */
-  readonly frontPage?: "302" | "401" | "404" | "go-404";
-  /** Gets its certificate from the ACME authority, instead of the owner's. For Compose only. */
-  readonly hasAutomaticHttps?: boolean;
+  readonly frontPage?: "302" | "401" | "404";
 }
 
 export function hostOf(name: string): string {
@@ -27,7 +25,7 @@ export function namespaceOf({ name, kind }: HomeApp): string {
 }
 
 /** JSON is valid YAML. */
-export function composeFileOf({ name, data, hasDatabase, frontPage, hasAutomaticHttps }: HomeApp): object {
+export function composeFileOf({ name, data, hasDatabase, frontPage }: HomeApp): object {
   const password = randomUUID();
   const web = {
     image: "home/web:1",
@@ -35,7 +33,7 @@ export function composeFileOf({ name, data, hasDatabase, frontPage, hasAutomatic
     environment: { FRONT: frontPage ?? "" },
     expose: [8080],
     volumes: ["files:/data"],
-    "x-revoada": { host: hostOf(name), ...(hasAutomaticHttps ? {} : { "tls-secret": `${name}-tls` }) },
+    "x-revoada": { host: hostOf(name), "tls-secret": `${name}-tls` },
   };
   const settings = { size: hasDatabase ? "256Mi" : "64Mi", ...(data === "standby" ? { "max-loss": "1m" } : {}) };
   if (!hasDatabase) return { name, "x-revoada": settings, services: { web }, volumes: { files: {} } };

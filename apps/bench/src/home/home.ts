@@ -45,14 +45,14 @@ export class Home extends AppCluster {
 
   async #install(app: HomeApp): Promise<void> {
     if (app.kind === "compose") await this.type(`kubectl create namespace ${app.name}`);
-    if (!app.hasAutomaticHttps) await this.storeCertificate(app, 90);
+    await this.storeCertificate(app, 90);
     if (app.kind === "kubernetes") return this.servers[0].apply(...objectsOf(app));
-    this.writeComposeFile(app.name, composeFileOf(app));
+    this.#writeComposeFile(app.name, composeFileOf(app));
     // The visitor finds out whether it answers.
     await this.type(`cd ${app.name}; revoada compose up --skip-host-check`);
   }
 
-  writeComposeFile(project: string, content: object): void {
+  #writeComposeFile(project: string, content: object): void {
     mkdirSync(join(this.hub.directory, project), { recursive: true });
     writeFileSync(join(this.hub.directory, project, "compose.yaml"), JSON.stringify(content, undefined, 2));
   }

@@ -1,15 +1,12 @@
-/** The images of a home's apps: a small web app that speaks the protocol of a `Visitor`, PostgreSQL, and OpenSSH. */
-import { appendFileSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
+/** The images of a home's apps: a small web app that speaks the protocol of a `Visitor`, and PostgreSQL. */
+import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { ImageRecipe } from "@revoada/runtime-cri/unstable/testing";
-import { cacheDirectory, copy, copyLibraries, postgres, publishImage, traefik } from "../apps/images.ts";
+import { copy, copyLibraries, postgres, publishImage, traefik } from "../apps/images.ts";
 import { postgresDirectory } from "../chaos/host.ts";
 
 /** It is in each line that the web app logs. */
 export const logMarker = "private-output";
-
-/** `.ci/install` puts it into the guests' root. The host need not have an SSH server. */
-const guestRoot = join(cacheDirectory, "revoada-ci-debian");
 
 /** It takes 30 MB while it starts. */
 const webStart = `
@@ -41,7 +38,7 @@ const recordsPage = `
       psql -qc "insert into records values ($number)" || fail
     else
       dd if=/dev/urandom of=/data/upload bs=16k count=1 conv=fsync 2>/dev/null || fail
-      mv /data/upload /data/records/$number || fail
+      mv /data/upload /data/records/$number && sync /data/records || fail
     fi
     answer="stored $number"
   else
@@ -50,34 +47,24 @@ const recordsPage = `
     else
       numbers=$(ls /data/records) || fail
     fi
-    answer='{"version": "'$VERSION'", "records": ['$(echo $numbers | tr ' ' ,)']}'
+    answer='{"version": "'$VERSION$EDITION'", "records": ['$(echo $numbers | tr ' ' ,)']}'
   fi
   printf 'Content-Type: text/plain\\r\\n\\r\\n%s\\n' "$answer"`;
 
-/** An app that is written in Go answers a path that it lacks with the same bytes as Traefik. */
 const frontPage = `
   case "$FRONT" in
     302) printf 'Status: 302 Found\\r\\nLocation: /login\\r\\n\\r\\n' ;;
     401) printf 'Status: 401 Unauthorized\\r\\nWWW-Authenticate: Basic realm="home"\\r\\n\\r\\n' ;;
     404) printf 'Status: 404 Not Found\\r\\nContent-Type: application/json\\r\\n\\r\\n{"detail": "Not Found"}\\n' ;;
-    go-404)
-      printf 'Status: 404 Not Found\\r\\nContent-Type: text/plain; charset=utf-8\\r\\nX-Content-Type-Options: nosniff\\r\\n'
-      printf 'Content-Length: 19\\r\\n\\r\\n404 page not found\\n' ;;
     *) exec /www/cgi-bin/records ;;
   esac`;
-
-/** At this level, OpenSSH logs each connection as soon as it has accepted it. */
-const sshStart = `
-  mkdir -p /run/sshd
-  [ -e /data/key ] || ssh-keygen -q -t ed25519 -N '' -f /data/key
-  exec /usr/sbin/sshd -D -f /dev/null -h /data/key -o LogLevel=VERBOSE -E /data/sshd.log`;
 
 function addScript(root: string, name: string, script: string): void {
   mkdirSync(dirname(join(root, name)), { recursive: true });
   writeFileSync(join(root, name), `#!/bin/sh -e${script}\n`, { mode: 0o755 });
 }
 
-/** The web app. Its versions differ only in what they answer. */
+/** The web app. Its versions differ only in the version that they answer, to which they append the variable `EDITION`. */
 export function web(version: number): ImageRecipe {
   const client = join(postgresDirectory ?? "", "psql");
   return {
@@ -93,25 +80,8 @@ export function web(version: number): ImageRecipe {
   };
 }
 
-function ssh(version: number): ImageRecipe {
-  return {
-    name: `home/ssh:${version}`,
-    config: { Cmd: ["/start"], Env: ["PATH=/usr/bin:/bin", `VERSION=${version}`] },
-    populate: (root) => {
-      for (const program of ["/usr/sbin/sshd", "/usr/bin/ssh-keygen"]) {
-        copy(root, join(guestRoot, program), program);
-        copyLibraries(root, join(guestRoot, program));
-      }
-      appendFileSync(join(root, "etc/passwd"), "sshd:x:100:65534::/run/sshd:/bin/false\n");
-      addScript(root, "start", sshStart);
-    },
-  };
-}
-
 /** Fills `directory` for the registry, and returns it. */
 export function buildHomeImages(directory: string, traefikImage: string): string {
-  if (!existsSync(guestRoot)) throw new Error(`needs ${guestRoot}: run .ci/install`);
-  for (const recipe of [web(1), web(2), ssh(1), ssh(2), postgres, traefik(traefikImage)])
-    publishImage(directory, recipe);
+  for (const recipe of [web(1), postgres, traefik(traefikImage)]) publishImage(directory, recipe);
   return directory;
 }

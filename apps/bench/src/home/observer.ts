@@ -52,11 +52,8 @@ function describeFailure(error: unknown): string {
 
 /** Keeps visiting each app, and asking the cluster about it. Each change goes to `observer.log`. */
 export class Observer implements AsyncDisposable {
-  /** While false, the visitors only read. */
-  isWriting = true;
   readonly #home: Home;
   readonly #watched = new Map<string, Watched>();
-  readonly #unvisited = new Map<string, Verdict[]>();
   readonly #loops: Promise<void>[];
   #isStopped = false;
 
@@ -76,17 +73,8 @@ export class Observer implements AsyncDisposable {
     return [...this.#watched.keys()];
   }
 
-  /** The verdicts on the apps that the cluster lists and nobody visits. */
-  get unvisited(): ReadonlyMap<string, readonly Verdict[]> {
-    return this.#unvisited;
-  }
-
   timelineOf(name: string): Timeline {
     return this.#named(name);
-  }
-
-  visitorOf(name: string): Visitor {
-    return this.#named(name).visitor;
   }
 
   /** True if the last visit began after that time, and succeeded. */
@@ -136,7 +124,7 @@ export class Observer implements AsyncDisposable {
     const { records } = await watched.visitor.read();
     if (watched.firstRecord !== undefined && !records.includes(watched.firstRecord))
       throw new Error("read: 200, without its records");
-    if (data === "none" || !this.isWriting) return;
+    if (data === "none") return;
     const { record } = await watched.visitor.write();
     watched.firstRecord ??= record;
   }
@@ -156,9 +144,7 @@ export class Observer implements AsyncDisposable {
   }
 
   #note(apps: readonly App[]): void {
-    for (const name of new Set([...this.names, ...apps.map((app) => app.name)])) {
-      if (!this.#watched.has(name) && !this.#unvisited.has(name)) this.#unvisited.set(name, []);
-      const verdicts = this.#watched.get(name)?.verdicts ?? this.#unvisited.get(name) ?? [];
+    for (const [name, { verdicts }] of this.#watched) {
       const { state = "not listed", fault, planned } = apps.find((app) => app.name === name) ?? {};
       const last = verdicts.at(-1);
       if (last?.state === state && last.fault?.message === fault?.message) continue;

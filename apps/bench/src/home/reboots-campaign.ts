@@ -3,13 +3,15 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { AppsReport } from "@revoada/fabric";
 import { messageOf } from "@revoada/fabric/util";
-import type { RebootReport, RunReport } from "@revoada/reboot";
+import type { RebootReport } from "@revoada/reboot";
 import type { DebianGuest } from "@revoada/runtime-cri/unstable/testing";
 import type { Claim } from "../standby/cluster.ts";
 import { Firmware } from "./firmware.ts";
 import { GuestHome, whyNoGuestHome } from "./guest-home.ts";
 import type { HomeApp } from "./home-app.ts";
+import { followRun, order } from "./reboot-runs.ts";
 import { SteadyVisitors } from "./steady-visitors.ts";
+import { until } from "./until.ts";
 
 /** The first few have one of each kind. */
 const allApps: readonly HomeApp[] = [
@@ -29,7 +31,6 @@ const allApps: readonly HomeApp[] = [
 
 /** Longer than the two minutes after which a standby that is away is replaced. */
 const slowBootMs = 140_000;
-const runMs = 20 * 60_000;
 /** No figure, but a failure: the outage of a pulled plug is about half of it. */
 const longOutageMs = 30_000;
 
@@ -49,25 +50,6 @@ interface Stage extends RebootsOptions {
   readonly firmware: Firmware;
   readonly visitors: SteadyVisitors;
   readonly find: (finding: string) => void;
-}
-
-/** Polls. A daemon that reboots fails to answer, so an error only counts at the deadline. */
-async function until<T>(
-  { signal }: Pick<Stage, "signal">,
-  what: string,
-  ask: () => Promise<T | false | undefined> | boolean,
-  withinMs = 180_000,
-): Promise<T> {
-  let failure = "";
-  for (const endMs = Date.now() + withinMs; Date.now() < endMs; await sleep(1000, undefined, { signal })) {
-    try {
-      const answer = await ask();
-      if (answer !== undefined && answer !== false) return answer as T;
-    } catch (error) {
-      failure = `: ${messageOf(error)}`;
-    }
-  }
-  throw new Error(`waited ${withinMs / 1000} s for ${what}${failure}`);
 }
 
 async function claimsOf({ home }: Pick<Stage, "home">): Promise<readonly Claim[]> {
@@ -96,30 +78,6 @@ async function describeLoads(stage: Stage): Promise<string> {
 async function busiestOf(stage: Stage): Promise<DebianGuest> {
   const [[guest] = []] = [...(await loadsOf(stage))].toSorted(([, one], [, other]) => other - one);
   return guest ?? stage.home.machines.a;
-}
-
-/** Resolves with the end of the run that `begin` leads to, and prints its steps. */
-async function followRun(stage: Stage, begin: () => Promise<unknown>): Promise<RunReport> {
-  const read = async (): Promise<RunReport | undefined> => (await stage.home.call<RebootReport>("reboot.status")).run;
-  const former = await read();
-  await begin();
-  let printed = 0;
-  const look = async (): Promise<RunReport | false> => {
-    const run = await read();
-    if (run === undefined || run.id === former?.id) return false;
-    for (const { number, atMs, text } of run.log)
-      if (number > printed) stage.say(`  ${new Date(atMs).toISOString()} ${text}`);
-    printed = Math.max(printed, run.log.at(-1)?.number ?? 0);
-    return run.state !== "running" && run;
-  };
-  return until<RunReport>(stage, "the end of the run", look, runMs);
-}
-
-/** Types the command, and closes the terminal once the cluster has the order. */
-function order({ home }: Stage, command: string): Promise<string> {
-  const script = `systemd-run --quiet --property StandardOutput=truncate:"$PWD"/order --property StandardError=inherit ${command}
-    timeout 60 sh -c 'until grep -qs "goes on" order; do sleep 0.2; done' || { cat order; false; }; rm order`;
-  return home.type(script, home.machines.a);
 }
 
 function expectReboots({ firmware, find }: Stage, sinceMs: number, expected: readonly string[]): void {
@@ -235,7 +193,9 @@ export async function runReboots(options: RebootsOptions): Promise<readonly stri
   for (const app of apps) await home.install(app);
   const hasCopy = ({ copies = [] }: Claim): boolean => copies.some(({ ageMs }) => ageMs !== undefined);
   await until({ signal }, "the first copies", async () => (await claimsOf({ home })).every(hasCopy));
-  await using firmware = new Firmware(home.machines, (error) => findings.push(`a boot failed: ${messageOf(error)}`));
+  await using firmware = new Firmware(home.machines, home.members, (error) =>
+    findings.push(`a boot failed: ${messageOf(error)}`),
+  );
   await using visitors = new SteadyVisitors(apps, (app) => home.visitorOf(app), join(directory, "visitors.log"));
   await untilAllAnswer({ signal, visitors });
   await visitors.take();

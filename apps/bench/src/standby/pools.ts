@@ -29,17 +29,25 @@ function devicesOf(image: string, ...columns: readonly string[]): readonly strin
   return lines.split("\n").filter((line) => line !== "");
 }
 
+/** Drops what the file system in an image has not written yet, and all that it writes later. */
+export async function cutOffImage(image: string): Promise<void> {
+  for (const device of devicesOf(image)) await run("perl", ["-e", revoke, device]);
+}
+
+/** Resolves once no loop device has the image, which nothing may use any more. */
+export async function releaseImage(image: string): Promise<void> {
+  const signal = AbortSignal.timeout(120_000);
+  for (const line of devicesOf(image, "AUTOCLEAR")) {
+    const [device = "", autoclear] = line.split(" ");
+    // One that frees itself may belong to another program a moment later.
+    if (autoclear === "0") attempt(() => command("losetup", ["--detach", device]));
+  }
+  while (devicesOf(image).length > 0) await sleep(100, undefined, { signal });
+}
+
 /** Frees the loop devices of a machine that is off. Its next boot then reads the pools from their images. */
 export async function releasePools(server: Server): Promise<void> {
-  const signal = AbortSignal.timeout(120_000);
-  for (const image of imagesOf(server)) {
-    for (const line of devicesOf(image, "AUTOCLEAR")) {
-      const [device = "", autoclear] = line.split(" ");
-      // One that frees itself may belong to another program a moment later.
-      if (autoclear === "0") attempt(() => command("losetup", ["--detach", device]));
-    }
-    while (devicesOf(image).length > 0) await sleep(100, undefined, { signal });
-  }
+  for (const image of imagesOf(server)) await releaseImage(image);
 }
 
 /** Kills a machine, and drops what its pools have not written. Throws unless an unsynced file is seen to be lost. */
@@ -56,7 +64,7 @@ export async function cutPower(server: Server): Promise<void> {
     await server.kill();
     for (const { image, root } of pools) {
       writeFileSync(`/proc/self/fd/${root}/${marker}`, marker);
-      for (const device of devicesOf(image)) await run("perl", ["-e", revoke, device]);
+      await cutOffImage(image);
     }
   } finally {
     for (const { root } of pools) closeSync(root);

@@ -80,14 +80,6 @@ export class Server extends Machine {
     await this.#startDaemon([]);
   }
 
-  /** Stops the daemon as systemd does before a reboot, so that it stops its pods. It learns of the reboot from `systemctl is-system-running`. */
-  async stopForReboot(): Promise<void> {
-    const standIn = `printf '#!/bin/sh\\necho stopping\\nexit 1\\n' >/run/systemctl; chmod +x /run/systemctl
-      mount --bind /run/systemctl "$(command -v systemctl)"`;
-    await this.run("sh", "-ec", standIn);
-    await this.#stopDaemon();
-  }
-
   async #stopDaemon(): Promise<void> {
     await this.signalService("revoada", "TERM");
     await this.run("sh", "-c", 'while [ -e "/proc/$(cat /run/revoada.pid)/exe" ]; do sleep 0.1; done');
