@@ -74,8 +74,8 @@ describe.skipIf(process.platform !== "linux")("launch", () => {
     await expect(running).rejects.toThrow("enough");
   });
 
-  it("fails the program whose shell is killed, and not the next one", async () => {
-    expect((await launch(sh("kill -9 $PPID"), options)).status).toBe(137);
+  it("ends the program whose shell is killed, and not the next one", async () => {
+    expect((await launch(sh("kill -9 $PPID; sleep 60"), options)).status).toBe(137);
     expect((await launch(["true"], options)).status).toBe(0);
   });
 

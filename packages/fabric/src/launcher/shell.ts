@@ -85,7 +85,7 @@ export class Shell {
     const child = spawn("/bin/sh", [], { cwd: "/", env: {}, detached: true });
     this.#child = child;
     child.on("error", (error) => this.#onClose(error.message));
-    child.on("exit", () => this.#retire());
+    child.on("exit", () => this.#onExit());
     child.on("close", () => this.#onClose(""));
     // Without a free file descriptor, it has no streams.
     child.stdin?.on("error", ignore("the end of the shell is reported"));
@@ -115,6 +115,18 @@ export class Shell {
     this.#isKilled = true;
     // Until the shell is collected, no other group can have its id.
     if (pid !== undefined && exitCode === null && signalCode === null) process.kill(-pid, "SIGKILL");
+  }
+
+  /** A program that outlived its shell could no longer be killed. The id of the group stays reserved while it has a member. */
+  #onExit(): void {
+    const { pid } = this.#child;
+    const hasOrphan = this.#running !== undefined && !this.#isKilled;
+    this.#retire();
+    try {
+      if (hasOrphan && pid !== undefined) process.kill(-pid, "SIGKILL");
+    } catch (error) {
+      ignore("the program has ended too")(error);
+    }
   }
 
   #retire(): void {
