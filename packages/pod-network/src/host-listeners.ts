@@ -5,8 +5,10 @@ import type { Listener } from "./core/listener.ts";
 
 /** The states `TCP_LISTEN` and `TCP_CLOSE` of Linux's `tcp_states.h`. A UDP socket without a peer is in the latter. */
 const listeningStates = { tcp: "0A", udp: "07" } as const;
-/** To fill a larger buffer, the kernel would search its whole hash table of connections, which takes milliseconds however few there are. */
-const readBytes = 512;
+/** The kernel resumes a table by position, so a socket that closes between two reads can hide another. */
+const wholeReadBytes = 64 * 1024;
+/** To fill a larger buffer, the kernel searches its whole hash table of connections, which takes milliseconds however few there are. */
+const shortReadBytes = 512;
 const mappedPrefix = "00000000000000000000ffff";
 
 /** The IPv4 address that a socket receives on: empty for all, undefined for none. The kernel prints each 32 bits in the host's byte order. */
@@ -22,7 +24,7 @@ function addressOf(hex: string): string | undefined {
 }
 
 /** The lines of a table, read only as they are needed. */
-async function* linesOf(name: string): AsyncGenerator<string, void> {
+async function* linesOf(name: string, readBytes: number): AsyncGenerator<string, void> {
   // A kernel without IPv6 lacks its tables.
   await using file = await open(`/proc/net/${name}`).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== "ENOENT") throw error;
@@ -40,8 +42,8 @@ async function* linesOf(name: string): AsyncGenerator<string, void> {
   }
 }
 
-async function* listenersIn(protocol: "tcp" | "udp", name: string): AsyncGenerator<Listener, void> {
-  for await (const line of linesOf(name)) {
+async function* listenersIn(protocol: "tcp" | "udp", name: string, readBytes: number): AsyncGenerator<Listener, void> {
+  for await (const line of linesOf(name, readBytes)) {
     const [, local = "", , state, , , , uid] = line.trim().split(/\s+/);
     const [hex = "", port] = local.split(":");
     if (port === undefined) continue;
@@ -53,18 +55,23 @@ async function* listenersIn(protocol: "tcp" | "udp", name: string): AsyncGenerat
   }
 }
 
-/** The TCP ports that answer at any IPv4 address. With `wanted`, only those, and it reads no further than it must. */
-export async function readWildcardPorts(wanted?: readonly number[]): Promise<readonly number[]> {
-  const found = new Set<number>();
-  const isComplete = (): boolean => wanted?.every((port) => found.has(port)) === true;
+/** Reads no further than it must, and may miss a listener. */
+async function hasAllWildcards(ports: readonly number[]): Promise<boolean> {
+  const missing = new Set(ports);
   for (const name of ["tcp", "tcp6"]) {
-    if (isComplete()) break;
-    for await (const { address, port } of listenersIn("tcp", name)) {
-      if (address === "" && (wanted?.includes(port) ?? true)) found.add(port);
-      if (isComplete()) break;
+    for await (const { address, port } of listenersIn("tcp", name, shortReadBytes)) {
+      if (address === "") missing.delete(port);
+      if (missing.size === 0) return true;
     }
   }
-  return [...found];
+  return false;
+}
+
+/** The TCP ports that answer at any IPv4 address. With `wanted`, only those of them. */
+export async function readWildcardPorts(wanted?: readonly number[]): Promise<readonly number[]> {
+  if (wanted !== undefined && (wanted.length === 0 || (await hasAllWildcards(wanted)))) return wanted;
+  const wildcards = (await readAll()).filter(({ address, protocol }) => address === "" && protocol === "tcp");
+  return wildcards.map(({ port }) => port).filter((port) => wanted?.includes(port) ?? true);
 }
 
 /** The sockets of this network namespace that other machines can reach over IPv4. */
@@ -81,6 +88,6 @@ async function readAll(): Promise<readonly Listener[]> {
   const listeners: Listener[] = [];
   for (const protocol of ["tcp", "udp"] as const)
     for (const name of [protocol, `${protocol}6`])
-      for await (const listener of listenersIn(protocol, name)) listeners.push(listener);
+      for await (const listener of listenersIn(protocol, name, wholeReadBytes)) listeners.push(listener);
   return listeners;
 }

@@ -13,9 +13,11 @@ export class IpSession implements AsyncDisposable {
   #child: ChildProcessWithoutNullStreams | undefined;
   readonly #mutex = new Mutex();
   #pending: PromiseWithResolvers<void> | undefined;
+  #isDisposed = false;
 
-  /** Runs commands in order. `command` is called when its turn has come, and may decline. Rejects with `NETWORK_COMMAND_FAILED`. */
+  /** Runs commands in order. `command` is called when its turn has come, and may decline. None runs after the disposal. Rejects with `NETWORK_COMMAND_FAILED`. */
   run(command: () => string | undefined): Promise<boolean> {
+    if (this.#isDisposed) return Promise.resolve(false);
     return this.#mutex.run(async () => {
       // Started and answering first, so that the command follows its decision at once.
       if (this.#child === undefined) await this.#send("");
@@ -26,6 +28,7 @@ export class IpSession implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    this.#isDisposed = true;
     await this.#mutex.idle();
     this.#child?.stdin.end();
   }

@@ -14,7 +14,7 @@ function afterTakeover(program: string): string {
     await links.announce("192.0.2.101", "eth0");`;
   const node = [process.execPath, "--conditions=@revoada/source", "-e", takeover + program];
   const command = ["--net", "sh", "-ec", setup, "sh", ...node, `${import.meta.dirname}/../src`];
-  const { stdout, stderr, status } = spawnSync("unshare", command, { encoding: "utf8" });
+  const { stdout, stderr, status } = spawnSync("unshare", command, { encoding: "utf8", timeout: 20_000 });
   expect(status, stderr).toBe(0);
   return stdout;
 }
@@ -23,6 +23,22 @@ describe.skipIf(!canRun)("a host with a floating address (needs root and arping)
   test("has forgotten its former holder", () => {
     const neighbours = afterTakeover('child_process.execSync("ip -4 neighbor show", { stdio: "inherit" });');
     expect(neighbours.match(/^\S+/gm)).toEqual(["192.0.2.254"]);
+  });
+
+  test("exits although an announcement was under way when its links were disposed of", () => {
+    const program = `const late = links.announce("192.0.2.101", "eth0");
+      await links[Symbol.asyncDispose]();
+      await late;`;
+    expect(afterTakeover(program)).toBe("");
+  });
+
+  test("finds the wanted ports that listen on all addresses, also those of IPv6", () => {
+    const program = `child_process.execSync("ip link set lo up");
+      for (const [port, host] of [[1, "0.0.0.0"], [2, "::"], [3, "127.0.0.1"], [4, "0.0.0.0"]])
+        await new Promise((resolve) => net.createServer().listen(port, host, resolve).unref());
+      for (const wanted of [[1, 2], [1, 3, 5], [], undefined])
+        console.log((await links.wildcardPorts(wanted)).toSorted().join());`;
+    expect(afterTakeover(program)).toBe("1,2\n1\n\n1,2,4\n");
   });
 
   test("has no result for a probe of it, unlike for one of a silent neighbour", () => {
