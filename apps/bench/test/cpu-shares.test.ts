@@ -26,5 +26,5 @@ test("each process counts once, with the children that it has waited for", () =>
     line(31, "containerd-shim", 1, [100, 0, 2_000, 0]),
     line(32, "httpd", 31, [100, 0, 100, 0]),
   ].map(parseStat);
-  expect(cpuSharesOf(processes, 10, [10, 20])).toEqual({ daemon: 12, children: 4, helpers: 7, runtime: 26, others: 3 });
+  expect(cpuSharesOf(processes, 10, [10, 20])).toEqual({ daemon: 12, children: 5, helpers: 6, runtime: 26, others: 3 });
 });

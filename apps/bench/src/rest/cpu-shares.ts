@@ -16,9 +16,9 @@ export interface ProcessStat {
 /** The parts add up to the machine's total. */
 export interface CpuShares {
   readonly daemon: number;
-  /** The programs that the daemon has started, and that have ended. */
+  /** The programs that the daemon or a helper has started, and that have ended. */
   readonly children: number;
-  /** Its lasting helpers, with what they have started. */
+  /** Its lasting helpers. */
   readonly helpers: number;
   /** containerd and its shims, with runc and the health checks. */
   readonly runtime: number;
@@ -51,11 +51,10 @@ export function cpuSharesOf(
     pid !== undefined && (pid === daemonPid || helperPids.includes(pid) || isOurs(parents.get(pid)));
   const shares = { daemon: 0, children: 0, helpers: 0, runtime: 0, others: 0 };
   for (const { pid, name, ownSeconds, childSeconds } of processes) {
-    if (pid === daemonPid) {
-      shares.daemon = ownSeconds;
-      shares.children = childSeconds;
-    } else if (isOurs(pid)) shares.helpers += ownSeconds + childSeconds;
-    else if (name.startsWith("containerd")) shares.runtime += ownSeconds + childSeconds;
+    if (isOurs(pid)) {
+      shares[pid === daemonPid ? "daemon" : "helpers"] += ownSeconds;
+      shares.children += childSeconds;
+    } else if (name.startsWith("containerd")) shares.runtime += ownSeconds + childSeconds;
     else shares.others += ownSeconds + childSeconds;
   }
   return shares;
