@@ -54,7 +54,7 @@ export function noticesOf({ home }: Pick<Year, "home">): readonly Notice[] {
   });
 }
 
-export async function claimsOf({ home }: Pick<Year, "home">): Promise<readonly Claim[]> {
+async function claimsOf({ home }: Pick<Year, "home">): Promise<readonly Claim[]> {
   return (await home.call<{ readonly volumes: readonly Claim[] }>("volume.list")).volumes;
 }
 
