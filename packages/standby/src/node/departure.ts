@@ -21,6 +21,8 @@ export async function sendLastChanges(holders: Holders): Promise<void> {
   const waits = [...holders.all].map(async ([id, holder]) => {
     const isDone = (): boolean => {
       const { record } = holder;
+      // The controller no longer closes the term of a pool that a restore has replaced.
+      if (record?.isReplaced === true) return true;
       return record?.primary !== node.name || isCopied(record) || !record.standbys.some((one) => isAlive(one.node));
     };
     if (holder.users.size > 0 || isDone()) return;
@@ -36,6 +38,8 @@ export async function sendLastChanges(holders: Holders): Promise<void> {
 /** Rejects while this node has writes that a standby could take over, and has not, or points that the new primary is still fetching. */
 export function refuseLeaveWithWrites(holders: Holders): void {
   for (const { record } of holders.all.values()) {
+    // No command moves such a pool.
+    if (record?.isReplaced === true) continue;
     if (record !== undefined && hasOnlyCopy(record, holders.context.node.name))
       throw new VolumeError(
         "VOLUME_BUSY",
