@@ -327,3 +327,13 @@ test("a 404 for the path of an annotation is no answer", async () => {
     unchecked: [expect.stringContaining("no page /helth")],
   });
 });
+
+test("an answer through a node's own rules does not count while no machine holds the address", async () => {
+  const world = await web();
+  world.hasLeftSubnet = true;
+  await world.pass(60);
+  expect(await world.says()).toBe("up");
+  world.floating = { ...world.floating, holder: undefined };
+  await world.pass(60);
+  expect(await world.says()).toBe(`down, address: no machine holds ${address}. To see why, run: revoada address list`);
+});

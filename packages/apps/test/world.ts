@@ -70,6 +70,8 @@ export class World {
   metrics = "";
   blindSinceMs: number | undefined;
   reboot: PresentReboot | undefined;
+  /** The nodes have other addresses, as behind a new router. */
+  hasLeftSubnet = false;
   floating: OverviewAddress = { address, users: ["traefik/traefik"], holder: "a" };
   proxy: (errand: Errand, from: string) => Reply = () => ({ status: 200 });
   pod: (errand: Errand) => Reply = () => ({ status: 200 });
@@ -295,7 +297,7 @@ export class World {
       const reply = isUnrouted && !("failure" in asked && asked.failure !== "timeout") ? goNotFound : asked;
       if ("failure" in reply && ["timeout", "unreachable"].includes(reply.failure))
         await new Promise<void>((resolve) => this.clock.schedule(errand.timeoutMs, resolve));
-      const isOnLink = errand.address.startsWith("192.0.2.");
+      const isOnLink = !this.hasLeftSubnet && errand.address.startsWith("192.0.2.");
       return { reply, isFromOutside: isOnLink ? from !== this.floating.holder : errand.isVisitor };
     };
     const spells = { beganMs: async () => this.blindSinceMs };

@@ -157,6 +157,9 @@ export class Visitor {
         outcome: { type: "unknown", why: "loadBalancerSourceRanges may keep the nodes out" },
       };
     if (isFromOutside) return { address, outcome, notes: [] };
+    // The node has translated the address itself. After a new router, that works while no visitor gets through.
+    if (outcome.type === "answers" && used.has(address) && used.get(address)?.holder === undefined)
+      return { address, notes: [], outcome: { type: "unknown", why: `no machine holds ${address}` } };
     const doubt = entrance && outcome.type === "answers" ? this.#doubtOf(address, entrance, askers) : undefined;
     return { address, outcome: doubt ?? outcome, notes: [`the way to ${address} from other machines`] };
   }
