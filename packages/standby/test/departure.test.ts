@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { refuseLeaveWithWrites, sendLastChanges } from "../src/node/departure.ts";
 import type { Holders } from "../src/node/holders.ts";
 
-/** Node a, as the primary of pools whose last writes b lacks. A restore has replaced the one called `former`. */
+/** Node a, as the primary of pools whose last writes b lacks. No volume names the one called `former`. */
 function primaryOf(...ids: readonly string[]) {
   const awaited = new Set<string>();
   const recordOf = (id: string) => ({
@@ -10,7 +10,7 @@ function primaryOf(...ids: readonly string[]) {
     claim: { namespace: "notes", name: id },
     primary: "a",
     standbys: [{ node: "b" }],
-    isReplaced: id === "former",
+    isUnused: id === "former",
   });
   const holders = {
     all: new Map(ids.map((id) => [id, { users: new Set(), record: recordOf(id) }])),
@@ -24,13 +24,13 @@ function primaryOf(...ids: readonly string[]) {
   return { holders: holders as unknown as Holders, awaited };
 }
 
-test("a shutdown waits for the last changes of a volume, but not of a pool that a restore has replaced", async () => {
+test("a shutdown waits for the last changes of a volume, but not of a pool that no volume names", async () => {
   const { holders, awaited } = primaryOf("former", "restored");
   await sendLastChanges(holders);
   expect([...awaited]).toEqual(["restored"]);
 });
 
-test("the newest writes to a volume keep a node from leaving, but not those to a replaced pool", () => {
-  expect(() => refuseLeaveWithWrites(primaryOf("former", "restored").holders)).toThrow("writes to notes/restored");
-  expect(() => refuseLeaveWithWrites(primaryOf("former").holders)).not.toThrow();
+test("the newest writes to a volume keep a node from leaving, and those to an unused pool until it is discarded", () => {
+  expect(() => refuseLeaveWithWrites(primaryOf("restored").holders)).toThrow("volume move notes/restored");
+  expect(() => refuseLeaveWithWrites(primaryOf("former").holders)).toThrow("revoada volume discard --pool former");
 });

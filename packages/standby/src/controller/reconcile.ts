@@ -57,7 +57,14 @@ function wanted(
   const { namespace = "default", name = object.metadata.name } = object.spec?.claimRef ?? before?.claim ?? {};
   const askedBytes = sizeOf(claim?.object, object);
   const sizeBytes = Math.max(before?.sizeBytes ?? 0, sizeOf(undefined, object));
-  const given = { claim: { namespace, name }, sizeBytes, settings, preparation: undefined, isReplaced: undefined };
+  const given = {
+    claim: { namespace, name },
+    sizeBytes,
+    settings,
+    preparation: undefined,
+    isReplaced: undefined,
+    isUnused: undefined,
+  };
   if (before !== undefined)
     return { ...before, ...given, wantedBytes: askedBytes > sizeBytes ? askedBytes : undefined };
   const directory = seedOf(object);
@@ -82,10 +89,11 @@ function asUnused({ cache }: ControllerContext, record: VolumeRecord): VolumeRec
   const name = cache.claim(claim)?.object.spec?.volumeName;
   const successor = name ? cache.get({ kind: "PersistentVolume", name })?.object : undefined;
   if (successor !== undefined && (record.isReplaced || successor.metadata.annotations?.[replacedPoolAnnotation] === id))
-    return { ...record, isReplaced: true, problems: [] };
+    return { ...record, isReplaced: true, isUnused: true, problems: [] };
   return {
     ...record,
     isReplaced: undefined,
+    isUnused: true,
     problems: [unusedPoolProblem(id, `the former data of ${claimText(claim)}`)],
   };
 }

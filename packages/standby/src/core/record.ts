@@ -143,6 +143,8 @@ export interface VolumeRecord {
   readonly preparation?: Preparation | undefined;
   /** A restore has given its claim other data, so no copy of this is missed. */
   readonly isReplaced?: boolean | undefined;
+  /** No PersistentVolume names it, so the controller neither closes its term nor moves it. */
+  readonly isUnused?: boolean | undefined;
   /** All nodes are to delete all that they have of it. */
   readonly isDeleted: boolean;
   readonly problems: readonly Problem[];
@@ -314,6 +316,7 @@ export const parseRecord: Parser<VolumeRecord> = fieldsOf((fields) => ({
   pendingRollback: fields.optional("pendingRollback", parsePendingRollback),
   preparation: fields.optional("preparation", parsePreparation),
   isReplaced: fields.boolean("isReplaced", false) || undefined,
+  isUnused: fields.boolean("isUnused", false) || undefined,
   isDeleted: fields.boolean("isDeleted"),
   problems: fields.read("problems", listOf(parseProblem)),
 }));

@@ -21,8 +21,7 @@ export async function sendLastChanges(holders: Holders): Promise<void> {
   const waits = [...holders.all].map(async ([id, holder]) => {
     const isDone = (): boolean => {
       const { record } = holder;
-      // The controller no longer closes the term of a pool that a restore has replaced.
-      if (record?.isReplaced === true) return true;
+      if (record?.isUnused === true) return true;
       return record?.primary !== node.name || isCopied(record) || !record.standbys.some((one) => isAlive(one.node));
     };
     if (holder.users.size > 0 || isDone()) return;
@@ -38,9 +37,7 @@ export async function sendLastChanges(holders: Holders): Promise<void> {
 /** Rejects while this node has writes that a standby could take over, and has not, or points that the new primary is still fetching. */
 export function refuseLeaveWithWrites(holders: Holders): void {
   for (const { record } of holders.all.values()) {
-    // No command moves such a pool.
-    if (record?.isReplaced === true) continue;
-    if (record !== undefined && hasOnlyCopy(record, holders.context.node.name))
+    if (record !== undefined && record.isUnused !== true && hasOnlyCopy(record, holders.context.node.name))
       throw new VolumeError(
         "VOLUME_BUSY",
         `node ${record.primary} has yet to fetch the history of ${claimText(record.claim)} from this node. Try again later, or upgrade that node if it runs an earlier release`,
@@ -48,6 +45,11 @@ export function refuseLeaveWithWrites(holders: Holders): void {
     const target = record?.standbys[0]?.node;
     if (record?.primary !== holders.context.node.name || target === undefined || isCopied(record)) continue;
     const claim = claimText(record.claim);
+    if (record.isUnused === true)
+      throw new VolumeError(
+        "VOLUME_REFUSED",
+        `only this node has all the former data of ${claim}. If you no longer need it, run: revoada volume discard --pool ${record.id}`,
+      );
     const remedy = `Drain it, or run: revoada volume move ${claim} --to ${target}`;
     throw new VolumeError("VOLUME_REFUSED", `only this node has the newest writes to ${claim}. ${remedy}`);
   }
