@@ -49,6 +49,8 @@ describe.skipIf(obstacle !== undefined || lacksPools)("the history of a Compose 
 
     await sh("k set env deployment/web EDITED=yes; k rollout status deployment/web");
     expect(await sh("revoada compose rollback --undo")).toMatch(/already done[^]*point \d+, except for service web\n/);
+    await sh("k delete deployment/web");
+    expect(await sh("revoada compose rollback --undo || true")).toContain("without --again: service web");
     await sh("revoada compose down -vy");
   });
 

@@ -124,18 +124,19 @@ function summaryOf(history: ProjectHistory, point: AppPoint, { to, undo }: Rollb
   ];
 }
 
-/** Other tools take no point, so only a dry run shows their edits. A point that can no longer come back has none. */
+/** Other tools take no point, so only a dry run shows their edits. Undefined if none can be made. */
 async function changesSince(
   api: ProjectApi,
   history: ProjectHistory,
   { to }: PastRollback,
-): Promise<readonly string[]> {
-  if (!history.points.some(({ number, obstacle }) => number === to && obstacle === undefined)) return [];
+): Promise<readonly string[] | undefined> {
+  if (!history.points.some(({ number, obstacle }) => number === to && obstacle === undefined)) return undefined;
   const status = await ask(api, { action: "rollback", to, dryRun: true }, dryRunMs).catch(
     ignore("a rollback that could not be made now is still done"),
   );
-  const edits = (status?.changes ?? []).filter(({ action }) => /^(recreate|remove|add|set back)/.test(action));
-  return edits.map(({ subject }) => subject);
+  return status?.changes
+    ?.filter(({ action }) => /^(create|recreate|remove|add|set back|set to)/.test(action))
+    .map(({ subject }) => subject);
 }
 
 /** Changes nothing. Rejects with `COMPOSE_NO_HISTORY`, `HISTORY_NO_POINT` or `COMPOSE_REFUSED`, or with the cluster's refusal. */
@@ -155,8 +156,10 @@ export async function planRollback(target: ProjectTarget, options: RollbackOptio
   }
   const { point, done } = choose(history, wish);
   if (done !== undefined) {
-    const changedSince = await changesSince(api, history, done);
+    const found = await changesSince(api, history, done);
+    const changedSince = found ?? [];
     const summary = [describeRepeat(done, Date.now())];
+    if (found === undefined) summary.push("Whether other tools have changed the project since could not be checked");
     if (changedSince.length > 0)
       summary.push(`These have been changed since, and stay so without --again: ${changedSince.join(", ")}`);
     return { to: done.to, isNew: false, changedSince, summary, changes: [], run: () => finish(api, done, options) };
