@@ -77,6 +77,20 @@ describe("the records of an app, written one a second,", () => {
     ]);
   });
 
+  test("may not lack more than is stated, although the last write was long before the failover", () => {
+    const early = writes.filter(({ record }) => record <= 30 || record > 40);
+    const stated = [{ atMs: 40_000, durationMs: 9_000 }];
+    const { findings } = judge(reading(50, range(1, 23), range(41, 50)), { writes: early, losses: stated });
+    expect(findings).toEqual([expect.stringContaining("has lost more than was stated: 4 records")]);
+  });
+
+  test("may not lack more than max-loss, whatever is stated", () => {
+    const slow = writes.map((one) => ({ ...one, sentMs: 10 * one.sentMs, acknowledgedMs: 10 * one.acknowledgedMs }));
+    const stated = [{ atMs: 355_000, durationMs: 100_000 }];
+    const { findings } = judge(reading(50, range(1, 26), range(36, 50)), { writes: slow, losses: stated });
+    expect(findings).toEqual([expect.stringContaining("more than its max-loss allows")]);
+  });
+
   test("after a restore may have those that were written during the backup or the restore", () => {
     expect(judge(reading(50, range(1, 11), range(33, 50)), { wayBack }).findings).toEqual([]);
   });
@@ -146,7 +160,8 @@ describe("the claims of a year", () => {
     ["answered, and was down", appOf(none, { 200: "down", 210: "up" }), []],
     ["stayed down", appOf([100, 130], { 110: "down", 300: "up" }), []],
     ["as an incident says", appOf([100, 160], {}, { answeredMs: [130_000] }), []],
-    ["not as the message", appOf(none, {}), [notice(170, "blog, notes and photos are down")]],
+    ["not as the message", appOf([100, 105], {}), [notice(250, "blog, notes and photos are down")]],
+    ["without a fault", appOf([450, 460], {}), [notice(470, "notes is down")]],
     ["not as the message", appOf([100, 160], {}), [notice(130, "2 apps recovered: notes and photos")]],
     ["not as the message", appOf([100, 160], {}), [notice(130, "notes answers again, after 9 s", "ok")]],
     ["no message said so", appOf(none, {}, { losses }), [notice(130, "notes lost up to 5 s of writes")]],

@@ -109,6 +109,7 @@ async function judgeYear(year: Year, outcomes: readonly Outcome[], directory: st
   writeFileSync(join(directory, "events.log"), outcomes.map((outcome) => `${JSON.stringify(outcome)}\n`).join(""));
   return judgeDiary({
     sinceMs: year.upgradedMs ?? Infinity,
+    upgradeMs: outcomes.find(({ kind }) => kind === "upgrade")?.fromMs,
     endMs: Date.now(),
     apps: new Map(year.apps.map((app) => [app.name, app.diary(incidents)])),
     notices,

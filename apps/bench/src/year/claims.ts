@@ -36,6 +36,8 @@ export interface AppDiary extends Timeline {
 export interface Diary {
   /** From when the present release ran on all machines. The earlier one did not ask its apps. */
   readonly sinceMs: number;
+  /** When the upgrade to it began, which may send no message either. */
+  readonly upgradeMs?: number | undefined;
   readonly endMs: number;
   readonly apps: ReadonlyMap<string, AppDiary>;
   readonly notices: readonly Notice[];
@@ -145,12 +147,20 @@ function statedMs({ lines }: Notice, name: string): number {
   return Number(stated) * 1000;
 }
 
+/** An app that it calls down must have gone down during that fault, and not in a planned change that followed. */
+function isAboutFault(notice: Notice, { fromMs, toMs }: Span, apps: Diary["apps"]): boolean {
+  if (notice.timeMs < fromMs || notice.timeMs > toMs + afterFaultMs) return false;
+  return [...apps]
+    .filter(([name]) => says(notice, name, "is down|are down"))
+    .every(([, app]) => hasVisit(app, false, { fromMs, toMs }));
+}
+
 /** Planned changes that go well send nothing. Problems and risks have waits of many minutes, and are not judged. */
-function needlessNotices({ notices, faults, sinceMs }: Diary): readonly string[] {
+function needlessNotices({ apps, notices, faults, sinceMs, upgradeMs = sinceMs }: Diary): readonly string[] {
   return notices
     .filter(({ event, severity }) => ["app", "incident", "quorum"].includes(event) && severity !== "ok")
-    .filter(({ timeMs }) => timeMs >= sinceMs)
-    .filter(({ timeMs }) => !faults.some(({ fromMs, toMs }) => timeMs >= fromMs && timeMs <= toMs + afterFaultMs))
+    .filter(({ timeMs }) => timeMs >= upgradeMs)
+    .filter((notice) => !faults.some((fault) => isAboutFault(notice, fault, apps)))
     .map(({ timeMs, lines }) => `a message without a fault at ${at(timeMs)}: ${lines.join(" / ")}`);
 }
 

@@ -50,6 +50,11 @@ export interface RecordVerdict {
   readonly findings: readonly string[];
 }
 
+/** The cluster notes the time of a failover a moment after it has measured the loss. */
+const stampLagMs = 3_000;
+/** The `max-loss` of the apps. */
+const maxLossMs = 60_000;
+
 /** Undefined if the app may have the record or not. */
 function isExpected(record: number, { previous, wayBack }: Stretch): boolean | undefined {
   const base = wayBack?.to.before ?? previous;
@@ -61,7 +66,8 @@ function isExpected(record: number, { previous, wayBack }: Stretch): boolean | u
 function writesWithin({ atMs, durationMs }: StatedLoss, writes: readonly Write[]): readonly Write[] {
   const earlier = writes.filter(({ acknowledgedMs }) => acknowledgedMs <= atMs);
   const lastMs = earlier.at(-1)?.sentMs ?? 0;
-  return earlier.filter(({ acknowledgedMs }) => acknowledgedMs >= lastMs - durationMs);
+  const fromMs = Math.max(lastMs, atMs - stampLagMs) - durationMs;
+  return earlier.filter(({ acknowledgedMs }) => acknowledgedMs >= fromMs);
 }
 
 function describe(writes: readonly Write[]): string {
@@ -77,10 +83,13 @@ export function judgeRecords(stretch: Stretch): RecordVerdict {
   const stated = new Set(losses.flatMap((loss) => writesWithin(loss, writes)));
   const isStated = (write: Write): boolean => stated.has(write);
   const unstated = missing.filter((write) => !isStated(write));
+  const allowed = new Set(losses.flatMap(({ atMs }) => writesWithin({ atMs, durationMs: maxLossMs }, writes)));
+  const tooOld = missing.filter((write) => isStated(write) && !allowed.has(write));
   return {
     lost: missing.filter(isStated),
     findings: [
       ...(unstated.length > 0 ? [`has lost more than was stated: ${describe(unstated)}`] : []),
+      ...(tooOld.length > 0 ? [`has lost more than its max-loss allows: ${describe(tooOld)}`] : []),
       ...(surplus.length > 0 ? [`has what should be gone: ${describe(surplus)}`] : []),
     ],
   };
