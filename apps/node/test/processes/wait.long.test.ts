@@ -41,6 +41,8 @@ test("once wait has returned on the founder, the cluster survives the founder's 
   await founder.daemon.kill();
 
   const [b, c] = others as [Daemon, Daemon];
+  // The other two can have a leader before gossip has noticed the loss. Until then, wait has no reason to refuse.
+  await b.until(({ members }) => members.some(({ status }) => status !== "alive"));
   expect((await b.run("wait --timeout 3s", 1)).err).toMatch(/not ready after 3s: .*(voter|quorum|leader)/);
   await eventually(() => write(b, "after"));
   await expectWritten(c, ["after"]);

@@ -31,7 +31,7 @@ async function readyStatus(node: NodeClient): Promise<NodeStatus> {
 async function check(directory: string, count: number, signal: AbortSignal): Promise<NodeStatus> {
   await using node = await connectNode(directory, { signal });
   const before = await readyStatus(node);
-  // This read needs the leader and a quorum, so it also finds a loss that gossip has not noticed.
+  // This read needs the leader and a quorum, so it also finds a lost quorum that gossip has not noticed.
   const options = { format: "json", signal } as const;
   const { items } = await listAll(node.face, { kind: "Node" }, options, (one) => valueOf(one) as unknown as Node);
   const status = await readyStatus(node);
