@@ -15,7 +15,8 @@ const hasOldestNode = spawnSync("oldest-node", ["--version"]).status === 0;
 function installPlugin(modules: string): void {
   const folder = join(modules, "@example/disk-watch");
   mkdirSync(folder, { recursive: true });
-  writeFileSync(join(folder, "package.json"), JSON.stringify({ type: "module", exports: "./service.js" }));
+  const manifest = { type: "module", exports: { "./service": "./service.js" } };
+  writeFileSync(join(folder, "package.json"), JSON.stringify(manifest));
   writeFileSync(
     join(folder, "service.js"),
     stripTypeScriptTypes(readSource("examples/service-disk-watch/src/service.ts")),
@@ -54,7 +55,7 @@ test.skipIf(!hasOldestNode)(
     onTestFinished(() => void daemon.kill("SIGKILL"));
     const status = (): Promise<string> =>
       runProgram("oldest-node", [command, "status", dataFlag, "--output=json"], { cwd });
-    await expect.poll(status, { timeout: 90_000, interval: 1000 }).toContain("disk-watch");
+    await expect.poll(status, { timeout: 90_000, interval: 1000 }).toContain(`% of ${cwd} is free`);
     daemon.kill();
     expect(await exit).toEqual([0, null]);
   },
