@@ -16,6 +16,8 @@ import { callerWith } from "./callers.ts";
 import { convert, type Services, volume } from "./projects.ts";
 
 interface Up extends DeployOptions {
+  /** Runs after the point, as the changes of claims and ports do. */
+  readonly prepare?: () => unknown;
   /** Runs when all has been written, as the rollout does. */
   readonly rollout?: () => unknown;
 }
@@ -70,8 +72,13 @@ export class HistoryCluster implements ClusterClient {
     this.objects.set(path, ended);
   }
 
+  /** Moves all points into the past. */
+  age(ms: number): void {
+    this.points.forEach((point, at) => (this.points[at] = { ...point, atMs: point.atMs - ms }));
+  }
+
   /** The steps of `up` that concern the history. Each service has a volume. */
-  async up(given: Services, { rollout, flags, ...options }: Up = {}): Promise<void> {
+  async up(given: Services, { prepare, rollout, flags, ...options }: Up = {}): Promise<void> {
     const guarded = await guardAgainstRollback(apiOf(this.target));
     const { api } = guarded;
     const found = await this.#survey(given, flags);
@@ -84,6 +91,8 @@ export class HistoryCluster implements ClusterClient {
     const wayBack = new WayBack(guarded, found, options);
     await wayBack.around(async () => {
       await wayBack.beforeChange(steps);
+      await prepare?.();
+      await wayBack.beforeInstall(steps);
       for (const object of supportingObjects(found.translation)) {
         const origin = { id: "", directory: "/shop", host: "", images: [], isMarked: false };
         const fingerprint = await fingerprintOf(found.given, object);

@@ -6,6 +6,7 @@ import {
   stopProject,
   takeDown,
 } from "@revoada/compose/deploy";
+import { FabricError } from "@revoada/fabric";
 import { dockerOptionsHandler } from "@revoada/workload/conventions";
 import type { ConfigMap, Node, StorageClass } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
@@ -89,6 +90,42 @@ describe("up", () => {
     expect(await imagesAfterRollback(cluster)).toEqual({ web: "app:3" });
     await cluster.up(version(5));
     expect(reasonsOf(cluster)).toEqual(["update", "interim", "update", "rollback", "update"]);
+  });
+
+  test("that fails before it touches a service begins no update", async () => {
+    const cluster = await running();
+    const prepare = () => Promise.reject(new FabricError("COMPOSE_NO_VOLUME", "the claim stays at 1Gi"));
+    await expect(cluster.up(version(1), { flags: { size: "100Gi" }, prepare })).rejects.toThrow(/stays at 1Gi$/);
+    await expect(cluster.up(version(2), { rollout: failure })).rejects.toThrow(/rollback --to 2$/);
+  });
+
+  test.each<[string, (cluster: HistoryCluster) => Promise<unknown>]>([
+    ["at once", async () => {}],
+    ["after down", ({ target }) => takeDown(target)],
+    ["after down of a service", ({ target }) => removeServices(target, { services: ["web"] })],
+  ])("counts a failed update as ended if its services are ready an hour later: %s", async (_, between) => {
+    const cluster = await running();
+    await expect(cluster.up(version(2), { rollout: failure })).rejects.toThrow();
+    cluster.age(3_601_000);
+    await between(cluster);
+    await expect(cluster.up(version(3), { rollout: failure })).rejects.toThrow();
+    expect(await imagesAfterRollback(cluster)).toEqual({ web: "app:2" });
+  });
+
+  test("counts a failed update as unfinished for as long as a service is not ready", async () => {
+    const cluster = await running();
+    await expect(cluster.up({ web: { image: "app:2" } }, { rollout: failure })).rejects.toThrow();
+    cluster.age(86_400_000);
+    await expect(cluster.up(version(3), { rollout: failure })).rejects.toThrow();
+    expect(await imagesAfterRollback(cluster)).toEqual({ web: "app:1" });
+  });
+
+  test("begins a new update after a rollback to a point between updates", async () => {
+    const cluster = await running();
+    for (const tag of [2, 3]) await expect(cluster.up(version(tag), { rollout: failure })).rejects.toThrow();
+    await (await planRollback(cluster.target, { to: "2" })).run();
+    await cluster.up(version(4));
+    expect(await planRollback(cluster.target)).toMatchObject({ to: 4 });
   });
 
   test("that mends a first one offers no way back to what never ran", async () => {

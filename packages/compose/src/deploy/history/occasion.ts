@@ -16,7 +16,6 @@ import { belongsTo } from "../up/untouched.ts";
 import { containersIn, isJob, isStopped, runningReplicasOf, serviceOf } from "../workloads.ts";
 import { hasServices, type ProjectHistory } from "./project-history.ts";
 import type { Occasion } from "./take-point.ts";
-import { unfinishedServices } from "./unfinished.ts";
 
 /** The Secrets and ConfigMaps of a service are named after their content, so a change shows in its template. */
 const networkKinds = ["Ingress", "Service", "NetworkPolicy"];
@@ -96,8 +95,8 @@ function runsAgain({ workload, live, isChanged, isStart }: Step): boolean {
 }
 
 /** Why the project's present state is not one to go back to, if there is a reason. */
-function faultOf({ record, running }: Survey, { defaultPoint }: ProjectHistory): string | undefined {
-  if (unfinishedServices(record) !== undefined) return "after an unfinished update";
+function faultOf({ running }: Survey, { defaultPoint }: ProjectHistory, isUnfinished: boolean): string | undefined {
+  if (isUnfinished) return "after an unfinished update";
   const failing = running.find((one) => ["crashed", "failed"].includes(stateOfService(one).phase));
   return failing && defaultPoint !== undefined ? `while ${serviceOf(failing.workload)} failed` : undefined;
 }
@@ -107,6 +106,7 @@ export async function occasionOf(
   api: ProjectApi,
   found: Survey,
   steps: readonly Step[],
+  isUnfinished: boolean,
   history: ProjectHistory = { points: [] },
 ): Promise<Occasion | undefined> {
   const isDown = found.running.length === 0;
@@ -115,7 +115,7 @@ export async function occasionOf(
     ...editsOfData(found),
   ];
   if (edits.length === 0 && !isDown && (await changesNetwork(api, found))) edits.push("new hosts or ports");
-  const fault = faultOf(found, history);
+  const fault = faultOf(found, history, isUnfinished);
   if (edits.length > 0 && fault === undefined) return { reason: "update", note: edits.join(", ") };
   const again = steps.filter(runsAgain).map(({ workload }) => `${serviceOf(workload)}: started again`);
   const changes = (edits.length > 0 ? edits : again).join(", ");

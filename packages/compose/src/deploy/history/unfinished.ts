@@ -2,6 +2,13 @@
 import type { ConfigMap } from "@revoada/workload/objects";
 import { recordName } from "../../names.ts";
 import type { ProjectApi } from "../project-api.ts";
+import { stateOfService } from "../service-state.ts";
+import { isStopped, type Running, serviceOf } from "../workloads.ts";
+import type { ProjectHistory } from "./project-history.ts";
+import type { Guarded } from "./rollback-guard.ts";
+
+/** An app may also be broken while its services are ready, so attempts that follow each other this closely count as one update. */
+const attemptsMs = 3_600_000;
 
 /** The services that the update changes. Undefined unless the project is half updated. */
 export function unfinishedServices(record: ConfigMap | undefined): readonly string[] | undefined {
@@ -14,4 +21,28 @@ export function noteUnfinished(api: ProjectApi, services: readonly string[] | un
   const update = services === undefined ? "finished" : ["unfinished", ...new Set(services)].join(" ");
   const fields = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: recordName }, data: { update } };
   return api.amend(fields);
+}
+
+function isInUse(record: ConfigMap, { points }: ProjectHistory, running: readonly Running[]): boolean {
+  const started = running.flatMap(({ workload }) => (isStopped(workload) ? [] : serviceOf(workload)));
+  if (!unfinishedServices(record)?.every((service) => started.includes(service))) return false;
+  if (running.length === 0 || running.some((one) => stateOfService(one).phase !== "ready")) return false;
+  const last = points.findLast(({ reason }) => reason !== "schedule" && reason !== "manual");
+  const lastMs = last?.atMs ?? Date.parse(record.metadata.creationTimestamp ?? "");
+  return last?.reason === "rollback" || Date.now() - lastMs > attemptsMs;
+}
+
+/**
+ * Ends an update that has come to work after its `up` failed, or that a rollback has gone to. A later rollback would otherwise set aside all
+ * writes since that update. Resolves with the services of one that remains unfinished.
+ */
+export async function settleUpdate(
+  { api, history }: Guarded,
+  record: ConfigMap | undefined,
+  running: readonly Running[],
+): Promise<readonly string[] | undefined> {
+  if (record === undefined || history === undefined || !isInUse(record, history, running))
+    return unfinishedServices(record);
+  await noteUnfinished(api, undefined);
+  return undefined;
 }

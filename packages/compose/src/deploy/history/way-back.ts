@@ -10,8 +10,8 @@ import { serviceOf } from "../workloads.ts";
 import { occasionOf } from "./occasion.ts";
 import { backupsAdvice, findHistory } from "./project-history.ts";
 import type { Guarded } from "./rollback-guard.ts";
-import { takePoint } from "./take-point.ts";
-import { noteUnfinished, unfinishedServices } from "./unfinished.ts";
+import { type Occasion, takePoint } from "./take-point.ts";
+import { noteUnfinished, settleUpdate } from "./unfinished.ts";
 import { noteUnsavedChange } from "./unsaved-change.ts";
 
 const changedBy = (steps: readonly Step[]): readonly string[] =>
@@ -22,7 +22,10 @@ export class WayBack {
   readonly #guarded: Guarded;
   readonly #found: Survey;
   readonly #options: DeployOptions;
+  /** What earlier commands have left unfinished. */
+  #earlier: readonly string[] | undefined;
   #unfinished: readonly string[] | undefined;
+  #occasion: Occasion | undefined;
   #isChanging = false;
   #point: number | undefined;
 
@@ -30,18 +33,22 @@ export class WayBack {
     this.#guarded = guarded;
     this.#found = found;
     this.#options = options;
-    this.#unfinished = unfinishedServices(found.record);
   }
 
   /** After the pulls, and before the first change. Rejects with `COMPOSE_REFUSED`. */
   async beforeChange(steps: readonly Step[]): Promise<void> {
     const { api, history } = this.#guarded;
     if (this.#found.record === undefined) return;
-    const occasion = await occasionOf(api, this.#found, steps, history);
-    if (occasion === undefined) return;
-    if (this.#options.skipsSnapshot !== true) this.#point = await takePoint(this.#guarded, occasion);
+    this.#occasion = await occasionOf(api, this.#found, steps, this.#earlier !== undefined, history);
+    if (this.#occasion === undefined) return;
+    if (this.#options.skipsSnapshot !== true) this.#point = await takePoint(this.#guarded, this.#occasion);
     if (this.#point === undefined) await noteUnsavedChange(api, history);
-    if (occasion.reason === "update" || this.#unfinished !== undefined) await this.#noteBegun(steps);
+  }
+
+  /** Before the first change of services or data. An `up` that ends earlier leaves the app as it has worked. */
+  async beforeInstall(steps: readonly Step[]): Promise<void> {
+    if (this.#occasion === undefined) return;
+    if (this.#occasion.reason === "update" || this.#earlier !== undefined) await this.#noteBegun(steps);
     this.#isChanging = true;
   }
 
@@ -54,6 +61,8 @@ export class WayBack {
   /** Runs the whole deployment. */
   async around<T>(deploy: () => Promise<T>): Promise<T> {
     const { api, check } = this.#guarded;
+    this.#earlier = await settleUpdate(this.#guarded, this.#found.record, this.#found.running);
+    this.#unfinished = this.#earlier;
     const outcome = await deploy().catch((error: unknown) => this.#fail(error));
     // What has answered may be the services of a rollback.
     await check();
@@ -73,7 +82,7 @@ export class WayBack {
     const { signal } = api.caller;
     if (!signal.aborted && isFabricError(cause, "COMPOSE_SERVICE_FAILED", "COMPOSE_TIMEOUT")) await check();
     if (isFabricError(cause, "COMPOSE_REFUSED") && this.#isChanging && this.#guarded.history !== undefined)
-      await noteUnfinished(api, unfinishedServices(this.#found.record)).catch(ignore("the refusal matters more"));
+      await noteUnfinished(api, this.#earlier).catch(ignore("the refusal matters more"));
     if (isFabricError(cause, "COMPOSE_REFUSED", "FACE_CONFLICT")) throw cause;
     const advice = await this.#advice();
     if (advice !== undefined && signal.aborted) note(api.caller, advice);
@@ -86,7 +95,7 @@ export class WayBack {
   async #advice(): Promise<string | undefined> {
     const { api, history } = this.#guarded;
     const own = this.#point;
-    if (!this.#isChanging && unfinishedServices(this.#found.record) === undefined) return undefined;
+    if (!this.#isChanging && this.#earlier === undefined) return undefined;
     if (history === undefined) return this.#found.claims.length > 0 ? backupsAdvice : undefined;
     // The points of a project without data end with its first claim, whose own have other numbers.
     if (this.#found.claims.length === 0 && claimsIn(this.#found.translation).length > 0) return undefined;

@@ -72,7 +72,7 @@ export async function removeServices(
   const chosen = closureOf(named, all, dependsOn);
   const names = chosen.flatMap(namesOf);
   if (skipsSnapshot) await noteUnsavedChange(api, guarded.history);
-  else await pointBeforeRemoval(guarded, chosen);
+  else await pointBeforeRemoval(guarded, chosen, all);
   await stopServices(api, chosen, graceSeconds);
   const last = api.uninterrupted();
   const published = await publishedBy(

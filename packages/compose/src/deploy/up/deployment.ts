@@ -68,12 +68,9 @@ async function carryOut(api: ProjectApi, pulled: Pulled, options: DeployOptions)
   const { found, steps, completed, imageVolumes, gaps, wayBack } = pulled;
   const { timeoutMs = defaultTimeoutMs, skipsHostCheck: skipsVisit = false, noStart = false } = options;
   const { translation, nodes } = found;
-  const update = await install(
-    api,
-    { ...found, translation: await asPublished(api, translation, nodes) },
-    steps,
-    imageVolumes,
-  );
+  const published = await asPublished(api, translation, nodes);
+  await wayBack.beforeInstall(completed);
+  const update = await install(api, { ...found, translation: published }, steps, imageVolumes);
   await wayBack.beforeRollout(completed);
   await restartOutdated(
     api,
