@@ -6,7 +6,7 @@ import type { KubernetesObject, Node, Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { checkStableAddresses } from "../src/deploy/life/node-support.ts";
 import { ProjectApi } from "../src/deploy/project-api.ts";
-import { awaitAddress, type Exposed, seesClients } from "../src/deploy/reach/addresses.ts";
+import { awaitAddress, certificateProblem, type Exposed, seesClients } from "../src/deploy/reach/addresses.ts";
 import { asPublished, publish } from "../src/deploy/reach/client-address.ts";
 import { checkLoopbackPorts, warnIfTaken } from "../src/deploy/reach/loopback-ports.ts";
 import { whyPartial } from "../src/deploy/reach/visit.ts";
@@ -212,4 +212,17 @@ test("a host that fails at one of its public addresses is in doubt, and one that
     "some visitors may fail, at 203.0.113.12: no connection",
   );
   expect(whyPartial(["192.0.2.11", "192.0.2.12"], visits)).toBeUndefined();
+});
+
+test("a failing certificate is named with its next attempt, and the command that brings that forward", () => {
+  const status = {
+    secret: "web",
+    hosts: ["a.example.org"],
+    state: "failing",
+    message: "no DNS",
+    nextTry: "2027-01-05T12:00:00Z",
+  };
+  const annotations = { "kubernetes.io/tls-acme": "true", "revoada.dev/https": JSON.stringify([status]) };
+  const ingress = { apiVersion: "networking.k8s.io/v1", kind: "Ingress", metadata: { name: "web", annotations } };
+  expect(certificateProblem(ingress, "a.example.org")).toMatch(/no DNS .*2027-01-05T12:00:00Z.*revoada https retry/);
 });

@@ -13,7 +13,11 @@ export async function pointBeforeDown(guarded: Guarded, running: readonly Runnin
 }
 
 /** The project lacks these services until an `up` has brought them back or confirmed their removal. */
-export async function pointBeforeRemoval(guarded: Guarded, removed: readonly Running[], running: readonly Running[]): Promise<void> {
+export async function pointBeforeRemoval(
+  guarded: Guarded,
+  removed: readonly Running[],
+  running: readonly Running[],
+): Promise<void> {
   const record = await guarded.api.get("ConfigMap", recordName);
   if (record === undefined || removed.length === 0) return;
   const services = removed.map(({ workload }) => serviceOf(workload));

@@ -144,8 +144,14 @@ export function certificateProblem(ingress: Exposed, host: string): string | und
   if (!asksForCertificate(ingress)) return undefined;
   const certificate = certificateOf(ingress, host);
   if (certificate === undefined) return `no certificate has been ordered for ${host}: see revoada https status`;
-  const { state, message = "see revoada https status" } = certificate;
-  return state === "issued" ? undefined : `the certificate of ${host} is ${state}: ${message}`;
+  const { state, nextTry, message = "see revoada https status" } = certificate;
+  if (state === "issued") return undefined;
+  // The cause may have been mended since the last attempt.
+  const next =
+    nextTry === undefined
+      ? ""
+      : ` (the next attempt is at ${nextTry}; for one now, run on a master: revoada https retry)`;
+  return `the certificate of ${host} is ${state}: ${message}${next}`;
 }
 
 export function certificateProblems(ingress: Exposed): readonly string[] {
