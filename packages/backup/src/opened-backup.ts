@@ -12,6 +12,8 @@ export interface OpenedBackup {
   readonly manifest: Manifest;
   /** The backups that `latest` has passed over. */
   readonly notes: readonly string[];
+  /** With `latest`: the id of the newest other backup that has files of a wanted volume. */
+  readonly otherWithFiles?: string | undefined;
   /** Throws `BACKUP_DAMAGED` instead of ending early. */
   read(part: Part): AsyncIterable<Uint8Array>;
 }
@@ -72,6 +74,15 @@ function passedOver(own: readonly StoredBackup[], chosen: StoredBackup, wants: W
   ];
 }
 
+function otherWithFiles(
+  own: readonly StoredBackup[],
+  chosen: StoredBackup,
+  wants: Wants | undefined,
+): string | undefined {
+  const holders = newestCopies(own).flatMap(({ name, isEmpty, backup }) => (!isEmpty && wants?.(name) ? backup : []));
+  return own.findLast((one) => one !== chosen && holders.includes(one))?.summary.id;
+}
+
 /** Finds a backup and reads its manifest. With `wants`, `latest` may be a partial one that has those volumes. */
 export async function openBackup(
   job: Job,
@@ -91,7 +102,9 @@ export async function openBackup(
   const skipped = ofCluster(misdated, summary.cluster)
     .filter((one) => one.summary.startedMs > summary.startedMs)
     .map((one) => `backup ${one.summary.id} is dated in the future, and may be newer; check the clock`);
-  const notes = id === "latest" ? [...skipped, ...passedOver(ofCluster(all, summary.cluster), chosen, wants)] : [];
+  const own = ofCluster(all, summary.cluster);
+  const notes = id === "latest" ? [...skipped, ...passedOver(own, chosen, wants)] : [];
+  const other = id === "latest" ? otherWithFiles(own, chosen, wants) : undefined;
   const manifest = await readManifest(job.restic, chosen);
   const damaged = (why: string): Error => new BackupError("BACKUP_DAMAGED", `backup ${summary.id} ${why}`);
   async function* read({ file, step, bytes }: Part): AsyncGenerator<Uint8Array> {
@@ -108,5 +121,5 @@ export async function openBackup(
     }
     if (seen !== bytes) throw damaged(`is damaged: ${file} has ${seen} of ${bytes} bytes`);
   }
-  return { summary, manifest, notes, read };
+  return { summary, manifest, notes, otherWithFiles: other, read };
 }

@@ -45,6 +45,23 @@ interface Source {
   readonly volumes: readonly VolumeEntry[];
 }
 
+/** The deletion of an app can leave its namespace, so `latest` may have one with nothing to run or read in it. */
+function requireContent(
+  { summary, notes, otherWithFiles }: OpenedBackup,
+  namespace: string,
+  saved: SavedNamespace,
+): void {
+  const kinds = saved.objects.flatMap((one) => (one.metadata.namespace === namespace ? kindOf(one) : []));
+  const hasApp = kinds.some((kind) => kind === "PersistentVolumeClaim" || programKinds.includes(kind));
+  if (hasApp || (kinds.length > 0 && otherWithFiles === undefined)) return;
+  const lack = kinds.length === 0 ? "no namespace" : "no program and no claim in namespace";
+  const hint =
+    otherWithFiles === undefined
+      ? (notes.at(-1) ?? "see revoada backup list")
+      : `backup ${otherWithFiles} has its data: give that id instead of latest`;
+  throw new BackupError("BACKUP_NOT_FOUND", `backup ${summary.id} has ${lack} ${namespace}; ${hint}`);
+}
+
 export async function openNamespace(job: Job, { id, namespace, skip }: Order): Promise<OpenedNamespace> {
   const wants = (name: string): boolean => name.startsWith(`${namespace}/`) && !skip?.includes(name);
   const backup = await openBackup(job, id, job.host.clusterId, wants);
@@ -52,9 +69,8 @@ export async function openNamespace(job: Job, { id, namespace, skip }: Order): P
   // Pinned here, because a copy leaves out the pods that tell the digests.
   const images = imagesOfWorkloads(read.objects);
   const saved = { ...read, objects: read.objects.map((one) => withRestoredImages(one, images)) };
-  if (saved.objects.some(({ metadata }) => metadata.namespace === namespace)) return { backup, saved };
-  const hint = backup.notes.at(-1) ?? "see revoada backup list";
-  throw new BackupError("BACKUP_NOT_FOUND", `backup ${backup.summary.id} has no namespace ${namespace}; ${hint}`);
+  requireContent(backup, namespace, saved);
+  return { backup, saved };
 }
 
 async function openSource(job: Job, order: Order, { backup, saved }: OpenedNamespace): Promise<Source> {

@@ -29,6 +29,19 @@ describe.skipIf(!canRun)("the restore of a Compose project", { timeout: 300_000 
     await sh("revoada compose down --volumes --yes");
   });
 
+  test("says that no app runs after down, and names the backup from before a deletion", async () => {
+    const { sh, write } = project("deleted");
+    write({ web: server(":", stored) }, top);
+    await sh(`revoada compose up; ${inWeb("echo kept >/store/row")}; revoada compose down; ${backUp}`);
+    const restore = (id: string) => `revoada backup restore ${id} --namespace deleted --replace`;
+    expect(await sh(restore("latest"))).toMatch(/^the data of namespace deleted is back[^]*^no app runs there/m);
+    await sh("revoada compose down --volumes --yes; revoada backup create");
+    const refusal = await sh(restore("latest"), 1);
+    const [, id] = /no program and no claim in namespace deleted; backup (\w+) has its data/.exec(refusal) ?? [];
+    expect(await sh(`${restore(id ?? refusal)}; revoada compose up; ${inWeb("cat /store/row")}`)).toContain("kept");
+    await sh("revoada compose down --volumes --yes");
+  });
+
   test("is refused while the app runs if it cannot fit, and up follows the size and class that make it", async () => {
     const { sh, write, pods } = project("sized");
     write({ web: server(":", stored) }, { ...top, "x-revoada": { size: "32Mi", "max-loss": "1m" } });

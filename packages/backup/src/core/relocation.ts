@@ -84,7 +84,8 @@ export function isSameVolume(one: VolumeEntry, other: VolumeEntry): boolean {
 /** For a volume that no claim has after the restore. */
 export function formerDataNote({ name, volume, node, path }: VolumeEntry): string {
   const id = standbyIdAt(path);
-  if (id !== undefined) return `the former data of ${name} stays until you run: revoada volume discard --pool ${id}`;
+  if (id !== undefined)
+    return `no rollback reaches the former data of ${name} or its history. It stays until you run: revoada volume discard --pool ${id}`;
   const place = path === undefined ? `its storage system, as ${volume}` : `${path} on ${node ?? "its node"}`;
   return `the former data of ${name} stays in ${place}`;
 }

@@ -114,11 +114,15 @@ export const restoreCommand: CommandSpec = {
     if (dryRun) return showReport(invocation, `would restore${what}`, report);
     const checked = await checkApps(invocation, timeoutMs, (app) => isAffected(app, scope, report));
     const whose = scope.namespace === undefined ? "" : ` of namespace ${scope.namespace}`;
-    const done = checked.outcome === "restored" ? `restored${what}` : `the data${whose} is back from`;
+    const isRestored = checked.outcome === "restored";
+    const isIdle =
+      isRestored && scope.namespace !== undefined && checked.apps.every(({ result }) => result === "stopped");
+    const done = isRestored && !isIdle ? `restored${what}` : `the data${whose} is back from`;
+    const ending = isIdle ? "no app runs there. To start a Compose project, run: revoada compose up\n" : "";
     show(
       invocation,
       { ...report, ...checked },
-      (paint) => renderReport(done, report, paint) + renderOutcome(checked, paint),
+      (paint) => renderReport(done, report, paint) + renderOutcome(checked, paint) + ending,
     );
     return exitCodeAfter(invocation, checked);
   },
