@@ -33,6 +33,15 @@ test("a voter that is dead or cannot vote does not count", async () => {
   expect((await cluster.lose("a")).outages[0]?.remedy).toContain("bring b back");
 });
 
+test("a removed voter is to be replaced, not brought back", async () => {
+  const cluster = await TestCluster.of();
+  const nodes = { ...cluster.nodes, list: () => cluster.nodes.list().filter(({ name }) => name !== "b") };
+  expect((await cluster.lose("a", { nodes })).outages[0]).toMatchObject({
+    cause: expect.stringContaining("was removed"),
+    remedy: "join another machine to take the vote of the removed node",
+  });
+});
+
 test("new voters do not count before the log has them", async () => {
   const cluster = await TestCluster.of();
   expect(downIn(await cluster.lose("a", { logVoters: [[idOf("a")]] }))).toEqual(["quorum no-quorum"]);

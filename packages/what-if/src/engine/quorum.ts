@@ -36,8 +36,16 @@ function nameOf({ nodes }: Snapshot, id: NodeId): string {
   return nodes.find((node) => node.id === id)?.name ?? shortId(id);
 }
 
+/** A removed voter keeps its seat until another node takes it, but is listed no more. Nor is one of the two keys of a rotation. */
+function isRemoved({ nodes, formation }: Snapshot, id: NodeId): boolean {
+  if (nodes.some((node) => node.id === id)) return false;
+  return ![...formation.nodes].some(([key, { succeeds }]) => succeeds !== undefined && [key, succeeds].includes(id));
+}
+
 /** Why a node could not vote even without the loss. */
-function weaknessOf({ nodes, unableVoters }: Snapshot, id: NodeId): string | undefined {
+function weaknessOf(snapshot: Snapshot, id: NodeId): string | undefined {
+  const { nodes, unableVoters } = snapshot;
+  if (isRemoved(snapshot, id)) return "was removed";
   return nodes.some((node) => node.id === id && node.isAlive) ? unableVoters?.get(id) : "is down";
 }
 
@@ -47,9 +55,11 @@ function majorityOf(voters: readonly NodeId[]): number {
 
 function remedyFor(snapshot: Snapshot, voters: readonly NodeId[], lost: ReadonlySet<NodeId>): string {
   const kept = voters.filter((id) => !lost.has(id));
-  const weak = kept.filter((id) => weaknessOf(snapshot, id) !== undefined).map((id) => nameOf(snapshot, id));
-  if (kept.length >= majorityOf(voters))
+  const members = kept.filter((id) => !isRemoved(snapshot, id));
+  const weak = members.filter((id) => weaknessOf(snapshot, id) !== undefined).map((id) => nameOf(snapshot, id));
+  if (members.length >= majorityOf(voters))
     return `bring ${weak.join(" and ")} back, or join another machine to take the vote`;
+  if (kept.length >= majorityOf(voters)) return "join another machine to take the vote of the removed node";
   if (voters.length >= 3)
     return "keep a majority of the voters on machines that do not fail together: see revoada strategy apply --help";
   const eligible = [...snapshot.formation.nodes.values()].filter(
