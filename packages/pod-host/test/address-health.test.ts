@@ -1,6 +1,7 @@
 import type { ClusterNode, LeaseId, Metrics } from "@revoada/fabric";
 import { expect, test, vi } from "vitest";
 import { AddressHealth } from "../src/addresses/address-health.ts";
+import { problemAt } from "../src/addresses/core/offers.ts";
 import { checkAddressPool } from "../src/addresses/core/pool.ts";
 import { YieldDelay } from "../src/addresses/core/reach.ts";
 import { routersIn } from "../src/addresses/core/routers.ts";
@@ -40,6 +41,12 @@ test("a node with an address of the pool is named, and fails health only once th
   health.sample({ pool: [address], used: new Map(), alive });
   expect(health.problems).toMatchObject([{ message, failsHealth: false }]);
   expect(sampled(4, ...alive).health.problems).toMatchObject([{ message, failsHealth: true }]);
+});
+
+test("an address that no node has taken yet mentions the quorum only while there is no leader", () => {
+  const alive = [node("a", { scores: "9" })];
+  expect(problemAt(0, undefined, alive, true)).toBe("waiting for a node to take it");
+  expect(problemAt(0, undefined, alive, false)).toContain("needs a quorum");
 });
 
 test("a pool with the address of the router is refused", () => {

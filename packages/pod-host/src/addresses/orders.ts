@@ -174,7 +174,7 @@ export async function listAddresses(context: AddressNode, known?: AddressPool): 
       users,
       holder: holder?.name,
       witnesses: claim?.witnesses ?? [],
-      problem: problemAt(position, holder, alive),
+      problem: problemAt(position, holder, alive, context.nodes.leader() !== undefined),
       isUnreachable:
         (holder &&
           failedAskers(

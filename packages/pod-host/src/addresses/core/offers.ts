@@ -71,13 +71,15 @@ export function problemAt(
   position: number,
   holder: ClusterNode | undefined,
   alive: readonly ClusterNode[],
+  hasLeader = true,
 ): string | undefined {
   const textOf = (node: ClusterNode): string => problemOf(node, position) ?? "see its status";
   const told = (node: ClusterNode): string => `${node.name}: ${textOf(node)}`;
   if (holder !== undefined) return problemOf(holder, position) && told(holder);
   const hindered = alive.find((one) => hasState(one, position, "conflict", "unwitnessed", "failed"));
   if (hindered !== undefined) return told(hindered);
-  if (alive.some((one) => scoreOf(one, position) > 0)) return "waiting for a node to take it, which needs a quorum";
+  if (alive.some((one) => scoreOf(one, position) > 0))
+    return hasLeader ? "waiting for a node to take it" : "waiting for a node to take it, which needs a quorum";
   const byProblem = Map.groupBy(alive.slice(0, maxNamedNodes), textOf);
   return [...byProblem].map(([text, nodes]) => `${nodes.map(({ name }) => name).join(", ")}: ${text}`).join("; ");
 }
