@@ -2,7 +2,7 @@
 import { messageOf } from "@revoada/fabric/util";
 import { hadLaterSettings, snapshotOf, type StoredBackup } from "./core/listing.ts";
 import { manifestFile } from "./core/manifest.ts";
-import { expiredBackups, newestCopies, ofCluster, recordedCopies } from "./core/retention.ts";
+import { expiredBackups, newestCopies, ofCluster, recordedCopies, recordedSuccess } from "./core/retention.ts";
 import type { BackupState, BackupSummary, DeleteOrder } from "./core/types.ts";
 import { BackupError } from "./errors.ts";
 import { inventory } from "./inventory.ts";
@@ -81,12 +81,10 @@ export async function deleteBackups(job: Job, lock: Lock, order: DeleteOrder): P
   });
   await restic.unlock();
   const left = all.filter((one) => !doomed.includes(one));
-  const { id, startedMs = 0, bytes = 0 } = lastWhole(ofCluster(left, host.clusterId))?.summary ?? {};
-  const earlier = id === undefined ? undefined : { id, startedMs, bytes, finishedMs: startedMs };
   const isDoomed = (one?: { readonly id: string }): boolean => one !== undefined && order.ids.includes(one.id);
   const change = (state: BackupState): BackupState => ({
     ...state,
-    success: isDoomed(state.success) ? earlier : state.success,
+    success: isDoomed(state.success) ? recordedSuccess(left, host.clusterId, state.restoredFrom) : state.success,
     copies: Object.values(state.copies ?? {}).some(isDoomed) ? recordedCopies(left) : state.copies,
   });
   // First, so that the state never names a backup that is gone.

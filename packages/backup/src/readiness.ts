@@ -1,11 +1,12 @@
 /** Finds out whether the next backup can work, on the master that would run it. */
 import { isDeepStrictEqual } from "node:util";
 import { messageOf, unlessAborted, waitAtMost } from "@revoada/fabric/util";
-import { recordedCopies } from "./core/retention.ts";
+import { recordedCopies, recordedSuccess } from "./core/retention.ts";
 import type { BackupState } from "./core/types.ts";
 import { isUnknownVerb } from "./errors.ts";
 import { inventory } from "./inventory.ts";
 import type { Job } from "./job.ts";
+import { lockHolder } from "./lock.ts";
 import { listVolumes } from "./objects.ts";
 import { checkDirectory, isDirectory } from "./repository-directory.ts";
 import { readBackupState, updateState } from "./store.ts";
@@ -14,13 +15,22 @@ const answerMs = 30_000;
 /** restic needs half a second of CPU to derive the key, and wakes a sleeping disk. A directory shows most faults without it. */
 const reopenMs = { failed: 30_000, remote: 300_000, directory: 6 * 3_600_000 };
 
-/** Rejects unless restic reads the repository. Records the copies that it has: an earlier release, or a person, may have changed them. */
+/**
+ * Rejects unless restic reads the repository. Records the copies that it has: an earlier release, or a person, may have changed them. After a restore
+ * into a new cluster, or a change of the repository, it also has a last whole backup that the state lacks.
+ */
 async function open({ host, restic }: Job, before: BackupState): Promise<void> {
-  const copies = recordedCopies(await inventory(restic, { idleMs: 4 * answerMs }));
-  if (isDeepStrictEqual(copies, before.copies)) return;
-  const subject = (state: BackupState) => [state.settings, state.copies];
+  const isDeleting = (): boolean => lockHolder(host)?.startsWith("deletion") === true;
+  const wasDeleting = isDeleting();
+  const all = await inventory(restic, { idleMs: 4 * answerMs });
+  const copies = recordedCopies(all);
+  // A deletion takes a backup out of the state before it takes it out of the repository.
+  const found = wasDeleting || isDeleting() ? undefined : recordedSuccess(all, host.clusterId, before.restoredFrom);
+  const success = before.success ?? found;
+  if (isDeepStrictEqual(copies, before.copies) && success === before.success) return;
+  const subject = (state: BackupState) => [state.settings, state.copies, state.success];
   await updateState(host.catalog, (state) =>
-    isDeepStrictEqual(subject(state), subject(before)) ? { ...state, copies } : state,
+    isDeepStrictEqual(subject(state), subject(before)) ? { ...state, copies, success } : state,
   );
 }
 

@@ -85,6 +85,20 @@ export function recordedCopies(all: readonly StoredBackup[]): NonNullable<Backup
   );
 }
 
+/** {@link BackupState.success} for these backups. Those of the cluster that was restored count as this one's. */
+export function recordedSuccess(
+  all: readonly StoredBackup[],
+  cluster: string,
+  restoredFrom?: string,
+): BackupState["success"] {
+  const last = all.findLast(
+    ({ summary }) => summary.state === "whole" && [cluster, restoredFrom].includes(summary.cluster),
+  );
+  if (last === undefined) return undefined;
+  const { id, startedMs, bytes } = last.summary;
+  return { id, startedMs, bytes, finishedMs: startedMs };
+}
+
 export function listed(all: readonly StoredBackup[]): readonly ListedBackup[] {
   const newest = [...Map.groupBy(all, ({ summary }) => summary.cluster).values()].flatMap(newestCopies);
   return all.map((one) => ({
