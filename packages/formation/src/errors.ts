@@ -103,6 +103,10 @@ export class JoinRefusedError extends FabricError {
   }
 }
 
+/** For a message that does not know the node's directory. `revoada reset` never chooses that of the service by itself. */
+export const toResetService =
+  "To reset a service, run: systemctl stop revoada && revoada reset --data-dir /var/lib/revoada";
+
 /** None of the nodes that the token names could be reached. */
 export class JoinUnreachableError extends FabricError {
   constructor(tried: readonly string[], cause: unknown) {

@@ -15,6 +15,7 @@ import { memberKeys, placementFault } from "@revoada/topology";
 import type { ClusterDeclaration } from "./declaration.ts";
 import { declarationId, type ActiveDeclaration } from "./active-declaration.ts";
 import { forgottenText } from "./chain/removal.ts";
+import { toResetService } from "./errors.ts";
 import type { ClockVerdict } from "./loop/clock-check.ts";
 import { missingOf } from "./loop/switch-watch.ts";
 import type { FormationState } from "./machine/formation-state.ts";
@@ -308,7 +309,7 @@ export const withheldReasons: Readonly<Record<NonNullable<ConsensusStatus["withh
     "its data directory is an old copy; it votes again once the leader has refilled it, for which every other voter must be up",
   duplicate:
     "another process runs with this node's key and directory; stop one of the two, " +
-    "or run revoada reset on the copy, which keeps its volumes, and join it with a token and another --name",
+    `or reset the copy, which keeps its volumes, and join it with a token and another --name. ${toResetService}`,
   forked: "the leader lacks entries that are committed here",
 };
 

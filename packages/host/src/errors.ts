@@ -1,4 +1,10 @@
+import { dirname } from "node:path";
 import { FabricError, shortId, type NodeId } from "@revoada/fabric";
+
+/** `revoada reset` needs a stopped daemon, and never chooses the directory of the service by itself. */
+export function stopAndReset(directory: string): string {
+  return `stop the node (as a service: systemctl stop revoada), run revoada reset --data-dir ${directory}`;
+}
 
 /** A file that the command line names cannot be read or written. */
 export class CliFileError extends FabricError {
@@ -26,7 +32,7 @@ export class OtherClusterError extends FabricError {
   constructor(directory: string, found: string, asked: string) {
     super(
       "NODE_OTHER_CLUSTER",
-      `${directory} belongs to cluster ${found}, not to ${asked}: revoada reset --data-dir ${directory} lets it join another one`,
+      `${directory} belongs to cluster ${found}, not to ${asked}: to join another one, ${stopAndReset(directory)}, and join again`,
     );
   }
 }
@@ -43,27 +49,27 @@ export class NodeLeftError extends FabricError {
   constructor(directory: string, cluster: string) {
     super(
       "NODE_LEFT",
-      `the node of ${directory} left cluster ${cluster}: to join again, run revoada reset --data-dir ${directory}, which keeps its volumes`,
+      `the node of ${directory} left cluster ${cluster}: ${stopAndReset(directory)}, which keeps its volumes, and join again`,
     );
   }
 }
 
 /** A member is configured with another name than the one that it has. */
 export class NameChangedError extends FabricError {
-  constructor(name: string, asked: string) {
+  constructor(name: string, asked: string, directory = "DIR") {
     super(
       "NODE_NAME_CHANGED",
-      `this node is named ${name}, not ${asked}: its volumes and labels belong to that name. Start it with --name ${name} or without a name; to rename it, let it leave, run revoada reset and join again`,
+      `this node is named ${name}, not ${asked}: its volumes and labels belong to that name. Start it with --name ${name} or without a name; to rename it, let it leave, ${stopAndReset(directory)}, and join again`,
     );
   }
 }
 
-/** The log is missing or belongs to another store. */
+/** The log is missing or belongs to another store. `directory` is that of the log, within the data directory. */
 export class OtherStoreError extends FabricError {
   constructor(directory: string, found: string, expected: string) {
     super(
       "NODE_OTHER_STORE",
-      `${directory} holds ${found}, this node votes from store ${expected}: a lost log cannot be replaced by another; run revoada reset, which keeps the volumes, and join again`,
+      `${directory} holds ${found}, this node votes from store ${expected}: a lost log cannot be replaced by another; ${stopAndReset(dirname(directory))}, which keeps the volumes, and join again`,
     );
   }
 }

@@ -12,7 +12,7 @@ import { ignore } from "@revoada/fabric/unstable/failures";
 import { mapAsync, sleepAligned, waitAtMost } from "@revoada/fabric/util";
 import { type ClusterMember, nameKey, NameLostError, takeoverAfterMs } from "@revoada/formation";
 import type { DataDirectory } from "./data-directory/data-directory.ts";
-import { NameChangedError, NodeFailedError } from "./errors.ts";
+import { NameChangedError, NodeFailedError, stopAndReset } from "./errors.ts";
 import { defaultNodeName } from "./faces/cluster-nodes.ts";
 import type { CoreOptions } from "./options.ts";
 
@@ -38,7 +38,7 @@ export async function chooseName(
   const stored = await data.readName();
   const value = config.name ?? stored ?? defaultNodeName(hostname(), node.id);
   if (stored !== undefined && stored !== value) {
-    if (node.isMember) throw new NameChangedError(stored, value);
+    if (node.isMember) throw new NameChangedError(stored, value, data.paths.directory);
     logger.warn("this machine had another name; claims that are bound to it do not find their volumes", {
       name: value,
       before: stored,
@@ -48,8 +48,8 @@ export async function chooseName(
 }
 
 /** Stops a voter that was removed in its seat. */
-export function removedWhileDead(name: string): FabricError {
-  const message = `this node was removed while it was dead: run revoada reset, which keeps the volumes, and join with --name ${name}`;
+export function removedWhileDead(name: string, directory: string): FabricError {
+  const message = `this node was removed while it was dead: run revoada reset --data-dir ${directory}, which keeps the volumes, and join with --name ${name}`;
   return new NodeFailedError("CLUSTER_NAME_LOST", message);
 }
 
@@ -152,17 +152,17 @@ export class NameKeeper {
     await names.refresh().catch(ignore("the known names are used"));
     // A leader of an earlier release takes the removal for a change of name, and this node's replica may not have it yet.
     if (names.isRemoved(id) || refusal.message.includes(new NameLostError(name.value, "removal").message)) {
-      return onRefused(removedWhileDead(name.value));
+      return onRefused(removedWhileDead(name.value, data.paths.directory));
     }
     const isDisplaced = refusal.code === "CLUSTER_NAME_LOST";
     const committed = isDisplaced ? undefined : names.of(id);
     if (committed !== undefined && committed !== name.value) {
       await data.writeName(committed).catch((cause: unknown) => logger.warn("failed to store the name", { cause }));
-      return onRefused(new NameChangedError(committed, name.value));
+      return onRefused(new NameChangedError(committed, name.value, data.paths.directory));
     }
     const advice =
       isDisplaced || name.isStored
-        ? "run revoada reset, which keeps the volumes, and join with another --name"
+        ? `${stopAndReset(data.paths.directory)}, which keeps the volumes, and join with another --name`
         : "start this node with another --name";
     onRefused(new NodeFailedError(refusal.code, `${refusal.message}: ${advice}`));
   }

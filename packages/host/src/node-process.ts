@@ -224,7 +224,8 @@ export class NodeProcess implements CoreNode {
       if (token !== undefined && cluster.exclusion() === "forgotten") await this.#rejoiner.offer(token);
       if (this.#abort.signal.aborted) return;
       const exclusion = cluster.exclusion();
-      if (exclusion === "removed-in-seat") return this.fail(removedWhileDead(this.name));
+      if (exclusion === "removed-in-seat")
+        return this.fail(removedWhileDead(this.name, this.#parts.data.paths.directory));
       if (exclusion !== undefined) return services.set.afterLeave();
       await sleepAligned(removalCheckMs, { clock, signal: this.#abort.signal });
     }

@@ -23,7 +23,11 @@ function keeper(answer: "confirms" | "silent" | "displaced" | "removed") {
   const cluster = { names: () => names, gossip: () => ({ set: () => undefined }) } as unknown as ClusterMember;
   const catalog = new NameKeeper({
     ...{ cluster, clock, logger: silentLogger, signal: stop.signal },
-    ...{ id: "a" as NodeId, name: { value: "db", isStored: true }, data: {} as DataDirectory },
+    ...{
+      id: "a" as NodeId,
+      name: { value: "db", isStored: true },
+      data: { paths: { directory: "/srv/node" } } as DataDirectory,
+    },
     onRefused: ({ code, message }) => {
       refusals.push(code);
       messages.push(message);
@@ -39,7 +43,7 @@ function keeper(answer: "confirms" | "silent" | "displaced" | "removed") {
 test("a removed node is told to join under its own name, also before its replica has caught up", async () => {
   const { messages, readAfter } = keeper("removed");
   await expect(readAfter(0)).rejects.toMatchObject({ code: "RAFT_NO_QUORUM" });
-  expect(messages).toEqual([expect.stringContaining("join with --name db")]);
+  expect(messages).toEqual([expect.stringMatching(/reset --data-dir \/srv\/node, .*join with --name db/)]);
 });
 
 test("an agent reads nothing until the name is confirmed", async () => {

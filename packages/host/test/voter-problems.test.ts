@@ -20,6 +20,7 @@ async function adviceWith(
   });
   const { listen = "127.0.0.1:7400", advertise, former } = own;
   const context = {
+    directory: "/srv/node",
     node: { advertise, addresses: [advertise ?? listen] },
     transport: { listening: () => [listen] },
     service: () => () => former,
@@ -60,6 +61,7 @@ test.for([{}, { former: "192.0.2.12" }])(
   async (own) => {
     const [advice] = (await adviceWith(["b"], undefined, own)) ?? [];
     expect(advice?.split("recover")[0]).toMatch(/may have been removed.*revoada status on another machine/);
+    expect(advice).toContain("revoada reset --data-dir /srv/node");
   },
 );
 

@@ -4,10 +4,9 @@ import type { BackupFileOrder, BackupProgress, BackupRepository, Backups, FileAn
 import { FabricError } from "@revoada/fabric";
 import { formatBytes } from "@revoada/fabric/unstable/commands";
 import { toPlain } from "@revoada/host/client";
-import { connectNode } from "../client.ts";
 import { CliValueError } from "../errors.ts";
 import type { FlagSpec, Invocation } from "./command.ts";
-import { daemonDirectoryOf, withNode } from "./commands/common.ts";
+import { connectDaemon, withNode } from "./commands/common.ts";
 import type { CliOutput } from "./io.ts";
 import { oneLine } from "./output.ts";
 import { ProgressBar } from "./progress.ts";
@@ -108,7 +107,7 @@ export async function* readBackupFiles(invocation: Invocation, given: BackupFile
   const order = { ...given, repository: await repositoryOf(invocation) };
   const bar = new ProgressBar(stderr, "");
   const show = stderr.isTerminal ? progressOn(stderr) : undefined;
-  await using node = await connectNode(daemonDirectoryOf(invocation), { signal });
+  await using node = await connectDaemon(invocation, signal);
   const answers: AsyncIterable<unknown> = node.control.stream("backup", toPlain({ verb: "files", order }), { signal });
   const isToTerminal = stdout.isTerminal && invocation.arguments.at(-1) === "-";
   try {

@@ -205,11 +205,16 @@ function nonEmpty(value: string | undefined): string | undefined {
   return value === undefined || value === "" ? undefined : value;
 }
 
+/** The data directory that a flag or a variable names. */
+export function namedDirectoryOf(sources: ConfigSources): string | undefined {
+  return sources.flag("data-dir") ?? nonEmpty(sources.environment[dataDirectoryVariable]);
+}
+
 /** The data directory of a client command. `fallback` replaces a default directory that does not exist. */
 export function dataDirectoryOf(sources: ConfigSources, fallback?: string): string {
   const { environment, workingDirectory } = sources;
   checkVariables(environment);
-  const said = sources.flag("data-dir") ?? nonEmpty(environment[dataDirectoryVariable]);
+  const said = namedDirectoryOf(sources);
   const directory = resolve(workingDirectory, said ?? defaultDataDirectory);
   if (said !== undefined || fallback === undefined) return directory;
   return !existsSync(directory) && existsSync(fallback) ? fallback : directory;

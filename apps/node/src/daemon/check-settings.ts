@@ -29,7 +29,7 @@ export async function checkMember(config: NodeConfig, file: NodeFile, token: Joi
     throw new OtherClusterError(dataDir, file.cluster, token.clusterId);
   const name = readIfPresent(dataPaths(dataDir).name)?.trim();
   if (name !== undefined && config.name !== undefined && name !== config.name)
-    throw new NameChangedError(name, config.name);
+    throw new NameChangedError(name, config.name, dataDir);
   const genesis = unsignedAttestor().openGenesis(file.genesis);
   const committed = ClusterDeclaration.decode(file.declaration ?? genesis.declaration, namedOnly);
   await checkMemberDeclaration(config, committed, genesis);

@@ -149,7 +149,8 @@ async function reloadNode(node: Node, options: StartOptions, live: LiveState): P
       "the settings of this node cannot be read again: it was started by a program",
     );
   const next = await reread();
-  if (next.name !== undefined && next.name !== node.name) throw new NameChangedError(node.name, next.name);
+  if (next.name !== undefined && next.name !== node.name)
+    throw new NameChangedError(node.name, next.name, live.config.dataDir);
   const { taken, report } = await compareSettings(live.config, next, node.cluster.declaration);
   if (report.changed.some(({ name }) => discoverySettings.includes(name)))
     await node.rediscover(discoveryOf(taken, live.listen, live.isSearching));

@@ -96,7 +96,7 @@ export async function resetNode(directory: string, options: ResetOptions): Promi
     throw new ResetRefusedError(directory, "it is not the data directory of a node");
   await using data = await DataDirectory.open(directory).catch((error: unknown) => {
     throw isFabricError(error, "DISK_LOCKED")
-      ? new ResetRefusedError(directory, "its daemon runs; stop it first")
+      ? new ResetRefusedError(directory, "its daemon runs; stop it first (as a service: systemctl stop revoada)")
       : error;
   });
   const suffix = `.before-reset-${Date.now()}`;

@@ -1,3 +1,4 @@
+import { FabricError, isFabricError } from "@revoada/fabric";
 import type { NodeStatus } from "@revoada/host/client";
 import { systemctl, unitName } from "../service/install.ts";
 import { connectService, whileServiceWorks } from "./service-start.ts";
@@ -20,4 +21,15 @@ export function rejoinSteps(directory: string, token: string, status: NodeStatus
       systemctl("/", "restart", unitName);
   };
   return [{ summary: "rejoin with the token, if the cluster has forgotten this machine; its data stays", run }];
+}
+
+/**
+ * The one way on, if a setup has failed because the node was removed. The service, the last line of its log and the cluster each report that under
+ * another code, and with other advice.
+ */
+export function asRemoval(error: unknown, directory: string): FabricError | undefined {
+  if (!isFabricError(error) || !error.message.includes("this node was removed")) return undefined;
+  const reset = `systemctl stop revoada && revoada reset --data-dir ${directory}`;
+  const message = `this node was removed from the cluster. It can join again after a reset, which keeps its volumes and its name. Run: ${reset}`;
+  return new FabricError(error.code, message, { cause: error });
 }

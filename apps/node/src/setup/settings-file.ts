@@ -8,6 +8,7 @@ import { splitAddress } from "@revoada/fabric/util";
 import { defaultPort } from "@revoada/host/client";
 import { type Document, parseAllDocuments, parseDocument, YAMLMap } from "yaml";
 import { addressOnLink, fixedAddressOf, lanLinkOf, listenAt } from "../address/own-address.ts";
+import { builtinFaces } from "../builtins.ts";
 import { isBlank } from "../config/config-file.ts";
 import {
   type ConfigSources,
@@ -39,6 +40,8 @@ const voteOnlyDefaults: Partial<NodeConfig> = {
   dataDir: serviceDataDirectory,
   faces: unserved(machineDefaults.faces ?? []),
 };
+
+const secretWords = /password|secret|token/i;
 
 export interface MachineSettings {
   readonly path: string;
@@ -141,6 +144,18 @@ export async function machineSettings(
   };
 }
 
+/** A value much as a flag gives it, without secrets. */
+function valueText(name: string, value: unknown): string {
+  if (name === "join" || secretWords.test(name)) return "(hidden)";
+  if (Array.isArray(value)) return `[${value.map((one) => valueText(name, one)).join(", ")}]`;
+  if (typeof value !== "object" || value === null) return String(value);
+  const { package: given, ...rest } = value as { readonly package?: string };
+  const query = Object.entries(rest).map(([key, one]) => `${key}=${valueText(key, one)}`);
+  if (given === undefined) return `{${query.join(", ")}}`;
+  const short = builtinFaces.find((face) => face.package === given)?.name ?? given;
+  return query.length === 0 ? short : `${short}?${query.join("&")}`;
+}
+
 function conflictOf(
   stored: readonly ExplainedSetting[],
   given: readonly ExplainedSetting[],
@@ -150,7 +165,7 @@ function conflictOf(
     if (other !== undefined)
       return new ConfigInvalidError(
         source,
-        `${other.source} has another ${name}: change it there, or leave ${source} out`,
+        `${other.source} sets ${name} to ${valueText(name, other.value)}, not ${valueText(name, value)}. To change that, delete ${name} from the file and repeat this command; to keep it, leave ${source} out`,
       );
   }
   return undefined;
@@ -173,7 +188,7 @@ export function withSettings(text: string, additions: Partial<NodeConfig>): stri
 export async function addSettings(path: string, additions: Partial<NodeConfig>): Promise<void> {
   const present = isAbsent(path) ? undefined : textOf(readFileSync(path), path);
   const bytes = Buffer.from(withSettings(present ?? "", additions));
-  const hasSecret = /password|secret|token/i.test(JSON.stringify([additions.faces, additions.services]));
+  const hasSecret = secretWords.test(JSON.stringify([additions.faces, additions.services]));
   const mode = (present === undefined ? 0o644 : statSync(path).mode) & (hasSecret ? 0o770 : 0o777);
   await mkdir(dirname(path), { recursive: true });
   await writeDurably(present === undefined ? path : realpathSync(path), [bytes], { mode });

@@ -15,6 +15,7 @@ import { growthNote } from "./growth.ts";
 import { joinLine } from "./join-line.ts";
 import { planSetup, type SetupOrder, whyCannotSetUp } from "./plan.ts";
 import { missingPoolNote, noPoolNote, offerPool } from "./pool.ts";
+import { asRemoval } from "./rejoin.ts";
 import { awaitService, whileServiceWorks } from "./service-start.ts";
 import type { Step } from "./step.ts";
 import { unusedAddressNote } from "./visitors.ts";
@@ -58,6 +59,8 @@ export async function setUpMachine(options: SetupOptions): Promise<void> {
     for (const step of steps) await runStep(step, options);
     await finish(subject.config, options);
   } catch (error) {
+    const removal = asRemoval(error, subject.config.dataDir);
+    if (removal !== undefined) throw removal;
     // Unless the machine became a member, the whole command must be repeated anyway.
     if (pool.length > 0 && existsSync(dataPaths(subject.config.dataDir).node))
       say(await rescuePool(subject.config, options));

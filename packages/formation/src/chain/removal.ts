@@ -1,5 +1,6 @@
 import { type Formation, type Logger, type Messenger, type NodeId, shortId } from "@revoada/fabric";
 import { encodeCanonical, openMessage } from "../codec.ts";
+import { toResetService } from "../errors.ts";
 import { protocols } from "../protocols.ts";
 
 /**
@@ -91,7 +92,7 @@ export class RemovalNotice {
     if (this.#removal !== undefined) return;
     this.#removal = removal;
     this.#options.logger.error(
-      "this node was removed from the cluster; to join again, stop it, run revoada reset, which keeps its volumes, and use a new token",
+      `this node was removed from the cluster; to join again, reset it, which keeps its volumes, and use a new token. ${toResetService}`,
       member === undefined ? {} : { toldBy: shortId(member) },
     );
   }

@@ -11,7 +11,7 @@ import { RepeatedLines } from "@revoada/fabric/util";
 import { askLeader } from "../ask-leader.ts";
 import { decodeCanonical, encodeCanonical } from "../codec.ts";
 import { withDeadline } from "../deadline.ts";
-import { JoinRefusedError, NameTakenError } from "../errors.ts";
+import { JoinRefusedError, NameTakenError, toResetService } from "../errors.ts";
 import { parseNodeName } from "../machine/names.ts";
 import { stepsOf } from "../machine/orders.ts";
 import { readToken, tokenFault } from "../machine/token-machine.ts";
@@ -216,7 +216,7 @@ export class JoinServer {
   async #commit(request: JoinRequest, name: string | undefined): Promise<void> {
     const { store, formationView, loop, names, rights, logger } = this.#options;
     const { storeId, generation, zone, version, tokenId, node } = request;
-    if (names.isRemoved(node)) throw new NameTakenError("this node was removed: run revoada reset first");
+    if (names.isRemoved(node)) throw new NameTakenError(`this node was removed: reset it first. ${toResetService}`);
     const limitedTo = readToken(store, tokenId)?.limitedTo;
     const limits = limitedTo === undefined ? {} : { limitedTo };
     const admission = { storeId, generation, incarnation: 0, zone, version, tokenId, ...limits };

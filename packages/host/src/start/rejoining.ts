@@ -3,7 +3,7 @@ import { Mutex } from "@revoada/fabric/unstable/failures";
 import { sleep, sleepOrThrow } from "@revoada/fabric/util";
 import { type ClusterMember, joinCluster, JoinRefusedError } from "@revoada/formation";
 import type { NodeFile } from "../data-directory/node-file.ts";
-import { OtherClusterError } from "../errors.ts";
+import { OtherClusterError, stopAndReset } from "../errors.ts";
 import { advertisedAddresses } from "../peers/addresses.ts";
 import { joinTimeoutMs, learnPeers } from "./joining.ts";
 import type { PreparedNode, PrepareOptions } from "./prepared-node.ts";
@@ -76,7 +76,10 @@ export class Rejoiner {
       if (clock.monotonicMs() >= untilMs) return voters.some((id) => id !== node.file.node);
       await sleepOrThrow(pollMs, this.#options);
     }
-    if (cluster.isRemoved()) throw new JoinRefusedError("this node was removed: stop it and run revoada reset first");
+    if (cluster.isRemoved())
+      throw new JoinRefusedError(
+        `this node was removed: ${stopAndReset(this.#options.config.directory)}, and join again`,
+      );
     return true;
   }
 

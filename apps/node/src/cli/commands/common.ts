@@ -1,9 +1,10 @@
+import { existsSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { FabricError, isFabricError, parseFence, parseLeaseId, type Fence, type LeaseId } from "@revoada/fabric";
 import { ignore } from "@revoada/fabric/unstable/failures";
-import { NotInitialisedError, toPlain } from "@revoada/host/client";
+import { toPlain } from "@revoada/host/client";
 import { connectNode, type NodeClient } from "../../client.ts";
-import { type ConfigSources, dataDirectoryOf } from "../../config/config.ts";
+import { type ConfigSources, dataDirectoryOf, namedDirectoryOf } from "../../config/config.ts";
 import { dataDirectoryFlag, serviceDataDirectory } from "../../config/settings.ts";
 import { CliValueError } from "../../errors.ts";
 import type { ArgumentSpec, CommandSpec, FlagSpec, Invocation } from "../command.ts";
@@ -46,15 +47,39 @@ export function daemonDirectoryOf(invocation: Invocation): string {
 }
 
 /** For commands that rewrite a stopped node's data. They never guess the service's directory, but name it where it must be meant. */
-export function stoppedDirectoryOf(invocation: Invocation): string {
+export function stoppedDirectoryOf(invocation: Invocation, ofService: string = serviceDataDirectory): string {
   const directory = directoryOf(invocation);
-  if (daemonDirectoryOf(invocation) === directory) return directory;
-  throw new NotInitialisedError(directory, `for this machine's service, add --data-dir ${serviceDataDirectory}`);
+  if (dataDirectoryOf(sourcesOf(invocation), ofService) === directory) return directory;
+  throw new FabricError(
+    "NODE_NOT_INITIALISED",
+    `this command takes the data of this machine's service only if you name it: run systemctl stop revoada, then repeat the command and add --data-dir ${ofService}`,
+  );
+}
+
+/** What a command that is advised needs in order to find the same directory. Empty, or with a space before it. */
+export function givenDirectoryFlag(invocation: Invocation): string {
+  return invocation.has("data-dir") ? ` --data-dir ${directoryOf(invocation)}` : "";
+}
+
+/** Connects to the daemon of {@link daemonDirectoryOf}. A machine without any node, such as a workstation, is told so. */
+export async function connectDaemon(
+  invocation: Invocation,
+  signal: AbortSignal,
+  ofService: string = serviceDataDirectory,
+): Promise<NodeClient> {
+  const sources = sourcesOf(invocation);
+  const directory = dataDirectoryOf(sources, ofService);
+  if (namedDirectoryOf(sources) !== undefined || existsSync(directory)) return connectNode(directory, { signal });
+  throw new FabricError(
+    "NODE_UNREACHABLE",
+    `this machine has no node in ${ofService} or ${directory}: run this command on a machine of the cluster, or name a node's directory with --data-dir`,
+    { retryable: true },
+  );
 }
 
 /** Connects to the daemon, runs the callback and closes the connection. */
 export async function withNode<T>(invocation: Invocation, work: (node: NodeClient) => Promise<T>): Promise<T> {
-  const node = await connectNode(daemonDirectoryOf(invocation), { signal: invocation.io.signal });
+  const node = await connectDaemon(invocation, invocation.io.signal);
   try {
     return await work(node);
   } catch (error) {

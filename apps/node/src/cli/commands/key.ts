@@ -5,7 +5,7 @@ import { DataDirectory } from "@revoada/host";
 import { NodeFailedError } from "@revoada/host/client";
 import { connectNode } from "../../client.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
-import { clientFlags, daemonDirectoryOf, directoryOf, durationFlag, show } from "./common.ts";
+import { clientFlags, daemonDirectoryOf, directoryOf, durationFlag, show, stoppedDirectoryOf } from "./common.ts";
 
 /** `revoada key create`. */
 export const keyCreateCommand: CommandSpec = {
@@ -77,7 +77,7 @@ async function rotate(invocation: Invocation): Promise<void> {
   if (rotation === undefined) {
     // Imported lazily to keep client commands fast.
     const { rotateLoneVoter } = await import("../../offline/lone-rotation.ts");
-    rotation = await rotateLoneVoter(directoryOf(invocation));
+    rotation = await rotateLoneVoter(stoppedDirectoryOf(invocation));
   }
   const { from, to } = rotation;
   const then = running ? "it has taken its place" : "start it";

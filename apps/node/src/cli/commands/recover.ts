@@ -4,7 +4,7 @@ import { CliUsageError } from "../../errors.ts";
 import type { RecoveryReport } from "../../offline/recovery.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { clientFlags, stoppedDirectoryOf, show } from "./common.ts";
+import { clientFlags, givenDirectoryFlag, stoppedDirectoryOf, show } from "./common.ts";
 
 async function recoverRolledBack(invocation: Invocation): Promise<number> {
   const other = ["lost-majority", "accept-data-loss", "even-if-a-majority-lives", "without-key"].find((flag) =>
@@ -30,7 +30,7 @@ async function recover(invocation: Invocation): Promise<number> {
     evenIfAMajorityLives: invocation.has("even-if-a-majority-lives"),
     withoutKey: invocation.has("without-key"),
   });
-  show(invocation, report, () => `${sentences(report).join("\n")}\n`);
+  show(invocation, report, () => `${sentences(report, givenDirectoryFlag(invocation)).join("\n")}\n`);
   if (report.done || (report.outcome === "possible" && invocation.has("dry-run"))) return exitCodes.ok;
   return exitCodes.failed;
 }
@@ -39,7 +39,7 @@ function names(ids: readonly string[]): string {
   return ids.length === 0 ? "nobody" : ids.map((id) => shortId(id)).join(", ");
 }
 
-function sentences(report: RecoveryReport): readonly string[] {
+function sentences(report: RecoveryReport, directoryFlag: string): readonly string[] {
   const { node, voters, lost, living, lastIndex, commitIndex, outcome } = report;
   const facts = [
     `node       ${node}`,
@@ -68,20 +68,21 @@ function sentences(report: RecoveryReport): readonly string[] {
       ? ["this node lacks the encryption key: no Secret can be read until you run revoada encryption import"]
       : []),
     "writes that were acknowledged may be gone: those that this node had not received",
-    "if the removed nodes come back with their disks, they may form a second cluster of the same id: run revoada reset on them first",
+    "if the removed nodes come back with their disks, they may form a second cluster of the same id: reset them first",
+    "to reset a service, run there: systemctl stop revoada && revoada reset --data-dir /var/lib/revoada",
     "programs that could not move may still run on their machines: switch those off, or reset them",
   ];
   if (!report.done)
     return [
       ...facts,
       ...risk,
-      `nothing was changed; to continue alone: revoada recover --lost-majority --accept-data-loss${report.lacksKey ? " --without-key" : ""}`,
+      `nothing was changed; to continue alone: revoada recover --lost-majority --accept-data-loss${report.lacksKey ? " --without-key" : ""}${directoryFlag}`,
     ];
   return [
     ...facts,
     ...risk,
     `${shortId(node)} is the only voter now; recorded in block ${report.height}`,
-    "start it, make a new token on it, and let the others join after revoada reset, which keeps their volumes and names; all old tokens are void",
+    "start it, make a new token on it, and let the others join after their reset, which keeps their volumes and names; all old tokens are void",
     ...(lost.length === 0 ? [] : [rotationAdvice]),
     "revocations may be among the lost writes: check revoada credential list",
   ];

@@ -36,7 +36,9 @@ function sentences({ done, name, pods, removed, kept, problems }: ResetReport, d
     ...problems.map((problem) => `programs may still run: ${problem}`),
     ...section(done ? "removed" : "would remove", removed),
     ...section(done ? "kept" : "would keep", kept),
-    ...(done ? [`${directory} is ready for revoada up --join or --bootstrap`] : ["nothing was changed"]),
+    ...(done
+      ? [`${directory} is ready for revoada join or init, or for revoada up --join or --bootstrap`]
+      : ["nothing was changed"]),
     ...(done && kept.some(({ path }) => path.startsWith("pods/")) ? [next] : []),
   ];
 }
@@ -49,6 +51,7 @@ export const resetCommand: CommandSpec = {
     "Stops the programs that still run, and removes the node's key, log and copy of the resources. Volumes, the node's name,",
     "static manifests, snapshots, the audit log and encryption keys stay. The cluster is not told: let the node leave first, or remove it afterwards.",
     "On the only node of a cluster, save a snapshot first: the resources exist nowhere else.",
+    "It takes the directory of the machine's service only if --data-dir or $REVOADA_DATA_DIR names it.",
   ],
   flags: [
     { name: "dry-run", summary: "show what would be removed and kept, and change nothing" },
@@ -60,6 +63,10 @@ export const resetCommand: CommandSpec = {
   ],
   examples: [
     { command: "revoada reset --dry-run", meaning: "lists what goes and what stays" },
+    {
+      command: "systemctl stop revoada && revoada reset --data-dir /var/lib/revoada",
+      meaning: "on a machine that init or join has set up",
+    },
     { command: "revoada reset && revoada up --join join-token", meaning: "join again, with the same name and volumes" },
   ],
   run: reset,

@@ -46,7 +46,7 @@ export const snapshotListCommand: CommandSpec = {
   path: ["snapshot", "list"],
   summary: "list the snapshots that this node has saved by itself",
   details: [
-    "The daemon need not run. To start anew from one after the cluster's state was lost: revoada reset --keep-content, then found",
+    "The daemon need not run. To start anew from one after the cluster's state was lost: revoada reset --keep-content --data-dir DATA_DIR, then found",
     "a cluster as before, then revoada encryption import DATA_DIR/encryption.key.before-reset-TIME, and revoada snapshot restore FILE.",
   ],
   flags: clientFlags,

@@ -2,12 +2,21 @@ import { FabricError, isFabricError } from "@revoada/fabric";
 import { messageOf } from "@revoada/fabric/util";
 import type { NodeStatus } from "@revoada/host/client";
 import type { Node } from "@revoada/workload/objects";
-import { connectNode, isAccessDenied, type NodeClient } from "../../client.ts";
+import { isAccessDenied, type NodeClient } from "../../client.ts";
 import { expectedMembers, whyFormationNotReady, whyNodeNotReady, whyNodesNotReady } from "../../readiness.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { counted } from "../output.ts";
 import { listAll, valueOf } from "../stored-resources.ts";
-import { clientFlags, daemonDirectoryOf, durationFlag, numberFlag, outputOf, pause, show } from "./common.ts";
+import {
+  clientFlags,
+  connectDaemon,
+  daemonDirectoryOf,
+  durationFlag,
+  numberFlag,
+  outputOf,
+  pause,
+  show,
+} from "./common.ts";
 
 const defaultTimeout = { text: "5m", ms: 300_000 };
 /** Node's timers hold no more than about 24 days. */
@@ -28,8 +37,8 @@ async function readyStatus(node: NodeClient): Promise<NodeStatus> {
   return status;
 }
 
-async function check(directory: string, count: number, signal: AbortSignal): Promise<NodeStatus> {
-  await using node = await connectNode(directory, { signal });
+async function check(invocation: Invocation, count: number, signal: AbortSignal): Promise<NodeStatus> {
+  await using node = await connectDaemon(invocation, signal);
   const before = await readyStatus(node);
   // This read needs the leader and a quorum, so it also finds a lost quorum that gossip has not noticed.
   const options = { format: "json", signal } as const;
@@ -59,7 +68,7 @@ async function waitUntilReady(invocation: Invocation): Promise<NodeStatus> {
   while (!signal.aborted) {
     try {
       // Which directory is the default depends on which one exists, and the daemon may not have made it yet.
-      return await check(daemonDirectoryOf(invocation), count, signal);
+      return await check(invocation, count, signal);
     } catch (error) {
       if (signal.aborted) break;
       if (isLasting(error)) throw error;

@@ -14,7 +14,7 @@ import { auditOffline, markRolledBack, readNodeFile } from "@revoada/host";
 import { dataPaths, NotInitialisedError } from "@revoada/host/client";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { clientFlags, directoryOf, show } from "./common.ts";
+import { clientFlags, givenDirectoryFlag, show, stoppedDirectoryOf } from "./common.ts";
 
 /** The log of a stopped node. */
 interface StoppedLog {
@@ -25,7 +25,7 @@ interface StoppedLog {
 
 /** Locks the data directory and opens the log. Fails if a daemon is running. */
 async function withLog(invocation: Invocation, body: (log: StoppedLog) => Promise<number>): Promise<number> {
-  const directory = directoryOf(invocation);
+  const directory = stoppedDirectoryOf(invocation);
   const paths = dataPaths(directory);
   if ((await readNodeFile(paths)) === undefined) throw new NotInitialisedError(directory);
   const lock = await lockDirectory(directory);
@@ -122,7 +122,8 @@ const repairCommand: CommandSpec = {
       show(
         invocation,
         facts,
-        () => `${formatWalReport(plan.report)}\n${sentences(judgement, repair, does).join("\n")}\n`,
+        () =>
+          `${formatWalReport(plan.report)}\n${sentences(judgement, repair, does, givenDirectoryFlag(invocation)).join("\n")}\n`,
       );
       if (judgement === "nothing to do" || does) return exitCodes.ok;
       return judgement === "may be repaired" && invocation.has("dry-run") ? exitCodes.ok : exitCodes.failed;
@@ -141,7 +142,7 @@ function judge(plan: WalRepair, id: NodeId): Judgement {
   return alone ? "may be repaired" : "others can refill it";
 }
 
-function sentences(judgement: Judgement, repair: WalRepair, does: boolean): readonly string[] {
+function sentences(judgement: Judgement, repair: WalRepair, does: boolean, directoryFlag: string): readonly string[] {
   switch (judgement) {
     case "nothing to do":
       return ["nothing to repair"];
@@ -155,7 +156,7 @@ function sentences(judgement: Judgement, repair: WalRepair, does: boolean): read
         "nothing was changed: no segment can be read, so the log cannot be repaired; restore a snapshot into a new cluster",
       ];
     case "may be repaired":
-      return [...repair.groups.map(keptAndLost), ...(does ? done(repair) : undone)];
+      return [...repair.groups.map(keptAndLost), ...(does ? done(repair) : undone(directoryFlag))];
   }
 }
 
@@ -165,10 +166,12 @@ function keptAndLost({ keptIndex, lostUpTo }: WalRepair["groups"][number]): stri
   return `${kept}; what stood behind it is lost${seen}`;
 }
 
-const undone = [
-  "clients were told that the lost writes had taken effect, and may act on that",
-  "nothing was changed; to continue without them: revoada wal repair --accept-data-loss",
-];
+function undone(directoryFlag: string): readonly string[] {
+  return [
+    "clients were told that the lost writes had taken effect, and may act on that",
+    `nothing was changed; to continue without them: revoada wal repair --accept-data-loss${directoryFlag}`,
+  ];
+}
 
 function done(repair: WalRepair): readonly string[] {
   return [

@@ -25,7 +25,7 @@ const bootMs = 30_000;
 
 export type IncidentContext = Pick<
   CoreContext,
-  "cluster" | "node" | "nodes" | "transport" | "clock" | "logger" | "metrics" | "service" | "signal"
+  "cluster" | "node" | "nodes" | "transport" | "clock" | "logger" | "metrics" | "service" | "directory" | "signal"
 >;
 
 /** A time in which this node had no quorum, and heard no majority of the voters. */

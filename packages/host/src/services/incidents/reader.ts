@@ -34,7 +34,7 @@ export class IncidentReader {
     const awaits = "this node reaches no majority of the voters";
     const need =
       addressChange(this.#context) ??
-      `Bring the voters back. If they run, their addresses may have changed. ${mayBeRemoved} ` +
+      `Bring the voters back. If they run, their addresses may have changed. ${mayBeRemoved(this.#context)} ` +
         "Only if their data is lost for good, run: revoada recover --help";
     return [{ ...facts, state: "repairing", awaits, needs: [need] }, ...stored];
   }

@@ -2,13 +2,15 @@ import { isIPv4 } from "node:net";
 import { type ServiceHost, type ServiceKey, serviceKey } from "@revoada/fabric";
 import { isLocalAddress } from "@revoada/fabric/node";
 import { hostOf } from "@revoada/fabric/util";
+import { stopAndReset } from "../../errors.ts";
 
 /** Tells the address that a node had when it last knew a leader, while it has another. */
 export const formerAddressKey: ServiceKey<() => string | undefined> = serviceKey("revoada.former-address");
 
 /** A node that reaches no member cannot know whether it still is one. */
-export const mayBeRemoved: string =
-  "This node may have been removed: run revoada status on another machine, and if it is missing or removed there, stop it and run revoada reset here.";
+export function mayBeRemoved({ directory }: Pick<ServiceHost, "directory">): string {
+  return `This node may have been removed: run revoada status on another machine. If it is missing or removed there, ${stopAndReset(directory)} here, and join again.`;
+}
 
 /** The address at which the node was started. What it advertises may be that of a NAT. */
 function boundAddress({ node, transport }: Pick<ServiceHost, "node" | "transport">): string | undefined {
@@ -17,7 +19,9 @@ function boundAddress({ node, transport }: Pick<ServiceHost, "node" | "transport
 }
 
 /** Why a node without a quorum must not be told that the other voters may be lost. Undefined if its address is as it was. */
-export function addressChange(context: Pick<ServiceHost, "node" | "transport" | "service">): string | undefined {
+export function addressChange(
+  context: Pick<ServiceHost, "node" | "transport" | "service" | "directory">,
+): string | undefined {
   const own = boundAddress(context);
   if (own === undefined) return undefined;
   if (!isLocalAddress(own))
@@ -29,6 +33,6 @@ export function addressChange(context: Pick<ServiceHost, "node" | "transport" | 
   return (
     former &&
     `This node's address has changed from ${former} to ${own}, and it is waiting to find the other voters again. ` +
-      `They must be on this network, and follow their addresses too. If that lasts, run revoada health on each of them. ${mayBeRemoved}`
+      `They must be on this network, and follow their addresses too. If that lasts, run revoada health on each of them. ${mayBeRemoved(context)}`
   );
 }

@@ -21,6 +21,6 @@ export function quorumRemedy(context: CoreContext): string | undefined {
   return needed <= 0
     ? "A majority of the voters is alive and has no leader yet. If that lasts, run revoada health on each voter."
     : `Check this node's network, then start ${needed} of these voters: ${names.join(", ")}. ` +
-        `If they run, their addresses may have changed: run revoada health there. ${mayBeRemoved} ` +
+        `If they run, their addresses may have changed: run revoada health there. ${mayBeRemoved(context)} ` +
         "Only if their data is lost for good, see revoada recover --help.";
 }

@@ -199,7 +199,7 @@ class Placement {
     const waiting = `waiting for node ${home.node}, which has the data of persistentvolumeclaim "${home.claim.metadata.name}"`;
     const state = this.#states.find(({ name }) => name === home.node);
     if (state === undefined)
-      return `${waiting} and is not a member. If its disk is intact, run revoada reset there and join with --name ${home.node}. ${toRestore(home.claim.metadata)}`;
+      return `${waiting} and is not a member. If its disk is intact, reset it (as a service: systemctl stop revoada && revoada reset --data-dir /var/lib/revoada) and join with --name ${home.node}. ${toRestore(home.claim.metadata)}`;
     if (!state.isAlive) return `${waiting}. ${ifGone(state.name)}`;
     const refusals = this.preemption.refusals(pod, state);
     return refusals.length === 0 ? undefined : `${waiting}: ${refusals.join(", ")}`;
