@@ -118,6 +118,13 @@ describe("a data directory", () => {
     expect(readFileSync(join(directory, "thesis.txt"), "utf8")).toBe("");
   });
 
+  test("that has lost its node file is not refused for what the built-in services have left", async () => {
+    const directory = temporaryDirectory();
+    for (const name of ["apps", "https", "notify", "reboot", "standby"]) mkdirSync(join(directory, name));
+    await using data = await DataDirectory.open(directory);
+    expect(await data.readNode()).toBeUndefined();
+  });
+
   test("with a path too long for a socket has its socket in a private place, and a record of it", async () => {
     const directory = join(temporaryDirectory(), "d".repeat(120));
     mkdirSync(directory);

@@ -15,7 +15,7 @@ import { maxSocketPathBytes } from "@revoada/face-pure-raft";
 import { nodeNamePattern } from "../checks.ts";
 import { DataUnavailableError, NodeFileCorruptError } from "../errors.ts";
 import { decodeNodeFile, encodeNodeFile, type NodeFile } from "./node-file.ts";
-import { ballastName, dataPaths, resetMark, type DataPaths } from "./paths.ts";
+import { ballastName, dataPaths, foundedMark, resetMark, type DataPaths } from "./paths.ts";
 
 const ownNames = new Set([
   "node.rvd",
@@ -40,6 +40,13 @@ const ownNames = new Set([
   "content",
   "backup-work",
   "manifests",
+  "standby",
+  "apps",
+  "https",
+  "notify",
+  "reboot",
+  "former-address.json",
+  foundedMark,
   ballastName,
   "lost+found",
 ]);
