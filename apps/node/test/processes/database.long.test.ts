@@ -144,7 +144,7 @@ describe.skipIf(!canRun)("a database on three machines", () => {
     );
     const rows = () => onWorkstation(block("on the workstation, after the restore"));
     await expect.poll(rows, { message: "lost write" }).toMatch(/before the backup\s+\(1 row\)/);
-    await expect.poll(() => other.run("revoada incidents")).toMatch(/db answering[^]*Join another machine/);
+    await expect.poll(() => other.run("revoada incidents")).toMatch(/db ready[^]*Join another machine/);
   });
 
   test("does not start on the machine if that returns, which joins again after a reset", async () => {
