@@ -11,7 +11,7 @@ import type { Guarded } from "./rollback-guard.ts";
 const attemptsMs = 3_600_000;
 
 /** The services that the update changes. Undefined unless the project is half updated. */
-export function unfinishedServices(record: ConfigMap | undefined): readonly string[] | undefined {
+function unfinishedServices(record: ConfigMap | undefined): readonly string[] | undefined {
   const [state, ...services] = record?.data?.["update"]?.split(" ") ?? [];
   return state === "unfinished" ? services : undefined;
 }
