@@ -15,7 +15,7 @@ import { byName, describeApp } from "./describe.ts";
 import type { AppsHost } from "./host.ts";
 import { Changes } from "./judge/changes.ts";
 import { isFaulty, withChange } from "./judge/history.ts";
-import { isLost, Machines } from "./judge/machines.ts";
+import { isLost, type Machines } from "./judge/machines.ts";
 import { AppTracker, type Moment } from "./judge/tracker.ts";
 import { Recorder } from "./recorder.ts";
 import type { Store } from "./store.ts";
@@ -25,9 +25,9 @@ import { type Survey, survey, type Surveyed, surveySelectors } from "./survey/su
 const pause = { minMs: 500, factor: 10 };
 /** It runs beside Raft. */
 const sliceMs = 5;
-/** What gossip says of paths and addresses comes without an event. */
 /** Whoever has just cleaned or restored a full volume looks at once whether that has helped. */
 const recheckFullMs = 5_000;
+/** What gossip says of paths and addresses comes without an event. */
 const gossipMs = periodMs / 3;
 
 /** Other kinds are read field by field, and an app must not vanish because one of its objects is invalid. */
@@ -38,8 +38,7 @@ function isUsable(object: CatalogObject): boolean {
 export interface CheckerOptions {
   readonly store: Store;
   readonly dispatch: Dispatch;
-  /** When this node was restarted. */
-  readonly startedMs: number;
+  readonly machines: Machines;
   /** The start of a time without checks that has just ended. */
   readonly blindSinceMs: number | undefined;
 }
@@ -48,7 +47,6 @@ export class Checker {
   readonly #host: AppsHost;
   readonly #options: CheckerOptions;
   readonly #cache: Informer;
-  readonly #machines: Machines;
   readonly #urls: UrlChecks;
   readonly #claims: FullClaims;
   readonly #trackers = new Map<string, AppTracker>();
@@ -71,7 +69,6 @@ export class Checker {
     this.#host = host;
     this.#options = options;
     this.#cache = new Informer(host, [...surveySelectors, nodeKind], undefined, isUsable);
-    this.#machines = new Machines(host.nodes, { node: host.node.name, atMs: options.startedMs });
     this.#claims = new FullClaims(host);
     this.#urls = new UrlChecks({
       clock: host.clock,
@@ -211,11 +208,12 @@ export class Checker {
       this.#entranceLog.update(this.#addresses.entrances, ofIngresses);
     }
     const nowMs = clock.wallMs();
-    this.#machines.observe(nowMs);
+    const { machines } = this.#options;
+    machines.observe(nowMs);
     const moment: Moment = {
       nowMs,
       changes: this.#changes,
-      machines: this.#machines,
+      machines,
       reboot: this.#host.service(rebootsKey)?.present(),
       addresses: this.#addresses.used,
       entrances: this.#addresses.entrances,

@@ -16,6 +16,7 @@ import type { Checker } from "./checker.ts";
 import { byName, unknownApp } from "./describe.ts";
 import { type AppsHost, isLimited } from "./host.ts";
 import { withChange } from "./judge/history.ts";
+import { Machines } from "./judge/machines.ts";
 import { type Question, reportProtocol, withWait } from "./protocol.ts";
 import { type Mute, Store } from "./store.ts";
 
@@ -42,7 +43,7 @@ export class NodeApps {
   readonly #host: AppsHost;
   readonly #options: NodeAppsOptions;
   readonly #store: Store;
-  readonly #startedMs: number;
+  readonly #machines: Machines;
   readonly #changed = new Notifier();
   #checker: Checker | undefined;
   #isAsked = false;
@@ -52,7 +53,15 @@ export class NodeApps {
     this.#host = host;
     this.#options = options;
     this.#store = new Store(cluster.catalog());
-    this.#startedMs = cluster.origin().founding ? 0 : clock.wallMs();
+    this.#machines = new Machines(nodes, {
+      node: host.node.name,
+      atMs: cluster.origin().founding ? 0 : clock.wallMs(),
+    });
+    // A node that becomes the leader after a reboot has ended must know that it was planned.
+    const observe = (): void => {
+      if (cluster.replica().holdsReplica()) this.#machines.observe(clock.wallMs());
+    };
+    whenAborted(signal, nodes.onChange(observe));
     for (const source of [nodes, cluster.replica().consensus])
       whenAborted(
         signal,
@@ -141,7 +150,7 @@ export class NodeApps {
         { ...host, signal },
         {
           store: this.#store,
-          startedMs: this.#startedMs,
+          machines: this.#machines,
           blindSinceMs,
           dispatch: ({ id }, errand) => this.#options.dispatch(id, errand),
         },

@@ -46,6 +46,23 @@ test("a reboot is planned, also when the leader changes meanwhile", async () => 
   });
 });
 
+test("a reboot is planned, also when the leader changes after the machine is back", async () => {
+  const world = await web();
+  const machine = world.member("c");
+  world.proxy = () => ({ status: 503 });
+  world.change(() => machine.facts.set(nodeProblemKeys.notReady, shuttingDown));
+  await world.podOf("web", { ready: false });
+  await world.pass(10);
+  world.change(() => (machine.isAlive = false));
+  await world.pass(30);
+  machine.facts.delete(nodeProblemKeys.notReady);
+  world.change(() => Object.assign(machine, { isAlive: true, generation: 2 }));
+  await world.pass(2);
+  world.change(() => (world.leader = "b"));
+  await world.pass(60);
+  expect(await world.app("web")).toMatchObject({ state: "down", planned: "a restart of c" });
+});
+
 test.each([
   ["c", "the reboot of c"],
   ["b", undefined],
