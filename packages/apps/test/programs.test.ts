@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { crashing, World } from "./world.ts";
+import { address, crashing, World } from "./world.ts";
 
 const plain = () =>
   World.start(async (world) => {
@@ -299,4 +299,17 @@ test("a new app that takes minutes to listen after a long pull is excused for it
   await world.podOf("web", {}, { metadata });
   await world.pass(130);
   expect(await world.app("web")).toMatchObject({ state: "down", planned: "its start" });
+});
+
+test("a published port is down only once its address has had no holder for longer than a move takes", async () => {
+  const world = await World.start(async (one) => {
+    await one.deployment("web");
+    await one.podOf("web");
+    await one.service("web", { type: "LoadBalancer" }, {}, { loadBalancer: { ingress: [{ ip: address }] } });
+  });
+  world.change(() => (world.floating = { ...world.floating, holder: undefined }));
+  await world.pass(12);
+  expect(await world.says()).toBe("running");
+  await world.pass(5);
+  expect(await world.says()).toMatch(/^down, address: no machine holds/);
 });

@@ -11,6 +11,8 @@ import { StopLog } from "./stops.ts";
 
 /** How long a state must last before it is shown. An answer counts at once, but a program that crashes is ready for a moment too. */
 const lastingMs: Partial<Record<AppState, number>> = { down: 5_000, failing: 10_000, running: 5_000 };
+/** A floating address has no holder while it moves, and visitors who know the last one are still served. */
+const movingMs = 15_000;
 const startMs = { slow: 10 * 60_000, wait: 60_000 };
 /** From the last time that the app worked. A message then still arrives within three minutes. */
 const plannedMs = 160_000;
@@ -29,6 +31,11 @@ export interface Moment extends Omit<Evidence, "hasAnswered" | "dispensable"> {
 }
 
 export type Standing = Pick<App, "state" | "sinceMs" | "fault" | "planned" | "unchecked" | "nodes">;
+
+/** True if the fault is a floating address's, and no request has failed. */
+function mayBeMoving({ trouble, isTentative }: Verdict): boolean {
+  return isTentative === undefined && trouble?.cause?.startsWith("address/") === true;
+}
 
 export class AppTracker {
   history: readonly AppChange[];
@@ -126,7 +133,8 @@ export class AppTracker {
     return false;
   }
 
-  #hasLasted(state: AppState, { isTentative, answeredMs }: Verdict, nowMs: number): boolean {
+  #hasLasted(state: AppState, verdict: Verdict, nowMs: number): boolean {
+    const { isTentative, answeredMs } = verdict;
     const faulty = isFaulty(state);
     const shown = this.standing.state;
     if (this.#streak?.isFaulty !== faulty) {
@@ -136,7 +144,8 @@ export class AppTracker {
     }
     if (isTentative === true && faulty && shown !== state) return false;
     // An answer is no news for an app that was failing: what counts is that its program stays ready.
-    const waitMs = lastingMs[state === "up" && shown === "failing" ? "running" : state] ?? 0;
+    const usualMs = lastingMs[state === "up" && shown === "failing" ? "running" : state] ?? 0;
+    const waitMs = mayBeMoving(verdict) ? movingMs : usualMs;
     const dueMs = this.#streak.sinceMs + (faulty === isFaulty(shown) ? 0 : waitMs);
     if (nowMs < dueMs) this.#wakeAt(dueMs);
     return nowMs >= dueMs;
