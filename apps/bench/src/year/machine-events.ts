@@ -143,7 +143,7 @@ export async function changeAddress(stage: Stage): Promise<void> {
 
 /** As docs/changing-addresses.md says. */
 export async function replaceRouter(stage: Stage): Promise<void> {
-  const { home, year, act } = stage;
+  const { home, act } = stage;
   await home.replaceRouter();
   const advice = async (): Promise<string | undefined> => {
     const { problems = [] } = await home.ask((node) => node.health());
@@ -151,11 +151,11 @@ export async function replaceRouter(stage: Stage): Promise<void> {
   };
   const command = await until(stage, "health to name the command", advice);
   act("the command that health names");
-  await home.onMaster(command);
+  const output = await home.onMaster(command);
   act("a new kubeconfig");
   await home.onMaster("revoada kubeconfig >/mnt/kubeconfig");
   act("change the DNS records");
-  for (const { name } of year.apps) await until(stage, "the new address", () => home.pointTo(name).then(() => true));
+  for (const [, from = "", to = ""] of output.matchAll(/^([\d.]+) → ([\d.]+)/gm)) home.changeRecords(from, to);
 }
 
 /** As docs/dead-machine.md says. */

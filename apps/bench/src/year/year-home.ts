@@ -126,6 +126,11 @@ export class YearHome extends GuestHome {
     this.#addresses.set(app, await this.type(`${services} -o 'jsonpath={..loadBalancer.ingress[0].ip}'`));
   }
 
+  /** Changes the DNS records that name an address. */
+  changeRecords(from: string, to: string): void {
+    for (const [app, address] of this.#addresses) if (address === from) this.#addresses.set(app, to);
+  }
+
   visitorFor(app: AppName): Visitor {
     const [scheme, port] = hasHost(app) ? ["https", 443] : ["http", publishedPort];
     const run = (...command: readonly string[]): Promise<string> => {
