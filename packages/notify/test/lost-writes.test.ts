@@ -30,6 +30,14 @@ test("a failover after that message gets its own, once, also under another leade
   expect(await world.pass(200)).toEqual([]);
 });
 
+test("the title about two volumes names one, and says that there is another", async () => {
+  const world = await start();
+  world.lose(world.c);
+  await world.pass(60);
+  Object.assign(world.incidents[0]!, { volumes: [...volumes(world), ...volumes(world, "shop")] });
+  expect(await world.pass(10)).toEqual([`${line}, and another lost writes too`]);
+});
+
 test("lost writes are told while their machine is excused for an ordered reboot", async () => {
   const world = await start();
   world.rebooting = "c";

@@ -34,10 +34,11 @@ export function lossesOf(
 export function lostWritesDraft(incident: Incident, volumes: readonly IncidentVolume[], apps: readonly App[]): Draft {
   const [first, ...others] = lossesOf(apps, volumes);
   const { summary } = describeIncident({ ...incident, volumes, programs: [] }, formatTime);
+  const more = others.length === 1 ? "another" : `${others.length} others`;
   return {
     event: "incident",
     severity: "warning",
-    title: others.length === 0 ? `${first}` : `${first}, and ${others.length} more lost writes`,
+    title: others.length === 0 ? `${first}` : `${first}, and ${more} lost writes too`,
     lines: [[first, ...others].join(", "), summary],
     action: `For the steps, run: revoada incidents ${incident.id}`,
   };
