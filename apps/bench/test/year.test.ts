@@ -77,11 +77,13 @@ describe("the records of an app, written one a second,", () => {
     ]);
   });
 
-  test("may not lack more than is stated, although the last write was long before the failover", () => {
+  test("may lack the stated time before the last write, also if the failover was long after that", () => {
     const early = writes.filter(({ record }) => record <= 30 || record > 40);
-    const stated = [{ atMs: 40_000, durationMs: 9_000 }];
-    const { findings } = judge(reading(50, range(1, 23), range(41, 50)), { writes: early, losses: stated });
-    expect(findings).toEqual([expect.stringContaining("has lost more than was stated: 4 records")]);
+    const stretch = { writes: early, losses: [{ atMs: 40_000, durationMs: 9_000 }] };
+    expect(judge(reading(50, range(1, 23), range(41, 50)), stretch).findings).toEqual([]);
+    expect(judge(reading(50, range(1, 17), range(41, 50)), stretch).findings).toEqual([
+      expect.stringContaining("has lost more than was stated: 3 records"),
+    ]);
   });
 
   test("may not lack more than max-loss, whatever is stated", () => {

@@ -50,8 +50,6 @@ export interface RecordVerdict {
   readonly findings: readonly string[];
 }
 
-/** The cluster notes the time of a failover a moment after it has measured the loss. */
-const stampLagMs = 3_000;
 /** The `max-loss` of the apps. */
 const maxLossMs = 60_000;
 
@@ -63,11 +61,11 @@ function isExpected(record: number, { previous, wayBack }: Stretch): boolean | u
   return record > wayBack.to.lastSent && record <= wayBack.lastSentBefore ? false : undefined;
 }
 
+/** Counts back from the last write. The failover can be much later than the measurement of its loss, as when it waits for a pod. */
 function writesWithin({ atMs, durationMs }: StatedLoss, writes: readonly Write[]): readonly Write[] {
   const earlier = writes.filter(({ acknowledgedMs }) => acknowledgedMs <= atMs);
   const lastMs = earlier.at(-1)?.sentMs ?? 0;
-  const fromMs = Math.max(lastMs, atMs - stampLagMs) - durationMs;
-  return earlier.filter(({ acknowledgedMs }) => acknowledgedMs >= fromMs);
+  return earlier.filter(({ acknowledgedMs }) => acknowledgedMs >= lastMs - durationMs);
 }
 
 function describe(writes: readonly Write[]): string {
