@@ -151,6 +151,24 @@ test("an app of which every other request fails is failing, and is up once they 
   expect(await world.says()).toBe("up");
 });
 
+test("an app is up as soon as it answers after each of several updates in a row", async () => {
+  const world = await web();
+  for (let update = 1; update <= 4; update += 1) {
+    const metadata = { creationTimestamp: world.now };
+    world.proxy = () => ({ status: 503 });
+    await world.podOf("web", { ready: false }, { metadata });
+    await world.pass(8);
+    world.proxy = () => ({ status: 200 });
+    await world.podOf("web", {}, { metadata });
+    await world.pass(8);
+    expect(await world.says(), `after update ${update}`).toBe("up");
+  }
+  let count = 0;
+  world.proxy = () => ({ status: (count += 1) % 2 === 0 ? 200 : 500 });
+  await world.pass(60);
+  expect(await world.says()).toBe("failing, pod: some requests fail: web answers 500");
+});
+
 test("a second Ingress for the same host and path is reported", async () => {
   const world = await web();
   await world.ingress("web", { namespace: "other" });

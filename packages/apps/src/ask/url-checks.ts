@@ -1,6 +1,7 @@
 /** Asks each URL when it is due. */
 import type { Clock } from "@revoada/fabric";
 import { alignedDelayMs } from "@revoada/fabric/util";
+import { latestChangeMs } from "../survey/part.ts";
 import type { Survey } from "../survey/survey.ts";
 import type { Url } from "../survey/urls.ts";
 import { periodMs, type Sample, UrlLog, type UrlResult } from "./url-log.ts";
@@ -13,6 +14,8 @@ interface Entry {
   url: Url;
   /** Changes with everything that could change the answer. */
   signature: string;
+  /** When a pod of its app was last created, or asked to stop. */
+  updatedMs?: number;
   /** Monotonic. */
   dueMs: number;
   /** The numbers of the last visit that has begun, and of the last that has ended. */
@@ -79,10 +82,12 @@ export class UrlChecks {
           states,
         ]);
         const fresh = { url, signature, dueMs: nowMs, begun: 0, ended: 0, changed: 1, wanted: 1, log: new UrlLog() };
-        const entry = this.#entries.get(key) ?? fresh;
+        const entry: Entry = this.#entries.get(key) ?? fresh;
         if (entry.signature !== signature)
           Object.assign(entry, { signature, changed: entry.begun + 1, dueMs: Math.min(entry.dueMs, nowMs + settleMs) });
-        entry.url = url;
+        const updatedMs = latestChangeMs(parts);
+        if (entry.updatedMs !== updatedMs) entry.log.noteUpdate();
+        Object.assign(entry, { url, updatedMs });
         entries.set(key, entry);
       }
     this.#entries = entries;

@@ -27,7 +27,7 @@ export interface UrlResult extends Sample {
   /** False if the app has changed since. */
   readonly isCurrent: boolean;
   readonly answeredMs: number | undefined;
-  /** The last fault, if failures and answers keep alternating. */
+  /** The last fault, if failures and answers keep alternating while the app's pods stay the same. */
   readonly erratic: AppFault | undefined;
 }
 
@@ -36,12 +36,13 @@ export class UrlLog {
   #faults: readonly (AppFault | undefined)[] = [];
   #last: Sample | undefined;
   #answeredMs: number | undefined;
+  #visitsSinceUpdate = 0;
 
   resultOf(isCurrent: boolean): UrlResult | undefined {
-    const faults = this.#faults;
+    const faults = this.#faults.slice(-this.#visitsSinceUpdate - 1);
     const onsets = faults.filter((fault, index) => index > 0 && fault !== undefined && faults[index - 1] === undefined);
     const erratic = onsets.length >= erraticFailures ? faults.slice(-calmCount).findLast(Boolean) : undefined;
-    const isRepeated = faults.at(-2) !== undefined;
+    const isRepeated = this.#faults.at(-2) !== undefined;
     return this.#last && { ...this.#last, isRepeated, isCurrent, answeredMs: this.#answeredMs, erratic };
   }
 
@@ -54,7 +55,13 @@ export class UrlLog {
   add(sample: Sample, nowMs: number): void {
     const { outcome } = sample;
     this.#last = sample;
+    this.#visitsSinceUpdate += 1;
     this.#faults = [...this.#faults, outcome.type === "fails" ? outcome.fault : undefined].slice(-kept);
     if (outcome.type === "answers") this.#answeredMs = nowMs;
+  }
+
+  /** Each update may cause an outage, so earlier failures say nothing about the new pods. */
+  noteUpdate(): void {
+    this.#visitsSinceUpdate = 0;
   }
 }

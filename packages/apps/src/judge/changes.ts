@@ -1,13 +1,10 @@
 /** Which updates can explain an app's fault. */
 import type { AppFault } from "@revoada/fabric";
-import type { Part } from "../survey/part.ts";
+import { latestChangeMs } from "../survey/part.ts";
 import type { Survey, Surveyed } from "../survey/survey.ts";
 
 /** An app may go on answering for a while without its database. */
 const laggingMs = 60_000;
-
-const latestOf = (parts: readonly Part[]): number =>
-  parts.reduce((latest, { changedMs, isJob }) => (isJob ? latest : Math.max(latest, changedMs)), 0);
 
 export class Changes {
   readonly #byNamespace: ReadonlyMap<string, number>;
@@ -20,10 +17,10 @@ export class Changes {
     const all = [...apps.values()];
     const parts = all.flatMap((app) => app.parts);
     const groups = Map.groupBy(parts, ({ program }) => program.namespace);
-    this.#byNamespace = new Map(Array.from(groups, ([namespace, own]) => [namespace, latestOf(own)]));
+    this.#byNamespace = new Map(Array.from(groups, ([namespace, own]) => [namespace, latestChangeMs(own)]));
     this.#ofUnready =
-      latestOf(parts.filter(({ state, trouble }) => state === "unready" && trouble?.type !== "error")) + laggingMs;
-    this.#ofPublished = latestOf(all.flatMap((app) => (app.published.length > 0 ? app.parts : [])));
+      latestChangeMs(parts.filter(({ state, trouble }) => state === "unready" && trouble?.type !== "error")) + laggingMs;
+    this.#ofPublished = latestChangeMs(all.flatMap((app) => (app.published.length > 0 ? app.parts : [])));
   }
 
   /** When a pod that the app may depend on was last created, or asked to stop. */

@@ -54,3 +54,8 @@ export interface Part extends Health {
   readonly claims: readonly string[];
   readonly readyPods: readonly { readonly id: string; readonly node: string; readonly address: string }[];
 }
+
+/** When a pod of these programs was last created, or asked to stop. Jobs do not count. */
+export function latestChangeMs(parts: readonly Part[]): number {
+  return parts.reduce((latest, { changedMs, isJob }) => (isJob ? latest : Math.max(latest, changedMs)), 0);
+}
