@@ -50,7 +50,8 @@ test("a clean-up spares a node with a volume; the others say that they were forg
   await expect
     .poll(() => master.status().members.filter(({ status }) => status === "alive"), patiently)
     .toHaveLength(4);
-  for (const node of nodes) await node.discard();
+  // All at once, so that no other node confirms a death to the master.
+  await Promise.all(nodes.map((node) => node.discard()));
   await expect.poll(states, patiently).toEqual(["failed", undefined, undefined]);
   await master.cluster.apply({ format: "yaml", body });
 

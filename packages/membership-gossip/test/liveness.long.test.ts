@@ -105,6 +105,26 @@ test("a partition 2|3 is seen as silence on both sides and heals by itself", asy
   expect(accusations(world).filter(sameSide)).toEqual([]);
 });
 
+test.each([3, 4, 9])("a node that hears no other of %i finds all dead, until they are back", async (count) => {
+  await using world = await settled(count, count);
+  const others = range(count - 1, 1);
+  world.split([0], others);
+  await world.clock.runUntil(() => world.allSee([0], others, "dead/silent"), { withinMs: 10_000 });
+  await world.clock.advanceAsync(20_000);
+  world.heal();
+  await world.clock.runUntil(() => world.allSee(range(count), range(count), "alive"), { withinMs: 20_000 });
+  await world.clock.advanceAsync(10_000);
+  expect(deaths(world).filter(({ observer, member }) => observer !== 0 && member !== 0)).toEqual([]);
+});
+
+test("of five nodes that die in turn, the last survivor finds the last one dead", async () => {
+  await using world = await settled(5, 5);
+  for (const number of [4, 3, 2, 1]) {
+    world.kill(number);
+    await world.clock.runUntil(() => world.allSee(range(number), [number], "dead/closed"), { withinMs: 5_000 });
+  }
+});
+
 test("a partition heals by itself where no node has a seed on the other side", async () => {
   await using world = new World(28);
   const seeds = new Map([

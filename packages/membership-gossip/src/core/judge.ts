@@ -29,8 +29,9 @@ function mayHaveMoved(previous: GossipRecord, record: GossipRecord): boolean {
 /**
  * Derives statuses from heartbeats and verdicts.
  *
- * A death needs two accusers, or one in clusters of up to three nodes. Accusations of silence are ignored while an
- * unaccused observer still hears the subject. Only the subject can refute a closed connection with a refused redial.
+ * A death needs two accusers, or one in clusters of up to three nodes, or this node's own verdict if no other is left
+ * to agree. Accusations of silence are ignored while an unaccused observer still hears the subject. Only the subject
+ * can refute a closed connection with a refused redial.
  */
 export class Judge {
   readonly #options: JudgeOptions;
@@ -324,8 +325,9 @@ export class Judge {
     if (subject.deadAt !== undefined) return { status: "dead", evidence: subject.evidence };
     if (subject.verdicts.length === 0 && !subject.awaitingBeats) return defaultStanding;
     const said = subject.verdictOf(this.#options.self)?.verdict.opinion;
-    const count = this.#countAccusers(subject, said === "silent" || said === "closed", nowMs);
-    const needed = this.accusersNeeded;
+    const foundHere = said === "silent" || said === "closed";
+    const count = this.#countAccusers(subject, foundHere, nowMs);
+    const needed = foundHere && this.#isLastSurvivor() ? 1 : this.accusersNeeded;
     const hears = this.#hears(subject, nowMs);
     // A single remote accusation does not override local heartbeats. This node probes the subject instead.
     if (count.closed >= (said === "heard" || hears ? 2 : needed)) return { status: "dead", evidence: "closed" };
@@ -334,6 +336,17 @@ export class Judge {
     const accusedHere = said !== undefined && accuses(said);
     const suspect = accusedHere || subject.awaitingBeats || count.accusing >= needed;
     return { status: suspect ? "suspect" : "alive", evidence: undefined };
+  }
+
+  /** True if every other node has left, is dead, or is held dead by this one. */
+  #isLastSurvivor(): boolean {
+    const { self, store } = this.#options;
+    for (const subject of store.subjects.values()) {
+      if (subject.id === self || !this.#isCandidate(subject)) continue;
+      const said = subject.verdictOf(self)?.verdict.opinion;
+      if (said !== "silent" && said !== "closed") return false;
+    }
+    return true;
   }
 
   /** Whether this node currently receives the subject's heartbeats, which outweighs remote reports of silence. */
