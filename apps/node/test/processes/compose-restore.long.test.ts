@@ -36,7 +36,7 @@ describe.skipIf(!canRun)("the restore of a Compose project", { timeout: 300_000 
     const restore = (id: string) => `revoada backup restore ${id} --namespace deleted --replace`;
     expect(await sh(restore("latest"))).toMatch(/^the data of namespace deleted is back[^]*^no app runs there/m);
     await sh("revoada compose down --volumes --yes; revoada backup create");
-    const refusal = await sh(restore("latest"), 1);
+    const refusal = await sh(restore("latest"), 4);
     const [, id] = /no program and no claim in namespace deleted; backup (\w+) has its data/.exec(refusal) ?? [];
     expect(await sh(`${restore(id ?? refusal)}; revoada compose up; ${inWeb("cat /store/row")}`)).toContain("kept");
     await sh("revoada compose down --volumes --yes");

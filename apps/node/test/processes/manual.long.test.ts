@@ -218,7 +218,7 @@ spec:
     },
     before: `${solo}; revoada apply -f map.yaml
       revoada backup configure --repository "$PWD/backups" --password-file password; revoada backup create`,
-    output: /would restore namespace gitea[^]*restored namespace gitea/,
+    output: /would restore namespace gitea[^]*the data of namespace gitea is back/,
   },
   "scheduling.md": {
     before: `${solo} --name attic --face kubernetes; revoada kubeconfig >kubeconfig; export KUBECONFIG=kubeconfig

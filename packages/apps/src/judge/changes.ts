@@ -19,7 +19,8 @@ export class Changes {
     const groups = Map.groupBy(parts, ({ program }) => program.namespace);
     this.#byNamespace = new Map(Array.from(groups, ([namespace, own]) => [namespace, latestChangeMs(own)]));
     this.#ofUnready =
-      latestChangeMs(parts.filter(({ state, trouble }) => state === "unready" && trouble?.type !== "error")) + laggingMs;
+      latestChangeMs(parts.filter(({ state, trouble }) => state === "unready" && trouble?.type !== "error")) +
+      laggingMs;
     this.#ofPublished = latestChangeMs(all.flatMap((app) => (app.published.length > 0 ? app.parts : [])));
   }
 
