@@ -201,6 +201,22 @@ describe("one cause", () => {
     expect(await world.pass(200)).toEqual([]);
   });
 
+  test("is one message, though one of its apps has not recovered from a flapping, which is not hidden later", async () => {
+    const world = await start("blog", "photos");
+    for (let round = 0; round < 3; round += 1) {
+      world.setApp("photos", "down");
+      await world.pass(70);
+      world.setApp("photos", "up");
+      await world.pass(100);
+    }
+    world.setApp("blog", "down", noProxy);
+    await world.pass(6);
+    world.setApp("photos", "down", noProxy);
+    expect(await world.pass(120)).toEqual(["blog is down: the proxy does not answer"]);
+    world.setApp("blog", "up");
+    expect(await world.pass(70)).toContain("photos is down: the proxy does not answer");
+  });
+
   test("does not give a short outage the length of a long one", async () => {
     const world = await start("blog", "photos");
     world.setApp("blog", "down", noProxy);

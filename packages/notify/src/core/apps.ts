@@ -77,7 +77,8 @@ export class AppTracker {
       const reported = byId.get(app.id);
       if (reported?.state === "failing") history.markFailingAt(reported.reportedMs);
       const { fault, plannedFault, wellSinceMs } = history;
-      const isCovered = reported === undefined && before.some((one) => hasSameCause(one, fault));
+      const lastReportedMs = reported?.reportedMs ?? -Infinity;
+      const isCovered = before.some((one) => one.reportedMs > lastReportedMs && hasSameCause(one, fault));
       if (reported !== undefined || isCovered)
         history.markReported(reported?.state === "failing" ? ["failing"] : ["down", "failing"]);
       const hasRoom = reported !== undefined || before.length < maxReported;
