@@ -3,7 +3,7 @@ import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { createServer, type Socket } from "node:net";
 import type { DnsRules } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore, unlessCode } from "@revoada/fabric/unstable/failures";
 import dns, { type Answer, type Packet, type Question } from "dns-packet";
 import { DnsRoutes, type HostRecord, noDnsRules } from "./core/dns-routes.ts";
 import { addressOfReverseName, clusterDomain, DnsZone, isClusterName, podNameOf } from "./core/dns-zone.ts";
@@ -21,6 +21,7 @@ const udpBytes = { plain: 512, edns: 1232 } as const;
 const maxTcpBytes = 65_535;
 const idleTimeoutMs = 10_000;
 const maxConnections = 512;
+const maxPortRetries = 10;
 const maxAliases = 8;
 /** What a scoped name hides of an outside name, as under Docker. A mail server with its domain as an alias still finds that domain's TXT records. */
 const shadowedTypes: ReadonlySet<string> = new Set(["A", "AAAA", "MX"]);
@@ -116,6 +117,16 @@ export class DnsServer implements AsyncDisposable {
 
   /** Port 0 picks a free one. */
   static async listen({ host, port }: SocketAddress): Promise<DnsServer> {
+    // The kernel picks a port that is free for TCP, but it may be taken for UDP.
+    const retries = port === 0 ? maxPortRetries : 0;
+    for (let retry = 0; retry < retries; retry += 1) {
+      const server = await DnsServer.#bind(host, port).catch(unlessCode("EADDRINUSE"));
+      if (server !== undefined) return server;
+    }
+    return DnsServer.#bind(host, port);
+  }
+
+  static async #bind(host: string, port: number): Promise<DnsServer> {
     const server = new DnsServer(host);
     try {
       await once(server.#tcp.listen(port, host), "listening");

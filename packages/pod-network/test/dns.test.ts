@@ -2,6 +2,7 @@ import { createSocket } from "node:dgram";
 import { Resolver } from "node:dns/promises";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { DnsRules } from "@revoada/fabric";
@@ -14,7 +15,7 @@ import {
   type SocketAddress,
 } from "@revoada/pod-network";
 import dns from "dns-packet";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { service } from "./objects.ts";
 
 const host = "127.0.0.1";
@@ -52,6 +53,17 @@ async function upstream(data = "192.0.2.7", codeOf = (_name: string): number | u
   onTestFinished(() => socket[Symbol.asyncDispose]());
   return { host, port: socket.address().port, asked, socket };
 }
+
+test("a port that is taken for UDP is refused if it was asked for, and passed over if the kernel has picked it", async () => {
+  const { port } = await upstream();
+  await expect(DnsServer.listen({ host, port })).rejects.toMatchObject({ code: "EADDRINUSE" });
+  const listen = vi.spyOn(Server.prototype, "listen").mockImplementationOnce(function (this: Server) {
+    listen.mockRestore();
+    return this.listen(port, host);
+  });
+  const { resolver } = await serve(service("web", {}));
+  expect(await resolver.resolve4(web)).toEqual(["10.96.0.20"]);
+});
 
 test("a Service has A, SRV and PTR records, in any letter case, and no AAAA data", async () => {
   const { resolver } = await serve(service("web", {}));
