@@ -3,6 +3,7 @@ import { writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { ignore } from "@revoada/fabric/unstable/failures";
 import { run, succeeds } from "./command.ts";
+import { attemptFilter, staleAttempts } from "./core/attempts.ts";
 import { deleteTableScript, type Table, tableName, updateScript } from "./core/nft-table.ts";
 import { type Rules, staleFlows } from "./core/service-rules.ts";
 
@@ -15,22 +16,27 @@ export function hasPolicyRules(directory: string): boolean {
 }
 
 /** Keeps this package's nftables table up to date. It touches no other table. */
-export class Firewall {
+export class Firewall implements AsyncDisposable {
   readonly #scriptPath: string;
   /** Undefined while the kernel's state is unknown. */
   #table: Table | undefined;
   #flows: Rules["flows"] = new Map();
+  #targets: Rules["targets"] = new Map();
+  #sweeps: Promise<void> = Promise.resolve();
+  #isSweepQueued = false;
 
   constructor(directory: string) {
     this.#scriptPath = resolve(directory, "update.nft");
   }
 
-  async apply({ table, flows }: Rules): Promise<void> {
+  async apply({ table, flows, targets }: Rules): Promise<void> {
     const script = updateScript(this.#table, table);
     if (script === "") return;
     this.#table = undefined;
     await this.#execute(script);
     this.#table = table;
+    this.#targets = targets;
+    this.#queueSweep();
     // `conntrack` is optional, and also fails if nothing matches.
     for (const filter of staleFlows(this.#flows, flows)) await succeeds(`conntrack -D ${filter}`);
     this.#flows = flows;
@@ -46,6 +52,21 @@ export class Firewall {
 
   async remove(): Promise<void> {
     await this.#execute(deleteTableScript);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#sweeps;
+  }
+
+  /** In the background, because a busy host takes long to list its connections. */
+  #queueSweep(): void {
+    if (this.#isSweepQueued) return;
+    this.#isSweepQueued = true;
+    this.#sweeps = this.#sweeps.then(async () => {
+      this.#isSweepQueued = false;
+      const listing = await run(`conntrack -L ${attemptFilter}`).catch(ignore("conntrack is optional", ""));
+      for (const filter of staleAttempts(listing, this.#targets)) await succeeds(`conntrack -D ${filter}`);
+    });
   }
 
   /** From a file, because a script can have megabytes. */

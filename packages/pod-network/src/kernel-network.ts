@@ -284,6 +284,7 @@ export class KernelNetwork implements AsyncDisposable {
       await this.#applyRules({ ...this.#rules, dnsStandby }).catch(ignore("pods use their second name server"));
     await this.#stopDns();
     await this.#firewallCheck;
+    await this.#firewall[Symbol.asyncDispose]();
   }
 
   /** What the rules must know of the machine's own addresses, and of the programs that listen there. */

@@ -23,7 +23,7 @@ function programsOf(subject: Subject): readonly Program[] {
   const programs: readonly Program[] = [
     ["ip", "iproute2", "routes and addresses", needsNetwork],
     ["nft", "nftables", "Services", needsNetwork],
-    ["conntrack", "conntrack", "UDP Services", false],
+    ["conntrack", "conntrack", "moving UDP flows and unanswered connections to a new pod", false],
     ["arping", "iputils-arping", "floating addresses", hasPool && config.addressInterface !== "none"],
     [
       "wg",

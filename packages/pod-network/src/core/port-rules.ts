@@ -38,6 +38,8 @@ interface Frontend {
   /** The key as clients know it, if a NAT changes the address on their way. */
   readonly outerKey?: string;
   readonly verdict: string;
+  /** The addresses of its backends. */
+  readonly targets: readonly string[];
   readonly flows: readonly Flows[];
 }
 
@@ -129,6 +131,7 @@ export class PortRules {
         map: "whole-addresses",
         key: address,
         verdict: this.#chain(`whole/${service.namespace}/${service.name}/${address}`, rules),
+        targets: pods,
         flows: ["udp", "icmp"].map((protocol) => [`-p ${protocol} --orig-dst ${address}`, backends]),
       });
     }
@@ -199,13 +202,14 @@ export class PortRules {
     backends: readonly Backend[],
     map: Frontend["map"] = address === "" ? "node-ports" : "addresses",
   ): void {
+    const targets = backends.map((backend) => backend.address);
     const frontendAt = (at: string): Frontend => {
       const flows: Flows = [
         `-p udp ${at === "" ? "" : `--orig-dst ${at} `}--orig-port-dst ${port}`,
         backends.map((backend) => `--reply-src ${backend.address} --reply-port-src ${backend.port}`),
       ];
       const key = `${at === "" ? "" : `${at} . `}${protocol} . ${port}`;
-      return { type, map, key, verdict, flows: protocol === "udp" ? [flows] : [] };
+      return { type, map, key, verdict, targets, flows: protocol === "udp" ? [flows] : [] };
     };
     const frontend = frontendAt(address);
     const arrival = this.#context.arrivals?.get(address);

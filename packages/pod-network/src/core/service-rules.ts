@@ -51,6 +51,8 @@ export interface Rules {
   readonly table: Table;
   /** By `conntrack` filter for the UDP or ICMP flows of each frontend: the filters of its backends. */
   readonly flows: ReadonlyMap<string, readonly string[]>;
+  /** By the key of each frontend in its map: the addresses of its backends. */
+  readonly targets: ReadonlyMap<string, readonly string[]>;
 }
 
 /** Assembles the table. The first packet of a connection is looked up in a verdict map, so its cost does not grow with the number of Services. */
@@ -64,6 +66,7 @@ export function serviceRules(services: readonly PortRules[], input: RuleInput): 
   };
   const hairpins = new Map<string, string>();
   const flows = new Map<string, readonly string[]>();
+  const targets = new Map<string, readonly string[]>();
   for (const key of reservedKeys(input)) maps.addresses.set(key, "accept");
   const hostPorts = new PortRules(input);
   for (const port of input.hostPorts) hostPorts.addHostPort(port);
@@ -83,6 +86,7 @@ export function serviceRules(services: readonly PortRules[], input: RuleInput): 
     const isWithheld = type !== "cluster-ip" && type !== "host-port" && input.withheld?.has(outerKey) === true;
     if (isWithheld || maps[map].has(key) || (map === "loopback" && isListenedOn(key, input))) continue;
     maps[map].set(key, verdict);
+    targets.set(key, frontend.targets);
     for (const [filter, backends] of frontend.flows) flows.set(filter, backends);
   }
   addReturns(maps.addresses, table, input);
@@ -95,7 +99,7 @@ export function serviceRules(services: readonly PortRules[], input: RuleInput): 
     .set("hairpins", { kind: "set", type: "ipv4_addr . ipv4_addr", elements: hairpins });
   if (input.self.mode === "wireguard")
     table.sets.set("host-endpoints", setOf("ipv4_addr . inet_proto . inet_service", input.hostEndpoints ?? []));
-  return { table, flows };
+  return { table, flows, targets };
 }
 
 /** The addresses at which clients of this machine arrive, and those under which they know it. */
