@@ -89,9 +89,11 @@ export class YearHome extends GuestHome {
       revoada manifest traefik | kubectl apply -f -; kubectl -n traefik rollout status daemonset traefik`);
   }
 
-  /** Types a script on a machine of the cluster that can be reached. */
-  onMaster(script: string): Promise<string> {
-    return this.type(script, this.reachable[0]);
+  /** Types a script on a machine of the cluster that can be reached. One whose daemon is still starting is the last choice. */
+  async onMaster(script: string): Promise<string> {
+    const { reachable } = this;
+    const answers = await Promise.allSettled(reachable.map((guest) => this.ask((node) => node.health(), [guest])));
+    return this.type(script, reachable[answers.findIndex(({ status }) => status === "fulfilled")] ?? reachable[0]);
   }
 
   /** Pushes an image to the registry. A tag that exists moves, and its former digest stays. */
