@@ -170,13 +170,13 @@ test("an old pod that takes its time to stop beside a ready one is no fault", as
   expect(await world.says()).toBe("running");
 });
 
-async function endRuns(world: World, exitCode: number, seconds: number): Promise<void> {
+async function endRuns(world: World, exitCode: number, seconds: number, reason?: string): Promise<void> {
   for (const restartCount of [1, 2, 3, 4]) {
     const startedAt = world.now;
     await world.pass(seconds);
     await world.podOf("web", {
       restartCount,
-      lastState: { terminated: { exitCode, startedAt, finishedAt: world.now } },
+      lastState: { terminated: { exitCode, reason, startedAt, finishedAt: world.now } },
     });
   }
   await world.pass(15);
@@ -187,6 +187,15 @@ test("a worker that exits with 0 every few minutes is running", async () => {
   await endRuns(world, 0, 120);
   expect(await world.says()).toBe("running");
 });
+
+test.each(["Interrupted", "Unknown", "ContainerStatusUnknown", "SessionEnded", "DependencyLost"])(
+  "a program that ends as %s every few minutes has not crashed",
+  async (reason) => {
+    const world = await plain();
+    await endRuns(world, 143, 120, reason);
+    expect(await world.says()).toBe("running");
+  },
+);
 
 test("a program that crashes every few minutes is failing, also under a new leader", async () => {
   const world = await plain();

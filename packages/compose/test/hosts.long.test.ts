@@ -174,11 +174,12 @@ test("a service whose sockets cannot be read is not said to be silent", () => {
 });
 
 test.each([
-  [3, 10, true],
-  [0, 10, false],
-  [3, 3_600, false],
-])("an exit with %i, %i s ago, is a recent crash: %s", (exitCode, agoSeconds, isRecent) => {
-  const terminated = { exitCode, finishedAt: "2027-01-01T00:00:00Z" };
+  [3, "Error", 10, true],
+  [0, "Completed", 10, false],
+  [3, "Error", 3_600, false],
+  [143, "Interrupted", 10, false],
+])("an exit with %i as %s, %i s ago, is a recent crash: %s", (exitCode, reason, agoSeconds, isRecent) => {
+  const terminated = { exitCode, reason, finishedAt: "2027-01-01T00:00:00Z" };
   const pod: any = { status: { containerStatuses: [{ restartCount: 2, lastState: { terminated } }] } };
   const crash = recentCrash([pod], Date.parse(terminated.finishedAt) + agoSeconds * 1000);
   expect(crash).toEqual(isRecent ? expect.stringContaining("exited with code 3") : undefined);

@@ -305,6 +305,9 @@ describe.skipIf(obstacle !== undefined)("three nodes with containerd", () => {
     expect(await eventually(() => cluster.exec("solo", `timeout 3 wget -qO- ${pinned?.status?.podIP}:8080`))).toBe(
       "pinned\n",
     );
+    expect(pinned?.status?.containerStatuses?.[0]?.lastState?.terminated?.reason).toMatch(
+      /^(ContainerStatus)?Unknown$/,
+    );
   });
 
   test("nothing is created twice after the daemon and containerd crash", async () => {

@@ -171,6 +171,12 @@ describe.skipIf(whyNoContainers() !== undefined || !existsSync(debianRoot))("a s
       await guest.powerOff();
       await boot(guest);
       await expect.poll(logs).toEqual(byProgram((_, stop) => `started ${stop} started`));
+      const lastEndOf = async (name: string) => {
+        const stored = await guest.run(`${programInGuest} get pod ${name} -o json`);
+        return /"lastState":\s*\{\s*"terminated":[^}]*"reason":\s*"(\w+)"/.exec(stored)?.[1];
+      };
+      await expect.poll(() => lastEndOf("container")).toBe("Interrupted");
+      await expect.poll(() => lastEndOf("process")).toBe("ContainerStatusUnknown");
     },
   );
 });

@@ -1,6 +1,6 @@
 /** Words why a pod is not ready. Termination messages and the output of hooks and probes come from the program, so none is quoted. */
 import { splitRemedy } from "@revoada/workload/objects";
-import { at, conditionIn, listAt, numberAt, textAt } from "@revoada/workload/unstable/programs";
+import { at, conditionIn, isInterruption, listAt, numberAt, textAt } from "@revoada/workload/unstable/programs";
 import type { Crashes, Trouble } from "./part.ts";
 
 const pullErrors = new Set(["ErrImagePull", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull"]);
@@ -34,7 +34,7 @@ export function failureOf(pod: unknown): string | undefined {
   return ended === undefined ? undefined : howEnded(ended);
 }
 
-/** Those of the container that has restarted most often. A reboot restarts each once. */
+/** Those of the container that has restarted most often. */
 export function crashesOf(pods: readonly unknown[]): Crashes | undefined {
   const countOf = (container: unknown): number => numberAt(container, "restartCount") ?? 0;
   const worst = pods.flatMap(statusesOf).reduce((most, one) => (countOf(one) > countOf(most) ? one : most), undefined);
@@ -42,7 +42,8 @@ export function crashesOf(pods: readonly unknown[]): Crashes | undefined {
   if (ended === undefined) return { count: countOf(worst), how: "restarts" };
   const endedMs = Date.parse(textAt(ended, "finishedAt")) || 0;
   const ranMs = Math.max(0, endedMs - Date.parse(textAt(ended, "startedAt"))) || 0;
-  const isExpected = numberAt(ended, "exitCode") === 0 && ranMs >= minUsefulRunMs;
+  const isDone = numberAt(ended, "exitCode") === 0 && ranMs >= minUsefulRunMs;
+  const isExpected = isDone || isInterruption(textAt(ended, "reason"));
   return { count: countOf(worst), ranMs, endedMs, isExpected, how: howEnded(ended) };
 }
 

@@ -1,6 +1,13 @@
 /** Says in a user's words what a service is doing. */
 import { isConditionTrue, isPodFinished, isPodReady, type Pod } from "@revoada/workload/objects";
-import { describeExit, type State, stateIfLost, stateOfPod, statusOf } from "@revoada/workload/unstable/programs";
+import {
+  describeExit,
+  isInterruption,
+  type State,
+  stateIfLost,
+  stateOfPod,
+  statusOf,
+} from "@revoada/workload/unstable/programs";
 import { currentEndings, isJob, isStopped, type Member, replicasOf, type Running, type Workload } from "./workloads.ts";
 
 const pullFailures = new Set(["ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull", "InvalidImageName"]);
@@ -35,7 +42,8 @@ export function cannotPull(pod: Pod): boolean {
 export function recentCrash(pods: readonly Pod[], nowMs: number): string | undefined {
   for (const { lastState, restartCount } of pods.flatMap(({ status }) => status?.containerStatuses ?? [])) {
     const exit = lastState?.terminated;
-    if (exit === undefined || exit.exitCode === 0 || !(nowMs - Date.parse(exit.finishedAt ?? "") < recentMs)) continue;
+    if (exit === undefined || exit.exitCode === 0 || isInterruption(exit.reason)) continue;
+    if (!(nowMs - Date.parse(exit.finishedAt ?? "") < recentMs)) continue;
     return `${describeExit(exit)} at ${exit.finishedAt}, and was restarted (restart ${restartCount}). See why with: revoada compose logs`;
   }
   return undefined;

@@ -3,6 +3,7 @@
  *
  * @packageDocumentation
  */
+export { isInterruption } from "../contract/interruptions.ts";
 export type { Cache, StoredProgram } from "./face-reader.ts";
 export { at, conditionIn, labelsOf, listAt, maxListLength, numberAt, ownerOf, textAt } from "./fields.ts";
 export { readDeclared, readInstance } from "./read-programs.ts";

@@ -1,4 +1,5 @@
 import type { RunStatus } from "@revoada/fabric";
+import { interruptionReasons } from "../../contract/interruptions.ts";
 import { type BackOffLimits, nextPauseMs } from "../../core/agent/back-off.ts";
 import { type ContainerProgress, noProgress, type ObservedRun } from "../../core/agent/pod-plan.ts";
 import { isOwnExit } from "../../core/agent/restart-policy.ts";
@@ -110,7 +111,7 @@ export function lostRun(status: ContainerStatus | undefined): ObservedRun | unde
   const terminated = state?.waiting === undefined ? state?.terminated : lastState?.terminated;
   const unknown = {
     exitCode: 137,
-    reason: "ContainerStatusUnknown",
+    reason: interruptionReasons.forgotten,
     message: "The container could not be located when the node started again",
     containerID,
     ...state?.running,

@@ -3,6 +3,8 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import type { RunStatus } from "@revoada/fabric";
 import { readJsonFile, replaceFile } from "@revoada/fabric/node";
+import { interruptionReasons } from "../../contract/interruptions.ts";
+import type { ObservedRun } from "../../core/agent/pod-plan.ts";
 import type { RecoveredPod } from "./pod-runs.ts";
 
 /** Has the number of the interrupted run, by program. Volume names have no dot. */
@@ -23,9 +25,11 @@ export function recordInterrupted(directory: string, runs: readonly RunStatus[])
 
 /** Marks the recorded runs as stopped, and gives them the exit code of a failure. */
 export function withInterruptions(directory: string, pod: RecoveredPod): RecoveredPod {
-  const runs = pod.runs.map((run): RunStatus => {
+  const runs = pod.runs.map((run): ObservedRun => {
     if (run.state !== "exited" || read(directory)[run.program] !== run.run) return run;
-    return { cause: "stopped", ...run, exitCode: run.exitCode || interruptedExitCode };
+    const { cause = "stopped" } = run;
+    const exitCode = run.exitCode || interruptedExitCode;
+    return { ...run, cause, exitCode, ...(cause === "stopped" && { reason: interruptionReasons.stopped }) };
   });
   return { ...pod, runs };
 }

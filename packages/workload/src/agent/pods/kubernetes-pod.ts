@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import { type DeviceGrant, isFabricError, type RunDockerOptions, type RunSpec, type RunStatus } from "@revoada/fabric";
 import { messageOf } from "@revoada/fabric/util";
+import { interruptionReasons } from "../../contract/interruptions.ts";
 import { dependencyWaitReason, type DockerOptions, dockerOptionsAnnotation } from "../../contract/docker-options.ts";
 import { isStaticUid } from "../../contract/pod-marks.ts";
 import { containerOf } from "../../core/agent/container-spec.ts";
@@ -227,7 +228,7 @@ export class KubernetesPod extends PodWorker {
     const areThere = await this.#order.areMet(servers);
     this.unfinishedStatuses -= 1;
     if (areThere) return;
-    container.state.excuse("DependencyLost");
+    container.state.excuse(interruptionReasons.dependencyLost);
     container.hasStarted = false;
     this.#recordIfInterrupted({ ...run, cause: "stopped" });
   }

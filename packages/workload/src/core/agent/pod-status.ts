@@ -1,4 +1,5 @@
 import type { PodNetwork } from "@revoada/fabric";
+import { interruptionReasons } from "../../contract/interruptions.ts";
 import { isConditionTrue, withCondition } from "../../helpers/conditions.ts";
 import { containersOf, isPodFinished } from "../../helpers/pods.ts";
 import { deadlineStart, timestamp } from "../../helpers/time.ts";
@@ -51,10 +52,11 @@ function duration(ms: number): string {
   return seconds < 60 ? `${seconds}s` : `${Math.floor(seconds / 60)}m${seconds % 60}s`;
 }
 
-function reasonOf({ cause, exitCode, reason }: ObservedRun): string {
+function reasonOf({ cause, exitCode, isLost, reason }: ObservedRun): string {
   if (reason !== undefined) return reason;
   if (cause === "out-of-memory") return "OOMKilled";
-  if (cause === "session-ended") return "SessionEnded";
+  if (cause === "session-ended") return interruptionReasons.sessionEnded;
+  if (isLost === true) return interruptionReasons.lost;
   return exitCode === 0 ? "Completed" : "Error";
 }
 
