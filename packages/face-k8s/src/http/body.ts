@@ -9,7 +9,7 @@ export async function readBody(request: IncomingMessage, limitBytes: number, sig
   signal.throwIfAborted();
   // Most bodies arrive with their headers.
   if (request.complete && request.readableLength <= limitBytes)
-    return (request.read() as Buffer | null) ?? Buffer.alloc(0);
+    return (request.read(request.readableLength) as Buffer | null) ?? Buffer.alloc(0);
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];
     let length = 0;

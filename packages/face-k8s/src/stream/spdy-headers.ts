@@ -44,6 +44,11 @@ function parseHeaders(block: Buffer): SpdyHeaders {
   return headers;
 }
 
+/** Without a size, `read` returns only the first chunk. */
+function outputOf(stream: Inflate | Deflate): Buffer {
+  return (stream.read(stream.readableLength) as Buffer | null) ?? Buffer.alloc(0);
+}
+
 /** The header codec of one connection. Each direction is one continuous zlib stream. */
 export class SpdyHeaderCodec implements Disposable {
   readonly #inflate: Inflate = createInflate({ dictionary: spdyDictionary });
@@ -55,7 +60,7 @@ export class SpdyHeaderCodec implements Disposable {
       stream.once("error", reject);
       stream.write(bytes, () => {
         stream.off("error", reject);
-        resolve((stream.read() as Buffer | null) ?? Buffer.alloc(0));
+        resolve(outputOf(stream));
       });
     });
     if (block.length > maxHeaderBytes) throw new Error(`${block.length} bytes of headers are too many`);
@@ -69,7 +74,7 @@ export class SpdyHeaderCodec implements Disposable {
     const stream = this.#deflate;
     return new Promise((resolve) => {
       stream.write(block);
-      stream.flush(constants.Z_SYNC_FLUSH, () => resolve((stream.read() as Buffer | null) ?? Buffer.alloc(0)));
+      stream.flush(constants.Z_SYNC_FLUSH, () => resolve(outputOf(stream)));
     });
   }
 
