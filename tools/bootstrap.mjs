@@ -10,8 +10,8 @@ import { delimiter, dirname, join } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
 
-const nodeVersion = "24.21.0";
-const pnpmVersion = "12.21.0";
+const nodeVersion = "26.15.1";
+const pnpmVersion = "12.31.0";
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const isWindows = process.platform === "win32";
@@ -60,6 +60,8 @@ function fetchedTools() {
     ["-y", "--loglevel=error", ...packages, "--", "node", "-e", isWindows ? `"${probe}"` : probe],
     {
       cwd: root,
+      // npm 12 runs no install script without this. Earlier ones would refuse it as a flag.
+      env: { ...process.env, npm_config_allow_scripts: "node,pnpm" },
       encoding: "utf8",
       stdio: ["ignore", "pipe", "inherit"],
       shell: isWindows,

@@ -37,7 +37,7 @@ function writeBundle(root, output) {
       pnpm_config_store_dir: join(work, "store"),
       ...process.env,
     };
-    const words = [join(sources, "tools/bootstrap.mjs"), "bundle", output, "--oldest-node"];
+    const words = [join(sources, "tools/bootstrap.mjs"), "bundle", output];
     const { status, signal } = spawnSync(process.execPath, words, { env, stdio: ["ignore", "ignore", "inherit"] });
     if (status !== 0) throw new Error(`the build ended with ${signal ?? `exit status ${status}`}`);
   } finally {

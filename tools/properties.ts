@@ -1,5 +1,5 @@
 /** Runs before every test file. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, beforeAll } from "vitest";
 import { onIgnoredDefect } from "../packages/fabric/src/failures/index.ts";
 

@@ -13,9 +13,8 @@ const root = join(import.meta.dirname, "..");
 // Within the installation, so that the program finds the plugins that npm has put beside it.
 const bundle = join(root, "node_modules", ".revoada");
 
-const [major = 0, minor = 0] = process.versions.node.split(".").map(Number);
-if (major < 22 || (major === 22 && minor < 18)) {
-  process.stderr.write(`revoada: needs Node 22.18 or newer, this is ${process.versions.node}\n`);
+if (Number.parseInt(process.versions.node, 10) < 26) {
+  process.stderr.write(`revoada: needs Node 26 or newer, this is ${process.versions.node}\n`);
   process.exit(1);
 }
 

@@ -116,7 +116,7 @@ const manifest: Manifest = {
   type: "module",
   sideEffects: false,
   files: ["dist", "src"],
-  engines: { node: ">=22.18" },
+  engines: { node: ">=26" },
   exports: { "./package.json": "./package.json" },
   peerDependencies: { "@revoada/fabric": "workspace:^" },
 };

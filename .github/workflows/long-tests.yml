@@ -20,7 +20,7 @@ jobs:
     timeout-minutes: 360
     # The scripts need root on Debian 12. Their tests create namespaces, cgroups, loop devices and overlay mounts.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --privileged --init --cgroupns=host
       volumes: ["/dev:/dev", /tmp, /var/tmp]
     steps:

@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
 # arm64.sh [DEB]: the arm64 package forms a node and runs a process, under qemu-user. Builds the package if none is given.
-# Needs Linux 6.7, and qemu-user, libc6-arm64-cross and libstdc++6-arm64-cross of Debian. The emulator is registered only in a user namespace.
+# Needs Linux 6.7, and qemu-user, libatomic1-arm64-cross and libstdc++6-arm64-cross of Debian. The emulator is registered only in a user namespace.
 set -euo pipefail
 
 libraries=/usr/aarch64-linux-gnu
 
 if [ "${1:-}" != --inside ]; then
-  if ! command -v qemu-aarch64 >/dev/null || [ ! -e $libraries/lib/libstdc++.so.6 ]; then
-    echo "run: apt install --no-install-recommends qemu-user libc6-arm64-cross libstdc++6-arm64-cross" >&2
+  if ! command -v qemu-aarch64 >/dev/null || [ ! -e $libraries/lib/libstdc++.so.6 ] || [ ! -e $libraries/lib/libatomic.so.1 ]; then
+    echo "run: apt install --no-install-recommends qemu-user libatomic1-arm64-cross libstdc++6-arm64-cross" >&2
     exit 1
   fi
   work=$(mktemp -d)

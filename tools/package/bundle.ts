@@ -30,14 +30,14 @@ export interface Bundle {
   readonly libraries: ReadonlySet<string>;
 }
 
-/** Writes a bundle of the working tree into `directory`, which should be empty or absent. Checks no types. Syntax that `target` lacks is rewritten. */
-export async function bundleProgram(directory: string, target = "esnext"): Promise<Bundle> {
+/** Writes a bundle of the working tree into `directory`, which should be empty or absent. Checks no types. */
+export async function bundleProgram(directory: string): Promise<Bundle> {
   const packages = bundledPackages();
   const write = (path: string, content: string | Uint8Array): void => {
     mkdirSync(dirname(join(directory, path)), { recursive: true, mode: 0o755 });
     writeFileSync(join(directory, path), content);
   };
-  const [chunks, loader, page] = await Promise.all([makeChunks(packages, target), bundleLoader(), bundlePage()]);
+  const [chunks, loader, page] = await Promise.all([makeChunks(packages), bundleLoader(), bundlePage()]);
   write("package.json", JSON.stringify({ private: true, type: "commonjs" }));
   write("loader.js", loader);
   write(installedPath("packages/face-ui/dist/page.json", packages), page);
@@ -63,13 +63,13 @@ export async function bundleProgram(directory: string, target = "esnext"): Promi
   };
 }
 
-async function makeChunks(packages: readonly BundledPackage[], target: string): Promise<readonly OutputChunk[]> {
+async function makeChunks(packages: readonly BundledPackage[]): Promise<readonly OutputChunk[]> {
   await using build = await rolldown({
     cwd: root,
     input: Object.fromEntries(entryModules(packages).map((source) => [chunkName(source), source])),
     platform: "node",
     tsconfig: false,
-    transform: { target },
+    transform: { target: "esnext" },
     preserveEntrySignatures: "strict",
     resolve: { conditionNames: ["@revoada/source", "node"] },
     // Optional native helpers of `ws`, which no installation has.

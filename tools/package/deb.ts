@@ -10,7 +10,7 @@ import { runProgram } from "./programs.ts";
 const debianArchitectures: Readonly<Record<Architecture, string>> = { x64: "amd64", arm64: "arm64" };
 
 /** What Node is linked against. */
-const depends = ["libc6 (>= 2.28)", "libgcc-s1", "libstdc++6"];
+const depends = ["libatomic1", "libc6 (>= 2.28)", "libgcc-s1", "libstdc++6"];
 /** What `revoada init` checks for, backups and standby volumes. */
 const recommends = [
   "btrfs-progs",

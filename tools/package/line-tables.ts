@@ -14,5 +14,5 @@ export function lineTable(code: string, payload: SourceMapPayload, nameOf: (sour
     files.push(isMapped ? (indexes.get(entry.originalSource) ?? -1) : -1);
     lines.push(isMapped ? entry.originalLine + 1 : 0);
   }
-  return { sources: payload.sources.map(nameOf), files, lines };
+  return { sources: payload.sources.map((source) => nameOf(source ?? "")), files, lines };
 }

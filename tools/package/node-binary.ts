@@ -6,12 +6,12 @@ import { root } from "../workspace.ts";
 import { PackagingError, runProgram } from "./programs.ts";
 
 /** The same as in `bootstrap.mjs`, so that the packages run what the tests ran. */
-export const nodeVersion = "24.21.0";
+export const nodeVersion = "26.15.1";
 
 /** From `npm view node-linux-ARCHITECTURE@VERSION dist.integrity`. */
 const integrities = {
-  x64: "sha512-3nULszZ5X0fciYpG0t6TrdApJzAn8+FlINP6OiMX7V8HrvpATPN936U1LlReOJriLRa4e8yEqQBYCnLyPNAs7Q==",
-  arm64: "sha512-FpJRPEz2OvvTLfjIOlNGFY9JLPMKgl5m+d4oGYBLg24kJ1mmvN1Zl/HPJgF4HDaJ51ISev1l1cRZ/DM+keXW5g==",
+  x64: "sha512-82fwYN3CqtVzekJVN9X42nvUc15qwR7kfgT0+njmxH/edUbwyqicOE+8pZ0CMxFqb1lZRi6kUjpoN7JQ5fkmLQ==",
+  arm64: "sha512-NK7EaNKQmgpHGI3bk48eZsXdgLUlg5Bj3kFw0xZqdDcNnZqlIZzcmUeR9NmMTIanFSIpVzrcTi9zOzfdFoyxFQ==",
 };
 
 /** By Node's names. */

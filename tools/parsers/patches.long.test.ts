@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { Json } from "../../packages/face-k8s/src/api/object.ts";
 import { jsonPatch, mergePatch } from "../../packages/face-k8s/src/api/patch-json.ts";
@@ -69,7 +69,7 @@ describe.for<readonly [string, (target: Json, patch: never) => unknown, fc.Arbit
   ["a strategic merge patch", (target, patch) => strategicMergePatch(type, target, patch), body],
   ["an applied configuration", apply, body],
 ])("%s", ([, patched, patches]) => {
-  test("gives a result or a typed error, and leaves the object as it is", () => {
+  test("gives a result or a typed error, and leaves the object as it is", async () => {
     const check = (patch: unknown): void => {
       const target = structuredClone(pod);
       try {
@@ -79,7 +79,7 @@ describe.for<readonly [string, (target: Json, patch: never) => unknown, fc.Arbit
       }
       expect(target).toEqual(pod);
     };
-    fc.assert(fc.property(patches, check), { numRuns: 1_000 });
+    await fc.assert(fc.property(patches, check), { numRuns: 1_000 });
   });
 });
 

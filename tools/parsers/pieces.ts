@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { grammars } from "./grammars.ts";
 
 type Grammar = (typeof grammars)[number];

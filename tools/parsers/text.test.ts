@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { test } from "vitest";
 import { grammars, isTypedBy } from "./grammars.ts";
 import { frame, piece } from "./pieces.ts";

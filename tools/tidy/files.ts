@@ -94,7 +94,7 @@ export function manifestViolations(candidate: WorkspacePackage): readonly string
   demand(manifest.license === "Apache-2.0", "license is not Apache-2.0");
   demand(manifest.type === "module", "type is not module");
   demand(manifest.main === undefined, "main: the exports map says it all");
-  demand(manifest.engines?.["node"] === ">=22.18", "engines.node is not >=22.18");
+  demand(manifest.engines?.["node"] === ">=26", "engines.node is not >=26");
   if (manifest.private !== true) {
     demand(manifest.exports !== undefined, "no exports map");
     demand(manifest.sideEffects === false, "sideEffects is not false");

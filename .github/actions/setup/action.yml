@@ -5,7 +5,7 @@ runs:
   steps:
     - uses: actions/setup-node@v6
       with:
-        node-version: 24.21.0
+        node-version: 26.15.1
     - shell: bash
       run: |
         npm install --global --loglevel=error "$(node -p 'require("./package.json").packageManager')"

@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
-import { createServer } from "node:http2";
+import { createServer, type ServerHttp2Stream } from "node:http2";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Clock, FabricError } from "@revoada/fabric";
@@ -80,7 +80,7 @@ test("containerd is awaited while its CRI plugin starts, and another refusal end
   const folder = mkdtempSync(join(tmpdir(), "revoada-cri-"));
   const socket = join(folder, "socket");
   const refusals = ["server is not initialized yet", "broken"];
-  const server = createServer().on("stream", (stream) =>
+  const server = createServer().on("stream", (stream: ServerHttp2Stream) =>
     stream.resume().respond({ "grpc-status": 2, "grpc-message": refusals.shift() }, { endStream: true }),
   );
   onTestFinished(() => {

@@ -237,7 +237,9 @@ describe.skipIf(!hasKubectl || !canMount)("each kind, by kubectl, revoada apply 
     return () => cluster[Symbol.asyncDispose]();
   }, 90_000);
 
-  test("is read back the same", async () => void (await expectSame()));
+  test("is read back the same", async () => {
+    await expectSame();
+  });
 
   test.concurrent.for(ways)("can be used: %s", async (way) => {
     const inPod = (script: string): Promise<string> => kubectl("exec", "-n", way, "reader", "--", "sh", "-c", script);

@@ -17,7 +17,9 @@ const loggedFaults: unknown[] = [];
 const logger: Logger = {
   ...silentLogger,
   child: () => logger,
-  warn: (message, fields) => void (message === "refused a write of a restricted node" && loggedFaults.push(fields)),
+  warn: (message, fields) => {
+    if (message === "refused a write of a restricted node") loggedFaults.push(fields);
+  },
 };
 
 const files = {

@@ -179,7 +179,9 @@ export class Credentials {
     const { trust } = this.#options;
     const words = text.split(/[^\w.+/=-]+/).map((word) => word.replace(/^\w+=(?=[^=])/, ""));
     const found = new Map<string, Credential>();
-    const add = (credential: Credential | undefined): void => void (credential && found.set(credential.id, credential));
+    const add = (credential: Credential | undefined): void => {
+      if (credential) found.set(credential.id, credential);
+    };
     for (const word of new Set(words)) if (word.startsWith("eyJ")) add(await trust.identifyToken(word));
     for (const certificate of certificatesIn(text, words))
       if (!certificate.ca) add(await trust.identifyCertificate(certificate));

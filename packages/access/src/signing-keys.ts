@@ -185,7 +185,7 @@ export class SigningKeyStore {
     const kid = Buffer.from(this.#options.random.bytes(8)).toString("hex");
     return {
       publicKey: { ...pair.publicKey.export({ format: "jwk" }), kid, alg: "ES256", use: "sig" },
-      token: pair.privateKey.export({ type: "pkcs8", format: "pem" }).toString(),
+      token: pair.privateKey.export({ type: "pkcs8", format: "pem" }),
       tokenKeyId: kid,
     };
   }

@@ -1,6 +1,6 @@
 import { type CanonicalValue, decodeCanonical, encodeCanonical } from "@revoada/attest-blake3";
 import { decode } from "cborg";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
 const limits = { maxBytes: 1024 * 1024 };
@@ -69,7 +69,7 @@ describe("canonical bytes", () => {
     expect(() => encodeCanonical(loop as CanonicalValue)).toThrow("more than 16 levels");
   });
 
-  test("every value round-trips and has only one encoding", () => {
+  test("every value round-trips and has only one encoding", async () => {
     const value = fc.letrec<{ node: CanonicalValue }>((tie) => ({
       node: fc.oneof(
         { depthSize: "small", withCrossShrink: true },
@@ -82,7 +82,7 @@ describe("canonical bytes", () => {
         fc.dictionary(fc.string({ maxLength: 4 }), tie("node"), { maxKeys: 4, noNullPrototype: true }),
       ),
     })).node;
-    fc.assert(
+    await fc.assert(
       fc.property(value, (plain) => {
         const bytes = encodeCanonical(plain);
         expect(decodeCanonical(bytes, limits)).toEqual(plain);
@@ -90,8 +90,8 @@ describe("canonical bytes", () => {
     );
   });
 
-  test("every decodable input is canonical", () => {
-    fc.assert(
+  test("every decodable input is canonical", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 24 }), (bytes) => {
         let value: CanonicalValue;
         try {

@@ -1,7 +1,7 @@
 import type { Attestor, ChainHead, Formation, NodeId, Transition } from "@revoada/fabric";
 import { applyTransition } from "@revoada/fabric/formation";
 import { type ChainRecord, ChainVerifier, ed25519Verifier } from "@revoada/attest-blake3";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
   admit,
@@ -248,10 +248,10 @@ function play(steps: readonly HistoryStep[]): PlayedHistory {
 }
 
 describe("any history", () => {
-  test("that honest nodes commit verifies, with the formation and the sealed head that they had", () => {
+  test("that honest nodes commit verifies, with the formation and the sealed head that they had", async () => {
     let blocks = 0;
     let changes = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(history, (steps) => {
         const { writer, follower, voterChanges } = play(steps);
         const verdict = node("f").verifyChain(writer.file(), clusterId);
@@ -328,10 +328,10 @@ describe("the thief of one voter's key of three", () => {
     );
   }
 
-  test("cannot get a block sealed with any proposals, seats and signatures", () => {
+  test("cannot get a block sealed with any proposals, seats and signatures", async () => {
     let forgedBlocks = 0;
     let forgedVoters = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(attack, (steps) => {
         const writer = writeStory();
         const honest = writer.head;

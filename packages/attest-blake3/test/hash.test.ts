@@ -1,5 +1,5 @@
 import { blake3 } from "@noble/hashes/blake3.js";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { Hasher, hexOf, idBytes } from "../src/core/hash.ts";
 
@@ -31,11 +31,11 @@ test.each(vectors)("gives the official vectors of %i bytes", (length, plain, key
   expect(hex(new Hasher({ key: vectorKey }).hash(vectorInput(length)))).toBe(keyedHash);
 });
 
-test("a reused hasher matches a new one, keyed and unkeyed", () => {
+test("a reused hasher matches a new one, keyed and unkeyed", async () => {
   const plain = new Hasher();
   const keyed = new Hasher({ key: vectorKey });
   const inputs = fc.array(fc.tuple(fc.uint8Array({ maxLength: 3000 }), fc.nat(100)), { minLength: 1, maxLength: 6 });
-  fc.assert(
+  await fc.assert(
     fc.property(inputs, (each) => {
       for (const [bytes, start] of each) {
         const view = bytes.subarray(start);

@@ -1,5 +1,5 @@
 import type { Hash } from "@revoada/fabric";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { hashPair, hasherFor } from "../src/core/hash.ts";
 import { appendLeaf, historyRoot, inclusionPath, peakCount, rootFromPath } from "../src/core/history.ts";
@@ -73,8 +73,8 @@ describe("the tree over a chain's blocks, the first of which are known by their 
 });
 
 describe("the tree over a map of ids", () => {
-  test("is the same whatever the order of the changes was", () => {
-    fc.assert(
+  test("is the same whatever the order of the changes was", async () => {
+    await fc.assert(
       fc.property(ids, fc.nat(), (members, seed) => {
         const root = treeRoot(treeOf(members));
         expect(treeRoot(treeOf(members.toReversed()))).toEqual(root);
@@ -88,8 +88,8 @@ describe("the tree over a map of ids", () => {
     );
   });
 
-  test("proves membership and absence", () => {
-    fc.assert(
+  test("proves membership and absence", async () => {
+    await fc.assert(
       fc.property(ids, (members) => {
         const [absent, ...rest] = members as [Uint8Array, ...Uint8Array[]];
         const tree = treeOf(rest);
@@ -107,8 +107,8 @@ describe("the tree over a map of ids", () => {
     );
   });
 
-  test("rejects a proof of a member's absence that uses another member's path", () => {
-    fc.assert(
+  test("rejects a proof of a member's absence that uses another member's path", async () => {
+    await fc.assert(
       fc.property(ids, (members) => {
         const tree = treeOf(members);
         for (const id of members) {

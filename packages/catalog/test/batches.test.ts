@@ -1,7 +1,7 @@
 import { catalog, catalogMachine, memoryStore } from "@revoada/catalog";
 import type { ApplyContext, CatalogEntry, CatalogOperation, LeaseId, ResultDetail, WatchBatch } from "@revoada/fabric";
 import { virtualClock } from "@revoada/fabric/memory";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { type CatalogCommand, encodeCommand } from "../src/core/command.ts";
 import { decodeOutcome } from "../src/core/result.ts";
@@ -67,8 +67,8 @@ const anyCommand = fc.oneof<fc.Arbitrary<CatalogCommand>[]>(
   fc.constantFrom({ type: "grant", ttlMs: 1_000 }, { type: "revoke", lease: 1 as LeaseId }),
 );
 
-test("a batch leaves the same state as single commands, whatever detail of the results is needed", () => {
-  fc.assert(
+test("a batch leaves the same state as single commands, whatever detail of the results is needed", async () => {
+  await fc.assert(
     fc.property(fc.array(anyCommand, { minLength: 15, maxLength: 30 }), (commands) => {
       const single = replica();
       const full = replica();

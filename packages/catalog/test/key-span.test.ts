@@ -12,9 +12,9 @@ const deletions = (keys: readonly Uint8Array[], firstRevision = 1) =>
     return { revision, events: [{ type: "delete", key, modRevision: revision }] } as const;
   });
 
-test("a span has the lowest and the highest key", () => {
+test("a span has the lowest and the highest key", async () => {
   const key = fc.uint8Array({ max: 1, minLength: 1, maxLength: 5 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(key, { minLength: 1 }), (keys) => {
       const sorted = keys.toSorted((one, other) => Buffer.compare(one, other));
       expect(spanOf(deletions(keys))).toEqual({ first: sorted[0], last: sorted.at(-1) });

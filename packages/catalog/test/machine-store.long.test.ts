@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { memoryStore } from "@revoada/catalog";
 import { fileStore } from "@revoada/catalog/file";
 import type { MachineStore, StoreReader } from "@revoada/fabric";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, afterEach, describe, expect, test } from "vitest";
 
 const text = (value: string): Uint8Array => new TextEncoder().encode(value);
@@ -335,7 +335,7 @@ describe.each(kinds)("a $name store", ({ create }) => {
     });
     const store = await make();
     await fc.assert(
-      fc.asyncProperty(fc.array(transaction, { maxLength: 12 }), key, key, async (transactions, start, end) => {
+      fc.property(fc.array(transaction, { maxLength: 12 }), key, key, async (transactions, start, end) => {
         let model = new Map<string, string>();
         const views: { view: ReturnType<MachineStore["view"]>; model: Map<string, string> }[] = [];
         for (const { steps, fails, flush } of transactions) {
@@ -408,7 +408,7 @@ describe.each(kinds)("a view of a $name store", ({ name, create }) => {
   test("that is read during writes, flushes and replacements keeps its snapshot", async () => {
     const store = await create();
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { maxLength: 30 }), fc.array(step, { maxLength: 60 }), async (before, during) => {
+      fc.property(fc.array(step, { maxLength: 30 }), fc.array(step, { maxLength: 60 }), async (before, during) => {
         store.transact((transaction) => {
           for (const tree of ["a", "b", "c"]) transaction.clear(tree);
         });

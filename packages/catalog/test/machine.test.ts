@@ -1,6 +1,6 @@
 import { catalogMachine, memoryStore } from "@revoada/catalog";
 import type { ApplyContext, MachineStore } from "@revoada/fabric";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { compareBytes } from "@revoada/fabric/util";
 import { describe, expect, test } from "vitest";
 import { encodeChunk, encodeCommand, type CatalogCommand } from "../src/core/command.ts";
@@ -63,14 +63,14 @@ const chunk = (sequence: number): CatalogCommand => ({ type: "restore-chunk", id
 const commit: CatalogCommand = { type: "restore-commit", id };
 
 describe("the machine", () => {
-  test("answers any bytes with a refusal and changes nothing", () => {
+  test("answers any bytes with a refusal and changes nothing", async () => {
     const { store, apply, run } = world();
     run(txn("a", "1"));
     const before = dump(store);
     const valid = [txn("k", "v"), begin, chunk(0), commit, { type: "compact", revision: 1, sweep: 1 } as const].map(
       encodeCommand,
     );
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.oneof(
           fc.uint8Array({ maxLength: 64 }),
@@ -285,8 +285,8 @@ describe("version keys", () => {
   const key = fc.uint8Array({ minLength: 1, maxLength: 6, max: 3 });
   const revision = fc.oneof(fc.nat(3), fc.constant(Number.MAX_SAFE_INTEGER));
 
-  test("keep the order of keys, then of revisions, and can be read back", () => {
-    fc.assert(
+  test("keep the order of keys, then of revisions, and can be read back", async () => {
+    await fc.assert(
       fc.property(key, revision, key, revision, (leftKey, leftRevision, rightKey, rightRevision) => {
         const byParts = compareBytes(leftKey, rightKey) || leftRevision - rightRevision;
         expect(Math.sign(compareBytes(versionKey(leftKey, leftRevision), versionKey(rightKey, rightRevision)))).toBe(
@@ -297,8 +297,8 @@ describe("version keys", () => {
     );
   });
 
-  test("have bounds that divide keys where the plain keys divide", () => {
-    fc.assert(
+  test("have bounds that divide keys where the plain keys divide", async () => {
+    await fc.assert(
       fc.property(key, revision, key, (one, at, bound) => {
         expect(compareBytes(versionKey(one, at), versionBound(bound)) >= 0).toBe(compareBytes(one, bound) >= 0);
       }),

@@ -5,7 +5,7 @@ import { catalogMachine, localCatalog, memoryStore, type CatalogFront } from "@r
 import { fileStore } from "@revoada/catalog/file";
 import type { CatalogOperation, CatalogTransaction, Compare, MachineStore, Revision } from "@revoada/fabric";
 import { virtualClock } from "@revoada/fabric/memory";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, describe, expect, test } from "vitest";
 import { everything, show, text } from "./support.ts";
 
@@ -225,7 +225,7 @@ describe("the catalog against a naive model", () => {
   test("answers, keeps and compacts alike, in memory and in a file, to the last stored byte", async () => {
     await using durable = await fileStore({ directory: join(root, "store") });
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { maxLength: 30 }), async (steps) => {
+      fc.property(fc.array(step, { maxLength: 30 }), async (steps) => {
         const model = new Model();
         const stores = [memoryStore(), durable] as const;
         for (const tree of durable.trees()) durable.transact((transaction) => transaction.clear(tree));
@@ -282,7 +282,7 @@ describe("the catalog against a naive model", () => {
 
   test("incremental compaction gives the same result as a single step", async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(step, { minLength: 5, maxLength: 40 }),
         fc.array(fc.nat(20), { minLength: 1, maxLength: 8 }),
         async (steps, strides) => {

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { SortedMap } from "../src/core/sorted-map.ts";
 
@@ -15,8 +15,8 @@ const step = fc.oneof(
 );
 
 describe("the sorted map", () => {
-  test("behaves like a plain map, and its clones are independent", () => {
-    fc.assert(
+  test("behaves like a plain map, and its clones are independent", async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), fc.nat(2_000), fc.nat(2_000), (steps, low, high) => {
         const worlds = [{ map: new SortedMap<number>(), model: new Map<number, number>() }];
         let written = 0;

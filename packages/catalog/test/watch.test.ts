@@ -2,7 +2,7 @@ import { localCatalog, memoryStore, catalog as makeCatalog, catalogMachine, type
 import type { ApplyContext, CatalogOperation, Revision, WatchBatch } from "@revoada/fabric";
 import { virtualClock } from "@revoada/fabric/memory";
 import { privateCatalog } from "@revoada/fabric/objects";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { encodeCommand } from "../src/core/command.ts";
 import { everything, put, remove, show, text } from "./support.ts";
@@ -399,7 +399,7 @@ describe("a watch", () => {
       },
     );
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { maxLength: 60 }), async (steps) => {
+      fc.property(fc.array(step, { maxLength: 60 }), async (steps) => {
         using catalog = localCatalog({ clock: virtualClock(), watch: { recentRevisions: 3, lagRevisions: 8 } });
         const checks = [new WatchCheck(catalog, 1, everything)];
         let count = 0;

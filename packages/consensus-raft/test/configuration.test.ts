@@ -200,9 +200,9 @@ describe("quorums", () => {
     return isMajority(voters, agrees) && isMajority(outgoing, agrees);
   }
 
-  test("commit exactly the index that a majority of each half has reached", () => {
+  test("commit exactly the index that a majority of each half has reached", async () => {
     const indexes = fc.array(fc.nat(6), { minLength: 7, maxLength: 7 });
-    fc.assert(
+    await fc.assert(
       fc.property(configurations, indexes, (configuration, reached) => {
         const valueOf = ({ id }: ReplicaId): number => reached[Number(`0x${id}`) - 1] as number;
         const possible = [...reached, 0].filter((index) => agree(configuration, (voter) => valueOf(voter) >= index));
@@ -212,9 +212,9 @@ describe("quorums", () => {
     );
   });
 
-  test("decide exactly when no outstanding vote could change the result", () => {
+  test("decide exactly when no outstanding vote could change the result", async () => {
     const votes = fc.array(fc.option(fc.boolean(), { nil: undefined }), { minLength: 7, maxLength: 7 });
-    fc.assert(
+    await fc.assert(
       fc.property(configurations, votes, (configuration, given) => {
         const outcomes = new Set<boolean>();
         for (let completion = 0; completion < 2 ** 7; completion += 1) {

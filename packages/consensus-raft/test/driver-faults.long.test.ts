@@ -293,7 +293,7 @@ test("a node that may not lead cannot cause an election and can make permitted p
   await world.stop();
 });
 
-test("malformed frames are rejected with a code and do not stop the replica", () => {
+test("malformed frames are rejected with a code and do not stop the replica", async () => {
   const from = nodeId(1);
   const decoders = [
     (bytes: Uint8Array) => decodeMessages(bytes, new Uint8Array(0), from, nodeId(2)),
@@ -324,7 +324,7 @@ test("malformed frames are rejected with a code and do not stop the replica", ()
   expect(decoders[0]!(good)).toMatchObject([
     { ...message, entries: message.entries.map(({ index, term }) => ({ index, term })) },
   ]);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), fc.nat(good.length - 1), fc.nat(255), (noise, at, value) => {
       const flipped = Uint8Array.from(good);
       flipped[at] = value;
@@ -338,9 +338,9 @@ test("malformed frames are rejected with a code and do not stop the replica", ()
   ]);
 });
 
-test("writes that are merged leave the log as they would one after another", () => {
+test("writes that are merged leave the log as they would one after another", async () => {
   const write = fc.record({ back: fc.nat(3), count: fc.nat(4) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(write, { maxLength: 8 }), (steps) => {
       let log = [entry(1, 1), entry(2, 1), entry(3, 1)];
       const before = [...log];

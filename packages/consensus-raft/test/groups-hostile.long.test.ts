@@ -122,7 +122,7 @@ describe("the frame of a host", () => {
     expect(decodeHostFrame(encodeHostFrame({ word: undefined, frames: [] }))).toEqual({ word: undefined, frames: [] });
   });
 
-  test("with arbitrary damage is either refused or decodes as a frame", () => {
+  test("with arbitrary damage is either refused or decodes as a frame", async () => {
     const sound = encodeHostFrame(whole);
     const flip = fc.record({ at: fc.nat(sound.length - 1), mask: fc.integer({ min: 1, max: 255 }) });
     const bytes = fc.oneof(
@@ -143,7 +143,7 @@ describe("the frame of a host", () => {
         expect(error).toBeInstanceOf(RaftBadFrameError);
       }
     };
-    fc.assert(fc.property(bytes, bounded), { seed: 11, numRuns: 2000 });
+    await fc.assert(fc.property(bytes, bounded), { seed: 11, numRuns: 2000 });
   });
 
   const head = [1, none] as const;
@@ -177,7 +177,7 @@ describe("the frame of a host", () => {
     });
   }
 
-  test("gives the group of a frame inside it, or refuses it, whatever the bytes", () => {
+  test("gives the group of a frame inside it, or refuses it, whatever the bytes", async () => {
     for (const length of [1, 23, 24, 32]) {
       const groupId = Buffer.alloc(length, 9);
       expect(groupOf(cbor.encode([1, groupId, "rest"]))).toEqual(groupId);
@@ -191,7 +191,7 @@ describe("the frame of a host", () => {
         expect(error).toBeInstanceOf(RaftBadFrameError);
       }
     };
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 40 }), bounded), { seed: 12, numRuns: 2000 });
+    await fc.assert(fc.property(fc.uint8Array({ maxLength: 40 }), bounded), { seed: 12, numRuns: 2000 });
   });
 });
 

@@ -25,7 +25,7 @@ const events = fc.array(event, { minLength: 30, maxLength: 60 });
 test("under any faults, a refused command is in no log, an acknowledged one is applied once, and every call ends", async () => {
   const seen = new Map<string, number>();
   await fc.assert(
-    fc.asyncProperty(events, async (steps) => {
+    fc.property(events, async (steps) => {
       const world = new World();
       const trouble = new Backoff(world);
       await trouble.form();
@@ -71,7 +71,7 @@ test("under any faults, every session command of a surviving client is applied e
   let unknown = 0;
   let resolved = 0;
   await fc.assert(
-    fc.asyncProperty(events, async (steps) => {
+    fc.property(events, async (steps) => {
       const world = new World();
       const limits = { maxInFlight: 4, maxResultBytes: 100, maxBytes: 100_000 };
       const trouble = new Backoff(world, {

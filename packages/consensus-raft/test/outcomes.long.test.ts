@@ -472,7 +472,9 @@ test("an appended command superseded by other entries or a snapshot has an unkno
     slowSyncMs: () => undefined,
     electionTimeoutMs: T,
     leaderWaitMs: 4 * T,
-    dispatch: (event) => void (event.type === "propose" && offers.push(event.id)),
+    dispatch: (event) => {
+      if (event.type === "propose") offers.push(event.id);
+    },
     watch() {},
     unfinishedBytes: () => 0,
     inFlight: () => "nothing",

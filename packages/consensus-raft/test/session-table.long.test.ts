@@ -219,7 +219,7 @@ function entriesOf(
 test("the table matches its model on every replica, for any proposals and batching", async () => {
   const seen = new Set<string>();
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(wish, { minLength: 30, maxLength: 80 }),
       fc.array(fc.integer({ min: 1, max: 9 }), { minLength: 1, maxLength: 20 }),
       fc.nat(80),
@@ -321,10 +321,10 @@ test("damaged tables are refused with a code and leave the machine as it was", a
   expect(refused).toBeGreaterThan(tableBytes);
 });
 
-test("envelopes round-trip, and malformed ones are refused with a code", () => {
+test("envelopes round-trip, and malformed ones are refused with a code", async () => {
   const bytes = fc.uint8Array({ maxLength: 40 });
   const counter = fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER - 1 });
-  fc.assert(
+  await fc.assert(
     fc.property(bytes, counter, counter, counter, (command, session, sequence, back) => {
       const acknowledged = Math.max(0, sequence - back);
       const envelopes: Envelope<Uint8Array>[] = [

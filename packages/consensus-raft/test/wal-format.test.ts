@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { crc32 } from "node:zlib";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { Configuration, LogEntry } from "@revoada/fabric";
 import {
@@ -184,7 +184,7 @@ describe("format 1", () => {
 
   test("never stores a sector of zeros in a batch, whatever the payloads", async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(fc.tuple(fc.nat(3000), fc.nat(3000), fc.nat(3000)), { minLength: 1, maxLength: 6 }),
         async (shapes) => {
           const disk = memoryDisk();
@@ -238,7 +238,7 @@ describe("format 1", () => {
 
   test("random bytes in place of a log, or behind it, are never taken for one", async () => {
     await fc.assert(
-      fc.asyncProperty(fc.uint8Array({ minLength: 1, maxLength: 3000 }), fc.boolean(), async (noise, behind) => {
+      fc.property(fc.uint8Array({ minLength: 1, maxLength: 3000 }), fc.boolean(), async (noise, behind) => {
         const disk = await diskOf(behind ? Buffer.concat([goldenBytes(), noise]) : noise);
         const { verdict, lastIndex } = await inspectWal(disk);
         if (behind) expect(lastIndex).toBe(4);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { HardState, LogBase, LogEntry } from "@revoada/fabric";
 import { base, batch, describeEntry, entries, hardState, type Contents, type WalLogStore } from "./wal-support.ts";
 

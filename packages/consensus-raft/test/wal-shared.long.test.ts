@@ -118,7 +118,11 @@ describe("a log of many groups", () => {
     await wal.close();
     expect((await segmentNames(disk)).length).toBeGreaterThan(1);
     let reads = 0;
-    const counted = disk.image("unsynced-lost", { onOperation: ({ kind }) => void (kind === "read" && reads++) });
+    const counted = disk.image("unsynced-lost", {
+      onOperation: ({ kind }) => {
+        if (kind === "read") reads++;
+      },
+    });
     const again = sharedOver(counted);
     const { groups } = await again.open();
     expect(groups).toHaveLength(1000);

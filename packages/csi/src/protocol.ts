@@ -5,7 +5,8 @@ import type { Strings } from "./core/objects.ts";
 
 /** The fields in use of CSI's Node service and of kubelet's plugin registration. Enums are plain integers. */
 const schema = `
-syntax = "proto3";
+// As proto3, but a text that is not UTF-8 does not fail its message: Go programs can send one.
+edition = "2023"; option features.field_presence = IMPLICIT; option features.utf8_validation = NONE;
 message Empty {}
 message PluginInfo { string type = 1; string name = 2; string endpoint = 3; repeated string supportedVersions = 4; }
 message RegistrationStatus { bool pluginRegistered = 1; string error = 2; }

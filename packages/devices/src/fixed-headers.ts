@@ -52,5 +52,6 @@ async function* replaceHeaders(socket: Socket, block: Buffer): AsyncGenerator<Bu
 /** The connection as a server should see it: every request is one for `path`. */
 export function withFixedHeaders(socket: Socket, path: string): Duplex {
   const readable = Readable.from(replaceHeaders(socket, headerBlock(path)), { objectMode: false });
+  // @ts-expect-error Node takes a pair of its own streams too, but its types name only those of the web.
   return Duplex.from({ readable, writable: socket });
 }

@@ -3,7 +3,8 @@ import protobuf from "protobufjs";
 
 /** The fields in use of `deviceplugin/v1beta1` and `podresources/v1` in kubernetes/kubelet. Messages with the same wire format share one definition. */
 const schema = `
-syntax = "proto3";
+// As proto3, but a text that is not UTF-8 does not fail its message: Go programs can send one.
+edition = "2023"; option features.field_presence = IMPLICIT; option features.utf8_validation = NONE;
 message Empty {}
 message Registration { string version = 1; string endpoint = 2; string resourceName = 3; }
 message Options { bool preStartRequired = 1; bool hasPreferredAllocation = 2; }

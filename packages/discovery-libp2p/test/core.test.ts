@@ -1,7 +1,7 @@
 import { createHash, generateKeyPairSync, sign } from "node:crypto";
 import { parseNodeId } from "@revoada/fabric";
 import { encode } from "cborg";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { multiaddrOf } from "../src/core/endpoint.ts";
 import { rendezvousOf } from "../src/core/rendezvous.ts";
@@ -63,8 +63,8 @@ describe("a rendezvous", () => {
     expect(serviceTag).not.toContain(hex(group).slice(0, 8));
   });
 
-  test("has a service name that mDNS allows: at most 15 letters, digits and hyphens (RFC 6763 §7.2)", () => {
-    fc.assert(
+  test("has a service name that mDNS allows: at most 15 letters, digits and hyphens (RFC 6763 §7.2)", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ minLength: 32, maxLength: 32 }), (bytes) =>
         /^_[a-z0-9-]{1,15}\._udp\.local$/.test(rendezvousOf(bytes).serviceTag),
       ),
@@ -184,8 +184,8 @@ describe("a signed address record", () => {
     expect(() => decodePeerRecord(new Uint8Array(maxPeerRecordBytes + 1), context)).toThrow(invalid);
   });
 
-  test("of random bytes never crashes the decoder", () => {
-    fc.assert(
+  test("of random bytes never crashes the decoder", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (given) => {
         try {
           decodePeerRecord(given, context);

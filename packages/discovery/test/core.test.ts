@@ -1,6 +1,6 @@
 import { parseNodeId, type AddressHint, type NodeId } from "@revoada/fabric";
 import { parseDnsQuestion, parseSeed } from "@revoada/discovery";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { isAddress, isUnicast } from "../src/core/addresses.ts";
 import { addressesOf, maxAddresses, maxTargets, targetsOf } from "../src/core/answers.ts";
@@ -27,8 +27,8 @@ describe("a seed", () => {
     },
   );
 
-  test("never breaks anything, whatever it is", () => {
-    fc.assert(
+  test("never breaks anything, whatever it is", async () => {
+    await fc.assert(
       fc.property(fc.string(), (text) => {
         try {
           return parseSeed(text).addresses.every(isAddress);

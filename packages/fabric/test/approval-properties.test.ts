@@ -1,6 +1,6 @@
 import { type Formation, isFabricError, type NodeId, type Role, type Transition } from "@revoada/fabric";
 import { applyFormationCommand, genesisFormation, replicasOf } from "@revoada/fabric/formation";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { admit, commandOn, storeOf } from "./support/formations.ts";
 
@@ -88,9 +88,9 @@ function applied(formation: Formation, transitions: readonly Transition[], appro
   }
 }
 
-test("without an operator votes only move one for one from nodes that do not serve, and nothing is removed permanently", () => {
+test("without an operator votes only move one for one from nodes that do not serve, and nothing is removed permanently", async () => {
   let moved = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(commands, (story) => {
       let formation = three();
       for (const { transitions, approved } of story) {

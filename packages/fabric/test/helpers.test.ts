@@ -12,7 +12,7 @@ import {
   waitAtMost,
   writeDuration,
 } from "@revoada/fabric/util";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 function manualWait() {
@@ -86,8 +86,8 @@ test.each(["", "-", "5", "5min", "1h30", ".s", "1d", "1s ", "1h-1m", `${"9".repe
   },
 );
 
-test("UTC parts agree with Date from year 0 to 9999", () => {
-  fc.assert(
+test("UTC parts agree with Date from year 0 to 9999", async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: -62_167_219_200, max: 253_402_300_799 }), (second) => {
       const parts = new Date(second * 1000).toISOString().split(/\D/, 6).map(Number);
       expect(toUtcParts(second * 1000)).toEqual(parts);
@@ -96,8 +96,8 @@ test("UTC parts agree with Date from year 0 to 9999", () => {
   );
 });
 
-test("a heap returns the retained items in order", () => {
-  fc.assert(
+test("a heap returns the retained items in order", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(50), { size: "medium" }), (values) => {
       const heap = new Heap<{ value: number }>((left, right) => left.value < right.value);
       for (const value of values) heap.push({ value });

@@ -8,7 +8,7 @@ import {
   seededRandom,
   virtualClock,
 } from "@revoada/fabric/memory";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
 const bytes = (...values: readonly number[]): Uint8Array => Uint8Array.from(values);
@@ -60,7 +60,7 @@ describe("files", () => {
       fc.record({ kind: fc.constant("sync" as const) }),
     );
     await fc.assert(
-      fc.asyncProperty(fc.array(operation, { maxLength: 25 }), async (operations) => {
+      fc.property(fc.array(operation, { maxLength: 25 }), async (operations) => {
         const disk = memoryDisk();
         await create(disk, "f");
         const file = await disk.open("f");

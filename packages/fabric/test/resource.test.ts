@@ -9,7 +9,7 @@ import {
   resourceRange,
   resourceRefOfKey,
 } from "@revoada/fabric/objects";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 const label = fc.stringMatching(/^[a-z0-9]([a-z0-9-]{0,20}[a-z0-9])?$/);
@@ -26,29 +26,29 @@ function compareBytes(a: Uint8Array, b: Uint8Array): number {
   return Buffer.compare(a, b);
 }
 
-test("a reference round-trips through its key", () => {
-  fc.assert(
+test("a reference round-trips through its key", async () => {
+  await fc.assert(
     fc.property(reference, (ref) => {
       expect(resourceRefOfKey(resourceKey(ref))).toEqual(ref);
     }),
   );
 });
 
-test("two references have one key only where they are equal", () => {
-  fc.assert(
+test("two references have one key only where they are equal", async () => {
+  await fc.assert(
     fc.property(reference, reference, (a, b) => {
       expect(compareBytes(resourceKey(a), resourceKey(b)) === 0).toBe(formatResourceRef(a) === formatResourceRef(b));
     }),
   );
 });
 
-test("everything that a selector matches lies in its range", () => {
+test("everything that a selector matches lies in its range", async () => {
   const selectors = fc.tuple(reference, fc.integer({ min: 0, max: 7 })).map(([ref, mask]): ResourceSelector => ({
     ...(mask & 1 ? { group: ref.group ?? "" } : {}),
     ...(mask & 2 ? { kind: ref.kind } : {}),
     ...(mask & 4 ? { namespace: ref.namespace ?? "" } : {}),
   }));
-  fc.assert(
+  await fc.assert(
     fc.property(selectors, reference, (selector, ref) => {
       const key = resourceKey(ref);
       const { start, end } = resourceRange(selector);
@@ -104,7 +104,7 @@ test("a malformed key is refused", () => {
   }
 });
 
-test("no key that a selector matches lies between a key that it does not match and the next matching key", () => {
+test("no key that a selector matches lies between a key that it does not match and the next matching key", async () => {
   const few = fc.constantFrom("a", "b", "cc");
   const ref = fc.record({
     group: fc.constantFrom("", "a", "b"),
@@ -116,7 +116,7 @@ test("no key that a selector matches lies between a key that it does not match a
     { group: fc.constantFrom("", "a", "b"), kind: few, namespace: fc.constantFrom("", "a") },
     { requiredKeys: [] },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(ref), ref, selector, (others, from, wanted) => {
       fc.pre(!matchesSelector(wanted, from));
       const key = resourceKey(from);
@@ -139,11 +139,11 @@ test("a scan for a kind jumps over the other kinds of a group and over the group
   ).toBeUndefined();
 });
 
-test("a key matcher agrees with matchesSelector, and rejects truncated keys", () => {
+test("a key matcher agrees with matchesSelector, and rejects truncated keys", async () => {
   const part = fc.constantFrom("a", "ab", "bb");
   const optional = fc.oneof(fc.constant(""), part);
   const parts = { group: optional, kind: part, namespace: optional };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.record({ ...parts, name: part }), fc.record(parts, { requiredKeys: [] }), (ref, selector) => {
       expect(resourceKeyMatcher(selector)(resourceKey(ref))).toBe(matchesSelector(selector, ref));
     }),

@@ -20,7 +20,7 @@ import {
   maxTransitionsPerCommand,
   replicasOf,
 } from "@revoada/fabric/formation";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
 const node = "a".repeat(64) as NodeId;
@@ -466,8 +466,8 @@ describe("any sequence of transitions", () => {
     }),
   );
 
-  test("keeps records well-formed, counts each change, and never removes a voter", () => {
-    fc.assert(
+  test("keeps records well-formed, counts each change, and never removes a voter", async () => {
+    await fc.assert(
       fc.property(fc.array(transition, { maxLength: 60 }), (transitions) => {
         let formation = formationWith();
         for (const each of transitions) {

@@ -64,7 +64,7 @@ function raw(...chunks: readonly Uint8Array[]): Promise<Buffer> {
   return new Promise((resolve) => {
     const socket: Socket = connect(path);
     const received: Buffer[] = [];
-    socket.on("data", (bytes) => received.push(bytes));
+    socket.on("data", (bytes: Buffer) => received.push(bytes));
     socket.on("error", () => {});
     socket.on("close", () => resolve(Buffer.concat(received)));
     for (const chunk of chunks) socket.write(chunk);

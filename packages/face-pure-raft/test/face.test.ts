@@ -1,7 +1,7 @@
 import { FabricError, type ResourceWatchEvent, type Revision } from "@revoada/fabric";
 import { resourceKey } from "@revoada/fabric/objects";
 import { defaultFormats, encodeStored } from "@revoada/format";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test, vi } from "vitest";
 import { decodePageToken, encodePageToken } from "../src/page-token.ts";
 import {
@@ -265,13 +265,13 @@ describe("list", () => {
     expect(await codeOf(face.list({}, { next }))).toBe("CATALOG_COMPACTED");
   });
 
-  test("accepts only its own tokens", () => {
-    fc.assert(
+  test("accepts only its own tokens", async () => {
+    await fc.assert(
       fc.property(fc.string(), (text) => {
         expect(() => decodePageToken(text)).toThrow("page token");
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.maxSafeNat(), fc.uint8Array({ maxLength: 600 }), (at, after) => {
         expect(decodePageToken(encodePageToken({ revision: revision(at), after }))).toEqual({ revision: at, after });
       }),

@@ -1,5 +1,5 @@
 import { Encoder } from "cbor-x";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { decodeWire, WireFault } from "../src/wire/decode.ts";
 import { encodeWire } from "../src/wire/encode.ts";
@@ -12,8 +12,8 @@ function withoutProto(_key: string, value: unknown): unknown {
   );
 }
 
-test("plain values round-trip", () => {
-  fc.assert(
+test("plain values round-trip", async () => {
+  await fc.assert(
     fc.property(fc.jsonValue(), fc.uint8Array(), (value, bytes) => {
       const back = decodeWire(encodeWire([value, bytes])) as [unknown, Uint8Array];
       expect(JSON.stringify(back[0])).toBe(JSON.stringify(value, withoutProto));
@@ -22,7 +22,7 @@ test("plain values round-trip", () => {
   );
 });
 
-test("messages are exchanged both ways with the codec of older releases", () => {
+test("messages are exchanged both ways with the codec of older releases", async () => {
   const older = new Encoder({ useRecords: false, variableMapSize: true, tagUint8Array: false });
   const edges = [23, 24, 255, 256, 65_535, 65_536, 2 ** 32 - 1, 2 ** 32, 2 ** 53 - 1];
   const fixed = [
@@ -36,7 +36,7 @@ test("messages are exchanged both ways with the codec of older releases", () => 
   ];
   expect(older.decode(encodeWire(fixed))).toEqual(fixed);
   expect(encodeWire(decodeWire(older.encode(fixed)))).toEqual(encodeWire(fixed));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.jsonValue({ stringUnit: "grapheme" }), (value) => {
       const expected = JSON.stringify(value, withoutProto);
       expect(JSON.stringify(older.decode(encodeWire(value)))).toBe(expected);
@@ -45,8 +45,8 @@ test("messages are exchanged both ways with the codec of older releases", () => 
   );
 });
 
-test("any bytes are a value or a fault, and never anything else", () => {
-  fc.assert(
+test("any bytes are a value or a fault, and never anything else", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
       try {
         decodeWire(bytes);

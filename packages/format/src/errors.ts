@@ -28,7 +28,7 @@ export class FormatInvalidError extends FabricError {
 
 /** A body without any resource, for example one that holds only comments. */
 export class FormatEmptyError extends FormatInvalidError {
-  readonly isEmpty: true = true;
+  readonly isEmpty = true as const;
 
   constructor(source: string) {
     super(source, "there is no document");

@@ -13,7 +13,6 @@ import { FormatEmptyError, FormatInvalidError } from "./errors.ts";
 import { checkCount, isPlainObject, PlainFault, toPlain } from "./plain.ts";
 import { isKubernetesShape, resourceOf } from "./resource-identity.ts";
 import { checkSize } from "./text.ts";
-import { TextTokenizer } from "./text-tokenizer.ts";
 
 /** The first item of an envelope; it ends with the version. */
 const envelopeMark = "revoada/resource/1";
@@ -61,7 +60,7 @@ function decode(bytes: Uint8Array, source: string): readonly ResourceDocument[] 
 function openEnvelope(bytes: Uint8Array): ResourceDocument {
   let envelope: unknown;
   try {
-    envelope = decodeCbor(bytes, { ...decodeOptions, tokenizer: new TextTokenizer(bytes, decodeOptions) });
+    envelope = decodeCbor(bytes, decodeOptions);
   } catch (error) {
     throw new PlainFault(`not CBOR: ${error instanceof Error ? error.message : "unknown cause"}`);
   }

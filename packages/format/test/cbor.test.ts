@@ -1,7 +1,7 @@
 import { decodeCbor, encodeCbor } from "@revoada/fabric/cbor";
 import { allocateBytes, encodeUtf8 } from "@revoada/fabric/util";
 import { encode, rfc8949EncodeOptions } from "cborg";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 const text = fc.oneof(
@@ -30,13 +30,13 @@ const { plain } = fc.letrec((tie) => ({
 }));
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");
 
-test("plain data encodes to the same bytes as with cborg, and decodes to itself", () => {
+test("plain data encodes to the same bytes as with cborg, and decodes to itself", async () => {
   const examples: [unknown][] = [
     [["x".repeat(70_000), "é".repeat(70_000), new Uint8Array(200_000)]],
     [edges],
     [Object.fromEntries(edges.map((edge) => [edge, 1]))],
   ];
-  fc.assert(
+  await fc.assert(
     fc.property(plain, (value) => {
       const bytes = encodeCbor(value);
       expect(hex(bytes)).toBe(hex(encode(value, { ...rfc8949EncodeOptions, float64: true })));
@@ -84,8 +84,8 @@ test("undefined fields are omitted", () => {
   expect(encodeCbor({ a: 1, b: undefined })).toEqual(encodeCbor({ a: 1 }));
 });
 
-test("encodeUtf8 agrees with TextEncoder", () => {
-  fc.assert(
+test("encodeUtf8 agrees with TextEncoder", async () => {
+  await fc.assert(
     fc.property(text, (value) => hex(encodeUtf8(value)) === hex(Buffer.from(value))),
     { seed: 1 },
   );

@@ -1,5 +1,5 @@
 import { encodeCbor } from "@revoada/fabric/cbor";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { encodeStored, encodeStoredBody, jsonFormat } from "../src/index.ts";
 import { encodeTape, maxTapeBytes, parseTape } from "../src/json-tape.ts";
@@ -50,8 +50,10 @@ const { value } = fc.letrec<{ value: string }>((tie) => ({
   ),
 }));
 
-test("the tape encodes valid JSON to the same bytes as encodeCbor", () => {
-  const samples = fc.sample(value, { seed: 1, numRuns: 600 }).filter((text) => utf8(text).length <= maxTapeBytes);
+test("the tape encodes valid JSON to the same bytes as encodeCbor", async () => {
+  const samples = (await fc.sample(value, { seed: 1, numRuns: 600 })).filter(
+    (text) => utf8(text).length <= maxTapeBytes,
+  );
   expect(samples.length).toBeGreaterThan(500);
   for (const text of samples) expect(Buffer.compare(converted(text) ?? utf8("refused"), exact(text)), text).toBe(0);
 });

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { parse } from "@cdktf/hcl2json";
 import { hclFormat, type HclObject, hclToJson, parseHcl, writeHcl } from "@revoada/format/hcl";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
 const read = (text: string, options = {}) => hclToJson(text, "a.hcl", options);
@@ -88,13 +88,13 @@ describe("the printer", () => {
     );
   });
 
-  test("writes text that round-trips", () => {
+  test("writes text that round-trips", async () => {
     const text = fc.string({
       unit: fc.constantFrom(...'$%{}~"\\\n\0é', "for", "null", "true", "__proto__"),
       maxLength: 5,
     });
     const values = fc.dictionary(text, fc.oneof(text, fc.integer(), fc.array(fc.oneof(text, fc.boolean()))));
-    fc.assert(
+    await fc.assert(
       fc.property(values, (value: HclObject) => {
         expect(read(writeHcl({ value }))).toEqual({ value });
       }),

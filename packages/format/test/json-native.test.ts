@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { isNativeJson, parseJsonNatively } from "../src/json-native.ts";
 import { JsonReader } from "../src/json-text.ts";
@@ -16,9 +16,8 @@ const { json } = fc.letrec<{ json: string }>((tie) => ({
   ),
 }));
 
-test("text that is parsed natively has the same value for the exact reader", () => {
-  const accepted = fc
-    .sample(json, { seed: 1, numRuns: 3_000 })
+test("text that is parsed natively has the same value for the exact reader", async () => {
+  const accepted = (await fc.sample(json, { seed: 1, numRuns: 3_000 }))
     .map((text) => ({ text, value: parseJsonNatively(text) }))
     .filter(({ value }) => value !== undefined);
   expect(accepted.length).toBeGreaterThan(1_000);

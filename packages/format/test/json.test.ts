@@ -1,6 +1,6 @@
 import type { PlainValue, ResourceDocument } from "@revoada/fabric";
 import { jsonFormat, maxDocumentBytes, writeJson } from "@revoada/format";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { bytesOf, decodeText, expectRefused, plainDocument, textOf } from "./support.ts";
 
@@ -46,16 +46,16 @@ describe("json", () => {
     expect(json.decode(json.encode(documents), "again")).toEqual(documents);
   });
 
-  test("any plain document round-trips", () => {
-    fc.assert(
+  test("any plain document round-trips", async () => {
+    await fc.assert(
       fc.property(fc.array(plainDocument, { minLength: 1, maxLength: 3 }), (documents) => {
         expect(json.decode(json.encode(documents), "again")).toEqual(documents);
       }),
     );
   });
 
-  test("every value that JSON.parse reads is read alike", () => {
-    fc.assert(
+  test("every value that JSON.parse reads is read alike", async () => {
+    await fc.assert(
       fc.property(fc.json({ depthSize: "medium" }), (text) => {
         const expected = JSON.parse(text) as PlainValue;
         const wrapped = `{"kind":"A","name":"a","spec":${text}}`;
@@ -72,9 +72,9 @@ describe("json", () => {
     );
   });
 
-  test("no text that JSON.parse refuses is read", () => {
+  test("no text that JSON.parse refuses is read", async () => {
     const start = '{"kind":"A","name":"a","spec":[1,-0.5e3,"x\\n",{"y":null}]}';
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.nat(start.length - 1),
         fc.constantFrom("", '"', "{", "]", ",", "\\", "0", "\n", "x", "\t", "\u0001"),

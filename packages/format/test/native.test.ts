@@ -1,7 +1,7 @@
 import type { PlainValue, ResourceDocument } from "@revoada/fabric";
 import { jsonFormat, nativeFormat, yamlFormat } from "@revoada/format";
 import { encode } from "cborg";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { bytesOf, plainValue } from "./support.ts";
 
@@ -35,10 +35,10 @@ describe("native", () => {
     expect(native.encode(documents.map(withoutExact))).not.toEqual(odd);
   });
 
-  test("any documents round-trip, including bytes and concatenated documents", () => {
+  test("any documents round-trip, including bytes and concatenated documents", async () => {
     const value = fc.oneof(plainValue, fc.uint8Array(), fc.record({ blob: fc.uint8Array(), rest: plainValue }));
     const document = value.map((plain): ResourceDocument => ({ ref, value: plain }));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(document, { minLength: 1, maxLength: 4 }), (documents) => {
         const bytes = native.encode(documents);
         const again = native.decode(bytes, "again");
@@ -146,9 +146,9 @@ describe("native", () => {
     expect(() => native.encode([{ ref, value }])).toThrow(expect.objectContaining({ code: "FORMAT_INVALID" }));
   });
 
-  test("a malformed envelope only ever raises FORMAT_INVALID", () => {
+  test("a malformed envelope only ever raises FORMAT_INVALID", async () => {
     const whole = native.encode([{ ref, value: { a: [1, "x", new Uint8Array(3)] } }]);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(whole.length - 1), fc.nat(255), (at, byte) => {
         const result = refusal(whole.with(at, byte));
         if (result instanceof Error) expect(result).toMatchObject({ code: "FORMAT_INVALID" });

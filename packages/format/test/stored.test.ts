@@ -8,7 +8,7 @@ import {
   storedValue,
 } from "@revoada/format";
 import { encode } from "cborg";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { plainValue, textOf } from "./support.ts";
 
@@ -23,8 +23,8 @@ describe("a stored resource", () => {
     expect(Buffer.from(exact).toString("hex")).toBe("8401666e61746976650143010203");
   });
 
-  test("is decoded to the value that was encoded", () => {
-    fc.assert(
+  test("is decoded to the value that was encoded", async () => {
+    await fc.assert(
       fc.property(plainValue, (value) => {
         expect(decodeStored(encodeStored("json", { ref, value }), ref)).toEqual({ format: "json", value });
       }),
@@ -86,8 +86,8 @@ test.each(["node-1", "n".repeat(300), "nó"])(
 );
 
 describe("a search for a field in stored bytes", () => {
-  test("finds it after any value, and only by its whole name", () => {
-    fc.assert(
+  test("finds it after any value, and only by its whole name", async () => {
+    await fc.assert(
       fc.property(plainValue, (value) => {
         const stored = encodeStored("json", { ref, value: [value, { metadata: { ownerReferences: [] } }] });
         expect(["ownerReferences", "ownerReference"].map((name) => storedMayHaveField(stored, name))).toEqual([

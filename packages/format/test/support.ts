@@ -1,5 +1,5 @@
 import type { FormatAdapter, PlainValue, ResourceDocument } from "@revoada/fabric";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect } from "vitest";
 
 const encoder = new TextEncoder();

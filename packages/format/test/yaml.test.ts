@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import type { PlainValue } from "@revoada/fabric";
 import { jsonFormat, writeJson, writeYaml, yamlFormat } from "@revoada/format";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { readYaml } from "../src/yaml/reader.ts";
 import { bytesOf, decodeText, expectRefused, plainDocument } from "./support.ts";
@@ -116,9 +116,9 @@ describe("yaml", () => {
     expect(decodeText(yaml, "\ufeffkind: A\r\nname: a\r\n")[0]?.value).toEqual({ kind: "A", name: "a" });
   });
 
-  test("any plain documents round-trip and match their JSON form", () => {
+  test("any plain documents round-trip and match their JSON form", async () => {
     const json = jsonFormat();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(plainDocument, { minLength: 1, maxLength: 3 }), (documents) => {
         const text = yaml.encode(documents);
         expect(yaml.decode(text, "again")).toEqual(documents);
@@ -239,7 +239,7 @@ describe("yaml", () => {
     );
   });
 
-  test("malformed YAML only ever raises FORMAT_INVALID", () => {
+  test("malformed YAML only ever raises FORMAT_INVALID", async () => {
     const piece = fc.constantFrom(
       "kind: A\n",
       "name: a\n",
@@ -267,7 +267,7 @@ describe("yaml", () => {
       "\n",
       "x",
     );
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.oneof(
           fc.uint8Array({ maxLength: 60 }),

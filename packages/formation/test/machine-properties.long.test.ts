@@ -1,5 +1,5 @@
 import type { Role, Transition } from "@revoada/fabric";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { nodeId, storeId } from "./doubles/keys.ts";
 import { admit, generation, MachineKit, tokenRecord } from "./doubles/machine-kit.ts";
@@ -133,9 +133,9 @@ function fertile(): MachineKit {
   return kit;
 }
 
-test("after any commands the cached state is the stored one, the voters are odd, and the chain verifies", () => {
+test("after any commands the cached state is the stored one, the voters are odd, and the chain verifies", async () => {
   const seen = new Set<string>();
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 25 }), (steps) => {
       const kit = fertile();
       for (const run of steps) {
@@ -162,10 +162,10 @@ test("after any commands the cached state is the stored one, the voters are odd,
   expect([...seen].toSorted()).toEqual(["sealed", "shifted", "voters moved", "voters sealed"]);
 });
 
-test("arbitrary bytes are refused without throwing and change only the log position", () => {
+test("arbitrary bytes are refused without throwing and change only the log position", async () => {
   const kit = fertile();
   const before = kit.state;
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.constantFrom("genesis" as const, "formation" as const, "seal" as const, "token" as const),
       fc.uint8Array({ maxLength: 200 }),

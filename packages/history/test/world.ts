@@ -71,8 +71,9 @@ export class World {
   readonly #logger = {
     ...silentLogger,
     child: () => this.#logger,
-    warn: (message: string, { error }: { error?: unknown } = {}) =>
-      void (error && this.errors.push(`${message}: ${messageOf(error)}`)),
+    warn: (message: string, { error }: { error?: unknown } = {}) => {
+      if (error) this.errors.push(`${message}: ${messageOf(error)}`);
+    },
     error: (message: string, { error }: { error?: unknown } = {}) =>
       void this.errors.push(`${message}: ${messageOf(error)}`),
   } as HistoryHost["logger"];

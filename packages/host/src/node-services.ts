@@ -158,7 +158,9 @@ export class NodeServices implements AsyncDisposable {
         new Uint8Array(hkdfSync("sha256", node.identity.seed, "revoada service key", purpose, 32)),
       keys: {
         exportKeys: () => this.encryption.exportKeys(),
-        importKeys: async (keyFile) => void (await this.encryption.addKeys(keyFile)),
+        importKeys: async (keyFile) => {
+          await this.encryption.addKeys(keyFile);
+        },
         restoreWithCredentials: (...input) => this.encryption.restoreWithCredentials(cluster.catalog(), ...input),
         decryptWith: decryptWithKeyFile,
       },

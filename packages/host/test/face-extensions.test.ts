@@ -13,8 +13,9 @@ describe("a third-party face", () => {
     triggers: [{ group: "example.dev" }],
     controller: async () => ({
       async start({ objects }) {
-        const mark = async (name: string) =>
-          void (await objects.write({ writes: [{ type: "put", ref: { kind: "Mark", name }, value: {} }] }));
+        const mark = async (name: string) => {
+          await objects.write({ writes: [{ type: "put", ref: { kind: "Mark", name }, value: {} }] });
+        };
         await mark("started");
         return { [Symbol.asyncDispose]: () => mark("stopped") };
       },

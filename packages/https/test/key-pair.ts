@@ -34,6 +34,6 @@ export function keyPair({ id, names, notBeforeMs, notAfterMs }: Certificate): Ke
   const whole = sequence(signed, ed25519, der(3, Uint8Array.of(0), sign(null, signed, privateKey)));
   return {
     chain: new X509Certificate(whole).toString(),
-    key: privateKey.export({ format: "pem", type: "pkcs8" }).toString(),
+    key: privateKey.export({ format: "pem", type: "pkcs8" }),
   };
 }

@@ -20,6 +20,14 @@ class FrozenMap<K, V> extends Map<K, V> {
     return this.#sealed ? this.#refuse() : super.set(key, value);
   }
 
+  override getOrInsert(): V {
+    return this.#refuse();
+  }
+
+  override getOrInsertComputed(): V {
+    return this.#refuse();
+  }
+
   override delete(_key: K): boolean {
     return this.#refuse();
   }

@@ -105,6 +105,7 @@ test("a view is frozen, and the same one until something changes or a cadence ha
   expect(membership.view()).toBe(view);
   expect(Object.isFrozen(view)).toBe(true);
   expect(() => (view.members as Map<unknown, unknown>).clear()).toThrow(TypeError);
+  expect(() => (view.members as Map<unknown, unknown>).getOrInsert("other", {})).toThrow(TypeError);
   membership.set("zone", "z");
   expect(membership.view()).not.toBe(view);
   expect(view.members.get(identityOf(0).id)?.keys.has("zone")).toBe(false);

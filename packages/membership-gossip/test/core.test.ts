@@ -29,8 +29,8 @@ function population(core: GossipCore, count: number): void {
   );
 }
 
-test("one exchange synchronizes two nodes, whichever starts it", () => {
-  fc.assert(
+test("one exchange synchronizes two nodes, whichever starts it", async () => {
+  await fc.assert(
     fc.property(
       fc.uniqueArray(fc.integer({ min: 2, max: 40 }), { maxLength: 20 }),
       fc.nat({ max: 20 }),

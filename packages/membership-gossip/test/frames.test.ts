@@ -99,16 +99,16 @@ function refusalOf(body: () => unknown): string {
   return "believed";
 }
 
-test("every frame round-trips", () => {
-  fc.assert(
+test("every frame round-trips", async () => {
+  await fc.assert(
     fc.property(frame, (sent) => {
       expect(decodeFrame(encodeFrame(clusterId, sent), clusterId)).toEqual(sent);
     }),
   );
 });
 
-test("every frame is canonical CBOR", () => {
-  fc.assert(
+test("every frame is canonical CBOR", async () => {
+  await fc.assert(
     fc.property(frame, (sent) => {
       const sentBytes = encodeFrame(clusterId, sent);
       expect(new Uint8Array(encode(decode(sentBytes)))).toEqual(sentBytes);
@@ -116,28 +116,28 @@ test("every frame is canonical CBOR", () => {
   );
 });
 
-test("every signed head, page and verdict round-trips", () => {
-  fc.assert(
+test("every signed head, page and verdict round-trips", async () => {
+  await fc.assert(
     fc.property(record, (sent) => {
       expect(decodeItem(encodeRecord(clusterId, sent), clusterId)).toEqual({ kind: "record", record: sent });
     }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(page, (sent) => {
       const sized = encodePage(clusterId, sent);
       fc.pre(sized.length <= limits.pageItemMaxBytes);
       expect(decodeItem(sized, clusterId)).toEqual({ kind: "page", page: sent });
     }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(verdict, (sent) => {
       expect(decodeItem(encodeVerdict(clusterId, sent), clusterId)).toEqual({ kind: "verdict", verdict: sent });
     }),
   );
 });
 
-test("random bytes are refused and nothing else happens", () => {
-  fc.assert(
+test("random bytes are refused and nothing else happens", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 600 }), (noise) => {
       expect(["malformed", "oversize", "version", "cluster"]).toContain(refusalOf(() => decodeFrame(noise, clusterId)));
       expect(["malformed", "oversize", "version", "cluster"]).toContain(refusalOf(() => decodeItem(noise, clusterId)));
@@ -146,8 +146,8 @@ test("random bytes are refused and nothing else happens", () => {
   );
 });
 
-test("a frame that was cut short or altered is refused or reads as another frame, and never throws anything else", () => {
-  fc.assert(
+test("a frame that was cut short or altered is refused or reads as another frame, and never throws anything else", async () => {
+  await fc.assert(
     fc.property(frame, fc.nat(), fc.integer({ min: 1, max: 255 }), fc.boolean(), (sent, place, flip, cut) => {
       const wire = encodeFrame(clusterId, sent);
       const altered = cut
@@ -160,10 +160,10 @@ test("a frame that was cut short or altered is refused or reads as another frame
   );
 });
 
-test("frames and items of another cluster or a newer format are refused by name", () => {
+test("frames and items of another cluster or a newer format are refused by name", async () => {
   expect(refusalOf(() => decodeFrame(encodeFrame(otherClusterId, { type: "watch" }), clusterId))).toBe("cluster");
   expect(refusalOf(() => decodeFrame(encode([2, new Uint8Array(32), 6]), clusterId))).toBe("version");
-  const foreign = fc.sample(record, 1)[0]!;
+  const foreign = (await fc.sample(record, { numRuns: 1 }))[0]!;
   expect(refusalOf(() => decodeItem(encodeRecord(otherClusterId, foreign), clusterId))).toBe("cluster");
   expect(refusalOf(() => decodeItem(encode(["revoada/gossip/record", 2]), clusterId))).toBe("version");
 });

@@ -44,12 +44,12 @@ test("a recently decoded item is returned as the same object from the next frame
   expect(reader.item({ payload: signed.payload.slice(), signature: signed.signature.slice() }, clusterId)).toBe(read);
 });
 
-test("an item that differs from a known one in a single bit is another item", () => {
+test("an item that differs from a known one in a single bit is another item", async () => {
   const reader = new CachingReader();
   const { signed } = verdictOf(1);
   const known = reader.item(signed, clusterId).signed;
   const bits = 8 * (signed.payload.length + signed.signature.length);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat({ max: bits - 1 }), (bit) => {
       const altered = { payload: signed.payload.slice(), signature: signed.signature.slice() };
       const at = bit >>> 3;

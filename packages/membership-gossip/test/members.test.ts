@@ -40,9 +40,9 @@ function readOf(reader: CachingReader, id: NodeId): MutableSubject {
   return own;
 }
 
-test("members stay indexed by id, prefix, bucket and position under churn", () => {
+test("members stay indexed by id, prefix, bucket and position under churn", async () => {
   const step = fc.record({ number: fc.nat({ max: 90 }), stays: fc.boolean() });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 300 }), (steps) => {
       const members = new Members();
       const expected = new Map<NodeId, MutableSubject>();

@@ -169,10 +169,10 @@ test("a new incarnation keeps the pages, a new generation does not", () => {
   expect(keyOf(core, 2, "load")).toBeUndefined();
 });
 
-test("keys of any sizes, set in any order and again, fit their pages, and the pages never run out", () => {
+test("keys of any sizes, set in any order and again, fit their pages, and the pages never run out", async () => {
   const key = fc.nat({ max: 63 }).map((number) => `k${number}`);
   const value = fc.nat({ max: limits.valueMaxBytes }).map((length) => "v".repeat(length));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(key, value), { maxLength: 300 }), (sets) => {
       const pages = new KeyPages();
       const expected = new Map<string, string>();

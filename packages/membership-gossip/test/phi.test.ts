@@ -21,8 +21,8 @@ test("phi keeps rising where the probability is too small for a double", () => {
   expect(Number.isFinite(normalTailPhi(1e6))).toBe(true);
 });
 
-test("more silence never means less suspicion", () => {
-  fc.assert(
+test("more silence never means less suspicion", async () => {
+  await fc.assert(
     fc.property(
       fc.double({ min: -8, max: 60, noNaN: true }),
       fc.double({ min: 1e-3, max: 5, noNaN: true }),
@@ -49,8 +49,8 @@ test("punctual beats do not make a late one suspect", () => {
   expect(window.phi(700)).toBeGreaterThan(8);
 });
 
-test("mean and deviation are those of the samples held", () => {
-  fc.assert(
+test("mean and deviation are those of the samples held", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.integer({ min: 1, max: 10_000 }), { minLength: 200, maxLength: 500 }), (intervals) => {
       const window = new IntervalWindow(100);
       for (const interval of intervals) window.add(interval);

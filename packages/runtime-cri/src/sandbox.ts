@@ -245,7 +245,10 @@ export class Sandbox {
 
   async #startContainer(id: string, { name, stdin, container }: RunSpec): Promise<void> {
     const start = (): Promise<unknown> => this.#context.client.call("StartContainer", { id });
-    if (container?.docker?.awaitsAttach !== true) return void (await start());
+    if (container?.docker?.awaitsAttach !== true) {
+      await start();
+      return;
+    }
     const streams = { stdin, tty: container.tty === true };
     this.heldStreams.set(name, await HeldStreams.around(this.#context, id, streams, start));
   }
@@ -254,7 +257,10 @@ export class Sandbox {
   async #track(id: string): Promise<void> {
     const { client } = this.#context;
     const response = await client.call("ContainerStatus", { id, verbose: true });
-    if (response.status.startedAt <= 0) return void (await client.call("RemoveContainer", { id }));
+    if (response.status.startedAt <= 0) {
+      await client.call("RemoveContainer", { id });
+      return;
+    }
     const { name } = response.status.metadata;
     const previous = this.containers.get(name);
     const files = { logs: this.#logs, message: this.#messagePath(name), pipes: join(this.#directory, ".pipes") };

@@ -52,3 +52,14 @@ test("the client reconnects once the runtime is up, and decodes its error", asyn
   await serve(status(5, "100%25 gone"), socket);
   await expect(client.call("Version")).rejects.toMatchObject({ code: "CRI_NOT_FOUND", message: "100% gone" });
 });
+
+test("a text that is not UTF-8 does not fail the answer", async () => {
+  const runtimeName = [0x12, 2, 0xff, 0x41];
+  const answer = (stream: ServerHttp2Stream) => {
+    stream.respond({ "content-type": "application/grpc" }, { waitForTrailers: true });
+    stream.once("wantTrailers", () => stream.sendTrailers({ "grpc-status": 0 }));
+    stream.end(Buffer.from([0, 0, 0, 0, runtimeName.length, ...runtimeName]));
+  };
+  using client = new CriClient(await serve(answer));
+  expect(await client.call("Version")).toMatchObject({ runtimeName: "\ufffdA" });
+});

@@ -1,5 +1,5 @@
 import { applyCall, checkLinearizable, emptyValue, type Call, type Operation } from "@revoada/simulation";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
 /** A history entry. `[from, to]` are times, and `to` is Infinity if the outcome is unknown. */
@@ -293,10 +293,10 @@ const anyHistory: fc.Arbitrary<readonly Operation[]> = fc
     });
   });
 
-test("the checker agrees with a brute-force search", () => {
+test("the checker agrees with a brute-force search", async () => {
   let fine = 0;
   let broken = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(anyHistory, (history) => {
       const expected = bruteForce(history);
       if (expected) fine += 1;

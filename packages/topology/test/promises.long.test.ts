@@ -24,7 +24,7 @@ import {
   type Policy,
 } from "@revoada/topology";
 import { FormationModel, modelNode as nodeId, ReactorPromises } from "@revoada/topology/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
 /** A third-party topology: three masters in distinct zones. */
@@ -77,8 +77,8 @@ const events = fc.array(
 );
 
 describe("under any history of losses, returns, upgrades and orders", () => {
-  test.each(cases)("the policies keep the reactor's invariants for %s", (_name, make, strategy) => {
-    fc.assert(
+  test.each(cases)("the policies keep the reactor's invariants for %s", async (_name, make, strategy) => {
+    await fc.assert(
       fc.property(events, fc.integer({ min: 1, max: 9 }), (history, nodes) => {
         const model = new FormationModel({ topology: make(), strategy });
         const promises = new ReactorPromises();

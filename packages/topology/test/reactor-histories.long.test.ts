@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import { type NodeId, prescribedDatacenter, prescribedHomelab, prescribedSolo } from "@revoada/fabric";
 import { replicasOf } from "@revoada/fabric/formation";
 import { cluster3mnw, meshAllPeers, pair, phalanx, quorum, quorum3m, solo } from "@revoada/topology";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { FormationModel, modelNode as nodeId } from "@revoada/topology/testing";
 
@@ -28,10 +28,10 @@ describe("under any history of losses and returns", () => {
 
   test.each(topologies.map((topology) => [topology.name, topology] as const))(
     "%s keeps the invariants",
-    (name, topology) => {
+    async (name, topology) => {
       const strategy =
         name === "solo" ? prescribedSolo() : name === "quorum_5m" ? prescribedDatacenter() : prescribedHomelab();
-      fc.assert(
+      await fc.assert(
         fc.property(events, fc.integer({ min: 1, max: 9 }), (history, nodes) => {
           const world = new FormationModel({ topology, strategy });
           for (let n = 2; n <= nodes; n += 1) world.admit(n);

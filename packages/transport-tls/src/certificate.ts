@@ -83,7 +83,7 @@ export function selfSigned(key: KeyObject, notBeforeMs: number, validityMs: numb
   const certificate = der(0x30, body);
   const signature = der(0x03, Buffer.concat([Buffer.of(0), sign(null, certificate, key)]));
   const whole = der(0x30, Buffer.concat([certificate, ed25519Algorithm, signature]));
-  return { key: key.export({ type: "pkcs8", format: "pem" }) as string, cert: new X509Certificate(whole).toString() };
+  return { key: key.export({ type: "pkcs8", format: "pem" }), cert: new X509Certificate(whole).toString() };
 }
 
 function der(tag: number, content: Uint8Array): Buffer {

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { formatAddress, parseAddress } from "@revoada/fabric/util";
 import { describe, expect, test } from "vitest";
 import { backoffMs } from "../src/core/backoff.ts";
@@ -47,8 +47,8 @@ const control: fc.Arbitrary<Control> = fc.oneof(
 );
 
 describe("frames", () => {
-  test("frames round-trip however the bytes are split", () => {
-    fc.assert(
+  test("frames round-trip however the bytes are split", async () => {
+    await fc.assert(
       fc.property(
         fc.array(control, { maxLength: 20 }),
         fc.array(fc.integer({ min: 1, max: 40 }), { minLength: 1 }),
@@ -70,8 +70,8 @@ describe("frames", () => {
     );
   });
 
-  test("random bytes decode to a frame or are a violation, never anything else", () => {
-    fc.assert(
+  test("random bytes decode to a frame or are a violation, never anything else", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), fc.integer({ min: 10, max: 32 }), (bytes, kind) => {
         const body = Uint8Array.of(kind, ...bytes);
         try {
@@ -114,7 +114,7 @@ describe("frames", () => {
     }
   });
 
-  test("a fragmented frame is written to the placer's buffer, and other frames are unaffected", () => {
+  test("a fragmented frame is written to the placer's buffer, and other frames are unaffected", async () => {
     const payload = Uint8Array.from({ length: 300 }, (_, index) => index % 251);
     const makeSegment = (totalBytes: number | undefined): Uint8Array => {
       const headerBytes = dataHeaderBytes(totalBytes !== undefined);
@@ -128,7 +128,7 @@ describe("frames", () => {
     const boundaries = new Set<number>();
     for (let length = 0, at = 0; at < parts.length * 2; at++)
       boundaries.add((length += (parts[at % parts.length] as Uint8Array).length));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.integer({ min: 1, max: 400 }), { minLength: 1, maxLength: 20 }), (cuts) => {
         const places: Uint8Array[] = [];
         const seen: unknown[] = [];
@@ -225,8 +225,8 @@ describe("greetings", () => {
     expect(decoded).toEqual({ kind: "answer", verdict, session });
   });
 
-  test("a malformed greeting is a violation", () => {
-    fc.assert(
+  test("a malformed greeting is a violation", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 80 }), (bytes) => {
         fc.pre(!(bytes.length === 1 && bytes[0] === 3));
         expect(() => decodeGreeting(bytes)).toThrow(violation);
@@ -257,8 +257,8 @@ describe("settling", () => {
 });
 
 describe("flow control", () => {
-  test("the sender always has credit once everything is consumed", () => {
-    fc.assert(
+  test("the sender always has credit once everything is consumed", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.integer({ min: 0, max: 400_000 }), { maxLength: 60 }), (lengths) => {
         const window = new ReceiveWindow(256 * 1024);
         let credit = window.windowBytes;
@@ -285,10 +285,10 @@ describe("flow control", () => {
   });
 });
 
-test("the pause between dials doubles, is capped and is drawn from its upper half", () => {
+test("the pause between dials doubles, is capped and is drawn from its upper half", async () => {
   const limits = { minMs: 50, maxMs: 1000 };
   expect([1, 2, 3, 6, 100].map((failures) => backoffMs(failures, limits, 0))).toEqual([25, 50, 100, 500, 500]);
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 1000 }),
       fc.double({ min: 0, max: 0.999, noNaN: true }),

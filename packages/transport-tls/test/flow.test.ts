@@ -1,5 +1,5 @@
 import type { NodeId } from "@revoada/fabric";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { MessageBuffers } from "../src/message-buffers.ts";
 import { PeerStream, type StreamCarrier } from "../src/stream.ts";
@@ -49,7 +49,7 @@ function joined() {
 
 test("messages of any size arrive intact with a slow consumer, and all memory is released", async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.oneof(fc.integer({ min: 0, max: 300_000 }), fc.integer({ min: 0, max: 2_000_000 })), {
         maxLength: 25,
       }),

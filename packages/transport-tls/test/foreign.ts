@@ -40,7 +40,7 @@ function madeByHand(
   const body = der(0x30, Buffer.from("a003020102020101", "hex"), algorithm, name, validity, name, spki);
   const signature = der(0x03, Buffer.of(0), sign(digest, body, privateKey));
   const cert = new X509Certificate(der(0x30, body, algorithm, signature)).toString();
-  return { key: privateKey.export({ format: "pem", type: "pkcs8" }) as string, cert };
+  return { key: privateKey.export({ format: "pem", type: "pkcs8" }), cert };
 }
 
 function der(tag: number, ...parts: readonly Uint8Array[]): Buffer {

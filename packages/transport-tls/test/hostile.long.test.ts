@@ -142,7 +142,12 @@ describe("inbound connections", () => {
     const asked: string[] = [];
     const [left, right] = await nodes.pair();
     let handled = 0;
-    right.handle(echo, { onRequest: async (payload) => (handled++, payload), onMessage: () => void handled++ });
+    right.handle(echo, {
+      onRequest: async (payload) => (handled++, payload),
+      onMessage: () => {
+        handled++;
+      },
+    });
     right.setAdmission((peer, channel) => {
       asked.push(`${peer === left.localId} ${channel}`);
       return channel === "join";

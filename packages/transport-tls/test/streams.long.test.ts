@@ -220,7 +220,11 @@ describe("streams", () => {
   test("too many streams are refused with backpressure, and ended ones make room", async () => {
     await using nodes = new Nodes();
     const [left, right] = await nodes.pair({ limits: { streams: 2 } });
-    right.handle(bulk, { onStream: async (stream) => void (await collect(stream)) });
+    right.handle(bulk, {
+      onStream: async (stream) => {
+        await collect(stream);
+      },
+    });
     const first = await left.open(right.localId, bulk);
     await left.open(right.localId, bulk);
     await expect(left.open(right.localId, bulk)).rejects.toMatchObject({ code: "TRANSPORT_BACKPRESSURE" });

@@ -7,7 +7,7 @@ import {
   type Pod,
   refOf,
 } from "@revoada/workload/objects";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test, vi } from "vitest";
 import { controllers } from "../src/core/engine/controllers.ts";
 import { deployment, startedCluster, type TestCluster } from "./support.ts";
@@ -138,7 +138,7 @@ test("controllers settle after any changes to objects with overlapping names, se
     });
   }
   const steps = fc.array(fc.tuple(fc.constantFrom(...actions), choices), { maxLength: 30, size: "max" });
-  const settles = fc.asyncProperty(steps, async (sequence) => {
+  const settles = fc.property(steps, async (sequence) => {
     reconciles = 0;
     busy.clear();
     vi.clearAllMocks();

@@ -3,7 +3,7 @@ import { resourceKey } from "@revoada/fabric/objects";
 import { faultOf } from "@revoada/workload/admission";
 import { type Endpoints, type Event, type Job, type Pod, refOf } from "@revoada/workload/objects";
 import { mutantsOf } from "@revoada/workload/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { deployment, startedCluster, statefulSet, type TestCluster } from "./support.ts";
 import { everyKind } from "./support/every-kind.ts";
@@ -18,7 +18,8 @@ async function messages(cluster: TestCluster, reason: string): Promise<readonly 
 /** Stores damaged copies of an object under names of their own. Returns those names for the copies that must be reported. */
 async function storeMutants(cluster: TestCluster, { ref, value }: CatalogObject): Promise<readonly string[]> {
   const invalid: string[] = [];
-  for (const [index, mutant] of fc.sample(fc.constantFrom(...mutantsOf(value)), mutantsPerKind).entries()) {
+  const mutants = await fc.sample(fc.constantFrom(...mutantsOf(value)), { numRuns: mutantsPerKind });
+  for (const [index, mutant] of mutants.entries()) {
     const copy = { ...ref, name: `mutant-${ref.kind.toLowerCase()}-${index}` };
     const { uid = "none" } = value["metadata"] as { uid?: string };
     const damaged = JSON.parse(JSON.stringify(mutant.value()).replaceAll(uid, copy.name)) as ObjectValue;

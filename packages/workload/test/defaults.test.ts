@@ -6,7 +6,7 @@ import {
   type StatefulSet,
   withDefaults,
 } from "@revoada/workload/objects";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
 const metadata = { name: "web", namespace: "shop" };
@@ -129,7 +129,7 @@ test("targetPort defaults to port", () => {
   });
 });
 
-test("applying defaults is idempotent", () => {
+test("applying defaults is idempotent", async () => {
   const container = fc.record(
     {
       name: fc.constant("a"),
@@ -149,7 +149,7 @@ test("applying defaults is idempotent", () => {
     },
     { requiredKeys: ["containers"] },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(spec, (given) => {
       const once = withDefaults(pod(given));
       expect(withDefaults(once)).toEqual(once);

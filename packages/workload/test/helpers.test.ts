@@ -13,7 +13,7 @@ import {
   timeOf,
   timestamp,
 } from "@revoada/workload/objects";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
 const pod: Pod = {
@@ -102,9 +102,9 @@ test("a container port is reached where the agent says, else at its own number",
   expect([reachedPort(annotated, 80), reachedPort(annotated, 81), reachedPort(pod, 80)]).toEqual([4321, 81, 80]);
 });
 
-test("a time is written and read as Date does, over all years of four digits", () => {
+test("a time is written and read as Date does, over all years of four digits", async () => {
   const times = fc.integer({ min: Date.UTC(1000, 0), max: Date.UTC(9999, 11, 31) });
-  fc.assert(
+  await fc.assert(
     fc.property(times, (ms) => {
       const date = new Date(ms - (ms % 1000));
       expect(timestamp(date.getTime())).toBe(date.toISOString().replace(".000", ""));

@@ -322,7 +322,9 @@ describe("a manifest that forbids an overlap", () => {
     const claim = { apiVersion: "v1", kind: claimRef.kind, metadata: { name: "data", namespace: "default" } };
     const volumes = [{ name: "data", persistentVolumeClaim: { claimName: "data" } }];
     await using cluster = await running(deployment("web", 1, { pod: { volumes } }), {
-      prepare: async (one) => void (await one.apply({ ...claim, spec: { accessModes: ["ReadWriteOncePod"] } } as any)),
+      prepare: async (one) => {
+        await one.apply({ ...claim, spec: { accessModes: ["ReadWriteOncePod"] } } as any);
+      },
     });
     await cluster.change({ ...podRef, name: cluster.first.pod }, () => undefined);
     await cluster.replaced();

@@ -94,7 +94,9 @@ describe.skipIf(!hasFreezer)("a paused process", () => {
     const { folder, pause, written, started } = await start(60_000);
     const record = join(folder, "frozen");
     const context = { record, clock: systemClock(), signal: new AbortController().signal };
-    await whileGroupsFrozen([started], context, async () => void (await pause()));
+    await whileGroupsFrozen([started], context, async () => {
+      await pause();
+    });
     const before = written();
     writeFileSync(record, groupOf(started.pid));
     await thawRecorded(record);

@@ -7,7 +7,7 @@ import {
   type ReplicaSet,
   resolveIntOrPercent,
 } from "@revoada/workload/objects";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { deployment, refOfDeployment, TestCluster } from "./support.ts";
 
@@ -96,7 +96,7 @@ async function faultsOf({ maxSurge, maxUnavailable, startsMs, steps }: Scenario)
 
 test("updates and scaling stay within maxSurge and maxUnavailable", async () => {
   await fc.assert(
-    fc.asyncProperty(scenarios, async (scenario) => {
+    fc.property(scenarios, async (scenario) => {
       expect(await faultsOf(scenario)).toEqual([]);
     }),
     { numRuns: 25 },

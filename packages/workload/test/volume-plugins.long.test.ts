@@ -136,7 +136,9 @@ test("the programs of a face get their container's volumes, a post-stop step too
     loadWorker: async () => ({
       podWorker(context) {
         void context.start({ name: "main", command: ["run"] });
-        const terminate = async () => void (await context.start({ name: "after", command: ["run"] }));
+        const terminate = async () => {
+          await context.start({ name: "after", command: ["run"] });
+        };
         return { update: () => undefined, onRun: () => undefined, terminate };
       },
     }),

@@ -58,7 +58,8 @@ export class AppCluster extends StandbyCluster {
 
   override async start(): Promise<void> {
     const [first] = this.servers;
-    const manifest = execFileSync("env", [...first.program, "manifest", "traefik"], { encoding: "utf8" });
+    const [program = "", ...words] = first.program;
+    const manifest = execFileSync(program, [...words, "manifest", "traefik"], { encoding: "utf8" });
     this.#imageDirectory = this.#buildImages(/image: (\S+)/.exec(manifest)?.[1] ?? "");
     for (const { hostsDirectory } of this.servers) {
       mkdirSync(join(hostsDirectory, "docker.io"), { recursive: true });

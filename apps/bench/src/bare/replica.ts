@@ -19,7 +19,7 @@ export async function follow(): Promise<number> {
 
 function serve(socket: Socket): void {
   let pending: Buffer = Buffer.alloc(0);
-  socket.on("data", (chunk) => {
+  socket.on("data", (chunk: Buffer) => {
     pending = pending.length === 0 ? chunk : Buffer.concat([pending, chunk]);
     let offset = 0;
     let last = -1;
@@ -93,7 +93,7 @@ export async function lead(ports: readonly number[]): Promise<void> {
 async function dial(port: number, acknowledge: (sequence: number) => void): Promise<Socket> {
   const socket = connect({ port, host: "127.0.0.1", noDelay: true });
   let pending: Buffer = Buffer.alloc(0);
-  socket.on("data", (chunk) => {
+  socket.on("data", (chunk: Buffer) => {
     pending = pending.length === 0 ? chunk : Buffer.concat([pending, chunk]);
     const whole = pending.length - (pending.length % 8);
     if (whole > 0) acknowledge(Number(pending.readBigUInt64BE(whole - 8)));

@@ -112,10 +112,12 @@ export class GuestHome implements AsyncDisposable {
   /** Resolves once its programs are ready. */
   async install(app: HomeApp): Promise<void> {
     const { name } = app;
-    if (app.kind === "compose")
-      return void (await this.type(`kubectl create namespace ${name}; ${certificateScript(app, 90)}
+    if (app.kind === "compose") {
+      await this.type(`kubectl create namespace ${name}; ${certificateScript(app, 90)}
         mkdir ${name}; ${inGuest(`${name}/compose.yaml`, composeFileOf(app))}
-        (cd ${name}; revoada compose up --skip-host-check)`));
+        (cd ${name}; revoada compose up --skip-host-check)`);
+      return;
+    }
     await this.type(`${certificateScript(app, 90)}
       ${inGuest(`${name}.json`, { apiVersion: "v1", kind: "List", items: objectsOf(app) })}
       kubectl apply --validate=false -f ${name}.json; kubectl rollout status deployment ${name}`);

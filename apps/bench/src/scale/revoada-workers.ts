@@ -37,7 +37,7 @@ interface Settings {
 }
 
 // Otherwise each 64 MiB of received buffers cause a full collection of the heap of all workers.
-if (process.versions.v8.startsWith("13.")) setFlagsFromString("--external-memory-accounted-in-global-limit");
+setFlagsFromString("--external-memory-accounted-in-global-limit");
 
 const clock = systemClock();
 const random = systemRandom();
@@ -159,7 +159,9 @@ let starting: readonly AsyncGenerator<void>[] = [];
 
 /** In step, because a busy master admits few nodes a second from one address. */
 function step(): Promise<void> {
-  return inParallel(starting.length, async (index) => void (await starting[index]?.next()));
+  return inParallel(starting.length, async (index) => {
+    await starting[index]?.next();
+  });
 }
 
 export async function admit(count: number, settings: Settings): Promise<void> {

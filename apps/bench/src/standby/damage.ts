@@ -29,7 +29,11 @@ async function alterStreams(server: Server, marker: string): Promise<AsyncDispos
   const script = `case "$*" in *receive*) perl -e '${alterStream}' ${marker} | '${real}' "$@";; *) exec '${real}' "$@";; esac`;
   await writeFile(wrapper, `#!/bin/sh\n${script}\n`, { mode: 0o755 });
   await server.run("sh", "-ec", 'cp -f "$0" "$1"; mount --bind "$2" "$0"', program, real, wrapper);
-  return { [Symbol.asyncDispose]: async () => void (await server.run("umount", "--lazy", program)) };
+  return {
+    [Symbol.asyncDispose]: async () => {
+      await server.run("umount", "--lazy", program);
+    },
+  };
 }
 
 /** Changes a byte of the first block of the machine's pool that has `marker`. */

@@ -124,7 +124,9 @@ const full: Fault = {
   },
   play: (scene) =>
     playOnLeader(scene, {
-      begin: async (leader) => void (await fillUp(leader.home.directory, ballast(leader), leftBytes)),
+      begin: async (leader) => {
+        await fillUp(leader.home.directory, ballast(leader), leftBytes);
+      },
       end: (leader) => rm(ballast(leader)),
       met: counted("revoada_raft_disk_full_total", "no room"),
     }),

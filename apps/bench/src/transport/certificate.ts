@@ -32,5 +32,5 @@ export async function credentialsOf(seed: Uint8Array): Promise<Credentials> {
   });
   const cert = `-----BEGIN CERTIFICATE-----\n${raw.toString("base64")}\n-----END CERTIFICATE-----\n`;
   const key = createPrivateKey({ key: Buffer.concat([pkcs8Prefix, seed]), format: "der", type: "pkcs8" });
-  return { key: key.export({ format: "pem", type: "pkcs8" }) as string, cert };
+  return { key: key.export({ format: "pem", type: "pkcs8" }), cert };
 }

@@ -54,7 +54,10 @@ export async function checkEntrance(
   if (config.bootstrapExpect !== undefined) throw new SetupRefusedError("the settings have bootstrapExpect: remove it");
   if (token === undefined ? config.join !== undefined : config.bootstrap)
     throw new SetupRefusedError(`the settings have ${token === undefined ? "join" : "bootstrap"}: remove it`);
-  if (token === undefined) return void (await foundingOperators(config, await declare(config)));
+  if (token === undefined) {
+    await foundingOperators(config, await declare(config));
+    return;
+  }
   // Discovery may find the voters elsewhere.
   if (plainOptionsOf(config).discovery?.length) return;
   const reach = await reachCluster(token, signal);

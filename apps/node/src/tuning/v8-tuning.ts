@@ -9,10 +9,8 @@ const youngGrowthBytes = 24 * 1024 * 1024;
 const quietGrowthBytes = 12 * 1024 * 1024;
 /** The share of a core from which the process is busy. */
 const busyShare = 0.3;
-/** V8 flags are not a stable interface. In these versions (Node 22 to 24) the ones below are read at each use, so they can change at run time. */
-const knownV8 = /^1[23]\./;
-/** Some flags were checked only in V8 13 (Node 24). */
-const isV8Version13 = process.versions.v8.startsWith("13.");
+/** V8 flags are not a stable interface. In this version (Node 26) the ones below are read at each use, so they can change at run time. */
+const knownV8 = /^14\./;
 
 const fixedFlags = [
   // Requests in flight survive a collection, so V8 would allocate later ones in the old generation.
@@ -23,8 +21,6 @@ const fixedFlags = [
   "--retain-maps-for-n-gc=100",
   // On a large host, V8 lets the heap grow to four times its live size.
   "--heap-growing-percent=70",
-  // V8 scavenges once young buffers reach four times this. By default they cause full collections first.
-  ...(isV8Version13 ? ["--scavenger-max-new-space-capacity-mb=4"] : []),
 ].join(" ");
 
 /** Chooses V8's flags. Only the last doubling of the young generation waits for a load, so a burst after a quiet time is not held back. */

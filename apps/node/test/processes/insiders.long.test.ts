@@ -96,7 +96,7 @@ function credentialsNamed(commonName: string): { readonly key: string; readonly 
   const body = der(0x30, Buffer.from("a003020102020101", "hex"), algorithm, name, validity, name, spki);
   const signature = der(0x03, Buffer.of(0), sign(null, body, privateKey));
   const cert = new X509Certificate(der(0x30, body, algorithm, signature)).toString();
-  return { key: privateKey.export({ format: "pem", type: "pkcs8" }) as string, cert };
+  return { key: privateKey.export({ format: "pem", type: "pkcs8" }), cert };
 }
 
 /** Says hello under a certificate and resolves once the other side has hung up. */

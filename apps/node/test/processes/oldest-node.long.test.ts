@@ -74,7 +74,7 @@ describe.skipIf(obstacle !== undefined)("the compiled packages on the oldest Nod
   });
 
   test("that Node is the first that every package admits", () => {
-    const oldest = `>=${version.stdout.trim().replace(/^v(\d+\.\d+)\.0$/, "$1")}`;
+    const oldest = `>=${version.stdout.trim().replace(/^v(\d+)\.0\.0$/, "$1")}`;
     expect(new Set(published.map(({ engines }) => engines.node))).toEqual(new Set([oldest]));
   });
 

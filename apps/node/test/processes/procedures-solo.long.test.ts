@@ -85,7 +85,9 @@ describe.skipIf(!canRunDatabase)("the database stays whole and the API reachable
       await cluster.expectDatabase("either");
     });
     await step("full disk", async () => {
-      await whileFull(async () => void (await a.until(({ condition }) => condition !== "healthy")));
+      await whileFull(async () => {
+        await a.until(({ condition }) => condition !== "healthy");
+      });
       await untilReady(a);
       await cluster.expectDatabase("either");
     });

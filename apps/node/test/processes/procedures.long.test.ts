@@ -66,9 +66,15 @@ describe.skipIf(!canRunDatabase)("the database stays whole and the API reachable
       }
     });
     const ways = {
-      leave: async () => void (await b.run("leave")),
-      "node remove": async () => void (await a.run(`node remove ${name}`)),
-      "kubectl delete node": async () => void (await cluster.run(`delete node ${name}`)),
+      leave: async () => {
+        await b.run("leave");
+      },
+      "node remove": async () => {
+        await a.run(`node remove ${name}`);
+      },
+      "kubectl delete node": async () => {
+        await cluster.run(`delete node ${name}`);
+      },
     };
     for (const [way, takeOut] of Object.entries(ways)) {
       await step(`${way}, reset and join`, async () => {
@@ -108,7 +114,9 @@ describe.skipIf(!canRunDatabase)("the database stays whole and the API reachable
       });
     }
     await step("full disk", async () => {
-      await whileFull(async () => void (await b.until(({ condition }) => condition !== "healthy")));
+      await whileFull(async () => {
+        await b.until(({ condition }) => condition !== "healthy");
+      });
       await untilReady(a, b, c);
       await cluster.expectDatabase("either");
     });

@@ -41,7 +41,9 @@ export class SpaceLessor {
       onCount: (count) => options.metrics.gauge("revoada_catalog_space_leases", count),
       expiry: (term, leases) => {
         const seen = options.state().revision;
-        return async () => void (await Promise.all(leases.map((lease) => this.#expire(lease, term, seen))));
+        return async () => {
+          await Promise.all(leases.map((lease) => this.#expire(lease, term, seen)));
+        };
       },
     });
   }

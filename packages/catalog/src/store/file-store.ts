@@ -264,7 +264,9 @@ class FileStore implements MachineStore {
     const writer = this.#writer();
     return new FileReplacement({
       check: () => this.#check(),
-      fill: async (image) => void (await writer.ask({ type: "fill", image, readers: this.#readGenerations() })),
+      fill: async (image) => {
+        await writer.ask({ type: "fill", image, readers: this.#readGenerations() });
+      },
       commit: () => this.#replaceAll(),
       abandon: () => writer.ask({ type: "abandon" }).then(() => undefined),
       ended: () => (this.#isReplacing = false),

@@ -271,7 +271,7 @@ export async function* readSnapshot({ disk, groupId }: SnapshotPlace, path: stri
 
 /** The base that a snapshot file claims, after its whole content has been checked. Throws `RAFT_BAD_SNAPSHOT`. */
 async function verifySnapshot(place: SnapshotPlace, path: string): Promise<LogBase> {
-  for await (const chunk of readSnapshot(place, path)) void chunk;
+  for await (const _chunk of readSnapshot(place, path));
   const file = await place.disk.open(path);
   try {
     return (await readHeader(file, path, place.groupId)).base;

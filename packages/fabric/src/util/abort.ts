@@ -52,7 +52,8 @@ export function onAbort(signal: AbortSignal, listener: () => void): () => void {
 /** Creates a controller that serves many calls in turn, until it is aborted. {@link onAbort} is cheapest on its signal. */
 export function reusableAbortController(): AbortController {
   const controller = new AbortController();
-  void new AbortGroup(controller.signal, true);
+  // oxlint-disable-next-line no-new -- it registers itself
+  new AbortGroup(controller.signal, true);
   return controller;
 }
 

@@ -15,7 +15,7 @@ export function selfSigned(host: string): { readonly key: string; readonly cert:
   const body = der(0x30, der(0x02, Buffer.of(1)), algorithm, name, validity, name, spki);
   const whole = der(0x30, body, algorithm, der(0x03, Buffer.of(0), sign(null, body, privateKey)));
   return {
-    key: privateKey.export({ type: "pkcs8", format: "pem" }).toString(),
+    key: privateKey.export({ type: "pkcs8", format: "pem" }),
     cert: new X509Certificate(whole).toString(),
   };
 }

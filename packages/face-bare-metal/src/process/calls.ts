@@ -73,7 +73,9 @@ export async function callWorker(caller: Caller, process: Process, call: WorkerC
 export function processLog(caller: Caller, process: Process, channel: Channel): Log {
   return {
     size: async () => Number(await callWorker(caller, process, { verb: "size", channel })),
-    clear: async () => void (await callWorker(caller, process, { verb: "clear", channel })),
+    clear: async () => {
+      await callWorker(caller, process, { verb: "clear", channel });
+    },
     read: (offset, length) => stream(caller, process, { verb: "read", channel, offset, length }),
     follow: (backlogBytes, signal) => stream({ ...caller, signal }, process, { verb: "follow", channel, backlogBytes }),
   };

@@ -51,8 +51,9 @@ async function spareFiles(): Promise<number> {
 
 function http1Exchange(input: IncomingMessage, output: ServerResponse): Exchange {
   const { socket, method = "", url: path = "", headers } = input;
-  const respond: Exchange["respond"] = (status, fields) =>
-    void (output.headersSent || output.writeHead(status, fields));
+  const respond: Exchange["respond"] = (status, fields) => {
+    if (!output.headersSent) output.writeHead(status, fields);
+  };
   return { socket, method, path, headers, input, output, respond };
 }
 

@@ -2,7 +2,8 @@ import protobuf from "protobufjs";
 
 /** The messages in use of etcd 3.5's KV, Watch, Lease, Cluster, Maintenance, Auth, Lock and Election services, and of gRPC's health check. */
 const schema = `
-syntax = "proto3";
+// As proto3, but a text that is not UTF-8 does not fail its message: Go programs can send one.
+edition = "2023"; option features.field_presence = IMPLICIT; option features.utf8_validation = NONE;
 message Empty {}
 message Header { uint64 clusterId = 1; uint64 memberId = 2; int64 revision = 3; uint64 raftTerm = 4; }
 message Done { Header header = 1; }

@@ -46,7 +46,9 @@ export function completePending(
     items.forEach(consider);
     return revision;
   };
-  const rescans = new WorkQueue(context, async () => void (await scan()));
+  const rescans = new WorkQueue(context, async () => {
+    await scan();
+  });
   completion.onOutdated?.(() => rescans.add(kind.plural));
   void keepWatching(`failed to watch ${kind.plural}`, context, async () => {
     const listed = await scan();

@@ -72,5 +72,5 @@ async function frontProxyCredentials(
     { name: frontProxyName, groups: [] },
     { ttlMs: certificateTtlMs },
   );
-  return { cert, key: KeyObject.from(keys.privateKey).export({ type: "pkcs8", format: "pem" }).toString() };
+  return { cert, key: KeyObject.from(keys.privateKey).export({ type: "pkcs8", format: "pem" }) };
 }

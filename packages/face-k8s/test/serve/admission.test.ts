@@ -55,7 +55,11 @@ async function withWebhook(type: "mutating" | "validating", name: string, more: 
   const created = await create(path, { metadata: { name }, webhooks: [webhook] });
   expect(created.status, created.body.toString()).toBe(201);
   asked.length = 0;
-  return { [Symbol.asyncDispose]: async () => void (await ask(`${path}/${name}`, { method: "DELETE" })) };
+  return {
+    [Symbol.asyncDispose]: async () => {
+      await ask(`${path}/${name}`, { method: "DELETE" });
+    },
+  };
 }
 
 const labelled = (name: string, app = name): object => ({ metadata: { name, labels: { app } }, data: { a: "1" } });

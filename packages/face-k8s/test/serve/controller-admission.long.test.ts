@@ -185,9 +185,9 @@ test("a webhook that is down and matches every write does not refuse the event t
     webhooks: [webhook],
   });
   // It also matches all that has no namespace.
-  onTestFinished(
-    async () => void (await ask(`${admission}/validatingwebhookconfigurations/all`, { method: "DELETE" })),
-  );
+  onTestFinished(async () => {
+    await ask(`${admission}/validatingwebhookconfigurations/all`, { method: "DELETE" });
+  });
   await created(ask, path("replicasets", "apps/v1"), workload("web"));
   await eventually(ask, path("events?fieldSelector=involvedObject.name=web")).toMatchObject({
     items: containing({ type: "Warning", message: saying('failed calling webhook "all.example.com"') }),

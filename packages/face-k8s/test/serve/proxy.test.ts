@@ -33,7 +33,10 @@ const agents: AgentAccess = {
     if (call.verb === "port-forward") ports.push(call.port);
     const socket = connect((site.address() as AddressInfo).port, "127.0.0.1");
     return {
-      send: async ({ bytes }) => void (bytes.length === 0 ? socket.end() : socket.write(bytes)),
+      send: async ({ bytes }) => {
+        if (bytes.length === 0) socket.end();
+        else socket.write(bytes);
+      },
       async *receive() {
         for await (const bytes of socket) yield { channel: "stdout", bytes: bytes as Buffer };
       },

@@ -25,7 +25,7 @@ async function newKeys(): Promise<{ readonly keys: webcrypto.CryptoKeyPair; read
   const keys = await crypto.subtle.generateKey(algorithm, true, ["sign", "verify"]);
   const key = Buffer.from(await crypto.subtle.exportKey("pkcs8", keys.privateKey));
   const pem = createPrivateKey({ key, format: "der", type: "pkcs8" }).export({ format: "pem", type: "pkcs8" });
-  return { keys, pem: pem.toString() };
+  return { keys, pem };
 }
 
 /** A throwaway certificate authority and token key. */

@@ -14,7 +14,7 @@ export interface ThreadLimits {
 export interface WatchedThread {
   /** How long its event loop has waited and worked so far. Reading this does not wake it. */
   loopMs(): { readonly idle: number; readonly active: number };
-  /** The CPU time of the whole process; Node 22.18 has none for another thread. */
+  /** The CPU time of the whole process, because that of another thread cannot be read synchronously. */
   cpuMs(): number;
   /** Answers even while the thread loops. */
   memoryMiB(): Promise<number>;

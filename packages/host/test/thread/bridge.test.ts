@@ -197,7 +197,9 @@ test("closing the channel releases a task's watches, streams, certificates and l
 test("a flood of messages leaves the node its turns", async () => {
   let counted = 0;
   const afterFirstTurn = Promise.withResolvers<number>();
-  const gauge = () => void (++counted === 1 && setImmediate(() => afterFirstTurn.resolve(counted)));
+  const gauge = () => {
+    if (++counted === 1) setImmediate(() => afterFirstTurn.resolve(counted));
+  };
   const { task, roundTrip } = await bridge({ metrics: { ...silentMetrics, gauge } });
   for (let index = 0; index < 20_000; index++) task.metrics.gauge("requests", 1);
   expect(await afterFirstTurn.promise).toBeLessThanOrEqual(512);
@@ -225,7 +227,9 @@ test("a notification that the node cannot handle fails the task, not the node", 
 test("the counts of one series cross as one sum", async () => {
   const counts: unknown[] = [];
   const arrived = Promise.withResolvers<void>();
-  const count = (...input: unknown[]) => void (counts.push(input) === 2 && arrived.resolve());
+  const count = (...input: unknown[]) => {
+    if (counts.push(input) === 2) arrived.resolve();
+  };
   const { task } = await bridge({ metrics: { ...silentMetrics, count } });
   for (const code of ["200", "200", "404", "200"]) task.metrics.count("calls_total", 2, { code });
   await arrived.promise;

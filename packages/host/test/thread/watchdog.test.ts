@@ -20,7 +20,8 @@ function watch(differences: (nowMs: () => number) => Partial<WatchedThread>, lat
     ...differences(nowMs),
   };
   const schedule = (delayMs: number, callback: () => void) => clock.schedule(delayMs + lateMs, callback);
-  void new Watchdog(thread, { memoryMiB: 100, stallMs: 1000 }, { schedule, monotonicMs: nowMs });
+  // oxlint-disable-next-line no-new -- its timer keeps it
+  new Watchdog(thread, { memoryMiB: 100, stallMs: 1000 }, { schedule, monotonicMs: nowMs });
   return (delayMs: number) => clock.advanceAsync(delayMs).then(() => [...failures]);
 }
 

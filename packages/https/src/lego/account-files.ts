@@ -43,7 +43,7 @@ export class AccountFiles {
     // lego 4.9 cannot read PKCS #8.
     return {
       url,
-      key: key.export({ format: "pem", type: key.asymmetricKeyType === "ec" ? "sec1" : "pkcs1" }).toString(),
+      key: key.export({ format: "pem", type: key.asymmetricKeyType === "ec" ? "sec1" : "pkcs1" }),
     };
   }
 }

@@ -31,7 +31,9 @@ export function catalogPorts(
     leases: {
       grant: async (ttlMs) => (await leases.grant({ ttlMs, holder: node.name }, { timeoutMs })).id,
       renew: async (lease) => (await unlessEnded(leases.keepAlive(lease, { timeoutMs }))) !== undefined,
-      revoke: async (lease) => void (await unlessEnded(leases.revoke(lease, { timeoutMs }))),
+      revoke: async (lease) => {
+        await unlessEnded(leases.revoke(lease, { timeoutMs }));
+      },
       async remainingMs({ lease, holder }) {
         const status = await unlessEnded(leases.timeToLive(lease, { timeoutMs }));
         // The id in a claim from another cluster's snapshot may be that of any lease here.

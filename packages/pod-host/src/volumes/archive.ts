@@ -64,7 +64,9 @@ function startTar(flags: readonly string[], signal: AbortSignal, { mayChange, in
   const complain = (text: unknown): void => void (complaint = (complaint + String(text)).slice(0, maxComplaintLength));
   child.on("error", complain).stderr.setEncoding("utf8").on("data", complain);
   const exited = new Promise<number | string | null>((resolve) => child.on("close", (code, by) => resolve(code ?? by)));
-  const kill = (): void => void (child.pid !== undefined && child.kill("SIGKILL"));
+  const kill = (): void => {
+    if (child.pid !== undefined) child.kill("SIGKILL");
+  };
   const unsubscribe = whenAborted(signal, kill);
   // After an error, such as a full disk, tar would go through all the other files.
   child.stderr.on("data", () => complaint.includes("\n") && kill());

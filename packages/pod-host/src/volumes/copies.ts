@@ -103,7 +103,9 @@ export async function newCopy(context: VolumeNode, claim: ClaimName, hold: strin
   });
   return {
     path,
-    sync: async () => void (await runTool(["sync", "-f", path], { timeoutMs: syncTimeoutMs, signal: context.signal })),
+    sync: async () => {
+      await runTool(["sync", "-f", path], { timeoutMs: syncTimeoutMs, signal: context.signal });
+    },
     [Symbol.asyncDispose]: async () => settle(context, file),
   };
 }

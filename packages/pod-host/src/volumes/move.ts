@@ -58,7 +58,7 @@ async function* carryOut(
 }
 
 /** Moves a local claim, and the others that its pods have, to a node. If it fails or is aborted, they stay where they were. */
-export async function* moveVolume(
+async function* moveVolume(
   context: VolumeNode,
   claim: ClaimName,
   node: string,

@@ -3,7 +3,8 @@
  * plain integers.
  */
 export const schema: string = `
-syntax = "proto3";
+// As proto3, but a text that is not UTF-8 does not fail its message: Go programs can send one.
+edition = "2023"; option features.field_presence = IMPLICIT; option features.utf8_validation = NONE;
 message Empty {}
 message Id { string id = 1; bool verbose = 2; }
 message Url { string url = 1; }

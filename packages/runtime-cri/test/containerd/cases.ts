@@ -185,7 +185,11 @@ const ownCases: Record<string, (fixture: Fixture) => Promise<void>> = {
     const mounts = [mount, { ...mount, source: join(mount.source, "key"), path: "/key" }];
     await runtime.prepare(pod);
     const spec = { ...fixture.shell("main", "exec sleep 60"), mounts };
-    await runtime.start(pod.id, spec, { onEvent: (reason) => void (reason === "Created" && swap()) });
+    await runtime.start(pod.id, spec, {
+      onEvent: (reason) => {
+        if (reason === "Created") swap();
+      },
+    });
     assert.deepEqual(readdirSync(join(machine.runtimeDirectory, "mounts")), []);
     await using cat = await runtime.exec(pod.id, "main", {
       command: ["cat", "/data/key", "/key"],

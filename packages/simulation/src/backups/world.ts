@@ -17,7 +17,7 @@ import { override } from "../override.ts";
 import { holeBytes, nodeName, Program, type Style } from "./program.ts";
 
 const packages = new URL("../../../", import.meta.url);
-/** The host does not export these. */
+// @boundaries-ignore The host does not export these.
 const archive = (await import(new URL("pod-host/src/volumes/archive.ts", packages).href)) as Pick<
   BackupVolumes,
   "pack" | "unpack"
@@ -127,7 +127,9 @@ export class BackupWorld implements AsyncDisposable {
       },
       pack: (...call) => this.#pack(...call),
       unpack: archive.unpack,
-      replace: async (_claim, _node, copy) => void (await copy("hold")),
+      replace: async (_claim, _node, copy) => {
+        await copy("hold");
+      },
       fill: async (_claim, _hold, write) => {
         rmSync(this.#restored, { recursive: true, force: true });
         mkdirSync(this.#restored);

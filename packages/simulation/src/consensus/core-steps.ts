@@ -50,6 +50,7 @@ interface CoreClass {
 
 /** The core is not exported by its package; it is reached by path, so that it is the one that the driver runs. */
 const corePath = new URL("../../../consensus-raft/src/core/raft-core.ts", import.meta.url).href;
+// @boundaries-ignore See above.
 const { RaftCore } = (await import(corePath)) as { readonly RaftCore: CoreClass };
 
 let watcher: StepWatcher | undefined;

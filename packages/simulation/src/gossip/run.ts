@@ -48,7 +48,7 @@ const idealFactor = 1.5;
 const cutOffMax = 20;
 const heavyWeather = { loss: 0.3, duplication: 0.05, latencyMs: [1, 60] } as const;
 
-export function mean(values: readonly number[]): number {
+function mean(values: readonly number[]): number {
   return values.reduce((sum, value) => sum + value, 0) / Math.max(1, values.length);
 }
 

@@ -325,7 +325,9 @@ class RunningAgent implements NodeAgent {
 
   #createDevices(): NodeDevices {
     const { devices: source, directory, runtimes } = this.#options;
-    const changes = new WorkQueue(this.#context, async () => void (await this.#register()));
+    const changes = new WorkQueue(this.#context, async () => {
+      await this.#register();
+    });
     return new NodeDevices({
       ...this.#context,
       source,

@@ -58,7 +58,10 @@ function send(client: Socket, message: SupervisorMessage, onWritten?: () => void
 function broadcast(message: SupervisorMessage): void {
   for (const [client, state] of clients) {
     if (++state.unreadEvents > maxUnreadEvents) client.destroy();
-    else send(client, message, () => void state.unreadEvents--);
+    else
+      send(client, message, () => {
+        state.unreadEvents--;
+      });
   }
 }
 
@@ -109,7 +112,7 @@ const server = createServer((client) => {
     const { id, ...request } = message as { readonly id: number } & SupervisorRequest;
     requests.add(request.verb, () => void answer(client, id, request));
   });
-  client.on("data", (chunk) => {
+  client.on("data", (chunk: Buffer) => {
     try {
       read(chunk);
     } catch {

@@ -41,7 +41,9 @@ async function bindEntries(
 ): Promise<void> {
   const pins: NamespaceFile[] = [];
   await using _ = {
-    [Symbol.asyncDispose]: async () => void (await Promise.all(pins.map((pin) => pin[Symbol.asyncDispose]()))),
+    [Symbol.asyncDispose]: async () => {
+      await Promise.all(pins.map((pin) => pin[Symbol.asyncDispose]()));
+    },
   };
   let table = "";
   for (const entry of entries) {

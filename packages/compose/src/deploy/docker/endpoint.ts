@@ -63,6 +63,7 @@ async function getThroughCommand<T>({ environment }: Caller, path: string, signa
   });
   const complaint = text(child.stderr);
   try {
+    // @ts-expect-error Node takes a pair of its own streams too, but its types name only those of the web.
     return await getJson(Duplex.from({ readable: child.stdout, writable: child.stdin }), path, signal);
   } catch (cause) {
     child.kill();

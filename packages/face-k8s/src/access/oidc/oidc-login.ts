@@ -25,7 +25,8 @@ async function readAuthority(file: string): Promise<string> {
   try {
     const pem = decodeText(await readFile(file), file);
     // TLS would ignore a file without a certificate, and then fail with a message that does not name it.
-    void new X509Certificate(pem);
+    // oxlint-disable-next-line no-new
+    new X509Certificate(pem);
     return pem;
   } catch (error) {
     throw new InvalidValueError("oidcCaFile", file, `a file of certificates in PEM (${messageOf(error)})`);
