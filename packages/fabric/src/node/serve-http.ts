@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { createServer, type Server } from "node:http";
+import { createServer, type IncomingMessage, type Server } from "node:http";
 import { Server as TlsServer, type ServerOptions } from "node:https";
 import type { AddressInfo, Socket } from "node:net";
 import { join } from "node:path";
@@ -101,10 +101,17 @@ export async function serveHttp(
   };
 }
 
+/** Some clients offer `h2c` with every request. With a body, that is an ordinary request, for which Node would pass `upgrade` no socket. */
+function isUpgrade(this: Server, { headers }: IncomingMessage): boolean {
+  const hasBody = headers["transfer-encoding"] !== undefined || Number(headers["content-length"] ?? 0) > 0;
+  return !hasBody && this.listenerCount("upgrade") > 0;
+}
+
 async function createFor(options: ServeHttpOptions, signal: AbortSignal): Promise<Server> {
   const { tls, clock, logger } = options;
-  if (tls === undefined) return createServer(options.server ?? {});
-  const server = new TlsServer(options.server ?? {});
+  const settings = { shouldUpgradeCallback: isUpgrade, ...options.server };
+  if (tls === undefined) return createServer(settings);
+  const server = new TlsServer(settings);
   acceptRequestBeforeDrain(server);
   const renewal = { access: tls.access, names: [...new Set(tls.names)], clock, logger, signal };
   const install = async (credentials: ServerCredentials): Promise<void> => {
