@@ -54,8 +54,10 @@ export class Backlog {
   }
 
   #drop(cause: Cause): void {
-    const gap = this.#gaps.get(cause) ?? { time: new Date(this.#clock.wallMs()).toISOString(), count: 0 };
-    this.#gaps.set(cause, gap);
+    const gap = this.#gaps.getOrInsertComputed(cause, () => ({
+      time: new Date(this.#clock.wallMs()).toISOString(),
+      count: 0,
+    }));
     gap.count += 1;
     this.lost += 1;
     this.#metrics?.count("revoada_audit_lost_records_total", 1, { cause });

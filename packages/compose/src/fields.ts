@@ -119,8 +119,10 @@ export class Fields {
 
   #childOf(key: string, value: unknown, pattern: string): Fields {
     const fullPattern = [this.#pattern, pattern].filter(Boolean).join(".");
-    const child = this.#children.get(key) ?? new Fields(value, this.#report, this.at(key), fullPattern);
-    this.#children.set(key, child);
+    const child = this.#children.getOrInsertComputed(
+      key,
+      () => new Fields(value, this.#report, this.at(key), fullPattern),
+    );
     return child;
   }
 }

@@ -66,8 +66,7 @@ export class DeliveryQueue {
   }
 
   #stateOf({ id }: TargetEntry): TargetState {
-    const state = this.#states.get(id) ?? new TargetState();
-    this.#states.set(id, state);
+    const state = this.#states.getOrInsertComputed(id, () => new TargetState());
     return state;
   }
 

@@ -255,8 +255,7 @@ export class DnsServer implements AsyncDisposable {
       ({ host, port }) => port !== 53 || (host !== this.#host && host !== this.#serviceAddress),
     );
     const key = servers.map(({ host, port }) => `${host} ${port}`).join();
-    const forwarder = this.#forwarders.get(key) ?? new DnsForwarder(servers);
-    this.#forwarders.set(key, forwarder);
+    const forwarder = this.#forwarders.getOrInsertComputed(key, () => new DnsForwarder(servers));
     return forwarder;
   }
 }

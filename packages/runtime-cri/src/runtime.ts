@@ -180,7 +180,9 @@ class Runtime implements CriRuntime {
       this.#sandboxes.set(sandbox.pod.id, sandbox);
     }
     const imageDirectory = await this.#context.images.directory();
-    const reclaim = async (): Promise<void> => void (await this.#context.images.collect({}, true));
+    const reclaim = async (): Promise<void> => {
+      await this.#context.images.collect({}, true);
+    };
     if (imageDirectory !== undefined)
       this.storage = {
         directory: imageDirectory,
@@ -217,8 +219,7 @@ class Runtime implements CriRuntime {
   async prepare(pod: RunPod): Promise<PodNetwork> {
     await this.#options.networkReady?.(pod);
     this.#assertPortsFree(pod);
-    const sandbox = this.#sandboxes.get(pod.id) ?? new Sandbox(this.#context, pod);
-    this.#sandboxes.set(pod.id, sandbox);
+    const sandbox = this.#sandboxes.getOrInsertComputed(pod.id, () => new Sandbox(this.#context, pod));
     await sandbox.prepare();
     this.#announcePorts(sandbox);
     await this.#options.sandboxReady?.(pod, sandbox.containers.size === 0);

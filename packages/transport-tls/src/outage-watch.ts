@@ -70,8 +70,7 @@ export class OutageWatch {
   check(peer: NodeId, nowMs: number): void {
     const channels = this.#options.channels(peer);
     if (this.#searches.has(peer) || channels.every(({ waitingSinceMs }) => waitingSinceMs === undefined)) return;
-    const known = this.#peers.get(peer) ?? { firstMs: nowMs, restUntilMs: nowMs };
-    this.#peers.set(peer, known);
+    const known = this.#peers.getOrInsertComputed(peer, () => ({ firstMs: nowMs, restUntilMs: nowMs }));
     const heardAtMs = lastHeardMs(channels);
     if (nowMs < known.restUntilMs || nowMs - Math.max(heardAtMs, known.firstMs) >= searchMs) return;
     const roundTripMs = shortestRoundTripMs(channels);

@@ -42,8 +42,7 @@ export async function measureMemory({
   const agents = service(podAccessKey)?.agents;
   const usages = new Map<string, MemoryUsage>();
   if (agents === undefined) return usages;
-  const silent = silentNodes.get(agents) ?? new Set();
-  silentNodes.set(agents, silent);
+  const silent = silentNodes.getOrInsert(agents, new Set());
   const asking = nodes
     .list()
     .filter(({ isAlive }) => isAlive)

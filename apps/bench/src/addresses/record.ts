@@ -43,7 +43,7 @@ export class AddressRecord {
 
   addReply(request: string, mac: string): void {
     this.holder = mac;
-    this.#replies.set(request, (this.#replies.get(request) ?? new Set<string>()).add(mac));
+    this.#replies.getOrInsert(request, new Set()).add(mac);
   }
 
   /** True if the latest requests whose time is up began after `sinceMs`, and none has failed since. */

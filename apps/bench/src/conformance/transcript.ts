@@ -31,8 +31,7 @@ export class Transcript {
   /** Returns a result if this line ends a test. */
   add(line: string): Result | undefined {
     const [, process = "", text = line] = /^\[(\d+)\] (.*)$/s.exec(line) ?? [];
-    const lines = this.#lines.get(process) ?? [];
-    this.#lines.set(process, lines);
+    const lines = this.#lines.getOrInsert(process, []);
     const [, verdict, quoted] = /\{"msg":"(PASSED|FAILED) ((?:[^"\\]|\\.)*)"/.exec(text) ?? [];
     if (verdict === undefined) {
       if (lines.length < maxLogLines) lines.push(text);

@@ -180,8 +180,7 @@ export class Soak implements AsyncDisposable {
 
   async #observeExpiry(): Promise<void> {
     const observe = (name: string, members: readonly string[]): void => {
-      const turnover = this.#turnovers.get(name) ?? new Turnover();
-      this.#turnovers.set(name, turnover);
+      const turnover = this.#turnovers.getOrInsertComputed(name, () => new Turnover());
       turnover.observe(members);
     };
     for (const [name, files] of Object.entries(expiringFiles))

@@ -28,8 +28,10 @@ export function ownModuleResolver(entryUrl: string, directories: Directories = n
       if (url.startsWith(directory)) return { url, format: "module", shortCircuit: true };
     }
     if (!specifier.startsWith(ownScope)) return nextResolve(specifier, context);
-    const resolved = imported.get(specifier) ?? { ...nextResolve(specifier, context), shortCircuit: true };
-    imported.set(specifier, resolved);
+    const resolved = imported.getOrInsertComputed(specifier, () => ({
+      ...nextResolve(specifier, context),
+      shortCircuit: true,
+    }));
     add(resolved.url);
     return resolved;
   };

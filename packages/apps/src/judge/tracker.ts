@@ -92,8 +92,7 @@ export class AppTracker {
     const isFailing = wasFailing || this.standing.fault?.link === "job";
     for (const id of this.#failures.keys()) if (!app.parts.some((part) => part.id === id)) this.#failures.delete(id);
     const parts = app.parts.map((part) => {
-      const log = this.#failures.get(part.id) ?? new FailureLog();
-      this.#failures.set(part.id, log);
+      const log = this.#failures.getOrInsertComputed(part.id, () => new FailureLog());
       const judged = log.apply(part, isFailing, nowMs);
       this.#wakeAt(log.dueMs);
       return judged;

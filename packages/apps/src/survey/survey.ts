@@ -52,8 +52,15 @@ export async function survey(surroundings: Surroundings, earlier: Survey | undef
   const apps = new Map<string, Surveyed>();
   const owners = new Map<string, readonly string[]>();
   const appOf = ({ id, namespace, isProject }: Identity): Surveyed => {
-    const app = apps.get(id) ?? { id, namespace, isProject, parts: [], urls: [], published: [], isProxy: false };
-    apps.set(id, app);
+    const app = apps.getOrInsertComputed(id, () => ({
+      id,
+      namespace,
+      isProject,
+      parts: [],
+      urls: [],
+      published: [],
+      isProxy: false,
+    }));
     return app;
   };
   for (const part of parts) appOf(identityOf(part)).parts.push(part);

@@ -89,8 +89,7 @@ export class SectorFile {
   /** Flips bits of one byte in every stored copy. */
   corrupt(offset: number, mask: number): void {
     const page = Math.floor(offset / pageBytes);
-    const durable = this.#durable.get(page) ?? new Uint8Array(pageBytes);
-    this.#durable.set(page, durable);
+    const durable = this.#durable.getOrInsertComputed(page, () => new Uint8Array(pageBytes));
     for (const bytes of [durable, ...this.#layers.flatMap((layer) => layer.pages.get(page)?.bytes ?? [])]) {
       const place = offset - page * pageBytes;
       bytes[place] = (bytes[place] as number) ^ mask;
@@ -156,8 +155,7 @@ export class SectorFile {
       this.#durable.set(page, bytes);
       return;
     }
-    const durable = this.#durable.get(page) ?? new Uint8Array(pageBytes);
-    this.#durable.set(page, durable);
+    const durable = this.#durable.getOrInsertComputed(page, () => new Uint8Array(pageBytes));
     copySectors(bytes, durable, sectors);
   }
 

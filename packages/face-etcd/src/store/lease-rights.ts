@@ -32,8 +32,7 @@ export class LeaseRights {
     const keys = await this.#keysOf(id);
     if (keys.length === 0) return;
     if (!ownsAny(caller, keys)) throw errors.denied;
-    const own = this.#ownUntilMs.get(caller) ?? new Map<bigint, number>();
-    this.#ownUntilMs.set(caller, own);
+    const own = this.#ownUntilMs.getOrInsert(caller, new Map());
     setBounded(own, id, this.#clock.monotonicMs() + verdictMs, maxVerdicts);
   }
 

@@ -63,8 +63,7 @@ export class ItemCache {
   /** Keeps a page of cached items, if it begins a list or continues the kept one. A complete list can be served again without a scan. */
   keepPage(kind: Kind, namespace: string, after: ResourceRef | undefined, page: EncodedList): void {
     if (this.isFull || this.#bytes === 0 || page.items.length === 0) return;
-    const lists = this.#lists.get(kind) ?? new Map<string, EncodedList>();
-    this.#lists.set(kind, lists);
+    const lists = this.#lists.getOrInsert(kind, new Map());
     const kept = lists.get(namespace);
     if (after === undefined) {
       if (kept === undefined || kept.revision <= page.revision) lists.set(namespace, page);

@@ -17,8 +17,7 @@ export class Turns {
   }
 
   async run<Result>(key: string, write: () => Promise<Result>): Promise<Result> {
-    const queue = this.#queues.get(key) ?? { length: 0 };
-    this.#queues.set(key, queue);
+    const queue = this.#queues.getOrInsertComputed(key, () => ({ length: 0 }));
     queue.length += 1;
     try {
       return await this.#lock.run(key, async () => {

@@ -43,7 +43,7 @@ const knownProperties = new WeakMap<ClientNode, Fields<string>>();
 
 /** What constraints and interpolations can refer to. */
 export function propertiesOf(node: ClientNode): Fields<string> {
-  const properties = knownProperties.get(node) ?? {
+  const properties = knownProperties.getOrInsertComputed(node, () => ({
     ...withPrefix("attr.", node.Attributes),
     ...withPrefix("meta.", node.Meta),
     ...withPrefix("node.", {
@@ -54,8 +54,7 @@ export function propertiesOf(node: ClientNode): Fields<string> {
       pool: node.NodePool,
       region,
     }),
-  };
-  knownProperties.set(node, properties);
+  }));
   return properties;
 }
 

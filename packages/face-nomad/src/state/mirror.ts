@@ -120,7 +120,7 @@ export class Mirror {
       };
       const cancel = timeoutMs === undefined ? undefined : this.#context.clock.schedule(timeoutMs, wake);
       signal.addEventListener("abort", wake);
-      for (const scope of scopes) this.#waiters.set(scope, (this.#waiters.get(scope) ?? new Set()).add(wake));
+      for (const scope of scopes) this.#waiters.getOrInsert(scope, new Set()).add(wake);
     });
   }
 

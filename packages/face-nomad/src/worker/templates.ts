@@ -29,7 +29,7 @@ const mirrors = new WeakMap<
 function sharedMirror({ objects, clock, logger }: FaceWorkerContext, signal: AbortSignal): Mirror {
   signal.throwIfAborted();
   const stop = new AbortController();
-  const shared = mirrors.get(objects) ?? {
+  const shared = mirrors.getOrInsertComputed(objects, () => ({
     mirror: new Mirror({ objects, clock, logger, signal: stop.signal }, [
       "services",
       "sealedVariables",
@@ -38,8 +38,7 @@ function sharedMirror({ objects, clock, logger }: FaceWorkerContext, signal: Abo
     ]),
     stop,
     users: 0,
-  };
-  mirrors.set(objects, shared);
+  }));
   shared.users += 1;
   signal.addEventListener("abort", () => {
     shared.users -= 1;

@@ -136,8 +136,7 @@ export class ShimClients {
     this.disconnect(pods);
     const units = new Map(manager.table.all().map((unit) => [unit.state.pod?.id, unit]));
     for (const [pod, open] of pods) {
-      const client = this.#clients.get(pod) ?? new ShimClient(this.#context, open, this.#onEvent);
-      this.#clients.set(pod, client);
+      const client = this.#clients.getOrInsertComputed(pod, () => new ShimClient(this.#context, open, this.#onEvent));
       const unit = units.get(pod);
       const link = unit?.state.pod;
       client.assign(

@@ -51,8 +51,10 @@ const zoneFormats = new Map<string, Intl.DateTimeFormat>();
 /** The offset of a zone from UTC at an instant. Throws a RangeError for an unknown zone. */
 function offsetMs(zone: string | undefined, atMs: number): number {
   if (zone === undefined || zone === "UTC") return 0;
-  const format = zoneFormats.get(zone) ?? new Intl.DateTimeFormat("en", { timeZone: zone, timeZoneName: "longOffset" });
-  zoneFormats.set(zone, format);
+  const format = zoneFormats.getOrInsertComputed(
+    zone,
+    () => new Intl.DateTimeFormat("en", { timeZone: zone, timeZoneName: "longOffset" }),
+  );
   const [, sign, hours = 0, minutes = 0] = /GMT([+-])(\d+):(\d+)/.exec(format.format(atMs)) ?? [];
   return (sign === "-" ? -60_000 : 60_000) * (Number(hours) * 60 + Number(minutes));
 }

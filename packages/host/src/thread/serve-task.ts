@@ -133,8 +133,7 @@ function certificates({ access }: TaskServices, closed: AbortSignal): Part<"serv
   return {
     serverCertificate([names, id]) {
       if (id === undefined) return access.serverCertificate(names);
-      const server = servers.get(id) ?? new AbortController();
-      servers.set(id, server);
+      const server = servers.getOrInsertComputed(id, () => new AbortController());
       return access.serverCertificate(names, { signal: server.signal });
     },
     serverStopped([id]) {

@@ -123,8 +123,10 @@ export class TaskRunner implements AsyncDisposable {
   #threadOf(task: string): Thread {
     if (this.#isClosed) throw new Error("the node has stopped");
     const name = this.#isShared ? "shared" : task;
-    const thread = this.#threads.get(name) ?? new Thread(this.#limits, (error) => this.#onFailure(name, error));
-    this.#threads.set(name, thread);
+    const thread = this.#threads.getOrInsertComputed(
+      name,
+      () => new Thread(this.#limits, (error) => this.#onFailure(name, error)),
+    );
     return thread;
   }
 

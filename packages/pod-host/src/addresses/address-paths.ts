@@ -106,8 +106,7 @@ export class AddressPaths {
   }
 
   #movesOf(address: string): PathMoves {
-    const moves = this.#moves.get(address) ?? new PathMoves();
-    this.#moves.set(address, moves);
+    const moves = this.#moves.getOrInsertComputed(address, () => new PathMoves());
     return moves;
   }
 

@@ -42,7 +42,7 @@ export async function storedLines(context: VolumeNode): Promise<readonly VolumeL
   for await (const stored of eachStored(context, { group: "", kind: "Pod" })) {
     const pod = usableObject<Pod>(stored);
     for (const key of isPodFinished(pod) ? [] : claimsOf(pod).map(claimText))
-      users.set(key, (users.get(key) ?? new Set<string>()).add(pod.metadata.name));
+      users.getOrInsert(key, new Set()).add(pod.metadata.name);
   }
   const claims = await allStored(context, { group: "", kind: "PersistentVolumeClaim" });
   const lines = claims.map(async (stored): Promise<VolumeLine> => {

@@ -123,8 +123,7 @@ export class DnsZone {
 
   /** The names above it exist too, without records. After NXDOMAIN for one of them, a resolver may deny all names below (RFC 8020). */
   #addName(name: string): Map<string, DnsRecord> {
-    const records = this.#records.get(name) ?? new Map<string, DnsRecord>();
-    this.#records.set(name, records);
+    const records = this.#records.getOrInsert(name, new Map());
     const parent = name.slice(name.indexOf(".") + 1);
     if (isClusterName(parent) && !this.#records.has(parent)) this.#addName(parent);
     return records;

@@ -51,8 +51,7 @@ export class SessionClients {
 
   async #sessionOf(replica: SimulatedReplica, client: number): OpenSession {
     const { life } = replica;
-    const open = this.#open.get(life) ?? [];
-    this.#open.set(life, open);
+    const open = this.#open.getOrInsert(life, []);
     let session = await open[client]?.catch(() => undefined);
     if (session?.expired !== false) {
       const opening = this.#opened(replica, life);

@@ -66,8 +66,11 @@ export class Storage {
 
   /** Starts the service in a daemon. */
   start({ name, id, clock, catalog, objects, nodes, logger, random }: DaemonParts): DaemonVolumes {
-    const disk: MachineDisk = this.#disks.get(name) ?? { pools: new Map(), users: new Map(), uses: new Map() };
-    this.#disks.set(name, disk);
+    const disk: MachineDisk = this.#disks.getOrInsertComputed(name, () => ({
+      pools: new Map(),
+      users: new Map(),
+      uses: new Map(),
+    }));
     const node = Promise.withResolvers<StandbyNode>();
     this.#nodes.set(name, node.promise);
     const host = {

@@ -171,8 +171,7 @@ export function btrfsInspectors(clock: Clock, bytesPerSecond: number): (pool: Po
   const limits = { bytesPerSecond, reading: new Pacer(clock, bytesPerSecond), scrubbing: new Mutex() };
   const inspectors = new WeakMap<Pool, Inspector>();
   return (pool) => {
-    const inspector = inspectors.get(pool) ?? new BtrfsInspector(pool, limits);
-    inspectors.set(pool, inspector);
+    const inspector = inspectors.getOrInsertComputed(pool, () => new BtrfsInspector(pool, limits));
     return inspector;
   };
 }

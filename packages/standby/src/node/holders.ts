@@ -72,8 +72,10 @@ export class Holders {
   }
 
   of(id: string): Holder {
-    const holder = this.#holders.get(id) ?? new Holder(this.context, id, () => this.#holders.delete(id));
-    this.#holders.set(id, holder);
+    const holder = this.#holders.getOrInsertComputed(
+      id,
+      () => new Holder(this.context, id, () => this.#holders.delete(id)),
+    );
     return holder;
   }
 

@@ -15,7 +15,7 @@ function reportIn(facts: ClusterNode["facts"]): PathReport | undefined {
 }
 
 function addTo(sets: Map<string, Set<string>>, key: string, value: string): void {
-  sets.set(key, (sets.get(key) ?? new Set<string>()).add(value));
+  sets.getOrInsert(key, new Set()).add(value);
 }
 
 /** The probes between the pod networks of the live nodes, by the nodes' names. A probe goes there and back, so it tells of both directions. */

@@ -138,7 +138,7 @@ export class Informer {
   groupBy(keysOf: (object: CatalogObject) => readonly string[]): (key: string) => readonly CatalogObject[] {
     const groups = new Map<string, Set<CatalogObject>>();
     const add = (object: CatalogObject): void => {
-      for (const key of keysOf(object)) groups.set(key, (groups.get(key) ?? new Set()).add(object));
+      for (const key of keysOf(object)) groups.getOrInsert(key, new Set()).add(object);
     };
     const remove = (object: CatalogObject): void => {
       for (const key of keysOf(object)) {

@@ -62,8 +62,7 @@ export class WorkQueue {
       this.#failures.delete(key);
       return delayMs;
     } catch (error) {
-      const failures = this.#failures.get(key) ?? { count: 0, log: this.#failureLog(key) };
-      this.#failures.set(key, failures);
+      const failures = this.#failures.getOrInsertComputed(key, () => ({ count: 0, log: this.#failureLog(key) }));
       failures.log.record(error);
       return retryDelayMs(failures.count++);
     }

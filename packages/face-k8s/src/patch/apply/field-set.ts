@@ -44,8 +44,7 @@ export class FieldSet {
       this.#members.add(element);
       return;
     }
-    const child = this.#children.get(element) ?? new FieldSet();
-    this.#children.set(element, child);
+    const child = this.#children.getOrInsertComputed(element, () => new FieldSet());
     child.add(path, start + 1);
   }
 

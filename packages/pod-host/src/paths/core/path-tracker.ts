@@ -29,8 +29,7 @@ export class PathTracker {
   }
 
   record(key: string, probe: EchoResult, maxMisses: number): void {
-    const path = this.#paths.get(key) ?? { result: undefined, doubts: 0 };
-    this.#paths.set(key, path);
+    const path = this.#paths.getOrInsertComputed(key, () => ({ result: undefined, doubts: 0 }));
     const hasFailed = (path.result ?? "works") !== "works";
     const isAnswered = probe === "works";
     path.doubts = isAnswered === hasFailed ? path.doubts + 1 : 0;

@@ -220,8 +220,7 @@ export class FilterTable {
     if (known !== undefined) return known.matches;
     const servers = new Map<number, Set<string>>();
     for (const pod of this.pods.byAddress.values())
-      for (const number of numbersOf(port, pod))
-        servers.set(number, (servers.get(number) ?? new Set<string>()).add(pod.address));
+      for (const number of numbersOf(port, pod)) servers.getOrInsert(number, new Set()).add(pod.address);
     const found = [...servers].map(([number, addresses]) => {
       const set = this.#set("servers", [key, number], "ipv4_addr", () => [...addresses]);
       return `${portMatch(port.protocol, number)} ${server} @${set}`;

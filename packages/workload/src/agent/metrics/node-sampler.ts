@@ -117,8 +117,7 @@ export class NodeSampler {
     const running = runs.filter(({ state }) => state === "running");
     const containers: ContainerSample[] = [];
     for (const run of running) containers.push(await this.#container(run, round));
-    const totals = this.#totals.get(uid) ?? new PodTotals();
-    this.#totals.set(uid, totals);
+    const totals = this.#totals.getOrInsertComputed(uid, () => new PodTotals());
     const usage = totals.add(
       containers,
       runs.some(({ run, state }) => run > 0 || state === "exited"),

@@ -35,8 +35,7 @@ export class ReviewQueue<Owner> {
   readonly #lanes = new Map<string, Lane<Owner>>();
 
   add(review: Review<Owner>): void {
-    const lane = this.#lanes.get(laneOf(review)) ?? { queued: new Set(), running: 0 };
-    this.#lanes.set(laneOf(review), lane);
+    const lane = this.#lanes.getOrInsertComputed(laneOf(review), () => ({ queued: new Set(), running: 0 }));
     review.state = "queued";
     lane.queued.add(review);
   }

@@ -28,11 +28,10 @@ const decoded = new WeakMap<Secret, Values>();
 export function textsOf(source: ConfigMap | Secret): Values {
   if (source.kind === "ConfigMap") return (source as ConfigMap).data ?? {};
   const { data = {}, stringData = {} } = source as Secret;
-  const texts = decoded.get(source) ?? {
+  const texts = decoded.getOrInsertComputed(source, () => ({
     ...Object.fromEntries(Object.entries(data).map(([key, text]) => [key, textOfBase64(text)])),
     ...stringData,
-  };
-  decoded.set(source, texts);
+  }));
   return texts;
 }
 

@@ -78,8 +78,12 @@ function programsOf(view: ClusterView, mayMove: (pod: Pod) => boolean): readonly
     const { nodeName: name = "" } = pod.spec;
     const key = JSON.stringify([controllerOf(pod)?.uid ?? pod.metadata.uid, standbys.length > 0, pins.containers]);
     const requestsOn = requestsOf(pod, view.index.usable({ kind: "Node", name }), hasMixedArchitectures(view.index));
-    const program = programs.get(key) ?? { pod, homes: new Set(), standbys: new Set(), requestsOn };
-    programs.set(key, program);
+    const program = programs.getOrInsertComputed(key, () => ({
+      pod,
+      homes: new Set(),
+      standbys: new Set(),
+      requestsOn,
+    }));
     program.homes.add(name);
     for (const node of standbys) program.standbys.add(node);
   }

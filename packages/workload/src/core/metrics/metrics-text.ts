@@ -29,8 +29,7 @@ export class MetricsText {
     if (known !== undefined) return known;
     const family = name.replace(/_(bucket|sum|count)$/, "");
     const type = family !== name ? "histogram" : name.endsWith("_total") ? "counter" : "gauge";
-    const lines = this.#families.get(family) ?? [`# TYPE ${family} ${type}\n`];
-    this.#families.set(family, lines);
+    const lines = this.#families.getOrInsertComputed(family, () => [`# TYPE ${family} ${type}\n`]);
     return lines;
   }
 }

@@ -98,7 +98,7 @@ function barredDomains(pod: Pod, all: readonly NodeState[]): ReadonlyMap<string,
     for (const { pod: neighbour, term } of state.search.exclusions(labels)) {
       const domain = domainOf(state, term.topologyKey);
       if (domain === undefined || !matchesPod(term, neighbour, pod, state)) continue;
-      barred.set(term.topologyKey, (barred.get(term.topologyKey) ?? new Set<string>()).add(domain));
+      barred.getOrInsert(term.topologyKey, new Set()).add(domain);
     }
   }
   return barred;
