@@ -20,6 +20,11 @@ const tools = {
 
 type Product = keyof typeof tools;
 
+/** Gives a bundle the Node of its release, so that a comparison includes a change of Node. */
+const copyNode = `import { copyFileSync } from "node:fs";
+  import { fetchNode } from "./tools/package/node-binary.ts";
+  copyFileSync(await fetchNode(process.arch) + "/bin/node", process.argv[1] + "/node");`;
+
 function git(...args: readonly string[]): string | undefined {
   const { status, stdout, error } = spawnSync("git", args, { cwd: repository, encoding: "utf8" });
   if (error !== undefined) throw error;
@@ -37,7 +42,9 @@ export function packageableCommit(name: string): string {
 }
 
 async function run(cwd: string, program: string, ...args: readonly string[]): Promise<void> {
-  const running = promisify(execFile)(program, args, { cwd, timeout: stepTimeoutMs, maxBuffer: 2 ** 24 });
+  // npm 12 runs no install script without this.
+  const env = { ...process.env, npm_config_allow_scripts: "pnpm" };
+  const running = promisify(execFile)(program, args, { cwd, env, timeout: stepTimeoutMs, maxBuffer: 2 ** 24 });
   await running.finally(noteEnding(() => void running.child.kill()));
 }
 
@@ -71,6 +78,7 @@ async function cachedBuild(commit: string, product: Product): Promise<string> {
   const output = join(work, product);
   await checkOutAndInstall(hash, tree);
   await run(tree, process.execPath, ...tools[product], output);
+  if (product === "bundle") await run(tree, process.execPath, "--input-type=module", "--eval", copyNode, output);
   // After a power cut, the name could otherwise lead to empty files.
   await run(work, "sync", "--", ...globSync(join(output, "**")));
   try {
@@ -82,7 +90,7 @@ async function cachedBuild(commit: string, product: Product): Promise<string> {
   return directory;
 }
 
-/** Resolves with the directory that `pnpm bundle` writes at `commit`. Other runs share it: copy it, and run the copy. */
+/** Resolves with the directory that `pnpm bundle` writes at `commit`, and its Node. Other runs share it: copy it, and run the copy. */
 export function bundleOfCommit(commit: string): Promise<string> {
   return cachedBuild(commit, "bundle");
 }
