@@ -55,13 +55,21 @@ function fetchedTools() {
     "process.stdout.write(JSON.stringify({ node: process.execPath, version: process.versions.node, path: process.env.PATH }))";
   const packages = ["-p", `node@${nodeVersion}`, "-p", `pnpm@${pnpmVersion}`];
   // npm's own warnings are kept from the reader unless it fails; both packages place their binary in an install script.
+  // npm 12 runs those only if allowed. As a variable, that would also reach the `npm install` in one of them, which refuses it.
   const asked = spawnSync(
     "npx",
-    ["-y", "--loglevel=error", ...packages, "--", "node", "-e", isWindows ? `"${probe}"` : probe],
+    [
+      "-y",
+      "--loglevel=error",
+      "--allow-scripts=node,pnpm",
+      ...packages,
+      "--",
+      "node",
+      "-e",
+      isWindows ? `"${probe}"` : probe,
+    ],
     {
       cwd: root,
-      // npm 12 runs no install script without this. Earlier ones would refuse it as a flag.
-      env: { ...process.env, npm_config_allow_scripts: "node,pnpm" },
       encoding: "utf8",
       stdio: ["ignore", "pipe", "inherit"],
       shell: isWindows,

@@ -42,9 +42,7 @@ export function packageableCommit(name: string): string {
 }
 
 async function run(cwd: string, program: string, ...args: readonly string[]): Promise<void> {
-  // npm 12 runs no install script without this.
-  const env = { ...process.env, npm_config_allow_scripts: "pnpm" };
-  const running = promisify(execFile)(program, args, { cwd, env, timeout: stepTimeoutMs, maxBuffer: 2 ** 24 });
+  const running = promisify(execFile)(program, args, { cwd, timeout: stepTimeoutMs, maxBuffer: 2 ** 24 });
   await running.finally(noteEnding(() => void running.child.kill()));
 }
 
@@ -53,7 +51,16 @@ async function checkOutAndInstall(hash: string, tree: string): Promise<void> {
   await run(repository, "git", "archive", "--output", `${tree}.tar`, hash);
   await run(tree, "tar", "-xf", `${tree}.tar`);
   const { packageManager } = JSON.parse(readFileSync(join(tree, "package.json"), "utf8")) as { packageManager: string };
-  await run(tree, "npx", "--yes", "--loglevel=error", packageManager, "install", "--frozen-lockfile");
+  await run(
+    tree,
+    "npx",
+    "--yes",
+    "--loglevel=error",
+    "--allow-scripts=pnpm",
+    packageManager,
+    "install",
+    "--frozen-lockfile",
+  );
 }
 
 function removeAbandonedWork(cache: string): void {
