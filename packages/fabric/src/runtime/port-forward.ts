@@ -35,7 +35,9 @@ function streamOf(socket: Socket): AgentStream {
   const queue = new FrameQueue();
   const copy = async (): Promise<void> => {
     try {
-      for await (const bytes of socket) await queue.push({ channel: "stdout", bytes: bytes as Buffer });
+      // A server that has ended its answer may still read.
+      for await (const bytes of socket.iterator({ destroyOnReturn: false }))
+        await queue.push({ channel: "stdout", bytes: bytes as Buffer });
       queue.end();
     } catch {
       queue.end();

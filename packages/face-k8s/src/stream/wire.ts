@@ -15,9 +15,12 @@ export function socketWire(socket: Duplex, head: Uint8Array): Wire {
     async *read() {
       if (head.length > 0) yield head;
       try {
-        for await (const chunk of socket) yield chunk as Uint8Array;
+        for await (const chunk of socket.iterator({ destroyOnReturn: false })) yield chunk as Uint8Array;
       } catch {
         // A disconnect ends the stream.
+      } finally {
+        // A client that has only ended its input still gets the output.
+        if (!socket.readableEnded) socket.destroy();
       }
     },
     async write(bytes) {
