@@ -66,3 +66,15 @@ test("a node asks only pods of its own, and refuses a request that would carry a
   expect(await new Sender().send({ ...errand, address: "127.0.0.2" }, signal)).toEqual({});
   expect(() => parseErrand({ ...errand, host: "a\r\nb: c" })).toThrow("a host name");
 });
+
+test("a host that is an address gets a TLS handshake", async () => {
+  const { server, request } = await serve(() => undefined);
+  const firstBytes: unknown[] = [];
+  server.on("clientError", (error: Error & { rawPacket?: Buffer }, socket) => {
+    firstBytes.push(error.rawPacket?.[0]);
+    socket.destroy();
+  });
+  await send({ ...request, isTls: true, host: "127.0.0.1" }, { signal });
+  const handshakeRecord = 0x16;
+  expect(firstBytes).toEqual([handshakeRecord]);
+});

@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { get, type IncomingMessage } from "node:http";
-import { connect, type Socket } from "node:net";
+import { connect, isIP, type Socket } from "node:net";
 import { connect as connectTls, type TLSSocket } from "node:tls";
 import { ignore } from "@revoada/fabric/unstable/failures";
 import { fieldOf } from "@revoada/fabric/util";
@@ -98,8 +98,9 @@ export async function send(
     let certificate: Answer["certificate"];
     if (isTls) {
       stage = "handshake";
+      const isName = host !== "" && isIP(host) === 0;
       // Nothing secret is sent, and this machine need not trust the visitors' authority.
-      const tls = connectTls({ socket: tcp, rejectUnauthorized: false, ...(host !== "" && { servername: host }) });
+      const tls = connectTls({ socket: tcp, rejectUnauthorized: false, ...(isName && { servername: host }) });
       socket = tls.on("error", ignore("the step that waits reports it"));
       await once(tls, "secureConnect", { signal });
       certificate = certificateOf(tls, host);
