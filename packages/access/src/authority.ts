@@ -1,13 +1,16 @@
 import type { webcrypto } from "node:crypto";
 import { isIP } from "node:net";
+import { domainToASCII } from "node:url";
 import {
   AuthorityKeyIdentifierExtension,
   BasicConstraintsExtension,
   ExtendedKeyUsage,
   ExtendedKeyUsageExtension,
   type Extension,
+  type JsonAttributeObject,
   KeyUsageFlags,
   KeyUsagesExtension,
+  Name,
   Pkcs10CertificateRequest,
   SubjectAlternativeNameExtension,
   SubjectKeyIdentifierExtension,
@@ -33,13 +36,23 @@ function authorityPeriod(nowMs: number): Validity {
   return { fromMs: nowMs - backdateMs, untilMs: Math.max(nowMs, earliestClockMs) + authorityDays * dayMs };
 }
 
+/** A part of a name. In a bare string, the library would interpret backslashes, quotes and a leading `#`. */
+function literal(text: string): JsonAttributeObject {
+  return Name.isPrintableString(text) ? { printableString: text } : { utf8String: text };
+}
+
+/** Certificates hold internationalized names in ASCII: RFC 5280, section 7.2. No client can ask for a name that has no such form. */
+function asciiNames(names: readonly string[]): readonly string[] {
+  return names.map((name) => (/\P{ASCII}/u.test(name) ? domainToASCII(name) : name)).filter((name) => name !== "");
+}
+
 /** Creates a certificate authority that is valid for ten years. */
 export async function createAuthority(clusterName: string, nowMs: number, random: Random): Promise<AuthorityKeys> {
   const keys = await crypto.subtle.generateKey(algorithm, true, ["sign", "verify"]);
   const { fromMs, untilMs } = authorityPeriod(nowMs);
   const certificate = await X509CertificateGenerator.createSelfSigned({
     serialNumber: serial(random),
-    name: [{ CN: [`revoada-${clusterName}`] }],
+    name: new Name([{ CN: [literal(`revoada-${clusterName}`)] }]),
     notBefore: new Date(fromMs),
     notAfter: new Date(untilMs),
     keys,
@@ -111,9 +124,10 @@ export class Authority {
 
   /** A server's certificate for the public key of a PKCS #10 request (PEM), valid for `names`: DNS names and addresses. */
   signServer(request: string, names: readonly string[], period: { nowMs: number; ttlMs: number }): Promise<string> {
-    const alternatives = names.map((name) => ({ type: isIP(name) === 0 ? "dns" : "ip", value: name }) as const);
-    const [commonName = "revoada"] = names;
-    return this.#sign(request, [{ CN: [commonName] }], period, [
+    const hosts = asciiNames(names);
+    const alternatives = hosts.map((name) => ({ type: isIP(name) === 0 ? "dns" : "ip", value: name }) as const);
+    const [commonName = "revoada"] = hosts;
+    return this.#sign(request, new Name([{ CN: [literal(commonName)] }]), period, [
       new ExtendedKeyUsageExtension([ExtendedKeyUsage.serverAuth]),
       new SubjectAlternativeNameExtension(alternatives),
     ]);
@@ -121,13 +135,13 @@ export class Authority {
 
   /** A client's certificate: the user's name is its CN, and each group an O. */
   signClient(request: string, { name, groups }: FaceUser, period: { nowMs: number; ttlMs: number }): Promise<string> {
-    const subject = [...groups.map((group) => ({ O: [group] })), { CN: [name] }];
+    const subject = new Name([...groups.map((group) => ({ O: [literal(group)] })), { CN: [literal(name)] }]);
     return this.#sign(request, subject, period, [new ExtendedKeyUsageExtension([ExtendedKeyUsage.clientAuth])]);
   }
 
   async #sign(
     request: string,
-    subject: readonly Record<string, string[]>[],
+    subject: Name,
     { nowMs, ttlMs }: { readonly nowMs: number; readonly ttlMs: number },
     extensions: readonly Extension[],
   ): Promise<string> {
@@ -136,8 +150,8 @@ export class Authority {
     const publicKey = await asked.publicKey.export();
     const certificate = await X509CertificateGenerator.create({
       serialNumber: serial(this.#random),
-      subject: [...subject],
-      issuer: this.#issuer.subject,
+      subject,
+      issuer: this.#issuer.subjectName,
       notBefore: new Date(nowMs - backdateMs),
       notAfter: new Date(Math.min(nowMs + ttlMs, this.#issuer.notAfter.getTime())),
       publicKey,

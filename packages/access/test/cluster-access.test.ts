@@ -217,3 +217,21 @@ test("a TLS server takes the client certificate of a user that the cluster signe
   socket.destroy();
   listener.close();
 });
+
+test.each(["CORP\\alice", "CORP\\dave", "#ops", "#0c0561646d696e", '"admin"', 'Ana "Nina" Lima', "joão", "a, O=b"])(
+  "a client's certificate has %s as its name and group, character for character",
+  async (name) => {
+    const { access } = await cluster(1, 1);
+    const { request } = await createRequest();
+    const certificate = await access[0]!.signClient(request, { name, groups: [name] }, { ttlMs: 60_000 });
+    expect(new X509Certificate(certificate).toLegacyObject().subject).toEqual({ CN: name, O: name });
+  },
+);
+
+test("a server's certificate has an internationalized name as clients send it", async () => {
+  const { access } = await cluster(1, 1);
+  const { certificate } = await access[0]!.serverCertificate(["são-paulo.example.org", "não é", "my_host", "::1"]);
+  expect(new X509Certificate(certificate).subjectAltName).toBe(
+    "DNS:xn--so-paulo-rza.example.org, DNS:my_host, IP Address:0:0:0:0:0:0:0:1",
+  );
+});
