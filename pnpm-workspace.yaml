@@ -24,7 +24,7 @@ catalog:
   "@microsoft/api-extractor": 7.61.3
   "@multiformats/multiaddr": 13.0.3
   "@noble/hashes": 2.5.1
-  "@peculiar/x509": 3.1.1
+  "@peculiar/x509": 3.2.0
   "@rgrove/parse-xml": 5.0.0
   "@types/dns-packet": 5.6.5
   "@types/node": 26.6.13
@@ -58,7 +58,7 @@ catalog:
   re2js: 2.14.0
   reflect-metadata: 0.2.2
   sherif: 1.13.0
-  turbo: 2.11.19
+  turbo: 2.11.20
   typescript: 7.1.2
   vitest: 5.1.2
   ws: 8.23.4
