@@ -49,6 +49,8 @@ test("the first client notices when the supervisor drops it, and reconnects to t
 
 test.each([
   [1, [{ remedy: "follow the release notes, drain the node, then run: kill 4711" }]],
+  // That of 0.5.0, which cannot pause.
+  [5, [{ remedy: "follow the release notes, drain the node, then run: kill 4711" }]],
   [protocolVersion, []],
 ])("a supervisor of version %i causes the warnings %j", async (version, expected) => {
   const directory = mkdtempSync(join(tmpdir(), "revoada-client-"));

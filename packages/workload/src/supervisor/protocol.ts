@@ -8,7 +8,7 @@ import type { LaunchCommand } from "./launch.ts";
  * A supervisor outlives upgrades of the daemon, so both sides ignore unknown fields and no field may change its
  * meaning. Raise the version for a fix that is worth restarting the programs: the daemon warns about older supervisors.
  */
-export const protocolVersion: number = 5;
+export const protocolVersion: number = 6;
 
 const maxLineBytes: number = 4 * 1024 * 1024;
 
@@ -83,7 +83,7 @@ export type SupervisorRequest =
   | { readonly verb: "session"; readonly untilNs: string; readonly graceMs?: number }
   /** The pod's exclusive programs outlast the session by this time; null for ever. Since version 3. */
   | { readonly verb: "patience"; readonly pod: string; readonly patienceMs: number | null }
-  /** The pod's exclusive programs are paused instead of stopped, for at most this time. Earlier supervisors refuse it. */
+  /** The pod's exclusive programs are paused instead of stopped, for at most this time. Since version 6, like `resume`. */
   | { readonly verb: "allow-pause"; readonly pod: string; readonly limitMs: number }
   | { readonly verb: "resume"; readonly pod: string }
   /** Answers for this node while a program runs. Since version 3. */
