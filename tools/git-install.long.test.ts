@@ -1,7 +1,7 @@
 /** Installs the checked-out commit by its git URL, and runs it on the oldest Node that it admits. */
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { stripTypeScriptTypes } from "node:module";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
@@ -23,8 +23,17 @@ function installPlugin(modules: string): void {
   );
 }
 
+/** The file that Node runs in the unit of this installation. */
+async function programOfUnit(command: string, image: string): Promise<string> {
+  mkdirSync(join(image, "etc"), { recursive: true });
+  writeFileSync(join(image, "etc/revoada.yaml"), 'dataDir: /var/lib/revoada\nprocesses: "on"\n');
+  await runProgram(process.execPath, [command, "service", "install", "--root", image]);
+  const unit = readFileSync(join(image, "etc/systemd/system/revoada.service"), "utf8");
+  return /^ExecStart=\S+ (\S+) up /m.exec(unit)?.[1] ?? unit;
+}
+
 test.skipIf(!hasOldestNode)(
-  "an installation by git URL is small, and runs a plugin",
+  "an installation by git URL is small, runs a plugin, and has a unit that starts after an upgrade",
   { timeout: 600_000 },
   async () => {
     const cwd = mkdtempSync(join(tmpdir(), "revoada-git-"));
@@ -45,6 +54,11 @@ test.skipIf(!hasOldestNode)(
 
     const inFormerUnit = join(cwd, "lib/node_modules/revoada-monorepo/apps/node/dist/main.js");
     expect(await runProgram("oldest-node", [inFormerUnit, "--version"])).toBe(version);
+
+    const started = await programOfUnit(command, join(cwd, "image"));
+    // As npm does at an upgrade.
+    rmSync(join(cwd, "lib/node_modules/revoada-monorepo/node_modules/.revoada"), { recursive: true });
+    expect(await runProgram(process.execPath, [started, "--version"], { cwd, env })).toBe(version);
 
     installPlugin(join(cwd, "lib/node_modules"));
     const dataFlag = `--data-dir=${join(cwd, "data")}`;
