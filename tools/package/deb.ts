@@ -9,8 +9,11 @@ import { runProgram } from "./programs.ts";
 
 const debianArchitectures: Readonly<Record<Architecture, string>> = { x64: "amd64", arm64: "arm64" };
 
-/** What Node is linked against. */
-const depends = ["libatomic1", "libc6 (>= 2.28)", "libgcc-s1", "libstdc++6"];
+/**
+ * What Node is linked against. As plain dependencies, they would let dpkg unpack an upgrade that it cannot configure. If no mirror has them,
+ * `apt --fix-broken install` then removes the package, and stops the node.
+ */
+const preDepends = ["libatomic1", "libc6 (>= 2.28)", "libgcc-s1", "libstdc++6"];
 /** What `revoada init` checks for, backups and standby volumes. */
 const recommends = [
   "btrfs-progs",
@@ -39,9 +42,9 @@ const pages = ["CHANGELOG.md", "docs/upgrading.md", "docs/releases"];
 
 /** Each maintainer script, and the files that run before its own lines. */
 const scripts = {
-  postinst: ["releases.sh", "activate.sh"],
-  prerm: [],
-  postrm: ["releases.sh", "deactivate.sh"],
+  postinst: ["releases.sh", "service.sh", "activate.sh"],
+  prerm: ["service.sh"],
+  postrm: ["releases.sh", "service.sh", "deactivate.sh"],
 };
 
 /** What to make a package of. */
@@ -97,7 +100,7 @@ Version: ${version}
 Architecture: ${debianArchitectures[architecture]}
 Maintainer: The Revoada project
 Installed-Size: ${sizeKiB}
-Depends: ${depends.join(", ")}
+Pre-Depends: ${preDepends.join(", ")}
 Recommends: ${recommends.join(", ")}
 Suggests: ${suggests.join(", ")}
 Section: admin

@@ -4,7 +4,13 @@ if [ "$1" = configure ]; then
   mkdir -p -m 755 "$program/releases"
   release=$(mktemp -d "$program/releases/@VERSION@-XXXXXX")
   # Not every file system has hard links.
-  cp -al "$program/package/." "$release" 2>/dev/null || cp -a --remove-destination "$program/package/." "$release"
+  if ! errors=$(cp -al "$program/package/." "$release" 2>/dev/null || cp -a --remove-destination "$program/package/." "$release" 2>&1); then
+    rm -rf "$release"
+    # A full disk fails each of a thousand files.
+    printf '%s\n' "$errors" | sed -n 1p >&2
+    echo "revoada: @VERSION@ is not installed yet. Remove the cause, then run: dpkg --configure revoada" >&2
+    exit 1
+  fi
   chmod 755 "$release"
   # After a power cut, the link must not lead to half a release.
   sync -f "$release"

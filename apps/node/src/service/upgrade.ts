@@ -1,6 +1,8 @@
 /** `revoada service upgrade`: lets the service run this installation. The package calls it after each installation. */
 import { spawnSync } from "node:child_process";
-import { chmodSync, existsSync, readlinkSync, renameSync, writeFileSync } from "node:fs";
+import { existsSync, readlinkSync } from "node:fs";
+import { writeDurably } from "@revoada/fabric/node";
+import { messageOf } from "@revoada/fabric/util";
 import { type NodeStatus, version } from "@revoada/host/client";
 import { compareVersions } from "@revoada/topology";
 import { ServiceError, UpgradeDeferredError } from "../errors.ts";
@@ -33,13 +35,16 @@ export function requireValidSettings([program = "", ...words]: readonly string[]
 }
 
 /** True if the unit has changed. */
-function writeUnit(options: UpgradeOptions): boolean {
+async function writeUnit(options: UpgradeOptions): Promise<boolean> {
   const { text, isEdited } = upgradedUnit(options.unit, options);
   if (text === options.unit) return false;
   const path = unitPath("/");
-  writeFileSync(`${path}.new`, text, { flush: true });
-  chmodSync(`${path}.new`, 0o644);
-  renameSync(`${path}.new`, path);
+  await writeDurably(path, [Buffer.from(text)], { mode: 0o644 }).catch((error: unknown) => {
+    throw new UpgradeDeferredError(
+      `cannot write ${path}: ${messageOf(error)}`,
+      "Correct that, then run: revoada service upgrade",
+    );
+  });
   if (hasSystemd()) systemctl("/", "daemon-reload");
   options.say(`${unitName} now starts ${options.command.join(" ")}`);
   if (isEdited) options.say("it has lines of your own, so the rest stays; revoada service install would replace it");
@@ -71,7 +76,7 @@ export async function upgradeService(options: UpgradeOptions): Promise<void> {
       })
     : undefined;
   if (before !== undefined && !options.allowsDowngrade) refuseDowngrade(before);
-  const isUnitNew = writeUnit(options);
+  const isUnitNew = await writeUnit(options);
   if (!isRunning) return say(`${unitName} is not running; it will run ${version} from its next start`);
   if (!isUnitNew && before?.version === version && runsThisNode(before.pid)) return say(`this node runs ${version}`);
   if (!options.mayRestart) return say(`the daemon was not restarted. To run ${version}, run: revoada service upgrade`);

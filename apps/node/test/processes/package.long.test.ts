@@ -160,8 +160,34 @@ describe.skipIf(process.getuid?.() !== 0 || !existsSync(debianRoot))("the packag
     await runPod("after");
   });
 
-  test("removal leaves nothing of the program", async () => {
-    await guest.run("dpkg --remove revoada");
+  test("an upgrade on a machine without one of Node's libraries is refused, and leaves the package installed", async () => {
+    await guest.run("cp /var/lib/dpkg/status /tmp; sed -i '/^Package: libatomic1$/,/^$/d' /var/lib/dpkg/status");
+    expect(await guest.run(`! ${install} 2>&1`)).toContain("libatomic1 is not installed");
+    expect(await lines("dpkg-query --show --showformat '${db:Status-Status}' revoada")).toEqual(["installed"]);
+    await guest.run("cp /tmp/status /var/lib/dpkg");
+  });
+
+  test("an upgrade on a full disk names the cause once, and the command that finishes it", async () => {
+    const before = await lines(current);
+    const output = await lines(`dpkg --unpack /mnt/revoada_*.deb >/dev/null
+      unshare --mount sh -ec 'mount -t tmpfs -o size=64k full /usr/lib/revoada/releases; ! dpkg --configure revoada 2>&1'`);
+    expect(output.filter((line) => line.includes("No space left on device"))).toHaveLength(1);
+    expect(output).toContainEqual(expect.stringMatching(/then run: dpkg --configure revoada$/));
+    expect(await lines(current)).toEqual(before);
+    expect(await guest.run("dpkg --configure revoada")).toContain(`this node runs ${version}`);
+  });
+
+  test("a unit that cannot be rewritten stays whole, and the error names it", async () => {
+    const output = await guest.run(`sed '/^RestartSec/d' /etc/systemd/system/revoada.service >/tmp/unit
+      unshare --mount bash -ec 'mount -t tmpfs -o size=4k full /etc/systemd/system; cd /etc/systemd/system
+        cp /tmp/unit revoada.service; ! revoada service upgrade 2>&1; cmp /tmp/unit revoada.service; ls'`);
+    expect(output).toMatch(/NODE_UPGRADE_DEFERRED.*\/etc\/systemd\/system\/revoada\.service.*no space left on device/);
+    expect(output).toMatch(/revoada service upgrade\nrevoada\.service\n$/);
+  });
+
+  test("removal stops the node and leaves nothing of the program, also after an interrupted upgrade", async () => {
+    await guest.run("dpkg --unpack /mnt/revoada_*.deb; dpkg --remove revoada");
+    expect(await guest.run("find /etc/systemd -name revoada.service")).toBe("");
     expect(await guest.run("find /usr -name '*revoada*' -not -path '/usr/local/*'")).toBe("");
   });
 });
