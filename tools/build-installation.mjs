@@ -12,7 +12,7 @@ import {
   symlinkSync,
 } from "node:fs";
 import { homedir } from "node:os";
-import { basename, delimiter, dirname, join, relative } from "node:path";
+import { basename, dirname, join, relative } from "node:path";
 import process from "node:process";
 
 const signals = ["SIGINT", "SIGHUP"];
@@ -36,8 +36,6 @@ function writeBundle(root, output) {
       pnpm_config_cache_dir: join(work, "pnpm"),
       pnpm_config_store_dir: join(work, "store"),
       ...process.env,
-      // The PATH of a service may lack this Node's npx.
-      PATH: [dirname(process.execPath), process.env.PATH].filter(Boolean).join(delimiter),
     };
     const words = [join(sources, "tools/bootstrap.mjs"), "bundle", output];
     const { status, signal } = spawnSync(process.execPath, words, { env, stdio: ["ignore", "ignore", "inherit"] });

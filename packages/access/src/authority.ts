@@ -129,7 +129,8 @@ export class Authority {
     const [commonName = "revoada"] = hosts;
     return this.#sign(request, new Name([{ CN: [literal(commonName)] }]), period, [
       new ExtendedKeyUsageExtension([ExtendedKeyUsage.serverAuth]),
-      new SubjectAlternativeNameExtension(alternatives),
+      // RFC 5280 forbids an empty list.
+      ...(hosts.length === 0 ? [] : [new SubjectAlternativeNameExtension(alternatives)]),
     ]);
   }
 

@@ -234,4 +234,6 @@ test("a server's certificate has an internationalized name as clients send it", 
   expect(new X509Certificate(certificate).subjectAltName).toBe(
     "DNS:xn--so-paulo-rza.example.org, DNS:my_host, IP Address:0:0:0:0:0:0:0:1",
   );
+  const nameless = await access[0]!.serverCertificate(["não é"]);
+  expect(new X509Certificate(nameless.certificate).subjectAltName).toBeUndefined();
 });

@@ -83,6 +83,16 @@ test("a token that the request does not carry names no caller", async () => {
   expect([calls("authenticate"), calls()]).toEqual([[["bert", undefined]], [[undefined, "Note a"]]]);
 });
 
+test("a certificate names its user as the cluster knows them, without escapes", async () => {
+  const base64 = `MIHsMIGfAhRA5UB9Q1q+W7sDUNL9fny0VwVp7DAFBgMrZXAwGTEXMBUGA1UEAwwOQ09SUFxhbm5hLCBvcHMwHhcNMjcwMTA4MTI1
+    NDMxWhcNMjcwMTA5MTI1NDMxWjAZMRcwFQYDVQQDDA5DT1JQXGFubmEsIG9wczAqMAUGAytlcAMhAFE2+3wxf0Q9aIYW873TZQig
+    NM0TZ/zSnwfDJ7bAsgXfMAUGAytlcANBAJhXLNSbfJUmWLe+xyoUG2/aslUDS1oU7UdfCiGoCB/mSlfJfGRbPNRZ7gop8cSKvtQ6
+    af5lHmGBxNfBKL9cfgo=`;
+  const { ask, calls } = await serve(async ({ access }) => access.verifyClient?.(Buffer.from(base64, "base64")));
+  await ask("");
+  expect(calls("authenticate")).toEqual([["CORP\\anna, ops", undefined]]);
+});
+
 test("a face that records its requests gets no other records", async () => {
   const { ask, calls } = await serve(async (context, caller) => {
     await read(context, "a");

@@ -100,7 +100,8 @@ function checks(access: ClusterAccess, requests: HttpRequests, auditor: Auditor)
 
 function commonName(certificate: Uint8Array): string | undefined {
   try {
-    return /^CN=(.*)/m.exec(new X509Certificate(certificate).subject)?.[1];
+    // The text of `subject` escapes its values.
+    return [new X509Certificate(certificate).toLegacyObject().subject.CN].flat()[0];
   } catch {
     return undefined;
   }
