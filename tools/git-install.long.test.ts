@@ -33,7 +33,7 @@ async function programOfUnit(command: string, image: string): Promise<string> {
 }
 
 test.skipIf(!hasOldestNode)(
-  "an installation by git URL is small, runs a plugin, and has a unit that starts after an upgrade",
+  "an installation by git URL is small, runs a plugin, and has a unit that says what to do after an upgrade",
   { timeout: 600_000 },
   async () => {
     const cwd = mkdtempSync(join(tmpdir(), "revoada-git-"));
@@ -58,7 +58,10 @@ test.skipIf(!hasOldestNode)(
     const started = await programOfUnit(command, join(cwd, "image"));
     // As npm does at an upgrade.
     rmSync(join(cwd, "lib/node_modules/revoada-monorepo/node_modules/.revoada"), { recursive: true });
-    expect(await runProgram(process.execPath, [started, "--version"], { cwd, env })).toBe(version);
+    const asService = ["-c", 'SYSTEMD_EXEC_PID=$$ exec "$@"', "sh", process.execPath, started, "--version"];
+    await expect(runProgram("sh", asService, { cwd, env })).rejects.toThrow("run: revoada version");
+    await runProgram(process.execPath, [command, "version"], { cwd, env });
+    expect(await runProgram("sh", asService, { cwd, env })).toBe(version);
 
     installPlugin(join(cwd, "lib/node_modules"));
     const dataFlag = `--data-dir=${join(cwd, "data")}`;

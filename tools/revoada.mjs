@@ -21,6 +21,11 @@ if (Number.parseInt(process.versions.node, 10) < 26) {
 }
 
 if (!existsSync(bundle)) {
+  // A service may lack the right to write here, or a network, and its umask would lock other users out. systemd keeps restarting it.
+  if (process.env.SYSTEMD_EXEC_PID === String(process.pid)) {
+    process.stderr.write("revoada: it is not built yet. As the user who installed it, run: revoada version\n");
+    process.exit(1);
+  }
   process.stderr.write("revoada: building it, once\n");
   const { buildInstallation } = await import("./build-installation.mjs");
   try {

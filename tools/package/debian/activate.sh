@@ -1,6 +1,7 @@
 if [ "$1" = configure ]; then
   # Before the switch, since a command may just be starting from the release that is current.
   delete_unused_releases
+  trap 'echo "revoada: @VERSION@ is not installed yet. Remove the cause, then run: dpkg --configure revoada" >&2' EXIT
   mkdir -p -m 755 "$program/releases"
   release=$(mktemp -d "$program/releases/@VERSION@-XXXXXX")
   # Not every file system has hard links.
@@ -8,7 +9,6 @@ if [ "$1" = configure ]; then
     rm -rf "$release"
     # A full disk fails each of a thousand files.
     printf '%s\n' "$errors" | sed -n 1p >&2
-    echo "revoada: @VERSION@ is not installed yet. Remove the cause, then run: dpkg --configure revoada" >&2
     exit 1
   fi
   chmod 755 "$release"
@@ -16,4 +16,5 @@ if [ "$1" = configure ]; then
   sync -f "$release"
   ln -sfn "releases/${release##*/}" "$program/next"
   mv -T "$program/next" "$program/current"
+  trap - EXIT
 fi

@@ -1,5 +1,7 @@
 # dpkg skips prerm for a package that is only unpacked, as after an interrupted upgrade.
-if [ "$1" = remove ] && systemctl --quiet is-enabled revoada.service 2>/dev/null; then stop_node; fi
+if [ "$1" = remove ] && { systemctl --quiet is-enabled revoada.service || systemctl --quiet is-active revoada.service; } >/dev/null 2>&1; then
+  stop_node
+fi
 
 if [ "$1" = remove ] || [ "$1" = purge ]; then
   rm -f "$program/current" "$program/next"

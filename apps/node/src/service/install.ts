@@ -1,7 +1,9 @@
 import { execFileSync } from "node:child_process";
-import { chmodSync, existsSync, mkdirSync, realpathSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, realpathSync, rmSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
+import { writeDurably } from "@revoada/fabric/node";
 import { removeTree } from "@revoada/fabric/runtime";
+import { messageOf } from "@revoada/fabric/util";
 import { removeContainers, removePodNetwork, stopProcesses } from "@revoada/host";
 import { unmountPools } from "@revoada/standby";
 import type { NodeConfig } from "../config/node-config.ts";
@@ -40,6 +42,13 @@ export function systemctl(root: string, ...words: readonly string[]): void {
     const said = (error as { readonly stderr?: Buffer }).stderr?.toString().trim();
     throw new ServiceError(`systemctl ${words.join(" ")} failed: ${said || String(error)}`, error);
   }
+}
+
+/** Replaces a unit whole or not at all: systemd takes an empty one as masked. Rejects with `NODE_SERVICE_FAILED`. */
+export async function writeUnit(path: string, text: string): Promise<void> {
+  await writeDurably(path, [Buffer.from(text)], { mode: 0o644 }).catch((error: unknown) => {
+    throw new ServiceError(`cannot write ${path}: ${messageOf(error)}`, error);
+  });
 }
 
 /** False when installing into an image. */
@@ -82,20 +91,16 @@ export function checkService(settings: NodeConfig, config: string, host: Service
 }
 
 /** Installs and starts the service of a node; says whether it runs. An installed one is replaced and restarted. */
-export function installService(
+export async function installService(
   config: NodeConfig,
   configFile: string,
   host: ServiceHost,
-): { readonly unit: string; readonly isStarted: boolean; readonly isRoot: boolean } {
+): Promise<{ readonly unit: string; readonly isStarted: boolean; readonly isRoot: boolean }> {
   const { isRoot } = checkService(config, configFile, host);
   const path = unitPath(host.root);
   mkdirSync(dirname(path), { recursive: true });
-  writeFileSync(
-    path,
-    renderUnit({ command: host.command, config: configFile, dataDirectory: config.dataDir, isRoot }),
-    { flush: true },
-  );
-  chmodSync(path, 0o644);
+  const text = renderUnit({ command: host.command, config: configFile, dataDirectory: config.dataDir, isRoot });
+  await writeUnit(path, text);
   const isStarted = isLive(host.root);
   if (isStarted) systemctl(host.root, "daemon-reload");
   systemctl(host.root, "enable", unitName);

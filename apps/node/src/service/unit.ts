@@ -30,7 +30,7 @@ export function ownCommand(): readonly string[] {
   const packaged = packagedCommand(process.execPath, import.meta.filename);
   if (packaged !== undefined) return [packaged];
   const main = fileURLToPath(new URL("../main.js", import.meta.url));
-  // npm deletes the bundle of an installation by git URL at each upgrade. Its launcher builds it again, or says why it cannot.
+  // npm deletes the bundle of an installation by git URL at each upgrade. Its launcher stays, and says how to build it again.
   const [root = "", inBundle] = main.split("/node_modules/.revoada/");
   if (inBundle !== undefined) return [process.execPath, `${root}/tools/revoada.mjs`];
   const entry = import.meta.url.endsWith(".ts") ? [...process.execArgv, main.replace(/\.js$/, ".ts")] : [main];

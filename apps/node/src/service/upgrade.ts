@@ -1,12 +1,10 @@
 /** `revoada service upgrade`: lets the service run this installation. The package calls it after each installation. */
 import { spawnSync } from "node:child_process";
 import { existsSync, readlinkSync } from "node:fs";
-import { writeDurably } from "@revoada/fabric/node";
-import { messageOf } from "@revoada/fabric/util";
 import { type NodeStatus, version } from "@revoada/host/client";
 import { compareVersions } from "@revoada/topology";
 import { ServiceError, UpgradeDeferredError } from "../errors.ts";
-import { systemctl, unitName, unitPath } from "./install.ts";
+import { systemctl, unitName, unitPath, writeUnit } from "./install.ts";
 import { upgradedUnit } from "./installed-unit.ts";
 import { awaitStatus, type RestartOptions, restartSafely } from "./restart.ts";
 import { hasSystemd, isActive, unitProperty } from "./system.ts";
@@ -35,16 +33,10 @@ export function requireValidSettings([program = "", ...words]: readonly string[]
 }
 
 /** True if the unit has changed. */
-async function writeUnit(options: UpgradeOptions): Promise<boolean> {
+async function upgradeUnit(options: UpgradeOptions): Promise<boolean> {
   const { text, isEdited } = upgradedUnit(options.unit, options);
   if (text === options.unit) return false;
-  const path = unitPath("/");
-  await writeDurably(path, [Buffer.from(text)], { mode: 0o644 }).catch((error: unknown) => {
-    throw new UpgradeDeferredError(
-      `cannot write ${path}: ${messageOf(error)}`,
-      "Correct that, then run: revoada service upgrade",
-    );
-  });
+  await writeUnit(unitPath("/"), text);
   if (hasSystemd()) systemctl("/", "daemon-reload");
   options.say(`${unitName} now starts ${options.command.join(" ")}`);
   if (isEdited) options.say("it has lines of your own, so the rest stays; revoada service install would replace it");
@@ -76,7 +68,7 @@ export async function upgradeService(options: UpgradeOptions): Promise<void> {
       })
     : undefined;
   if (before !== undefined && !options.allowsDowngrade) refuseDowngrade(before);
-  const isUnitNew = await writeUnit(options);
+  const isUnitNew = await upgradeUnit(options);
   if (!isRunning) return say(`${unitName} is not running; it will run ${version} from its next start`);
   if (!isUnitNew && before?.version === version && runsThisNode(before.pid)) return say(`this node runs ${version}`);
   if (!options.mayRestart) return say(`the daemon was not restarted. To run ${version}, run: revoada service upgrade`);

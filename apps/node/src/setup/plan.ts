@@ -138,7 +138,9 @@ function nodeSteps(
 /** A unit that exists is kept, with whatever its operator has changed. */
 function serviceSteps({ path, config }: MachineSettings, hasChanges: boolean): readonly Step[] {
   if (installedUnit() === undefined) {
-    const run = async (): Promise<void> => void installService(config, path, { root: "/", command: ownCommand() });
+    const run = async (): Promise<void> => {
+      await installService(config, path, { root: "/", command: ownCommand() });
+    };
     return [{ summary: `install and start ${unitName}`, run }];
   }
   if (!hasChanges && runsWith(unitName, path) && unitProperty(unitName, "UnitFileState") === "enabled") return [];

@@ -160,6 +160,16 @@ describe.skipIf(process.getuid?.() !== 0 || !existsSync(debianRoot))("the packag
     await runPod("after");
   });
 
+  test("the supervisor is found and replaced as the manual says", async () => {
+    const manual = readFileSync(join(import.meta.dirname, "../../../../docs/installing.md"), "utf8");
+    const find = /^ss .*/m.exec(manual)?.[0] ?? "false";
+    const pid = async (): Promise<string | undefined> => /pid=(\d+)/.exec(await guest.run(find))?.[1];
+    const [release] = await lines(current);
+    await guest.run(`kill ${await pid()}`);
+    await expect.poll(async () => lines(`readlink /proc/${await pid()}/exe`)).toEqual([`${release}/node`]);
+    await runPod("replaced");
+  });
+
   test("an upgrade on a machine without one of Node's libraries is refused, and leaves the package installed", async () => {
     await guest.run("cp /var/lib/dpkg/status /tmp; sed -i '/^Package: libatomic1$/,/^$/d' /var/lib/dpkg/status");
     expect(await guest.run(`! ${install} 2>&1`)).toContain("libatomic1 is not installed");
@@ -177,12 +187,12 @@ describe.skipIf(process.getuid?.() !== 0 || !existsSync(debianRoot))("the packag
     expect(await guest.run("dpkg --configure revoada")).toContain(`this node runs ${version}`);
   });
 
-  test("a unit that cannot be rewritten stays whole, and the error names it", async () => {
+  test.each(["install", "upgrade"])("service %s on a full disk keeps the unit whole, and names it", async (verb) => {
     const output = await guest.run(`sed '/^RestartSec/d' /etc/systemd/system/revoada.service >/tmp/unit
       unshare --mount bash -ec 'mount -t tmpfs -o size=4k full /etc/systemd/system; cd /etc/systemd/system
-        cp /tmp/unit revoada.service; ! revoada service upgrade 2>&1; cmp /tmp/unit revoada.service; ls'`);
-    expect(output).toMatch(/NODE_UPGRADE_DEFERRED.*\/etc\/systemd\/system\/revoada\.service.*no space left on device/);
-    expect(output).toMatch(/revoada service upgrade\nrevoada\.service\n$/);
+        cp /tmp/unit revoada.service; ! revoada service ${verb} 2>&1; cmp /tmp/unit revoada.service; ls'`);
+    expect(output).toMatch(/NODE_SERVICE_FAILED.*\/etc\/systemd\/system\/revoada\.service.*no space left on device/);
+    expect(output).toMatch(/\nrevoada\.service\n$/);
   });
 
   test("removal stops the node and leaves nothing of the program, also after an interrupted upgrade", async () => {

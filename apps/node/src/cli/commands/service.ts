@@ -68,7 +68,7 @@ export const serviceInstallCommand: CommandSpec = {
     requireRoot(invocation, "install");
     const { installService } = await import("../../service/install.ts");
     const config = configOf(invocation);
-    const done = installService(await settingsOf(invocation, config), config, hostOf(invocation));
+    const done = await installService(await settingsOf(invocation, config), config, hostOf(invocation));
     invocation.io.stdout.write(
       `${done.unit} is installed, ${done.isStarted ? "and runs" : "and starts with the host"}${done.isRoot ? " as root" : ""}\n`,
     );
