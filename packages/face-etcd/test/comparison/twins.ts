@@ -160,8 +160,9 @@ export class Twins implements Disposable {
   async restart(): Promise<void> {
     await this.drain();
     await Promise.all(this.#sides.map((side) => side.restart()));
-    await this.watch({ ...everything, prev_kv: true, start_revision: this.#compacted });
+    // This read waits for a follower's replica. A watch does not, and would get history whose compaction the replica has yet to replay.
     await this.call("kv/range", { ...everything, revision: this.#compacted });
+    await this.watch({ ...everything, prev_kv: true, start_revision: this.#compacted });
     await this.call("lease/leases", {});
   }
 
