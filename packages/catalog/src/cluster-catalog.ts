@@ -68,8 +68,12 @@ class SwitchingCatalog implements ClusterCatalog {
     return this.#current.get(...input);
   }
 
-  range(...input: Parameters<Catalog["range"]>): ReturnType<Catalog["range"]> {
-    return this.#current.range(...input);
+  range(...[request, options]: Parameters<Catalog["range"]>): ReturnType<Catalog["range"]> {
+    const catalog = this.#current;
+    const { revision } = request;
+    // A list can begin at another replica, and go on at this node's new one. A linearizable read waits until that has caught up.
+    const isBehind = revision !== undefined && revision > catalog.revision() && revision <= this.#remote.revision();
+    return catalog.range(request, isBehind ? { ...options, consistency: "linearizable" } : options);
   }
 
   txn(...input: Parameters<Catalog["txn"]>): ReturnType<Catalog["txn"]> {

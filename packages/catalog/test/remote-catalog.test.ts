@@ -280,6 +280,33 @@ test("a node uses its own replica while it has one, and a watch follows the chan
   own.close();
 });
 
+test("a list that began before the node had a replica goes on once that has caught up", async () => {
+  await using cluster = await peers();
+  const { clock, local, edgeTransport } = cluster;
+  using behind = localCatalog({ clock });
+  const own = overriding(behind, {
+    range: (request, options) => (options?.consistency === "stale" ? behind : local).range(request, options),
+  });
+  let holdsReplica = false;
+  using shared = clusterCatalog({
+    transport: edgeTransport,
+    local: own,
+    replicas: () => [one, two],
+    holdsReplica: () => holdsReplica,
+    onReplicaChange: () => () => {},
+    clock,
+  });
+  await write(local, put("a", "1"), put("b", "2"));
+  const { revision } = await clock.run(shared.range({ ...everything, limit: 1 }));
+  holdsReplica = true;
+  const read = (at: number) =>
+    clock.run(shared.range({ ...everything, revision: at as Revision }, { consistency: "stale" }));
+  expect(await read(revision)).toMatchObject({ revision, count: 2 });
+  // Nobody was told this revision, so the read does not wait for a quorum.
+  await write(local, put("c", "3"));
+  await expect(read(revision + 1)).rejects.toMatchObject({ code: "CATALOG_FUTURE_REVISION" });
+});
+
 test("a node that has lost its replica sends watchers on to another one", async () => {
   await using cluster = await peers();
   const { clock, local, network } = cluster;
