@@ -1,9 +1,10 @@
-import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
+import { readdir, rm, stat } from "node:fs/promises";
 import { isIPv4 } from "node:net";
 import { join } from "node:path";
 import { unlessCode, unlessMissing } from "@revoada/fabric/unstable/failures";
 import { formatCidr } from "./core/ipv4.ts";
 import { bridgeName } from "./core/nft-table.ts";
+import { keepFile } from "./keep-file.ts";
 import type { Topology } from "./links.ts";
 
 /** Runtimes use the first configuration in lexical order. */
@@ -45,9 +46,5 @@ export async function writeCniConfig(
   const ipam = { type: "host-local", ranges: [[{ subnet: formatCidr(self.pods) }]], dataDir: leaseDirectory };
   const plugins = [{ type: "bridge", bridge: bridgeName, isDefaultGateway: true, hairpinMode: true, mtu, ipam }];
   const config = `${JSON.stringify({ cniVersion: "0.4.0", name: networkName, plugins }, undefined, 2)}\n`;
-  const path = join(directory, cniFileName);
-  if (((await readFile(path, "utf8").catch(unlessMissing)) ?? "") === config) return;
-  await mkdir(directory, { recursive: true });
-  await writeFile(`${path}.new`, config);
-  await rename(`${path}.new`, path);
+  await keepFile(join(directory, cniFileName), config);
 }

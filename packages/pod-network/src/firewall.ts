@@ -7,6 +7,9 @@ import { attemptFilter, staleAttempts } from "./core/attempts.ts";
 import { deleteTableScript, type Table, tableName, updateScript } from "./core/nft-table.ts";
 import { type Rules, staleFlows } from "./core/service-rules.ts";
 
+/** Some shells read their commands byte by byte, and a script can have megabytes. */
+const longScriptLength = 64 * 1024;
+
 /** The copy of the tables of NetworkPolicies. It is written before them, and deleted after them. */
 export const policyFileName = "policies.nft";
 
@@ -69,9 +72,11 @@ export class Firewall implements AsyncDisposable {
     });
   }
 
-  /** From a file, because a script can have megabytes. */
+  /** A slow or full disk must not hold up a change of endpoints. So only a long script goes through a file, and only if it fits. */
   async #execute(script: string): Promise<void> {
-    await writeFile(this.#scriptPath, script);
-    await run(["nft", "-f", this.#scriptPath]);
+    const isInFile =
+      script.length > longScriptLength &&
+      (await writeFile(this.#scriptPath, script).then(() => true, ignore("the script is piped", false)));
+    await (isInFile ? run(["nft", "-f", this.#scriptPath]) : run("nft -f -", script));
   }
 }

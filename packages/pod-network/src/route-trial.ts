@@ -1,6 +1,7 @@
-import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
+import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { unlessMissing } from "@revoada/fabric/unstable/failures";
+import { keepFile } from "./keep-file.ts";
 
 /**
  * What a node of the mode `auto` knows of its direct routes. It uses VXLAN while they have `failed`. They are `settled` once they have worked, and on a
@@ -20,6 +21,5 @@ export async function readDirectRoutes(directory: string, isNew: boolean): Promi
 
 export async function writeDirectRoutes(directory: string, state: DirectRoutes): Promise<void> {
   if (state === "settled") return rm(join(directory, fileName), { force: true });
-  await mkdir(directory, { recursive: true });
-  await writeFile(join(directory, fileName), state);
+  await keepFile(join(directory, fileName), state);
 }
