@@ -70,24 +70,27 @@ async function hasAllWildcards(ports: readonly number[]): Promise<boolean> {
 /** The TCP ports that answer at any IPv4 address. With `wanted`, only those of them. */
 export async function readWildcardPorts(wanted?: readonly number[]): Promise<readonly number[]> {
   if (wanted !== undefined && (wanted.length === 0 || (await hasAllWildcards(wanted)))) return wanted;
-  const wildcards = (await readAll()).filter(({ address, protocol }) => address === "" && protocol === "tcp");
+  const { reachable } = await readListeners();
+  const wildcards = reachable.filter(({ address, protocol }) => address === "" && protocol === "tcp");
   return wildcards.map(({ port }) => port).filter((port) => wanted?.includes(port) ?? true);
 }
 
-/** The sockets of this network namespace that other machines can reach over IPv4. */
-export async function readListeners(): Promise<readonly Listener[]> {
-  return (await readAll()).filter(({ address }) => !isLoopback(address));
+/** The sockets of this network namespace that listen on IPv4. */
+export interface HostListeners {
+  /** Those that other machines can reach. */
+  readonly reachable: readonly Listener[];
+  /** Those that answer on a loopback address. */
+  readonly loopback: readonly Listener[];
 }
 
-/** The sockets of this network namespace that answer on a loopback address. */
-export async function readLoopbackListeners(): Promise<readonly Listener[]> {
-  return (await readAll()).filter(({ address }) => address === "" || isLoopback(address));
-}
-
-async function readAll(): Promise<readonly Listener[]> {
-  const listeners: Listener[] = [];
-  for (const protocol of ["tcp", "udp"] as const)
-    for (const name of [protocol, `${protocol}6`])
-      for await (const listener of listenersIn(protocol, name, wholeReadBytes)) listeners.push(listener);
-  return listeners;
+/** Each step of a read takes a turn of the event loop, which is long on a busy node. So the tables are read side by side, and callers share the result. */
+export async function readListeners(): Promise<HostListeners> {
+  const tables = (["tcp", "udp"] as const).flatMap((protocol) =>
+    [protocol, `${protocol}6`].map((name) => Array.fromAsync(listenersIn(protocol, name, wholeReadBytes))),
+  );
+  const all = (await Promise.all(tables)).flat();
+  return {
+    reachable: all.filter(({ address }) => !isLoopback(address)),
+    loopback: all.filter(({ address }) => address === "" || isLoopback(address)),
+  };
 }

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
-import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
+import { readFile, rm } from "node:fs/promises";
 import { isIPv4 } from "node:net";
 import { join, resolve } from "node:path";
 import { setImmediate } from "node:timers/promises";
@@ -25,7 +25,8 @@ import { Firewall } from "./firewall.ts";
 import { removeFloatingAddresses } from "./floating-links.ts";
 import { droppingFirewall, whyTooOld } from "./host-checks.ts";
 import { DockerRules, removeDockerRules } from "./host-firewall/docker.ts";
-import { readLoopbackListeners } from "./host-listeners.ts";
+import { readListeners } from "./host-listeners.ts";
+import { keepFile } from "./keep-file.ts";
 import {
   findUnderlay,
   podMtu,
@@ -291,13 +292,17 @@ export class KernelNetwork implements AsyncDisposable {
   async #reviewPorts(
     state: KernelNetworkState,
     arrivals: Arrivals,
-  ): Promise<Pick<RuleInput, "hostPorts" | "withheld" | "publicAddress" | "arrivals" | "returnPorts">> {
+  ): Promise<
+    Pick<RuleInput, "hostPorts" | "withheld" | "publicAddress" | "arrivals" | "returnPorts" | "loopbackListeners">
+  > {
     const { name, publicAddress } = this.#options.node;
-    const podPorts = await this.#docker.yieldHostPorts(state.hostPorts);
-    const withheld = await this.#guard.review({ ...state, hostPorts: podPorts }, this.#range, arrivals);
+    const { reachable, loopback } = await readListeners();
+    const podPorts = await this.#docker.yieldHostPorts(state.hostPorts, reachable);
+    const withheld = this.#guard.review({ ...state, hostPorts: podPorts, listeners: reachable }, this.#range, arrivals);
     return {
       hostPorts: [...(state.probePorts ?? []), ...podPorts],
       withheld,
+      loopbackListeners: loopback,
       publicAddress,
       arrivals,
       returnPorts: returnPorts(arrivals, this.#guard.listeners, state.services, name),
@@ -368,11 +373,9 @@ export class KernelNetwork implements AsyncDisposable {
       parts.push(...this.#cache.rulesOf(input.services.slice(parts.length, parts.length + servicesPerTurn), input));
       await setImmediate();
     }
-    const usesLoopback = input.hostPorts.some(({ hostIp }) => hostIp === "" || isLoopback(hostIp));
-    const loopbackListeners = usesLoopback ? await readLoopbackListeners() : [];
-    await this.#firewall.apply(serviceRules(parts, { ...input, loopbackListeners }));
-    this.#shadowedPorts = shadowedHostPorts({ ...input, loopbackListeners });
-    routeLoopback(usesLoopback);
+    await this.#firewall.apply(serviceRules(parts, input));
+    this.#shadowedPorts = shadowedHostPorts(input);
+    routeLoopback(input.hostPorts.some(({ hostIp }) => hostIp === "" || isLoopback(hostIp)));
   }
 
   async #stopDns(): Promise<void> {
@@ -383,9 +386,8 @@ export class KernelNetwork implements AsyncDisposable {
   async #install(topology: Topology): Promise<void> {
     const { directory, cniDirectory } = this.#options;
     if (this.#ready === undefined) {
-      await mkdir(directory, { recursive: true });
       await writeDirectRoutes(directory, this.directRoutes);
-      await writeFile(
+      await keepFile(
         join(directory, receiptName),
         cniDirectory === undefined ? "" : resolve(cniDirectory, cniFileName),
       );

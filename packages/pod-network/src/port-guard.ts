@@ -7,7 +7,6 @@ import type { Listener } from "./core/listener.ts";
 import type { Arrivals } from "./core/own-addresses.ts";
 import { addressesOf, reviewPorts, usedPortsAnnotation, usedPortsOf, withheldFrontends } from "./core/used-ports.ts";
 import { floatingSuffix } from "./floating-links.ts";
-import { readListeners } from "./host-listeners.ts";
 import type { NetworkState } from "./node-port-proxy.ts";
 
 /** How long a port stays reserved after its listener was last seen, so that a Service does not take it from a program that restarts. */
@@ -58,19 +57,19 @@ export class PortGuard {
     return Array.from(this.#listeners.values(), ({ listener }) => listener);
   }
 
-  /** Resolves with the keys of the frontends that must not be forwarded. Does not wait for the report, which needs a quorum. */
-  async review(
-    state: NetworkState & { readonly hostPorts: readonly HostPort[] },
+  /** Returns the keys of the frontends that must not be forwarded. Does not wait for the report, which needs a quorum. */
+  review(
+    state: NetworkState & { readonly hostPorts: readonly HostPort[]; readonly listeners: readonly Listener[] },
     range: Cidr,
     arrivals?: Arrivals,
-  ): Promise<ReadonlySet<string>> {
+  ): ReadonlySet<string> {
     const { name, address, publicAddress = address } = this.#options.node;
     const nowMs = performance.now();
     const reported = usedPortsOf(state.nodes.find(({ ref }) => ref.name === name));
     const inherited = (this.#inherited ??= { entries: new Set(reported), untilMs: nowMs + bootMs });
     for (const [key, { untilMs }] of this.#listeners) if (untilMs <= nowMs) this.#listeners.delete(key);
     for (const listener of [
-      ...(await readListeners()),
+      ...state.listeners,
       ...state.hostPorts.filter(({ hostIp }) => !isLoopback(hostIp)).map(listenerOf),
     ]) {
       this.#listeners.set(JSON.stringify(listener), { listener, untilMs: nowMs + restartMs });

@@ -99,5 +99,7 @@ test.skipIf(process.platform !== "linux")("sockets on loopback are not among the
   await using socket = createSocket("udp4").bind(0, "127.0.0.1");
   await Promise.all([once(server, "listening"), once(socket, "listening")]);
   const own = [`${(server.address() as AddressInfo).port}/tcp`, `${socket.address().port}/udp`];
-  expect((await readListeners()).filter(({ port, protocol }) => own.includes(`${port}/${protocol}`))).toEqual([]);
+  expect((await readListeners()).reachable.filter(({ port, protocol }) => own.includes(`${port}/${protocol}`))).toEqual(
+    [],
+  );
 });

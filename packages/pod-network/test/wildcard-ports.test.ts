@@ -1,6 +1,6 @@
 import { type AddressInfo, createServer } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
-import { readLoopbackListeners, readWildcardPorts } from "../src/host-listeners.ts";
+import { readListeners, readWildcardPorts } from "../src/host-listeners.ts";
 
 async function listen(): Promise<number> {
   const server = createServer();
@@ -11,7 +11,7 @@ async function listen(): Promise<number> {
 
 test.skipIf(process.platform !== "linux")("finds each of more listeners than one read returns", async () => {
   const ports = await Promise.all(Array.from({ length: 20 }, listen));
-  const found = (await readLoopbackListeners()).filter(({ protocol }) => protocol === "tcp").map(({ port }) => port);
+  const found = (await readListeners()).loopback.filter(({ protocol }) => protocol === "tcp").map(({ port }) => port);
   expect(found).toEqual(expect.arrayContaining(ports));
 });
 

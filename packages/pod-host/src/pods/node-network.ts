@@ -109,6 +109,8 @@ export class NodeNetwork implements AsyncDisposable {
   readonly #unsubscribe: () => void;
   readonly #startedMs: number;
   #services: readonly Service[] | undefined;
+  /** The Services as the rules or the proxy have them. */
+  #routed: readonly Service[] = [];
   #syncing: Promise<number> | undefined;
   readonly #repairs: RepairSchedule;
   #error: string | undefined;
@@ -253,7 +255,7 @@ export class NodeNetwork implements AsyncDisposable {
 
   /** Headless Services have no rules, except for their stable addresses. */
   isRouted({ metadata }: Pod): boolean {
-    return (this.#services ?? []).some(
+    return this.#routed.some(
       ({ isHeadless, stableAddresses, endpoints }) =>
         (!isHeadless || stableAddresses !== undefined) &&
         endpoints.some(({ podUid, state }) => podUid === metadata.uid && state === "ready"),
@@ -437,6 +439,7 @@ export class NodeNetwork implements AsyncDisposable {
       dnsRules: this.#customDns?.rules,
       dnsClientAt: (address) => this.#members.clients.at(address),
     });
+    this.#routed = state.services;
     this.#forwardedProbe = probe;
     if (this.#kernel !== undefined)
       this.#options.metrics.gauge("revoada_pod_network_unreachable_nodes", this.#kernel.unreachable.size);

@@ -7,7 +7,6 @@ import {
 } from "../core/host-firewall/docker-rules.ts";
 import type { HostPort } from "../core/port-rules.ts";
 import type { Listener } from "../core/listener.ts";
-import { readListeners } from "../host-listeners.ts";
 import { listIptables, restoreIptables } from "./iptables.ts";
 
 async function rewrite(change: (listing: string) => string): Promise<void> {
@@ -55,9 +54,8 @@ export class DockerRules {
   }
 
   /** The host ports that Docker does not publish. It keeps the others, whichever came first. */
-  async yieldHostPorts(ports: readonly HostPort[]): Promise<readonly HostPort[]> {
+  async yieldHostPorts(ports: readonly HostPort[], listeners: readonly Listener[]): Promise<readonly HostPort[]> {
     // Docker listens on its ports also without its proxy, and that is cheaper to find out.
-    const listeners = ports.length === 0 ? [] : await readListeners();
     const tables = ports.some((port) => isTakenBy(listeners, port)) ? await listIptables("nat") : [];
     const published = tables.flatMap(({ listing }) => publishedPorts(listing));
     const taken = ports.filter((port) => isTakenBy(published, port));
