@@ -109,7 +109,7 @@ export class NodeNetwork implements AsyncDisposable {
   readonly #unsubscribe: () => void;
   readonly #startedMs: number;
   #services: readonly Service[] | undefined;
-  /** The Services as the rules or the proxy have them. */
+  /** The Services of the last pass that has ended. */
   #routed: readonly Service[] = [];
   #syncing: Promise<number> | undefined;
   readonly #repairs: RepairSchedule;
@@ -388,6 +388,9 @@ export class NodeNetwork implements AsyncDisposable {
       this.#failures.record(error);
       this.#error = message;
       return retryMs;
+    } finally {
+      // Also after a failure, which can follow the rules and last, as for a route that the kernel refuses.
+      this.#routed = this.#services ?? [];
     }
   }
 
@@ -439,7 +442,6 @@ export class NodeNetwork implements AsyncDisposable {
       dnsRules: this.#customDns?.rules,
       dnsClientAt: (address) => this.#members.clients.at(address),
     });
-    this.#routed = state.services;
     this.#forwardedProbe = probe;
     if (this.#kernel !== undefined)
       this.#options.metrics.gauge("revoada_pod_network_unreachable_nodes", this.#kernel.unreachable.size);
