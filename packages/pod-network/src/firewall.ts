@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { writeFile } from "node:fs/promises";
+import { rm, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { ignore } from "@revoada/fabric/unstable/failures";
 import { run, succeeds } from "./command.ts";
@@ -74,9 +74,13 @@ export class Firewall implements AsyncDisposable {
 
   /** A slow or full disk must not hold up a change of endpoints. So only a long script goes through a file, and only if it fits. */
   async #execute(script: string): Promise<void> {
+    const isLong = script.length > longScriptLength;
     const isInFile =
-      script.length > longScriptLength &&
-      (await writeFile(this.#scriptPath, script).then(() => true, ignore("the script is piped", false)));
-    await (isInFile ? run(["nft", "-f", this.#scriptPath]) : run("nft -f -", script));
+      isLong && (await writeFile(this.#scriptPath, script).then(() => true, ignore("the script is piped", false)));
+    try {
+      await (isInFile ? run(["nft", "-f", this.#scriptPath]) : run("nft -f -", script));
+    } finally {
+      if (isLong) await rm(this.#scriptPath, { force: true }).catch(ignore("the next long script replaces it"));
+    }
   }
 }

@@ -1,5 +1,7 @@
 /** Runs in network and mount namespaces of its own: gives some Services an endpoint, replaces it, and prints the kernel's rules. */
+import { deepEqual } from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
+import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { Firewall } from "../src/firewall.ts";
 import { service } from "./objects.ts";
@@ -18,4 +20,5 @@ if (disk === "full") spawnSync("cp", ["/dev/zero", join(directory, "filler")]);
 await using firewall = new Firewall(directory);
 await firewall.apply(rulesWith("10.244.1.2"));
 await firewall.apply(rulesWith("10.244.1.3"));
+deepEqual(readdirSync(directory), disk === "full" ? ["filler"] : []);
 execFileSync("nft", ["list", "ruleset"], { stdio: "inherit" });
