@@ -90,6 +90,18 @@ describe("incidents", () => {
     expect(await world.pass(1_800)).toEqual(["c is back"]);
   });
 
+  test("a node that stops again after a reboot has the time of a whole reboot, and no more", async () => {
+    const world = await World.start();
+    world.lose(world.c, { cause: "stopped" });
+    await world.pass(20);
+    world.boot(world.c);
+    await world.pass(230);
+    // An ordered reboot records no incident.
+    world.c.end.abort();
+    expect(await world.pass(150)).toEqual([]);
+    expect(await world.pass(60)).toEqual([recovered]);
+  });
+
   test("a slow rolling reboot sends neither incidents nor its risk, but a node that stays off does", async () => {
     const world = await World.start();
     world.risks = [risk("quorum")];

@@ -69,6 +69,9 @@ export function startOf({ lostMs, noticedMs, blocks }: Incident): number {
 
 const isEnd = (phase: Phase): boolean => phase === "back" || phase === "removed";
 
+/** The key of a node's present absence. One that stops again has the time of a whole reboot, although its last incident is still the latest. */
+const stayOf = (id: string, phase: Phase): string => (isEnd(phase) ? id : `${id} away`);
+
 function isPlanned({ cause, programs, volumes }: Incident): boolean {
   return cause === "stopped" && volumes === undefined && !programs.some(({ lostWritesMs = 0 }) => lostWritesMs > 0);
 }
@@ -183,10 +186,8 @@ export class IncidentTracker {
     this.#losses = latestLosses(view);
     this.#incidents = view.incidents;
     const failovers = view.incidents.flatMap(({ volumes = [] }) => volumes.map(keyOf));
-    this.#durations.observe(
-      [...this.#losses.flatMap(({ id, phase }) => [id, `${id} ${phase}`]), ...failovers],
-      monotonicMs,
-    );
+    const keys = this.#losses.flatMap(({ id, phase }) => [id, `${id} ${phase}`, stayOf(id, phase)]);
+    this.#durations.observe([...keys, ...failovers], monotonicMs);
   }
 
   /** Incidents that began before `sinceMs` are reported only if they are not over. `apps` is absent on a node without their service. */
@@ -265,7 +266,7 @@ export class IncidentTracker {
       return isFlapping && phase === "back" ? after(flapping.upMs, true) : after(settleMs);
     }
     if (isFlapping) return { phase: "flapping", hasLasted: true, isDamped: false };
-    if (isPlanned(incident) && this.#durations.of(id) < rebootMs) return after(Infinity);
+    if (isPlanned(incident) && this.#durations.of(stayOf(id, phase)) < rebootMs) return after(Infinity);
     return after(phase === "repairing" ? repairMs : settleMs);
   }
 
