@@ -118,8 +118,9 @@ export async function rebootAll(stage: Stage): Promise<void> {
 export async function fillDisk(stage: Stage): Promise<void> {
   const { home, signal, act } = stage;
   const guest = home.machineOf(await nodeOf(stage));
-  await home.disks.fill(guest);
   const namesDisk = async (): Promise<boolean> => {
+    // Each time, because a pool that the owner has just discarded gives its room back later.
+    await home.disks.fill(guest);
     const { ok, problems = [] } = await healthOf(stage, guest);
     return !ok && problems.some(({ message }) => /disk|space/.test(message));
   };
