@@ -2,6 +2,7 @@ import { mkdir, readdir, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { PodRuntimeError, type RunImageMount, type RunMount } from "@revoada/fabric";
 import { unlessMissing } from "@revoada/fabric/unstable/failures";
+import { shortenLayerPaths } from "./core/layer-paths.ts";
 import type { Image, SnapshotMount } from "./core/messages.ts";
 import { type CriClient, ignoreNotFound } from "./cri/client.ts";
 import type { Images } from "./images.ts";
@@ -46,12 +47,14 @@ export class ImageVolumes {
     await mkdir(this.#stage, { recursive: true });
     // A runtime that does not see this process's mounts fails on these loops. It would otherwise create empty directories.
     for (const volume of volumes.keys()) await symlink(volume, join(this.#stage, volume));
-    await runMountTool("mount", "-t", "tmpfs", "-o", "mode=700", "tmpfs", this.#stage);
+    await runMountTool("mount", ["-t", "tmpfs", "-o", "mode=700", "tmpfs", this.#stage]);
     for (const [volume, image] of volumes) {
       const target = join(this.#stage, volume);
       await mkdir(target);
-      for (const { type, source, options } of await this.#view(volume, image))
-        await runMountTool("mount", "-t", type, "-o", ["ro", ...options].join(","), source, target);
+      for (const { type, source, options } of await this.#view(volume, image)) {
+        const { directory, shortened } = shortenLayerPaths(options);
+        await runMountTool("mount", ["-t", type, "-o", ["ro", ...shortened].join(","), source, target], directory);
+      }
     }
     return mounts.map(({ volume, path, subPath }) => {
       const within = join(this.#stage, volume);

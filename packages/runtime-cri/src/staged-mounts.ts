@@ -10,9 +10,11 @@ import { runHelper } from "./run-helper.ts";
 const toolTimeoutMs = 30_000;
 
 /** Without `--no-canonicalize`, the tool would turn a pinned path back into a name. */
-export async function runMountTool(tool: "mount" | "umount", ...args: readonly string[]): Promise<void> {
+export async function runMountTool(tool: "mount" | "umount", args: readonly string[], cwd?: string): Promise<void> {
+  // Since util-linux 2.39, it would otherwise use fsconfig(2), which takes 255 bytes for an option. mount(2) takes a page.
+  const env = { ...process.env, LIBMOUNT_FORCE_MOUNT2: "always" };
   try {
-    await promisify(execFile)(tool, ["--no-mtab", "--no-canonicalize", ...args], { timeout: toolTimeoutMs });
+    await promisify(execFile)(tool, ["--no-mtab", "--no-canonicalize", ...args], { timeout: toolTimeoutMs, env, cwd });
   } catch (cause) {
     const { stderr, message } = cause as Error & { readonly stderr?: string };
     throw new PodRuntimeError(
@@ -27,7 +29,7 @@ export async function runMountTool(tool: "mount" | "umount", ...args: readonly s
 export async function bindPinned(source: string, target: string): Promise<void> {
   await using pinned = await pinPath("/", source);
   await (pinned.stats.isDirectory() ? mkdir(target) : writeFile(target, ""));
-  await runMountTool("mount", "--rbind", pinned.path, target);
+  await runMountTool("mount", ["--rbind", pinned.path, target]);
 }
 
 /** In this process, a share that hangs would take a thread of the pool on which the node writes its log. */
@@ -54,7 +56,7 @@ export async function stageMounts(
   await mkdir(directory, { recursive: true });
   // A runtime that does not see this process's mounts finds these links. It would otherwise create empty directories.
   for (const { source, target } of binds) await symlink(source, target);
-  await runMountTool("mount", "-t", "tmpfs", "-o", "mode=700", "tmpfs", directory);
+  await runMountTool("mount", ["-t", "tmpfs", "-o", "mode=700", "tmpfs", directory]);
   for (const { source, target, isExternal } of binds) {
     if (isExternal === true) await bindExternal(source, target, signal);
     else await bindPinned(source, target);
@@ -64,8 +66,8 @@ export async function stageMounts(
 
 async function detach(directory: string): Promise<void> {
   // Otherwise the unmount would propagate to the mounts below a source.
-  await runMountTool("mount", "--make-rprivate", directory);
-  await runMountTool("umount", "--lazy", directory);
+  await runMountTool("mount", ["--make-rprivate", directory]);
+  await runMountTool("umount", ["--lazy", directory]);
 }
 
 /** Another path at which a stage is still mounted. A bind mount of the data directory has one, which gets each mount and keeps it through {@link detach}. */
