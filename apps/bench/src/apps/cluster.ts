@@ -1,6 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { registryCommand } from "@revoada/runtime-cri/unstable/testing";
 import { StandbyCluster, whyNoStandbys } from "../standby/cluster.ts";
 import type { ClusterOptions } from "../volumes/cluster.ts";
 import { hubAddress } from "../volumes/server.ts";
@@ -84,14 +85,8 @@ export class AppCluster extends StandbyCluster {
   }
 
   startRegistry(): Promise<void> {
-    const main = join(import.meta.dirname, "registry-main.ts");
-    return this.hub.startService("registry", [
-      process.execPath,
-      main,
-      this.#imageDirectory,
-      hubAddress,
-      String(registryPort),
-    ]);
+    const registry = registryCommand({ directory: this.#imageDirectory, address: hubAddress, port: registryPort });
+    return this.hub.startService("registry", registry);
   }
 
   stopRegistry(): Promise<void> {

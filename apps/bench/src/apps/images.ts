@@ -2,7 +2,7 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { appendFileSync, chownSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { buildImage, type ImageRecipe } from "@revoada/runtime-cri/unstable/testing";
+import { buildImage, type ImageRecipe, publishArchive } from "@revoada/runtime-cri/unstable/testing";
 import { postgresDirectory } from "../chaos/host.ts";
 
 const postgresBin = postgresDirectory ?? "";
@@ -143,9 +143,9 @@ export function traefik(name: string): ImageRecipe {
 
 /** Writes an image where the registry looks for it. */
 export function publishImage(directory: string, recipe: ImageRecipe): void {
-  const layout = join(directory, recipe.name.replace(":", "/"));
-  mkdirSync(layout, { recursive: true });
-  buildImage(`${layout}.tar`, recipe);
-  execFileSync("tar", ["-xf", `${layout}.tar`, "-C", layout]);
-  rmSync(`${layout}.tar`);
+  mkdirSync(directory, { recursive: true });
+  const archive = join(directory, "image.tar");
+  buildImage(archive, recipe);
+  publishArchive(directory, recipe.name, archive);
+  rmSync(archive);
 }

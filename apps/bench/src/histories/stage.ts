@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import type { ResourceSelector } from "@revoada/fabric";
 import { connectNode } from "@revoada/node";
-import { Machine } from "@revoada/runtime-cri/unstable/testing";
+import { Machine, registryCommand } from "@revoada/runtime-cri/unstable/testing";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import { bootDockerMachine, dockerAddress, type Dockerd, startDocker } from "../docker/dockerd.ts";
 import { hubAddress, Server } from "../volumes/server.ts";
@@ -100,8 +100,7 @@ export async function startStage(directory: string, main: string, resources: Asy
     "-ec",
     `ip link add hub address 02:00:00:00:00:fe up type bridge; ip address add ${hubAddress}/24 dev hub`,
   );
-  const registryMain = join(import.meta.dirname, "../apps/registry-main.ts");
-  await hub.startService("registry", [process.execPath, registryMain, images, hubAddress, String(registryPort)]);
+  await hub.startService("registry", registryCommand({ directory: images, address: hubAddress, port: registryPort }));
   const [dockerd] = await Promise.all([startOtherMachine(other, hub), startNode(node, kubeconfig)]);
   const client = resources.use(await connectNode(node.dataDirectory));
   const dockerCompose = composeOn(other, `DOCKER_HOST=${dockerd.host}`, "docker-compose");

@@ -9,6 +9,7 @@ import {
   type Lan,
   routerName,
   Visitor,
+  registryCommand,
 } from "@revoada/runtime-cri/unstable/testing";
 import { postgres, publishImage, traefik } from "../apps/images.ts";
 import { debOfCommit } from "../earlier-build.ts";
@@ -102,16 +103,9 @@ export class YearHome extends GuestHome {
   }
 
   startRegistry(): Promise<void> {
-    const main = join(import.meta.dirname, "../apps/registry-main.ts");
-    const pem = join(this.machines.shared, "hub.pem");
-    return this.machines.router.startService("registry", [
-      process.execPath,
-      main,
-      this.#images,
-      anyAddress,
-      "443",
-      pem,
-    ]);
+    const pemFile = join(this.machines.shared, "hub.pem");
+    const registry = registryCommand({ directory: this.#images, address: anyAddress, port: 443, pemFile });
+    return this.machines.router.startService("registry", registry);
   }
 
   stopRegistry(): Promise<void> {

@@ -6,8 +6,25 @@ import { homedir } from "node:os";
 import { join } from "node:path";
 import { until } from "./until.ts";
 
-/** Made by `.ci/install`. */
-export const debianRoot: string = join(process.env["XDG_CACHE_HOME"] ?? join(homedir(), ".cache"), "revoada-ci-debian");
+/** What `.ci/install` makes for guests: a folder for each Debian suite, the previous release, and images. Guests have it at `/opt/guests`. */
+export const guestFiles: string = join(process.env["XDG_CACHE_HOME"] ?? join(homedir(), ".cache"), "revoada-ci-guests");
+
+/** Debian 13, unless the variable `GUEST_SUITE` names another. */
+const defaultSuite = process.env["GUEST_SUITE"] ?? "trixie";
+
+/** The root file system of a guest with default options. */
+export const debianRoot: string = join(guestFiles, defaultSuite, "ready");
+
+/** The image that the containerd of a suite pulls for the sandbox of a pod. */
+export function sandboxImageOfGuests(suite: string = defaultSuite): string {
+  const root = join(guestFiles, suite, "ready");
+  return sandboxImageIn(execFileSync("chroot", [root, "containerd", "config", "default"], { encoding: "utf8" }));
+}
+
+/** The sandbox image in the settings of containerd 1 or 2. */
+export function sandboxImageIn(settings: string): string {
+  return /sandbox(?:_image)? = ["'](.+)["']/.exec(settings)?.[1] ?? "";
+}
 
 const namespaces = ["--mount", "--pid", "--net", "--uts", "--ipc", "--cgroup"];
 const environment = ["PATH=/usr/local/bin:/usr/sbin:/usr/bin", "HOME=/root", "NODE_COMPILE_CACHE=/mnt/compile-cache"];
@@ -18,6 +35,10 @@ const loopDevices = "mknod dev/loop-control c 10 237; for n in $(seq 0 127); do 
 export interface GuestOptions {
   /** For standby volumes. */
   readonly hasLoopDevices?: boolean;
+  /** Such as `bookworm`. */
+  readonly suite?: string;
+  /** Without containerd and the other programs of a node, which `apt` then has to install. */
+  readonly isEmpty?: boolean;
 }
 
 /** The host's cgroup hierarchies, each with the directory in which this process may make children. */
@@ -34,13 +55,14 @@ function hierarchies(): readonly { path: string; type: string; options: string; 
 }
 
 /** The host's kernel settings are read-only, and its devices are absent. An empty /proc/cgroups keeps systemd from making hierarchies. */
-function bootScript(name: string, shared: string, { hasLoopDevices = false }: GuestOptions): string {
+function bootScript(name: string, shared: string, settings: GuestOptions): string {
+  const { hasLoopDevices = false, suite = defaultSuite, isEmpty = false } = settings;
   const cgroups = hierarchies().map(
     ({ path, type, options }) => `mkdir -p .${path}; mount -t ${type} -o ${options} cgroup .${path}`,
   );
   return `
     mkdir -p upper work root containerd
-    mount -t overlay -o lowerdir=${debianRoot},upperdir=upper,workdir=work root root
+    mount -t overlay -o lowerdir=${join(guestFiles, suite, isEmpty ? "empty" : "ready")},upperdir=upper,workdir=work root root
     cd root
     mkdir -p var/lib/containerd opt/revoada old etc/systemd/system.conf.d
     touch opt/node
@@ -49,6 +71,7 @@ function bootScript(name: string, shared: string, { hasLoopDevices = false }: Gu
     mount --bind ../containerd var/lib/containerd
     mount --bind ${shared} mnt
     mount --bind -o ro ${join(import.meta.dirname, "../../../..")} opt/revoada
+    mount --bind -o ro ${guestFiles} opt/guests
     mount --bind -o ro ${process.execPath} opt/node
     mount -t proc proc proc
     mount --bind proc/sys/net proc/sys/net

@@ -3,7 +3,7 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { copyFileSync, existsSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { DebianGuest, debianRoot } from "./debian-guest.ts";
+import { DebianGuest, debianRoot, type GuestOptions, sandboxImageOfGuests } from "./debian-guest.ts";
 import { buildImage, type ImageRecipe } from "./image.ts";
 import { Machine, whyNoContainers } from "./machine.ts";
 import { until } from "./until.ts";
@@ -27,7 +27,7 @@ function pathOf(program: string): string {
 export function whyNoGuestMachines(...programs: readonly string[]): string | undefined {
   const missing = ["kubectl", ...programs].find((program) => pathOf(program) === "");
   if (missing !== undefined) return `needs ${missing}`;
-  return whyNoContainers() ?? (existsSync(join(debianRoot, "opt/mirror")) ? undefined : "needs .ci/install");
+  return whyNoContainers() ?? (existsSync(debianRoot) ? undefined : "needs .ci/install");
 }
 
 /** Types a block as a user would, with all its output. */
@@ -50,26 +50,36 @@ export class GuestMachines implements AsyncDisposable {
   readonly shared: string = join(this.#folder, "shared");
   /** Also stands in for the internet. */
   readonly router: Machine = new Machine(join(this.#folder, "router"));
-  readonly workstation: DebianGuest = this.#guest("workstation");
-  readonly a: DebianGuest = this.#guest("a");
-  readonly b: DebianGuest = this.#guest("b");
-  readonly c: DebianGuest = this.#guest("c");
+  readonly workstation: DebianGuest;
+  readonly a: DebianGuest;
+  readonly b: DebianGuest;
+  readonly c: DebianGuest;
   /** The three of the page. */
-  readonly members: readonly DebianGuest[] = [this.a, this.b, this.c];
-  readonly #guests = [this.workstation, ...this.members];
+  readonly members: readonly DebianGuest[];
+  readonly #guests: DebianGuest[];
   readonly #logs: Record<string, string> = {};
   readonly #ports = new Map<DebianGuest, string>();
   readonly #wiring: Wiring;
+  readonly #options: GuestOptions;
 
-  constructor(wiring: Wiring = homeWiring) {
+  constructor(wiring: Wiring = homeWiring, options: GuestOptions = {}) {
     this.#wiring = wiring;
+    this.#options = { hasLoopDevices: true, ...options };
     mkdirSync(this.shared);
+    this.workstation = this.#guest("workstation");
+    this.a = this.#guest("a");
+    this.b = this.#guest("b");
+    this.c = this.#guest("c");
+    this.members = [this.a, this.b, this.c];
+    this.#guests = [this.workstation, ...this.members];
   }
 
-  /** The machines get the images of the getting-started page, these, and any archives `image-*.tar` in {@link shared}. */
+  /**
+   * The machines get the images of the getting-started page, these, and any archives `image-*.tar` in {@link shared}.
+   * Empty machines have no containerd to take them, so the archives stay there.
+   */
   async start(...recipes: readonly ImageRecipe[]): Promise<void> {
-    const defaults = execFileSync("containerd", ["config", "default"], { encoding: "utf8" });
-    const names = ["docker.io/library/busybox:1.37", /sandbox_image = "(.+)"/.exec(defaults)?.[1] ?? ""];
+    const names = ["docker.io/library/busybox:1.37", sandboxImageOfGuests()];
     // Like the real sandbox image, they end at SIGTERM. A shutdown would otherwise wait 90 s for them.
     const sleepers = names.map((name) => ({
       name,
@@ -86,7 +96,8 @@ export class GuestMachines implements AsyncDisposable {
       rm -f /etc/resolv.conf; echo nameserver ${routerAddress} >/etc/resolv.conf`,
     );
     await this.plugIn(this.workstation);
-    await this.workstation.run(`for image in /mnt/image-*.tar; do ctr --namespace k8s.io images import $image; done
+    if (this.#options.isEmpty !== true)
+      await this.workstation.run(`for image in /mnt/image-*.tar; do ctr --namespace k8s.io images import $image; done
       rm /mnt/image-*.tar; systemctl stop containerd`);
     await Promise.all(this.members.map((guest) => this.#firstBoot(guest)));
     await this.download("kubectl");
@@ -166,6 +177,6 @@ export class GuestMachines implements AsyncDisposable {
   }
 
   #guest(name: string): DebianGuest {
-    return new DebianGuest(name, join(this.#folder, name), this.shared, { hasLoopDevices: true });
+    return new DebianGuest(name, join(this.#folder, name), this.shared, this.#options);
   }
 }

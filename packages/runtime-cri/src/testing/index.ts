@@ -5,7 +5,14 @@
  */
 export { CriClient } from "../cri/client.ts";
 export { cgroupOf, ownerOf } from "../owner.ts";
-export { DebianGuest, debianRoot, type GuestOptions } from "./debian-guest.ts";
+export {
+  DebianGuest,
+  debianRoot,
+  guestFiles,
+  type GuestOptions,
+  sandboxImageIn,
+  sandboxImageOfGuests,
+} from "./debian-guest.ts";
 export { askForAddress, type DhcpOptions, DhcpRouter, type Lan, routerName } from "./dhcp-router.ts";
 export {
   GuestMachines,
@@ -16,5 +23,6 @@ export {
   type Wiring,
 } from "./guest-machines.ts";
 export { buildImage, type ImageRecipe } from "./image.ts";
+export { publishArchive, registryCommand, type RegistrySettings } from "./registry.ts";
 export { Machine, testImage, whyNoContainers } from "./machine.ts";
 export { type Acknowledged, type AppState, Visitor } from "./visitor.ts";

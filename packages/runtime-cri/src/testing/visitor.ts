@@ -24,25 +24,25 @@ export interface AppState {
 export class Visitor {
   readonly #run: Run;
   readonly #request: readonly string[];
+  protected readonly url: string;
   readonly #acknowledged: Acknowledged[] = [];
   #last = 0;
 
   /** `authorityFile` has the only CA that it trusts. */
   constructor(run: Run, url: string, authorityFile: string) {
     this.#run = run;
-    this.#request = ["curl", "--silent", "--show-error", "--fail", "--max-time", "10", "--cacert", authorityFile, url];
+    this.#request = ["curl", "--silent", "--show-error", "--fail", "--max-time", "10", "--cacert", authorityFile];
+    this.url = url;
   }
 
   async read(): Promise<AppState> {
-    return JSON.parse(await this.#run(...this.#request)) as AppState;
+    return JSON.parse(await this.curl(this.url)) as AppState;
   }
 
   /** If it rejects, the app may have the record or not. */
   async write(): Promise<Acknowledged> {
     const record = (this.#last += 1);
-    const answer = await this.#run(...this.#request, "--data", String(record));
-    if (answer.trim() !== `stored ${record}`)
-      throw new Error(`the answer to record ${record} is not the app's: ${answer}`);
+    await this.store(record);
     const acknowledged = { record, atMs: performance.now() };
     this.#acknowledged.push(acknowledged);
     return acknowledged;
@@ -71,5 +71,16 @@ export class Visitor {
     const lost = expected.filter(({ record }) => !present.has(record));
     for (const one of lost) this.#acknowledged.splice(this.#acknowledged.indexOf(one), 1);
     return lost;
+  }
+
+  /** Rejects unless the app acknowledges the record. */
+  protected async store(record: number): Promise<void> {
+    const answer = await this.curl(this.url, "--data", String(record));
+    if (answer.trim() !== `stored ${record}`)
+      throw new Error(`the answer to record ${record} is not the app's: ${answer}`);
+  }
+
+  protected curl(...words: readonly string[]): Promise<string> {
+    return this.#run(...this.#request, ...words);
   }
 }

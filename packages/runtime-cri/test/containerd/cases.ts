@@ -133,6 +133,23 @@ const ownCases: Record<string, (fixture: Fixture) => Promise<void>> = {
     assert.equal(views(), null);
   },
 
+  async "an image of 127 layers fills a volume, names a user, and is a volume itself"(fixture) {
+    const { directory, socket } = fixture.machine;
+    const image = "revoada.internal/layers:127";
+    const archive = join(directory, "layers.tar");
+    buildImage(archive, { name: image, layerCount: 127 });
+    execFileSync("ctr", ["--address", socket, "--namespace", "k8s.io", "images", "import", archive]);
+    const { mount } = volumeOn(fixture);
+    rmSync(join(mount.source, "key"));
+    const output = await fixture.output("echo $(id -u) $(ls /layers | wc -l) /image/layers/127* /image/deleted*", {
+      image,
+      mounts: [{ ...mount, path: "/layers" }],
+      imageMounts: [{ volume: "image", image, pullPolicy: "Never", path: "/image", subPath: "" }],
+      container: { docker: { user: "nobody", fill: ["/layers"] } },
+    });
+    assert.equal(output, "65534 109 /image/layers/127 /image/deleted*\n");
+  },
+
   async "a handler that the runtime lacks is refused by name"({ runtime }) {
     await assert.rejects(runtime.prepare({ ...pod, handler: "absent" }), /no runtime for "absent"/);
   },
