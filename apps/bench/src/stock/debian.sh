@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# debian.sh DIRECTORY: makes the disk of a Debian 13 server that has nothing which a node needs, unless DIRECTORY has it already.
+# debian.sh DIRECTORY SUITE: makes the disk of a Debian server that has nothing which a node needs, unless DIRECTORY has it already.
 set -euo pipefail
 
 cd "$1"
@@ -8,9 +8,11 @@ packages=(apparmor dbus e2fsprogs libpam-systemd linux-image-amd64 openssh-serve
 if [ "$(cat installed 2>/dev/null)" != "${packages[*]}" ]; then
   rm -rf root base.img
   # In a mount namespace, so that an interruption leaves nothing mounted below a directory that the next run deletes.
+  # A mirror's copy of the testing suite may be older than the week for which its index is valid. Its signature is still checked.
   # systemd-resolved comes last, since it takes over resolv.conf.
   unshare --mount mmdebstrap --quiet --variant=important --keyring=/usr/share/keyrings/debian-archive-keyring.gpg \
-    --include="${packages[*]}" --customize-hook='chroot "$1" apt-get -qq install --no-install-recommends systemd-resolved' trixie root
+    --aptopt='Acquire::Check-Valid-Until "false"' \
+    --include="${packages[*]}" --customize-hook='chroot "$1" apt-get -qq install --no-install-recommends systemd-resolved' "$2" root
   cp root/etc/apt/sources.list sources.list
   echo "${packages[*]}" >installed
 fi

@@ -1,4 +1,4 @@
-/** `pnpm stock`: follows the getting-started page with the `.deb` on a stock Debian 13 under QEMU, and goes on to the package's removal. */
+/** `pnpm stock`: follows the getting-started page with the `.deb` on a stock Debian under QEMU, and goes on to the package's removal. */
 import { execFileSync, spawnSync } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
@@ -7,18 +7,19 @@ import { parseArgs } from "node:util";
 import { steps } from "./steps.ts";
 
 const names = Object.keys(steps);
-const cache = join(process.env["XDG_CACHE_HOME"] ?? join(homedir(), ".cache"), "revoada-stock");
-const workstation = join(cache, "run");
+const caches = join(process.env["XDG_CACHE_HOME"] ?? join(homedir(), ".cache"), "revoada-stock");
+const suites = ["trixie", "forky"];
 const programs = ["busybox", "curl", "kubectl", "mmdebstrap", "qemu-img", "qemu-system-x86_64", "ssh"];
 
 const usage = `Usage: pnpm stock [flags]
 
   --package FILE   the .deb for amd64 (default: one that is built now)
+  --suite NAME     trixie, which is Debian 13 and the default, or forky, its testing suite
   --from STEP      resume with the guest that an earlier run saved before this step
   --until STEP     stop after this step
 
 Steps: ${names.join(", ")}
-Needs root on Debian, and ${programs.join(", ")}. The guest is kept in ${cache}.
+Needs root on Debian, and ${programs.join(", ")}. The guest is kept in ${caches}.
 `;
 
 function refuse(why: string): never {
@@ -33,7 +34,8 @@ function run(program: string, ...words: readonly string[]): string {
 function readFlags() {
   const text = { type: "string" } as const;
   try {
-    return parseArgs({ options: { package: text, from: text, until: text, help: { type: "boolean" } } }).values;
+    return parseArgs({ options: { package: text, suite: text, from: text, until: text, help: { type: "boolean" } } })
+      .values;
   } catch (error) {
     return refuse((error as Error).message);
   }
@@ -57,11 +59,14 @@ function preparePackages(given: string | undefined): void {
   run(join(import.meta.dirname, "mirror.sh"), cache, deb, "ufw");
 }
 
-const { from = "boot", until = "remove", help, package: given } = readFlags();
+const { suite = "trixie", from = "boot", until = "remove", help, package: given } = readFlags();
 if (help === true) {
   process.stdout.write(usage);
   process.exit(0);
 }
+if (!suites.includes(suite)) refuse(`the suite ${suite} is none of ${suites.join(", ")}`);
+const cache = join(caches, suite);
+const workstation = join(cache, "run");
 const chosen = names.slice(names.indexOf(from), names.indexOf(until) + 1);
 if (chosen[0] !== from || chosen.at(-1) !== until) refuse(`there are no steps from ${from} until ${until}`);
 if (given !== undefined && !chosen.includes("install")) refuse("--package needs the step install");
@@ -73,7 +78,7 @@ if (from !== "boot" && !existsSync(join(workstation, "disk.qcow2"))) refuse("the
 
 mkdirSync(workstation, { recursive: true });
 console.log(`preparing the guest in ${cache}`);
-run(join(import.meta.dirname, "debian.sh"), cache);
+run(join(import.meta.dirname, "debian.sh"), cache, suite);
 if (chosen.includes("install")) preparePackages(given);
 
 // Nothing leads out of the network namespace, and QEMU ends with the process namespace.

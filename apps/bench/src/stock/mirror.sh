@@ -5,7 +5,7 @@ set -euo pipefail
 cache=$1
 shift
 mkdir -p "$cache"/{lists,mirror}/partial
-apt=(apt-get -qq -o Acquire::Retries=3 -o Acquire::Languages=none -o APT::Sandbox::User=root -o APT::Install-Recommends=true
+apt=(apt-get -qq -o Acquire::Retries=3 -o Acquire::Languages=none -o APT::Sandbox::User=root -o APT::Install-Recommends=true -o Acquire::Check-Valid-Until=false
   -o "Dir::Etc::SourceList=$cache/sources.list" -o Dir::Etc::SourceParts=-
   -o Dir::Etc::Trusted=/usr/share/keyrings/debian-archive-keyring.gpg -o "Dir::State::Lists=$cache/lists"
   -o "Dir::State::status=$cache/root/var/lib/dpkg/status" -o "Dir::Cache=$cache/lists" -o "Dir::Cache::Archives=$cache/mirror")

@@ -1,4 +1,5 @@
 /** `scenario-main.ts CACHE STEP…` runs consecutive steps, and saves the guest after each. main.ts starts it in namespaces of its own. */
+import { basename } from "node:path";
 import { Guest } from "./guest.ts";
 import { steps } from "./steps.ts";
 
@@ -18,7 +19,7 @@ for (const name of chosen) {
     await steps[name]?.(guest);
   } catch (error) {
     await guest.run("journalctl --unit revoada --lines 30 --output cat").catch(() => undefined);
-    console.error(error, `\n${name} failed. To repeat it: pnpm stock --from ${name}`);
+    console.error(error, `\n${name} failed. To repeat it: pnpm stock --suite ${basename(cache)} --from ${name}`);
     process.exitCode = 1;
     if (!sideSteps.includes(name)) break;
   }

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { buildImage } from "@revoada/runtime-cri/unstable/testing";
+import { buildImage, sandboxImageIn } from "@revoada/runtime-cri/unstable/testing";
 import { eventually, type Guest } from "./guest.ts";
 import { standby } from "./standby.ts";
 
@@ -28,8 +28,7 @@ async function expectAnswers(guest: Guest): Promise<void> {
 }
 
 async function boot(guest: Guest): Promise<void> {
-  await guest.run("systemctl is-system-running --wait; uname -r");
-  assert.match(await guest.ask("cat /etc/debian_version"), /^13\./);
+  await guest.run("systemctl is-system-running --wait; uname -r; cat /etc/debian_version; systemctl --version");
   assert.equal(await guest.ask("cat /sys/module/apparmor/parameters/enabled"), "Y");
   assert.equal(await guest.ask("stat -f -c %T /sys/fs/cgroup"), "cgroup2fs");
   assert.equal(await ask(guest, "ip route show default"), "");
@@ -44,7 +43,7 @@ async function install(guest: Guest): Promise<void> {
     "",
   );
   // These stand in for the images that the page downloads.
-  const sandbox = /sandbox_image = "(.+)"/.exec(await guest.ask("containerd config default"))?.[1] ?? "";
+  const sandbox = sandboxImageIn(await guest.ask("containerd config default"));
   for (const name of ["docker.io/library/busybox:1.37", sandbox]) {
     const config = { Cmd: ["sh", "-c", "trap exit TERM INT; sleep 1000000 & wait"] };
     buildImage(join(guest.directory, "image.tar"), { name, config });
