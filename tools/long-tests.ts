@@ -59,6 +59,7 @@ export const leftToFullRun: readonly string[] = [
   ),
   ...daemons("compose-history", "compose-transfer"),
   ...daemons("new-router"),
+  ...daemons("debian-upgrade", "system-docker"),
   ...daemons("architectures", "beside-docker", "compose-upgrade", "peer-images"),
   ...daemons("compose-addresses", "compose-data", "compose-life", "compose-names", "compose-run"),
   // Further cases of volumes and backups.

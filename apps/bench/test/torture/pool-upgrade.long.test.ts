@@ -1,13 +1,13 @@
 import { existsSync } from "node:fs";
-import { homedir } from "node:os";
 import { join } from "node:path";
+import { guestFiles } from "@revoada/runtime-cri/unstable/testing";
 import { expect, test } from "vitest";
 import { upgradePools } from "../../src/pools/upgrade.ts";
 import { whyNoStandbys } from "../../src/standby/cluster.ts";
 import { inScratch } from "../../src/torture/scratch.ts";
 
 /** Where `.ci/install` puts the previous release. */
-const previous = join(process.env["XDG_CACHE_HOME"] ?? join(homedir(), ".cache"), "revoada-ci-debian/opt/previous");
+const previous = join(guestFiles, "previous");
 
 test.skipIf(whyNoStandbys() !== undefined || !existsSync(join(previous, "packages/standby")))(
   "pools of the previous release open whole, and are copied both ways during a rolling upgrade",

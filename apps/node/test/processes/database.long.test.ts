@@ -1,25 +1,24 @@
-/** Types the page on databases into Debian machines. They have no internet, so the image is made of this host's PostgreSQL. */
+/** Types the page on databases into Debian machines. They have no internet, so they are given the image. */
 import { execFileSync } from "node:child_process";
-import { appendFileSync, copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { buildImage, Machine, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
 import { describe, expect, test } from "vitest";
+import { builtImages } from "../images/built-images.ts";
 import { programInGuest } from "../program.ts";
-import { postgres } from "./database-cluster.ts";
-import { DebianGuest, debianRoot } from "./debian-guest.ts";
+import { DebianGuest, debianRoot, sandboxImageOfGuests } from "./debian-guest.ts";
 import { journalsOf } from "./journals.ts";
 import { sharesCluster } from "./shared-cluster.ts";
 
 const page = readFileSync(join(import.meta.dirname, "../../../../docs/database.md"), "utf8");
 const blocks = new Map(Array.from(page.matchAll(/^```sh\n# (.*?)\n(.*?)^```$/gms), ([, place, text]) => [place, text]));
-const restic = "/usr/bin/restic";
 
 const install = `
   printf '#!/bin/sh\\nexec ${programInGuest} "$@"' >/usr/local/bin/revoada
   chmod +x /usr/local/bin/revoada
-  for image in /mnt/*.tar; do ctr --namespace k8s.io images import $image; done
-  apt() { cp /mnt/$3 /usr/bin; }`;
+  for image in /mnt/*.tar /opt/guests/images/postgres-17.tar; do ctr --namespace k8s.io images import $image; done
+  apt update`;
 
 let folder: string;
 let workstation: Machine;
@@ -31,25 +30,6 @@ let other: DebianGuest;
 function block(place: string): string {
   expect([...blocks.keys()]).toContain(place);
   return blocks.get(place) as string;
-}
-
-/** Like the official image, it starts as root, initializes `PGDATA` and stops at SIGINT. */
-function buildPostgres(archive: string, programs: string): void {
-  const own = ["postgres", "initdb", "psql", "pg_isready", "../lib/plpgsql.so", "../lib/dict_snowball.so"].map((name) =>
-    join(programs, name),
-  );
-  const libraries = new Set(execFileSync("ldd", own, { encoding: "utf8" }).match(/\/\S+(?= \(0x)/g));
-  const populate = (root: string): void => {
-    const data = [dirname(programs).replace("/lib/", "/share/"), "/usr/share/zoneinfo/UTC"];
-    execFileSync("cp", ["--recursive", "--dereference", "--parents", ...own, ...libraries, ...data, root]);
-    appendFileSync(join(root, "etc/passwd"), "postgres:x:999:999::/:/bin/sh\n");
-  };
-  const start = `test -n "$POSTGRES_PASSWORD"
-    mkdir -p $PGDATA /var/run/postgresql; chown 999 $PGDATA /var/run/postgresql
-    [ -s $PGDATA/PG_VERSION ] || su postgres -c '${programs}/initdb --no-sync --no-locale'
-    exec su postgres -c 'exec ${programs}/postgres'`;
-  const config = { Cmd: ["sh", "-ec", start], Env: [`PATH=${programs}:/bin`], StopSignal: "SIGINT" };
-  buildImage(archive, { name: `docker.io/library/${/image: (\S+)/.exec(page)?.[1]}`, config, populate });
 }
 
 function boot(guest: DebianGuest): Promise<void> {
@@ -66,7 +46,7 @@ function onWorkstation(script: string): Promise<string> {
   return workstation.run("bash", "-ec", `cd; export KUBECONFIG=${folder}/shared/kubeconfig\n${script}`);
 }
 
-const canRun = whyNoContainers() === undefined && postgres !== undefined && [debianRoot, restic].every(existsSync);
+const canRun = whyNoContainers() === undefined && [debianRoot, ...builtImages].every(existsSync);
 
 describe.skipIf(!canRun)("a database on three machines", () => {
   let joinLine: string;
@@ -76,13 +56,9 @@ describe.skipIf(!canRun)("a database on three machines", () => {
       folder = mkdtempSync(join(tmpdir(), "revoada-database-"));
       const shared = join(folder, "shared");
       mkdirSync(join(shared, "backups"), { recursive: true });
-      copyFileSync(restic, join(shared, "restic"));
-      buildPostgres(join(shared, "postgres.tar"), postgres!);
-      const defaults = execFileSync("containerd", ["config", "default"], { encoding: "utf8" });
-      const sandbox = /sandbox_image = "(.+)"/.exec(defaults)![1]!;
       // Like the real one it ends at SIGTERM, or the reboot would wait for it.
       buildImage(join(shared, "sandbox.tar"), {
-        name: sandbox,
+        name: sandboxImageOfGuests(),
         config: { Cmd: ["sh", "-c", "trap exit TERM; sleep 1000000 & wait"] },
       });
       guests = ["a", "b", "c"].map((name) => new DebianGuest(name, join(folder, name), shared));

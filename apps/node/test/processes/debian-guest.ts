@@ -1,1 +1,1 @@
-export { DebianGuest, debianRoot } from "@revoada/runtime-cri/unstable/testing";
+export { DebianGuest, debianRoot, guestFiles, sandboxImageOfGuests } from "@revoada/runtime-cri/unstable/testing";

@@ -1,25 +1,17 @@
 /**
  * Types the handbook and the page of the first Deployment into empty Debian machines, block by block. A visitor on another machine judges the app.
- * Only downloads, the contents of images and the authority are stood in for.
+ * Gitea, PostgreSQL, Traefik and the S3 store are the real programs. Only the authority and the registries are stood in for.
  */
-import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { Visitor } from "@revoada/runtime-cri/unstable/testing";
-import { whyNoStandbyVolumes } from "@revoada/standby";
 import { describe, expect, test } from "vitest";
-import { revoada } from "./cli.ts";
 import type { DebianGuest } from "./debian-guest.ts";
-import { giteaImage, postgresBin, postgresImage } from "./gitea-images.ts";
-import { GuideMachines, routerAddress, type, whyNoGuideMachines } from "./guide-machines.ts";
+import { GiteaVisitor } from "./gitea-visitor.ts";
+import { GuideMachines, homeWiring, type } from "./guide-machines.ts";
 import { GuidePage } from "./guide-page.ts";
-import { Pebble, pebblePrograms } from "./pebble.ts";
+import { Internet, storeVariables, whyNoInternet } from "./internet.ts";
 import { sharesCluster } from "./shared-cluster.ts";
-import { buildTraefikImage } from "./traefik-image.ts";
 import { until } from "./waiting.ts";
 
-const obstacle =
-  whyNoGuideMachines("docker-compose", "traefik", ...pebblePrograms) ??
-  (postgresBin === "" ? "needs PostgreSQL" : await whyNoStandbyVolumes());
+const obstacle = await whyNoInternet("weed");
 if (obstacle !== undefined) process.stderr.write(`SKIPPED: the guides: ${obstacle}\n`);
 
 const gettingStarted = new GuidePage("getting-started.md");
@@ -31,10 +23,13 @@ const backups = new GuidePage("backups.md");
 const restore = new GuidePage("restore.md");
 const deadMachine = new GuidePage("dead-machine.md");
 const host = "git.example.org";
+/** What the images with the tags 1.24 and 1.25 have. */
+const oldVersion = "1.25.4";
+const newVersion = "1.25.5";
 
 let machines: GuideMachines;
-let pebble: Pebble;
-let visitor: Visitor;
+let internet: Internet;
+let visitor: GiteaVisitor;
 
 const onWorkstation = (block: string) => type(machines.workstation, block);
 const onEach = (guests: readonly DebianGuest[], block: string) => Promise.all(guests.map((one) => type(one, block)));
@@ -65,16 +60,11 @@ async function expectServed(version: string): Promise<void> {
 
 /** Puts in place what a user has or downloads, apart from what the pages install. */
 async function prepare(): Promise<void> {
-  machines = new GuideMachines();
-  buildTraefikImage(join(machines.shared, "image-traefik.tar"), (await revoada("manifest", "traefik")).out);
-  await machines.start(giteaImage("1.24"), giteaImage("1.25"), postgresImage);
-  pebble = await Pebble.startAsLetsEncrypt(machines.router, routerAddress);
-  visitor = new Visitor((...command) => machines.router.run(...command), `https://${host}`, pebble.rootFile);
-  const authorities = [pebble.apiFile, pebble.rootFile].map((file) => readFileSync(file, "utf8"));
-  writeFileSync(join(machines.shared, "authorities.crt"), authorities.join(""));
-  const trust = "cat /mnt/authorities.crt >>/etc/ssl/certs/ca-certificates.crt";
-  await onEach([machines.workstation, ...machines.members], trust);
-  await machines.download("docker-compose");
+  machines = new GuideMachines(homeWiring, { isEmpty: true });
+  await machines.start();
+  internet = await Internet.start(machines);
+  const run = (...command: readonly string[]) => machines.router.run(...command);
+  visitor = new GiteaVisitor(run, `https://${host}`, internet.pebble.rootFile);
 }
 
 describe.skipIf(obstacle !== undefined)("the guides", () => {
@@ -96,6 +86,9 @@ describe.skipIf(obstacle !== undefined)("the guides", () => {
 
   test("the app runs on all three, and answers at one address", async () => {
     await onWorkstation(gettingStarted.next("on the workstation, as root"));
+    // As the page says, Debian 12's Compose is too old.
+    if ((await onWorkstation("cat /etc/debian_version")).startsWith("12")) await machines.download("docker-compose");
+    else await onWorkstation("apt install -y --no-install-recommends docker-compose");
     await onWorkstation(gettingStarted.next("on the workstation"));
     expect(await onWorkstation(deployment.next("on the workstation"))).toContain("hello from web-");
     expect(await visitWeb()).toContain("hello from web-");
@@ -131,7 +124,7 @@ describe.skipIf(obstacle !== undefined)("the guides", () => {
 
   test("doctor passes, and the first two pages have no other block", async () => {
     const report = await type(machines.a, gettingStarted.next("on any machine, at any time"));
-    expect(report).toMatch(/ok +standby[^]*ok +containers +containerd 1[^]*node/);
+    expect(report).toMatch(/ok +standby[^]*ok +containers +containerd \d[^]*node/);
     expect([...gettingStarted.rest, ...deployment.rest]).toEqual([]);
   });
 
@@ -140,29 +133,30 @@ describe.skipIf(obstacle !== undefined)("the guides", () => {
     const output = await type(machines.b, https.next("on any machine"));
     const address = /^(192\.0\.2\.\d+) .*traefik/m.exec(output)?.[1];
     expect(address, output).toBeDefined();
-    await pebble.addRecord(host, address as string);
+    await internet.pebble.addRecord(host, address as string);
     await expect(visitor.read()).rejects.toThrow("curl: (");
   });
 
   test("when up says that the app is up, a visitor can use it", async () => {
     await onWorkstation(`mkdir gitea; cat >gitea/compose.yaml <<'END'\n${compose.next("gitea/compose.yaml")}END`);
     const output = await onWorkstation(compose.next("on the workstation"));
-    await expectServed("1.24");
+    await visitor.install();
+    await expectServed(oldVersion);
     expect(output).toContain(`\ngitea is up\nhttps://${host}\n`);
     expect(output).not.toContain("warning");
   });
 
   test("ps, logs, exec and convert show the app", async () => {
     const output = await onWorkstation(compose.next("on the workstation"));
-    expect(output).toMatch(/^web .* running[^]*^web \| Gitea 1.24 listens[^]*^kind: Deployment/m);
-    expect(await onWorkstation("cat dump.sql")).toMatch(/^COPY public.records .*\n1\n/m);
-    await expectServed("1.24");
+    expect(output).toMatch(/^web .* running[^]*^web \| .*Gitea version: 1[^]*^kind: Deployment/m);
+    expect(await onWorkstation("cat dump.sql")).toMatch(/^COPY public.package_version .*\n1\t/m);
+    await expectServed(oldVersion);
   });
 
   test("after an update the new version answers, with every record", async () => {
     await visitor.writeDuring(async () => {
       expect(await onWorkstation(updates.next("on the workstation"))).toMatch(/^db: .*unchanged[^]*^gitea is up/m);
-      await expectServed("1.25");
+      await expectServed(newVersion);
     });
   });
 
@@ -171,21 +165,24 @@ describe.skipIf(obstacle !== undefined)("the guides", () => {
     const { records } = await visitor.read();
     expect(await onWorkstation(updates.next("on the workstation"))).toMatch(/^gitea is up/m);
     const earlier = await visitor.read();
-    expect(earlier.version).toBe("1.24");
+    expect(earlier.version).toBe(oldVersion);
     expect(earlier.records).toEqual(expect.arrayContaining([1, 2]));
     expect(earlier.records).not.toContain(record);
     expect(await onWorkstation(updates.next("on the workstation"))).toMatch(/^gitea is up/m);
-    expect(await visitor.read(), "lost write").toMatchObject({ version: "1.25", records });
+    expect(await visitor.read(), "lost write").toMatchObject({ version: newVersion, records });
   });
 
-  test("a restore brings back the records of the backup, and no later one", async () => {
-    await type(machines.c, backups.next("on any machine"));
+  test("a restore from S3 brings back the records of its backup, and no later one", async () => {
+    await Promise.all([type(machines.c, backups.next("on any machine")), internet.startStore()]);
+    await visitor.write();
+    await machines.c.run(`rm -r /mnt/backups; printf '${storeVariables}' >s3.env`);
+    await type(machines.c, backups.next("on any machine, for S3"));
     const later = await visitor.write();
     const output = await type(machines.a, restore.next("on any machine"));
     await visitor.read();
     expect(output).toMatch(/^restored namespace gitea [^]*^gitea +answering +https:/m);
     expect(await visitor.takeLost(), "lost write").toEqual([later]);
-    await expectServed("1.25");
+    await expectServed(newVersion);
   });
 
   test("after a pulled plug the app answers at its name, with every record older than the stated loss", async () => {
@@ -201,7 +198,7 @@ describe.skipIf(obstacle !== undefined)("the guides", () => {
       await machines.pullPlug(copy.primary);
       const pulledMs = performance.now();
       expect(await onWorkstation(deadMachine.next("on the workstation"))).toMatch(
-        /"version": "1.25"[^]*^web .* running/m,
+        /Powered by Gitea[^]*^web .* running/m,
       );
       return { copiedMs: copy.atMs, cutMs: pulledMs };
     });
@@ -210,7 +207,7 @@ describe.skipIf(obstacle !== undefined)("the guides", () => {
     expect(statedMs, incidents).toBeLessThanOrEqual(60_000);
     const isPromised = ({ atMs }: { atMs: number }) => atMs < cutMs - statedMs || atMs < copiedMs || atMs > cutMs;
     expect((await visitor.takeLost()).filter(isPromised), "lost write").toEqual([]);
-    await expectServed("1.25");
+    await expectServed(newVersion);
   });
 
   test("the app keeps its records when the lost machine returns", async () => {
@@ -218,14 +215,14 @@ describe.skipIf(obstacle !== undefined)("the guides", () => {
     await machines.plugIn(lost);
     await type(lost, deadMachine.next("on that machine"));
     await type(lost, deadMachine.inline("revoada volume discard"));
-    await expectServed("1.25");
+    await expectServed(newVersion);
   });
 
   test("down takes the app away, and the next up has its settings and records", async () => {
     await onWorkstation(compose.next("on the workstation"));
     await expect(visitor.read()).rejects.toThrow("curl: (");
     expect(await onWorkstation("revoada compose up")).toContain(`\ngitea is up\nhttps://${host}\n`);
-    await expectServed("1.25");
+    await expectServed(newVersion);
   });
 
   test("down --volumes deletes the data, and only the blocks that need a DNS provider or other machines are left", async () => {

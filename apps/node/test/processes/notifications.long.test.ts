@@ -7,11 +7,11 @@ import type { Daemon, Fleet } from "../../src/demo/fleet.ts";
 import { program } from "../program.ts";
 import { revoada } from "./cli.ts";
 import { formedFleet, workspace } from "./daemons.ts";
-import { debianRoot } from "./debian-guest.ts";
+import { guestFiles } from "./debian-guest.ts";
 import { hasMailServer, httpReceiver, mailServer } from "./receivers.ts";
 import { untilReady } from "./test-node.ts";
 
-const previousMain = join(debianRoot, "opt/previous/apps/node/src/main.ts");
+const previousMain = join(guestFiles, "previous/apps/node/src/main.ts");
 const secret = "s3cret-of-a-target";
 
 async function run(daemon: Daemon, ...words: string[]) {

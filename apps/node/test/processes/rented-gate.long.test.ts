@@ -1,14 +1,17 @@
 /** Types the last section of the page for rented servers: two machines behind a home router, and a public one, over the owner's WireGuard. */
+import { randomBytes } from "node:crypto";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Visitor } from "@revoada/runtime-cri/unstable/testing";
 import { describe, expect, test } from "vitest";
 import type { DebianGuest } from "./debian-guest.ts";
+import type { GiteaVisitor } from "./gitea-visitor.ts";
 import { homeWiring, routerAddress, type } from "./guide-machines.ts";
-import { expectServed, host, page, RentedSite, whyNoRentedSite, wireToProvider, withToken } from "./rented-site.ts";
+import { whyNoInternet } from "./internet.ts";
+import { expectServed, host, page, RentedSite, wireToProvider, withToken } from "./rented-site.ts";
 import { sharesCluster } from "./shared-cluster.ts";
 import { eventually } from "./waiting.ts";
 
-const obstacle = await whyNoRentedSite();
+const obstacle = await whyNoInternet();
 if (obstacle !== undefined) process.stderr.write(`SKIPPED: a rented server in a VPN: ${obstacle}\n`);
 
 const server = "203.0.113.13";
@@ -41,7 +44,7 @@ function vpnConfig(index: number, keys: readonly string[]): string {
 
 describe.skipIf(obstacle !== undefined)("two machines at home and a rented one", () => {
   let site: RentedSite;
-  let visitor: Visitor;
+  let visitor: GiteaVisitor;
   const termOf = async (guest: DebianGuest): Promise<number> =>
     JSON.parse(await guest.run("revoada status --output json")).consensus.term;
 
@@ -79,6 +82,7 @@ describe.skipIf(obstacle !== undefined)("two machines at home and a rented one",
 
   test("a visitor at the public address uses the app, which runs at home", async () => {
     expect(await site.runApp(server)).toContain(`\ngitea is up\nhttps://${host}\n`);
+    await visitor.install();
     await expectServed(visitor);
     expect(await type(site.machines.workstation, "kubectl -n gitea get pods --output wide")).not.toContain(" gate ");
     const volumes = await site.machines.a.run("revoada volume ls");
@@ -88,13 +92,15 @@ describe.skipIf(obstacle !== undefined)("two machines at home and a rented one",
   });
 
   test("large answers and uploads pass the tunnels, and cause no election", async () => {
-    const { a, workstation } = site.machines;
+    const { a, router } = site.machines;
     const term = await termOf(a);
-    await type(workstation, `revoada compose exec -T web sh -c 'head -c ${largeBytes} /dev/zero >/www/large'`);
-    const curl = `${site.curlAt(server).join(" ")} --max-time 60 https://${host}`;
-    expect(await site.onRouter(`${curl}/large | wc -c`)).toBe(`${largeBytes}\n`);
-    const body = `{ head -c ${largeBytes} /dev/zero | tr '\\0' x; echo 9000; }`;
-    expect(await site.onRouter(`${body} | ${curl} --header Expect: --data-binary @-`)).toBe("stored 9000\n");
+    const file = join(router.directory, "large");
+    const content = randomBytes(largeBytes / 2).toString("hex");
+    writeFileSync(file, content);
+    const curl = [...site.curlAt(server), "--max-time", "60", visitor.urlOf(1, "large")];
+    await router.run(...curl, ...visitor.login, "--upload-file", file);
+    await router.run(...curl, "--output", `${file}.back`);
+    expect(readFileSync(`${file}.back`, "utf8") === content).toBe(true);
     expect(await termOf(a)).toBe(term);
   });
 

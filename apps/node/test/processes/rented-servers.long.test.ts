@@ -1,24 +1,16 @@
 /** Types the page for rented servers into three machines without a common subnet. The router is their provider, and the visitors' machine. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Visitor } from "@revoada/runtime-cri/unstable/testing";
 import { describe, expect, test } from "vitest";
 import type { DebianGuest } from "./debian-guest.ts";
+import type { GiteaVisitor } from "./gitea-visitor.ts";
 import { homeWiring, type } from "./guide-machines.ts";
-import {
-  cookie,
-  expectServed,
-  host,
-  page,
-  RentedSite,
-  whyNoRentedSite,
-  wireToProvider,
-  withToken,
-} from "./rented-site.ts";
+import { whyNoInternet } from "./internet.ts";
+import { cookie, expectServed, host, page, RentedSite, wireToProvider, withToken } from "./rented-site.ts";
 import { sharesCluster } from "./shared-cluster.ts";
 import { eventually } from "./waiting.ts";
 
-const obstacle = await whyNoRentedSite();
+const obstacle = await whyNoInternet("tcpdump");
 if (obstacle !== undefined) process.stderr.write(`SKIPPED: rented servers: ${obstacle}\n`);
 
 const addresses: Readonly<Record<string, string>> = { a: "198.51.100.11", b: "203.0.113.12", c: "203.0.113.13" };
@@ -60,7 +52,7 @@ const providers = [
 for (const provider of providers)
   describe.skipIf(obstacle !== undefined)(`three rented servers ${provider.name}`, () => {
     let site: RentedSite;
-    let visitor: Visitor;
+    let visitor: GiteaVisitor;
     let record = "";
     let captures = 0;
 
@@ -129,6 +121,7 @@ for (const provider of providers)
 
     test("when up says that the app is up, a visitor can use it at each address", async () => {
       expect(await site.runApp("198.51.100.11")).toContain(`\ngitea is up\nhttps://${host}\n`);
+      await visitor.install();
       await visitEach();
     });
 
@@ -146,7 +139,8 @@ for (const provider of providers)
     test("the provider sees neither the visitor's cookie nor the app's data", async () => {
       const seen = await captureVisits();
       expect(seen).toContain(".7398: UDP");
-      for (const secret of [cookie, "stored ", "insert into", "10.244."]) expect(seen).not.toContain(secret);
+      for (const secret of [cookie, "stored ", "content of upload", "INSERT INTO", "10.244."])
+        expect(seen).not.toContain(secret);
       expect(await site.machines.a.run("revoada health")).not.toContain("not encrypted");
     });
 

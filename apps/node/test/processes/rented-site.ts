@@ -1,25 +1,16 @@
 /** What the tests of the page for rented servers share: the internet around the machines, and the steps from the package to the app. */
-import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { Visitor } from "@revoada/runtime-cri/unstable/testing";
-import { whyNoStandbyVolumes } from "@revoada/standby";
+import type { Visitor } from "@revoada/runtime-cri/unstable/testing";
 import { expect } from "vitest";
-import { revoada } from "./cli.ts";
 import type { DebianGuest } from "./debian-guest.ts";
-import { giteaImage, postgresBin, postgresImage } from "./gitea-images.ts";
-import { GuideMachines, routerAddress, type, whyNoGuideMachines, type Wiring } from "./guide-machines.ts";
+import { GiteaVisitor } from "./gitea-visitor.ts";
+import { GuideMachines, routerAddress, type, type Wiring } from "./guide-machines.ts";
 import { GuidePage } from "./guide-page.ts";
-import { Pebble, pebblePrograms } from "./pebble.ts";
-import { buildTraefikImage } from "./traefik-image.ts";
+import { Internet } from "./internet.ts";
+import type { Pebble } from "./pebble.ts";
 
 export const page = new GuidePage("rented-servers.md");
 export const host = "git.example.org";
 export const cookie = "session=only-the-app-may-read-this";
-
-export async function whyNoRentedSite(): Promise<string | undefined> {
-  const obstacle = whyNoGuideMachines("docker-compose", "traefik", "tcpdump", ...pebblePrograms);
-  return obstacle ?? (postgresBin === "" ? "needs PostgreSQL" : await whyNoStandbyVolumes());
-}
 
 /** Gives a guest an address, and the router as its only neighbour. */
 export function wireToProvider(guest: DebianGuest, address: string): Promise<string> {
@@ -32,23 +23,19 @@ export class RentedSite {
   #pebble: Pebble | undefined;
 
   constructor(wiring: Wiring) {
-    this.machines = new GuideMachines(wiring);
+    this.machines = new GuideMachines(wiring, { isEmpty: true });
   }
 
   /** `routes` is a script for the router. `records` are the addresses of the app's name. */
   async start(routes: string, records: readonly string[]): Promise<void> {
     const { machines } = this;
-    buildTraefikImage(join(machines.shared, "image-traefik.tar"), (await revoada("manifest", "traefik")).out);
-    await machines.start(giteaImage("1.24"), postgresImage);
+    await machines.start();
     await this.onRouter(`cd /proc/sys/net/ipv4; echo 1 >ip_forward
       for link in all hub; do echo 0 >conf/$link/send_redirects; done
       ${routes}`);
-    const pebble = (this.#pebble = await Pebble.startAsLetsEncrypt(machines.router, routerAddress));
+    const pebble = (this.#pebble = (await Internet.start(machines)).pebble);
     for (const address of records) await pebble.addRecord(host, address);
-    const authorities = [pebble.apiFile, pebble.rootFile].map((file) => readFileSync(file, "utf8"));
-    writeFileSync(join(machines.shared, "authorities.crt"), authorities.join(""));
-    for (const guest of [machines.workstation, ...machines.members])
-      await guest.run("cat /mnt/authorities.crt >>/etc/ssl/certs/ca-certificates.crt; cp /mnt/revoada_*.deb .");
+    for (const guest of [machines.workstation, ...machines.members]) await guest.run("cp /mnt/revoada_*.deb .");
     await machines.download("docker-compose");
   }
 
@@ -69,7 +56,7 @@ export class RentedSite {
     const project = new GuidePage("compose.md").find("gitea/compose.yaml");
     await type(
       workstation,
-      `apt install -y ./revoada_*.deb; mkdir gitea; cat >gitea/compose.yaml <<'END'\n${project}END`,
+      `apt update; apt install -y --no-install-recommends ./revoada_*.deb; mkdir gitea; cat >gitea/compose.yaml <<'END'\n${project}END`,
     );
     return type(workstation, page.find("on the workstation").replace("198.51.100.11", address));
   }
@@ -80,10 +67,10 @@ export class RentedSite {
   }
 
   /** `address` is asked before each request. */
-  visitor(address: () => string): Visitor {
+  visitor(address: () => string): GiteaVisitor {
     const run = (...command: readonly string[]) =>
       this.machines.router.run(...this.curlAt(address()), ...command.slice(1));
-    return new Visitor(run, `https://${host}`, this.#rootFile());
+    return new GiteaVisitor(run, `https://${host}`, this.#rootFile());
   }
 
   #rootFile(): string {

@@ -1,12 +1,11 @@
 /** Shuts a Debian machine down under programs of every face. */
-import { execFileSync } from "node:child_process";
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buildImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
 import { describe, test } from "vitest";
 import { programInGuest } from "../program.ts";
-import { DebianGuest, debianRoot } from "./debian-guest.ts";
+import { DebianGuest, debianRoot, sandboxImageOfGuests } from "./debian-guest.ts";
 import { journalsOf } from "./journals.ts";
 import { judgeLogs } from "./logs.ts";
 
@@ -82,10 +81,9 @@ function share(directory: string): void {
     writeFileSync(join(directory, "logs", name), "");
     chmodSync(join(directory, "logs", name), 0o666);
   }
-  const defaults = execFileSync("containerd", ["config", "default"], { encoding: "utf8" });
   // Like the real sandbox image, this one ends at SIGTERM.
   const config = { Cmd: ["sh", "-c", "trap exit TERM; sleep 1000000 & wait"] };
-  for (const [index, name] of [image, /sandbox_image = "(.+)"/.exec(defaults)![1]!].entries())
+  for (const [index, name] of [image, sandboxImageOfGuests()].entries())
     buildImage(join(directory, `${index}.tar`), { name, config });
 }
 

@@ -9,7 +9,7 @@ import { isFabricError } from "@revoada/fabric";
 import { type NodeStatus, version } from "@revoada/host/client";
 import { describe, expect, test } from "vitest";
 import { connectNode, type NodeClient } from "../../src/client.ts";
-import { DebianGuest, debianRoot } from "./debian-guest.ts";
+import { DebianGuest, guestFiles } from "./debian-guest.ts";
 import { journalsOf } from "./journals.ts";
 import { copyPackages } from "./packages.ts";
 import { sharesCluster } from "./shared-cluster.ts";
@@ -17,10 +17,10 @@ import { untilReady } from "./test-node.ts";
 import { eventually, until } from "./waiting.ts";
 
 /** `.ci/install` puts it there. */
-const previousTree = "/opt/previous";
+const previousTree = "/opt/guests/previous";
 const previousRelease = "0.4.0";
 const previous = `/opt/node --conditions=@revoada/source ${previousTree}/apps/node/src/main.ts`;
-const canRun = process.getuid?.() === 0 && existsSync(join(debianRoot, previousTree, "installed"));
+const canRun = process.getuid?.() === 0 && existsSync(join(guestFiles, "previous/installed"));
 /** Together they fit into one page of a list. */
 const maxWritesEach = 300;
 const install = "dpkg --install /mnt/revoada_*.deb";
