@@ -1,8 +1,7 @@
 /**
- * Writes `src/schema/tables/*.ts` from the Go types of Kubernetes' API, as Debian packages them:
+ * Writes `src/schema/tables/*.ts` from the Go types of Kubernetes' API. FOLDER has the modules `api`, `apimachinery` and `apiextensions-api` of a release:
  *
- *     apt-get install golang-k8s-api-dev golang-k8s-apimachinery-dev golang-k8s-apiextensions-apiserver-dev
- *     node --conditions=@revoada/source packages/face-k8s/tools/generate-tables.ts /usr/share/gocode/src/k8s.io 1.36
+ *     node packages/face-k8s/tools/generate-tables.ts FOLDER 1.38
  *
  * The tables hold names, numbers, types and markers and none of the documentation. Their format is described in
  * `src/schema/type-table.ts`. The second argument is the version of the API, written into the tables.
@@ -35,7 +34,7 @@ const packages: Readonly<Record<string, string>> = {
   "resource.v1": "api/resource/v1",
   "scheduling.v1": "api/scheduling/v1",
   "storage.v1": "api/storage/v1",
-  "apiextensions.v1": "apiextensions-apiserver/pkg/apis/apiextensions/v1",
+  "apiextensions.v1": "apiextensions-api/pkg/apis/apiextensions/v1",
 };
 
 /** Types with custom JSON forms, which the schema code handles itself. */
@@ -61,6 +60,33 @@ const nonMessages = new Set(["string", "bool", "int32", "int64", "float64", "byt
 
 /** Types that appear in no body. */
 const leftOut = new Set(["InternalEvent", "TypeMeta", "Timestamp", "Patch"]);
+
+/** Fields that Kubernetes has removed, by their type. Stored objects may have them, and must stay whole and editable. */
+const retiredFields: Readonly<Record<string, string>> = {
+  "core.v1.PodStatus": "nodeAllocatableResourceClaimStatuses 21 []NodeAllocatableResourceClaimStatus atomic",
+  "resource.v1.Device": "nodeAllocatableResourceMappings 13 {}NodeAllocatableResourceMapping",
+};
+
+/** The types of those fields, by their package. */
+const retiredTypes: Readonly<Record<string, readonly string[]>> = {
+  "core.v1": [
+    "NodeAllocatableResourceClaimStatus",
+    " resourceClaimName 1 string required",
+    " containers 2 []string set",
+    " resources 3 {}Quantity required",
+  ],
+  "resource.v1": ["NodeAllocatableResourceMapping", " capacityKey 1 *string", " allocationMultiplier 2 *Quantity"],
+};
+
+/** Lists that Kubernetes has made optional. They stay required, and so are served empty: clients that were generated earlier refuse their absence. */
+const formerlyRequired = new Set([
+  "authorization.v1.NonResourceRule.verbs",
+  "authorization.v1.ResourceRule.verbs",
+  "authorization.v1.SubjectRulesReviewStatus.nonResourceRules",
+  "authorization.v1.SubjectRulesReviewStatus.resourceRules",
+  "batch.v1.PodFailurePolicy.rules",
+  "storage.v1.CSINodeSpec.drivers",
+]);
 
 function readPackage(root: string, folder: string): GoPackage {
   const reader = new GoSourceReader();
@@ -93,7 +119,7 @@ class TableWriter {
       if (type.underlying !== undefined) lines.push(...this.#enum(type));
       else lines.push(...this.#struct(type));
     }
-    return lines;
+    return [...lines, ...(retiredTypes[this.#name] ?? [])];
   }
 
   #enum(type: GoType): readonly string[] {
@@ -103,7 +129,12 @@ class TableWriter {
   }
 
   #struct(type: GoType): readonly string[] {
-    const fields = type.fields.flatMap((field) => this.#field(field));
+    const fullName = `${this.#name}.${type.name}`;
+    const fields = type.fields.flatMap((field) => {
+      if (!formerlyRequired.has(`${fullName}.${field.json[0]}`)) return this.#field(field);
+      return this.#field(field).map((line) => line.replace(" always", " required"));
+    });
+    if (retiredFields[fullName] !== undefined) fields.push(retiredFields[fullName]);
     const root = type.fields.some((field) => field.type.endsWith("TypeMeta")) ? " object" : "";
     const atomic = type.markers.get("structType")?.[0] === "atomic" ? " atomic" : "";
     return [`${type.name}${root}${atomic}`, ...fields.map((line) => ` ${line}`)];
@@ -113,7 +144,8 @@ class TableWriter {
     if (field.type.endsWith("TypeMeta")) return [];
     const [name = "", ...options] = field.json;
     if (name === "-" || field.json.length === 0) return [];
-    const inline = options.includes("inline");
+    // As in encoding/json, an embedded struct without a name of its own appears in place.
+    const inline = field.name === "" && name === "";
     const type = this.#resolve(field.type, this.#name);
     const number = field.protobuf[1] ?? "0";
     if (inline) return [`~ ${number} ${type}`];

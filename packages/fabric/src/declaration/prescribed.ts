@@ -42,7 +42,7 @@ export function prescribedDatacenter(): FabricStrategy {
 /**
  * Declares the Kubernetes face under a version such as `"1.34"`. Throws `FABRIC_INVALID_VALUE` for anything else.
  *
- * `version` and `certifiedCncf` are labels that go into the cluster's id. They select nothing: `@revoada/face-k8s` serves 1.36, and is not certified.
+ * `version` and `certifiedCncf` are labels that go into the cluster's id. They select nothing: `@revoada/face-k8s` serves a version of its own, and is not certified.
  */
 export function prescribedKubernetes(version: string): FabricFace {
   return parseFace(

@@ -2,8 +2,8 @@ import { tokenLifetime } from "@revoada/workload/rights";
 import { timestamp } from "@revoada/workload/objects";
 import { apiAudience, serviceAccountUser, tokenIssuer } from "@revoada/workload/rbac";
 import { negotiate } from "../api/accept.ts";
-import { invalid } from "../api/field-error.ts";
-import { isMap, type Json, listAt, numberAt, textAt } from "../api/object.ts";
+import { forbidden, invalid } from "../api/field-error.ts";
+import { isMap, type Json, listAt, mapAt, numberAt, textAt } from "../api/object.ts";
 import { badRequest, invalidObject } from "../api/status.ts";
 import { builtinKind } from "../kinds/builtin.ts";
 import type { Store } from "../store/store.ts";
@@ -22,6 +22,10 @@ export async function serveTokenRequest(call: ResourceCall, parts: ResourceDepen
   const spec = request["spec"];
   const seconds = numberAt(spec, ["expirationSeconds"], defaultSeconds);
   checkSeconds(seconds);
+  if (Object.keys(mapAt(spec, "attestations")).length > 0)
+    throw invalidObject(type.group, type.kind, "", [
+      forbidden("spec.attestations", "is not supported on this cluster"),
+    ]);
   const account = await parts.store.require(kind, info, exchange.signal);
   const { name = "", uid = "" } = account.metadata;
   const audiences = listAt(spec, "audiences").map(String);

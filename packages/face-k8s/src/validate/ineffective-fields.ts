@@ -1,6 +1,8 @@
-/** The fields of a pod that this cluster stores but does not honour. Writing one returns a warning. */
+/** The fields of a pod that this cluster does not honour. Writing one returns a warning, or an error if it would confine the pod. */
 import { type Pod, runtimeOfPod } from "@revoada/workload/objects";
+import { forbidden } from "../api/field-error.ts";
 import { at, isMap, listAt, mapAt, typed } from "../api/object.ts";
+import type { FieldErrors } from "./checks.ts";
 
 /** A path, in which `*` stands for each item of a list, and the values that matter. Without any, each value that is not empty does. */
 type Field = readonly [path: string, ...values: readonly unknown[]];
@@ -12,7 +14,20 @@ function inContainers(fields: readonly Field[]): readonly Field[] {
   );
 }
 
+const handlers = ["livenessProbe", "readinessProbe", "startupProbe", "lifecycle.postStart", "lifecycle.preStop"];
+
+const fileOwners = [
+  ...["configMap", "secret", "downwardAPI"].flatMap((kind) => [
+    `${kind}.defaultUser`,
+    `${kind}.items.*.user`,
+    `projected.sources.*.${kind}.items.*.user`,
+  ]),
+  "projected.defaultUser",
+  "projected.sources.*.serviceAccountToken.user",
+];
+
 const ignored: readonly Field[] = [
+  ["evictionResponders"],
   ["resources"],
   ["resourceClaims"],
   ["schedulingGroup"],
@@ -23,12 +38,32 @@ const ignored: readonly Field[] = [
   ["securityContext.windowsOptions"],
   ["volumes.*.projected.sources.*.clusterTrustBundle"],
   ["volumes.*.projected.sources.*.podCertificate"],
+  ["volumes.*.emptyDir.mode"],
+  ...fileOwners.map((path): Field => [`volumes.*.${path}`]),
   ...inContainers([
+    ["hostCgroupNamespace", true],
+    ["securityContext.cgroupOptions.mountMode", "ReadWrite"],
+    ...handlers.flatMap((handler): Field[] => [
+      [`${handler}.httpGet.protocol`, "HTTP2"],
+      [`${handler}.grpc.mode`, "TLS"],
+    ]),
     ["resources.claims"],
     ["env.*.valueFrom.fileKeyRef"],
     ["restartPolicyRules.*.action", "RestartAllContainers"],
     ["securityContext.windowsOptions"],
     ["volumeMounts.*.recursiveReadOnly", "Enabled", "IfPossible"],
+  ]),
+];
+
+/** A pod that ran without these would have more access than its author has allowed. */
+const refused: readonly Field[] = [
+  ["podNetwork", "Isolated"],
+  ["securityContext.seccompProfile.oci"],
+  ...inContainers([
+    ["hostCgroupNamespace", false],
+    ["securityContext.cgroupOptions.mountMode", "ReadOnly"],
+    ["securityContext.seccompProfile.oci"],
+    ["volumeMounts.*.bindMountOptions"],
   ]),
 ];
 
@@ -60,8 +95,17 @@ function pathsOf(
   if (value === undefined || value === null) return [];
   if (step === "*") return listAt(value).flatMap((item, index) => pathsOf(`${path}[${index}]`, item, rest, values));
   if (step !== undefined) return pathsOf(`${path}.${step}`, at(value, step), rest, values);
-  const isSet = values.length > 0 ? values.includes(value) : Object.keys(value).length > 0;
+  const isSet = values.length > 0 ? values.includes(value) : typeof value === "number" || Object.keys(value).length > 0;
   return isSet ? [path] : [];
+}
+
+function findFields(path: string, spec: unknown, fields: readonly Field[]): readonly string[] {
+  return fields.flatMap(([steps, ...values]) => pathsOf(path, spec, steps.split("."), values));
+}
+
+/** Refuses the fields of a pod spec that ask for a confinement that no node provides. */
+export function unsupportedFieldErrors(path: string, spec: unknown): FieldErrors {
+  return findFields(path, spec, refused).map((field) => forbidden(field, "is not supported on this cluster"));
 }
 
 /** No node offers huge pages, so a pod that asks for some stays pending. */
@@ -77,8 +121,7 @@ function hugePageLimits(path: string, spec: unknown): readonly string[] {
 
 /** Names the fields of a pod spec that have no effect, and those with which the pod does not start. `getsClaims`: its StatefulSet adds some. */
 export function ineffectiveFieldWarnings(path: string, spec: unknown, getsClaims: boolean): readonly string[] {
-  const find = (fields: readonly Field[]): readonly string[] =>
-    fields.flatMap(([steps, ...values]) => pathsOf(path, spec, steps.split("."), values));
+  const find = (fields: readonly Field[]): readonly string[] => findFields(path, spec, fields);
   const pod = typed<Pod>({ metadata: {}, spec: { containers: [], ...mapAt(spec) } });
   const isProcess = runtimeOfPod(pod) === "process";
   const volumes = listAt(spec, "volumes").flatMap((volume, index) =>

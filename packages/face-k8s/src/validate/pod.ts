@@ -16,6 +16,7 @@ import { annotationErrors } from "./metadata.ts";
 import { hostNetworkErrors } from "./ports.ts";
 import { amountErrors, containerResourceErrors } from "./resources.ts";
 import { affinityErrors, spreadErrors, tolerationErrors } from "./scheduling.ts";
+import { unsupportedFieldErrors } from "./ineffective-fields.ts";
 import { podSecurityErrors } from "./security.ts";
 import { checkVolumes } from "./volumes.ts";
 
@@ -159,6 +160,8 @@ function podSpecErrors({ path, podName }: PodPlace, spec: unknown): FieldErrors 
     ...oneOf(`${path}.dnsPolicy`, at(spec, "dnsPolicy"), dnsPolicies),
     ...validLabels(`${path}.nodeSelector`, at(spec, "nodeSelector")),
     ...podSecurityErrors(path, spec),
+    ...absentOrOneOf(`${path}.podNetwork`, at(spec, "podNetwork"), ["Default", "Isolated"]),
+    ...unsupportedFieldErrors(path, spec),
     ...affinityErrors(`${path}.affinity`, at(spec, "affinity")),
     ...dnsErrors(path, spec),
     ...gateErrors(path, spec),

@@ -37,7 +37,12 @@ const isOfLocalClass: NonNullable<Field["when"]> = (_, object) => isLocalClass(t
 
 const appArmorPrefix = "container.apparmor.security.beta.kubernetes.io/";
 
+const jobFields = ["spec.scheduling", "spec.podFailurePolicy.rules.*.name"];
+
 const fields: Readonly<Record<string, readonly Field[]>> = {
+  "apps.v1.Deployment": [{ path: "spec.scheduling" }],
+  "batch.v1.CronJob": jobFields.map((path) => ({ path: `spec.jobTemplate.${path}` })),
+  "batch.v1.Job": jobFields.map((path) => ({ path })),
   "certificates.v1.CertificateSigningRequest": [
     {
       path: "spec.signerName",
@@ -45,7 +50,7 @@ const fields: Readonly<Record<string, readonly Field[]>> = {
       why: "the only built-in signer is kubernetes.io/kube-apiserver-client",
     },
   ],
-  "core.v1.Node": [{ path: "spec.configSource" }],
+  "core.v1.Node": [{ path: "spec.configSource" }, { path: "spec.podPreemptionPolicy" }],
   "core.v1.Pod": [
     annotation("kubernetes.io/ingress-bandwidth"),
     annotation("kubernetes.io/egress-bandwidth"),
@@ -101,6 +106,7 @@ const fields: Readonly<Record<string, readonly Field[]>> = {
     },
   ],
   "storage.v1.CSIDriver": [{ path: "spec.seLinuxMount" }, { path: "spec.nodeAllocatableUpdatePeriodSeconds" }],
+  "storage.v1.CSINode": [{ path: "spec.driverRegistrations" }],
   "storage.v1.StorageClass": [
     { path: "allowVolumeExpansion", when: isOfLocalClass, why: "the size of a local volume is not enforced" },
     { path: "mountOptions", when: isOfLocalClass, why: "no local volume is created for a class that has any" },

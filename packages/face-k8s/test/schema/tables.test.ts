@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 
 import { apiResources } from "../../src/schema/api-resources.ts";
 import { apiTypes } from "../../src/schema/api-types.ts";
+import { shapeBody } from "../../src/schema/shape.ts";
 import type { TypeReference } from "../../src/schema/type-table.ts";
 
 function structOf(type: TypeReference): string | undefined {
@@ -46,4 +47,17 @@ test("the fields of an inlined struct appear in place in JSON and as one message
 test("a list keeps its keys for apply and for strategic merge", () => {
   const ports = apiTypes.struct("core.v1.ServiceSpec").fields.get("ports");
   expect(ports).toMatchObject({ listType: "map", listMapKeys: ["port", "protocol"], mergeKey: "port" });
+});
+
+test.each([
+  [
+    "core.v1.PodStatus",
+    { nodeAllocatableResourceClaimStatuses: [{ resourceClaimName: "a", containers: ["b"], resources: { cpu: "1" } }] },
+  ],
+  [
+    "resource.v1.Device",
+    { name: "a", nodeAllocatableResourceMappings: { cpu: { capacityKey: "b", allocationMultiplier: "2" } } },
+  ],
+])("a stored %s keeps the field that Kubernetes has removed", (type, object) => {
+  expect(shapeBody(type, object)).toEqual({ object, unknownFields: [] });
 });

@@ -114,6 +114,11 @@ test.each([
   expect(Math.round((Number(exp) - Number(iat)) / 3600)).toBe(hours);
 });
 
+test("a token with attestations is refused", async () => {
+  const body = { spec: { attestations: { groups: ["apps"] } } };
+  expect((await ask(`${inDefault}/serviceaccounts/robot/token`, { method: "POST", body })).status).toBe(422);
+});
+
 test("the review of a pod's token names the pod's node", async () => {
   const spec = { token: await podToken({}) };
   const review = await created(ask, "/apis/authentication.k8s.io/v1/tokenreviews", { spec });

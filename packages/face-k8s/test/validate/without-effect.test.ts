@@ -7,6 +7,8 @@ import { faultsOf, faultsOfChange, warningsFor } from "../support/check-object.t
 const local = "revoada.dev/local-path";
 
 test.each([
+  ["apps.v1.Deployment", { spec: { scheduling: { schedulingPolicy: { gang: {} } } } }, ["spec.scheduling"]],
+  ["batch.v1.Job", { spec: { podFailurePolicy: { rules: [{ name: "a" }] } } }, ["spec.podFailurePolicy.rules[0].name"]],
   ["core.v1.Secret", { type: "bootstrap.kubernetes.io/token" }, ["type"]],
   [
     "core.v1.Service",
@@ -50,4 +52,36 @@ test("a Service that needs IPv6 is refused, unless it was stored so", () => {
   expect(paths).toEqual(["spec.ipFamilyPolicy", "spec.ipFamilies[1]"]);
   expect(faultsOf("Service", { spec: { ...spec, clusterIP: "None" } })).toEqual([]);
   expect(faultsOfChange("Service", { spec }, { spec: { ...spec, ports: [{ port: 81 }] } })).toEqual([]);
+});
+
+const pathsOf = (texts: readonly string[]) => texts.map((text) => text.split(":")[0]);
+
+test("a pod that asks for a confinement that no node provides is refused", () => {
+  const volumeMounts = [{ name: "a", mountPath: "/a", bindMountOptions: ["noexec"] }];
+  const securityContext = { cgroupOptions: { mountMode: "ReadOnly" }, seccompProfile: { type: "OCI" } };
+  const containers = [{ name: "a", image: "a", hostCgroupNamespace: false, securityContext, volumeMounts }];
+  const spec = { podNetwork: "Isolated", containers, volumes: [{ name: "a", emptyDir: {} }] };
+  expect(pathsOf(faultsOf("Pod", { spec }))).toEqual([
+    "spec.containers[0].securityContext.seccompProfile.type",
+    "spec.podNetwork",
+    "spec.containers[0].hostCgroupNamespace",
+    "spec.containers[0].securityContext.cgroupOptions.mountMode",
+    "spec.containers[0].volumeMounts[0].bindMountOptions",
+  ]);
+});
+
+test("a pod is warned of owners, modes and protocols that have no effect, but not of the defaults", () => {
+  const probe = (protocol: string) => ({ httpGet: { port: 80, protocol } });
+  const containers = [{ name: "a", image: "a", livenessProbe: probe("HTTP1"), readinessProbe: probe("HTTP2") }];
+  const volumes = [
+    { name: "a", emptyDir: { mode: 0o700 } },
+    { name: "b", secret: { secretName: "b", defaultUser: 1000 } },
+  ];
+  const pod = { spec: { podNetwork: "Default", containers, volumes } };
+  expect(faultsOf("Pod", pod)).toEqual([]);
+  expect(pathsOf(warningsFor("Pod", pod))).toEqual([
+    "spec.volumes[0].emptyDir.mode",
+    "spec.volumes[1].secret.defaultUser",
+    "spec.containers[0].readinessProbe.httpGet.protocol",
+  ]);
 });

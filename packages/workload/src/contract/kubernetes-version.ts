@@ -1,8 +1,8 @@
 /** The release of Kubernetes whose API is served and whose behaviour the controllers and the agent follow. */
 export const kubernetesVersion: Readonly<Record<"major" | "minor" | "text", string>> = {
   major: "1",
-  minor: "36",
-  text: "v1.36.0",
+  minor: "38",
+  text: "v1.38.0",
 };
 
 /** The version that API servers and Nodes report. Clients parse and compare it, so our own release is only its build metadata. */

@@ -1,4 +1,4 @@
-/** The types of admissionregistration/v1 in Kubernetes 1.36; written by `tools/generate-tables.ts`, see NOTICE. */
+/** The types of admissionregistration/v1 in Kubernetes 1.38; written by `tools/generate-tables.ts`, see NOTICE. */
 export const admissionregistrationV1: string = String.raw`
 ApplyConfiguration
  expression 1 string

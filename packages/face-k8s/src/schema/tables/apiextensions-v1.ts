@@ -1,4 +1,4 @@
-/** The types of apiextensions/v1 in Kubernetes 1.36; written by `tools/generate-tables.ts`, see NOTICE. */
+/** The types of apiextensions/v1 in Kubernetes 1.38; written by `tools/generate-tables.ts`, see NOTICE. */
 export const apiextensionsV1: string = String.raw`
 ConversionRequest
  uid 1 string required

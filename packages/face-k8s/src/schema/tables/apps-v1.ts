@@ -1,9 +1,9 @@
-/** The types of apps/v1 in Kubernetes 1.36; written by `tools/generate-tables.ts`, see NOTICE. */
+/** The types of apps/v1 in Kubernetes 1.38; written by `tools/generate-tables.ts`, see NOTICE. */
 export const appsV1: string = String.raw`
 ControllerRevision object
  metadata 1 meta.v1.ObjectMeta always
- data 2 RawExtension always
- revision 3 int64 required
+ data 2 RawExtension required
+ revision 3 int64 always
 ControllerRevisionList object
  metadata 1 meta.v1.ListMeta always
  items 2 []ControllerRevision required
@@ -12,8 +12,8 @@ DaemonSet object
  spec 2 DaemonSetSpec always
  status 3 DaemonSetStatus always
 DaemonSetCondition
- type 1 string required
- status 2 string required
+ type 1 string always
+ status 2 string always
  lastTransitionTime 3 Time always
  reason 4 string
  message 5 string
@@ -46,8 +46,8 @@ Deployment object
  spec 2 DeploymentSpec always
  status 3 DeploymentStatus always
 DeploymentCondition
- type 1 string required
- status 2 string required
+ type 1 string always
+ status 2 string always
  lastUpdateTime 6 Time always
  lastTransitionTime 7 Time always
  reason 4 string
@@ -55,6 +55,11 @@ DeploymentCondition
 DeploymentList object
  metadata 1 meta.v1.ListMeta always
  items 2 []Deployment required
+DeploymentSchedulingConfiguration
+ schedulingPolicy 1 *scheduling.v1.WorkloadPodGroupSchedulingPolicy
+ schedulingConstraints 2 *scheduling.v1.WorkloadPodGroupSchedulingConstraints
+ disruptionMode 3 *scheduling.v1.WorkloadPodGroupDisruptionMode
+ resourceClaims 4 []scheduling.v1.WorkloadPodGroupResourceClaim map(name) merge(name)
 DeploymentSpec
  replicas 1 *int32
  selector 2 *meta.v1.LabelSelector required
@@ -64,6 +69,7 @@ DeploymentSpec
  revisionHistoryLimit 6 *int32
  paused 7 bool
  progressDeadlineSeconds 9 *int32
+ scheduling 10 *DeploymentSchedulingConfiguration
 DeploymentStatus
  observedGeneration 1 int64
  replicas 2 int32
@@ -84,8 +90,8 @@ ReplicaSet object
  spec 2 ReplicaSetSpec always
  status 3 ReplicaSetStatus always
 ReplicaSetCondition
- type 1 string required
- status 2 string required
+ type 1 string always
+ status 2 string always
  lastTransitionTime 3 Time always
  reason 4 string
  message 5 string
@@ -119,8 +125,8 @@ StatefulSet object
  spec 2 StatefulSetSpec always
  status 3 StatefulSetStatus always
 StatefulSetCondition
- type 1 string required
- status 2 string required
+ type 1 string always
+ status 2 string always
  lastTransitionTime 3 Time always
  reason 4 string
  message 5 string
@@ -158,5 +164,5 @@ StatefulSetStatus
 StatefulSetUpdateStrategy
  type 1 StatefulSetUpdateStrategyType
  rollingUpdate 2 *RollingUpdateStatefulSetStrategy
-StatefulSetUpdateStrategyType = OnDelete|RollingUpdate
+StatefulSetUpdateStrategyType = OnDelete|Recreate|RollingUpdate
 `;

@@ -1,4 +1,4 @@
-/** The types of authentication/v1 in Kubernetes 1.36; written by `tools/generate-tables.ts`, see NOTICE. */
+/** The types of authentication/v1 in Kubernetes 1.38; written by `tools/generate-tables.ts`, see NOTICE. */
 export const authenticationV1: string = String.raw`
 BoundObjectReference
  kind 1 string
@@ -18,6 +18,7 @@ TokenRequestSpec
  audiences 1 []string always atomic
  expirationSeconds 4 *int64 always
  boundObjectRef 3 *BoundObjectReference always
+ attestations 5 {}items:[]string
 TokenRequestStatus
  token 1 string always
  expirationTimestamp 2 Time always

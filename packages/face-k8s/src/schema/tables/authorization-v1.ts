@@ -1,5 +1,23 @@
-/** The types of authorization/v1 in Kubernetes 1.36; written by `tools/generate-tables.ts`, see NOTICE. */
+/** The types of authorization/v1 in Kubernetes 1.38; written by `tools/generate-tables.ts`, see NOTICE. */
 export const authorizationV1: string = String.raw`
+AuthorizationOptions
+ handledDecisionTypes 1 []string required set
+Condition
+ id 1 string required
+ condition 2 string
+ type 3 string
+ description 4 string
+ConditionsAwareDecision
+ type 1 string required
+ deny 2 *UnconditionalDecision
+ noOpinion 3 *UnconditionalDecision
+ allow 4 *UnconditionalDecision
+ conditionsMap 5 *ConditionsMap
+ union 6 []NamedConditionsAwareDecision map(authorizerName)
+ConditionsMap
+ denyConditions 1 []Condition map(id)
+ noOpinionConditions 2 []Condition map(id)
+ allowConditions 3 []Condition map(id)
 FieldSelectorAttributes
  rawSelector 1 string
  requirements 2 []meta.v1.FieldSelectorRequirement atomic
@@ -10,6 +28,9 @@ LocalSubjectAccessReview object
  metadata 1 meta.v1.ObjectMeta always
  spec 2 SubjectAccessReviewSpec required
  status 3 SubjectAccessReviewStatus always
+NamedConditionsAwareDecision
+ authorizerName 1 string required
+ decision 2 ConditionsAwareDecision required
 NonResourceAttributes
  path 1 string
  verb 2 string
@@ -38,6 +59,7 @@ SelfSubjectAccessReview object
 SelfSubjectAccessReviewSpec
  resourceAttributes 1 *ResourceAttributes
  nonResourceAttributes 2 *NonResourceAttributes
+ authorizationOptions 3 *AuthorizationOptions
 SelfSubjectRulesReview object
  metadata 1 meta.v1.ObjectMeta always
  spec 2 SelfSubjectRulesReviewSpec required
@@ -55,14 +77,19 @@ SubjectAccessReviewSpec
  groups 4 []string atomic
  extra 5 {}items:[]string
  uid 6 string
+ authorizationOptions 7 *AuthorizationOptions
 SubjectAccessReviewStatus
- allowed 1 bool required
+ allowed 1 bool always
  denied 4 bool
  reason 2 string
  evaluationError 3 string
+ conditionalDecision 5 *ConditionsAwareDecision
 SubjectRulesReviewStatus
  resourceRules 1 []ResourceRule required atomic
  nonResourceRules 2 []NonResourceRule required atomic
- incomplete 3 bool required
+ incomplete 3 bool always
  evaluationError 4 string
+UnconditionalDecision
+ reason 1 string
+ evaluationError 2 string
 `;

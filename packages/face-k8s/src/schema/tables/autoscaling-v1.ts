@@ -1,4 +1,4 @@
-/** The types of autoscaling/v1 in Kubernetes 1.36; written by `tools/generate-tables.ts`, see NOTICE. */
+/** The types of autoscaling/v1 in Kubernetes 1.38; written by `tools/generate-tables.ts`, see NOTICE. */
 export const autoscalingV1: string = String.raw`
 ContainerResourceMetricSource
  name 1 string required
@@ -6,10 +6,10 @@ ContainerResourceMetricSource
  targetAverageValue 3 *Quantity
  container 5 string required
 ContainerResourceMetricStatus
- name 1 string required
+ name 1 string always
  currentAverageUtilization 2 *int32
- currentAverageValue 3 Quantity required
- container 4 string required
+ currentAverageValue 3 Quantity always
+ container 4 string always
 CrossVersionObjectReference atomic
  kind 1 string required
  name 2 string required
@@ -20,20 +20,21 @@ ExternalMetricSource
  targetValue 3 *Quantity
  targetAverageValue 4 *Quantity
 ExternalMetricStatus
- metricName 1 string required
+ metricName 1 string always
  metricSelector 2 *meta.v1.LabelSelector
- currentValue 3 Quantity required
+ currentValue 3 Quantity always
  currentAverageValue 4 *Quantity
 HorizontalPodAutoscaler object
  metadata 1 meta.v1.ObjectMeta always
  spec 2 HorizontalPodAutoscalerSpec always
  status 3 HorizontalPodAutoscalerStatus always
 HorizontalPodAutoscalerCondition
- type 1 string required
- status 2 string required
+ type 1 string always
+ status 2 string always
  lastTransitionTime 3 Time always
  reason 4 string
  message 5 string
+ observedGeneration 6 *int64
 HorizontalPodAutoscalerList object
  metadata 1 meta.v1.ListMeta always
  items 2 []HorizontalPodAutoscaler required
@@ -45,8 +46,8 @@ HorizontalPodAutoscalerSpec
 HorizontalPodAutoscalerStatus
  observedGeneration 1 *int64
  lastScaleTime 2 *Time
- currentReplicas 3 int32 required
- desiredReplicas 4 int32 required
+ currentReplicas 3 int32 always
+ desiredReplicas 4 int32 always
  currentCPUUtilizationPercentage 5 *int32
 MetricSourceType = ContainerResource|External|Object|Pods|Resource
 MetricSpec
@@ -57,7 +58,7 @@ MetricSpec
  containerResource 7 *ContainerResourceMetricSource
  external 5 *ExternalMetricSource
 MetricStatus
- type 1 MetricSourceType required
+ type 1 MetricSourceType always
  object 2 *ObjectMetricStatus
  pods 3 *PodsMetricStatus
  resource 4 *ResourceMetricStatus
@@ -66,13 +67,13 @@ MetricStatus
 ObjectMetricSource
  target 1 CrossVersionObjectReference required
  metricName 2 string required
- targetValue 3 Quantity required
+ targetValue 3 Quantity always
  selector 4 *meta.v1.LabelSelector
  averageValue 5 *Quantity
 ObjectMetricStatus
- target 1 CrossVersionObjectReference required
- metricName 2 string required
- currentValue 3 Quantity required
+ target 1 CrossVersionObjectReference always
+ metricName 2 string always
+ currentValue 3 Quantity always
  selector 4 *meta.v1.LabelSelector
  averageValue 5 *Quantity
 PodsMetricSource
@@ -80,17 +81,17 @@ PodsMetricSource
  targetAverageValue 2 Quantity required
  selector 3 *meta.v1.LabelSelector
 PodsMetricStatus
- metricName 1 string required
- currentAverageValue 2 Quantity required
+ metricName 1 string always
+ currentAverageValue 2 Quantity always
  selector 3 *meta.v1.LabelSelector
 ResourceMetricSource
  name 1 string required
  targetAverageUtilization 2 *int32
  targetAverageValue 3 *Quantity
 ResourceMetricStatus
- name 1 string required
+ name 1 string always
  currentAverageUtilization 2 *int32
- currentAverageValue 3 Quantity required
+ currentAverageValue 3 Quantity always
 Scale object
  metadata 1 meta.v1.ObjectMeta always
  spec 2 ScaleSpec always

@@ -1,13 +1,13 @@
-/** The types of autoscaling/v2 in Kubernetes 1.36; written by `tools/generate-tables.ts`, see NOTICE. */
+/** The types of autoscaling/v2 in Kubernetes 1.38; written by `tools/generate-tables.ts`, see NOTICE. */
 export const autoscalingV2: string = String.raw`
 ContainerResourceMetricSource
  name 1 string required
  target 2 MetricTarget required
  container 3 string required
 ContainerResourceMetricStatus
- name 1 string required
- current 2 MetricValueStatus required
- container 3 string required
+ name 1 string always
+ current 2 MetricValueStatus always
+ container 3 string always
 CrossVersionObjectReference
  kind 1 string required
  name 2 string required
@@ -16,8 +16,8 @@ ExternalMetricSource
  metric 1 MetricIdentifier required
  target 2 MetricTarget required
 ExternalMetricStatus
- metric 1 MetricIdentifier required
- current 2 MetricValueStatus required
+ metric 1 MetricIdentifier always
+ current 2 MetricValueStatus always
 HPAScalingPolicy
  type 1 string required
  value 2 int32 required
@@ -35,11 +35,12 @@ HorizontalPodAutoscalerBehavior
  scaleUp 1 *HPAScalingRules
  scaleDown 2 *HPAScalingRules
 HorizontalPodAutoscalerCondition
- type 1 string required
- status 2 string required
+ type 1 string always
+ status 2 string always
  lastTransitionTime 3 Time always
  reason 4 string
  message 5 string
+ observedGeneration 6 *int64
 HorizontalPodAutoscalerList object
  metadata 1 meta.v1.ListMeta always
  items 2 []HorizontalPodAutoscaler required
@@ -53,7 +54,7 @@ HorizontalPodAutoscalerStatus
  observedGeneration 1 *int64
  lastScaleTime 2 *Time
  currentReplicas 3 int32
- desiredReplicas 4 int32 required
+ desiredReplicas 4 int32 always
  currentMetrics 5 []MetricStatus always atomic
  conditions 6 []HorizontalPodAutoscalerCondition map(type) merge(type)
 MetricIdentifier
@@ -67,7 +68,7 @@ MetricSpec
  containerResource 7 *ContainerResourceMetricSource
  external 5 *ExternalMetricSource
 MetricStatus
- type 1 string required
+ type 1 string always
  object 2 *ObjectMetricStatus
  pods 3 *PodsMetricStatus
  resource 4 *ResourceMetricStatus
@@ -87,19 +88,19 @@ ObjectMetricSource
  target 2 MetricTarget required
  metric 3 MetricIdentifier required
 ObjectMetricStatus
- metric 1 MetricIdentifier required
- current 2 MetricValueStatus required
- describedObject 3 CrossVersionObjectReference required
+ metric 1 MetricIdentifier always
+ current 2 MetricValueStatus always
+ describedObject 3 CrossVersionObjectReference always
 PodsMetricSource
  metric 1 MetricIdentifier required
  target 2 MetricTarget required
 PodsMetricStatus
- metric 1 MetricIdentifier required
- current 2 MetricValueStatus required
+ metric 1 MetricIdentifier always
+ current 2 MetricValueStatus always
 ResourceMetricSource
  name 1 string required
  target 2 MetricTarget required
 ResourceMetricStatus
- name 1 string required
- current 2 MetricValueStatus required
+ name 1 string always
+ current 2 MetricValueStatus always
 `;

@@ -1,4 +1,4 @@
-/** The types of batch/v1 in Kubernetes 1.36; written by `tools/generate-tables.ts`, see NOTICE. */
+/** The types of batch/v1 in Kubernetes 1.38; written by `tools/generate-tables.ts`, see NOTICE. */
 export const batchV1: string = String.raw`
 CompletionMode = Indexed|NonIndexed
 ConcurrencyPolicy = Allow|Forbid|Replace
@@ -27,8 +27,8 @@ Job object
  spec 2 JobSpec always
  status 3 JobStatus always
 JobCondition
- type 1 string required
- status 2 string required
+ type 1 string always
+ status 2 string always
  lastProbeTime 3 Time always
  lastTransitionTime 4 Time always
  reason 5 string
@@ -36,6 +36,11 @@ JobCondition
 JobList object
  metadata 1 meta.v1.ListMeta always
  items 2 []Job required
+JobSchedulingConfiguration
+ schedulingPolicy 1 *scheduling.v1.WorkloadPodGroupSchedulingPolicy
+ schedulingConstraints 2 *scheduling.v1.WorkloadPodGroupSchedulingConstraints
+ disruptionMode 3 *scheduling.v1.WorkloadPodGroupDisruptionMode
+ resourceClaims 4 []scheduling.v1.WorkloadPodGroupResourceClaim map(name) merge(name)
 JobSpec
  parallelism 1 *int32
  completions 2 *int32
@@ -53,6 +58,7 @@ JobSpec
  suspend 10 *bool
  podReplacementPolicy 14 *PodReplacementPolicy
  managedBy 15 *string
+ scheduling 17 *JobSchedulingConfiguration
 JobStatus
  conditions 1 []JobCondition atomic merge(type)
  startTime 2 *Time
@@ -83,6 +89,7 @@ PodFailurePolicyRule
  action 1 PodFailurePolicyAction required
  onExitCodes 2 *PodFailurePolicyOnExitCodesRequirement
  onPodConditions 3 []PodFailurePolicyOnPodConditionsPattern atomic
+ name 4 *string
 PodReplacementPolicy = Failed|TerminatingOrFailed
 SuccessPolicy
  rules 1 []SuccessPolicyRule required atomic

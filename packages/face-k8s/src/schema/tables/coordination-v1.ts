@@ -1,4 +1,4 @@
-/** The types of coordination/v1 in Kubernetes 1.36; written by `tools/generate-tables.ts`, see NOTICE. */
+/** The types of coordination/v1 in Kubernetes 1.38; written by `tools/generate-tables.ts`, see NOTICE. */
 export const coordinationV1: string = String.raw`
 Lease object
  metadata 1 meta.v1.ObjectMeta always

@@ -1,4 +1,4 @@
-/** The types of core/v1 in Kubernetes 1.36; written by `tools/generate-tables.ts`, see NOTICE. */
+/** The types of core/v1 in Kubernetes 1.38; written by `tools/generate-tables.ts`, see NOTICE. */
 export const coreV1: string = String.raw`
 AWSElasticBlockStoreVolumeSource
  volumeID 1 string required
@@ -73,6 +73,9 @@ CephFSVolumeSource
  secretFile 4 string
  secretRef 5 *LocalObjectReference
  readOnly 6 bool
+CgroupMountMode = ReadOnly|ReadWrite
+CgroupOptions
+ mountMode 1 *CgroupMountMode
 CinderPersistentVolumeSource
  volumeID 1 string required
  fsType 2 string
@@ -92,6 +95,7 @@ ClusterTrustBundleProjection
  labelSelector 3 *meta.v1.LabelSelector
  optional 5 *bool
  path 4 string required
+ user 6 *int64
 ComponentCondition
  type 1 string required
  status 2 string required
@@ -133,6 +137,7 @@ ConfigMapVolumeSource
  items 2 []KeyToPath atomic
  defaultMode 3 *int32
  optional 4 *bool
+ defaultUser 5 *int64
 Container
  name 1 string required
  image 2 string
@@ -156,6 +161,7 @@ Container
  terminationMessagePolicy 20 TerminationMessagePolicy
  imagePullPolicy 14 PullPolicy
  securityContext 15 *SecurityContext
+ hostCgroupNamespace 26 *bool
  stdin 16 bool
  stdinOnce 17 bool
  tty 18 bool
@@ -226,12 +232,15 @@ DownwardAPIVolumeFile
  fieldRef 2 *ObjectFieldSelector
  resourceFieldRef 3 *ResourceFieldSelector
  mode 4 *int32
+ user 5 *int64
 DownwardAPIVolumeSource
  items 1 []DownwardAPIVolumeFile atomic
  defaultMode 2 *int32
+ defaultUser 3 *int64
 EmptyDirVolumeSource
  medium 1 string
  sizeLimit 2 *Quantity
+ mode 3 *int32
 EndpointAddress atomic
  ip 1 string required
  hostname 3 string
@@ -292,6 +301,7 @@ EphemeralContainerCommon
  terminationMessagePolicy 20 TerminationMessagePolicy
  imagePullPolicy 14 PullPolicy
  securityContext 15 *SecurityContext
+ hostCgroupNamespace 26 *bool
  stdin 16 bool
  stdinOnce 17 bool
  tty 18 bool
@@ -316,14 +326,21 @@ Event object
 EventList object
  metadata 1 meta.v1.ListMeta always
  items 2 []Event required
-EventSeries
+EventSeries atomic
  count 1 int32
  lastObservedTime 2 MicroTime always
 EventSource
  component 1 string
  host 2 string
+EvictionResponder atomic
+ name 1 string required
+ priority 2 *int32 required
 ExecAction
  command 1 []string atomic
+ExtraNodeAllocatableResource
+ containerName 1 string required
+ requests 2 {}Quantity
+ limits 3 {}Quantity
 FCVolumeSource
  targetWWNs 1 []string atomic
  lun 2 *int32
@@ -358,6 +375,8 @@ GCEPersistentDiskVolumeSource
 GRPCAction
  port 1 int32 required
  service 2 *string always default=""
+ mode 3 *GRPCProbeMode
+GRPCProbeMode = Plaintext|TLS
 GitRepoVolumeSource
  repository 1 string required
  revision 2 string
@@ -377,9 +396,11 @@ HTTPGetAction
  host 3 string
  scheme 4 URIScheme
  httpHeaders 5 []HTTPHeader atomic
+ protocol 6 *HTTPProtocol
 HTTPHeader
  name 1 string required
  value 2 string required
+HTTPProtocol = HTTP1|HTTP2
 HostAlias
  ip 1 string required
  hostnames 2 []string atomic
@@ -394,7 +415,7 @@ IPFamilyPolicy = PreferDualStack|RequireDualStack|SingleStack
 ISCSIPersistentVolumeSource
  targetPortal 1 string required
  iqn 2 string required
- lun 3 int32 required
+ lun 3 int32 always
  iscsiInterface 4 string default="default"
  fsType 5 string
  readOnly 6 bool
@@ -406,7 +427,7 @@ ISCSIPersistentVolumeSource
 ISCSIVolumeSource
  targetPortal 1 string required
  iqn 2 string required
- lun 3 int32 required
+ lun 3 int32 always
  iscsiInterface 4 string default="default"
  fsType 5 string
  readOnly 6 bool
@@ -424,6 +445,7 @@ KeyToPath
  key 1 string required
  path 2 string required
  mode 3 *int32
+ user 4 *int64
 Lifecycle
  postStart 1 *LifecycleHandler
  preStop 2 *LifecycleHandler
@@ -466,7 +488,7 @@ LocalVolumeSource
  fsType 2 *string
 ModifyVolumeStatus
  targetVolumeAttributesClassName 1 string
- status 2 PersistentVolumeClaimModifyVolumeStatus required
+ status 2 PersistentVolumeClaimModifyVolumeStatus always
 MountPropagationMode = Bidirectional|HostToContainer|None
 NFSVolumeSource
  server 1 string required
@@ -501,10 +523,6 @@ NodeAddress
 NodeAffinity
  requiredDuringSchedulingIgnoredDuringExecution 1 *NodeSelector
  preferredDuringSchedulingIgnoredDuringExecution 2 []PreferredSchedulingTerm atomic
-NodeAllocatableResourceClaimStatus
- resourceClaimName 1 string required
- containers 2 []string set
- resources 3 {}Quantity required
 NodeCondition
  type 1 string required
  status 2 string required
@@ -528,6 +546,8 @@ NodeList object
  metadata 1 meta.v1.ListMeta always
  items 2 []Node required
 NodePhase = Pending|Running|Terminated
+NodePodPreemptionPolicy
+ disableResizePreemption 1 []string set
 NodeProxyOptions object
  path 1 string
 NodeRuntimeHandler
@@ -536,6 +556,7 @@ NodeRuntimeHandler
 NodeRuntimeHandlerFeatures
  recursiveReadOnlyMounts 1 *bool
  userNamespaces 2 *bool
+ cgroupNamespaces 3 *bool
 NodeSelector atomic
  nodeSelectorTerms 1 []NodeSelectorTerm required atomic
 NodeSelectorOperator = DoesNotExist|Exists|Gt|In|Lt|NotIn
@@ -554,6 +575,7 @@ NodeSpec
  taints 5 []Taint atomic
  configSource 6 *NodeConfigSource
  externalID 2 string
+ podPreemptionPolicy 8 *NodePodPreemptionPolicy
 NodeStatus
  capacity 1 {}Quantity
  allocatable 2 {}Quantity
@@ -583,6 +605,7 @@ NodeSystemInfo
  operatingSystem 9 string required
  architecture 10 string required
  swap 11 *NodeSwapStatus
+ runningInUserNamespace 12 *bool
 ObjectFieldSelector atomic
  apiVersion 1 string
  fieldPath 2 string required
@@ -634,6 +657,7 @@ PersistentVolumeClaimStatus
  allocatedResourceStatuses 7 {}ClaimResourceStatus
  currentVolumeAttributesClassName 8 *string
  modifyVolumeStatus 9 *ModifyVolumeStatus
+ healthStatus 10 *VolumeHealthStatus
 PersistentVolumeClaimTemplate
  metadata 1 meta.v1.ObjectMeta always
  spec 2 PersistentVolumeClaimSpec required
@@ -719,6 +743,7 @@ PodCertificateProjection
  keyPath 5 string
  certificateChainPath 6 string
  userAnnotations 7 {}string
+ user 8 *int64
 PodCondition
  type 1 string required
  observedGeneration 7 int64
@@ -761,6 +786,7 @@ PodLogOptions object
  limitBytes 8 *int64
  insecureSkipTLSVerifyBackend 9 bool
  stream 10 *string
+PodNetwork = Default|Isolated
 PodOS
  name 1 string required
 PodPhase = Failed|Pending|Running|Succeeded|Unknown
@@ -841,6 +867,8 @@ PodSpec
  resources 40 *ResourceRequirements
  hostnameOverride 41 *string
  schedulingGroup 43 *PodSchedulingGroup
+ evictionResponders 44 []EvictionResponder map(name) merge(name)
+ podNetwork 45 *PodNetwork
 PodStatus
  observedGeneration 17 int64
  phase 1 PodPhase
@@ -862,10 +890,9 @@ PodStatus
  extendedResourceClaimStatus 18 *PodExtendedResourceClaimStatus
  allocatedResources 19 {}Quantity
  resources 20 *ResourceRequirements
+ extraNodeAllocatableResources 24 []ExtraNodeAllocatableResource map(containerName)
+ volumeStatuses 23 []PodVolumeStatus map(name) merge(name)
  nodeAllocatableResourceClaimStatuses 21 []NodeAllocatableResourceClaimStatus atomic
-PodStatusResult object
- metadata 1 meta.v1.ObjectMeta always
- status 2 PodStatus always
 PodTemplate object
  metadata 1 meta.v1.ObjectMeta always
  template 2 PodTemplateSpec always
@@ -875,6 +902,11 @@ PodTemplateList object
 PodTemplateSpec
  metadata 1 meta.v1.ObjectMeta always
  spec 2 PodSpec always
+PodVolumeHostPhase = HostMounted|Pending|Unmounting
+PodVolumeStatus
+ name 1 string required
+ healthStatus 2 *VolumeHealthStatus
+ hostPhase 3 PodVolumeHostPhase
 PortStatus
  port 1 int32 required
  protocol 2 Protocol required
@@ -911,6 +943,7 @@ ProcMountType = Default|Unmasked
 ProjectedVolumeSource
  sources 1 []VolumeProjection always atomic
  defaultMode 2 *int32
+ defaultUser 3 *int64
 Protocol = SCTP|TCP|UDP
 PullPolicy = Always|IfNotPresent|Never
 QuobyteVolumeSource
@@ -1009,7 +1042,7 @@ SELinuxOptions
 ScaleIOPersistentVolumeSource
  gateway 1 string required
  system 2 string required
- secretRef 3 *SecretReference required
+ secretRef 3 *SecretReference always
  sslEnabled 4 bool
  protectionDomain 5 string
  storagePool 6 string
@@ -1020,7 +1053,7 @@ ScaleIOPersistentVolumeSource
 ScaleIOVolumeSource
  gateway 1 string required
  system 2 string required
- secretRef 3 *LocalObjectReference required
+ secretRef 3 *LocalObjectReference always
  sslEnabled 4 bool
  protectionDomain 5 string
  storagePool 6 string
@@ -1038,7 +1071,8 @@ ScopedResourceSelectorRequirement
 SeccompProfile
  type 1 SeccompProfileType required
  localhostProfile 2 *string
-SeccompProfileType = Localhost|RuntimeDefault|Unconfined
+ oci 3 *SecurityProfileOCI
+SeccompProfileType = Localhost|OCI|RuntimeDefault|Unconfined
 Secret object
  metadata 1 meta.v1.ObjectMeta always
  immutable 5 *bool
@@ -1067,6 +1101,7 @@ SecretVolumeSource
  items 2 []KeyToPath atomic
  defaultMode 3 *int32
  optional 4 *bool
+ defaultUser 5 *int64
 SecurityContext
  capabilities 1 *Capabilities
  privileged 2 *bool
@@ -1080,6 +1115,14 @@ SecurityContext
  procMount 9 *ProcMountType
  seccompProfile 11 *SeccompProfile
  appArmorProfile 12 *AppArmorProfile
+ cgroupOptions 13 *CgroupOptions
+SecurityProfileOCI
+ ref 1 string required
+ baseProfile 2 *SecurityProfileOCIBase
+SecurityProfileOCIBase
+ type 1 SecurityProfileOCIBaseType required
+ localhostProfile 2 *string
+SecurityProfileOCIBaseType = Localhost|RuntimeDefault
 SerializedReference object
  reference 1 ObjectReference always
 Service object
@@ -1098,6 +1141,7 @@ ServiceAccountTokenProjection
  audience 1 string
  expirationSeconds 2 *int64
  path 3 string required
+ user 4 *int64
 ServiceAffinity = ClientIP|None
 ServiceExternalTrafficPolicy = Cluster|Local
 ServiceInternalTrafficPolicy = Cluster|Local
@@ -1207,6 +1251,14 @@ Volume
 VolumeDevice
  name 1 string required
  devicePath 2 string required
+VolumeHealthCondition
+ status 1 VolumeHealthStatusType required
+ reason 2 string required
+ message 3 string
+VolumeHealthStatus
+ healthConditions 1 []VolumeHealthCondition map(status,reason)
+ lastTransitionTime 2 Time always
+VolumeHealthStatusType = DataLoss|Degraded|Healthy|Inaccessible|Unknown
 VolumeMount
  name 1 string required
  readOnly 2 bool
@@ -1215,6 +1267,7 @@ VolumeMount
  subPath 4 string
  mountPropagation 5 *MountPropagationMode
  subPathExpr 6 string
+ bindMountOptions 8 []string set
 VolumeMountStatus
  name 1 string required
  mountPath 2 string required
@@ -1279,4 +1332,8 @@ WindowsSecurityContextOptions
  gmsaCredentialSpec 2 *string
  runAsUserName 3 *string
  hostProcess 4 *bool
+NodeAllocatableResourceClaimStatus
+ resourceClaimName 1 string required
+ containers 2 []string set
+ resources 3 {}Quantity required
 `;

@@ -1,4 +1,4 @@
-/** The types of discovery/v1 in Kubernetes 1.36; written by `tools/generate-tables.ts`, see NOTICE. */
+/** The types of discovery/v1 in Kubernetes 1.38; written by `tools/generate-tables.ts`, see NOTICE. */
 export const discoveryV1: string = String.raw`
 Endpoint
  addresses 1 []string required set

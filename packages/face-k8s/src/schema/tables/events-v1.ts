@@ -1,4 +1,4 @@
-/** The types of events/v1 in Kubernetes 1.36; written by `tools/generate-tables.ts`, see NOTICE. */
+/** The types of events/v1 in Kubernetes 1.38; written by `tools/generate-tables.ts`, see NOTICE. */
 export const eventsV1: string = String.raw`
 Event object
  metadata 1 meta.v1.ObjectMeta always
@@ -19,7 +19,7 @@ Event object
 EventList object
  metadata 1 meta.v1.ListMeta always
  items 2 []Event required
-EventSeries
+EventSeries atomic
  count 1 int32 required
  lastObservedTime 2 MicroTime required
 `;

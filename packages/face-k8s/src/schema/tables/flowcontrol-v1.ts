@@ -1,4 +1,4 @@
-/** The types of flowcontrol/v1 in Kubernetes 1.36; written by `tools/generate-tables.ts`, see NOTICE. */
+/** The types of flowcontrol/v1 in Kubernetes 1.38; written by `tools/generate-tables.ts`, see NOTICE. */
 export const flowcontrolV1: string = String.raw`
 ExemptPriorityLevelConfiguration
  nominalConcurrencyShares 1 *int32

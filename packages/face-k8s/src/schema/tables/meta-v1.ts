@@ -1,4 +1,4 @@
-/** The types of meta/v1 in Kubernetes 1.36; written by `tools/generate-tables.ts`, see NOTICE. */
+/** The types of meta/v1 in Kubernetes 1.38; written by `tools/generate-tables.ts`, see NOTICE. */
 export const metaV1: string = String.raw`
 APIGroup object
  name 1 string required
@@ -34,7 +34,7 @@ Condition
  observedGeneration 3 int64
  lastTransitionTime 4 Time required
  reason 5 string required
- message 6 string required
+ message 6 string always default=""
 CreateOptions object
  dryRun 1 []string atomic
  fieldManager 3 string

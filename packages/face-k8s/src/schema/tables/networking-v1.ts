@@ -1,4 +1,4 @@
-/** The types of networking/v1 in Kubernetes 1.36; written by `tools/generate-tables.ts`, see NOTICE. */
+/** The types of networking/v1 in Kubernetes 1.38; written by `tools/generate-tables.ts`, see NOTICE. */
 export const networkingV1: string = String.raw`
 HTTPIngressPath
  path 1 string
@@ -49,8 +49,8 @@ IngressLoadBalancerIngress
 IngressLoadBalancerStatus
  ingress 1 []IngressLoadBalancerIngress atomic
 IngressPortStatus
- port 1 int32 required
- protocol 2 core.v1.Protocol required
+ port 1 int32 always
+ protocol 2 core.v1.Protocol always
  error 3 *string
 IngressRule
  host 1 string

@@ -1,4 +1,4 @@
-/** The types of node/v1 in Kubernetes 1.36; written by `tools/generate-tables.ts`, see NOTICE. */
+/** The types of node/v1 in Kubernetes 1.38; written by `tools/generate-tables.ts`, see NOTICE. */
 export const nodeV1: string = String.raw`
 Overhead
  podFixed 1 {}Quantity

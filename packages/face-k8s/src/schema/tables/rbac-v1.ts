@@ -1,4 +1,4 @@
-/** The types of rbac/v1 in Kubernetes 1.36; written by `tools/generate-tables.ts`, see NOTICE. */
+/** The types of rbac/v1 in Kubernetes 1.38; written by `tools/generate-tables.ts`, see NOTICE. */
 export const rbacV1: string = String.raw`
 AggregationRule
  clusterRoleSelectors 1 []meta.v1.LabelSelector atomic

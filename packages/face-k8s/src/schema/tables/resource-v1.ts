@@ -1,4 +1,4 @@
-/** The types of resource/v1 in Kubernetes 1.36; written by `tools/generate-tables.ts`, see NOTICE. */
+/** The types of resource/v1 in Kubernetes 1.38; written by `tools/generate-tables.ts`, see NOTICE. */
 export const resourceV1: string = String.raw`
 AllocatedDeviceStatus
  driver 1 string required
@@ -27,9 +27,18 @@ CapacityRequirements
  requests 1 {}Quantity
 Counter
  value 1 Quantity required
+ consumptionPolicy 2 *CapacityRequestPolicy
+CounterRequirement
+ value 1 *Quantity
+ valueFrom 2 *CounterValueFrom
 CounterSet
  name 1 string required
  counters 2 {}Counter
+CounterSetConsumption
+ counterSet 1 string required
+ counters 2 {}Quantity required
+CounterValueFrom
+ capacityName 1 string required
 Device
  name 1 string required
  attributes 2 {}DeviceAttribute
@@ -43,6 +52,7 @@ Device
  bindingConditions 10 []string atomic
  bindingFailureConditions 11 []string atomic
  allowMultipleAllocations 12 *bool
+ nodeAllocatableResources 14 {}NodeAllocatableResource
  nodeAllocatableResourceMappings 13 {}NodeAllocatableResourceMapping
 DeviceAllocationConfiguration
  source 1 AllocationConfigSource required
@@ -72,7 +82,7 @@ DeviceClaimConfiguration
  ~ 2 DeviceConfiguration
 DeviceClass object
  metadata 1 meta.v1.ObjectMeta always
- spec 2 DeviceClassSpec required
+ spec 2 DeviceClassSpec always
 DeviceClassConfiguration
  ~ 1 DeviceConfiguration
 DeviceClassList object
@@ -82,6 +92,7 @@ DeviceClassSpec
  selectors 1 []DeviceSelector atomic
  config 2 []DeviceClassConfiguration atomic
  extendedResourceName 4 *string
+ extendedResourceRequest 5 *ExtendedResourceRequest
 DeviceConfiguration
  opaque 1 *OpaqueDeviceConfiguration
 DeviceConstraint
@@ -90,7 +101,11 @@ DeviceConstraint
  distinctAttribute 3 *string
 DeviceCounterConsumption
  counterSet 1 string required
- counters 2 {}Counter
+ counters 2 {}CounterRequirement
+ compatibilityGroups 3 []string atomic
+DeviceDerivedAttribute
+ name 1 string required
+ expression 2 string required
 DeviceRequest
  name 1 string required
  exactly 2 *ExactDeviceRequest
@@ -106,6 +121,8 @@ DeviceRequestAllocationResult
  bindingFailureConditions 8 []string atomic
  shareID 9 *string
  consumedCapacity 10 {}Quantity
+ skipNodeOperations 11 []SkipNodeOperation set
+ consumedCounters 12 []CounterSetConsumption map(counterSet)
 DeviceSelector
  cel 1 *CELDeviceSelector
 DeviceSubRequest
@@ -116,12 +133,30 @@ DeviceSubRequest
  count 5 int64
  tolerations 6 []DeviceToleration atomic
  capacity 7 *CapacityRequirements
+ derivedAttributes 8 []DeviceDerivedAttribute atomic
 DeviceTaint
  key 1 string required
  value 2 string
  effect 3 DeviceTaintEffect required
  timeAdded 4 *Time
 DeviceTaintEffect = NoExecute|NoSchedule|None
+DeviceTaintRule object
+ metadata 1 meta.v1.ObjectMeta always
+ spec 2 DeviceTaintRuleSpec required
+ status 3 DeviceTaintRuleStatus always
+DeviceTaintRuleList object
+ metadata 1 meta.v1.ListMeta always
+ items 2 []DeviceTaintRule required
+DeviceTaintRuleSpec
+ deviceSelector 1 *DeviceTaintSelector
+ taint 2 DeviceTaint always
+DeviceTaintRuleStatus
+ conditions 1 []meta.v1.Condition map(type) merge(type)
+DeviceTaintSelector
+ driver 2 *string
+ pool 3 *string
+ device 4 *string
+ all 6 *bool atomic
 DeviceToleration
  key 1 string
  operator 2 DeviceTolerationOperator default="Equal"
@@ -137,19 +172,29 @@ ExactDeviceRequest
  adminAccess 5 *bool
  tolerations 6 []DeviceToleration atomic
  capacity 7 *CapacityRequirements
+ derivedAttributes 8 []DeviceDerivedAttribute atomic
+ExtendedResourceRequest
+ capacity 1 *CapacityRequirements
 NetworkDeviceData
  interfaceName 1 string
  ips 2 []string atomic
  hardwareAddress 3 string
-NodeAllocatableResourceMapping
+NodeAllocatableMapping
  capacityKey 1 *string
- allocationMultiplier 2 *Quantity
+ capacityMultiplier 2 *Quantity
+ deviceMultiplier 3 *Quantity
+NodeAllocatableOverhead
+ perPod 1 *Quantity
+ perContainer 2 *Quantity
+NodeAllocatableResource
+ mapping 3 *NodeAllocatableMapping
+ overhead 4 *NodeAllocatableOverhead
 OpaqueDeviceConfiguration
  driver 1 string required
  parameters 2 RawExtension required
 ResourceClaim object
  metadata 1 meta.v1.ObjectMeta always
- spec 2 ResourceClaimSpec required
+ spec 2 ResourceClaimSpec always
  status 3 ResourceClaimStatus always
 ResourceClaimConsumerReference
  apiGroup 1 string
@@ -167,13 +212,13 @@ ResourceClaimStatus
  devices 4 []AllocatedDeviceStatus map(driver,device,pool,shareID)
 ResourceClaimTemplate object
  metadata 1 meta.v1.ObjectMeta always
- spec 2 ResourceClaimTemplateSpec required
+ spec 2 ResourceClaimTemplateSpec always
 ResourceClaimTemplateList object
  metadata 1 meta.v1.ListMeta always
  items 2 []ResourceClaimTemplate required
 ResourceClaimTemplateSpec
  metadata 1 meta.v1.ObjectMeta always
- spec 2 ResourceClaimSpec required
+ spec 2 ResourceClaimSpec always
 ResourcePool
  name 1 string required
  generation 2 int64 required
@@ -193,4 +238,10 @@ ResourceSliceSpec
  devices 6 []Device atomic
  perDeviceNodeSelection 7 *bool
  sharedCounters 8 []CounterSet atomic
+ partitionTypeAttribute 9 *string
+ skipNodeOperations 10 []SkipNodeOperation set
+SkipNodeOperation = *|NodePrepareResources|NodeUnprepareResources
+NodeAllocatableResourceMapping
+ capacityKey 1 *string
+ allocationMultiplier 2 *Quantity
 `;

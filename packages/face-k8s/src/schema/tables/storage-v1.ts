@@ -1,8 +1,8 @@
-/** The types of storage/v1 in Kubernetes 1.36; written by `tools/generate-tables.ts`, see NOTICE. */
+/** The types of storage/v1 in Kubernetes 1.38; written by `tools/generate-tables.ts`, see NOTICE. */
 export const storageV1: string = String.raw`
 CSIDriver object
  metadata 1 meta.v1.ObjectMeta always
- spec 2 CSIDriverSpec required
+ spec 2 CSIDriverSpec always
 CSIDriverList object
  metadata 1 meta.v1.ListMeta always
  items 2 []CSIDriver required
@@ -20,17 +20,24 @@ CSIDriverSpec
  preventPodSchedulingIfMissing 11 *bool
 CSINode object
  metadata 1 meta.v1.ObjectMeta always
- spec 2 CSINodeSpec required
+ spec 2 CSINodeSpec always
+ status 3 CSINodeStatus always
 CSINodeDriver
  name 1 string required
  nodeID 2 string required
  topologyKeys 3 []string always atomic
  allocatable 4 *VolumeNodeResources
+CSINodeDriverRegistration
+ name 1 string required
+ nodeID 2 string required
 CSINodeList object
  metadata 1 meta.v1.ListMeta always
  items 2 []CSINode required
 CSINodeSpec
  drivers 1 []CSINodeDriver required map(name) merge(name)
+ driverRegistrations 2 []CSINodeDriverRegistration map(name) merge(name)
+CSINodeStatus
+ storageHealth 1 []StorageHealth map(name) merge(name)
 CSIStorageCapacity object
  metadata 1 meta.v1.ObjectMeta always
  nodeTopology 2 *meta.v1.LabelSelector
@@ -52,8 +59,19 @@ StorageClass object
 StorageClassList object
  metadata 1 meta.v1.ListMeta always
  items 2 []StorageClass required
+StorageHealth
+ name 1 string required
+ healthConditions 2 []StorageHealthCondition atomic
+StorageHealthCondition
+ status 1 StorageHealthStatusType required
+ reason 2 string required
+ message 3 string
+ accessMode 4 *core.v1.PersistentVolumeAccessMode
+ volumeMode 5 *core.v1.PersistentVolumeMode
+ lastTransitionTime 6 Time always
+StorageHealthStatusType = StorageDegraded|StorageHealthUnknown|StorageHealthy|StorageUnreachable
 TokenRequest
- audience 1 string required
+ audience 1 string always
  expirationSeconds 2 *int64
 VolumeAttachment object
  metadata 1 meta.v1.ObjectMeta always
@@ -70,7 +88,7 @@ VolumeAttachmentSpec
  source 2 VolumeAttachmentSource required
  nodeName 3 string required
 VolumeAttachmentStatus
- attached 1 bool required
+ attached 1 bool always
  attachmentMetadata 2 {}string
  attachError 3 *VolumeError
  detachError 4 *VolumeError
