@@ -28,25 +28,25 @@ import type { PoolSpace } from "./backing.ts";
 import { compactFiles, sizeOfFiles } from "./live-files.ts";
 import { receiveStream, sendStream } from "./streams.ts";
 import { btrfs, deleteTree, generationsOf, isDamageError, isSubvolume, run } from "./tools.ts";
-import { isItemTooLarge } from "./tree-nodes.ts";
+import { type Misfit, misfitOf } from "./tree-nodes.ts";
 
 const stateVersion = 1;
 
 /** Replaces the pool with one that has large tree nodes and these snapshots. It must then be opened again. */
-type WidenNodes = (snapshots: readonly string[], signal: AbortSignal) => Promise<void>;
+type Rebuild = (misfit: Misfit, snapshots: readonly string[], signal: AbortSignal) => Promise<void>;
 
 export class BtrfsPool implements Pool {
   readonly #root: string;
   readonly #copies: string;
   readonly #space: PoolSpace;
-  readonly #widenNodes: WidenNodes;
+  readonly #rebuild: Rebuild;
   #writtenLedger: Ledger | undefined;
 
-  constructor(root: string, space: PoolSpace, widenNodes: WidenNodes) {
+  constructor(root: string, space: PoolSpace, rebuild: Rebuild) {
     this.#root = root;
     this.#copies = join(root, "copies");
     this.#space = space;
-    this.#widenNodes = widenNodes;
+    this.#rebuild = rebuild;
   }
 
   async read(): Promise<PoolContents> {
@@ -270,18 +270,20 @@ export class BtrfsPool implements Pool {
     return names.toSorted((one, other) => numberOf(one) - numberOf(other)).map((name) => join(this.#root, name));
   }
 
-  /** Waits for a copy of files from elsewhere. If it fails for the size of the tree nodes, the next attempt finds larger ones. */
+  /** Waits for a copy of files from elsewhere. If it fails for the size of the tree nodes or sectors, the next attempt finds a pool that fits. */
   async #importFiles(copying: Promise<unknown>, signal: AbortSignal): Promise<void> {
     try {
       await copying;
     } catch (error) {
-      if (!isItemTooLarge(error)) throw error;
+      const misfit = misfitOf(error);
+      if (misfit === undefined) throw error;
       const { state, live, setAside } = await this.read();
       if (live !== undefined || setAside.length > 0) {
+        if (misfit === "sectors") throw error;
         const fault = "a large extended attribute or link needs a new pool: discard the writes that are set aside";
         throw new VolumeError("VOLUME_COPY_FAILED", fault);
       }
-      await this.#widenNodes(state.copy === undefined ? [] : [state.copy.snapshot], signal);
+      await this.#rebuild(misfit, state.copy === undefined ? [] : [state.copy.snapshot], signal);
       throw error;
     }
   }

@@ -12,6 +12,7 @@ import { ImageFiles } from "./image-files.ts";
 import { whyNoPools } from "./machine-check.ts";
 import { Subvolumes } from "./subvolumes.ts";
 import { deviceAt, hasDeletedFile, setDiscards } from "./sysfs.ts";
+import type { Misfit } from "./tree-nodes.ts";
 
 export interface BtrfsOptions {
   /** Gets `pools`, with their files and mount points, and `users`. */
@@ -69,10 +70,10 @@ class BtrfsPools implements Pools {
       await mkdir(target, { recursive: true });
       await backing.mount(id, target);
     }
-    const widenNodes = async (snapshots: readonly string[], signal: AbortSignal): Promise<void> => {
-      if (backing === this.#files) await this.#files.widenNodes(id, target, snapshots, signal);
+    const rebuild = async (misfit: Misfit, snapshots: readonly string[], signal: AbortSignal): Promise<void> => {
+      if (backing === this.#files) await this.#files.rebuild(id, target, misfit, snapshots, signal);
     };
-    return new BtrfsPool(target, await backing.spaceOf(id, target), widenNodes);
+    return new BtrfsPool(target, await backing.spaceOf(id, target), rebuild);
   }
 
   async isSound(id: string): Promise<boolean> {
@@ -114,7 +115,7 @@ class BtrfsPools implements Pools {
     return process.getuid?.() === 0 ? whyNoPools(this.#poolDirectory) : "its daemon does not run as root";
   }
 
-  /** True if the mount still shows a file that `widenNodes` has replaced. */
+  /** True if the mount still shows a file that `rebuild` has replaced. */
   async #isReplaced(id: string): Promise<boolean> {
     return (await this.#backingOf(id)) === this.#files && hasDeletedFile(await deviceAt(join(this.#pools, id)));
   }

@@ -14,7 +14,7 @@ import { Reserve } from "./reserve.ts";
 import { sendStream } from "./streams.ts";
 import { deviceAt, setDiscards, spaceMeter } from "./sysfs.ts";
 import { btrfs, run, startFilter } from "./tools.ts";
-import { formatImage, hasSmallNodes, type NodeSize } from "./tree-nodes.ts";
+import { formatImage, hasMisfit, type Misfit, type NodeSize } from "./tree-nodes.ts";
 
 const suffix = ".img";
 /** A pool must not take the node to where it evicts pods. */
@@ -58,10 +58,16 @@ export class ImageFiles implements Backing {
     if (!existsSync(this.#fileOf(id))) await this.#build(id, poolBytes, "small");
   }
 
-  /** Replaces the file of a mounted pool with one that has large tree nodes, its state and these snapshots. */
-  async widenNodes(id: string, target: string, snapshots: readonly string[], signal: AbortSignal): Promise<void> {
+  /** Replaces the file of a mounted pool, if it has this misfit, with one that has large tree nodes, its state and these snapshots. */
+  async rebuild(
+    id: string,
+    target: string,
+    misfit: Misfit,
+    snapshots: readonly string[],
+    signal: AbortSignal,
+  ): Promise<void> {
     const file = this.#fileOf(id);
-    if (!(await hasSmallNodes(file))) return;
+    if (!(await hasMisfit(file, misfit))) return;
     const shell = ["unshare", "--mount", "--pid", "--kill-child", "bash", "-eo", "pipefail", "-c", carryOver];
     async function* streams(): AsyncGenerator<Uint8Array, void> {
       for (const name of snapshots) {
