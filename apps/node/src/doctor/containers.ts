@@ -2,8 +2,9 @@ import { messageOf } from "@revoada/fabric/util";
 import { foreignCniConfigs } from "@revoada/pod-network";
 import type { RuntimeInfo } from "@revoada/runtime-cri";
 import type { NodeConfig } from "../config/node-config.ts";
-import { hasProgram } from "../service/system.ts";
+import { hasProgram, readIfPresent } from "../service/system.ts";
 import {
+  cniSetting,
   containerdConfig,
   containerdSocket,
   findCniPlugins,
@@ -52,11 +53,13 @@ function checkOpenFiles(): readonly Finding[] {
   return [warning(`containers get a limit of ${limit} open files, which breaks some programs`, remedy)];
 }
 
-function checkPlugins(config: NodeConfig, { cniPluginDirectories: searched = [] }: RuntimeInfo): readonly Finding[] {
+function checkPlugins(config: NodeConfig, info: RuntimeInfo): readonly Finding[] {
+  const searched = info.cniPluginDirectories ?? [];
   if (!usesPodNetwork(config) || searched.length === 0 || searched.some(hasCniPlugins)) return [];
   const found = findCniPlugins();
   if (found === undefined) return [missingPlugins];
-  const remedy = `set bin_dir = "${found}" in the cni section of ${containerdConfig}, then: systemctl restart containerd`;
+  const { section, line } = cniSetting(readIfPresent(containerdConfig) ?? "", info.version, found);
+  const remedy = `in ${containerdConfig}, write ${line} under ${section}, in place of any bin_dir or bin_dirs, then: systemctl restart containerd`;
   return [failed(`containerd looks for the CNI plugins in ${searched.join(", ")}`, remedy)];
 }
 

@@ -47,6 +47,20 @@ export function findCniPlugins(): string | undefined {
   return ["/usr/lib/cni", "/opt/cni/bin", "/usr/libexec/cni"].find(hasCniPlugins);
 }
 
+/**
+ * The lines that point containerd at the CNI plugins. The section depends on the `version` of its settings, which is 1 if they name none; other sections
+ * are ignored. In the new section, containerd 2.1 has `bin_dirs`, and 2.4 no longer has `bin_dir`.
+ */
+export function cniSetting(config: string, release: string, directory: string): { section: string; line: string } {
+  const version = Number(/^\s*version\s*=\s*(\d+)/m.exec(config)?.[1] ?? 1);
+  const single = `bin_dir = "${directory}"`;
+  if (version === 2) return { section: `[${cri}.cni]`, line: single };
+  // containerd 2.0 and 2.1 do not migrate this section of version 1, but read the new one there.
+  if (/^v?1\./.test(release)) return { section: "[plugins.cri.cni]", line: single };
+  const line = /^v?2\.0\./.test(release) ? single : `bin_dirs = ["${directory}"]`;
+  return { section: '[plugins."io.containerd.cri.v1.runtime".cni]', line };
+}
+
 /** The socket of the runtime that the node will use. */
 export function runtimeSocket({ containers = "auto" }: NodeConfig): string {
   if (containers !== "auto") return containers;
@@ -78,7 +92,7 @@ export async function inspectStarted(socket: string): Promise<RuntimeInfo> {
   }
 }
 
-/** Version 2 is read by containerd 1.6 to 2. */
+/** containerd 1.6 and 1.7 read version 2, and 2.0 to 2.4 migrate it at each start. So the file outlasts an upgrade of the system. */
 function renderConfig(): string {
   const capabilities = /^CapBnd:\s*(\w+)/m.exec(readIfPresent("/proc/self/status") ?? "")?.[1] ?? "0";
   // Inside a container, lowering a sandbox's OOM score is refused, and no pod would start.
