@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { commands } from "../src/cli/commands.ts";
@@ -54,4 +54,22 @@ test("a removal without a unit says so, and not that the settings are missing", 
   const io = captureIo();
   expect(await runCli(["service", "remove", "--purge", "--root", temporaryDirectory()], commands, io)).toBe(1);
   expect(io.err()).toMatch(/there is no \S+revoada\.service\. .*revoada reset/);
+});
+
+test("the service comes and goes with a rule for needrestart, and an edited rule stays", async () => {
+  const root = temporaryDirectory();
+  const rule = join(root, "etc/needrestart/conf.d/revoada.conf");
+  mkdirSync(join(root, "etc"));
+  writeFileSync(join(root, "etc/revoada.yaml"), 'dataDir: /var/lib/revoada\nprocesses: "on"\n');
+  writeFileSync(join(root, "systemctl"), "#!/bin/sh\n", { mode: 0o755 });
+  vi.stubEnv("PATH", root);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const service = (verb: string) => runCli(["service", verb, "--root", root], commands, captureIo());
+  expect(await service("install")).toBe(0);
+  expect(readFileSync(rule, "utf8")).toContain(String.raw`$nrconf{override_rc}{qr(^revoada\.service$)} = 0;`);
+  writeFileSync(rule, "# edited\n");
+  expect(await service("install")).toBe(0);
+  expect(readFileSync(rule, "utf8")).toBe("# edited\n");
+  expect(await service("remove")).toBe(0);
+  expect(existsSync(rule)).toBe(false);
 });

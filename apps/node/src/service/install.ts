@@ -8,6 +8,7 @@ import { removeContainers, removePodNetwork, stopProcesses } from "@revoada/host
 import { unmountPools } from "@revoada/standby";
 import type { NodeConfig } from "../config/node-config.ts";
 import { ServiceError } from "../errors.ts";
+import { exemptFromNeedrestart, needrestartRulePath } from "./needrestart.ts";
 import { hasSystemd, readIfPresent } from "./system.ts";
 import { renderUnit, stateDirectoryOf } from "./unit.ts";
 
@@ -101,6 +102,9 @@ export async function installService(
   mkdirSync(dirname(path), { recursive: true });
   const text = renderUnit({ command: host.command, config: configFile, dataDirectory: config.dataDir, isRoot });
   await writeUnit(path, text);
+  await exemptFromNeedrestart(host.root).catch((error: unknown) => {
+    throw new ServiceError(`cannot write ${needrestartRulePath(host.root)}: ${messageOf(error)}`, error);
+  });
   const isStarted = isLive(host.root);
   if (isStarted) systemctl(host.root, "daemon-reload");
   systemctl(host.root, "enable", unitName);
@@ -131,6 +135,7 @@ export async function removeService(
   if (host.root === "/") await removeContainers(data, graceMs).then(() => removePodNetwork(data));
   await unmountPools(data);
   rmSync(path);
+  rmSync(needrestartRulePath(host.root), { force: true });
   if (isStarted) systemctl(host.root, "daemon-reload");
   if (options.purge) await purge(data, host.root);
   return { unit: path };

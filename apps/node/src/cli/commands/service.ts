@@ -1,4 +1,5 @@
 import { resolve } from "node:path";
+import { messageOf } from "@revoada/fabric/util";
 import { loadConfig } from "../../config/config.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { serviceConfigFile } from "../../config/settings.ts";
@@ -100,6 +101,11 @@ export const serviceUpgradeCommand: CommandSpec = {
     const unit = installedUnit();
     if (unit === undefined) throw new ServiceError(`there is no ${unitName}: run revoada init or revoada join`);
     if (process.getuid?.() !== 0) throw new ServiceError("only root can upgrade the service");
+    // First, because needrestart runs right after apt, and must not restart a daemon that has to wait.
+    const { exemptFromNeedrestart } = await import("../../service/needrestart.ts");
+    await exemptFromNeedrestart("/").catch((error: unknown) =>
+      io.stderr.write(`warning: needrestart may restart the daemon out of turn: ${messageOf(error)}\n`),
+    );
     const config = configFileOf(unit);
     if (config === undefined) throw new ServiceError(`${unitName} names no --config: restart it yourself`);
     const { requireValidSettings, upgradeService } = await import("../../service/upgrade.ts");
