@@ -31,6 +31,7 @@ import type { NodeConfig } from "../config/node-config.ts";
 import { readTextFile } from "../config/text-file.ts";
 import { ConfigInvalidError } from "../errors.ts";
 import { contains } from "../setup/host-address.ts";
+import { traefikWatch } from "../manifests/traefik-watch.ts";
 import { declare } from "./declare.ts";
 import { rebootOptionsOf } from "./reboot-options.ts";
 
@@ -130,6 +131,7 @@ export function servicesOf(config: NodeConfig): readonly NodeService[] {
     automaticHttps(),
     appChecks(),
     appHistories(),
+    traefikWatch(),
     notifications(),
     reboots(rebootOptionsOf(config)),
   ];

@@ -74,7 +74,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: traefik
-          image: traefik:v3.7.1
+          image: traefik:v3.8.3
           args:
             - --global.checknewversion=false
             - --global.sendanonymoususage=false

@@ -1,0 +1,81 @@
+/** The service that reports an outdated Traefik. An upgrade of Revoada restarts no program, so it cannot update Traefik by itself. */
+import type { NodeService, Revision, ServiceHost, ServiceInstance, ServiceProblem } from "@revoada/fabric";
+import { fieldOf, keepWatching, Notifier, whenAborted } from "@revoada/fabric/util";
+import { bundledTag, fieldAt, isFromManifest, olderTraefikIn, traefikRef } from "./traefik.ts";
+
+type Host = Pick<ServiceHost, "node" | "nodes" | "objects" | "clock" | "logger" | "signal">;
+
+const progressMs = 3_600_000;
+
+function hasReplica({ node, nodes }: Host): boolean {
+  const record = nodes.formation().nodes.get(node.id);
+  return record !== undefined && record.limitedTo === undefined && record.replica !== "none";
+}
+
+/** The pod of a lost machine stays in the catalog, but is not ready. */
+function isServing(pod: unknown): boolean {
+  const conditions = fieldAt(pod, "status", "conditions");
+  return (
+    fieldAt(pod, "metadata", "labels", "app.kubernetes.io/name") === "traefik" &&
+    fieldAt(pod, "metadata", "deletionTimestamp") === undefined &&
+    Array.isArray(conditions) &&
+    conditions.some((one) => fieldOf(one, "type") === "Ready" && fieldOf(one, "status") === "True")
+  );
+}
+
+/** Says what to do about an outdated Traefik. Undefined if there is none. */
+export async function outdatedTraefik(
+  daemonSet: unknown,
+  readPods: () => Promise<readonly unknown[]>,
+): Promise<string | undefined> {
+  if (!isFromManifest(daemonSet)) return undefined;
+  const bundled = await bundledTag();
+  // Notifications know a problem by its words up to the colon, so both stages are one problem.
+  const describe = (tag: string, advice: string): string =>
+    `Traefik ${tag} is older than the ${bundled} of this release: ${advice}`;
+  const declared = olderTraefikIn(fieldAt(daemonSet, "spec", "template"), bundled);
+  if (declared !== undefined) return describe(declared.tag, "on a master, run revoada manifest traefik --update");
+  const [running] = (await readPods()).filter(isServing).flatMap((pod) => olderTraefikIn(pod, bundled) ?? []);
+  return running && describe(running.tag, "its update has not finished; see revoada list pods -n traefik");
+}
+
+function create(): ServiceInstance<Host> {
+  let problems: readonly ServiceProblem[] = [];
+  const watch = async ({ objects, signal }: Host): Promise<void> => {
+    const options = { consistency: "stale", signal } as const;
+    const { group, kind, namespace, name } = traefikRef as Required<typeof traefikRef>;
+    const readPods = async (): Promise<readonly unknown[]> =>
+      (await objects.list({ group: "", kind: "Pod", namespace }, options)).items.map(({ value }) => value);
+    const check = async (): Promise<void> => {
+      const message = await outdatedTraefik((await objects.get(traefikRef, options))?.value, readPods);
+      problems = message === undefined ? [] : [{ subject: "ingress", message, failsHealth: false }];
+    };
+    const fromRevision = (objects.revision() + 1) as Revision;
+    await check();
+    // The DaemonSet's status changes with its pods.
+    for await (const batch of objects.watch({ group, kind, namespace }, { fromRevision, name, progressMs, signal }))
+      if (batch.type === "changes") await check();
+  };
+  return {
+    start(given) {
+      const end = new AbortController();
+      const host = { ...given, signal: end.signal };
+      const changed = new Notifier();
+      whenAborted(
+        end.signal,
+        host.nodes.onChange(() => changed.notify()),
+      );
+      void keepWatching("cannot watch the version of Traefik", host, async () => {
+        await changed.until(() => hasReplica(host), end.signal);
+        await watch(host);
+      });
+      return { [Symbol.asyncDispose]: async () => end.abort() };
+    },
+    problems: (host) => (problems.length > 0 && hasReplica(host) ? problems : []),
+  };
+}
+
+/** Warns in `health` while the cluster runs an older Traefik than this program brings. */
+export function traefikWatch(): NodeService {
+  return { name: "traefik-version", create };
+}

@@ -1,0 +1,38 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { healthChecksKey } from "@revoada/fabric";
+import type { HostedNode } from "@revoada/host";
+import { expect, test } from "vitest";
+import { bundledTag } from "../src/manifests/traefik.ts";
+import { desk } from "./desk.ts";
+
+test("health names an older Traefik, and its command updates the image and keeps the owner's edits", async () => {
+  const at = await desk();
+  const tag = await bundledTag();
+  const update = () => at.run("manifest traefik --update");
+  expect((await update()).err).toContain("has no Traefik");
+
+  const edited = (await at.run("manifest traefik")).out
+    .replace(`traefik:${tag}`, "registry.example/traefik:v3.7.1")
+    .replace("--log.level=INFO", "--accesslog=true");
+  writeFileSync(join(at.folder, "traefik.yaml"), edited);
+  expect(await at.run("apply -f traefik.yaml")).toMatchObject({ code: 0 });
+  const health = async () => (await at.run("health")).out;
+  await expect.poll(health).toContain("revoada manifest traefik --update");
+  // Notifications send these.
+  const checks = (at.node as unknown as HostedNode).service(healthChecksKey);
+  expect(checks.problems()).toContainEqual(expect.objectContaining({ subject: "ingress", failsHealth: false }));
+
+  const read = async () => {
+    const { out } = await at.run("get daemonset traefik -n traefik -o json");
+    return JSON.parse(out) as { metadata: { uid: string; generation: number }; spec: object };
+  };
+  const before = await read();
+  expect(await update()).toMatchObject({ code: 0, err: "" });
+  const after = await read();
+  expect(JSON.stringify(after.spec)).toBe(JSON.stringify(before.spec).replace("v3.7.1", tag));
+  expect(after.metadata).toMatchObject({ uid: before.metadata.uid, generation: before.metadata.generation + 1 });
+  await expect.poll(health).not.toContain("Traefik");
+  expect((await update()).out).toContain("unchanged");
+  expect(await at.run("list pods -n traefik")).toMatchObject({ code: 0 });
+});
