@@ -53,6 +53,7 @@ const knownDifferences: Readonly<Record<string, readonly RegExp[]>> = {
     /: metadata\.(annotations\.deprecated\.daemonset\.template\.generation|labels\.pod-template-generation)$/,
     /^PersistentVolume disk: spec\.claimRef\.resourceVersion$/,
   ],
+  "the field is newer than the Kubernetes that the test runs": [/^CSINode one: status$/],
   "a field that Kubernetes leaves out has its empty or implied value": [
     /: status\.(numberUnavailable|currentReplicas|(ready|available|fullyLabeled)Replicas)$/,
     /: status\.(initC|c)ontainerStatuses\.\d\.resources/,
