@@ -21,6 +21,10 @@ export interface ProgramOptions {
   readonly idleMs?: number;
   /** The error for an exit code other than 0; undefined to accept it. */
   readonly failure?: (code: number | null, stderr: string) => Error | undefined;
+  /** Gets each line of standard error. True ends the program. */
+  readonly isHopeless?: (line: string) => boolean;
+  /** The error for a program that is ended as hopeless, or after `idleMs`. */
+  readonly abandoned?: (stderr: string, idleMs?: number) => Error;
 }
 
 /** A child process. Disposing of it ends it without ending its input, which it would take for complete. */
@@ -36,20 +40,23 @@ export class Program implements AsyncDisposable {
     const { clock, stdin = "pipe", idleMs = defaultIdleMs } = options;
     const failed = (text: string): Error => new BackupError("BACKUP_FAILED", text);
     const { failure = (code, text) => failed(text || `${name} ended with ${code ?? "a signal"}`) } = options;
+    const { isHopeless, abandoned = () => failed(`${name} made no progress in ${idleMs / 1000} s`) } = options;
     const env = options.environment ?? { PATH: process.env["PATH"], LC_ALL: "C" };
     const signal = (this.#signal = AbortSignal.any([options.signal, this.#stop.signal]));
     signal.throwIfAborted();
     const child = (this.#child = spawn(name, words, { env, cwd: "/", stdio: [stdin, "pipe", "pipe"] }));
     // It would inherit the daemon's protection, and the kernel would kill a database instead.
     writeFile(`/proc/${child.pid}/oom_score_adj`, "1000").catch(ignore("the program may have ended"));
-    child.stderr
-      ?.setEncoding("utf8")
-      .on("data", (text: string) => (this.#stderr = (this.#stderr + text).slice(-maxErrorLength)));
+    child.stderr?.setEncoding("utf8").on("data", (text: string) => {
+      const lines = (this.#stderr.slice(this.#stderr.lastIndexOf("\n") + 1) + text).split("\n").slice(0, -1);
+      this.#stderr = (this.#stderr + text).slice(-maxErrorLength);
+      if (lines.some((line) => isHopeless?.(line))) this.#stop.abort(abandoned(this.stderr));
+    });
     child.stdin?.on("error", () => undefined);
     // Without a listener, Node discards the output of a child that exits before it is read.
     child.stdout?.on("readable", () => undefined);
     const check = (): void => {
-      if (!this.#hasMoved) return this.#stop.abort(failed(`${name} made no progress in ${idleMs / 1000} s`));
+      if (!this.#hasMoved) return this.#stop.abort(abandoned(this.stderr, idleMs));
       this.#hasMoved = false;
       cancelTimer = clock.schedule(idleMs, check);
     };

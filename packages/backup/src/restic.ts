@@ -3,7 +3,7 @@ import { isFabricError } from "@revoada/fabric";
 import { isWithin } from "@revoada/fabric/runtime";
 import { ignore, unlessMissing } from "@revoada/fabric/unstable/failures";
 import { backupsOf, ownTag, type Snapshot, type StoredBackup } from "./core/listing.ts";
-import { withoutCredentials } from "./core/orders.ts";
+import { finalLines, isAccessFailure, noRoom, retryJudge, withoutSecrets } from "./core/restic-errors.ts";
 import type { BackupRepository } from "./core/types.ts";
 import { BackupError } from "./errors.ts";
 import type { BackupHost } from "./host.ts";
@@ -13,23 +13,34 @@ import { folderOf, makeFolder, scratchFile } from "./scratch.ts";
 
 type Host = Pick<BackupHost, "restic" | "directory" | "clock" | "clusterId" | "nodeName">;
 
-/** Newer releases retry an unreachable repository for a quarter of an hour. */
 const openMs = 120_000;
+/** Longer than restic waits for a connection, so that it names that cause itself. */
+const answerMs = 45_000;
 const pruneMs = 6 * 3_600_000;
 const maxForgotten = 2_000;
 const inherited = /^(PATH|HOME|SSH_AUTH_SOCK|SSL_CERT_(FILE|DIR)|(HTTPS?|NO)_PROXY)$/i;
 const unreadSnapshot = /(could not|failed to) load snapshot.*|Ignoring ".*/;
 const damage =
   /ciphertext verification|invalid data|does not match|not found|no such file|does not exist|EOF|too short|damaged|corrupt/i;
-/** An SFTP server has no code of its own for a full disk. */
-const noRoom =
-  /no space left|quota|insufficient storage|storage ?full|minimum free (disk|drive)|cap exceeded|\((413|507)\)|SSH_FX_FAILURE/i;
+
+/** restic may exit before it has passed on why ssh failed. The command is then repeated. */
+async function withSshCause<T>(work: () => Promise<T>, attempts = 3): Promise<T> {
+  try {
+    return await work();
+  } catch (error) {
+    const message = isFabricError(error, "BACKUP_FAILED") ? error.message : "";
+    if (attempts === 1 || !message.includes("start the sftp session") || message.includes("subprocess")) throw error;
+    return withSshCause(work, attempts - 1);
+  }
+}
 
 /** One repository, through restic 0.14 or newer. Reads take no lock, so they work on read-only storage and whatever locks dead machines have left. */
 export class Restic {
   readonly #host: Host;
   readonly #repository: BackupRepository;
   readonly #signal: AbortSignal;
+  /** True while the last command has worked. An outage then interrupts work, and is waited out; otherwise it is reported at once. */
+  #isInUse = false;
 
   constructor(host: Host, repository: BackupRepository, signal: AbortSignal) {
     this.#host = host;
@@ -43,7 +54,8 @@ export class Restic {
 
   /** Checks the password, and removes the locks of processes that have died. */
   async unlock(): Promise<void> {
-    await this.#run(["unlock"], { idleMs: openMs });
+    const idleMs = this.#isInUse || isDirectory(this.location) ? openMs : answerMs;
+    await withSshCause(() => this.#run(["unlock"], { idleMs }));
   }
 
   /** Like {@link unlock}, but creates a repository that does not exist. */
@@ -69,9 +81,13 @@ export class Restic {
   }: { readonly isStrict?: boolean; readonly idleMs?: number } = {}): Promise<readonly StoredBackup[]> {
     await makeFolder(this.#host, "tmp");
     const words = ["snapshots", "--no-lock", "--json", "--tag", ownTag];
-    await using program = new Program(...this.#command(words, { idleMs }));
-    const snapshots = (JSON.parse(await program.finish()) as readonly Snapshot[] | null) ?? [];
-    const [warning] = unreadSnapshot.exec(program.stderr) ?? [];
+    const { stdout, stderr } = await withSshCause(async () => {
+      await using program = new Program(...this.#command(words, { idleMs }));
+      return { stdout: await program.finish(), stderr: program.stderr };
+    });
+    const snapshots = (JSON.parse(stdout) as readonly Snapshot[] | null) ?? [];
+    this.#isInUse = true;
+    const [warning] = unreadSnapshot.exec(stderr) ?? [];
     if (warning !== undefined && (isStrict || snapshots.length === 0)) throw this.#failure(words[0], warning);
     return backupsOf(snapshots);
   }
@@ -134,9 +150,10 @@ export class Restic {
     await rm(mark);
   }
 
-  async #run(words: readonly string[], options: Partial<ProgramOptions>): Promise<string> {
+  async #run(words: readonly string[], options: Partial<ProgramOptions>): Promise<void> {
     await makeFolder(this.#host, "tmp");
-    return run(...this.#command(words, options));
+    await run(...this.#command(words, options));
+    this.#isInUse = true;
   }
 
   #command(words: readonly string[], options: Partial<ProgramOptions> = {}): [readonly string[], ProgramOptions] {
@@ -153,27 +170,25 @@ export class Restic {
     };
     const failure = (code: number | null, stderr: string): Error =>
       this.#failure(words[0], stderr || `it ended with ${code ?? "a signal"}`);
-    return [[restic, ...words], { clock, environment, failure, signal: this.#signal, ...options }];
+    const abandoned = (stderr: string, idleMs?: number): Error =>
+      this.#failure(words[0], stderr, idleMs === undefined ? undefined : `no answer in ${idleMs / 1000} s`);
+    const judgement = { failure, abandoned, isHopeless: retryJudge(this.#isInUse) };
+    return [[restic, ...words], { clock, environment, ...judgement, signal: this.#signal, ...options }];
   }
 
-  /** Exit codes tell the causes apart only from 0.17 on. */
-  #failure(verb: string | undefined, stderr: string): Error {
-    const { location, password, environment = {} } = this.#repository;
-    const place = isDirectory(location) ? `${location} on ${this.#host.nodeName}` : withoutCredentials(location);
+  /** Exit codes tell the causes apart only from 0.17 on. `silence` says why restic was ended, if it was for that. */
+  #failure(verb: string | undefined, stderr: string, silence?: string): Error {
+    const { location } = this.#repository;
+    const hidden = (text: string): string => withoutSecrets(text, this.#repository);
+    const place = isDirectory(location) ? `${location} on ${this.#host.nodeName}` : hidden(location);
     if (stderr.includes("wrong password"))
       return new BackupError("BACKUP_WRONG_PASSWORD", `the password does not open the repository ${place}`);
-    const secrets = Object.entries({ ...environment, password }).filter(([name]) =>
-      /key|secret|pass|token/i.test(name),
-    );
-    const detail = secrets
-      .reduce((text, [, secret]) => text.replaceAll(secret, "***"), withoutCredentials(stderr))
-      .replace(/^\{.*"message":"(.*)"\}$/m, (_, message: string) => message.replaceAll("\\n", "\n"))
-      .replace(/\n(Is there a repository|github\.com\/|main\.|the `unlock`)[^]*/, "")
-      .replaceAll("Fatal: ", "")
-      .split("\n")
-      .slice(-2)
-      .join("; ");
-    if (stderr.includes("unable to open config file"))
+    const lines = finalLines(stderr);
+    const text = lines.join("\n");
+    const detail = [...hidden(text).split("\n").slice(-2), silence].filter(Boolean).join("; ");
+    const isInaccessible = silence !== undefined || isAccessFailure(text);
+    if (isInaccessible) this.#isInUse = false;
+    else if (verb !== "init" && /unable to open config file|repository does not exist/.test(text))
       return new BackupError("BACKUP_NO_REPOSITORY", `found no repository at ${place}: ${detail}`);
     if (stderr.includes("already locked")) {
       const holder = /by PID \d+ on \S+/.exec(stderr)?.[0] ?? "by another process";
@@ -182,7 +197,7 @@ export class Restic {
         `${place} is locked ${holder}; a dead machine's lock ends after 30 minutes`,
       );
     }
-    const fullLines = stderr.split("\n").filter((line) => noRoom.test(line));
+    const fullLines = lines.filter((line) => noRoom.test(line));
     const isLocal = (line: string): boolean =>
       line.includes(folderOf(this.#host, "tmp")) || line.includes(folderOf(this.#host, "cache"));
     if (verb !== "dump" && !fullLines.every(isLocal))
@@ -190,7 +205,7 @@ export class Restic {
         "BACKUP_FULL",
         `the repository ${place} is full (${isDirectory(location) ? "no space left on device" : detail})`,
       );
-    if (verb === "dump" && damage.test(stderr))
+    if (verb === "dump" && !isInaccessible && damage.test(text))
       return new BackupError("BACKUP_DAMAGED", `the backup is damaged; try an earlier one: ${detail}`);
     return new BackupError("BACKUP_FAILED", `restic ${verb} failed for ${place}: ${detail}`);
   }
