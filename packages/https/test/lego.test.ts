@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { dialectOf, runCommand } from "../src/lego/flags.ts";
-import { endedBeforeValidation, failureOf, lacksAccount, lacksProvider } from "../src/lego/output.ts";
+import { dialectOf, runCommand, variablesFor } from "../src/lego/flags.ts";
+import { endedBeforeValidation, failureOf, isStalled, lacksAccount, lacksProvider } from "../src/lego/output.ts";
 import { parseSettings } from "../src/settings.ts";
 import { keyPair } from "./key-pair.ts";
 import { parameters } from "./world.ts";
@@ -65,11 +65,75 @@ describe.for([
   });
 });
 
+const limit = problem("rateLimited", "too many");
+const directory = "GET https://ca.example/dir (status: 503)";
+
+describe.for([
+  {
+    request: "a signed request of lego 4",
+    log: (duration: string) =>
+      `2027/01/01 00:00:00 [WARN] retry: ${limit}\n` +
+      `2027/01/01 00:00:00 [DEBUG] POST https://ca.example/order (status: 429): retrying in ${duration} (5 left)\n`,
+    message: "rateLimited: too many",
+  },
+  {
+    request: "another request of lego 4",
+    log: (duration: string) => `2027/01/01 00:00:00 [DEBUG] ${directory}: retrying in ${duration} (5 left)\n`,
+    message: "the authority answers 503, and asks to wait 26h0m30s",
+  },
+  {
+    request: "a signed request of lego 5",
+    log: (duration: string) =>
+      `time=2027-01-01T00:00:00Z level=DEBUG msg=Retry. error="${limit}" duration=${duration.replace("26h0m", "1d2h")}\n`,
+    message: "rateLimited: too many",
+  },
+  {
+    request: "another request of lego 5",
+    log: (duration: string) =>
+      `time=2027-01-01T00:00:00Z level=DEBUG msg="retrying request" request="${directory}" timeout=${duration} remaining=5\n`,
+    message: "the authority answers 503, and asks to wait 26h0m30s",
+  },
+])("after $request", ({ log, message }) => {
+  test("a long wait ends lego, and sets the next try", () => {
+    const exit = { code: undefined, output: log("26h0m30s") };
+    expect([isStalled(exit.output), endedBeforeValidation(exit)]).toEqual([true, false]);
+    expect(failureOf(exit, {}, nowMs)).toMatchObject({ message, retryAtMs: Date.UTC(2027, 0, 2, 2, 0, 30) });
+  });
+
+  test.for(["16s", "275ms123ns"])(
+    "a wait of %s is left to lego, and is not the cause of a later failure",
+    (duration) => {
+      const output = `${log(duration)}2027/01/01 00:00:20 ${problem("unauthorized", "wrong record")}\n`;
+      expect(isStalled(output)).toBe(false);
+      expect(failureOf({ code: 1, output }, {}, nowMs)).toEqual({
+        message: "unauthorized: wrong record",
+        isOrdered: true,
+      });
+    },
+  );
+});
+
 test("the server precedes run for lego 4, and follows it for lego 5", () => {
   const commandFor = (help: string) =>
     runCommand(dialectOf(help), parseSettings(parameters).settings, "/work", []).join(" ");
   expect(commandFor("GLOBAL OPTIONS: --accept-tos")).toMatch(/^--server=https:..127.* run$/);
   expect(commandFor("GLOBAL OPTIONS: --log.level")).toContain("run --server=https://127");
+});
+
+test("lego 5 makes the keys that lego 4 makes, unless the user chooses others", () => {
+  const typeFor = (given: Record<string, string>) => variablesFor(dialectOf(""), given)["LEGO_KEY_TYPE"];
+  expect([typeFor({}), typeFor({ LEGO_KEY_TYPE: "RSA2048" })]).toEqual(["EC256", "RSA2048"]);
+});
+
+test.for([
+  [
+    "registration: could not complete registration: server requires External Account Binding (EAB)",
+    /^server.*Set LEGO_EAB_KID/,
+  ],
+  [`renew certificate: could not obtain the certificate for "result": ${limit}`, /^rateLimited: too many$/],
+] as const)("lego 5's error %j is told as that of lego 4", ([error, message]) => {
+  const output = `time=2027-01-01T00:00:01Z level=ERROR msg=Error error=${JSON.stringify(error)}\n`;
+  expect(failureOf({ code: 1, output }, {}, nowMs).message).toMatch(message);
 });
 
 test("lego 5 skips the check at the zone's name servers and at the recursive ones", () => {

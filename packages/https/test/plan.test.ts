@@ -72,6 +72,8 @@ class Timeline {
 
 test.for([
   [2_160, 1_440],
+  [1_536, 1_024],
+  [1_080, 720],
   [160, 80],
   [1, 0.5],
 ] as const)("a certificate of %d hours is renewed every %d", ([lifetime, period]) => {
@@ -85,6 +87,8 @@ test.for([
   { hours: 2_160, failure: absent, recoveryMs: 10 * minuteMs },
   { hours: 160, failure: absent, recoveryMs: 10 * minuteMs },
   { hours: 2_160, failure: rejected, recoveryMs: 6 * hourMs },
+  { hours: 1_536, failure: rejected, recoveryMs: 6 * hourMs },
+  { hours: 1_080, failure: rejected, recoveryMs: 6 * hourMs },
   { hours: 160, failure: rejected, recoveryMs: 6 * hourMs },
 ])(
   "a day of $failure.message is reported, and a certificate of $hours hours outlasts it",

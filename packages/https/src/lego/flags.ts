@@ -50,6 +50,12 @@ export function bindingFlags(
   return isRegistered || readsBindingFromEnvironment ? ["--eab"] : ["--eab", `--kid=${id}`, `--hmac=${key}`];
 }
 
+/** The user's variables, and those that make all releases behave alike. */
+export function variablesFor({ major }: Dialect, given: Variables): Record<string, string> {
+  // lego 4 makes keys of P-256, and lego 5.10 of P-384. Without the last variable, neither logs how long its HTTP client waits.
+  return { ...(major === 5 && { LEGO_KEY_TYPE: "EC256" }), ...given, LEGO_DEBUG_ACME_HTTP_CLIENT: "1" };
+}
+
 /** The certificate is written to `certificates/result.crt` and `.key`. `renewal` are the dialect's flags for one. */
 export function runCommand(
   dialect: Dialect,
@@ -68,5 +74,5 @@ export function runCommand(
   ];
   return dialect.major === 4
     ? [...flags, "--filename=result", ...(renewal === undefined ? ["run"] : ["renew", ...renewal])]
-    : ["--log.format=text", "run", ...flags, "--cert.name=result", ...(renewal ?? [])];
+    : ["--log.format=text", "--log.level=debug", "run", ...flags, "--cert.name=result", ...(renewal ?? [])];
 }

@@ -31,10 +31,12 @@ export interface RunOptions extends Pick<HttpsHost, "clock" | "signal"> {
   readonly directory: string;
   readonly variables: Variables;
   readonly timeoutMs: number;
+  /** Gets the output so far. True ends the program like the timeout. */
+  readonly isStalled?: (output: string) => boolean;
 }
 
 export interface Exit {
-  /** Undefined after the timeout. */
+  /** Undefined if it had to be ended. */
   readonly code: number | string | undefined;
   readonly output: string;
 }
@@ -48,9 +50,13 @@ export async function runProgram({ path }: Program, words: readonly string[], op
   const closed = once(child, "close");
   let output = "";
   const streams = [child.stdout, child.stderr];
+  const stalled = Promise.withResolvers<undefined>();
   for (const stream of streams)
-    stream.setEncoding("utf8").on("data", (text: string) => (output = (output + text).slice(-maxOutputLength)));
-  const ended = await waitAtMost(timeoutMs, closed, options);
+    stream.setEncoding("utf8").on("data", (text: string) => {
+      output = (output + text).slice(-maxOutputLength);
+      if (options.isStalled?.(output) === true) stalled.resolve(undefined);
+    });
+  const ended = await waitAtMost(timeoutMs, Promise.race([closed, stalled.promise]), options);
   if (ended !== undefined) return { code: ended[0] ?? ended[1], output };
   child.kill("SIGKILL");
   // A provider's script may still hold the pipes.

@@ -6,8 +6,8 @@ import { type HttpsHost, workDirectory } from "../host.ts";
 import type { KeyPair } from "../objects/secret.ts";
 import type { Settings, Variables } from "../settings.ts";
 import { type Account, AccountFiles } from "./account-files.ts";
-import { bindingFlags, type Dialect, dialectOf, majorOf, runCommand } from "./flags.ts";
-import { endedBeforeValidation, failureOf, lacksProvider } from "./output.ts";
+import { bindingFlags, type Dialect, dialectOf, majorOf, runCommand, variablesFor } from "./flags.ts";
+import { endedBeforeValidation, failureOf, isStalled, lacksProvider } from "./output.ts";
 import { type Exit, findLego, type Program, runProgram } from "./program.ts";
 
 const releases = "https://github.com/go-acme/lego/releases";
@@ -145,14 +145,14 @@ export class LegoSession implements AsyncDisposable {
     const { directory } = this;
     await rm(join(directory, "accounts"), { recursive: true, force: true });
     if (account !== undefined) await this.#account.write(account);
-    const variables = { ...this.#parts.variables };
+    const variables = variablesFor(dialect, this.#parts.variables);
     if (settings.ca !== undefined) {
       await writeFile(join(directory, "ca.pem"), settings.ca);
       variables["LEGO_CA_CERTIFICATES"] = "ca.pem";
     }
     const binding = bindingFlags(dialect, variables, account !== undefined);
     const command = runCommand(dialect, settings, directory, [...flags, ...binding], renewal);
-    const exit = await runProgram(program, command, { ...host, directory, variables, timeoutMs });
+    const exit = await runProgram(program, command, { ...host, directory, variables, timeoutMs, isStalled });
     if (!lacksProvider(exit)) return exit;
     throw new HttpsError("HTTPS_NO_LEGO", await this.#missingProvider());
   }
