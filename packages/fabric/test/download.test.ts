@@ -114,6 +114,18 @@ test("a redirect keeps the authorization within its origin only, and a loop ends
   await expect(get(`${origin}/file`)).rejects.toThrow("file: is not supported");
 });
 
+test("each host of a redirect is asked with its own authorization, and once more after its challenge", async () => {
+  const seen: unknown[] = [];
+  const target = await serve(({ headers }, response) => {
+    seen.push(headers.authorization);
+    response.writeHead(401, { "www-authenticate": "Bearer target" }).end();
+  });
+  const origin = await serve((_request, response) => response.writeHead(307, { location: target }).end());
+  const authorize = async (url: URL, challenge?: string) => (url.origin === origin ? "for the origin" : challenge);
+  expect((await get(origin, { authorize })).status).toBe(401);
+  expect(seen).toEqual([undefined, "Bearer target"]);
+});
+
 test("a body in gzip is decoded, and one that breaks off fails", async () => {
   const origin = await serve(({ url }, response) => {
     if (url === "/gzip") response.writeHead(200, { "content-encoding": "gzip" }).end(gzipSync("plain"));

@@ -7,7 +7,7 @@ import {
   type RunStartOptions,
   type StockedImage,
 } from "@revoada/fabric";
-import { readJsonFile, replaceFile, writeDurably } from "@revoada/fabric/node";
+import { download, readJsonFile, replaceFile, writeDurably } from "@revoada/fabric/node";
 import { ignore, Mutex, unlessCode } from "@revoada/fabric/unstable/failures";
 import { unlessFromFuture } from "@revoada/fabric/unstable/time";
 import { isNative } from "./core/architectures.ts";
@@ -21,12 +21,13 @@ import {
 } from "./core/image-identity.ts";
 import { credentialsFor, formatImage, type ImageReference, parseImage } from "./core/image-reference.ts";
 import { containerState, type Image } from "./core/messages.ts";
-import { foreignCause, isRegistryFailure, lacksPlatform, pullFailure } from "./core/pull-failure.ts";
+import { foreignCause, isRateLimit, isRegistryFailure, lacksPlatform, pullFailure } from "./core/pull-failure.ts";
 import type { CriClient } from "./cri/client.ts";
 import { isEmulated } from "./emulation.ts";
 import { type BlobSource, findPart, type ImageBlob, openRelay, type PinnedImage, type Relay } from "./peer-images.ts";
 
 const pullTimeoutMs = 3_600_000;
+const mirrorTimeoutMs = 60_000;
 /** A program of the wrong architecture ends at once. */
 const provingRunMs = 10_000;
 const pinRemedy = "the pod must go on with the image that it ran before; delete the pod to run what the tag names now";
@@ -81,6 +82,21 @@ function referenceOf(name: string): ImageReference {
   const reference = parseImage(name);
   if (reference === undefined) throw new PodRuntimeError("RUNTIME_UNSUPPORTED", `invalid image name "${name}"`);
   return reference;
+}
+
+/** The digest that the mirror has for a tag. `no-cache` takes only the origin's answer, and `only-if-cached` only the last one. */
+async function mirroredDigest(
+  mirror: string,
+  reference: ImageReference,
+  cache: "no-cache" | "only-if-cached",
+): Promise<string | undefined> {
+  const url = `http://${mirror}/v2/${mirrorPath(reference)}/manifests/${reference.version.slice(1)}`;
+  const signal = AbortSignal.timeout(mirrorTimeoutMs);
+  const response = await download(url, { method: "HEAD", headers: { "cache-control": cache }, signal }).catch(
+    ignore("the pull goes on without the mirror"),
+  );
+  response?.body.destroy();
+  return response?.headers.get("docker-content-digest") ?? undefined;
 }
 
 /** Pulls images according to their pull policy, and deletes those that are no longer used. */
@@ -351,7 +367,35 @@ export class Images implements ImageStock {
     return (await this.#client.call("ImageStatus", { image: { image } })).image;
   }
 
-  /** Tries the mirror, which never gets credentials, then the origin with each matching pull secret. An image from a `relay` counts as private. */
+  /** The mirror, which never gets credentials, then the origin with each matching pull secret. If `takesLastAnswer` by then, the mirror's last answer. */
+  async *#sources(
+    reference: ImageReference,
+    { credentials = [], needsCurrentTag = false }: StockedImage,
+    takesLastAnswer: () => boolean,
+  ): AsyncGenerator<{ readonly source: string; readonly auth?: ReturnType<typeof credentialsFor>[number] }> {
+    const mirror = await this.#mirror?.().catch(ignore("the pull goes on without the mirror"));
+    const repository = `${mirror}/${mirrorPath(reference)}`;
+    const isInternal = reference.registry === clusterRegistry;
+    const canMove = !isInternal && !reference.version.startsWith("@");
+    if (mirror !== undefined && (!canMove || !needsCurrentTag || (await mirroredDigest(mirror, reference, "no-cache"))))
+      yield { source: repository + reference.version };
+    if (isInternal) return;
+    const logins = credentialsFor(reference, credentials);
+    for (const auth of logins) yield { source: formatImage(reference), auth };
+    if (logins.length === 0) yield { source: formatImage(reference) };
+    if (mirror === undefined || !canMove || needsCurrentTag || !takesLastAnswer()) return;
+    const last = await mirroredDigest(mirror, reference, "only-if-cached");
+    if (last !== undefined) yield { source: `${repository}@${last}` };
+  }
+
+  /** The result of this node's last pull of a tag, if a pod may start from it while the registry limits the rate of pulls. */
+  async #earlierPull(name: string, wanted: StockedImage): Promise<Image | null> {
+    const mayKeep = wanted.needsCurrentTag !== true && wanted.pinnedDigest === undefined;
+    const image = mayKeep && name in this.#ledger.sources ? await this.#find(wanted) : null;
+    return image !== null && this.#isOpenTo(image, wanted) ? image : null;
+  }
+
+  /** An image from a `relay` counts as private. */
   async #pull(
     reference: ImageReference,
     wanted: StockedImage,
@@ -359,20 +403,17 @@ export class Images implements ImageStock {
     relay?: Relay,
   ): Promise<Image> {
     const name = formatImage(reference);
-    const isInternal = reference.registry === clusterRegistry;
     const credentials = credentialsFor(reference, wanted.credentials ?? []);
     const before = (await this.#client.call("ListImages")).items;
     let failure = "the cluster's registry is unavailable";
-    const mirror = await this.#mirror?.().catch(ignore("the pull goes on without the mirror"));
-    const mirrored = `${mirror}/${mirrorPath(reference)}${reference.version}`;
-    const attempts = [
-      ...(mirror === undefined ? [] : [{ source: mirrored, auth: undefined }]),
-      ...(isInternal ? [] : credentials.length > 0 ? credentials : [undefined]).map((auth) => ({ source: name, auth })),
-    ];
+    let isLimited = false;
+    const earlier = await this.#earlierPull(name, wanted);
+    // What came from the origin itself may be newer than the mirror's last answer.
+    const takesLastAnswer = (): boolean => isLimited && (earlier === null || this.#ledger.sources[name] !== name);
     const relayed = relay && [
       { source: `${relay.host}/${mirrorPath(reference)}${reference.version}`, auth: relay.auth },
     ];
-    for (const { source, auth } of relayed ?? attempts) {
+    for await (const { source, auth } of relayed ?? this.#sources(reference, wanted, takesLastAnswer)) {
       const pull = { name, earlierIds: before.map(({ id }) => id) };
       try {
         if (auth !== undefined) await this.#beginPull(pull);
@@ -396,12 +437,15 @@ export class Images implements ImageStock {
         if (!isFabricError(error, "CRI_FAILED", "CRI_NOT_FOUND")) throw error;
         // The mirror's answer stands while the origin is off.
         if (!lacksPlatform(failure)) failure = error.message;
+        isLimited ||= isRateLimit(error.message);
         this.#forgetPull(pull);
         if (auth !== undefined) await this.#save();
       } finally {
         this.#runningPulls.delete(pull);
       }
     }
+    // A registry that denies access to a private image has the last word.
+    if (isLimited && earlier !== null && (isRateLimit(failure) || !(earlier.id in this.#ledger.access))) return earlier;
     throw new PodRuntimeError("RUNTIME_IMAGE_NOT_FOUND", pullFailure(name, reference, failure, credentials.length > 0));
   }
 

@@ -6,7 +6,14 @@
  *
  * @packageDocumentation
  */
-export { type ImagePin, type ImagePins, pinsAnnotation, pinsOf, withPins } from "./contract/image-pins.ts";
+export {
+  currentTagsAnnotation,
+  type ImagePin,
+  type ImagePins,
+  pinsAnnotation,
+  pinsOf,
+  withPins,
+} from "./contract/image-pins.ts";
 export { type ImageRequest, takesImageRequests } from "./contract/image-requests.ts";
 export { restoredDigestsOf, restoredImagesAnnotation, type RestoredPin } from "./contract/restored-images.ts";
 export { architectureOf, hasPinnedImages, type MissingImage, missingImages } from "./core/images/availability.ts";

@@ -2,14 +2,22 @@
 import { pipeline } from "node:stream/promises";
 import type { NodeId } from "@revoada/fabric";
 import { readAll } from "../async.ts";
+import { ContentError } from "../errors.ts";
 import { reply, replyJson, type Backend, type Call } from "./http.ts";
 import { indexType, isDigest, isTag, maxManifestBytes, parseDigest, parseManifest, RegistryError } from "./oci.ts";
 import type { DigestedBlob } from "./upload.ts";
 
-type Found = DigestedBlob & { readonly node?: NodeId; readonly mediaType?: string };
+type Found = DigestedBlob & {
+  readonly node?: NodeId;
+  readonly mediaType?: string;
+  /** What the response has begun with, unverified. */
+  readonly sent?: Buffer;
+};
 
 /** containerd gives up on a mirror that sends no headers for 30 s, and downloading a layer from its origin can take longer. */
 const earlyHeadersMs = 10_000;
+/** It also cancels a pull that gets no byte for 5 minutes. */
+const earlyByteMs = 1_000;
 
 function headersOf(digest: string, contentType: string): Record<string, string> {
   return { "content-type": contentType, "docker-content-digest": digest, etag: `"${digest}"` };
@@ -31,8 +39,39 @@ function rangeOf({ request, response }: Call, { size, digest }: Found): { start:
   throw new RegistryError(416, "SIZE_INVALID", `the range is outside the blob's ${size} bytes`);
 }
 
-async function findBlob({ node, repositories, replicator, mirror }: Backend, call: Call): Promise<Found> {
-  const { request, response, repository } = call;
+/**
+ * Waits for the mirror, and meanwhile keeps the client waiting with one of the blob's first bytes each second. The response has no length then, so
+ * it is complete only when it is ended, which follows the check of the digest.
+ */
+async function pullBlob({ node, mirror }: Backend, call: Call, digest: string): Promise<Found> {
+  const { response, repository, signal } = call;
+  const { clock } = node.context;
+  const sent: number[] = [];
+  let prefix: Uint8Array = new Uint8Array();
+  const begin = (): void => {
+    if (!response.headersSent) response.writeHead(200, headersOf(digest, "application/octet-stream")).flushHeaders();
+  };
+  const sendByte = (): void => {
+    cancelByte = clock.schedule(earlyByteMs, sendByte);
+    // The last byte of the prefix may be the last of the blob.
+    const byte = prefix.subarray(0, -1)[sent.length];
+    if (byte === undefined || signal.aborted) return;
+    begin();
+    sent.push(byte);
+    response.write(Uint8Array.of(byte));
+  };
+  let cancelByte = clock.schedule(earlyByteMs, sendByte);
+  const cancelHeaders = clock.schedule(earlyHeadersMs, begin);
+  const blob = await mirror.pull(repository, "blobs", digest, { onPrefix: (bytes) => (prefix = bytes) }).finally(() => {
+    cancelByte();
+    cancelHeaders();
+  });
+  return { ...blob, sent: Buffer.from(sent) };
+}
+
+async function findBlob(backend: Backend, call: Call): Promise<Found> {
+  const { repositories, replicator, mirror } = backend;
+  const { request, repository } = call;
   const digest = parseDigest(call.id);
   const link = await repositories.get(repository, "blob", digest);
   // Clients skip a blob that HEAD finds, so a lost one must be reported missing for a push to restore it.
@@ -41,10 +80,7 @@ async function findBlob({ node, repositories, replicator, mirror }: Backend, cal
   const isPushProbe = request.method === "HEAD" && !call.url.searchParams.has("ns");
   if (!mirror.covers(repository) || isPushProbe)
     throw new RegistryError(404, "BLOB_UNKNOWN", `blob ${digest} is not in ${repository}`);
-  const cancel = node.context.clock.schedule(earlyHeadersMs, () => {
-    if (request.method === "GET") response.writeHead(200, headersOf(digest, "application/octet-stream")).flushHeaders();
-  });
-  return mirror.pull(repository, "blobs", digest).finally(cancel);
+  return request.method === "GET" ? pullBlob(backend, call, digest) : mirror.pull(repository, "blobs", digest, {});
 }
 
 export async function getBlob(backend: Backend, call: Call): Promise<void> {
@@ -65,7 +101,12 @@ export async function getBlob(backend: Backend, call: Call): Promise<void> {
       const contentRange = `bytes ${range.start}-${range.end - 1}/${blob.size}`;
       response.writeHead(206, { ...headers, "content-length": range.end - range.start, "content-range": contentRange });
     } else if (!response.headersSent) response.writeHead(200, headers);
-    if (first.done !== true) response.write(first.value);
+    const { sent = Buffer.alloc(0) } = blob;
+    const bytes = first.done === true ? new Uint8Array() : first.value;
+    // A chunk is longer than any prefix, which may be from a download that failed before another succeeded.
+    if (!sent.equals(bytes.subarray(0, sent.length)))
+      throw new ContentError("CONTENT_UPSTREAM_FAILED", `an origin of ${call.repository} sent wrong data`);
+    response.write(bytes.subarray(sent.length));
     await pipeline(chunks, response);
   } finally {
     await chunks.return(undefined);
@@ -76,13 +117,15 @@ function readManifest({ node }: Backend, blob: Found, signal: AbortSignal): Prom
   return readAll(node.read(blob.hash, { from: sourcesOf(blob), signal }), "the manifest", maxManifestBytes);
 }
 
-export async function getManifest(backend: Backend, { response, repository, id, signal }: Call): Promise<void> {
+export async function getManifest(backend: Backend, call: Call): Promise<void> {
+  const { request, response, repository, id, signal } = call;
   const { repositories, mirror } = backend;
   const unknown = new RegistryError(404, "MANIFEST_UNKNOWN", `manifest ${id} is not in ${repository}`);
   if (isDigest(id)) parseDigest(id);
   else if (!isTag(id)) throw unknown;
   let blob: Found | undefined = await repositories.manifest(repository, id);
-  if (mirror.covers(repository)) blob ??= await mirror.pull(repository, "manifests", id);
+  if (mirror.covers(repository))
+    blob ??= await mirror.pull(repository, "manifests", id, { cache: request.headers["cache-control"] });
   if (blob === undefined) throw unknown;
   const bytes = await readManifest(backend, blob, signal);
   const headers = headersOf(blob.digest, blob.mediaType ?? parseManifest(bytes).mediaType);

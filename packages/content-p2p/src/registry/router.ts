@@ -8,6 +8,7 @@ import { parseRepository, RegistryError, repositoryOf } from "./oci.ts";
 import { getBlob, getManifest, listReferrers, listRepositories, listTags } from "./pull.ts";
 import { deleteBlob, deleteManifest, putManifest } from "./push.ts";
 import type { UploadSessions } from "./upload-sessions.ts";
+import { RateLimitError } from "./upstream.ts";
 
 type Endpoint = (backend: Backend & { readonly uploads: UploadSessions }, call: Call) => Promise<void>;
 
@@ -100,6 +101,7 @@ async function route(
 
 function statusOf(error: unknown): readonly [status: number, ociCode: string] {
   if (error instanceof RegistryError) return [error.status, error.ociCode];
+  if (error instanceof RateLimitError) return [429, "TOOMANYREQUESTS"];
   if (!isFabricError(error)) return [500, "UNKNOWN"];
   return statusByCode[error.code] ?? (error.retryable ? [503, "UNAVAILABLE"] : [500, "UNKNOWN"]);
 }

@@ -1,6 +1,6 @@
 import { type Clock, isFabricError } from "@revoada/fabric";
 import { RecentFailures } from "@revoada/fabric/unstable/outgoing";
-import { Upstream, type UpstreamRequest, type UpstreamResponse } from "./upstream.ts";
+import { RateLimitError, Upstream, type UpstreamRequest, type UpstreamResponse } from "./upstream.ts";
 
 const avoidMs = 30_000;
 
@@ -13,7 +13,7 @@ export class UpstreamList {
     this.#upstreams = new Map(urls.map((url) => [url, new Upstream(url, clock, signal)]));
   }
 
-  /** Rejects with `CONTENT_NOT_FOUND` only if all of them say so. */
+  /** Rejects with `CONTENT_NOT_FOUND` only if all of them say so, and with a rate limit if any has one. */
   async request<T>(request: UpstreamRequest, use: (response: UpstreamResponse) => Promise<T>): Promise<T> {
     const rank = (url: string): number => Number(this.#failures.has(url));
     let failure: unknown;
@@ -24,7 +24,7 @@ export class UpstreamList {
         if (isFabricError(error, "CONTENT_NOT_FOUND")) failure ??= error;
         else if (isFabricError(error, "CONTENT_UPSTREAM_FAILED", "CONTENT_INVALID_IMAGE")) {
           this.#failures.add(url);
-          failure = error;
+          if (!(failure instanceof RateLimitError)) failure = error;
         } else throw error;
       }
     }

@@ -12,6 +12,11 @@ export interface DownloadOptions {
   /** For `POST`, which follows no redirect. */
   readonly body?: string;
   readonly headers?: Readonly<Record<string, string>>;
+  /**
+   * Gives the `Authorization` header for one URL, so that each host of a redirect can get its own. If that host answers 401, it is called once more,
+   * with the `WWW-Authenticate` header, and the request is repeated with its result.
+   */
+  readonly authorize?: (url: URL, challenge?: string) => Promise<string | undefined>;
   /** Ends the request or its body with the signal's reason. */
   readonly signal: AbortSignal;
   /** The certificates to trust for the server, as PEM, instead of the host's. */
@@ -126,6 +131,24 @@ async function requestOnce(
   }
 }
 
+async function requestAuthorized(url: URL, headers: Headers, options: DownloadOptions): Promise<IncomingMessage> {
+  const send = (authorization: string | undefined): Promise<IncomingMessage> =>
+    requestOnce(
+      url,
+      { ...Object.fromEntries(headers), ...(authorization !== undefined && { authorization }) },
+      options,
+    );
+  const response = await send(await options.authorize?.(url));
+  if (response.statusCode !== 401) return response;
+  const answer = await options.authorize?.(url, response.headers["www-authenticate"] ?? "").catch((error: unknown) => {
+    response.destroy();
+    throw error;
+  });
+  if (answer === undefined) return response;
+  response.destroy();
+  return send(answer);
+}
+
 async function decoded(response: IncomingMessage, method: string | undefined): Promise<Readable> {
   if (method === "HEAD" || !/^(?:x-)?gzip$/i.test(response.headers["content-encoding"] ?? "")) return response;
   return pipeline(response, (await import("node:zlib")).createGunzip(), () => undefined);
@@ -141,7 +164,7 @@ export async function download(address: string | URL, options: DownloadOptions):
   let url = new URL(address);
   const headers = new Headers(options.headers);
   for (let count = 0; count <= maxRedirects; count++) {
-    const response = await requestOnce(url, Object.fromEntries(headers), options);
+    const response = await requestAuthorized(url, headers, options);
     const { statusCode: status = 0, headers: received } = response;
     if (!redirects.has(status) || received.location === undefined || options.method === "POST") {
       const fields = Object.entries(received).map(([name, value]): [string, string] => [

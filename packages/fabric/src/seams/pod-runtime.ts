@@ -214,7 +214,10 @@ export interface RunUsage {
 }
 
 /** An image that a pod may come to need on this node. */
-export interface StockedImage extends Pick<RunContainer, "pinnedDigest" | "pullPolicy" | "credentials"> {
+export interface StockedImage extends Pick<
+  RunContainer,
+  "pinnedDigest" | "needsCurrentTag" | "pullPolicy" | "credentials"
+> {
   readonly image: string;
   /** The pod's. If the pull takes credentials, the copy serves only that namespace. */
   readonly namespace: string;

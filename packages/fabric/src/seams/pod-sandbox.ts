@@ -63,6 +63,8 @@ export interface RunContainer {
    * no registry.
    */
   readonly pinnedDigest?: string | undefined;
+  /** A pull fails unless the registry itself says what the tag names now. By default, a mirror's last answer may stand in for it. */
+  readonly needsCurrentTag?: boolean;
   readonly credentials?: readonly RegistryCredential[];
   readonly security?: RunSecurity;
   readonly tty?: boolean;

@@ -17,10 +17,14 @@ export function lacksPlatform(detail: string): boolean {
   return /no match for platform|no image found in (manifest list|image index)/i.test(detail);
 }
 
+export function isRateLimit(detail: string): boolean {
+  return /too many requests|\btoomanyrequests:/i.test(detail);
+}
+
 function causeOf(detail: string, registry: string): string {
   if (/no space left|disk quota exceeded/i.test(detail)) return "the disk is full";
   if (lacksPlatform(detail)) return foreignCause;
-  if (/too ?many ?requests/i.test(detail)) return `${registry} limits the rate of pulls`;
+  if (isRateLimit(detail)) return `${registry} limits the rate of pulls`;
   if (/x509:/.test(detail)) return `the certificate of ${registry} is not trusted`;
   if (/HTTP response to HTTPS client/.test(detail)) return `${registry} does not speak HTTPS`;
   if (unreachable.test(detail)) return `${registry} cannot be reached`;

@@ -7,6 +7,9 @@ import type { Pod, PodSpec } from "../types/pod.ts";
 /** On a pod that replaces a lost or moved one: the JSON of its {@link ImagePins}, with its own uid as `pod`. */
 export const pinsAnnotation = "revoada.dev/pinned-images";
 
+/** On a pod, as `true`: its containers get `RunContainer.needsCurrentTag`. */
+export const currentTagsAnnotation = "revoada.dev/current-tags";
+
 /** What an image name stood for when a container started. */
 export interface ImagePin {
   /** As in the pod's spec. */

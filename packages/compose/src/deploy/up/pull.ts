@@ -5,8 +5,9 @@
 import { FabricError } from "@revoada/fabric";
 import { dockerOptionsAnnotation } from "@revoada/workload/conventions";
 import { type Container, isPodReady, type Pod } from "@revoada/workload/objects";
+import { currentTagsAnnotation } from "@revoada/workload/unstable/images";
 import { stateOfPod } from "@revoada/workload/unstable/programs";
-import { note } from "../caller.ts";
+import { note, warn } from "../caller.ts";
 import { fleetingVolumesOf } from "../data/image-volumes.ts";
 import { helperMetadata, helperPod, idleContainer, removeHelper, tryHelper } from "../helper-pods.ts";
 import { localLogin, loginName, registryOf } from "../local/logins.ts";
@@ -26,12 +27,15 @@ import type { Step } from "./plan.ts";
 import { digestOf } from "./pulled.ts";
 
 const maxConcurrentPulls = 4;
+const unavailable = /^\S+ (cannot be reached|is out of service|limits the rate of pulls)(?=:)/;
 
 interface Pull {
   readonly workload: Workload;
   readonly node: string | undefined;
   readonly image: string;
   readonly imagePullPolicy: NonNullable<Container["imagePullPolicy"]>;
+  /** The mirror's last answer does not stand in for the registry. */
+  readonly needsCurrentTag?: boolean;
 }
 
 /** The node on which the service or its data is now, unless the file says where it runs. */
@@ -49,11 +53,14 @@ type Probe = (pull: Pull) => Promise<Pod>;
 /** Services often share an image, and then share a pod. */
 function probesOf(api: ProjectApi): Probe {
   const results = new Map<string, Promise<Pod>>();
-  return ({ workload, node, ...image }) => {
+  return ({ workload, node, needsCurrentTag = false, ...image }) => {
     const pod = helperPod("pull", workload, { ...idleContainer, ...image }, node ? { nodeName: node } : {});
     // With these, the node reports the image's volumes.
-    const annotations = { [dockerOptionsAnnotation]: JSON.stringify({ [containerOf(pod)]: {} }) };
-    const key = JSON.stringify(pod.spec);
+    const annotations = {
+      [dockerOptionsAnnotation]: JSON.stringify({ [containerOf(pod)]: {} }),
+      ...(needsCurrentTag && { [currentTagsAnnotation]: "true" }),
+    };
+    const key = JSON.stringify([pod.spec, needsCurrentTag]);
     const result = results.get(key) ?? tryHelper(api, { ...pod, metadata: { ...pod.metadata, annotations } });
     results.set(key, result);
     return result;
@@ -93,6 +100,22 @@ async function probeWhereItFits(api: ProjectApi, probe: Probe, pull: Pull): Retu
   return probeWithLogins(api, probe, { ...pull, node: undefined });
 }
 
+/** Asks the registry what a tag names. If only the file's `pull_policy` wants that, the app also starts while the registry does not answer. */
+async function probeTag(
+  api: ProjectApi,
+  probe: Probe,
+  pull: Pull,
+  isAsked: boolean,
+): ReturnType<typeof probeWithLogins> {
+  const first = await probeWhereItFits(api, probe, { ...pull, needsCurrentTag: true });
+  const [cause] = unavailable.exec(stateOfPod(first.pod).text) ?? [];
+  if (isAsked || cause === undefined) return first;
+  const second = await probeWhereItFits(api, probe, pull);
+  if (cannotPull(second.pod)) return first;
+  warn(api.caller, `${serviceOf(pull.workload)}: ${cause}, so it runs the cluster's last copy of ${pull.image}`);
+  return second;
+}
+
 function pullFailure(service: string, image: string, message: string): FabricError {
   // The node's advice is for those who write pods.
   const advice = `if it is private, run docker login ${registryOf(image)}, or pass --pull-secret`;
@@ -126,7 +149,8 @@ async function pullFor(
   const wanted = isAlways
     ? ({ image: tag, imagePullPolicy: "Always" } as const)
     : { image, imagePullPolicy: isHeld ? "IfNotPresent" : imagePullPolicy };
-  const { pod, workload } = await probeWhereItFits(api, probe, { workload: step.workload, node, ...wanted });
+  const pull = { workload: step.workload, node, ...wanted };
+  const { pod, workload } = await (isAlways ? probeTag(api, probe, pull, isAsked) : probeWhereItFits(api, probe, pull));
   const { phase, text } = stateOfPod(pod);
   if (phase === "blocked") throw pullFailure(service, tag, text);
   const paths = fleetingVolumesOf(pod);

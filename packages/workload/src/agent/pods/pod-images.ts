@@ -7,6 +7,7 @@ import {
 } from "@revoada/fabric";
 import { dockerOptionsAnnotation } from "../../contract/docker-options.ts";
 import {
+  currentTagsAnnotation,
   type ImagePin,
   inheritedPins,
   mayDropPins,
@@ -96,7 +97,9 @@ export class PodImages {
     const digest =
       pinnedDigest({ containers: Object.fromEntries(this.#interrupted) }, spec, architecture) ??
       pinnedDigest(inheritedPins(pod), spec, architecture);
-    if (digest === undefined) return start(spec);
+    const needsCurrentTag = pod.metadata.annotations?.[currentTagsAnnotation] === "true";
+    if (digest === undefined)
+      return start(needsCurrentTag ? { ...spec, container: { ...spec.container, needsCurrentTag } } : spec);
     const failures = this.#failures.get(spec.name) ?? 0;
     if (failures < pinnedAttempts)
       return start({ ...spec, container: { ...spec.container, pinnedDigest: digest } }).catch((error: unknown) => {
