@@ -26,7 +26,7 @@ async function sessionWith(lego: string, limited: string): Promise<LegoSession> 
     const at = (path: string) => `https://${headers.host}/${path}`;
     const directory = { newNonce: at("nonce"), newAccount: at("account"), newOrder: at("order") };
     response.setHeader("replay-nonce", "bm9uY2U").setHeader("location", at("account/1"));
-    if (url === limited) response.writeHead(429, { "retry-after": 3_600 }).end(JSON.stringify(problem));
+    if (url === limited) response.writeHead(429, { "retry-after": "3600" }).end(JSON.stringify(problem));
     else response.end(JSON.stringify(url === "/dir" ? directory : { status: "valid" }));
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
