@@ -3,7 +3,9 @@ import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { createServer, type Socket } from "node:net";
 import type { DnsRules } from "@revoada/fabric";
+import { systemClock } from "@revoada/fabric/node";
 import { ignore, unlessCode } from "@revoada/fabric/unstable/failures";
+import { waitAtMost } from "@revoada/fabric/util";
 import dns, { type Answer, type Packet, type Question } from "dns-packet";
 import { DnsRoutes, type HostRecord, noDnsRules } from "./core/dns-routes.ts";
 import { addressOfReverseName, clusterDomain, DnsZone, isClusterName, podNameOf } from "./core/dns-zone.ts";
@@ -25,6 +27,9 @@ const maxPortRetries = 10;
 const maxAliases = 8;
 /** What a scoped name hides of an outside name, as under Docker. A mail server with its domain as an alias still finds that domain's TXT records. */
 const shadowedTypes: ReadonlySet<string> = new Set(["A", "AAAA", "MX"]);
+const addressTypes: ReadonlySet<string> = new Set(["A", "AAAA"]);
+/** A dead upstream server must not keep a client from the rest of its search list. */
+const plainNameMs = 1_000;
 
 /** Tells resolvers how long they may cache a negative answer (RFC 2308). */
 const authority: Answer = {
@@ -38,6 +43,11 @@ type Result = { readonly code: number; readonly answers: readonly Answer[] };
 
 /** Finds the pod that has an address, if it gets names of its own. */
 export type DnsClientLookup = (address: string) => DnsClient | undefined;
+
+/** The first domain of a pod's search list. */
+function domainOf({ namespace }: DnsClient): string {
+  return `${namespace}.svc.${clusterDomain}`;
+}
 
 /** Most clients use the first record. */
 function rotated<Item>(items: readonly Item[]): readonly Item[] {
@@ -189,11 +199,46 @@ export class DnsServer implements AsyncDisposable {
     if (((query.flags ?? 0) & opcodeMask) !== 0) return fail(rcode.notImplemented);
     if (question === undefined || others.length > 0) return fail(rcode.formatError);
     const client = this.#clientAt?.(source);
-    const scoped = client && (this.#resolveScoped(question, client) ?? this.#resolvePeer(question));
+    const scoped = client && (await this.#resolveFor(client, question));
     if (scoped !== undefined) return encodeReply(query, scoped, transport);
     if (this.#isLocal(question.name) || this.#routes.rewritten(question.name) !== undefined)
       return encodeReply(query, await this.#resolve(question, 0), transport);
     return (await this.#forwarderOf(question.name).forward(message, transport)) ?? fail(rcode.serverFailure);
+  }
+
+  /** Undefined if the client gets the usual answer. */
+  async #resolveFor(client: DnsClient, question: Question): Promise<Result | undefined> {
+    const own = this.#resolveScoped(question, client) ?? this.#resolvePeer(question);
+    if (own !== undefined) return own;
+    return isClusterName(question.name) ? this.#resolvePlain(question, client) : this.#search(question, client);
+  }
+
+  /** Applies the cluster's search domains. The client asks for `db.shop` as it is, and musl tries nothing else. */
+  async #search({ name, type }: Question, client: DnsClient): Promise<Result | undefined> {
+    for (const domain of [domainOf(client), `svc.${clusterDomain}`, clusterDomain]) {
+      const full = { name: `${name}.${domain}`, type };
+      if (!this.#lookup(full.name)?.length) continue;
+      const { code, answers } = this.#resolveScoped(full, client) ?? (await this.#resolve(full, 0));
+      if (answers.length === 0 && (code === rcode.nameError || !addressTypes.has(type))) continue;
+      return { code, answers: answers.map((record) => (record.name === full.name ? { ...record, name } : record)) };
+    }
+    return undefined;
+  }
+
+  /**
+   * Under Docker, a name without a dot is asked for as it is before any search domain, whose wildcard would catch it. The client begins with
+   * its namespace instead, so that query stands in for the plain one.
+   */
+  async #resolvePlain({ name, type }: Question, client: DnsClient): Promise<Result | undefined> {
+    const [label = "", ...rest] = name.toLowerCase().split(".");
+    if (!addressTypes.has(type) || rest.join(".") !== domainOf(client)) return undefined;
+    if (this.#lookup(name) !== undefined || this.#routes.rewritten(name) !== undefined) return undefined;
+    // Both types get the same verdict: musl moves on to the next domain if either is denied.
+    const both = Promise.all((["A", "AAAA"] as const).map((one) => this.#resolve({ name: label, type: one }, 0)));
+    const records = (await waitAtMost(plainNameMs, both, { clock: systemClock() }))?.map(({ answers }) => answers) ?? [];
+    if (records.flat().length === 0) return undefined;
+    const alias: Answer = { type: "CNAME", name, ttl, data: label };
+    return { code: rcode.ok, answers: [alias, ...(records[type === "A" ? 0 : 1] ?? [])] };
   }
 
   #resolveScoped({ name, type }: Question, client: DnsClient): Result | undefined {

@@ -102,7 +102,7 @@ test("on a shared network the own project wins, even if stopped, and others get 
   expect(await pod("idle", [proxy]).ask("web")).toEqual(["10.96.0.3"]);
   expect(await pod("wiki", [proxy, back]).ask("web")).toEqual(["10.96.0.4"]);
   expect(await pod("plain", [proxy]).ask("web.plain.svc.cluster.local")).toEqual(["10.96.0.5"]);
-  expect(await pod("plain", [proxy]).ask("web")).toBe("forwarded");
+  expect(await pod("plain", [proxy]).ask("web")).toEqual(["10.96.0.5"]);
 });
 
 test("another namespace can give names only on a shared network, and none of the cluster", async () => {
@@ -150,4 +150,29 @@ test("malformed scopes give no name, and leave the others alone", async () => {
   );
   expect(await pod("shop", [back]).ask("b")).toEqual(["10.96.0.2"]);
   expect(await pod("shop", [back]).ask("dev")).toEqual([outside]);
+});
+
+test("a pod on a network gets the cluster's short names without a search list, before outside ones", async () => {
+  const pod = await serve(
+    service("app/db", [on(back, "db")], ["10.96.0.5"]),
+    service("test/plain", undefined, ["10.96.0.6"]),
+    service("shop/dev", [on(front, "dev")], ["10.96.0.7"]),
+  );
+  const { ask, resolver } = pod("shop", [back]);
+  for (const name of ["db.app", "DB.app.svc"]) expect(await ask(name), name).toEqual(["10.96.0.5"]);
+  expect(await ask("plain.test")).toEqual(["10.96.0.6"]);
+  await expect(resolver.resolve6("db.app.")).rejects.toMatchObject({ code: "ENODATA" });
+  expect(await ask("chat.app.test")).toEqual([outside]);
+  for (const name of ["app", "web.app", "dev.shop"]) expect(await ask(name), name).toBe("forwarded");
+  expect(await pod().ask("db.app")).toBe("forwarded");
+});
+
+test("an outside name without a dot is answered at the first search domain, so no later wildcard catches it", async () => {
+  const pod = await serve(service("shop/db", [on(back, "db")], ["10.96.0.5"]));
+  const { ask, resolver } = pod("shop", [back]);
+  expect(await ask("dev.shop.svc.cluster.local")).toEqual([outside]);
+  await expect(resolver.resolve6("dev.shop.svc.cluster.local.")).rejects.toMatchObject({ code: "ENODATA" });
+  for (const name of ["nas.shop", "dev.blog", "chat.app.test.shop"])
+    expect(await ask(`${name}.svc.cluster.local`), name).toBe("ENOTFOUND");
+  expect(await pod().ask("dev.shop.svc.cluster.local")).toBe("ENOTFOUND");
 });

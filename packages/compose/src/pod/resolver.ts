@@ -50,7 +50,7 @@ export function resolverOf(project: Project, service: Service): Partial<PodSpec>
   const { fields } = service;
   const nameservers = nameServersOf(project, service);
   const searches = fields.texts("dns_search").filter((domain) => {
-    const isValid = isDomain(domain.replace(/\.$/, ""));
+    const isValid = domain === "." || isDomain(domain.replace(/\.$/, ""));
     if (!isValid) fields.warn("dns_search", `"${domain}" has no effect: expected a domain in lower case`);
     return isValid;
   });
