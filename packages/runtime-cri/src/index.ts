@@ -8,3 +8,4 @@ export type { ImageRetention } from "./images.ts";
 export { inspectRuntime, type RuntimeInfo } from "./inspect.ts";
 export type { BlobSource, ImageBlob, PinnedImage } from "./peer-images.ts";
 export { type CriRuntime, criRuntime, type CriRuntimeOptions } from "./runtime.ts";
+export { runsInUserNamespace } from "./user-namespace.ts";

@@ -220,7 +220,7 @@ class Runtime implements CriRuntime {
     await this.#options.networkReady?.(pod);
     this.#assertPortsFree(pod);
     const sandbox = this.#sandboxes.getOrInsertComputed(pod.id, () => new Sandbox(this.#context, pod));
-    await sandbox.prepare();
+    await sandbox.prepare(pod);
     this.#announcePorts(sandbox);
     await this.#options.sandboxReady?.(pod, sandbox.containers.size === 0);
     return sandbox.held().network;

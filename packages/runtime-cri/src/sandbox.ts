@@ -24,6 +24,7 @@ import type { Images } from "./images.ts";
 import { followNameServers } from "./name-servers.ts";
 import { PodLogs, type PodLogsContext, unpublishLogs } from "./pod-logs.ts";
 import { stageMounts, unstageMounts } from "./staged-mounts.ts";
+import { runsInUserNamespace } from "./user-namespace.ts";
 import { killContainer, readIfPresent } from "./watchdog/cgroup.ts";
 import { emptyWritableLayer } from "./writable-layer.ts";
 
@@ -61,7 +62,7 @@ function startError(error: unknown, notes: readonly string[]): unknown {
 
 /** A pod's sandbox and the newest run of each of its containers. */
 export class Sandbox {
-  readonly pod: RunPod;
+  pod: RunPod;
   readonly containers: Map<string, Container> = new Map();
   /** Of the containers with `awaitsAttach`, by name. */
   readonly heldStreams: Map<string, Pick<HeldStreams, "attach">> = new Map();
@@ -106,13 +107,15 @@ export class Sandbox {
     await this.#recoverContainers(containers);
   }
 
-  /** Creates the sandbox unless a ready one exists. One that died, as after a reboot, is replaced. */
-  prepare(): Promise<void> {
+  /** Creates the sandbox unless a ready one exists. One that died, as after a reboot, is replaced, with the settings of `wanted`. */
+  prepare(wanted: RunPod = this.pod): Promise<void> {
     return this.#mutex.run(this.pod.id, async () => {
       const existing = await this.#list();
       const ready = existing.find(({ state }) => state === sandboxReady);
       if (ready?.id === this.id) return;
       if (ready !== undefined) return this.#adopt(ready.id, ready.metadata.attempt);
+      // The recovered ones may be an earlier release's.
+      this.pod = { ...this.pod, ...(wanted.sandbox && { sandbox: wanted.sandbox }) };
       const attempt = this.#attempt + 1;
       const config = this.#config(attempt);
       await this.#removeSandboxes(existing);
@@ -325,7 +328,8 @@ export class Sandbox {
   #config(attempt: number): Message {
     const { owner, cgroupParent, dns } = this.#context;
     const logDirectory = this.#logs.directory;
-    return sandboxConfig(this.pod, { owner, attempt, cgroupParent, logDirectory, dns: dns() });
+    const isInUserNamespace = runsInUserNamespace();
+    return sandboxConfig(this.pod, { owner, attempt, cgroupParent, logDirectory, dns: dns(), isInUserNamespace });
   }
 
   #messagePath(container: string): string {

@@ -2,7 +2,7 @@ import type { RunPod, RunSpec } from "@revoada/fabric";
 import { expect, test } from "vitest";
 import { containerConfig } from "../src/core/container-config.ts";
 import { credentialsFor, formatImage, type ImageReference, parseImage } from "../src/core/image-reference.ts";
-import { hostsFile, resolverOf } from "../src/core/sandbox-config.ts";
+import { hostsFile, isUserNamespace, resolverOf, sandboxConfig } from "../src/core/sandbox-config.ts";
 
 const pod: RunPod = { id: "1", namespace: "shop", name: "web", ports: [], hostNetwork: false };
 const digest = `@sha256:${"a".repeat(64)}`;
@@ -122,4 +122,31 @@ test("on cgroup v2 the OOM killer takes a container as a whole, and a runtime ot
     imageSubPath: "bin",
   });
   expect(JSON.stringify(configOf({}))).not.toContain("oom.group");
+});
+
+const ofCluster = ["shop.svc.cluster.local", "svc.cluster.local", "cluster.local"];
+
+test.for([
+  [{}, { searches: [...ofCluster, "lan"], options: ["ndots:1"] }],
+  [{ options: ["ndots:3"] }, { options: ["ndots:3"] }],
+  [{ searches: ["office"] }, { searches: [...ofCluster, "office"] }],
+  [{ searches: ["."] }, { searches: ofCluster }],
+  [{ base: "node", searches: ["office"] }, { servers: node.servers, searches: ["office"] }],
+  [{ base: "none", servers: ["192.0.2.1"] }, { servers: ["192.0.2.1"], searches: ["lan"] }],
+] as const)("as under Docker, the DNS settings %j give %j", ([given, expected]) => {
+  const dns = { base: "cluster", servers: [], searches: [], options: [], isLikeDocker: true, ...given } as const;
+  expect(resolverOf({ ...pod, sandbox: { dns } }, { clusterServers: ["10.244.0.1"], node })).toMatchObject(expected);
+});
+
+test.for([
+  ["         0          0 4294967295\n", "0 2147483647", true],
+  ["", "0 2147483647", true],
+  ["         0     100000      65536\n", "0 2147483647", false],
+  ["0 0 1000\n1000 101000 64536\n", "0 2147483647", false],
+  ["         0     100000      65536\n", "0 1000", true],
+] as const)("with the ids %j, the ping range %s is set: %s", ([uidMap, range, isSet]) => {
+  const sysctls = { "net.ipv4.ping_group_range": range };
+  const place = { owner: "o", attempt: 0, logDirectory: "", cgroupParent: "", dns: { clusterServers: [], node } };
+  const { linux } = sandboxConfig({ ...pod, sandbox: { sysctls } }, { ...place, isInUserNamespace: isUserNamespace(uidMap) });
+  expect(linux).toHaveProperty("sysctls", { "net.ipv4.ip_unprivileged_port_start": "0", ...(isSet && sysctls) });
 });

@@ -5,6 +5,8 @@ import { virtualClock } from "@revoada/fabric/memory";
 import { dockerOptionsAnnotation, publishStartedAnnotation, startAfterAnnotation } from "@revoada/workload/conventions";
 import type { Node, Pod } from "@revoada/workload/objects";
 import { expect, onTestFinished, test } from "vitest";
+import { getsServiceVariables } from "../src/core/agent/compose-pods.ts";
+import { sandboxOf } from "../src/core/agent/container-spec.ts";
 import { dockerExecOf } from "../src/core/agent/docker-exec.ts";
 import { dockerOptionsOf, withHostDevices } from "../src/core/agent/docker-options.ts";
 import { Backends } from "../src/core/controllers/endpoints/backends.ts";
@@ -48,6 +50,15 @@ test("a command gets another user only in a container with Docker's options, and
   expect(dockerExecOf(podWith("{}"), "main", '{"user":"0"}')).toEqual({
     problem: expect.stringContaining("needs a container with"),
   });
+});
+
+test("only a pod of Compose gets Docker's resolver, and no address of an API that it has no token for", () => {
+  const spec = { containers: [main], enableServiceLinks: false, automountServiceAccountToken: false };
+  const other = { ...podWith("{}"), spec };
+  const service = { ...other, metadata: { name: "web", labels: { "compose.revoada.dev/service": "web" } } };
+  const withToken = { ...service, spec: { ...spec, automountServiceAccountToken: true } };
+  expect([service, withToken, other].map(getsServiceVariables)).toEqual([false, true, true]);
+  expect([service, other].map((pod) => sandboxOf(pod).dns?.isLikeDocker)).toEqual([true, undefined]);
 });
 
 test("only the mount of a hostPath becomes a device", () => {

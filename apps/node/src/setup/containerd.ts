@@ -7,7 +7,7 @@ import { writeDurably } from "@revoada/fabric/node";
 import { ignore } from "@revoada/fabric/unstable/failures";
 import { messageOf } from "@revoada/fabric/util";
 import { containerDirectory } from "@revoada/host";
-import { inspectRuntime, type RuntimeInfo } from "@revoada/runtime-cri";
+import { inspectRuntime, runsInUserNamespace, type RuntimeInfo } from "@revoada/runtime-cri";
 import type { NodeConfig } from "../config/node-config.ts";
 import { systemctl } from "../service/install.ts";
 import { hasProgram, readIfPresent, runsWith, unitProperty } from "../service/system.ts";
@@ -96,7 +96,7 @@ export async function inspectStarted(socket: string): Promise<RuntimeInfo> {
 function renderConfig(): string {
   const capabilities = /^CapBnd:\s*(\w+)/m.exec(readIfPresent("/proc/self/status") ?? "")?.[1] ?? "0";
   // Inside a container, lowering a sandbox's OOM score is refused, and no pod would start.
-  const isConfined = (BigInt(`0x${capabilities}`) & resourceCapability) === 0n;
+  const isConfined = (BigInt(`0x${capabilities}`) & resourceCapability) === 0n || runsInUserNamespace();
   return `# Written by revoada, which leaves this file alone once you change it.
 version = 2
 

@@ -6,6 +6,8 @@ export interface SandboxDns {
   readonly searches: readonly string[];
   /** For example `ndots:2`. */
   readonly options: readonly string[];
+  /** As under Docker, a name with a dot is asked for before any search domain, and `searches` replace those of the node. */
+  readonly isLikeDocker?: boolean;
 }
 
 /** Pod settings that only a runtime for images uses. */

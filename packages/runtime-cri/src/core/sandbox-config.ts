@@ -1,4 +1,4 @@
-import type { RunPod } from "@revoada/fabric";
+import type { RunPod, SandboxDns } from "@revoada/fabric";
 import type { Message } from "./messages.ts";
 
 /** Tells this node's sandboxes from those of other clients of the runtime. */
@@ -10,6 +10,7 @@ const clusterDomain = "cluster.local";
 const namespaceMode = { pod: 0, container: 1, node: 2 } as const;
 /** Resolvers ignore further servers. */
 const maxNameServers = 3;
+const pingGroups = "net.ipv4.ping_group_range";
 
 /** The content of a `resolv.conf`. */
 export interface Resolver {
@@ -27,17 +28,24 @@ export interface PodDns {
 
 export function resolverOf({ namespace, sandbox }: RunPod, { clusterServers, node }: PodDns): Resolver {
   const none = { servers: [], searches: [], options: [] };
-  const extra = sandbox?.dns ?? { base: "cluster", ...none };
+  const extra: SandboxDns = sandbox?.dns ?? { base: "cluster", ...none };
+  const { isLikeDocker = false } = extra;
+  const inherited = isLikeDocker && extra.searches.length > 0 ? { ...node, searches: [] } : node;
   const cluster = {
     servers: clusterServers.slice(0, Math.max(1, maxNameServers - extra.servers.length)),
-    searches: [`${namespace}.svc.${clusterDomain}`, `svc.${clusterDomain}`, clusterDomain, ...node.searches],
-    options: ["ndots:5"],
+    searches: [`${namespace}.svc.${clusterDomain}`, `svc.${clusterDomain}`, clusterDomain, ...inherited.searches],
+    // Docker has 0, with which musl ignores the search list, and so would lose the short names of the LAN.
+    options: [isLikeDocker ? "ndots:1" : "ndots:5"],
   };
-  const base = { cluster: clusterServers.length > 0 ? cluster : node, node, none }[extra.base];
+  const base = {
+    cluster: clusterServers.length > 0 ? cluster : inherited,
+    node: inherited,
+    none: isLikeDocker ? { ...inherited, servers: [] } : none,
+  }[extra.base];
   const options = new Map([...base.options, ...extra.options].map((option) => [option.split(":")[0], option]));
   return {
     servers: [...new Set([...base.servers, ...extra.servers])].slice(0, maxNameServers),
-    searches: [...new Set([...base.searches, ...extra.searches])],
+    searches: [...new Set([...base.searches, ...extra.searches])].filter((domain) => !isLikeDocker || domain !== "."),
     options: [...options.values()],
   };
 }
@@ -96,13 +104,26 @@ export interface SandboxPlacement {
   readonly logDirectory: string;
   readonly cgroupParent: string;
   readonly dns: PodDns;
+  readonly isInUserNamespace: boolean;
+}
+
+/** Reads `/proc/self/uid_map`, which only a kernel with user namespaces has. Outside of one, it maps every id to itself. */
+export function isUserNamespace(uidMap: string): boolean {
+  return !/^\s*(0\s+0\s+4294967295\s*)?$/.test(uidMap);
+}
+
+function sysctlsOf({ hostNetwork, sandbox }: RunPod, isInUserNamespace: boolean): Readonly<Record<string, string>> {
+  // The default of Docker and containerd 2, on which images that listen on port 80 without root rely.
+  const defaults = hostNetwork ? {} : { "net.ipv4.ip_unprivileged_port_start": "0" };
+  const sysctls: Record<string, string> = { ...defaults, ...sandbox?.sysctls };
+  // Every Compose service has this default of Docker. The kernel refuses groups that the namespace lacks, so Docker leaves it out there too.
+  if (isInUserNamespace && sysctls[pingGroups] === "0 2147483647") delete sysctls[pingGroups];
+  return sysctls;
 }
 
 export function sandboxConfig(pod: RunPod, placement: SandboxPlacement): Message {
   const { id, name, namespace, hostNetwork, sandbox = {} } = pod;
-  const { owner, attempt, logDirectory, cgroupParent, dns } = placement;
-  // The default of Docker and containerd 2, on which images that listen on port 80 without root rely.
-  const defaultSysctls = hostNetwork ? {} : { "net.ipv4.ip_unprivileged_port_start": "0" };
+  const { owner, attempt, logDirectory, cgroupParent, dns, isInUserNamespace } = placement;
   return {
     metadata: { name, namespace, uid: id, attempt },
     hostname: hostNetwork ? "" : hostNames(pod).at(sandbox.hostnameIsFqdn === true ? 0 : -1),
@@ -114,7 +135,7 @@ export function sandboxConfig(pod: RunPod, placement: SandboxPlacement): Message
     linux: {
       cgroupParent,
       securityContext: { namespaceOptions: namespacesOf(pod), privileged: sandbox.privileged },
-      sysctls: { ...defaultSysctls, ...sandbox.sysctls },
+      sysctls: sysctlsOf(pod, isInUserNamespace),
     },
   };
 }

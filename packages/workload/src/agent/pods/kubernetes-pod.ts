@@ -7,6 +7,7 @@ import { dependencyWaitReason, type DockerOptions, dockerOptionsAnnotation } fro
 import { isStaticUid } from "../../contract/pod-marks.ts";
 import { containerOf } from "../../core/agent/container-spec.ts";
 import { withDevices } from "../../core/agent/device-request.ts";
+import { getsServiceVariables } from "../../core/agent/compose-pods.ts";
 import { dockerOptionsOf, startDependenciesOf, withHostDevices } from "../../core/agent/docker-options.ts";
 import { environmentOf, type PodSources } from "../../core/agent/environment.ts";
 import { isUnresolved, type PodFacts, type Unresolved } from "../../core/agent/fields.ts";
@@ -423,7 +424,8 @@ export class KubernetesPod extends PodWorker {
     this.#addresses.record(container, this.network);
     const runtime = this.requireRuntime();
     const { images } = runtime.manifest;
-    const defaults = { ...this.dependencies.serviceEnvironment?.(pod), ...deviceVariables };
+    const ofServices = getsServiceVariables(pod) ? this.dependencies.serviceEnvironment?.(pod) : {};
+    const defaults = { ...ofServices, ...deviceVariables };
     const environment = environmentOf(container, this.#facts(), sources, { passesPorts: !images, defaults });
     if (isUnresolved(environment)) return environment;
     const asked = dockerOptionsOf(pod, container);

@@ -2,6 +2,7 @@ import type { RegistryCredential, RunContainer, RunSandbox, SandboxDns } from "@
 import type { Container } from "../../types/container.ts";
 import type { Secret } from "../../types/core.ts";
 import type { Pod, PodSpec } from "../../types/pod.ts";
+import { isComposePod } from "./compose-pods.ts";
 import { type PodSources, textOfBase64, textsOf } from "./environment.ts";
 
 type DockerAuths = Readonly<Record<string, { auth?: string; username?: string; password?: string }>>;
@@ -18,7 +19,8 @@ function dnsOf({ dnsPolicy = "ClusterFirst", dnsConfig = {}, hostNetwork = false
 }
 
 /** The sandbox settings of a pod that runs images. */
-export function sandboxOf({ metadata, spec }: Pod): RunSandbox {
+export function sandboxOf(pod: Pod): RunSandbox {
+  const { metadata, spec } = pod;
   const containers = [...(spec.initContainers ?? []), ...spec.containers];
   const ports = containers.flatMap((container) => container.ports ?? []);
   return {
@@ -26,7 +28,7 @@ export function sandboxOf({ metadata, spec }: Pod): RunSandbox {
     ...(spec.subdomain === undefined || spec.hostnameOverride !== undefined ? {} : { subdomain: spec.subdomain }),
     hostnameIsFqdn: spec.setHostnameAsFQDN === true,
     hostAliases: spec.hostAliases ?? [],
-    dns: dnsOf(spec),
+    dns: { ...dnsOf(spec), ...(isComposePod(pod) && { isLikeDocker: true }) },
     processNamespace: spec.hostPID === true ? "node" : spec.shareProcessNamespace === true ? "pod" : "container",
     hostIpc: spec.hostIPC === true,
     privileged: containers.some(({ securityContext }) => securityContext?.privileged === true),
