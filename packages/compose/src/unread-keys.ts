@@ -14,8 +14,6 @@ const ownUpdates = "Kubernetes' Deployments do the updates";
 const settled: Readonly<Record<string, string>> = {
   "": "version",
   [service]: "profiles attach expose label_file",
-  // It extends only the wait of `revoada compose up`: an unready pod is never killed.
-  [`${service}.healthcheck`]: "start_period",
   [`${service}.ports`]: "name mode app_protocol",
   [`${service}.volumes`]: "consistency",
   "volumes.*": "name",
@@ -37,7 +35,6 @@ const withoutEffect: readonly Row[] = [
   [service, "domainname uts", "put the full name into hostname"],
   [service, "pull_refresh_after", "change the image's tag to update it"],
   [service, "dns dns_opt dns_search extra_hosts hostname", "the service whose network it shares decides"],
-  [`${service}.healthcheck`, "start_interval", "the node checks a starting container at its own pace"],
   [`${service}.deploy`, "endpoint_mode labels placement", "it is for Swarm; to choose a machine, use --node"],
   [`${service}.deploy`, "rollback_config", ownUpdates],
   [`${service}.deploy.update_config`, "parallelism delay failure_action monitor max_failure_ratio", ownUpdates],

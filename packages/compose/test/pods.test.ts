@@ -1,6 +1,6 @@
 import { restartAnnotation, startAfterAnnotation } from "@revoada/workload/conventions";
 import { expect, test } from "vitest";
-import { containerOf, convert, dockerOptionsOf, find, podOf, secretValue } from "./projects.ts";
+import { containerOf, convert, dockerOptionsOf, find, podOf, secretValue, refusals } from "./projects.ts";
 
 test("each $ is escaped exactly where a pod would expand it", () => {
   const text = "$$(A) $$$$";
@@ -137,4 +137,9 @@ test("a service that shares another's network joins its pod", () => {
   const result = convert({ app: { network_mode: "service:vpn", depends_on: { vpn: {} } }, vpn: {} });
   expect(podOf(result, "vpn").spec.containers).toMatchObject([{ name: "vpn" }, { name: "app" }]);
   expect(podOf(result, "vpn").metadata?.annotations?.[startAfterAnnotation]).toBeUndefined();
+});
+
+test("a umask reaches the node, also one of 0, and one that was meant as octal is refused", () => {
+  for (const umask of [0o27, 0]) expect(dockerOptionsOf(convert({ web: { umask } }))).toMatchObject({ umask });
+  expect(refusals({ web: { umask: 777 } })).toContain("services.web.umask: expected an octal mask");
 });

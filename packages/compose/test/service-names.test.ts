@@ -32,6 +32,17 @@ test("an alias is a name on its network only, and the other names are on all", (
   ]);
 });
 
+test("use_service_name_alias takes the service's name off one network, except for a link", () => {
+  const db = {
+    networks: { back: { aliases: ["sql"], use_service_name_alias: false }, front: { use_service_name_alias: true } },
+  };
+  expect(scopesOf(convert({ db, web: { networks: { back: null }, links: ["db"] } }), "db")).toMatchObject([
+    { network: "shop_back", names: ["sql", "shop-db-1"] },
+    { network: "shop_front", names: ["db", "shop-db-1"] },
+    { pods: "compose.revoada.dev/service=web", names: ["db"] },
+  ]);
+});
+
 test("two services can have one alias, which pods outside the project know for the first", () => {
   const networks = { default: { aliases: ["app"] } };
   const result = convert({ blue: { networks }, green: { networks } });

@@ -235,7 +235,8 @@ export class DnsServer implements AsyncDisposable {
     if (this.#lookup(name) !== undefined || this.#routes.rewritten(name) !== undefined) return undefined;
     // Both types get the same verdict: musl moves on to the next domain if either is denied.
     const both = Promise.all((["A", "AAAA"] as const).map((one) => this.#resolve({ name: label, type: one }, 0)));
-    const records = (await waitAtMost(plainNameMs, both, { clock: systemClock() }))?.map(({ answers }) => answers) ?? [];
+    const records =
+      (await waitAtMost(plainNameMs, both, { clock: systemClock() }))?.map(({ answers }) => answers) ?? [];
     if (records.flat().length === 0) return undefined;
     const alias: Answer = { type: "CNAME", name, ttl, data: label };
     return { code: rcode.ok, answers: [alias, ...(records[type === "A" ? 0 : 1] ?? [])] };

@@ -171,7 +171,7 @@ test("an outside name without a dot is answered at the first search domain, so n
   const pod = await serve(service("shop/db", [on(back, "db")], ["10.96.0.5"]));
   const { ask, resolver } = pod("shop", [back]);
   expect(await ask("dev.shop.svc.cluster.local")).toEqual([outside]);
-  await expect(resolver.resolve6("dev.shop.svc.cluster.local.")).rejects.toMatchObject({ code: "ENODATA" });
+  expect(await resolver.resolve6("dev.shop.svc.cluster.local.")).toEqual([]);
   for (const name of ["nas.shop", "dev.blog", "chat.app.test.shop"])
     expect(await ask(`${name}.svc.cluster.local`), name).toBe("ENOTFOUND");
   expect(await pod().ask("dev.shop.svc.cluster.local")).toBe("ENOTFOUND");

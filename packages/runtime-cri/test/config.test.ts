@@ -131,8 +131,14 @@ test.for([
   [{ options: ["ndots:3"] }, { options: ["ndots:3"] }],
   [{ searches: ["office"] }, { searches: [...ofCluster, "office"] }],
   [{ searches: ["."] }, { searches: ofCluster }],
-  [{ base: "node", searches: ["office"] }, { servers: node.servers, searches: ["office"] }],
-  [{ base: "none", servers: ["192.0.2.1"] }, { servers: ["192.0.2.1"], searches: ["lan"] }],
+  [
+    { base: "node", searches: ["office"] },
+    { servers: node.servers, searches: ["office"] },
+  ],
+  [
+    { base: "none", servers: ["192.0.2.1"] },
+    { servers: ["192.0.2.1"], searches: ["lan"] },
+  ],
 ] as const)("as under Docker, the DNS settings %j give %j", ([given, expected]) => {
   const dns = { base: "cluster", servers: [], searches: [], options: [], isLikeDocker: true, ...given } as const;
   expect(resolverOf({ ...pod, sandbox: { dns } }, { clusterServers: ["10.244.0.1"], node })).toMatchObject(expected);
@@ -147,6 +153,9 @@ test.for([
 ] as const)("with the ids %j, the ping range %s is set: %s", ([uidMap, range, isSet]) => {
   const sysctls = { "net.ipv4.ping_group_range": range };
   const place = { owner: "o", attempt: 0, logDirectory: "", cgroupParent: "", dns: { clusterServers: [], node } };
-  const { linux } = sandboxConfig({ ...pod, sandbox: { sysctls } }, { ...place, isInUserNamespace: isUserNamespace(uidMap) });
+  const { linux } = sandboxConfig(
+    { ...pod, sandbox: { sysctls } },
+    { ...place, isInUserNamespace: isUserNamespace(uidMap) },
+  );
   expect(linux).toHaveProperty("sysctls", { "net.ipv4.ip_unprivileged_port_start": "0", ...(isSet && sysctls) });
 });

@@ -51,6 +51,10 @@ test("a health check gets the image's shell and Docker's defaults, and NONE turn
     timeoutSeconds: 30,
     failureThreshold: 3,
   });
+  expect(checkOf({ Healthcheck: { Test: ["CMD", "up"], StartPeriod: 3e11, StartInterval: 2e9 } })).toMatchObject({
+    startPeriodSeconds: 300,
+    startIntervalSeconds: 2,
+  });
   expect(checkOf({ Healthcheck: { Test: ["NONE"] } })).toBeUndefined();
   expect(checkOf(null)).toBeUndefined();
 });

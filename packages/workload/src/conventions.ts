@@ -39,9 +39,13 @@ export {
   dockerOptionsAnnotation,
   dockerOptionsHandler,
   failedDependencyMark,
+  type HealthTimings,
+  healthTimingsAnnotation,
+  imageTimingsCondition,
   publishStartedAnnotation,
   startAfterAnnotation,
   type StartDependency,
+  umaskHandler,
 } from "./contract/docker-options.ts";
 export { awakened, dormant, dormantAnnotation, isDormant } from "./contract/dormant.ts";
 export {

@@ -1,14 +1,21 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { RunStatus } from "@revoada/fabric";
 import { virtualClock } from "@revoada/fabric/memory";
-import { dockerOptionsAnnotation, publishStartedAnnotation, startAfterAnnotation } from "@revoada/workload/conventions";
+import {
+  dockerOptionsAnnotation,
+  healthTimingsAnnotation,
+  publishStartedAnnotation,
+  startAfterAnnotation,
+} from "@revoada/workload/conventions";
 import type { Node, Pod } from "@revoada/workload/objects";
 import { expect, onTestFinished, test } from "vitest";
+import { maxEagerPauseMs } from "../src/core/agent/probe.ts";
 import { getsServiceVariables } from "../src/core/agent/compose-pods.ts";
 import { sandboxOf } from "../src/core/agent/container-spec.ts";
 import { dockerExecOf } from "../src/core/agent/docker-exec.ts";
-import { dockerOptionsOf, withHostDevices } from "../src/core/agent/docker-options.ts";
+import { dockerOptionsOf, withHealthCheck, withHostDevices } from "../src/core/agent/docker-options.ts";
 import { Backends } from "../src/core/controllers/endpoints/backends.ts";
 import { hasRuntimeFor } from "../src/core/scheduler/runtimes.ts";
 import { AgentFixture } from "./support/agent-fixture.ts";
@@ -27,6 +34,7 @@ test.each([
   ['{"mian":{}}', "mian is unknown"],
   ['{"main":{"ulimits":{"nofile":{"soft":1}}}}', "nofile.hard is missing"],
   ['{"main":{"ulimits":{"rtprio":{"soft":9,"hard":9}}}}', "needs the capability SYS_NICE"],
+  ['{"main":{"umask":512}}', "from 0 to 511"],
   ['{"main":{"fill":["/host"]}}', "no writable claim"],
 ])("the options %s are refused", (json, problem) => {
   expect(dockerOptionsOf(podWith(json), main)).toEqual({ problem: expect.stringContaining(problem) });
@@ -59,6 +67,37 @@ test("only a pod of Compose gets Docker's resolver, and no address of an API tha
   const withToken = { ...service, spec: { ...spec, automountServiceAccountToken: true } };
   expect([service, withToken, other].map(getsServiceVariables)).toEqual([false, true, true]);
   expect([service, other].map((pod) => sandboxOf(pod).dns?.isLikeDocker)).toEqual([true, undefined]);
+});
+
+test("a health check has the pod's timings, and the image's where the pod states none", () => {
+  const ofImage = { periodSeconds: 5, timeoutSeconds: 90, failureThreshold: 9, startPeriodSeconds: 60 };
+  const run = { healthCheck: { command: ["image"], ...ofImage } } as unknown as RunStatus;
+  const own = { exec: { command: ["file"] }, periodSeconds: 30, timeoutSeconds: 30, failureThreshold: 3 };
+  const stating = (json: string): Pod => {
+    const annotations = {
+      [dockerOptionsAnnotation]: '{"main":{"imageHealthCheck":{}}}',
+      [healthTimingsAnnotation]: json,
+    };
+    return { ...podWith(""), metadata: { name: "web", annotations } };
+  };
+  const pod = stating('{"main":{"periodSeconds":30}}');
+  const probed = { ...main, readinessProbe: own };
+  expect(withHealthCheck(pod, probed, run).readinessProbe).toEqual({ ...own, ...ofImage, periodSeconds: 30 });
+  expect(withHealthCheck(pod, main, run).readinessProbe).toEqual({
+    exec: { command: ["image"] },
+    ...ofImage,
+    periodSeconds: 30,
+  });
+  expect(withHealthCheck(podWith('{"main":{}}'), probed, run)).toEqual(probed);
+  expect(dockerOptionsOf(stating('{"main":{"retries":1}}'), main)).toEqual({
+    problem: expect.stringContaining("retries is unknown"),
+  });
+});
+
+test("within its start period, a container is checked at the start interval", () => {
+  const probe = { periodSeconds: 300, startPeriodSeconds: 60 };
+  expect([0, 58_000, 60_000].map((runningMs) => maxEagerPauseMs(probe, runningMs))).toEqual([5_000, 2_000, 300_000]);
+  expect(maxEagerPauseMs({ ...probe, startIntervalSeconds: 1 }, 0)).toBe(1_000);
 });
 
 test("only the mount of a hostPath becomes a device", () => {

@@ -143,13 +143,16 @@ export class ProjectApi {
     await this.client.call(this.pathOf(kind, metadata.name), call).catch(unlessAbsent);
   }
 
-  /** Repeats `check` until it has a result. Resolves with nothing once the time is up. */
-  async poll<T>(timeoutMs: number, check: () => Promise<T | undefined | false>): Promise<T | undefined> {
-    const deadlineMs = performance.now() + timeoutMs;
+  /** Repeats `check` until it has a result. Resolves with nothing once the time is up, which may grow meanwhile. */
+  async poll<T>(
+    timeoutMs: number | (() => number),
+    check: () => Promise<T | undefined | false>,
+  ): Promise<T | undefined> {
+    const startedMs = performance.now();
     for (;;) {
       const result = await check();
       if (result !== undefined && result !== false) return result;
-      if (performance.now() >= deadlineMs) return undefined;
+      if (performance.now() - startedMs >= (typeof timeoutMs === "number" ? timeoutMs : timeoutMs())) return undefined;
       await this.pause(pollMs);
     }
   }

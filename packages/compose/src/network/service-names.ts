@@ -16,8 +16,16 @@ interface Name {
   readonly owner: Service;
   /** The key of the only network that has the name. */
   readonly network?: string;
+  /** The keys of the networks that lack the name. */
+  readonly hiddenOn?: readonly string[];
   /** The only service that sees the name. */
   readonly linkedFrom?: Service;
+}
+
+function networksWithoutName({ fields }: Service): readonly string[] {
+  return [...fields.named("networks")].flatMap(([key, one]) =>
+    one.flag("use_service_name_alias") === false ? key : [],
+  );
 }
 
 /** The services' own names come first. */
@@ -29,7 +37,8 @@ function readNames(project: Project): readonly Name[] {
     else project.report.warn(path, `DNS cannot have the name "${written}"`);
   };
   const services = [...project.services.values()];
-  for (const service of services) add(service.name, service, service.fields.path);
+  for (const service of services)
+    add(service.name, service, service.fields.path, { hiddenOn: networksWithoutName(service) });
   for (const service of services) {
     const { fields } = service;
     for (const name of fields.texts("container_name")) add(name, service, fields.at("container_name"));
@@ -39,7 +48,8 @@ function readNames(project: Project): readonly Name[] {
       const [name = "", alias = name] = link.split(":");
       const linked = project.services.get(name);
       if (linked === undefined) fields.refuse("links", `there is no service ${name}`);
-      else if (alias !== name) add(alias, linked, fields.at("links"), { linkedFrom: podOwnerOf(project, service) });
+      else if (alias !== name || networksWithoutName(linked).length > 0)
+        add(alias, linked, fields.at("links"), { linkedFrom: podOwnerOf(project, service) });
     }
   }
   for (const service of services.filter((one) => podOwnerOf(project, one) === one)) {
@@ -61,12 +71,15 @@ function scopesOf(project: Project, owner: Service, all: readonly Name[]): reado
   const own = all.filter((one) => one.owner === owner);
   const networks = networksOf(project, owner);
   const ofNetworks = networks.map(({ key, name: network, label }) => {
-    const names = own.filter((one) => one.linkedFrom === undefined && (one.network ?? key) === key);
+    const names = own.filter(
+      (one) => one.linkedFrom === undefined && (one.network ?? key) === key && !one.hiddenOn?.includes(key),
+    );
     // The object's name is the pod's host name, which programs pass on to their peers.
+    const hostName = networksWithoutName(owner).includes(key) ? [] : [owner.objectName];
     return {
       pods: `${label}=true`,
       network,
-      names: [...new Set([...names.map(({ name }) => name), owner.objectName])],
+      names: [...new Set([...names.map(({ name }) => name), ...hostName])],
     };
   });
   const ofLinks = own.flatMap(({ name, linkedFrom }) => {

@@ -1,4 +1,4 @@
-import type { DockerOptions } from "@revoada/workload/conventions";
+import type { DockerOptions, HealthTimings } from "@revoada/workload/conventions";
 import type { Container, LifecycleHandler, Probe } from "@revoada/workload/objects";
 import { compact } from "../compact.ts";
 import type { Context } from "../context.ts";
@@ -61,8 +61,15 @@ function environmentOf(fields: Fields, parts: PodParts): Partial<Container> {
   return { env };
 }
 
+interface HealthCheck {
+  readonly probe?: Probe;
+  readonly ofImage?: Probe;
+  /** What the file states, if it has a `healthcheck`. The image supplies the rest. */
+  readonly timings?: HealthTimings | undefined;
+}
+
 /** Docker does not restart an unhealthy container, so a health check decides readiness only. */
-export function healthCheckOf(service: Fields): { readonly probe?: Probe; readonly ofImage?: Probe } {
+export function healthCheckOf(service: Fields): HealthCheck {
   const fields = service.child("healthcheck");
   const [form, ...words] = fields.texts("test");
   const timing = compact({
@@ -70,12 +77,20 @@ export function healthCheckOf(service: Fields): { readonly probe?: Probe; readon
     timeoutSeconds: fields.seconds("timeout") || undefined,
     failureThreshold: fields.number("retries") || undefined,
   });
+  const start = compact({
+    startPeriodSeconds: fields.seconds("start_period") || undefined,
+    startIntervalSeconds: fields.seconds("start_interval") || undefined,
+  });
+  const timings = service.has("healthcheck") ? { ...timing, ...start } : undefined;
   if (fields.flag("disable") === true || form === "NONE") return {};
-  if (form === undefined) return { ofImage: timing };
+  if (form === undefined) return { ofImage: timing, timings };
   if (!["CMD", "CMD-SHELL"].includes(form) || words.length === 0)
     fields.refuse("test", "expected CMD or CMD-SHELL, and a command");
   const command = (form === "CMD" ? words : ["/bin/sh", "-c", ...words]).map(literal);
-  return { probe: { exec: { command }, periodSeconds: 30, timeoutSeconds: 30, failureThreshold: 3, ...timing } };
+  return {
+    probe: { exec: { command }, periodSeconds: 30, timeoutSeconds: 30, failureThreshold: 3, ...timing },
+    timings,
+  };
 }
 
 function hookOf(fields: Fields, key: string): LifecycleHandler | undefined {
@@ -90,6 +105,13 @@ function stopSignalOf(fields: Fields): string | undefined {
   const name = signals[Number(text) - 1] ?? text.toUpperCase().replace(/^SIG/, "");
   const isKnown = signals.includes(name) || /^RT(MIN(\+([1-9]|1[0-5]))?|MAX(-([1-9]|1[0-4]))?)$/.test(name);
   return isKnown ? `SIG${name}` : fields.refuse("stop_signal", `unknown signal "${text}"`);
+}
+
+/** Compose prints it in decimal. */
+function umaskOf(fields: Fields): number | undefined {
+  const mask = fields.number("umask");
+  if (mask === undefined || (Number.isInteger(mask) && mask <= 0o777)) return mask;
+  return fields.refuse("umask", `expected an octal mask from 000 to 0777, got the decimal number ${mask}`);
 }
 
 export function containerOf(
@@ -132,6 +154,7 @@ export function dockerOptionsOf(service: Service, storage: Storage, parts: PodPa
       fill: mounts.flatMap(({ isFilled, target }) => (isFilled ? target : [])).toSorted(),
       anonymousVolumes: subPath === undefined ? undefined : { name: claimVolume(parts, mainClaim), subPath },
       ulimits: ulimitsOf(fields),
+      umask: umaskOf(fields),
       devices: mounts.flatMap(({ isDevice, target }) => (isDevice ? target : [])),
     }),
     ...(ofImage && { imageHealthCheck: ofImage }),

@@ -1,4 +1,4 @@
-import { restartAnnotation } from "@revoada/workload/conventions";
+import { healthTimingsAnnotation, restartAnnotation } from "@revoada/workload/conventions";
 import {
   type Deployment,
   type Job,
@@ -19,6 +19,7 @@ import {
   usesHostNetwork,
 } from "../project.ts";
 import type { Storage } from "../storage/storage.ts";
+import { healthCheckOf } from "./container.ts";
 import { isOneShot, relationsOf, restartOf, restartPolicyOf } from "./lifetime.ts";
 import { PodParts } from "./pod-parts.ts";
 import { templateOf } from "./template.ts";
@@ -85,8 +86,20 @@ function jobOf(context: Context, service: Service, template: PodTemplateSpec): J
   };
 }
 
-function deploymentOf(context: Context, service: Service, template: PodTemplateSpec): Deployment {
-  const annotations = { ...relationsOf(context, service), [restartAnnotation]: restartOf(context, service) };
+function healthTimingsOf(members: readonly Service[]): string | undefined {
+  const stated = members.map(({ objectName, fields }) => [objectName, healthCheckOf(fields).timings]);
+  return stated.some(([, timings]) => timings) ? JSON.stringify(Object.fromEntries(stated)) : undefined;
+}
+
+function deploymentOf(context: Context, service: Service, plain: PodTemplateSpec): Deployment {
+  const timings = healthTimingsOf(membersOf(context, service));
+  const template = timings === undefined ? plain : annotated(plain, healthTimingsAnnotation, timings);
+  const annotations = {
+    ...relationsOf(context, service),
+    [restartAnnotation]: restartOf(context, service),
+    // Commands read them here, because `up` does not replace a pod of an earlier release only to give it these.
+    ...(timings !== undefined && { [healthTimingsAnnotation]: timings }),
+  };
   return {
     apiVersion: "apps/v1",
     kind: "Deployment",

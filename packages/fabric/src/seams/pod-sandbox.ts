@@ -130,6 +130,8 @@ export interface RunDockerOptions {
   readonly anonymousVolumes?: { readonly source: string; readonly within?: string; readonly isExternal?: boolean };
   /** By name, such as `nofile`. -1 is unlimited. */
   readonly ulimits?: Readonly<Record<string, { readonly soft: number; readonly hard: number }>>;
+  /** The file mode creation mask of its processes. Default: the runtime's. */
+  readonly umask?: number;
   /** Keeps all output for one call of `attach`, even if that comes after the exit. The input ends with that client's. */
   readonly awaitsAttach?: boolean;
 }
@@ -155,4 +157,8 @@ export interface ImageHealthCheck {
   readonly periodSeconds: number;
   readonly timeoutSeconds: number;
   readonly failureThreshold: number;
+  /** How long after the start a failure does not count. */
+  readonly startPeriodSeconds?: number;
+  /** The time between checks within that period. */
+  readonly startIntervalSeconds?: number;
 }

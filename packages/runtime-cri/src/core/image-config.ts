@@ -13,20 +13,26 @@ const maxConfigLength = 16_384;
 const recordOf = (value: unknown): Readonly<Record<string, unknown>> => (isRecord(value) ? value : {});
 const wordsOf = (value: unknown): readonly string[] => (Array.isArray(value) ? value.map(String) : []);
 
-/** Zero stands for the default, which is 30 s for both durations. */
-function secondsOf(nanoseconds: unknown): number {
-  return typeof nanoseconds === "number" && nanoseconds > 0 ? Math.min(86_400, Math.ceil(nanoseconds / 1e9)) : 30;
+/** Zero stands for the default. */
+function secondsOf(nanoseconds: unknown): number | undefined {
+  return typeof nanoseconds === "number" && nanoseconds > 0
+    ? Math.min(86_400, Math.ceil(nanoseconds / 1e9))
+    : undefined;
 }
 
 function healthCheckOf(check: unknown, shell: readonly string[]): ImageHealthCheck | undefined {
   const { Test: test, Interval: interval, Timeout: timeout, Retries: retries } = recordOf(check);
   const [form, ...words] = wordsOf(test);
   if (words.length === 0 || (form !== "CMD" && form !== "CMD-SHELL")) return undefined;
+  const startPeriodSeconds = secondsOf(recordOf(check)["StartPeriod"]);
+  const startIntervalSeconds = secondsOf(recordOf(check)["StartInterval"]);
   return {
     command: form === "CMD" ? words : [...(shell.length > 0 ? shell : ["/bin/sh", "-c"]), ...words],
-    periodSeconds: secondsOf(interval),
-    timeoutSeconds: secondsOf(timeout),
+    periodSeconds: secondsOf(interval) ?? 30,
+    timeoutSeconds: secondsOf(timeout) ?? 30,
     failureThreshold: typeof retries === "number" && retries > 0 ? retries : 3,
+    ...(startPeriodSeconds !== undefined && { startPeriodSeconds }),
+    ...(startIntervalSeconds !== undefined && { startIntervalSeconds }),
   };
 }
 

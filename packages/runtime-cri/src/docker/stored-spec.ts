@@ -6,7 +6,7 @@ const unlimited = 2n ** 64n - 1n;
 
 interface OciSpec {
   readonly process: {
-    readonly user: object;
+    readonly user: { readonly umask?: number };
     readonly env?: readonly string[];
     readonly rlimits?: readonly { readonly type: string }[];
   };
@@ -33,12 +33,17 @@ export async function amendStoredSpec(client: CriClient, id: string, { container
     soft: soft < 0 ? unlimited : soft,
     hard: hard < 0 ? unlimited : hard,
   }));
-  if (rlimits.length === 0 && user.gid === undefined) return;
+  const { umask } = container.docker;
+  if (rlimits.length === 0 && user.gid === undefined && umask === undefined) return;
   const { typeUrl, stored } = await readStoredSpec(client, id);
   const others = (stored.process.rlimits ?? []).filter(({ type }) => !rlimits.some((one) => one.type === type));
   // With an explicit group, Docker leaves out the groups that the user has in the image.
   const groups = user.gid === undefined ? {} : { additionalGids: [user.gid, ...(user.groups ?? [])] };
-  const amended = { ...stored.process, user: { ...stored.process.user, ...groups }, rlimits: [...others, ...rlimits] };
+  const amended = {
+    ...stored.process,
+    user: { ...stored.process.user, ...groups, ...(umask !== undefined && { umask }) },
+    rlimits: [...others, ...rlimits],
+  };
   const value = stringifyJson({ ...stored, process: amended });
   await client.call("Update", { container: { id, spec: { typeUrl, value } }, updateMask: { paths: ["spec"] } });
 }

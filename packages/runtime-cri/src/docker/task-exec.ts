@@ -56,7 +56,7 @@ async function processOf(target: ExecTarget, { command, tty, docker }: Command):
     terminal: tty,
     env: [...new Map(variables.map((text) => [text.split("=", 1)[0], text])).values()],
     ...(docker.workingDirectory !== undefined && { cwd: docker.workingDirectory }),
-    ...(docker.user !== undefined && { user: await userOf(target, docker.user, docker) }),
+    ...(docker.user !== undefined && { user: { ...first.user, ...(await userOf(target, docker.user, docker)) } }),
   };
 }
 

@@ -24,7 +24,7 @@ import {
 import { systemClock } from "@revoada/fabric/node";
 import { updateObject } from "@revoada/fabric/objects";
 import { KeyedMutex, unlessAborted } from "@revoada/fabric/util";
-import { dockerOptionsHandler } from "../contract/docker-options.ts";
+import { dockerOptionsHandler, umaskHandler } from "../contract/docker-options.ts";
 import { endingsHandler } from "../contract/endings.ts";
 import { historyPointHandler } from "../contract/history-viewer.ts";
 import { isSingletonPod, isStaticUid } from "../contract/pod-marks.ts";
@@ -415,7 +415,7 @@ class RunningAgent implements NodeAgent {
   async #writeNode(): Promise<Revision | undefined> {
     const { node, runtimes, objects, nodeInfo } = this.#options;
     const handlers = runtimes.flatMap(({ manifest: { name, dockerOptions } }) =>
-      dockerOptions === true ? [name, dockerOptionsHandler, endingsHandler] : [name],
+      dockerOptions === true ? [name, dockerOptionsHandler, endingsHandler, umaskHandler] : [name],
     );
     const { publicAddress = "none" } = node;
     const registration: NodeRegistration = {

@@ -4,6 +4,12 @@
 export const dockerOptionsAnnotation: string = "revoada.dev/docker-options";
 /** Among the `runtimeHandlers` of a Node that applies {@link DockerOptions}. Every release rewrites that list, so a downgrade removes it. */
 export const dockerOptionsHandler: string = "docker-options";
+/** Likewise for a Node that knows `DockerOptions.umask`. */
+export const umaskHandler: string = "docker-umask";
+/** On a pod: a JSON map of {@link HealthTimings} by container. Its health check takes the other timings from the image's, instead of the probe. */
+export const healthTimingsAnnotation: string = "revoada.dev/health-timings";
+/** The condition of a pod whose message has, in that form, the timings that the images of its unready containers declare. */
+export const imageTimingsCondition: string = "revoada.dev/ImageHealthTimings";
 /**
  * As the first word of a command in a container that has {@link DockerOptions}: the second is the JSON of {@link DockerExecOptions}, and the rest is
  * the command. Without one, it only succeeds. An earlier node finds no such program, so it cannot run the command without the options.
@@ -43,8 +49,21 @@ export interface DockerOptions {
   readonly devices?: readonly string[];
   /** By name, such as `nofile`. -1 is unlimited. */
   readonly ulimits?: Readonly<Record<string, { readonly soft: number; readonly hard: number }>>;
+  /** The file mode creation mask, as a number: 23 is `027`. */
+  readonly umask?: number;
   /** Keeps all output for the first client that attaches, which must come within two minutes. The input ends with that client's. */
   readonly awaitsAttach?: boolean;
+}
+
+/** The timings of a health check, as far as they are stated. */
+export interface HealthTimings {
+  readonly periodSeconds?: number;
+  readonly timeoutSeconds?: number;
+  readonly failureThreshold?: number;
+  /** How long after the start a failure does not count. */
+  readonly startPeriodSeconds?: number;
+  /** The longest pause between checks within that period. Default: 5. */
+  readonly startIntervalSeconds?: number;
 }
 
 /** The settings of one command in a container that runs. */

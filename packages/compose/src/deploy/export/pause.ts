@@ -9,7 +9,7 @@ import type { ProjectApi } from "../project-api.ts";
 import { refusal } from "../refusal.ts";
 import { endInOrder } from "../removal.ts";
 import { needsStart } from "../service-state.ts";
-import { defaultTimeoutMs, rollOut } from "../up/rollout.ts";
+import { rollOut } from "../up/rollout.ts";
 import { claimsOf, isJob, isStopped, readRunning, type Running, serviceOf, type Workload } from "../workloads.ts";
 
 const mountsAny = (spec: Pod["spec"], claims: readonly string[]): boolean =>
@@ -99,7 +99,7 @@ export class Pause {
     const uids = this.#stopped.map(({ metadata }) => metadata.uid);
     const started = (await this.#users()).filter(({ workload }) => uids.includes(workload.metadata.uid));
     const steps = started.map((live) => ({ workload: live.workload, live, isChanged: true, start: async () => {} }));
-    await rollOut(this.#api, steps, { timeoutMs: defaultTimeoutMs, unhealthyMs: new Map() });
+    await rollOut(this.#api, steps, {});
   }
 
   async #users(): Promise<readonly Running[]> {

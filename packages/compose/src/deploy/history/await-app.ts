@@ -11,11 +11,11 @@ import { awaitOutcome, type DeployOutcome } from "../reach/outcome.ts";
 import { hasCompleted } from "../service-state.ts";
 import type { Step } from "../up/plan.ts";
 import { gapsOfHosts } from "../up/preflight.ts";
-import { rollOut } from "../up/rollout.ts";
+import { defaultTimeoutMs, rollOut } from "../up/rollout.ts";
 import { containersIn, isStopped, membersOf, readRunning, type Running, serviceOf } from "../workloads.ts";
 
 export interface AwaitOptions {
-  readonly timeoutMs: number;
+  readonly timeoutMs: number | undefined;
   readonly skipsVisit: boolean;
   /** Starts the services if all are stopped, as they are in the point of an update that followed `stop`. */
   readonly startsStopped: boolean;
@@ -43,7 +43,7 @@ function watchStep(live: Running): Step {
 
 /** Rejects as a deployment does. */
 export async function awaitApp(api: ProjectApi, options: AwaitOptions): Promise<DeployOutcome> {
-  const { timeoutMs, skipsVisit, startsStopped, wasDown } = options;
+  const { timeoutMs = defaultTimeoutMs, skipsVisit, startsStopped, wasDown } = options;
   const running = await readRunning(api);
   if (running.length === 0 && !wasDown)
     throw new FabricError(
@@ -60,7 +60,7 @@ export async function awaitApp(api: ProjectApi, options: AwaitOptions): Promise<
   if (resting.length > 0)
     note(api.caller, `some services are stopped. To start them, run: revoada compose start ${resting.join(" ")}`);
   const steps = running.map((one) => (started.includes(one) ? startStep(one) : watchStep(one)));
-  await rollOut(api, steps, { timeoutMs, unhealthyMs: new Map() });
+  await rollOut(api, steps, { timeoutMs: options.timeoutMs });
   if (running.length === 0) return { isUp: false, ports: [], urls: [] };
   const objects = (await api.listOwn<Exposed>("Ingress")).filter((one) => !resting.includes(serviceOf(one)));
   const urls = objects.flatMap(hostsOf).map((host) => `https://${host}`);

@@ -70,7 +70,7 @@ async function finish(
   done: PastRollback | Omit<PastRollback, "atMs">,
   options: RollbackOptions,
 ): Promise<DeployOutcome> {
-  const { timeoutMs = defaultTimeoutMs, skipsHostCheck: skipsVisit = false } = options;
+  const { timeoutMs, skipsHostCheck: skipsVisit = false } = options;
   const history = await requireHistory(api);
   const point = history.points.find(({ number }) => number === done.to);
   const isUndo = point?.reason === "rollback";

@@ -24,7 +24,7 @@ export interface LifeOptions {
   readonly noDeps?: boolean | undefined;
   /** Instead of each service's `stop_grace_period`. */
   readonly graceSeconds?: number | undefined;
-  /** How long the services may take to start. Default: 10 minutes. */
+  /** How long the services may take to start. Default: 10 minutes, and the time that their health checks allow. */
   readonly timeoutMs?: number | undefined;
 }
 

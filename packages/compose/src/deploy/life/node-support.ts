@@ -1,21 +1,21 @@
 /** Nodes of earlier releases restart every service, wait for ever for one that is stopped, and know no stable addresses. */
-import { endingsHandler, restartAnnotation } from "@revoada/workload/conventions";
+import { endingsHandler, restartAnnotation, umaskHandler } from "@revoada/workload/conventions";
 import type { Node } from "@revoada/workload/objects";
 import type { Translation } from "../../types.ts";
 import { type ProjectApi, unlessForbidden } from "../project-api.ts";
 import { refusal } from "../refusal.ts";
 import { containerNodes } from "../up/preflight.ts";
-import { dependenciesOf, type Running, serviceOf } from "../workloads.ts";
+import { containersIn, dependenciesOf, dockerOptionsIn, isWorkload, type Running, serviceOf } from "../workloads.ts";
 
-/** The names of those that run containers under a release before 0.6.0. */
-export function outdatedNodes(nodes: readonly Node[]): readonly string[] {
+/** The names of those that run containers under a release without this handler, by default one before 0.6.0. */
+export function outdatedNodes(nodes: readonly Node[], handler: string = endingsHandler): readonly string[] {
   return containerNodes(nodes)
-    .filter(({ status }) => !status?.runtimeHandlers?.some(({ name }) => name === endingsHandler))
+    .filter(({ status }) => !status?.runtimeHandlers?.some(({ name }) => name === handler))
     .map(({ metadata }) => metadata.name);
 }
 
-function refuseOutdated(nodes: readonly Node[], consequence: string): void {
-  const names = outdatedNodes(nodes);
+function refuseOutdated(nodes: readonly Node[], consequence: string, handler?: string): void {
+  const names = outdatedNodes(nodes, handler);
   if (names.length > 0) throw refusal(`${consequence} on these nodes: ${names.join(", ")}. Upgrade Revoada there`);
 }
 
@@ -29,7 +29,14 @@ export function checkRestartPolicies({ objects }: Translation, nodes: readonly N
   if (ending !== undefined) refuseOutdated(nodes, `${serviceOf(ending)} would be restarted after every exit`);
 }
 
-/** The releases with that handler are also those with stable addresses. Earlier ones restarted a proxy with its backend instead. */
+export function checkUmasks({ objects }: Translation, nodes: readonly Node[]): void {
+  const masked = objects
+    .filter(isWorkload)
+    .find((one) => containersIn(one).some(({ name }) => dockerOptionsIn(one, name).umask !== undefined));
+  if (masked !== undefined) refuseOutdated(nodes, `${serviceOf(masked)} could not start with its umask`, umaskHandler);
+}
+
+/** The releases with the default handler are also those with stable addresses. Earlier ones restarted a proxy with its backend instead. */
 export function checkStableAddresses({ services }: Translation, nodes: readonly Node[]): void {
   const isServer = (name: string): boolean => services.some((one) => one.name === name && one.kind === "Deployment");
   const client = services.find(({ name, dependsOn }) => isServer(name) && dependsOn.some(isServer));

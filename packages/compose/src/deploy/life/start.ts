@@ -3,7 +3,7 @@ import { note } from "../caller.ts";
 import { checkFleetingData } from "../data/image-volumes.ts";
 import { apiOf, type ProjectApi, type ProjectTarget } from "../project-api.ts";
 import { restartsWithAnnotation, type Step } from "../up/plan.ts";
-import { defaultTimeoutMs, rollOut } from "../up/rollout.ts";
+import { rollOut } from "../up/rollout.ts";
 import { annotationOf, dependsOn, type Running, serviceOf } from "../workloads.ts";
 import { closureOf, hasAny, isEnabled, type LifeOptions, notUp, readProject } from "./choice.ts";
 import { checkEditedFiles } from "./edited-files.ts";
@@ -25,7 +25,7 @@ async function run(
   isDrawn: (other: Running, by: Running) => boolean,
   stepOf: (live: Running) => Step,
 ): Promise<void> {
-  const { services = [], local, program, noDeps, timeoutMs = defaultTimeoutMs } = options;
+  const { services = [], local, program, noDeps, timeoutMs } = options;
   const all = await readProject(api, options);
   if (all.length === 0) throw notUp(api);
   const asked = all.filter((one) => (services.length === 0 ? isEnabled(one, options) : hasAny(one, services)));
@@ -38,7 +38,7 @@ async function run(
   await checkFleetingData(api, restarted);
   const starting = steps.flatMap(({ live, isChanged }) => (isChanged && live ? live : []));
   if (program !== undefined) await checkEditedFiles(api, program, starting);
-  await rollOut(api, steps, { timeoutMs, unhealthyMs: new Map() });
+  await rollOut(api, steps, { timeoutMs });
 }
 
 /**

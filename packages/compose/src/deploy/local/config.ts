@@ -13,16 +13,9 @@ export interface ServiceConfig {
   readonly hostname?: string;
   readonly build?: unknown;
   readonly volumes?: readonly { readonly type: string; readonly source?: string; readonly target: string }[];
-  readonly healthcheck?: HealthCheck;
   readonly depends_on?: Readonly<Record<string, unknown>>;
   readonly network_mode?: string;
   readonly deploy?: object;
-}
-
-interface HealthCheck {
-  readonly interval?: string;
-  readonly start_period?: string;
-  readonly retries?: number;
 }
 
 export function configOf({ config }: ComposeProject): Config {

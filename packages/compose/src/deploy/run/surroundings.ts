@@ -9,13 +9,12 @@ import { configOf } from "../local/config.ts";
 import { keyOf, type ProjectApi } from "../project-api.ts";
 import { asPublished } from "../reach/client-address.ts";
 import { stateOfService } from "../service-state.ts";
-import { unhealthyAfter } from "../up/deployment.ts";
 import { install } from "../up/install.ts";
 import type { DeployOptions } from "../up/options.ts";
 import type { Step } from "../up/plan.ts";
 import { prepare, withNamespace } from "../up/prepare.ts";
 import { digestOf } from "../up/pulled.ts";
-import { defaultTimeoutMs, rollOut } from "../up/rollout.ts";
+import { rollOut } from "../up/rollout.ts";
 import { type Survey, survey } from "../up/survey.ts";
 import { withoutUntouched } from "../up/untouched.ts";
 import { containersIn, dependenciesOf, isWorkload, readRunning, type Workload } from "../workloads.ts";
@@ -77,11 +76,11 @@ async function areMet(api: ProjectApi, workload: Workload): Promise<boolean> {
 }
 
 /** A dependency may fail until this very command has set up its database. Docker asks only for the conditions of `depends_on`. */
-async function startDependencies(api: ProjectApi, found: Survey, steps: readonly Step[], own: Step): Promise<void> {
+async function startDependencies(api: ProjectApi, steps: readonly Step[], own: Step): Promise<void> {
   const others = steps.filter((step) => step !== own);
   if (others.length === 0) return;
   try {
-    await rollOut(api, others, { timeoutMs: defaultTimeoutMs, unhealthyMs: unhealthyAfter(found.project) });
+    await rollOut(api, others, { failsIfUnhealthy: true, dependant: own.workload });
   } catch (error) {
     if (!isFabricError(error, "COMPOSE_SERVICE_FAILED")) throw error;
     if (await areMet(api, own.workload)) return warn(api.caller, error.message);
@@ -119,7 +118,7 @@ export async function surroundingsOf(
         steps,
         imageVolumes,
       );
-      await startDependencies(api, found, steps, own);
+      await startDependencies(api, steps, own);
       return withImageOf(own, source);
     },
   };

@@ -1,5 +1,3 @@
-import { readDuration } from "@revoada/fabric/util";
-import { serviceLabelValue } from "../../names.ts";
 import type { ComposeProject } from "../../types.ts";
 import { warn, warningOnce } from "../caller.ts";
 import { awaitCopies } from "../data/await-copies.ts";
@@ -10,7 +8,6 @@ import { guardAgainstRollback } from "../history/rollback-guard.ts";
 import { WayBack } from "../history/way-back.ts";
 import { startStep, withoutStarts } from "../life/steps.ts";
 import type { ComposeProgram } from "../local/compose-program.ts";
-import { configOf } from "../local/config.ts";
 import { apiOf, type ProjectApi, type ProjectTarget } from "../project-api.ts";
 import { asPublished } from "../reach/client-address.ts";
 import { checkHosts } from "../reach/host-owners.ts";
@@ -28,8 +25,6 @@ import { defaultTimeoutMs, rollOut } from "./rollout.ts";
 import { type Survey, survey } from "./survey.ts";
 import { belongsTo } from "./untouched.ts";
 
-const minUnhealthyMs = 30_000;
-
 /** A checked project, and what it takes to run it. It goes stale when the cluster's project changes. */
 export interface DeploymentPlan {
   /** Pulls can add restarts, for tags that have moved, and volumes that only the images declare. */
@@ -39,18 +34,6 @@ export interface DeploymentPlan {
    * `COMPOSE_*`. It takes a point of the history first, and never goes back by itself. A new plan goes on from where this one has stopped.
    */
   deploy(): Promise<DeployOutcome>;
-}
-
-/** When Docker would call each service unhealthy. */
-export function unhealthyAfter(project: ComposeProject): ReadonlyMap<string, number> {
-  const msOf = (text: string): number => Number(readDuration(text) ?? 0n) / 1e6;
-  const limits = new Map<string, number>();
-  for (const [name, { healthcheck }] of Object.entries(configOf(project).services ?? {})) {
-    if (healthcheck === undefined) continue;
-    const { start_period: startPeriod = "0s", interval = "30s", retries = 3 } = healthcheck;
-    limits.set(serviceLabelValue(name), Math.max(minUnhealthyMs, msOf(startPeriod) + (retries + 1) * msOf(interval)));
-  }
-  return limits;
 }
 
 /** A deployment whose images have been pulled. */
@@ -77,7 +60,7 @@ async function carryOut(api: ProjectApi, pulled: Pulled, options: DeployOptions)
     update,
     steps.flatMap(({ workload, isChanged }) => (isChanged ? [] : workload)),
   );
-  await rollOut(api, completed, { timeoutMs, unhealthyMs: unhealthyAfter(found.project) });
+  await rollOut(api, completed, { timeoutMs: options.timeoutMs, failsIfUnhealthy: true });
   // An app may migrate its data at its own start.
   if (!noStart && completed.some(({ isChanged }) => isChanged)) await awaitCopies(api, "up");
   await prune(api, translation.objects, (object) => belongsTo(found.untouched, object));

@@ -24,6 +24,7 @@ import {
 } from "../workloads.ts";
 import { isRecreated, recreated, startedAgain, withAdditionsOf } from "./additions.ts";
 import { unstableDependenciesOf } from "./early-pods.ts";
+import { withoutNewTimings } from "./health.ts";
 import { readPullRecord } from "./pull-record.ts";
 import { withPulled } from "./pulled.ts";
 import { belongsTo } from "./untouched.ts";
@@ -106,20 +107,27 @@ async function planService(
   isForced: boolean,
 ): Promise<Step> {
   const workload = live === undefined ? wanted : withAdditionsOf(live.workload, wanted);
-  const isEdited = await differs(api, workload, live?.workload);
+  const earlier = live && withoutNewTimings(live.workload, workload);
+  const isEdited = await differs(api, earlier ?? workload, live?.workload);
   const policy = live?.workload.metadata.annotations?.[restartAnnotation];
   // The policy is not in the template. Projects of earlier releases get it without a restart.
   const hasNewPolicy = policy !== undefined && policy !== wanted.metadata.annotations?.[restartAnnotation];
   const isRenewed = isForced || hasNewPolicy;
   if (live !== undefined && !isEdited && !isRenewed && needsStart(live.workload)) {
     const hasEnded = currentEndings(live.workload).length > 0;
-    return { workload: hasEnded ? startedAgain(workload) : workload, live, isChanged: true, isStart: true };
+    return {
+      workload: hasEnded ? startedAgain(workload) : (earlier ?? workload),
+      live,
+      isChanged: true,
+      isStart: true,
+    };
   }
   // A container that keeps failing would wait minutes for its next attempt, although its cause may just have been mended.
   const isFailing = live !== undefined && (stateOfService(live).phase === "crashed" || live.pods.some(cannotPull));
   const isChanged = isEdited || isFailing || isRenewed;
-  const step = { workload: isChanged && !isEdited ? recreated(workload) : workload, live, isChanged };
-  if (isChanged) await checkPod(api, step);
+  if (!isChanged) return { workload: earlier ?? workload, live, isChanged, isEdited };
+  const step = { workload: isEdited ? workload : recreated(workload), live, isChanged };
+  await checkPod(api, step);
   return { ...step, isEdited: isEdited || hasNewPolicy };
 }
 

@@ -10,7 +10,8 @@ import { canEnd } from "../life/node-support.ts";
 import { keyOf, type ProjectApi } from "../project-api.ts";
 import { stopServices } from "../removal.ts";
 import { restartsOf, stateOfService } from "../service-state.ts";
-import { dependenciesOf, isJob, readRunning, serviceOf } from "../workloads.ts";
+import { dependenciesOf, isJob, readRunning, serviceOf, type Workload } from "../workloads.ts";
+import { hasStatedHealthCheck, unhealthyAfterMs } from "./health.ts";
 import type { Step } from "./plan.ts";
 
 export const defaultTimeoutMs = 600_000;
@@ -22,9 +23,12 @@ const maxRestarts = 3;
 const mending = "To mend files on its volumes, use revoada compose cp or revoada compose run";
 
 export interface Patience {
-  readonly timeoutMs: number;
-  /** By service: how long its health check may fail. */
-  readonly unhealthyMs: ReadonlyMap<string, number>;
+  /** Default: {@link defaultTimeoutMs}, and the time that the health checks allow. */
+  readonly timeoutMs?: number | undefined;
+  /** Gives up on a service once Docker would call it unhealthy. */
+  readonly failsIfUnhealthy?: boolean;
+  /** A service that waits for the steps, and is not among them. */
+  readonly dependant?: Workload;
 }
 
 interface Tracked {
@@ -36,6 +40,8 @@ interface Tracked {
   state: State;
   sinceMs: number;
   excusedRestarts: number;
+  /** The longest that it has run on its way to health, within what its check allows. */
+  warmUpMs: number;
 }
 
 /** The service that must get further before this one is written. So a failed migration leaves the old version running. */
@@ -76,6 +82,8 @@ async function advance(api: ProjectApi, all: readonly Tracked[]): Promise<void> 
     const hasRestarted = restartsOf(state.pod) !== restartsOf(service.state.pod);
     if (state.phase !== service.state.phase || hasRestarted) service.sinceMs = performance.now();
     service.state = state;
+    const allowedMs = state.phase === "started" ? unhealthyAfterMs(service.step.workload, state.pod) : undefined;
+    service.warmUpMs = Math.max(service.warmUpMs, Math.min(allowedMs ?? 0, performance.now() - service.sinceMs));
     service.hasChanged ||= state.phase !== "ready";
     if (all.some((other) => other !== service && isOnItsWay(other))) service.excusedRestarts = restartsOf(state.pod);
   }
@@ -85,10 +93,23 @@ function isOnItsWay({ state }: Tracked): boolean {
   return ["starting", "started"].includes(state.phase) && restartsOf(state.pod) === 0;
 }
 
-function hasFailed({ name, step, state, sinceMs, excusedRestarts }: Tracked, { unhealthyMs }: Patience): boolean {
+/** Docker's `up` does not judge a check that only the image has, unless a service waits for it. */
+function mustBeHealthy(workload: Workload, all: readonly Tracked[], { dependant }: Patience): boolean {
+  const waits = [...all.map(({ step }) => step.workload), dependant ?? []].flat().flatMap(dependenciesOf);
+  const isAwaited = waits.some(({ name, condition }) => name === workload.metadata.name && condition === "healthy");
+  return isAwaited || hasStatedHealthCheck(workload);
+}
+
+function hasFailed(service: Tracked, all: readonly Tracked[], patience: Patience): boolean {
+  const { step, state, sinceMs, excusedRestarts } = service;
   const elapsedMs = performance.now() - sinceMs;
   if (state.phase === "blocked") return elapsedMs > blockedMs;
-  if (state.phase === "started") return !isJob(step.workload) && elapsedMs > (unhealthyMs.get(name) ?? Infinity);
+  if (state.phase === "started")
+    return (
+      patience.failsIfUnhealthy === true &&
+      mustBeHealthy(step.workload, all, patience) &&
+      elapsedMs > (unhealthyAfterMs(step.workload, state.pod) ?? Infinity)
+    );
   if (state.phase === "crashed") return restartsOf(state.pod) >= excusedRestarts + maxRestarts;
   return state.phase === "failed";
 }
@@ -116,8 +137,10 @@ export async function rollOut(api: ProjectApi, steps: readonly Step[], patience:
     state: { phase: "queued", text: "waiting" },
     sinceMs: performance.now(),
     excusedRestarts: step.isChanged ? 0 : restartsOf(step.live?.pods[0]),
+    warmUpMs: 0,
   }));
-  const failed = await api.poll(patience.timeoutMs, async () => {
+  const limitMs = (): number => patience.timeoutMs ?? all.reduce((sum, one) => sum + one.warmUpMs, defaultTimeoutMs);
+  const failed = await api.poll(limitMs, async () => {
     await advance(api, all);
     for (const { name, state, hasChanged } of all)
       progress.show(name, hasChanged ? state.text : `${state.text}, unchanged`);
@@ -125,7 +148,7 @@ export async function rollOut(api: ProjectApi, steps: readonly Step[], patience:
     const isUpdating = all.some(
       (service) => service.state.phase === "starting" || (!service.isWritten && !awaitedBy(service, all)),
     );
-    const found = isUpdating ? [] : all.filter((service) => hasFailed(service, patience));
+    const found = isUpdating ? [] : all.filter((service) => hasFailed(service, all, patience));
     return (found.length > 0 || all.every(isSettled)) && found;
   });
   const culprits = failed ?? all.filter(({ state }) => state.phase !== "ready");
@@ -137,6 +160,6 @@ export async function rollOut(api: ProjectApi, steps: readonly Step[], patience:
   if (failed !== undefined) throw new FabricError("COMPOSE_SERVICE_FAILED", `${reasons.join("; ")}. ${mending}`);
   const isCrashing = culprits.some(({ state }) => state.phase === "crashed");
   const remedy = isCrashing ? `See why with: revoada compose logs. ${mending}` : "To wait longer, repeat this command";
-  const message = `after ${formatSpan(patience.timeoutMs)}, ${reasons.join("; ")}. ${remedy}`;
+  const message = `after ${formatSpan(limitMs())}, ${reasons.join("; ")}. ${remedy}`;
   throw new FabricError("COMPOSE_TIMEOUT", message, { retryable: true });
 }

@@ -1,7 +1,7 @@
 import { isFabricError, type RunSpec, type RunStatus } from "@revoada/fabric";
 import { ignore } from "@revoada/fabric/unstable/failures";
 import { messageOf, waitAtMost } from "@revoada/fabric/util";
-import { withImageProbe } from "../../core/agent/docker-options.ts";
+import { withHealthCheck } from "../../core/agent/docker-options.ts";
 import { isUnresolved, type Unresolved } from "../../core/agent/fields.ts";
 import type { ProbeKind } from "../../core/agent/probe.ts";
 import { durationMs } from "../../helpers/int64.ts";
@@ -226,7 +226,7 @@ export class ContainerWorker {
   #startProbes(recovered?: ContainerHealth): void {
     this.stopProbes();
     this.#probes = new ContainerProbes(
-      withImageProbe(this.#pod.pod, this.#spec, this.state.progress.run),
+      withHealthCheck(this.#pod.pod, this.#spec, this.state.progress.run),
       {
         clock: this.#pod.dependencies.clock,
         run: (probe, timeoutMs) => this.#run("probe", probe, timeoutMs),

@@ -3,11 +3,13 @@ import {
   afterProbe,
   demandsRestart,
   firstProbeState,
+  maxEagerPauseMs,
+  type ProbedContainer,
   type ProbeKind,
   type ProbeState,
   probeTimes,
 } from "../../core/agent/probe.ts";
-import type { Container, Probe } from "../../types/container.ts";
+import type { Probe } from "../../types/container.ts";
 import type { ActionResult } from "./container-actions.ts";
 
 /** The probe results of a running container. */
@@ -28,7 +30,8 @@ const firstEagerMs = 100;
 
 /** Runs the probes of one run of a container. */
 export class ContainerProbes implements Disposable {
-  readonly #container: Container;
+  readonly #container: ProbedContainer;
+  readonly #sinceMs: number;
   readonly #clock: Clock;
   readonly #run: (probe: Probe, timeoutMs: number) => Promise<ActionResult>;
   readonly #wasFrozen: (sinceMs: number) => boolean;
@@ -39,7 +42,7 @@ export class ContainerProbes implements Disposable {
 
   /** `before`: the stored health of a container that kept running while the daemon restarted. */
   constructor(
-    container: Container,
+    container: ProbedContainer,
     dependencies: {
       readonly clock: Clock;
       readonly run: (probe: Probe, timeoutMs: number) => Promise<ActionResult>;
@@ -50,6 +53,7 @@ export class ContainerProbes implements Disposable {
   ) {
     this.#container = container;
     this.#clock = dependencies.clock;
+    this.#sinceMs = dependencies.clock.monotonicMs();
     this.#run = dependencies.run;
     this.#wasFrozen = dependencies.wasFrozen ?? (() => false);
     this.#listener = dependencies.listener;
@@ -108,7 +112,8 @@ export class ContainerProbes implements Disposable {
       if (next.isHealthy !== state.isHealthy) this.#turn(kind, next.isHealthy);
       if (this.#stopped.has(kind) || (kind === "startup" && next.isHealthy)) return;
       const spentMs = this.#clock.monotonicMs() - startedMs;
-      const pauseMs = isEager ? Math.min(eagerMs, periodMs) : Math.max(0, periodMs - spentMs);
+      const limitMs = maxEagerPauseMs(probe, startedMs + spentMs - this.#sinceMs);
+      const pauseMs = isEager ? Math.min(eagerMs, limitMs) : Math.max(0, periodMs - spentMs);
       this.#wait(kind, probe, next, pauseMs, 2 * eagerMs, counts ? startedMs : countedMs);
     };
     this.#timers.set(

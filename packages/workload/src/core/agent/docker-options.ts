@@ -3,6 +3,8 @@ import type { RunMount, RunStatus } from "@revoada/fabric";
 import {
   type DockerOptions,
   dockerOptionsAnnotation,
+  type HealthTimings,
+  healthTimingsAnnotation,
   startAfterAnnotation,
   type StartDependency,
 } from "../../contract/docker-options.ts";
@@ -22,6 +24,7 @@ import {
   withoutNulls,
 } from "../engine/shape.ts";
 import { isUnresolved, type Unresolved } from "./fields.ts";
+import type { ProbedContainer } from "./probe.ts";
 
 /** These let a container take CPU time from all others, which Pod Security controls through capabilities. */
 const priorityLimits = ["nice", "rtprio"];
@@ -47,6 +50,8 @@ const limit = between(-1, Number.MAX_SAFE_INTEGER);
 const positive = between(1, 1_000_000);
 export const flag: Shape = scalar("true or false", (value) => typeof value === "boolean");
 export const userShape: Shape = matching("USER or USER:GROUP", /^[^:]*(:[^:]*)?$/);
+const probeFields = ["periodSeconds", "timeoutSeconds", "failureThreshold"];
+const timingsShape = keyedBy([...probeFields, "startPeriodSeconds", "startIntervalSeconds"], between(1, 2 ** 31 - 1));
 const optionsShape = closed(
   {},
   {
@@ -55,7 +60,8 @@ const optionsShape = closed(
     fill: listOf(text),
     devices: listOf(text),
     anonymousVolumes: closed({ name: text, subPath: matching("a directory", /./) }),
-    imageHealthCheck: keyedBy(["periodSeconds", "timeoutSeconds", "failureThreshold"], positive),
+    imageHealthCheck: keyedBy(probeFields, positive),
+    umask: between(0, 0o777),
     ulimits: keyedBy([...ulimitNames, ...priorityLimits], closed({ soft: limit, hard: limit })),
   },
 );
@@ -105,6 +111,8 @@ export function dockerOptionsOf(pod: Pod, container: Container): DockerOptions |
   const names = containersOf(pod).map(({ name }) => name);
   const parsed = parse<Record<string, DockerOptions>>(dockerOptionsAnnotation, json, keyedBy(names, optionsShape));
   if (isUnresolved(parsed)) return parsed;
+  const timings = statedTimingsOf(pod, container);
+  if (isUnresolved(timings)) return timings;
   const options = parsed.value[container.name];
   const refusal = options && refusalOf(pod, container, options);
   return refusal === undefined ? options : { problem: `the annotation ${dockerOptionsAnnotation}: ${refusal}` };
@@ -123,15 +131,27 @@ export function withHostDevices(
   return mounts.map((mount) => (devices.includes(mount) ? { ...mount, isDevice: true } : mount));
 }
 
-/** The container with its image's health check as the readiness probe, if it asks for that. */
-export function withImageProbe(pod: Pod, container: Container, run: RunStatus | undefined): Container {
-  if (run?.healthCheck === undefined || container.readinessProbe !== undefined) return container;
+function statedTimingsOf(pod: Pod, { name }: Container): HealthTimings | Unresolved | undefined {
+  const json = pod.metadata.annotations?.[healthTimingsAnnotation];
+  if (json === undefined) return undefined;
+  const names = containersOf(pod).map((one) => one.name);
+  const parsed = parse<Record<string, HealthTimings>>(healthTimingsAnnotation, json, keyedBy(names, timingsShape));
+  return isUnresolved(parsed) ? parsed : parsed.value[name];
+}
+
+/** The container with the readiness probe that Docker would run: each field is the pod's, or else the image's. */
+export function withHealthCheck(pod: Pod, container: Container, run: RunStatus | undefined): ProbedContainer {
   const options = dockerOptionsOf(pod, container);
-  if (isUnresolved(options) || options?.imageHealthCheck === undefined) return container;
-  const { command, ...times } = run.healthCheck;
+  const stated = statedTimingsOf(pod, container);
+  if (options === undefined || isUnresolved(options) || isUnresolved(stated)) return container;
+  const { command, ...ofImage } = run?.healthCheck ?? {};
+  const own = container.readinessProbe;
+  if (own !== undefined)
+    return stated ? { ...container, readinessProbe: { ...own, ...ofImage, ...stated } } : container;
+  if (command === undefined || options.imageHealthCheck === undefined) return container;
   // The command of a probe is expanded like that of a container.
   const exec = { command: command.map((word) => word.replaceAll("$", () => "$$")) };
-  return { ...container, readinessProbe: { exec, ...times, ...options.imageHealthCheck } };
+  return { ...container, readinessProbe: { exec, ...ofImage, ...options.imageHealthCheck, ...stated } };
 }
 
 /** What a pod starts after. `problem` says why its annotation is invalid. */

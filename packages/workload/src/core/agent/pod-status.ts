@@ -1,4 +1,5 @@
 import type { PodNetwork } from "@revoada/fabric";
+import { imageTimingsCondition } from "../../contract/docker-options.ts";
 import { interruptionReasons } from "../../contract/interruptions.ts";
 import { isConditionTrue, withCondition } from "../../helpers/conditions.ts";
 import { containersOf, isPodFinished } from "../../helpers/pods.ts";
@@ -213,6 +214,16 @@ function conditionsOf(facts: StatusFacts, statuses: readonly ContainerStatus[]):
   ];
 }
 
+/** Only the node reads an image, and a client that waits for health must know how long that may take. */
+function imageTimingsOf({ progress }: StatusFacts, statuses: readonly ContainerStatus[]): readonly Condition[] {
+  const entries = statuses.flatMap(({ name, ready, state }) => {
+    const { command, ...timings } = progress(name).run?.healthCheck ?? {};
+    return command === undefined || ready || state?.running === undefined ? [] : [[name, timings]];
+  });
+  if (entries.length === 0) return [];
+  return [{ type: imageTimingsCondition, status: "True", message: JSON.stringify(Object.fromEntries(entries)) }];
+}
+
 function isDone(container: Container, { run, isStarted }: ContainerProgress): boolean {
   return run?.exitCode === 0 || (isSidecar(container) && run?.state === "running" && isStarted);
 }
@@ -244,10 +255,11 @@ export function podStatus(facts: StatusFacts): PodStatus {
   const { generation } = pod.metadata;
   const observed = generation === undefined ? {} : { observedGeneration: generation };
   const resizing = facts.sizes === undefined ? [] : resizeConditions(facts.sizes);
+  const passing = [...resizing, ...imageTimingsOf(facts, containerStatuses)];
   let conditions: readonly Condition[] = (pod.status?.conditions ?? []).filter(
-    ({ type }) => !resizeTypes.includes(type) || resizing.some((one) => one.type === type),
+    ({ type }) => ![...resizeTypes, imageTimingsCondition].includes(type) || passing.some((one) => one.type === type),
   );
-  for (const one of [...conditionsOf(facts, [...sidecars, ...containerStatuses]), ...resizing])
+  for (const one of [...conditionsOf(facts, [...sidecars, ...containerStatuses]), ...passing])
     conditions = withCondition(conditions, { ...one, ...observed }, timestamp(nowMs));
   return {
     ...stored,

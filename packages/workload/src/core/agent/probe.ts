@@ -1,4 +1,10 @@
-import type { Probe } from "../../types/container.ts";
+import type { HealthTimings } from "../../contract/docker-options.ts";
+import type { Container, Probe } from "../../types/container.ts";
+
+/** A probe that may have the start period of a Docker health check. */
+export type TimedProbe = Probe & HealthTimings;
+
+export type ProbedContainer = Container & { readonly readinessProbe?: TimedProbe };
 
 export type ProbeKind = "startup" | "liveness" | "readiness";
 
@@ -39,4 +45,11 @@ export function probeTimes(probe: Probe): {
     periodMs: Math.max(1, periodSeconds) * 1000,
     timeoutMs: timeoutSeconds * 1000,
   };
+}
+
+/** The longest pause between the probes of a container that is not ready, `runningMs` after its start. */
+export function maxEagerPauseMs(probe: TimedProbe, runningMs: number): number {
+  const { startPeriodSeconds = 0, startIntervalSeconds = 5 } = probe;
+  const leftMs = startPeriodSeconds * 1000 - runningMs;
+  return Math.min(probeTimes(probe).periodMs, leftMs > 0 ? Math.min(startIntervalSeconds * 1000, leftMs) : Infinity);
 }
