@@ -8,6 +8,8 @@ export interface Service {
   readonly name: string;
   readonly objectName: string;
   readonly fields: Fields;
+  /** True for an entry of `jobs`, which has a service's keys, but runs only at its triggers. */
+  readonly isJob: boolean;
 }
 
 export interface Project {
@@ -16,19 +18,23 @@ export interface Project {
   readonly directory: string;
   readonly root: Fields;
   readonly outline: Fields;
-  /** Each after those that it depends on. */
+  /** With the jobs. Each after those that it depends on. */
   readonly services: ReadonlyMap<string, Service>;
   readonly report: Report;
 }
 
-function inStartOrder(all: ReadonlyMap<string, Fields>): ReadonlyMap<string, Service> {
+function inStartOrder(root: Fields): ReadonlyMap<string, Service> {
+  const jobs = root.named("jobs");
+  const services = root.named("services");
+  for (const [name, fields] of jobs) if (services.has(name)) fields.refuse("", "a service has this name too");
+  const all = new Map([...services, ...jobs]);
   const ordered = new Map<string, Service>();
   const visit = (name: string, trail: readonly string[]): void => {
     const fields = all.get(name);
     if (fields === undefined || ordered.has(name)) return;
     if (trail.includes(name)) return fields.refuse("depends_on", `is a cycle: ${[...trail, name].join(", ")}`);
     for (const other of fields.child("depends_on").keys()) visit(other, [...trail, name]);
-    ordered.set(name, { name, objectName: serviceObjectName(name), fields });
+    ordered.set(name, { name, objectName: serviceObjectName(name), fields, isJob: jobs.has(name) });
   };
   for (const name of all.keys()) visit(name, []);
   return ordered;
@@ -41,7 +47,7 @@ export function readProject({ config, outline = config, directory }: ComposeProj
   if (name === "") root.refuse("name", "is missing: expected the output of docker compose config");
   if (["default", "traefik"].includes(name) || name.startsWith("kube-"))
     root.refuse("name", `the namespace ${name} is the cluster's own; choose another name with -p`);
-  const services = inStartOrder(root.named("services"));
+  const services = inStartOrder(root);
   if (services.size === 0) root.refuse("services", "there are none; if all have profiles, pass --profile");
   const namespace = namespaceOf(name);
   return { name, namespace, directory, root, outline: new Fields(outline, report), services, report };
@@ -63,6 +69,10 @@ export function podOwnerOf(project: Project, service: Service): Service {
     visited.add(owner);
     const [kind, name = ""] = (owner.fields.text("network_mode") ?? "").split(":");
     if (kind !== "service") break;
+    if (owner.isJob) {
+      owner.fields.refuse("network_mode", `a job cannot join the network of ${name}; reach it by its name instead`);
+      break;
+    }
     if (!project.services.has(name)) owner.fields.refuse("network_mode", `there is no service ${name}`);
     owner = project.services.get(name) ?? owner;
   }

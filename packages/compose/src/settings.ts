@@ -38,7 +38,7 @@ function entriesAt(fields: Fields, scope: Scope, name = ""): readonly Entry[] {
 
 function refuseMisplaced(project: Project, value: unknown, trail: readonly string[]): void {
   if (!isRecord(value) && !Array.isArray(value)) return;
-  const isPlace = trail.length === 2 && (trail[0] === "services" || trail[0] === "volumes");
+  const isPlace = trail.length === 2 && ["services", "jobs", "volumes"].includes(trail[0] ?? "");
   for (const [key, item] of Object.entries(value)) {
     if (key === extension && !isPlace)
       project.report.refuse([...trail, key].join("."), "belongs at the top level, in a service or in a named volume");
@@ -55,10 +55,12 @@ function* fileEntries(project: Project): Generator<Entry> {
     for (const [name, fields] of top.named(scope)) yield* entriesAt(fields, scope, volumeKey(name));
     for (const [name, fields] of outline.named(scope)) yield* entriesAt(fields.child(extension), scope, name);
   }
+  for (const [name, fields] of outline.named("jobs")) yield* entriesAt(fields.child(extension), "services", name);
 }
 
 function onlyServiceOf({ services }: Project): string | undefined {
-  return services.size === 1 ? [...services.keys()][0] : undefined;
+  const [first, ...others] = services.values().filter(({ isJob }) => !isJob);
+  return others.length === 0 ? first?.name : undefined;
 }
 
 function* hostEntries(project: Project, texts: readonly string[]): Generator<Entry> {

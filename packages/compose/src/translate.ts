@@ -8,6 +8,7 @@ import { namingServicesOf } from "./network/service-names.ts";
 import { stableAddressesOf } from "./network/stable-addresses.ts";
 import { fileObjectsOf } from "./pod/file-objects.ts";
 import { isOneShot } from "./pod/lifetime.ts";
+import { asStored } from "./pod/schedule.ts";
 import { workloadsOf } from "./pod/workloads.ts";
 import { labelsOf, podOwnerOf, readProject, type Service } from "./project.ts";
 import { readRecord, recordObject } from "./record.ts";
@@ -93,16 +94,18 @@ export function translate(input: ComposeProject, options: TranslateOptions = {})
   const portPlan = planPorts(context, storage, publications);
   const { clientAddress } = portPlan;
   const owners = [...project.services.values()].filter((service) => podOwnerOf(project, service) === service);
+  // As under Docker, no name leads to a job.
+  const named = owners.filter(({ isJob }) => !isJob);
   const objects = distinct(context, [
     { apiVersion: "v1", kind: "Namespace", metadata: { name: namespace, labels: labelsOf(project) } },
     ...storage.objects,
     recordObject(project, record),
     ...owners.flatMap((owner) => policyOf(context, owner, publications, routes) ?? []),
-    ...namingServicesOf(project, owners),
-    ...owners.flatMap((owner) => stableAddressesOf(project, owner)),
+    ...namingServicesOf(project, named),
+    ...named.flatMap((owner) => stableAddressesOf(project, owner)),
     ...loadBalancerOf(context, publications, clientAddress !== undefined),
     ...ingressesOf(context, routes),
-    ...workloadsOf(context, owners, storage).map((object) => withPortPlan(object, portPlan)),
+    ...workloadsOf(context, owners, storage).map((object) => asStored(withPortPlan(object, portPlan))),
   ]);
   const services = Array.from(project.services.values(), (service) => describe(context, service));
   const ports = publications.map(({ service, published, target, protocol }) => {

@@ -133,7 +133,7 @@ export interface Problem {
 export interface TranslatedService {
   /** Its name in the Compose file. */
   readonly name: string;
-  /** A Job is immutable: delete it before you apply a changed one. */
+  /** A Job is immutable: delete it before you apply a changed one. An entry of `jobs` has a CronJob instead, or no object. */
   readonly kind: "Deployment" | "Job";
   /** With `network_mode: service:X`, it is that of X. */
   readonly objectName: string;

@@ -75,7 +75,8 @@ const unsupported: readonly Row[] = [
 ];
 
 export function reportUnreadKeys(root: Fields, report: Report): void {
-  for (const { path, parent, key } of root.unread()) {
+  for (const { path, parent: section, key } of root.unread()) {
+    const parent = section.replace(/^jobs\./, "services.");
     if (settled[parent]?.split(" ").includes(key)) continue;
     const reasonIn = (rows: readonly Row[]): string | undefined =>
       rows.find(([place, keys]) => place === parent && keys.split(" ").includes(key))?.[2];

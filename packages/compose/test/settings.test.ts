@@ -55,7 +55,7 @@ test("all problems are refused at once, each by its key or flag", () => {
     web: { volumes: [bind("/var/run/docker.sock", "/s", { "x-revoada": {} })], tty: "maybe", use_api_socket: true },
   };
   const flags = { host: ["wbe=a.org"], size: "20GB", maxLoss: "5s", address: "home", volume: ["media"] };
-  const lines = refusals(services, { flags, top: { jobs: { a: 1 }, "x-revoada": { max_loss: "1m" } } });
+  const lines = refusals(services, { flags, top: { tasks: { a: 1 }, "x-revoada": { max_loss: "1m" } } });
   expect(
     lines
       .split("\n")
@@ -67,13 +67,13 @@ test("all problems are refused at once, each by its key or flag", () => {
     "--max-loss",
     "--size",
     "--volume",
-    "jobs",
     "services.app.build",
     "services.app.healthcheck.jitter",
     "services.web.tty",
     "services.web.use_api_socket",
     "services.web.volumes.0.x-revoada",
     "services.web.volumes[0]",
+    "tasks",
     "x-revoada.max_loss",
   ]);
   expect(lines).toContain("did you mean max-loss?");

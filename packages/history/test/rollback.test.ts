@@ -348,3 +348,14 @@ test("pods that do not pass the scheduler end a rollback before its commit", asy
     message: expect.stringContaining("nodeName"),
   });
 });
+
+test("a rollback brings back the project's scheduled jobs, and removes later ones", async () => {
+  const cronJob = (name: string, schedule: string) =>
+    own("batch/v1", "CronJob", name, { spec: { schedule, jobTemplate: { spec: (job(name, "v1") as Job).spec } } });
+  const world = await World.start(record(), service("web"), cronJob("dump", "0 3 1 7 *"));
+  await world.take();
+  await world.apply(cronJob("dump", "0 4 1 7 *"), cronJob("prune", "0 5 1 7 *"));
+  await world.settle(5_000);
+  expect(await world.rollBack(1)).toMatchObject({ phase: "Succeeded", warnings: [] });
+  expect(await world.list("CronJob")).toMatchObject([{ metadata: { name: "dump" }, spec: { schedule: "0 3 1 7 *" } }]);
+});

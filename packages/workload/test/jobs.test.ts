@@ -11,7 +11,7 @@ import {
   refOf,
   timestamp,
 } from "@revoada/workload/objects";
-import { asStandbyVolume } from "@revoada/workload/conventions";
+import { asStandbyVolume, skipsOverlapsAnnotation } from "@revoada/workload/conventions";
 import { writesCopiedCondition } from "@revoada/workload/unstable/volumes";
 import { describe, expect, test } from "vitest";
 import { nextTime } from "../src/driver/next-time.ts";
@@ -230,6 +230,22 @@ test.each([
     expect(cluster.errors).toEqual([]);
   },
 );
+
+test.each([
+  ["false", 1],
+  ["true", 0],
+])("with skip-overlaps %s, a time that fell into a run starts %i jobs after it", async (value, count) => {
+  await using cluster = await started();
+  const forbidding = cronJob({ concurrencyPolicy: "Forbid" });
+  await cluster.apply({
+    ...forbidding,
+    metadata: { ...forbidding.metadata, annotations: { [skipsOverlapsAnnotation]: value } },
+  });
+  await cluster.clock.advanceAsync(11 * 60_000);
+  for (const pod of await active(cluster)) await end(cluster, pod, "Succeeded");
+  await cluster.clock.advanceAsync(1_000);
+  expect((await active(cluster)).length).toBe(count);
+});
 
 test("a schedule keeps as many finished jobs as it says", async () => {
   await using cluster = await started();

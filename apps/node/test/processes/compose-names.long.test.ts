@@ -86,6 +86,12 @@ describe.skipIf(obstacle !== undefined || !hasNginx)("the names of Compose servi
     expect(await shop.sh(fetch("db", "inner:8001"))).toBe("beside\n");
   });
 
+  test("a name with a dot needs no search domain, also that of another project's service", async () => {
+    expect(await edge.sh("revoada compose exec -T status cat /etc/resolv.conf")).toContain("options ndots:1");
+    expect(await edge.sh(fetch("proxy", "127.0.0.1/status.shop"))).toBe("shop status\n");
+    expect(await edge.sh(fetch("proxy", "status.shop:8000"))).toBe("shop status\n");
+  });
+
   test("a one-off container has the names of its service, whose own name leads to the running one", async () => {
     expect(await shop.sh("revoada compose run --rm -T web wget -qO- http://storefront:8000")).toMatch(/^shop$/m);
     expect(await shop.sh("revoada compose run --rm -T db wget -qO- http://db:8000")).toMatch(/^db$/m);

@@ -1,4 +1,5 @@
 /** `run`, `exec`, `cp`, `pull` and `ls` of `revoada compose`, with a real daemon and containerd. */
+import { execFileSync } from "node:child_process";
 import { appendFileSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { buildImage } from "@revoada/runtime-cri/unstable/testing";
@@ -25,8 +26,82 @@ async function bareImage(name: string): Promise<string> {
   return image;
 }
 
+/** A project that is read by a stand-in for Compose 5.8. `writeNewer` takes the keys of that version, as Compose prints them. */
+function newerProject(name: string) {
+  const own = project(name);
+  const directory = join(machine.directory, name);
+  const real = execFileSync("sh", ["-c", "command -v docker-compose"], { encoding: "utf8" }).trim();
+  const words = [process.execPath, join(import.meta.dirname, "programs/newer-compose.ts"), real];
+  mkdirSync(join(directory, "newer"));
+  writeFileSync(join(directory, "newer/docker"), `#!/bin/sh\nshift; exec ${words.join(" ")} "$@"`, { mode: 0o755 });
+  return {
+    write: own.write,
+    sh: (script: string, code?: number) => own.sh(`PATH=$PWD/newer:$PATH; ${script}`, code),
+    writeNewer: (model: object) => writeFileSync(join(directory, "newer.json"), JSON.stringify(model)),
+  };
+}
+
 describe.skipIf(obstacle !== undefined)("revoada compose", { concurrent: true }, () => {
   sharesComposeMachine();
+
+  test("a job runs on its schedule or through run, after the jobs that it depends on, until down", async () => {
+    const { sh, write, writeNewer } = newerProject("jobs");
+    const volumes = [{ type: "volume", source: "store", target: "/store" }];
+    const step = (name: string, more: object) => job(`echo ${name} $$MARK | tee -a /store/runs`, { volumes, ...more });
+    const after = (name: string) => ({ [name]: { condition: "service_completed_successfully" } });
+    const manual = { triggers: { manual: true } };
+    const tick = step("tick", { triggers: { schedule: [{ cron: "* * * * *" }] }, environment: { MARK: "1" } });
+    const others = {
+      migrate: step("migrate", { ...manual, depends_on: { web: { condition: "service_started" } } }),
+      seed: step("seed", { ...manual, depends_on: after("migrate"), profiles: ["tools"] }),
+      broken: job("echo no table; exit 3", manual),
+      report: step("report", { ...manual, depends_on: after("broken") }),
+    };
+    write({ web: server(":", { volumes }) }, { volumes: { store: {} } });
+    writeNewer({ jobs: { tick, ...others } });
+    expect(await sh("revoada compose up")).toContain("tick: scheduled at * * * * *");
+    expect(await sh("revoada compose up --dry-run")).toMatch(/tick +keep/);
+    expect(await sh("revoada compose run --rm -T seed")).toMatch(/^seed$/m);
+    expect(await sh("revoada compose run --rm -T report", 1)).toMatch(/broken \| no table[^]*exited with code 3/);
+    expect(await sh("revoada compose exec -T web grep -v tick /store/runs")).toBe("migrate\nseed\n");
+    await eventually(async () => expect(await sh("revoada compose logs tick")).toContain("tick | tick 1"));
+    expect(await sh("revoada compose restart tick", 2)).toContain("tick is a job");
+
+    writeNewer({ jobs: { ...others, tick: { ...tick, environment: { MARK: "2" } } } });
+    expect(await sh("revoada compose up --dry-run")).toMatch(/web +keep\n.*tick +recreate/);
+    await sh("revoada compose up; revoada compose stop; revoada compose start");
+    expect(await sh("revoada compose run --rm -T tick")).toMatch(/^tick 2$/m);
+    writeNewer({ jobs: { tick: { ...tick, ...manual }, tock: tick } });
+    await sh("revoada compose up");
+    expect(await sh("k get cronjobs -o name")).toBe("cronjob.batch/tock\n");
+    await sh("revoada compose down");
+    await eventually(async () => expect(await sh("k get cronjobs,jobs,pods,secrets -o name")).toBe(""));
+  });
+
+  test("a service has its umask, and no variables of Kubernetes", async () => {
+    const { sh, write, writeNewer } = newerProject("mask");
+    write({ web: server("umask >/tmp/mask") });
+    writeNewer({ services: { web: { umask: 0o27 } } });
+    await sh("revoada compose up");
+    expect(await sh("revoada compose exec -T web cat /tmp/mask")).toBe("0027\n");
+    expect(await sh("revoada compose run --rm -T web sh -c umask")).toMatch(/^0027$/m);
+    expect(await sh("revoada compose exec -T web env; revoada compose run --rm -T web env")).not.toContain(
+      "KUBERNETES_",
+    );
+  });
+
+  test("up waits for the start period of an image, also under a test of the file", async () => {
+    const { sh, write } = project("slow");
+    const image = "revoada.internal/slow:1";
+    const archive = join(machine.directory, "slow-image.tar");
+    const check = { Test: ["CMD", "false"], Interval: 1e9, Retries: 1, StartPeriod: 3e11 };
+    buildImage(archive, { name: image, config: { Healthcheck: check } });
+    await machine.importImage(archive);
+    const healthcheck = { test: "test -e /tmp/up", interval: "1s", retries: 1 };
+    write({ db: server("sleep 35; touch /tmp/up", { image, healthcheck }) });
+    await sh("revoada compose up");
+    expect(await sh("k get pods -o yaml")).not.toContain("ImageHealthTimings");
+  });
 
   test("run before the first up imports, starts only dependencies, and passes all bytes and the exit code", async () => {
     const { sh, write, pods } = project("first");

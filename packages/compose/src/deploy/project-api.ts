@@ -4,6 +4,7 @@ import { formatSpan } from "@revoada/fabric/unstable/commands";
 import { unlessCode } from "@revoada/fabric/unstable/failures";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import { namespaceOf, projectLabel } from "../names.ts";
+import { asStored, fromStored } from "../pod/schedule.ts";
 import type { Caller } from "./caller.ts";
 import type { ClusterClient } from "./client.ts";
 
@@ -15,6 +16,7 @@ const fieldManager = "revoada-compose";
 const collections: Readonly<Record<string, string>> = {
   AppHistory: "/apis/history.revoada.dev/v1/namespaces/*/apphistories",
   ConfigMap: "/api/v1/namespaces/*/configmaps",
+  CronJob: "/apis/batch/v1/namespaces/*/cronjobs",
   DaemonSet: "/apis/apps/v1/namespaces/*/daemonsets",
   Deployment: "/apis/apps/v1/namespaces/*/deployments",
   Event: "/api/v1/namespaces/*/events",
@@ -133,7 +135,8 @@ export class ProjectApi {
     return this.#patch(object, { dryRun: "All" }, onWarning);
   }
 
-  async delete({ kind, metadata }: KubernetesObject, graceSeconds?: number): Promise<void> {
+  async delete(object: KubernetesObject, graceSeconds?: number): Promise<void> {
+    const { kind, metadata } = asStored(object);
     const grace = graceSeconds === undefined ? {} : { gracePeriodSeconds: String(graceSeconds) };
     const call = {
       method: "DELETE",
@@ -164,13 +167,19 @@ export class ProjectApi {
     throw new FabricError("COMPOSE_TIMEOUT", `waited ${formatSpan(timeoutMs)} for ${what}`, { retryable: true });
   }
 
-  #patch<T extends KubernetesObject>(body: T, query: object, onWarning?: (warning: string) => void): Promise<T> {
-    return this.client.call(this.pathOf(body.kind, body.metadata.name), {
+  async #patch<T extends KubernetesObject>(
+    object: T,
+    query: object,
+    onWarning?: (warning: string) => void,
+  ): Promise<T> {
+    const body = asStored(object);
+    const stored = await this.client.call<T>(this.pathOf(body.kind, body.metadata.name), {
       method: "PATCH",
       query: { fieldManager, force: "true", ...query },
       body,
       ...(onWarning && { onWarning }),
       signal: this.caller.signal,
     });
+    return body === object ? stored : (fromStored(stored) as T);
   }
 }

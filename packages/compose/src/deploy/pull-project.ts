@@ -6,7 +6,7 @@ import { note, warn } from "./caller.ts";
 import { checkDirectory } from "./identity/own-directory.ts";
 import type { ComposeProgram } from "./local/compose-program.ts";
 import { configOf } from "./local/config.ts";
-import { translateProject } from "./local/translation.ts";
+import { translateProject, withScheduledJobs } from "./local/translation.ts";
 import { apiOf, keyOf, type ProjectApi, type ProjectTarget } from "./project-api.ts";
 import { withAdditionsOf } from "./up/additions.ts";
 import type { Step } from "./up/plan.ts";
@@ -56,7 +56,7 @@ async function read(
     untouched: Object.keys(configOf(project).services ?? {}),
     inactive: [...parseRecord(record).services.keys()],
   });
-  return { project, translation, untouched, running, hasNamespace };
+  return { project, translation: withScheduledJobs(translation), untouched, running, hasNamespace };
 }
 
 /** A step for each service, so that one that shares a pod can be pulled alone. */

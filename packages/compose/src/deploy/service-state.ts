@@ -8,6 +8,7 @@ import {
   stateOfPod,
   statusOf,
 } from "@revoada/workload/unstable/programs";
+import { isScheduled } from "../pod/schedule.ts";
 import { currentEndings, isJob, isStopped, type Member, replicasOf, type Running, type Workload } from "./workloads.ts";
 
 const pullFailures = new Set(["ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull", "InvalidImageName"]);
@@ -50,6 +51,7 @@ export function recentCrash(pods: readonly Pod[], nowMs: number): string | undef
 }
 
 function stateOfJob({ workload, pods: [pod] }: Running): State {
+  if (isScheduled(workload)) return { phase: "ready", text: `scheduled at ${workload.schedule.schedule}` };
   const { conditions } = workload.status ?? {};
   if (isConditionTrue(conditions, "Complete")) return { phase: "ready", text: "completed", pod };
   if (isStopped(workload)) return { phase: "ready", text: "stopped" };

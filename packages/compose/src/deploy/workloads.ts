@@ -1,4 +1,4 @@
-/** The Deployments and Jobs that run a project's services. */
+/** The Deployments, Jobs and CronJobs that run a project's services. */
 import {
   type DockerOptions,
   dockerOptionsAnnotation,
@@ -18,7 +18,8 @@ import {
   type ReplicaSet,
 } from "@revoada/workload/objects";
 import { serviceLabel } from "../names.ts";
-import type { ProjectApi } from "./project-api.ts";
+import { fromStored, isScheduled } from "../pod/schedule.ts";
+import { type ProjectApi, unlessForbidden } from "./project-api.ts";
 
 const revisionAnnotation = "deployment.kubernetes.io/revision";
 
@@ -145,7 +146,14 @@ function newestFirst({ metadata: one }: Pod, { metadata: other }: Pod): number {
 
 export async function readRunning(api: ProjectApi): Promise<readonly Running[]> {
   // Read first, so that the ReplicaSet of each observed generation is listed.
-  const workloads = await api.listOwn<Workload>("Deployment", "Job");
+  const [listed, cronJobs = []] = await Promise.all([
+    api.listOwn<Workload>("Deployment", "Job"),
+    api.listOwn("CronJob").catch(unlessForbidden),
+  ]);
+  const workloads = [
+    ...listed.filter((one) => controllerOf(one)?.kind !== "CronJob"),
+    ...(cronJobs.map(fromStored) as Workload[]),
+  ];
   const [allSets, allPods] = await Promise.all([api.listOwn<ReplicaSet>("ReplicaSet"), api.listOwn<Pod>("Pod")]);
   return workloads.map((workload) => {
     const sets = controlledBy([workload], allSets);
@@ -153,7 +161,8 @@ export async function readRunning(api: ProjectApi): Promise<readonly Running[]> 
     const ofService = allPods.filter(
       (pod) => controllerOf(pod)?.kind === "ReplicaSet" && serviceOf(pod) === serviceOf(workload),
     );
-    const own = (isJob(workload) ? controlledBy([workload], allPods) : ofService).toSorted(newestFirst);
+    const jobs = isScheduled(workload) ? controlledBy([workload], listed) : [workload];
+    const own = (isJob(workload) ? controlledBy(jobs, allPods) : ofService).toSorted(newestFirst);
     const current = isJob(workload) ? own : controlledBy(currentSets(workload, sets), own);
     const pods = current.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
     return { workload, pods, oldPods: own.filter((pod) => !pods.includes(pod)) };

@@ -93,7 +93,7 @@ function scopesOf(project: Project, owner: Service, all: readonly Name[]): reado
 }
 
 export function namingServicesOf(project: Project, owners: readonly Service[]): readonly KubernetesService[] {
-  const names = readNames(project);
+  const names = readNames(project).filter(({ owner }) => owners.includes(owner));
   return owners.map((owner) => {
     const aliases = aliasesOf(owner, names);
     const annotations = {

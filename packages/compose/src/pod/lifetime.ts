@@ -26,7 +26,8 @@ export function restartPolicyOf({ fields }: Service): RestartPolicy {
 }
 
 /** Whether a service must end before anything goes on. `restart` says nothing of that: servers have `no` too. */
-export function isOneShot({ services, settings }: Context, { name }: Service): boolean {
+export function isOneShot({ services, settings }: Context, { name, isJob }: Service): boolean {
+  if (isJob) return true;
   const stated = settings.get(`services.${name}.one-shot`);
   if (stated !== undefined) return stated === "true";
   const waits = [...services.values()].flatMap((other) => other.fields.named("depends_on").get(name) ?? []);
@@ -65,7 +66,8 @@ function dependencyOf(context: Context, service: Service, name: string, fields: 
   if (![completed, "service_started", "service_healthy"].includes(condition))
     return fields.refuse("condition", `${condition} is not supported`);
   if (other === undefined) return isRequired ? fields.refuse("", "there is no such service") : undefined;
-  if (replicasOf(other) === 0) return undefined;
+  // `run` starts the jobs that a job depends on. As under Docker, a schedule does not.
+  if (replicasOf(other) === 0 || other.isJob) return undefined;
   if (!isRequired) return fields.warn("required", `is false, so ${service.name} does not wait for ${name}`);
   const owner = podOwnerOf(context, service);
   if (owner !== service) return fields.warn("", `has no effect: ${service.name} starts in the pod of ${owner.name}`);

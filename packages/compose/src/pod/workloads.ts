@@ -22,6 +22,7 @@ import type { Storage } from "../storage/storage.ts";
 import { healthCheckOf } from "./container.ts";
 import { isOneShot, relationsOf, restartOf, restartPolicyOf } from "./lifetime.ts";
 import { PodParts } from "./pod-parts.ts";
+import { scheduled } from "./schedule.ts";
 import { templateOf } from "./template.ts";
 
 /** Changes with the templates of {@link restartsWith}. */
@@ -116,6 +117,14 @@ function deploymentOf(context: Context, service: Service, plain: PodTemplateSpec
   };
 }
 
+/** Undefined for a job that only `run` starts, unless this is for that. */
+function workloadOf(context: Context, owner: Service, template: PodTemplateSpec): Deployment | Job | undefined {
+  if (!isOneShot(context, owner)) return deploymentOf(context, owner, template);
+  const job = jobOf(context, owner, template);
+  if (!owner.isJob) return job;
+  return scheduled(job, owner.fields) ?? (context.options.isOneOff ? job : undefined);
+}
+
 /** The Secrets of these pods, then their Deployments and Jobs. */
 export function workloadsOf(
   context: Context,
@@ -134,8 +143,10 @@ export function workloadsOf(
     const followed = members.flatMap(restartsWith).flatMap((name) => digests.get(name) ?? []);
     if (followed.length > 0) template = annotated(template, restartsWithAnnotation, digest(followed));
     for (const { name } of members) digests.set(name, digest(template));
+    const workload = workloadOf(context, owner, template);
+    if (workload === undefined) continue;
     secrets.push(...parts.secrets);
-    workloads.push((isOneShot(context, owner) ? jobOf : deploymentOf)(context, owner, template));
+    workloads.push(workload);
   }
   return [...secrets, ...workloads];
 }

@@ -7,8 +7,9 @@ import type { Mount } from "./mounts.ts";
 import { needsHardware } from "./nodes.ts";
 import { claimOf, mainClaim, type PlacedMount } from "./place.ts";
 
-const pathsOf = ({ record }: History, { name }: Service): readonly string[] =>
-  record.imageVolumes.get(name)?.split("\n").filter(Boolean) ?? [];
+/** A job keeps none from one run to the next. */
+const pathsOf = ({ record }: History, { name, isJob }: Service): readonly string[] =>
+  isJob ? [] : (record.imageVolumes.get(name)?.split("\n").filter(Boolean) ?? []);
 
 /** While they were unknown, the node kept them in the service's directory of the main claim. */
 function recallPlaces(history: History, service: Service, mounts: readonly Mount[]): void {
@@ -83,7 +84,7 @@ export function placeUnknownVolumes(context: Context, besideData: ReadonlySet<Se
   const paths = new Map<Service, string>();
   for (const service of services.values()) {
     const volume = service.name + ofImage;
-    if (besideData.has(service)) {
+    if (besideData.has(service) && !service.isJob) {
       const earlier = record.places.get(volume) ?? context.abandoned.get(volume);
       const place = earlier ?? freePlace(context, mainClaim, `anonymous/${service.objectName}`);
       record.places.set(volume, place);

@@ -42,7 +42,10 @@ export const isWithin = (path: string, directory: string): boolean =>
 export const localPathOf = ({ directory }: Project, volume: string): string => posix.resolve("/", directory, volume);
 
 function isWrittenRelative({ outline }: Project, service: Service, target: string | undefined): boolean {
-  const mounts = outline.child("services").child(service.name).list("volumes");
+  const mounts = outline
+    .child(service.isJob ? "jobs" : "services")
+    .child(service.name)
+    .list("volumes");
   return /^[^/~]/.test(mounts.find((mount) => mount.text("target") === target)?.text("source") ?? "");
 }
 
@@ -87,6 +90,8 @@ function sourceOf(project: Project, service: Service, fields: Fields, target: st
   const options = fields.child("volume");
   const common = { isFilled: options.flag("nocopy") !== true, subPath: subPathOf(options) };
   if (volume !== "") return { kind: "named", volume, ...common };
+  // Each run of a job is a new container.
+  if (service.isJob) return { kind: "scratch", volume: "", ...common };
   if (replicasOf(service) <= 1) return { kind: "anonymous", volume: service.name + target, ...common };
   fields.warn("", "each replica has its own, which is deleted with its pod");
   return { kind: "scratch", volume: "", ...common };

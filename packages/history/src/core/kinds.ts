@@ -12,7 +12,7 @@ const selectorsOf = (kinds: Readonly<Record<string, readonly string[]>>): readon
 const ownKinds = selectorsOf({
   "": ["ConfigMap", "Secret", "Service"],
   apps: ["Deployment", "ReplicaSet"],
-  batch: ["Job"],
+  batch: ["CronJob", "Job"],
   "networking.k8s.io": ["Ingress", "NetworkPolicy"],
 });
 
@@ -22,7 +22,6 @@ export const namespaceKinds: readonly ResourceSelector[] = [
   ...selectorsOf({
     "": ["PersistentVolumeClaim", "Pod", "ReplicationController"],
     apps: ["DaemonSet", "StatefulSet"],
-    batch: ["CronJob"],
     "images.revoada.dev": ["ImageHandover"],
   }),
 ];

@@ -3,6 +3,7 @@ import { idOf, inPlaceOf, laterPrograms, reowned, restoredService } from "@revoa
 import { withJobSelector } from "@revoada/workload/admission";
 import {
   controllerOf,
+  type CronJob,
   isPodFinished,
   isSame,
   type Job,
@@ -93,6 +94,9 @@ function restoredObjects(situation: Situation, present: ById, warnings: string[]
       return [withJobSelector(renewed(withRestoredImages(object, saved.images), situation) as Job)];
     }
     let objects: Objects = [withRestoredImages(object, saved.images)];
+    // Without the time of its last run, it would run again at once.
+    const { status } = (now ?? {}) as Partial<CronJob>;
+    if (object.kind === "CronJob") objects = objects.map((one) => ({ ...one, ...(status && { status }) }));
     if (isRecord(object)) objects = [restoredRecord(object, now)];
     if (object.kind === "Ingress") objects = [withoutHosts(withPresentState(object, now), taken) ?? []].flat();
     if (object.kind === "Service") {

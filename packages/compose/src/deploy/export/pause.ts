@@ -1,6 +1,7 @@
 /** The Kubernetes API offers no snapshot and no freeze, so the data of one instant needs stopped services. */
 import { messageOf } from "@revoada/fabric/util";
 import { isPodFinished, type Pod } from "@revoada/workload/objects";
+import { isScheduled } from "../../pod/schedule.ts";
 import { note, warn } from "../caller.ts";
 import { checkFleetingData } from "../data/image-volumes.ts";
 import { isHelper } from "../helper-pods.ts";
@@ -109,6 +110,8 @@ export class Pause {
   }
 
   async #readGenerations(): Promise<string> {
-    return (await this.#users()).map(({ workload: { metadata } }) => `${metadata.uid} ${metadata.generation}`).join();
+    const versionOf = ({ workload, pods }: Running): string =>
+      `${workload.metadata.uid} ${workload.metadata.generation} ${isScheduled(workload) ? pods[0]?.metadata.uid : ""}`;
+    return (await this.#users()).map(versionOf).join();
   }
 }

@@ -12,7 +12,7 @@ import { importFailure } from "../local/local-data.ts";
 import { runScript } from "../pod-script.ts";
 import type { ProjectApi } from "../project-api.ts";
 import { awaitStopped } from "../removal.ts";
-import { serviceOf, type Workload } from "../workloads.ts";
+import { readRunning, serviceOf, type Workload } from "../workloads.ts";
 import { ClaimCopy } from "./claim-copy.ts";
 import { type Followed, mountsPath } from "./versions.ts";
 
@@ -130,7 +130,7 @@ export async function tidyFollowed(
       );
     for (const { volume, claim, subPath } of dropped) {
       // A stopped service that this up has left alone has no pod.
-      const templates = (await api.listOwn<Workload>("Deployment", "Job")).map(({ spec }) => spec.template);
+      const templates = (await readRunning(api)).map(({ workload }) => workload.spec.template);
       const isUsed = [...templates, ...(await api.list<Pod>("Pod"))].some(({ spec }) => mountsPath(spec, subPath));
       if (isUsed || (await api.get("PersistentVolumeClaim", claim)) === undefined) continue;
       const failure = (why: string) => importFailure({ volume }, why);

@@ -2,6 +2,7 @@
 import { FabricError } from "@revoada/fabric";
 import type { Node } from "@revoada/workload/objects";
 import { publishedName } from "../../names.ts";
+import { isScheduled } from "../../pod/schedule.ts";
 import type { PublishedPort } from "../../types.ts";
 import { note } from "../caller.ts";
 import { startStep } from "../life/steps.ts";
@@ -50,7 +51,7 @@ export async function awaitApp(api: ProjectApi, options: AwaitOptions): Promise<
       "COMPOSE_SERVICE_FAILED",
       "its services have been removed since. To bring them back, add --again",
     );
-  const servers = running.filter(({ workload }) => !hasCompleted(workload));
+  const servers = running.filter(({ workload }) => !hasCompleted(workload) && !isScheduled(workload));
   const stopped = servers.filter(({ workload }) => isStopped(workload));
   const started = startsStopped && stopped.length === servers.length ? stopped : [];
   const resting = stopped.filter((one) => !started.includes(one)).map(({ workload }) => serviceOf(workload));

@@ -2,12 +2,14 @@
 import { FabricError } from "@revoada/fabric";
 import { restartAnnotation } from "@revoada/workload/conventions";
 import { profilesAnnotation } from "../../names.ts";
+import { isScheduled } from "../../pod/schedule.ts";
 import type { ComposeProject } from "../../types.ts";
 import type { ComposeProgram } from "../local/compose-program.ts";
 import { configOf } from "../local/config.ts";
 import { selectServices } from "../members.ts";
 import type { ProjectApi } from "../project-api.ts";
-import { isJob, membersOf, readRunning, type Running } from "../workloads.ts";
+import { refusal } from "../refusal.ts";
+import { isJob, membersOf, readRunning, type Running, serviceOf } from "../workloads.ts";
 import { canEnd } from "./node-support.ts";
 
 /** What to stop, start, restart or remove. */
@@ -36,6 +38,17 @@ export function hasAny(running: Running, names: readonly string[]): boolean {
 export async function readProject(api: ProjectApi, { services = [] }: LifeOptions): Promise<readonly Running[]> {
   if (services.length > 0) await selectServices(api, services);
   return readRunning(api);
+}
+
+/** As {@link readProject}, but without the scheduled jobs, which Docker neither stops nor starts. */
+export async function readServices(api: ProjectApi, options: LifeOptions): Promise<readonly Running[]> {
+  const all = await readProject(api, options);
+  const job = all.find((one) => isScheduled(one.workload) && hasAny(one, options.services ?? []));
+  if (job !== undefined)
+    throw refusal(
+      `${serviceOf(job.workload)} is a job. Start it with revoada compose run, or end its schedule with down`,
+    );
+  return all.filter(({ workload }) => !isScheduled(workload));
 }
 
 export function notUp({ namespace, client }: ProjectApi): FabricError {

@@ -5,7 +5,7 @@ import { apiOf, type ProjectApi, type ProjectTarget } from "../project-api.ts";
 import { restartsWithAnnotation, type Step } from "../up/plan.ts";
 import { rollOut } from "../up/rollout.ts";
 import { annotationOf, dependsOn, type Running, serviceOf } from "../workloads.ts";
-import { closureOf, hasAny, isEnabled, type LifeOptions, notUp, readProject } from "./choice.ts";
+import { closureOf, hasAny, isEnabled, type LifeOptions, notUp, readServices } from "./choice.ts";
 import { checkEditedFiles } from "./edited-files.ts";
 import { restartStep, startStep } from "./steps.ts";
 
@@ -26,7 +26,7 @@ async function run(
   stepOf: (live: Running) => Step,
 ): Promise<void> {
   const { services = [], local, program, noDeps, timeoutMs } = options;
-  const all = await readProject(api, options);
+  const all = await readServices(api, options);
   if (all.length === 0) throw notUp(api);
   const asked = all.filter((one) => (services.length === 0 ? isEnabled(one, options) : hasAny(one, services)));
   const chosen = noDeps ? asked : closureOf(asked, all, isDrawn);

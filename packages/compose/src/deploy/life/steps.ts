@@ -3,6 +3,7 @@ import { endingsOf } from "@revoada/workload/conventions";
 import type { Deployment, Job } from "@revoada/workload/objects";
 import { restoredDigestsOf } from "@revoada/workload/unstable/images";
 import { projectLabel, serviceLabel } from "../../names.ts";
+import { isScheduled } from "../../pod/schedule.ts";
 import type { ProjectApi } from "../project-api.ts";
 import { deletePods, stopServices } from "../removal.ts";
 import { needsStart } from "../service-state.ts";
@@ -121,5 +122,7 @@ function stopped(workload: Workload): Workload {
 export function withoutStarts(steps: readonly Step[]): readonly Step[] {
   return steps
     .filter(({ isStart }) => !isStart)
-    .map((step) => (step.isChanged ? { ...step, workload: stopped(step.workload) } : step));
+    .map((step) =>
+      step.isChanged && !isScheduled(step.workload) ? { ...step, workload: stopped(step.workload) } : step,
+    );
 }

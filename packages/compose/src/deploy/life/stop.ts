@@ -13,7 +13,7 @@ import { endInOrder, prune, stopServices } from "../removal.ts";
 import { hasCompleted } from "../service-state.ts";
 import { belongsTo, publishedBy } from "../up/untouched.ts";
 import { dependsOn, isJob, membersOf, type Running } from "../workloads.ts";
-import { closureOf, hasAny, isInFiles, type LifeOptions, notUp, readProject } from "./choice.ts";
+import { closureOf, hasAny, isInFiles, type LifeOptions, notUp, readProject, readServices } from "./choice.ts";
 import { checkDependants } from "./node-support.ts";
 import { stopWorkload } from "./steps.ts";
 
@@ -33,7 +33,7 @@ function withPodsToEnd(running: Running): Running {
 export async function stopProject(target: ProjectTarget, options: LifeOptions = {}): Promise<void> {
   const api = apiOf(target);
   const { services = [], local, graceSeconds } = options;
-  const all = await readProject(api, options);
+  const all = await readServices(api, options);
   if (all.length === 0) {
     // As under Compose, so that a script can stop an app in any state. A misspelt project is still an error.
     if ((await api.get("ConfigMap", recordName)) === undefined) throw notUp(api);

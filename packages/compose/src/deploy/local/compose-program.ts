@@ -3,9 +3,11 @@ import { existsSync } from "node:fs";
 import { delimiter, dirname, join, resolve } from "node:path";
 import { FabricError } from "@revoada/fabric";
 import { runProgram } from "@revoada/fabric/unstable/commands";
+import { unlessCode } from "@revoada/fabric/unstable/failures";
 import { parse as parseYaml } from "yaml";
 import type { ComposeProject } from "../../types.ts";
 import { type Caller, warn } from "../caller.ts";
+import { configOf, type ServiceConfig } from "./config.ts";
 import { defaultNameOf, nameBeforeRename } from "./marks.ts";
 
 const candidates = [["docker", "compose"], ["docker-compose"]];
@@ -15,6 +17,9 @@ const defaultFiles = ["compose.yaml", "compose.yml", "docker-compose.yml", "dock
 const howToInstall =
   "Install the package docker-compose (Debian 13) or docker-compose-v2 (Ubuntu), or save the program from " +
   "https://github.com/docker/compose/releases as /usr/local/bin/docker-compose. Docker itself is not needed";
+
+const newerKeys = /additional propert.*\b(jobs|umask|use_service_name_alias)\b/i;
+const howToUpdate = "This key needs Docker Compose 5.8 or later, from https://github.com/docker/compose/releases";
 
 type Variables = Caller["environment"];
 
@@ -68,6 +73,7 @@ export class ComposeProgram {
   readonly #shownWarnings = new Set<string>();
   #source: ProjectSource;
   #located: Promise<string> | undefined;
+  #jobs: Promise<ReadonlyMap<string, ServiceConfig>> | undefined;
   /** Whether a flag or the environment gives the project its name. */
   readonly isNamed: boolean;
 
@@ -89,18 +95,20 @@ export class ComposeProgram {
     return { config: JSON.parse(await this.#run(["config", "--format", "json"])), directory };
   }
 
-  /** With `services`, the project has these, whatever their profiles. */
+  /** With `services`, the project has these, whatever their profiles. They may be jobs. */
   async project(services: readonly string[] = []): Promise<ComposeProject> {
     const directory = await this.#locate();
-    const json = await this.#run(["config", "--format", "json", "--", ...services], true);
+    const { profiles, names } = await this.#selectionOf(services);
+    const json = await this.#run([...profiles, "config", "--format", "json", "--", ...names], true);
     const flags = ["--no-path-resolution", ...(await this.#ifKnown("--no-env-resolution"))];
-    const yaml = await this.#run(["config", ...flags, "--", ...services]);
+    const yaml = await this.#run([...profiles, "config", ...flags, "--", ...names]);
     return { config: JSON.parse(json), outline: parseYaml(yaml), directory };
   }
 
-  /** The services of all profiles. */
+  /** The services and jobs of all profiles. */
   async allServices(): Promise<readonly string[]> {
-    return (await this.#run(["--profile=*", "config", "--services"])).split("\n").filter(Boolean);
+    const [services, jobs] = await Promise.all([this.#run(["--profile=*", "config", "--services"]), this.#allJobs()]);
+    return [...services.split("\n").filter(Boolean), ...jobs.keys()];
   }
 
   /** The values of variables, also from `.env`. Compose fills them into a project of ours, because `config --environment` garbles line breaks. */
@@ -120,6 +128,30 @@ export class ComposeProgram {
     return Object.fromEntries(
       found.map(([name, text]) => [name, text ? text.slice(1).replaceAll("$$", "$") : undefined]),
     );
+  }
+
+  /** Compose has no list of them. Without interpolation, it prints the model even if another profile lacks its files. */
+  #allJobs(): Promise<ReadonlyMap<string, ServiceConfig>> {
+    const words = ["--profile=*", "config", "--format", "json"];
+    this.#jobs ??= this.#run(words)
+      .catch(unlessCode("COMPOSE_INVALID"))
+      .then((json) => json ?? this.#run([...words, "--no-interpolate"]))
+      .catch(unlessCode("COMPOSE_INVALID"))
+      .then((json = "{}") => new Map(Object.entries(configOf({ config: JSON.parse(json) }).jobs ?? {})));
+    return this.#jobs;
+  }
+
+  /** `config` selects only services by name. It prints the jobs of the enabled profiles, without the services that they need. */
+  async #selectionOf(wanted: readonly string[]): Promise<Record<"profiles" | "names", readonly string[]>> {
+    if (wanted.length === 0) return { profiles: [], names: [] };
+    const jobs = await this.#allJobs();
+    const all = new Set(wanted);
+    for (const name of all) {
+      const waits = Object.entries(jobs.get(name)?.depends_on ?? {});
+      for (const [other, { required }] of waits) if (required !== false) all.add(other);
+    }
+    const profiles = [...all].flatMap((name) => jobs.get(name)?.profiles ?? []);
+    return { profiles: flagsOf("profile", profiles), names: [...all].filter((name) => !jobs.has(name)) };
   }
 
   #locate(): Promise<string> {
@@ -183,7 +215,9 @@ export class ComposeProgram {
     if (result?.isSuccess !== true) {
       const isMissing = messages.some((message) => message.includes("no configuration file provided"));
       const missing = `${caller.workingDirectory} has no compose.yaml: go to the project's directory, or name its file with -f`;
-      throw new FabricError("COMPOSE_INVALID", isMissing ? missing : [...new Set(messages)].join("; "));
+      const problem = [...new Set(messages)].join("; ");
+      const remedy = newerKeys.test(problem) ? `. ${howToUpdate}` : "";
+      throw new FabricError("COMPOSE_INVALID", isMissing ? missing : problem + remedy);
     }
     for (const message of showsWarnings ? messages : []) {
       if (!this.#shownWarnings.has(message)) warn(caller, message);

@@ -5,6 +5,7 @@ interface Config {
   readonly name: string;
   readonly volumes?: Readonly<Record<string, { readonly name?: string }>>;
   readonly services?: Readonly<Record<string, ServiceConfig>>;
+  readonly jobs?: Readonly<Record<string, ServiceConfig>>;
 }
 
 export interface ServiceConfig {
@@ -13,11 +14,16 @@ export interface ServiceConfig {
   readonly hostname?: string;
   readonly build?: unknown;
   readonly volumes?: readonly { readonly type: string; readonly source?: string; readonly target: string }[];
-  readonly depends_on?: Readonly<Record<string, unknown>>;
+  readonly depends_on?: Readonly<Record<string, { readonly condition?: string; readonly required?: boolean }>>;
   readonly network_mode?: string;
   readonly deploy?: object;
+  readonly profiles?: readonly string[];
+  /** Only a job has them. */
+  readonly triggers?: { readonly manual?: boolean; readonly schedule?: readonly unknown[] };
 }
 
-export function configOf({ config }: ComposeProject): Config {
-  return config as Config;
+/** Its `services` include the jobs. */
+export function configOf({ config }: Pick<ComposeProject, "config">): Config {
+  const { services, jobs } = config as Config;
+  return { ...(config as Config), services: { ...services, ...jobs } };
 }

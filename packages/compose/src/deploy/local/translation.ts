@@ -1,3 +1,4 @@
+import { fromStored } from "../../pod/schedule.ts";
 import { needsOf, translate } from "../../translate.ts";
 import type { ComposeProject, Flags, LocalPath, TranslateOptions, Translation } from "../../types.ts";
 import { type Caller, warn } from "../caller.ts";
@@ -21,4 +22,9 @@ export async function translateProject(
   const translation = translate(project, { files, variables, flags, updatesFollowed: true, ...facts });
   for (const { path, message } of translation.warnings) warn(caller, `${path}: ${message}`);
   return translation;
+}
+
+/** With each CronJob in the shape in which a deployment handles it. */
+export function withScheduledJobs(translation: Translation): Translation {
+  return { ...translation, objects: translation.objects.map(fromStored) };
 }

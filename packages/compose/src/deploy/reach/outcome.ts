@@ -1,5 +1,6 @@
 import { FabricError } from "@revoada/fabric";
 import type { Node } from "@revoada/workload/objects";
+import { isScheduled } from "../../pod/schedule.ts";
 import { hasCopies } from "../../storage/claims.ts";
 import type { Translation } from "../../types.ts";
 import { note, warn } from "../caller.ts";
@@ -57,7 +58,7 @@ export async function awaitOutcome(
   checkEndedServers(api, translation, running);
   warnIfApart(api, running);
   await warnIfTaken(api, running);
-  for (const { workload, pods } of running) {
+  for (const { workload, pods } of running.filter((one) => !isScheduled(one.workload))) {
     const crash = isJob(workload) ? undefined : recentCrash(pods, Date.now());
     for (const message of [pods[0]?.status?.message, crash])
       if (message) warn(caller, `${serviceOf(workload)}: ${message}`);

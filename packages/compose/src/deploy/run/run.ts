@@ -7,6 +7,7 @@ import { stateOfPod, statusOf } from "@revoada/workload/unstable/programs";
 import { objectName } from "../../names.ts";
 import type { ComposeProject } from "../../types.ts";
 import { note, warn, warningOnce } from "../caller.ts";
+import type { CommandStream } from "../client.ts";
 import { awaitCopies } from "../data/await-copies.ts";
 import { startHelper } from "../helper-pods.ts";
 import type { ComposeProgram } from "../local/compose-program.ts";
@@ -16,10 +17,11 @@ import { containerOf } from "../workloads.ts";
 import { type OneOffObjects, oneOffObjects, type ServiceSource } from "./one-off-pod.ts";
 import { removeEndedOneOffs, removeOneOffs, runLabel } from "./one-offs.ts";
 import type { RunOptions } from "./options.ts";
-import { surroundingsOf } from "./surroundings.ts";
+import { type Surroundings, surroundingsOf } from "./surroundings.ts";
 
 /** From the end of the output to the status that has the exit code. */
 const exitMs = 120_000;
+const tailBytes = 4096;
 const tooOld = /awaitsAttach is unknown/;
 const unknownUser = /the image has no "|is no valid id|expected USER/;
 
@@ -100,19 +102,7 @@ async function remove(api: ProjectApi, name: string): Promise<void> {
   );
 }
 
-/**
- * Runs one new container of a service, at most once, whether or not the app is up. An interrupt stops and removes it.
- *
- * Rejects with `COMPOSE_SERVICE_FAILED` if it cannot start or its end is not known, and as a deployment does.
- */
-export async function runOneOff(
-  target: ProjectTarget,
-  program: ComposeProgram,
-  project: ComposeProject,
-  options: RunOptions,
-): Promise<RunResult> {
-  const api = apiOf({ ...target, caller: warningOnce(target.caller) });
-  const surroundings = await surroundingsOf(api, program, project, options.service, options);
+async function runIn(api: ProjectApi, surroundings: Surroundings, options: RunOptions): Promise<RunResult> {
   const usual = `${surroundings.source.container.name}-run-${randomBytes(4).toString("hex")}`;
   const name = options.name === undefined ? usual : objectName(options.name, 63);
   await removeEndedOneOffs(api).catch(ignore("the next run or down removes them"));
@@ -135,4 +125,61 @@ export async function runOneOff(
     if (options.removes === true) await remove(api, name);
   }
   return { name, exitCode };
+}
+
+/** Gives a container no input, and resolves with the end of its output. */
+async function tailOf(stream: CommandStream): Promise<string> {
+  await stream.send({ channel: "stdin", bytes: new Uint8Array() }).catch(ignore("it has ended already"));
+  let tail = Buffer.alloc(0);
+  for await (const { channel, bytes } of stream.receive()) {
+    if (channel === "exit") break;
+    tail = Buffer.concat([tail, bytes]).subarray(-tailBytes);
+  }
+  return tail.toString();
+}
+
+/** Runs a job that another depends on, and shows its output only if it fails. */
+async function runDependency(
+  api: ProjectApi,
+  job: Surroundings,
+  options: RunOptions,
+  mustComplete: boolean,
+): Promise<void> {
+  const { service } = options;
+  note(api.caller, `${service}: running`);
+  let tail = "";
+  const attach = async (stream: CommandStream): Promise<void> => void (tail = await tailOf(stream));
+  const { exitCode = 0 } = await runIn(api, job, { ...options, removes: true, ...(mustComplete && { attach }) });
+  if (exitCode === 0) return;
+  for (const line of tail.split("\n").filter(Boolean)) note(api.caller, `${service} | ${line}`);
+  throw failure(`the job ${service} exited with code ${exitCode}. To run without dependencies, add --no-deps`);
+}
+
+/**
+ * Runs one new container of a service, at most once, whether or not the app is up. An interrupt stops and removes it.
+ *
+ * Rejects with `COMPOSE_SERVICE_FAILED` if it cannot start or its end is not known, and as a deployment does.
+ */
+export async function runOneOff(
+  target: ProjectTarget,
+  program: ComposeProgram,
+  project: ComposeProject,
+  options: RunOptions,
+): Promise<RunResult> {
+  const api = apiOf({ ...target, caller: warningOnce(target.caller) });
+  const { adopts, flags, pull } = options;
+  const started = new Set<string>();
+  const afterJobs = async (own: RunOptions): Promise<Surroundings> => {
+    const surroundings = await surroundingsOf(api, program, project, own.service, own);
+    if (own.noDeps || surroundings.jobs.length === 0) return surroundings;
+    for (const { name, mustComplete } of surroundings.jobs) {
+      if (started.has(name)) continue;
+      started.add(name);
+      const ofJob = { service: name, adopts, flags, pull };
+      await runDependency(api, await afterJobs(ofJob), ofJob, mustComplete);
+    }
+    // They may have imported data and started services.
+    return surroundingsOf(api, program, project, own.service, own);
+  };
+  return runIn(api, await afterJobs(options), options);
 }

@@ -24,6 +24,8 @@ import type { ServiceSource } from "./one-off-pod.ts";
 export interface Surroundings {
   /** As translated. */
   readonly source: ServiceSource;
+  /** The jobs in its `depends_on`, which are not among the dependencies that `setUp` starts. */
+  readonly jobs: readonly { readonly name: string; readonly mustComplete: boolean }[];
   /** Pulls, imports, records the settings and starts the dependencies. Resolves with the service as it is to run. */
   setUp(): Promise<ServiceSource>;
 }
@@ -104,6 +106,9 @@ export async function surroundingsOf(
   const sparesHelpers = found.imports.every(({ isCopy }) => isCopy);
   return {
     source,
+    jobs: Object.entries(source.config.depends_on ?? {})
+      .filter(([name]) => name in (configOf(whole.project).jobs ?? {}))
+      .map(([name, { condition }]) => ({ name, mustComplete: condition === "service_completed_successfully" })),
     async setUp() {
       const { steps, imageVolumes } = await prepare(api, found, undefined, { ...options, sparesHelpers });
       if (steps === undefined)

@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import { isFabricError } from "@revoada/fabric";
 import { restartAnnotation } from "@revoada/workload/conventions";
 import type { KubernetesObject } from "@revoada/workload/objects";
+import { asStored, isScheduled } from "../../pod/schedule.ts";
 import type { Translation } from "../../types.ts";
 import { warn } from "../caller.ts";
 import { helperMetadata } from "../helper-pods.ts";
@@ -55,12 +56,15 @@ export interface Step {
 
 function annotated(workload: Workload, { services }: Translation): Workload {
   const { metadata, spec } = workload;
+  const definition = isScheduled(workload) ? asStored(workload) : spec;
   const members = services.filter(({ objectName }) => objectName === metadata.name);
   const annotations = {
     ...metadata.annotations,
     [servicesAnnotation]: JSON.stringify(Object.fromEntries(members.map(({ container, name }) => [container, name]))),
     ...(!isJob(workload) && { [replicasAnnotation]: String(replicasOf(workload)) }),
-    ...(isJob(workload) && { [digestAnnotation]: createHash("sha256").update(JSON.stringify(spec)).digest("hex") }),
+    ...(isJob(workload) && {
+      [digestAnnotation]: createHash("sha256").update(JSON.stringify(definition)).digest("hex"),
+    }),
   };
   return { ...workload, metadata: { ...metadata, annotations } };
 }
@@ -73,7 +77,7 @@ function refusedBy(object: KubernetesObject): (error: unknown) => never {
 }
 
 async function check<T extends KubernetesObject>(api: ProjectApi, object: T): Promise<T> {
-  const live = await api.get(object.kind, object.metadata.name).catch(refusedBy(object));
+  const live = await api.get(asStored(object).kind, object.metadata.name).catch(refusedBy(object));
   if (live !== undefined && !api.owns(live))
     throw refusal(`the ${keyOf(object)} exists, and is not of this project. Delete it, or choose another name with -p`);
   if (live?.metadata.deletionTimestamp !== undefined) throw refusal(`the ${keyOf(object)} is being deleted`);

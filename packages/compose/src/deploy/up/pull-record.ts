@@ -5,6 +5,7 @@
 import type { ConfigMap } from "@revoada/workload/objects";
 import { restoredDigestsOf, restoredImagesAnnotation } from "@revoada/workload/unstable/images";
 import { projectLabel, pulledName } from "../../names.ts";
+import { asStored } from "../../pod/schedule.ts";
 import type { ProjectApi } from "../project-api.ts";
 import { containersIn, readRunning, type Running, type Workload } from "../workloads.ts";
 import { tagOf } from "./additions.ts";
@@ -84,6 +85,9 @@ export async function recordPulled(
     // An apply cannot remove what another writer has set. An empty value pins nothing.
     const annotations = { [restoredImagesAnnotation]: "" };
     const apiVersion = kind === "Job" ? "batch/v1" : "apps/v1";
-    await api.amend({ apiVersion, kind, metadata: { name: metadata.name, annotations } }, "images");
+    await api.amend(
+      { apiVersion, kind: asStored(workload).kind, metadata: { name: metadata.name, annotations } },
+      "images",
+    );
   }
 }

@@ -3,6 +3,7 @@ import { FabricError } from "@revoada/fabric";
 import { formatSpan } from "@revoada/fabric/unstable/commands";
 import { restartAnnotation } from "@revoada/workload/conventions";
 import { type State, statusOf } from "@revoada/workload/unstable/programs";
+import { isScheduled } from "../../pod/schedule.ts";
 import { Progress } from "../caller.ts";
 import { showEvidence } from "../evidence.ts";
 import { blockedMs } from "../helper-pods.ts";
@@ -63,7 +64,8 @@ async function write(api: ProjectApi, { workload, live, isChanged, start }: Step
   if (start !== undefined) return isChanged ? start(api) : undefined;
   if (live !== undefined && isJob(workload)) {
     if (!isChanged) return;
-    await stopServices(api, [live]);
+    // A CronJob can change, and a run that has begun goes on.
+    if (!isScheduled(workload) || !isScheduled(live.workload)) await stopServices(api, [live]);
   }
   await api.apply(workload);
 }

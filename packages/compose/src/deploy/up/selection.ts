@@ -1,6 +1,6 @@
 /** Which services an `up` works on. It leaves the others entirely alone. */
 import { unlessCode } from "@revoada/fabric/unstable/failures";
-import type { ComposeProject } from "../../types.ts";
+import type { ComposeProject, TranslateOptions } from "../../types.ts";
 import type { ComposeProgram } from "../local/compose-program.ts";
 import { configOf } from "../local/config.ts";
 import { refusal } from "../refusal.ts";
@@ -27,11 +27,13 @@ function podOwnerIn(project: ComposeProject, name: string): string {
 }
 
 function withDependencies(project: ComposeProject, names: readonly string[], noDeps: boolean): ReadonlySet<string> {
-  const { services = {} } = configOf(project);
+  const { services = {}, jobs = {} } = configOf(project);
   const found = new Set(names);
   for (const name of found) {
     found.add(podOwnerIn(project, name));
-    if (!noDeps) for (const other of Object.keys(services[name]?.depends_on ?? {})) found.add(other);
+    // Only `run` starts the jobs that a job depends on.
+    const needed = Object.keys(services[name]?.depends_on ?? {}).filter((other) => !(other in jobs));
+    if (!noDeps) for (const other of needed) found.add(other);
   }
   // A pod is replaced as a whole.
   for (const name of Object.keys(services)) if (found.has(podOwnerIn(project, name))) found.add(name);
@@ -40,11 +42,11 @@ function withDependencies(project: ComposeProject, names: readonly string[], noD
 
 function scaled(project: ComposeProject, scale: ReadonlyMap<string, number>): ComposeProject {
   const config = configOf(project);
-  const services = { ...config.services };
+  const services = Object.fromEntries(Object.entries(config.services ?? {}).filter(([, one]) => !one.triggers));
   for (const [name, replicas] of scale) {
     const service = services[name];
     if (service === undefined)
-      throw refusal(`--scale: ${name} is not among the services ${servicesIn(project).join(", ")}`);
+      throw refusal(`--scale: ${name} is not among the services ${Object.keys(services).join(", ")}`);
     services[name] = { ...service, deploy: { ...service.deploy, replicas } };
   }
   return { ...project, config: { ...config, services } };
@@ -57,12 +59,24 @@ function refuseBuilds(project: ComposeProject, names: readonly string[]): void {
   throw refusal(`--build: nodes build no images, such as that of ${built.join(", ")}. ${remedy}`);
 }
 
+function isManualJob(project: ComposeProject, name: string): boolean {
+  const job = configOf(project).jobs?.[name];
+  return job !== undefined && !job.triggers?.schedule?.length;
+}
+
+function checkTrigger(project: ComposeProject, name: string, isRun: boolean): void {
+  if (isRun && configOf(project).jobs?.[name]?.triggers?.manual === false)
+    throw refusal(`the job ${name} has manual: false, so only its schedule starts it`);
+  if (!isRun && isManualJob(project, name))
+    throw refusal(`the job ${name} has no schedule. Start it with: revoada compose run ${name}`);
+}
+
 /** `given` has the services of the enabled profiles. Rejects with `COMPOSE_REFUSED` for an unknown name. */
 export async function select(
   program: ComposeProgram,
   given: ComposeProject,
   running: readonly Running[],
-  options: DeployOptions,
+  options: DeployOptions & Pick<TranslateOptions, "isOneOff">,
 ): Promise<Selection> {
   const { services: named = [], noDeps = false, removesOrphans = false, recreate, scale } = options;
   const enabled = servicesIn(given);
@@ -78,8 +92,11 @@ export async function select(
   const project =
     (await read(added).catch(unlessCode("COMPOSE_INVALID"))) ??
     (await read(added.filter((name) => named.includes(name))));
+  for (const name of named) checkTrigger(project, name, options.isOneOff === true);
+  // What exists under the name of such a job is from an earlier version of the file, and has to go.
+  const wanted = enabled.filter((name) => !isManualJob(project, name) || existing.includes(name));
   const touched =
-    named.length === 0 ? withDependencies(project, enabled, true) : withDependencies(project, named, noDeps);
+    named.length === 0 ? withDependencies(project, wanted, true) : withDependencies(project, named, noDeps);
   const unselected = [...new Set([...servicesIn(project), ...added])].filter((name) => !touched.has(name));
   const orphans = named.length === 0 || removesOrphans ? [] : existing.filter((name) => !inFile.includes(name));
   if (options.builds) refuseBuilds(project, [...touched]);

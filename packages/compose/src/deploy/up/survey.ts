@@ -15,7 +15,7 @@ import { localDirectoriesOf } from "../identity/local-directories.ts";
 import { checkRestartPolicies, checkStableAddresses, checkUmasks } from "../life/node-support.ts";
 import type { ComposeProgram } from "../local/compose-program.ts";
 import type { LocalData } from "../local/local-data.ts";
-import { translateProject } from "../local/translation.ts";
+import { translateProject, withScheduledJobs } from "../local/translation.ts";
 import { keyOf, type ProjectApi, unlessForbidden } from "../project-api.ts";
 import { checkLoopbackPorts } from "../reach/loopback-ports.ts";
 import { readRunning, type Running } from "../workloads.ts";
@@ -96,7 +96,7 @@ export async function survey(
   const wasRolledBack = record !== undefined && (await findHistory(api)).history?.lastRollback !== undefined;
   const source = await openSource(api.caller, project, { record, claims, running, wasRolledBack }, options);
   const inputs = { flags, cluster: facts, untouched, inactive, isOneOff, imageVolumes, provided: source.provided };
-  const whole = await translateProject(api.caller, program, project, inputs);
+  const whole = withScheduledJobs(await translateProject(api.caller, program, project, inputs));
   const selected = await withoutUntouched(api, whole, untouched, running);
   const followed = await inspectFollowed(api.caller, selected, running);
   const translation = withVersions(selected, followed);

@@ -1,5 +1,6 @@
 import { messageOf } from "@revoada/fabric/util";
 import { unlessFromFuture } from "@revoada/fabric/unstable/time";
+import { skipsOverlapsAnnotation } from "../../contract/cron-overlaps.ts";
 import { isSame } from "../../helpers/canonical.ts";
 import { isConditionTrue } from "../../helpers/conditions.ts";
 import { durationMs } from "../../helpers/int64.ts";
@@ -108,7 +109,7 @@ function start(
       "JobAlreadyActive",
       "Not starting job because prior execution is running and concurrency policy is Forbid",
     );
-    return { active, isServed: false };
+    return { active, isServed: cronJob.metadata.annotations?.[skipsOverlapsAnnotation] === "true" };
   }
   if (concurrencyPolicy === "Allow" && active.length >= maxActive) {
     tell("Warning", "TooManyActiveJobs", `Not starting job because ${maxActive} earlier ones have not ended`);
