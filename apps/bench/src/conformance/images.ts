@@ -6,11 +6,13 @@ import type { DebianArchive } from "./debian.ts";
 import { runTool } from "./run-tool.ts";
 
 const documents = "/usr/local/apache2/htdocs";
+/** Each is a layer, above one with all else. */
+const layerFolders = ["./etc", "./usr/local", "./tmp", "./agnhost", "./sample-apiserver"];
 /** As process 1, a program without a handler would ignore SIGTERM. */
 const untilStopped = (command: string): string[] => ["sh", "-c", `trap "exit 0" TERM INT; ${command} & wait`];
 const webServer = { Cmd: untilStopped(`httpd -f -p 80 -h ${documents}`) };
 
-/** By the last part of an image's repository. All stand-ins share one layer. */
+/** By the last part of an image's repository. All stand-ins share their layers. */
 const configs: Readonly<Record<string, object>> = {
   agnhost: { Entrypoint: ["/agnhost"], Cmd: ["pause"] },
   busybox: { Cmd: ["sh"] },
@@ -69,10 +71,18 @@ export async function buildImages(archive: string, work: string, ingredients: In
   const content = join(work, "content");
   for (const folder of [root, content]) mkdirSync(folder, { recursive: true });
   await populate(root, ingredients);
-  await runTool(["tar", "-cf", join(content, "layer.tar"), "--exclude=./usr/share", "-C", root, "."], { signal });
-  const hash = createHash("sha256");
-  await pipeline(createReadStream(join(content, "layer.tar")), hash);
-  const rootfs = { type: "layers", diff_ids: [`sha256:${hash.digest("hex")}`] };
+  const layers: string[] = [];
+  const digests: string[] = [];
+  const rest = [...layerFolders.map((folder) => `--exclude=${folder}`), "."];
+  for (const members of [rest, ...layerFolders.map((folder) => [folder])]) {
+    const file = `layer${layers.length}.tar`;
+    await runTool(["tar", "-cf", join(content, file), "--exclude=./usr/share", "-C", root, ...members], { signal });
+    const hash = createHash("sha256");
+    await pipeline(createReadStream(join(content, file)), hash);
+    layers.push(file);
+    digests.push(`sha256:${hash.digest("hex")}`);
+  }
+  const rootfs = { type: "layers", diff_ids: digests };
 
   const names = await runTool([join(bin, "e2e.test"), "--list-images"], { cwd: source, signal });
   const manifest = names.split("\n").flatMap((name, index) => {
@@ -82,11 +92,11 @@ export async function buildImages(archive: string, work: string, ingredients: In
     const config = { Env: ["PATH=/usr/local/bin:/usr/bin:/bin"], Labels: { name }, ...own };
     const architecture = process.arch === "x64" ? "amd64" : process.arch;
     writeFileSync(join(content, `${index}.json`), JSON.stringify({ os: "linux", architecture, config, rootfs }));
-    return [{ Config: `${index}.json`, RepoTags: [name], Layers: ["layer.tar"] }];
+    return [{ Config: `${index}.json`, RepoTags: [name], Layers: layers }];
   });
   writeFileSync(join(content, "manifest.json"), JSON.stringify(manifest));
   await runTool(
-    ["tar", "-cf", archive, "-C", content, "manifest.json", "layer.tar", ...manifest.map(({ Config }) => Config)],
+    ["tar", "-cf", archive, "-C", content, "manifest.json", ...layers, ...manifest.map(({ Config }) => Config)],
     { signal },
   );
 }

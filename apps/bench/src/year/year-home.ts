@@ -7,9 +7,9 @@ import {
   DhcpRouter,
   type ImageRecipe,
   type Lan,
+  registryCommand,
   routerName,
   Visitor,
-  registryCommand,
 } from "@revoada/runtime-cri/unstable/testing";
 import { postgres, publishImage, traefik } from "../apps/images.ts";
 import { debOfCommit } from "../earlier-build.ts";
@@ -75,7 +75,7 @@ export class YearHome extends GuestHome {
     await startWebhook(router, anyAddress);
     await Promise.all([workstation, a, b, c].map((guest) => this.#install(guest, release)));
     this.publish(postgres);
-    this.publish(traefik(/image: (\S+)/.exec(await workstation.run("revoada manifest traefik"))?.[1] ?? ""));
+    await this.publishTraefik();
     const [joinLine] = /^revoada join .*/m.exec(await this.type(`revoada init --pool ${this.pool}`, a)) ?? [];
     await Promise.all([b, c].map((guest) => this.type(`${joinLine}`, guest)));
     // The earlier release has no `revoada wait`.
@@ -100,6 +100,12 @@ export class YearHome extends GuestHome {
   /** Pushes an image to the registry. A tag that exists moves, and its former digest stays. */
   publish(recipe: ImageRecipe): void {
     publishImage(this.#images, recipe);
+  }
+
+  /** Pushes the Traefik that the workstation's release brings. */
+  async publishTraefik(): Promise<void> {
+    const manifest = await this.machines.workstation.run("revoada manifest traefik");
+    this.publish(traefik(/image: (\S+)/.exec(manifest)?.[1] ?? ""));
   }
 
   startRegistry(): Promise<void> {

@@ -20,10 +20,12 @@ async function buildImage(cwd: string) {
     return (await promisify(execFile)(program, words, { cwd, env: { PATH: process.env["PATH"], HOME: cwd } })).stdout;
   };
   writeFileSync(join(cwd, "payload"), randomBytes(3_000_000));
+  writeFileSync(join(cwd, "small"), "");
   for (const step of [
     "init --layout image",
     "new --image image:1",
     "insert --rootless --image image:1 payload /payload",
+    ...[2, 3, 4, 5, 6].map((number) => `insert --rootless --image image:1 small /${number}`),
   ])
     await run(`umoci ${step}`);
   return run;

@@ -31,9 +31,7 @@ describe.skipIf(obstacle !== undefined || !builtImages.every(existsSync))("a ser
     const sql = (text: string) => sh(`revoada compose exec -T --user postgres db psql -Atc '${text}'`);
     await sql("create table rows as select 7");
     // At SIGTERM, PostgreSQL would wait for this client until it is killed, and then need a recovery.
-    await sh(
-      `revoada compose exec -T db setsid --fork sh -c 'psql -U postgres -c "select pg_sleep(600)" >/dev/null 2>&1'`,
-    );
+    await sh("revoada compose exec --detach db psql -U postgres -c 'select pg_sleep(600)'");
     await expect.poll(() => sql("select count(*) from pg_stat_activity where wait_event ~ $$PgSleep$$")).toBe("1\n");
     await sh("revoada compose restart");
     expect(await sql("table rows")).toBe("7\n");
