@@ -19,7 +19,9 @@ describe.skipIf(obstacle !== undefined || !builtImages.every(existsSync))("a ser
     expect(await sh(`revoada compose exec -T web sh -ec '${script}'`)).toBe("65534\n109\n/layers/127\n");
   });
 
-  test("starts from BuildKit's index of two architectures, gets healthy, and stops at the image's signal", async () => {
+  test("starts from BuildKit's index of two architectures, gets healthy, and stops at the image's signal", async ({
+    expect,
+  }) => {
     const { sh, write } = project("built");
     const db = {
       image: "postgres:17",
