@@ -11,7 +11,7 @@ const project = {
   },
   volumes: { files: {} },
 };
-const visit = "exec -T client wget -qO- -T 5 http://web:8080";
+const visit = "exec -T client timeout 5 wget -qO- http://web:8080";
 
 describe.skipIf(whyNoGuideMachines("docker-compose") !== undefined)("beside the system's Docker", () => {
   const { type } = sharesLoneGuest();
