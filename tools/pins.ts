@@ -46,7 +46,8 @@ function textBelow(folders: readonly string[], pattern: RegExp): string {
 /** The pins, read from the files that use them. */
 export function readPins(): readonly Pin[] {
   const install = readSource(".ci/install").replaceAll("\\\n", " ");
-  const conda = (install.match(/^conda=\([^)]*\)|^[^#\n]*micromamba .*/gm) ?? []).join("\n");
+  // The second Gitea is an earlier one on purpose.
+  const conda = (install.match(/^conda=\([^)]*\)|^[^#\n]*micromamba .*|^install_gitea \S+ gitea /gm) ?? []).join("\n");
   const catalog = /^catalog:\n(?: .*\n)+/m.exec(readSource("pnpm-workspace.yaml"))?.[0] ?? "";
   const kubernetes = readSource("packages/workload/src/contract/kubernetes-version.ts");
   const programs = textBelow(["apps/node/src", "packages"], /^[^/]+\/[^/]+\/src\/.*\.ts$/);
