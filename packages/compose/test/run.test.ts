@@ -1,5 +1,6 @@
 import { recordName, translate } from "@revoada/compose";
 import { type ClusterClient, execInService, type RunOptions } from "@revoada/compose/deploy";
+import { healthTimingsAnnotation } from "@revoada/workload/conventions";
 import { type Container, controllerOf } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { startVolumePod } from "../src/deploy/copy/volume-pod.ts";
@@ -45,6 +46,12 @@ test("a container of run has the service's networks and policy, but not its name
   expect(pod.spec.volumes).toContainEqual({ name: container?.volumeMounts?.[0]?.name, emptyDir: {} });
   expect(pod.metadata.annotations?.["revoada.dev/docker-options"]).not.toContain("anonymousVolumes");
   expect(container?.securityContext).toEqual({});
+});
+
+test("a container of run has no health timings, which may name the other containers of the service's pod", () => {
+  const service = { healthcheck: { test: ["CMD", "ok"], interval: "5s" } };
+  expect(translated(service).workload.spec.template.metadata?.annotations).toHaveProperty([healthTimingsAnnotation]);
+  expect(runOf(service).pod.metadata.annotations).not.toHaveProperty([healthTimingsAnnotation]);
 });
 
 test("no object of a run but its pod has the plain name, which a Secret of the user may have", () => {

@@ -1,5 +1,10 @@
 /** Makes the objects of one `run` from those of its service. */
-import { type DockerOptions, dockerOptionsAnnotation, startAfterAnnotation } from "@revoada/workload/conventions";
+import {
+  type DockerOptions,
+  dockerOptionsAnnotation,
+  healthTimingsAnnotation,
+  startAfterAnnotation,
+} from "@revoada/workload/conventions";
 import {
   type Container,
   type KubernetesObject,
@@ -101,7 +106,11 @@ function dockerOptionsOf({ workload, container }: ServiceSource, { user, attach 
 function podOf(source: ServiceSource, name: string, options: RunOptions): Pod {
   const { metadata = {}, spec } = source.workload.spec.template;
   const { [projectLabel]: _project, ...labels } = metadata.labels ?? {};
-  const { [startAfterAnnotation]: _order, ...annotations } = metadata.annotations ?? {};
+  const {
+    [startAfterAnnotation]: _order,
+    [healthTimingsAnnotation]: _timings,
+    ...annotations
+  } = metadata.annotations ?? {};
   const { hostname, volumes = [], ...others } = spec;
   const anonymous = anonymousTargets(source).map((_target, index) => ({ name: `anonymous-${index}`, emptyDir: {} }));
   const own: PodSpec = {
