@@ -13,8 +13,8 @@ import { fakeHost, signal } from "./fake-host.ts";
 
 const pathOf = (name: string) => spawnSync("sh", ["-c", `command -v ${name}`], { encoding: "utf8" }).stdout.trim();
 const missing = ["restic", "weed", "socat", "openssl", "curl", "ip", "ssh"].find((name) => pathOf(name) === "");
-const canIsolate = spawnSync("unshare", ["--net", "true"]).status === 0;
-const obstacle = missing ?? (canIsolate ? undefined : "a network namespace");
+const canIsolate = spawnSync("unshare", ["--net", "--mount", "true"]).status === 0;
+const obstacle = missing ?? (canIsolate ? undefined : "network and mount namespaces");
 if (obstacle !== undefined) process.stderr.write(`SKIPPED: backups to S3 need ${obstacle}\n`);
 
 /** The system's may be an older one, which does not repeat the same requests. */
@@ -23,6 +23,13 @@ const environment = { AWS_ACCESS_KEY_ID: "the-key-id", AWS_SECRET_ACCESS_KEY: "t
 const password = "correct-horse";
 const s3 = "s3:http://127.0.0.1:8333";
 const patience = { timeout: 60_000, interval: 200 };
+/** Its parts talk through sockets with fixed names in /tmp, and would join any other SeaweedFS of the machine. The program may be below /tmp too. */
+const weedScript = `set -e
+exec 3<"$(command -v weed)"
+mount --bind . /tmp
+cd /tmp
+exec /proc/self/fd/3 server -dir=. -ip=127.0.0.1 -master.telemetry=false -master.volumeSizeLimitMB=16 -volume.max=100 -s3 -s3.config=s3.json
+`;
 
 // The servers and restic run in a network namespace that has only loopback.
 describe.skipIf(obstacle !== undefined)("with SeaweedFS as the S3 server", { timeout: 120_000 }, () => {
@@ -58,11 +65,10 @@ describe.skipIf(obstacle !== undefined)("with SeaweedFS as the S3 server", { tim
     const credentials = [{ accessKey: environment.AWS_ACCESS_KEY_ID, secretKey: environment.AWS_SECRET_ACCESS_KEY }];
     const identities = [{ name: "owner", credentials, actions: ["Admin", "Read", "Write", "List"] }];
     writeFileSync(join(directory, "s3.json"), JSON.stringify({ identities }));
+    writeFileSync(join(directory, "weed.sh"), weedScript);
     await run("openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=s3 -keyout tls.key -out tls.pem");
     servers.push(
-      start(
-        "weed server -dir=. -ip=127.0.0.1 -master.telemetry=false -master.volumeSizeLimitMB=16 -volume.max=100 -s3 -s3.config=s3.json",
-      ),
+      start("unshare --mount sh weed.sh"),
       start("socat OPENSSL-LISTEN:8443,fork,cert=tls.pem,key=tls.key,verify=0 TCP:127.0.0.1:8333"),
     );
     await listening("https://127.0.0.1:8443");
