@@ -2,6 +2,7 @@ import { access, open, readdir, rm } from "node:fs/promises";
 import { isFabricError } from "@revoada/fabric";
 import { isWithin } from "@revoada/fabric/runtime";
 import { ignore, unlessMissing } from "@revoada/fabric/unstable/failures";
+import { waitAtMost } from "@revoada/fabric/util";
 import { backupsOf, ownTag, type Snapshot, type StoredBackup } from "./core/listing.ts";
 import { finalLines, isAccessFailure, noRoom, retryJudge, withoutSecrets } from "./core/restic-errors.ts";
 import type { BackupRepository } from "./core/types.ts";
@@ -16,6 +17,8 @@ type Host = Pick<BackupHost, "restic" | "directory" | "clock" | "clusterId" | "n
 const openMs = 120_000;
 /** Longer than restic waits for a connection, so that it names that cause itself. */
 const answerMs = 45_000;
+/** How long a listing may be silent before the server is asked whether it answers at all. */
+const quietMs = 10_000;
 const pruneMs = 6 * 3_600_000;
 const maxForgotten = 2_000;
 const inherited = /^(PATH|HOME|SSH_AUTH_SOCK|SSL_CERT_(FILE|DIR)|(HTTPS?|NO)_PROXY)$/i;
@@ -83,7 +86,7 @@ export class Restic {
     const words = ["snapshots", "--no-lock", "--json", "--tag", ownTag];
     const { stdout, stderr } = await withSshCause(async () => {
       await using program = new Program(...this.#command(words, { idleMs }));
-      return { stdout: await program.finish(), stderr: program.stderr };
+      return { stdout: await this.#unlessSilent(program.finish()), stderr: program.stderr };
     });
     const snapshots = (JSON.parse(stdout) as readonly Snapshot[] | null) ?? [];
     this.#isInUse = true;
@@ -148,6 +151,15 @@ export class Restic {
     if (!(await access(mark).then(() => true, ignore("restic reports an unreadable repository", false)))) return;
     await this.#run(["rebuild-index", "--quiet"], { idleMs: pruneMs });
     await rm(mark);
+  }
+
+  /** A listing prints nothing before its end, which may take minutes. A command that only opens the repository tells that from a silent server. */
+  async #unlessSilent(output: Promise<string>): Promise<string> {
+    if (this.#isInUse || isDirectory(this.location)) return output;
+    const early = await waitAtMost(quietMs, output, { clock: this.#host.clock, signal: this.#signal });
+    if (early !== undefined) return early;
+    await using probe = new Program(...this.#command(["cat", "--no-lock", "config"], { idleMs: answerMs }));
+    return await Promise.race([output, probe.finish().then(() => output)]);
   }
 
   async #run(words: readonly string[], options: Partial<ProgramOptions>): Promise<void> {

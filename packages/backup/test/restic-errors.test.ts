@@ -1,4 +1,4 @@
-import { writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { virtualClock } from "@revoada/fabric/memory";
 import { expect, test } from "vitest";
@@ -53,6 +53,35 @@ test("a command is repeated if restic has lost the error of ssh", async () => {
   await expect(restic.unlock()).rejects.toThrow("Host key verification failed");
 });
 
+test("a banner or warning of ssh does not keep a repository from being created", async () => {
+  const banner = print("subprocess ssh: Access denied to all but staff.");
+  const fatal = print("Fatal: unable to open config file: Lstat: file does not exist");
+  const restic = resticWith({ unlock: `${banner}; ${fatal}; exit 1` });
+  await expect(restic.unlock()).rejects.toMatchObject({ code: "BACKUP_NO_REPOSITORY" });
+});
+
+test.for([
+  ["is silent fails within a minute", hang, /no answer in 45 s$/],
+  ["answers may take longer", "true", /^none$/],
+] as const)("a listing from a server that %s", async ([, answer, outcome]) => {
+  const clock = virtualClock();
+  const mark = join(fakeHost().directory, "mark");
+  const snapshots = `touch ${mark}.listing; until [ -e ${mark}.end ]; do sleep 0.01; done; echo []`;
+  const restic = resticWith(
+    { snapshots, cat: `echo $$ > ${mark}.pid; mv ${mark}.pid ${mark}.probe; ${answer}` },
+    clock,
+  );
+  const result = restic.list().then(() => "none", String);
+  await expect.poll(() => existsSync(`${mark}.listing`)).toBe(true);
+  await clock.advanceAsync(10_000);
+  await expect.poll(() => existsSync(`${mark}.probe`)).toBe(true);
+  const probe = `/proc/${readFileSync(`${mark}.probe`, "utf8").trim()}`;
+  await expect.poll(() => existsSync(probe)).toBe(answer === hang);
+  await clock.advanceAsync(45_000);
+  if (answer !== hang) writeFileSync(`${mark}.end`, "");
+  expect(await result).toMatch(outcome);
+});
+
 test("an outage is waited out once the repository has answered", async () => {
   const restic = resticWith({
     backup: `${retrying("Stat(<config/>)", refused)}; ${retrying("Save(<data/1>)", refused)}`,
@@ -103,7 +132,7 @@ test("messages keep their words and lose all secrets", () => {
   const repository = {
     location: "rest:https://anna:a b/c@backup.test/",
     password: "correct-horse",
-    environment: { ...environment, AZURE_ACCOUNT_SAS: "sv=1&sig=abc" },
+    environment: { ...environment, AZURE_ACCOUNT_SAS: "sv=1&sig=abc", AWS_SESSION_TOKEN: "" },
   };
   const text = `lookup up the-key-id correct-horse sv=1&sig=abc "https://s3.test/?Signature=1" ${repository.location} invalid port ":a b"`;
   expect(withoutSecrets(text, repository)).toBe(

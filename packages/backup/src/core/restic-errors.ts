@@ -13,11 +13,15 @@ const minDistinctLength = 8;
 export const noRoom: RegExp =
   /no space left|quota|insufficient storage|storage ?full|minimum free (disk|drive)|cap exceeded|\((413|507)\)|SSH_FX_FAILURE/i;
 const refusal = /access key|signature we calculated|access denied|\(40[13]\)|x509:|read-only file system/i;
-const outage = /\b(dial|read|write) (tcp|udp)|\b(Get|Head|Put|Post) "http|\(5\d\d\)|ssh command exited|subprocess ssh/;
+const outage =
+  /\b(dial|read|write) (tcp|udp)|\b(Get|Head|Put|Post) "http|\(5\d\d\)|ssh command exited|start the sftp session/;
+/** ssh also prints banners and warnings when it connects. */
+const linesOfSsh = /^subprocess .*/gm;
 
 /** True if the server could not be asked or has refused, which says nothing about the repository's files. */
 export function isAccessFailure(text: string): boolean {
-  return refusal.test(text) || outage.test(text);
+  const own = text.replaceAll(linesOfSsh, "");
+  return refusal.test(own) || outage.test(own);
 }
 
 /**
@@ -66,6 +70,7 @@ export function withoutSecrets(text: string, { location, password, environment }
   const secrets = Object.entries({ ...environment, password })
     .flatMap(([name, value]) => (/key|secret|pass|token|_sas$/i.test(name) ? value : []))
     .concat(inLocation ?? [])
+    .filter((secret) => secret !== "")
     .toSorted((one, other) => other.length - one.length);
   const hide = (rest: string, secret: string): string =>
     secret.length < minDistinctLength
