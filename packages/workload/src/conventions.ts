@@ -23,7 +23,7 @@ export {
   readAddressPool,
 } from "./contract/address-pool.ts";
 export { copyLabel, copyPolicyName } from "./contract/app-copy.ts";
-export { skipsOverlapsAnnotation } from "./contract/cron-overlaps.ts";
+export { matchesBothDaysAnnotation, skipsOverlapsAnnotation } from "./contract/cron-options.ts";
 export {
   type DnsScope,
   dnsScopesAnnotation,

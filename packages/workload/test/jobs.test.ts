@@ -11,7 +11,7 @@ import {
   refOf,
   timestamp,
 } from "@revoada/workload/objects";
-import { asStandbyVolume, skipsOverlapsAnnotation } from "@revoada/workload/conventions";
+import { asStandbyVolume, matchesBothDaysAnnotation, skipsOverlapsAnnotation } from "@revoada/workload/conventions";
 import { writesCopiedCondition } from "@revoada/workload/unstable/volumes";
 import { describe, expect, test } from "vitest";
 import { nextTime } from "../src/driver/next-time.ts";
@@ -232,11 +232,13 @@ test.each([
 );
 
 test.each([
-  ["false", 1],
-  ["true", 0],
-])("with skip-overlaps %s, a time that fell into a run starts %i jobs after it", async (value, count) => {
+  ["false", {}, 1],
+  ["true", {}, 0],
+  ["false", { startingDeadlineSeconds: 10 }, 1],
+  ["", { startingDeadlineSeconds: 10 }, 0],
+])("with skip-overlaps %j and %j, a time that fell into a run starts %i jobs after it", async (value, spec, count) => {
   await using cluster = await started();
-  const forbidding = cronJob({ concurrencyPolicy: "Forbid" });
+  const forbidding = cronJob({ concurrencyPolicy: "Forbid", ...spec });
   await cluster.apply({
     ...forbidding,
     metadata: { ...forbidding.metadata, annotations: { [skipsOverlapsAnnotation]: value } },
@@ -245,6 +247,26 @@ test.each([
   for (const pod of await active(cluster)) await end(cluster, pod, "Succeeded");
   await cluster.clock.advanceAsync(1_000);
   expect((await active(cluster)).length).toBe(count);
+});
+
+test.each([
+  ["true", 0],
+  ["false", 1],
+])("with match-both-days %s, a day on which only the weekday fits starts %i jobs", async (value, count) => {
+  await using cluster = await started();
+  const otherDay = new Date(cluster.clock.wallMs()).getUTCDate() === 15 ? 20 : 15;
+  const wanted = cronJob({ schedule: `*/5 * ${otherDay} * 0-6` });
+  await cluster.apply({
+    ...wanted,
+    metadata: { ...wanted.metadata, annotations: { [matchesBothDaysAnnotation]: value } },
+  });
+  await cluster.clock.advanceAsync(6 * 60_000);
+  expect((await active(cluster)).length).toBe(count);
+});
+
+test("a schedule that matches both days finds the first Sunday of a month", () => {
+  const nextMs = nextTime("0 0 1-7 * */7", undefined, Date.parse("2027-01-08"), { matchesBothDays: true });
+  expect(nextMs).toBe(Date.parse("2027-02-07"));
 });
 
 test("a schedule keeps as many finished jobs as it says", async () => {

@@ -1,8 +1,8 @@
 import { messageOf } from "@revoada/fabric/util";
 import { unlessFromFuture } from "@revoada/fabric/unstable/time";
-import { skipsOverlapsAnnotation } from "../../contract/cron-overlaps.ts";
+import { matchesBothDaysAnnotation, skipsOverlapsAnnotation } from "../../contract/cron-options.ts";
 import { isSame } from "../../helpers/canonical.ts";
-import { isConditionTrue } from "../../helpers/conditions.ts";
+import { conditionOf, isConditionTrue } from "../../helpers/conditions.ts";
 import { durationMs } from "../../helpers/int64.ts";
 import { controllerReference, referenceTo } from "../../helpers/objects.ts";
 import { pastTimeOf, timeOf, timestamp } from "../../helpers/time.ts";
@@ -32,20 +32,34 @@ function latestTime(after: (ms: number) => number | undefined, knownMs: number, 
   return latestMs;
 }
 
+/** Runs that were due before this time are too late to start. */
+function deadlineOf({ metadata, spec }: CronJob, jobs: readonly Job[], wallMs: number): number {
+  if (spec.startingDeadlineSeconds === undefined) return 0;
+  const deadlineMs = wallMs - durationMs(spec.startingDeadlineSeconds);
+  const hasEndedBefore = ({ status }: Job): boolean =>
+    ["Complete", "Failed"].some((type) => {
+      const end = conditionOf(status?.conditions, type);
+      return end?.status === "True" && (timeOf(end.lastTransitionTime) ?? 0) < deadlineMs;
+    });
+  const isQueued = metadata.annotations?.[skipsOverlapsAnnotation] === "false" && !jobs.every(hasEndedBefore);
+  return isQueued ? 0 : deadlineMs;
+}
+
 /** The latest missed schedule time and the next one. */
 function dueTimes(
   cronJob: CronJob,
+  jobs: readonly Job[],
   { nextTime, wallMs }: Moment,
 ): { readonly dueMs?: number; readonly nextMs?: number; readonly missed: number } {
-  const { schedule, timeZone, startingDeadlineSeconds } = cronJob.spec;
+  const { schedule, timeZone } = cronJob.spec;
+  const matchesBothDays = cronJob.metadata.annotations?.[matchesBothDaysAnnotation] === "true";
   const createdMs = timeOf(cronJob.metadata.creationTimestamp) ?? wallMs;
   const storedMs = timeOf(cronJob.status?.lastScheduleTime) ?? createdMs;
   const servedMs = unlessFromFuture(storedMs, wallMs) ?? wallMs - lookBackMs;
-  const earliestMs = startingDeadlineSeconds === undefined ? 0 : wallMs - durationMs(startingDeadlineSeconds);
   let missed = 0;
   let dueMs: number | undefined;
-  const after = (ms: number): number | undefined => nextTime(schedule, timeZone, ms);
-  let nextMs = after(Math.max(servedMs, earliestMs));
+  const after = (ms: number): number | undefined => nextTime(schedule, timeZone, ms, { matchesBothDays });
+  let nextMs = after(Math.max(servedMs, deadlineOf(cronJob, jobs, wallMs)));
   while (nextMs !== undefined && nextMs <= wallMs) {
     missed += 1;
     dueMs = missed > maxMissed ? latestTime(after, nextMs, wallMs) : nextMs;
@@ -138,7 +152,7 @@ export function reconcileCronJob(cronJob: CronJob, jobs: readonly Job[], moment:
   if (cronJob.spec.suspend !== true) {
     let times: ReturnType<typeof dueTimes> = { missed: 0 };
     try {
-      times = dueTimes(cronJob, moment);
+      times = dueTimes(cronJob, jobs, moment);
     } catch (error) {
       const message = messageOf(error);
       plan.event({ about: cronJob, type: "Warning", reason: "UnparseableSchedule", message, component });

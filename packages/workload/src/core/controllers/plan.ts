@@ -20,7 +20,12 @@ import { afterDeletion } from "./lifecycle.ts";
 import { dispensablePod, podLimit } from "./pod-limit.ts";
 
 /** The first scheduled time after `afterMs`, if any. Throws for an invalid schedule or time zone. */
-export type NextTime = (schedule: string, timeZone: string | undefined, afterMs: number) => number | undefined;
+export type NextTime = (
+  schedule: string,
+  timeZone: string | undefined,
+  afterMs: number,
+  options?: { readonly matchesBothDays: boolean },
+) => number | undefined;
 
 /** Time and randomness, passed in to keep controllers pure. */
 export interface Moment {
