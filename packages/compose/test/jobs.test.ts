@@ -1,7 +1,15 @@
-import { skipsOverlapsAnnotation, startAfterAnnotation } from "@revoada/workload/conventions";
+import {
+  endingsHandler,
+  matchesBothDaysAnnotation,
+  skipsOverlapsAnnotation,
+  startAfterAnnotation,
+  umaskHandler,
+} from "@revoada/workload/conventions";
 import type { CronJob } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
+import { checkNewerKeys } from "../src/deploy/life/node-support.ts";
 import { ComposeProgram } from "../src/deploy/local/compose-program.ts";
+import { withScheduledJobs } from "../src/deploy/local/translation.ts";
 import { select } from "../src/deploy/up/selection.ts";
 import { callerWith } from "./callers.ts";
 import { allOf, convert, find, refusals, volume, warningsOf } from "./projects.ts";
@@ -47,6 +55,29 @@ test.each([
   ["0 0 * * 1-7/3", "0 0 * * 1,4,0"],
 ])("the schedule %s, in which Sunday is 7, becomes %s", (cron, schedule) => {
   expect(cronJobOf(at(cron)).spec.schedule).toBe(schedule);
+});
+
+test.each([
+  ["0 0 */2 * 1", "true"],
+  ["0 0 1-7 * */7", "true"],
+  ["0 0 1-7 * 1", undefined],
+  ["0 0 */2 * *", undefined],
+])("the schedule %s needs both its day and its weekday: %s", (cron, value) => {
+  expect(cronJobOf(at(cron)).metadata.annotations?.[matchesBothDaysAnnotation]).toBe(value);
+});
+
+test.each([
+  [withJobs({ dump: at("0 3 * * *") }), "dump would not keep to its schedule on these nodes: attic"],
+  [convert({ web: { umask: 23 } }), "web could not start with its umask on these nodes: attic"],
+])("what a node of an earlier release would get wrong is refused", (translation, problem) => {
+  const check = (...handlers: readonly string[]) => {
+    const runtimeHandlers = ["cri", endingsHandler, ...handlers].map((name) => ({ name }));
+    checkNewerKeys(withScheduledJobs(translation), [
+      { apiVersion: "v1", kind: "Node", metadata: { name: "attic" }, status: { runtimeHandlers } },
+    ]);
+  };
+  expect(() => check()).toThrow(problem);
+  expect(() => check(umaskHandler)).not.toThrow();
 });
 
 test.each([

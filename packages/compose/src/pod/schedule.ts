@@ -1,5 +1,5 @@
 /** The triggers of a job, and the CronJob of a scheduled one. */
-import { skipsOverlapsAnnotation } from "@revoada/workload/conventions";
+import { matchesBothDaysAnnotation, skipsOverlapsAnnotation } from "@revoada/workload/conventions";
 import {
   type CronJob,
   type CronJobSpec,
@@ -65,6 +65,12 @@ function cronOf(fields: Fields): string {
   return cron;
 }
 
+/** Under Docker, a day or weekday that begins with a star restricts the other, also if it has a step. */
+function matchesBothDays(cron: string): boolean {
+  const [, , day = "*", , weekday = "*"] = cron.split(" ");
+  return day !== "*" && weekday !== "*" && (day.startsWith("*") || weekday.startsWith("*"));
+}
+
 function timeZoneOf(fields: Fields): string | undefined {
   const timeZone = fields.text("timezone") || undefined;
   try {
@@ -92,12 +98,17 @@ export function scheduled(job: Job, fields: Fields): ScheduledJob | undefined {
   const timeZone = timeZoneOf(entry);
   const skipsOverlaps = choiceOf(entry, "concurrency", "forbid", "queue") === "forbid";
   const skipsMissed = choiceOf(entry, "missed_fires", "one", "skip") === "skip";
-  const annotations = { ...job.metadata.annotations, [skipsOverlapsAnnotation]: String(skipsOverlaps) };
+  const schedule = cronOf(entry);
+  const annotations = {
+    ...job.metadata.annotations,
+    [skipsOverlapsAnnotation]: String(skipsOverlaps),
+    ...(matchesBothDays(schedule) && { [matchesBothDaysAnnotation]: "true" }),
+  };
   return {
     ...job,
     metadata: { ...job.metadata, annotations },
     schedule: {
-      schedule: cronOf(entry),
+      schedule,
       ...(timeZone !== undefined && { timeZone }),
       concurrencyPolicy: "Forbid",
       ...(skipsMissed && { startingDeadlineSeconds: lateSeconds }),

@@ -1,6 +1,7 @@
 /** Nodes of earlier releases restart every service, wait for ever for one that is stopped, and know no stable addresses. */
 import { endingsHandler, restartAnnotation, umaskHandler } from "@revoada/workload/conventions";
 import type { Node } from "@revoada/workload/objects";
+import { isScheduled } from "../../pod/schedule.ts";
 import type { Translation } from "../../types.ts";
 import { type ProjectApi, unlessForbidden } from "../project-api.ts";
 import { refusal } from "../refusal.ts";
@@ -29,11 +30,14 @@ export function checkRestartPolicies({ objects }: Translation, nodes: readonly N
   if (ending !== undefined) refuseOutdated(nodes, `${serviceOf(ending)} would be restarted after every exit`);
 }
 
-export function checkUmasks({ objects }: Translation, nodes: readonly Node[]): void {
+/** The releases that know `umask` are also those that follow the annotations of a schedule, and have it in their history. */
+export function checkNewerKeys({ objects }: Translation, nodes: readonly Node[]): void {
   const masked = objects
     .filter(isWorkload)
     .find((one) => containersIn(one).some(({ name }) => dockerOptionsIn(one, name).umask !== undefined));
   if (masked !== undefined) refuseOutdated(nodes, `${serviceOf(masked)} could not start with its umask`, umaskHandler);
+  const job = objects.find(isScheduled);
+  if (job !== undefined) refuseOutdated(nodes, `${serviceOf(job)} would not keep to its schedule`, umaskHandler);
 }
 
 /** The releases with the default handler are also those with stable addresses. Earlier ones restarted a proxy with its backend instead. */

@@ -12,7 +12,7 @@ import { checkUnfinishedImport } from "../data/unfinished-import.ts";
 import { type Followed, inspectFollowed, withVersions } from "../followed/versions.ts";
 import { findHistory } from "../history/project-history.ts";
 import { localDirectoriesOf } from "../identity/local-directories.ts";
-import { checkRestartPolicies, checkStableAddresses, checkUmasks } from "../life/node-support.ts";
+import { checkNewerKeys, checkRestartPolicies, checkStableAddresses } from "../life/node-support.ts";
 import type { ComposeProgram } from "../local/compose-program.ts";
 import type { LocalData } from "../local/local-data.ts";
 import { translateProject, withScheduledJobs } from "../local/translation.ts";
@@ -103,7 +103,7 @@ export async function survey(
   if (nodes !== undefined) checkNodes(api, translation, nodes);
   if (nodes !== undefined) checkRestartPolicies(translation, nodes);
   if (nodes !== undefined) checkStableAddresses(translation, nodes);
-  if (nodes !== undefined) checkUmasks(translation, nodes);
+  if (nodes !== undefined) checkNewerKeys(translation, nodes);
   if (nodes !== undefined) warnOfOlderNames(api.caller, nodes);
   checkOrphans(translation, untouched, running);
   if (!removesOrphans && !options.adopts && !flags?.rename) checkSameApp(translation, running);
