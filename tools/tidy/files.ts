@@ -12,6 +12,7 @@ const prescribedNames = new Set([
   "CHANGELOG.md",
   "CODE_OF_CONDUCT.md",
   "CONTRIBUTING.md",
+  "Dockerfile",
   "LICENSE",
   "NOTICE",
   "README.md",

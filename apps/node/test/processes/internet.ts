@@ -51,10 +51,11 @@ export class Internet {
     mkdirSync(directory);
     const identities = [{ name: "owner", credentials: [keys], actions: ["Admin", "Read", "Write", "List"] }];
     writeFileSync(join(directory, "s3.json"), JSON.stringify({ identities }));
-    const server = `weed server -dir=. -ip=127.0.0.1 -master.telemetry=false -master.volumeSizeLimitMB=64 -volume.max=100
-      -s3 -s3.config=s3.json -s3.ip.bind=${store.address} -s3.port.https=443 -s3.port.iceberg=0 -s3.localSocket=s3.sock
-      -s3.cert.file=${this.#pemFile} -s3.key.file=${this.#pemFile}`;
-    await router.startService("store", ["env", "--chdir", directory, ...server.split(/\s+/)]);
+    // Its parts talk through sockets with fixed names in /tmp, and would join any other SeaweedFS of the host.
+    const server = `cp ${this.#pemFile} ${directory}/tls.pem; mount --bind ${directory} /tmp; cd /tmp
+      exec weed server -dir=. -ip=127.0.0.1 -master.telemetry=false -master.volumeSizeLimitMB=64 -volume.max=100 \\
+        -s3 -s3.config=s3.json -s3.ip.bind=${store.address} -s3.port.https=443 -s3.cert.file=tls.pem -s3.key.file=tls.pem`;
+    await router.startService("store", ["unshare", "--mount", "sh", "-ec", server]);
     await eventually(() => router.run("curl", "-sS", "--cacert", this.#pemFile, `https://${store.names[0]}`));
   }
 
