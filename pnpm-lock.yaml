@@ -58,8 +58,8 @@ catalogs:
       specifier: 8.0.1
       version: 8.0.1
     '@microsoft/api-extractor':
-      specifier: 7.61.3
-      version: 7.61.3
+      specifier: 7.61.4
+      version: 7.61.4
     '@multiformats/multiaddr':
       specifier: 13.0.3
       version: 13.0.3
@@ -157,8 +157,8 @@ catalogs:
       specifier: 1.66.1
       version: 1.66.1
     preact:
-      specifier: 11.3.0
-      version: 11.3.0
+      specifier: 11.3.1
+      version: 11.3.1
     protobufjs:
       specifier: 8.8.1
       version: 8.8.1
@@ -205,7 +205,7 @@ importers:
         version: 3.2.0
       '@microsoft/api-extractor':
         specifier: 'catalog:'
-        version: 7.61.3(@types/node@26.6.13)
+        version: 7.61.4(@types/node@26.6.13)
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.13
@@ -1214,7 +1214,7 @@ importers:
         version: 26.6.13
       preact:
         specifier: 'catalog:'
-        version: 11.3.0
+        version: 11.3.1
       rolldown:
         specifier: 'catalog:'
         version: 1.6.0
@@ -1961,12 +1961,12 @@ packages:
     engines: {node: '>=20.19.0'}
     hasBin: true
 
-  '@microsoft/api-extractor-model@7.33.21':
-    resolution: {integrity: sha512-ZuriE0KvLcS+OGwClo4dregx4BZGfh+IDfCR9neh9U0WKyJZNgWkdELGtsL0YaFlXbLLZ11E4UiBy4OI7HMq8g==}
+  '@microsoft/api-extractor-model@7.33.22':
+    resolution: {integrity: sha512-bS1vGF+Gy1WPkoCgBaLnyfdnLfjGKoGx0crCOmJCzW1PZZ4dQr0yp9mjxQzqVcjQQp95FOpWDip7oBlfIl6Zaw==}
     engines: {node: '>=20.9.0'}
 
-  '@microsoft/api-extractor@7.61.3':
-    resolution: {integrity: sha512-UO1jG4Bx8vQjMR1IhAuUCaya9u1msZ1MRK10k5BHKFaoaPz9obvNnBlojMNZ95Q1vlczq/EKQXgBMpOlc+Xc6g==}
+  '@microsoft/api-extractor@7.61.4':
+    resolution: {integrity: sha512-vzRnqa/cXMC+No+BnsPhyYH6WINs9TRfzpmtfBOYTsgl1FTMWdhKsFseOniLxu29mICp9v2FOpzmwBQZjz2wiw==}
     engines: {node: '>=20.9.0'}
     hasBin: true
 
@@ -2893,8 +2893,8 @@ packages:
   '@rolldown/pluginutils@1.1.2':
     resolution: {integrity: sha512-9r1cDtD0TxNBF9lVoW3Xj29xy+K+6581w4SN++wpqCDp+PG7i6hL1iU6H3pxy0ULkApALahn4s8uvN/AsKAIWA==}
 
-  '@rushstack/node-core-library@5.26.1':
-    resolution: {integrity: sha512-nYd0MgVTljuDKzIc5h4H8gZu5YbNGQGqDbPK7WGHoN15X0YAIMEbcQqPhwHTecvIWVki/fmrPMSG4/wvMf2G3A==}
+  '@rushstack/node-core-library@5.27.0':
+    resolution: {integrity: sha512-0n/zCZiM/KyWC5DbQGr2UDAxh2mxgG8+61pHCo5MOQ0oeSCpnKQD2DHYKjp0uk/szfJYzl+fx6Or5CjOk+r7NA==}
     engines: {node: '>=20.9.0'}
     peerDependencies:
       '@types/node': '*'
@@ -2902,8 +2902,9 @@ packages:
       '@types/node':
         optional: true
 
-  '@rushstack/problem-matcher@0.2.1':
-    resolution: {integrity: sha512-gulfhBs6n+I5b7DvjKRfhMGyUejtSgOHTclF/eONr8hcgF1APEDjhxIsfdUYYMzC3rvLwGluqLjbwCFZ8nxrog==}
+  '@rushstack/problem-matcher@0.2.2':
+    resolution: {integrity: sha512-f8hcFDyekhdlAbjRWB7VdBEhY3dwdWVLX4EVI6V1AvF06u3qWPGuzYnstJ0LZyTnVhg+cEr4HG40CtHpETJS+Q==}
+    engines: {node: '>=20.9.0'}
     peerDependencies:
       '@types/node': '*'
     peerDependenciesMeta:
@@ -2914,8 +2915,8 @@ packages:
     resolution: {integrity: sha512-SHZdzc9b2ptUb5uvRWALtAceD/QKZ4UAnZjcaKviTMPmHBnW14gs7XDocn6sDv2EqgnxxFPFkpV7/I3cUijCbw==}
     engines: {node: '>=20.9.0'}
 
-  '@rushstack/terminal@0.24.13':
-    resolution: {integrity: sha512-lXfkPLvzsYy9tZh5YjrpIRfA/mfqXzaDZVa1Ahh3A/OhTTzxzkaQjqwaXSg7zvyiMpow7S5Vtb0/WMmzwkHmTg==}
+  '@rushstack/terminal@0.24.14':
+    resolution: {integrity: sha512-W/QPktXr/7kPpfZ/grpInb4L8BeL8015p8BpYHky7TETS2eblUD2Xgoamosts73j+beOMVoU4A2ERLueDtSoIA==}
     engines: {node: '>=20.9.0'}
     peerDependencies:
       '@types/node': '*'
@@ -2923,8 +2924,8 @@ packages:
       '@types/node':
         optional: true
 
-  '@rushstack/ts-command-line@5.3.23':
-    resolution: {integrity: sha512-eweYNGcpy7WS3b7a3Ayvnvche3uYBBLLeyqc35UYBwYL6Ek0uP45NNZOHTOmFC0kLDJHoonY96vxUppJtrYWIA==}
+  '@rushstack/ts-command-line@5.3.24':
+    resolution: {integrity: sha512-2hHp0T/du+vWTIBPHctgV3aoDWOGDtGnIXaDi5tdMIPRbgoDz7SvwMd3nK7DTqweZTCjMb3Nu+IuSkkFa8T/BQ==}
     engines: {node: '>=20.9.0'}
 
   '@sindresorhus/fnv1a@4.0.0':
@@ -4020,8 +4021,8 @@ packages:
     resolution: {integrity: sha512-xtTdWMq3idgw8JrA8BxOhKgOaF+KNN+1AU8lllOL9IitCaFOmlvTNB1UEqiFQVIUU9jZy6M5A75YDrA3HpOIyg==}
     engines: {node: ^10 || ^12 || >=14}
 
-  preact@11.3.0:
-    resolution: {integrity: sha512-wVrk8JgYg6prRFvdGssPI+ZDFNKc5sAlihtovQ/9ZiLYgqctQMGCzlXuPUeYuAO7WwjTPLhvsrD+xMrHZqdKfg==}
+  preact@11.3.1:
+    resolution: {integrity: sha512-LYBONQanuHO4xFk76Si0SwcLI4myGBcRo9pO/DVT3j9OBUQw/JfYgR5rLoAIQYF+oREtJtKHFMiGCPQid9mZFg==}
     peerDependencies:
       preact-render-to-string: '>=6.7.0'
     peerDependenciesMeta:
@@ -5056,23 +5057,23 @@ snapshots:
 
   '@marcbachmann/cel-js@8.0.1': {}
 
-  '@microsoft/api-extractor-model@7.33.21(@types/node@26.6.13)':
+  '@microsoft/api-extractor-model@7.33.22(@types/node@26.6.13)':
     dependencies:
       '@microsoft/tsdoc': 0.17.1
       '@microsoft/tsdoc-config': 0.18.3
-      '@rushstack/node-core-library': 5.26.1(@types/node@26.6.13)
+      '@rushstack/node-core-library': 5.27.0(@types/node@26.6.13)
     transitivePeerDependencies:
       - '@types/node'
 
-  '@microsoft/api-extractor@7.61.3(@types/node@26.6.13)':
+  '@microsoft/api-extractor@7.61.4(@types/node@26.6.13)':
     dependencies:
-      '@microsoft/api-extractor-model': 7.33.21(@types/node@26.6.13)
+      '@microsoft/api-extractor-model': 7.33.22(@types/node@26.6.13)
       '@microsoft/tsdoc': 0.17.1
       '@microsoft/tsdoc-config': 0.18.3
-      '@rushstack/node-core-library': 5.26.1(@types/node@26.6.13)
+      '@rushstack/node-core-library': 5.27.0(@types/node@26.6.13)
       '@rushstack/rig-package': 0.7.4
-      '@rushstack/terminal': 0.24.13(@types/node@26.6.13)
-      '@rushstack/ts-command-line': 5.3.23(@types/node@26.6.13)
+      '@rushstack/terminal': 0.24.14(@types/node@26.6.13)
+      '@rushstack/ts-command-line': 5.3.24(@types/node@26.6.13)
       diff: 8.0.4
       minimatch: 11.0.37
       resolve: 1.22.14
@@ -5646,7 +5647,7 @@ snapshots:
 
   '@rolldown/pluginutils@1.1.2': {}
 
-  '@rushstack/node-core-library@5.26.1(@types/node@26.6.13)':
+  '@rushstack/node-core-library@5.27.0(@types/node@26.6.13)':
     dependencies:
       ajv: 8.20.0
       ajv-draft-04: 1.0.0(ajv@8.20.0)
@@ -5658,7 +5659,7 @@ snapshots:
     optionalDependencies:
       '@types/node': 26.6.13
 
-  '@rushstack/problem-matcher@0.2.1(@types/node@26.6.13)':
+  '@rushstack/problem-matcher@0.2.2(@types/node@26.6.13)':
     optionalDependencies:
       '@types/node': 26.6.13
 
@@ -5667,17 +5668,17 @@ snapshots:
       jju: 1.4.0
       resolve: 1.22.14
 
-  '@rushstack/terminal@0.24.13(@types/node@26.6.13)':
+  '@rushstack/terminal@0.24.14(@types/node@26.6.13)':
     dependencies:
-      '@rushstack/node-core-library': 5.26.1(@types/node@26.6.13)
-      '@rushstack/problem-matcher': 0.2.1(@types/node@26.6.13)
+      '@rushstack/node-core-library': 5.27.0(@types/node@26.6.13)
+      '@rushstack/problem-matcher': 0.2.2(@types/node@26.6.13)
       supports-color: 8.1.1
     optionalDependencies:
       '@types/node': 26.6.13
 
-  '@rushstack/ts-command-line@5.3.23(@types/node@26.6.13)':
+  '@rushstack/ts-command-line@5.3.24(@types/node@26.6.13)':
     dependencies:
-      '@rushstack/terminal': 0.24.13(@types/node@26.6.13)
+      '@rushstack/terminal': 0.24.14(@types/node@26.6.13)
       '@types/argparse': 1.0.38
       argparse: 1.0.10
       string-argv: 0.3.2
@@ -6776,7 +6777,7 @@ snapshots:
       picocolors: 1.1.1
       source-map-js: 1.3.0
 
-  preact@11.3.0: {}
+  preact@11.3.1: {}
 
   process-warning@5.1.1: {}
 

@@ -21,7 +21,7 @@ catalog:
   "@libp2p/utils": 7.4.9
   "@libp2p/yamux": 8.0.16
   "@marcbachmann/cel-js": 8.0.1
-  "@microsoft/api-extractor": 7.61.3
+  "@microsoft/api-extractor": 7.61.4
   "@multiformats/multiaddr": 13.0.3
   "@noble/hashes": 2.5.1
   "@peculiar/x509": 3.2.0
@@ -52,7 +52,7 @@ catalog:
   oxlint: 1.101.0
   pino: 10.4.0
   playwright-core: 1.66.1
-  preact: 11.3.0
+  preact: 11.3.1
   protobufjs: 8.8.1
   publint: 0.3.25
   re2js: 2.14.0

@@ -11,7 +11,7 @@ import process from "node:process";
 import { fileURLToPath } from "node:url";
 
 const nodeVersion = "26.15.1";
-const pnpmVersion = "12.31.0";
+const pnpmVersion = "12.32.0";
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const isWindows = process.platform === "win32";
