@@ -65,6 +65,7 @@ async function plan({ host }: Job, source: Source, saved: Capture, state: State)
     claim: source.pool?.claim.name,
     ownerOfHost: (name) => ownerOfHost(marker?.data, name),
     newUid: () => uuidOf(host.random.bytes(16)),
+    wallMs: host.clock.wallMs(),
   });
 }
 

@@ -359,3 +359,15 @@ test("a rollback brings back the project's scheduled jobs, and removes later one
   expect(await world.rollBack(1)).toMatchObject({ phase: "Succeeded", warnings: [] });
   expect(await world.list("CronJob")).toMatchObject([{ metadata: { name: "dump" }, spec: { schedule: "0 3 1 7 *" } }]);
 });
+
+test("a scheduled job that a rollback creates again waits for its next time", async () => {
+  const spec = { schedule: "0 * * * *", jobTemplate: { spec: (job("dump", "v1") as Job).spec } };
+  const cronJob = own("batch/v1", "CronJob", "dump", { spec });
+  const world = await World.start(record(), service("web"), cronJob);
+  await world.take();
+  await world.remove(cronJob);
+  await world.settle(3_700_000);
+  expect(await world.rollBack(1)).toMatchObject({ phase: "Succeeded" });
+  await world.settle();
+  expect([await world.names("CronJob"), await world.names("Job")]).toEqual([["dump"], []]);
+});

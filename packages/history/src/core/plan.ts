@@ -4,6 +4,7 @@ import { withJobSelector } from "@revoada/workload/admission";
 import {
   controllerOf,
   type CronJob,
+  timestamp,
   isPodFinished,
   isSame,
   type Job,
@@ -32,6 +33,7 @@ export interface Situation {
   /** The namespace for which automatic HTTPS has reserved a host. */
   readonly ownerOfHost: (host: string) => string | undefined;
   readonly newUid: () => string;
+  readonly wallMs: number;
 }
 
 export interface Plan {
@@ -94,9 +96,11 @@ function restoredObjects(situation: Situation, present: ById, warnings: string[]
       return [withJobSelector(renewed(withRestoredImages(object, saved.images), situation) as Job)];
     }
     let objects: Objects = [withRestoredImages(object, saved.images)];
-    // Without the time of its last run, it would run again at once.
-    const { status } = (now ?? {}) as Partial<CronJob>;
-    if (object.kind === "CronJob") objects = objects.map((one) => ({ ...one, ...(status && { status }) }));
+    if (object.kind === "CronJob") {
+      // Without the time of its last run, it would run at once for a time that has passed.
+      const status = now ? (now as CronJob).status : { lastScheduleTime: timestamp(situation.wallMs) };
+      objects = objects.map((one) => ({ ...one, ...(status && { status }) }));
+    }
     if (isRecord(object)) objects = [restoredRecord(object, now)];
     if (object.kind === "Ingress") objects = [withoutHosts(withPresentState(object, now), taken) ?? []].flat();
     if (object.kind === "Service") {
