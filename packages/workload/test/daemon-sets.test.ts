@@ -41,3 +41,12 @@ test("failed updates keep the working pods and stay within maxSurge", async () =
     expect(await commands(cluster)).toEqual(["v1", "v1", command]);
   }
 });
+
+test("a node counts as updated only once its old pod is gone", async () => {
+  await using cluster = await startedCluster(daemonSet("v1", { nodeName: "two" }));
+  await cluster.apply(daemonSet("v2", { nodeSelector: { "kubernetes.io/hostname": "two" }, schedulerName: "absent" }));
+  expect(await commands(cluster)).toEqual(["v1", "v2"]);
+  expect(await cluster.list("DaemonSet")).toMatchObject([
+    { status: { numberAvailable: 1, updatedNumberScheduled: 0 } },
+  ]);
+});

@@ -149,6 +149,7 @@ function duplicatesAmong(pods: readonly Pod[]): readonly Pod[] {
 function statusOf(set: DaemonSet, wanted: PodsByNode, misplaced: number, hash: string, plan: Plan): DaemonSetStatus {
   const active = [...wanted.values()].map((pods) => pods.filter(isPodActive));
   const count = (isCounted: (pod: Pod) => boolean): number => active.filter((pods) => pods.some(isCounted)).length;
+  const isUpdated = (pod: Pod): boolean => pod.metadata.labels?.[revisionLabel] === hash;
   const numberAvailable = count((pod) => isAvailable(pod, set, plan));
   const generation = set.metadata.generation ?? set.status?.observedGeneration;
   return {
@@ -156,7 +157,8 @@ function statusOf(set: DaemonSet, wanted: PodsByNode, misplaced: number, hash: s
     desiredNumberScheduled: wanted.size,
     numberMisscheduled: misplaced,
     numberReady: count(isPodReady),
-    updatedNumberScheduled: count((pod) => pod.metadata.labels?.[revisionLabel] === hash),
+    // During a surge the old pod is the available one, so the rollout would look finished while the new one still starts.
+    updatedNumberScheduled: active.filter((pods) => pods.length > 0 && pods.every(isUpdated)).length,
     numberAvailable,
     numberUnavailable: wanted.size - numberAvailable,
     ...(generation === undefined ? {} : { observedGeneration: generation }),
