@@ -52,6 +52,8 @@ export interface BackupCallOptions {
 /** The status, with the masters and why each cannot use the configured repository, if so. */
 export interface BackupOverview extends BackupStatus {
   readonly masters: readonly { readonly node: string; readonly problem?: string }[];
+  /** True if the check of the next backup has not ended in time, so that `problem` is that of an earlier one. */
+  readonly isUnchecked?: boolean;
 }
 
 /**
@@ -120,8 +122,17 @@ class Service implements BackupService {
       .then((obstacle) => this.#recordObstacle(before, obstacle))
       .catch(ignore("the last recorded obstacle is shown"));
     const probes = Promise.all(this.#masters().map((node) => this.#probe(node, settings)));
-    await waitAtMost(probeMs, check, { clock });
-    return { masters: await probes, ...statusNow(this.#host, await readBackupState(catalog)) };
+    const isUnchecked =
+      (await waitAtMost(
+        probeMs,
+        check.then(() => true),
+        { clock },
+      )) === undefined;
+    return {
+      ...(isUnchecked && { isUnchecked }),
+      masters: await probes,
+      ...statusNow(this.#host, await readBackupState(catalog)),
+    };
   }
 
   async repository(): Promise<OverviewRepository | undefined> {

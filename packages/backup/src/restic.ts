@@ -219,6 +219,11 @@ export class Restic {
       );
     if (verb === "dump" && !isInaccessible && damage.test(text))
       return new BackupError("BACKUP_DAMAGED", `the backup is damaged; try an earlier one: ${detail}`);
-    return new BackupError("BACKUP_FAILED", `restic ${verb} failed for ${place}: ${detail}`);
+    // restic's own advice is a flag that cannot be given here.
+    const why = text.includes("no credentials found")
+      ? "it has no keys; give AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY with --variables-file"
+      : detail;
+    const what = verb === "unlock" ? "cannot open the repository" : `restic ${verb} failed for`;
+    return new BackupError("BACKUP_FAILED", `${what} ${place}: ${why}`);
   }
 }

@@ -38,6 +38,15 @@ test.for([
   await expect(restic.list()).rejects.toMatchObject(failure);
 });
 
+test("a store without keys names the flag that gives them", async () => {
+  const fatal = print(
+    `Fatal: unable to open repository at ${location}: s3.getCredentials: no credentials found. Use -o`,
+  );
+  await expect(resticWith({ unlock: `${fatal}; exit 1` }).openOrCreate()).rejects.toThrow(
+    /^cannot open the repository s3:.*AWS_ACCESS_KEY_ID.*--variables-file$/,
+  );
+});
+
 test("a bucket that does not exist is created, but only on request", async () => {
   const restic = resticWith({
     unlock: `${retrying("Stat(<config/>)", "The specified bucket does not exist")}; ${hang}`,

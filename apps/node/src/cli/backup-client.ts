@@ -51,7 +51,8 @@ async function readPassword(invocation: Invocation, file: string): Promise<strin
 async function repositoryOf(invocation: Invocation): Promise<BackupRepository | undefined> {
   const [location, passwordFile, variables] = repositoryFlags.map(({ name }) => invocation.value(name));
   if ((location ?? passwordFile ?? variables) === undefined) return undefined;
-  if (!location || passwordFile === undefined) throw new CliValueError("give both --repository and --password-file");
+  if (!location || passwordFile === undefined)
+    throw new CliValueError("give both --repository and --password-file, also with --variables-file");
   const password = await readPassword(invocation, passwordFile);
   if (password === "") throw new CliValueError(`--password-file: ${passwordFile} is empty`);
   const isRemote = /^(?!local:)[^/]+:/.test(location);

@@ -42,5 +42,5 @@ export async function discardPool(context: CommandContext, id: string): Promise<
     throw new VolumeError("VOLUME_NOT_FOUND", `no node that answers has the pool ${id}: see revoada health`);
   if (user === undefined) await changeRecord(context, id, asDeleted);
   for (const node of strays) await peers.ask(node, { verb: "discard-pool", id, sizeBytes: 0 });
-  return `deleting the pool ${id} on ${[...(user === undefined ? named : []), ...strays].join(", ")}`;
+  return `deleting the pool ${id} on ${[...(user === undefined ? named : []), ...strays].join(", ")}; no volume uses it there`;
 }

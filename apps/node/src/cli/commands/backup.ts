@@ -19,7 +19,17 @@ function verificationCell({ finishedMs, error, warning }: NonNullable<BackupOver
 }
 
 function renderOverview(
-  { settings, success, running, nextMs, nextVerificationMs, verification, problem, masters }: BackupOverview,
+  {
+    settings,
+    success,
+    running,
+    nextMs,
+    nextVerificationMs,
+    verification,
+    problem,
+    masters,
+    isUnchecked,
+  }: BackupOverview,
   paint: Paint,
 ): string {
   const facts: (readonly [string, Cell])[] = [
@@ -48,6 +58,8 @@ function renderOverview(
   ]);
   if (verification !== undefined) facts.push(["verified", verificationCell(verification)]);
   if (running !== undefined) facts.push(["running", running]);
+  if (isUnchecked)
+    facts.push(["unchecked", { text: "the repository or a node has not answered in time", style: "yellow" }]);
   if (problem !== undefined) facts.push(["problem", { text: problem, style: "red" }]);
   return renderFacts(facts, paint);
 }
