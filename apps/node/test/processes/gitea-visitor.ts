@@ -6,7 +6,7 @@ const password = "made-up-for-the-test";
 const pageSize = 50;
 
 /** What an upload of this record has. */
-export const contentOf = (record: number | string): string => `the content of upload ${record};`;
+const contentOf = (record: number | string): string => `the content of upload ${record};`;
 
 /** A visitor of the real Gitea. A record is an upload to its package registry: a row in PostgreSQL, and a file in the other volume. */
 export class GiteaVisitor extends Visitor {

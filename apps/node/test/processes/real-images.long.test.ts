@@ -5,6 +5,7 @@ import { buildImage } from "@revoada/runtime-cri/unstable/testing";
 import { describe, expect, test } from "vitest";
 import { builtImages, imageFolder } from "../images/built-images.ts";
 import { machine, obstacle, project, server, sharesComposeMachine } from "./compose-machine.ts";
+import { eventually } from "./waiting.ts";
 
 describe.skipIf(obstacle !== undefined || !builtImages.every(existsSync))("a service", { concurrent: true }, () => {
   sharesComposeMachine();
@@ -19,9 +20,7 @@ describe.skipIf(obstacle !== undefined || !builtImages.every(existsSync))("a ser
     expect(await sh(`revoada compose exec -T web sh -ec '${script}'`)).toBe("65534\n109\n/layers/127\n");
   });
 
-  test("starts from BuildKit's index of two architectures, gets healthy, and stops at the image's signal", async ({
-    expect,
-  }) => {
+  test("starts from BuildKit's index of two architectures, gets healthy, and stops at the image's signal", async () => {
     const { sh, write } = project("built");
     const db = {
       image: "postgres:17",
@@ -34,7 +33,7 @@ describe.skipIf(obstacle !== undefined || !builtImages.every(existsSync))("a ser
     await sql("create table rows as select 7");
     // At SIGTERM, PostgreSQL would wait for this client until it is killed, and then need a recovery.
     await sh("revoada compose exec --detach db psql -U postgres -c 'select pg_sleep(600)'");
-    await expect.poll(() => sql("select count(*) from pg_stat_activity where wait_event ~ $$PgSleep$$")).toBe("1\n");
+    await eventually(async () => expect(await sql("select wait_event from pg_stat_activity")).toContain("PgSleep"));
     await sh("revoada compose restart");
     expect(await sql("table rows")).toBe("7\n");
     expect(await sh("revoada compose logs db")).toContain("database system was shut down at");
