@@ -16,7 +16,7 @@ const twoPass = tally("passed x a", "passed x b");
 function failing(files: readonly string[], { again = tally("passed again a", "passed again b"), grave = "" } = {}) {
   const lines = files.flatMap((file) => [`failed ${file} late`, `skipped ${file} next`]);
   const repeatable = files.filter((file) => file !== grave).map((file) => `repeatable ${file}`);
-  return `if [ -n "$3" ] && [ "$3" != --project ]; then echo "repeats $3"; ${again}; else ${tally("passed x a", ...lines, ...repeatable)}; exit 1; fi`;
+  return `if [ $# = 3 ]; then echo "repeats $3"; ${again}; else ${tally("passed x a", ...lines, ...repeatable)}; exit 1; fi`;
 }
 
 /** Runs a copy of a script of `.ci` in which shell scripts stand in for the steps. */
@@ -104,6 +104,13 @@ test.runIf(process.platform === "linux")(".ci/full runs the campaigns too, and r
     /--project !campaigns[^]*--project campaigns/,
   );
   expect(runCi({ script: "full", longTests: failing(["f"]) })).toMatchObject({ status: 1, repeated: null });
+});
+
+test.runIf(process.platform === "linux")("only .ci/full installs and tests guests of other suites", () => {
+  const steps = { install: 'echo "installs $*." >&2', longTests: 'echo "tests $GUEST_SUITE."' };
+  const suitesOf = (script: string) => runCi({ script, ...steps }).stdout.match(/^(installs|tests) \w.*/gm);
+  expect(suitesOf("full")).toEqual(["installs bookworm forky.", "tests bookworm.", "tests forky."]);
+  expect(suitesOf("run")).toBeNull();
 });
 
 test("every entry of the gate's lists names a file", () => {
