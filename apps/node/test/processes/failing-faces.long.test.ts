@@ -93,7 +93,10 @@ test("the bugs of faces reach the log with their stacks, and health names each f
     await expect.poll(node.health).toMatchObject(failing(text));
   const defectOf = (name: string) =>
     expect.objectContaining({ level: "error", defect: true, stack: expect.stringContaining(`${name}/plugin.js:`) });
-  expect(node.logged("failed to start face; retrying")).toContainEqual(defectOf("buggy"));
-  expect(node.logged("a face or controller failed; restarting it")).toContainEqual(defectOf("crashing"));
+  // The faces share a thread at first, so health may have named another's crash for a face that has yet to start.
+  await expect.poll(() => node.logged("failed to start face; retrying")).toContainEqual(defectOf("buggy"));
+  await expect
+    .poll(() => node.logged("a face or controller failed; restarting it"))
+    .toContainEqual(defectOf("crashing"));
   await expect.poll(() => node.logged("ignored a defect")).toEqual([defectOf("hiding")]);
 });
