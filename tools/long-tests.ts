@@ -37,7 +37,7 @@ export const leftToFullRun: readonly string[] = [
   ...daemons("cosigning", "credentials", "discovering", "divergence", "etcd-credentials", "expecting", "incidents"),
   ...daemons("init-and-join", "insiders", "joining", "kubernetes-clients", "lease-reads", "never-stuck", "resetting"),
   ...daemons("load-balancer-off", "procedures-solo", "reboots", "risks", "slow-reader", "smoke", "topology-package"),
-  ...daemons("machines"),
+  ...daemons("machines", "page-apps", "procedures"),
   "apps/node/test/{alerts,audit,names,operators,start-node}.long.test.ts",
   ...torture("full-disk", "kills"),
   // Further cases of programs and their network. The guides' test has the main job of Compose, Traefik and HTTPS.
@@ -45,7 +45,7 @@ export const leftToFullRun: readonly string[] = [
   ...inPackage("workload", "damaged-objects", "large-plans", "pod-summaries", "scheduler-state"),
   ...daemons("compose-commands", "content", "home", "https", "https-settings", "ingress", "kubelet-port"),
   ...daemons("compose-hosts", "https-renewal"),
-  ...daemons("changing-addresses"),
+  ...daemons("changing-addresses", "pod-paths", "public-addresses"),
   ...daemons("public-mode", "rented-gate", "rented-servers"),
   ...daemons(
     "all-cuts",
@@ -80,6 +80,6 @@ export const alone: readonly string[] = [
 
 /** The files that start first, so that no long one runs by itself at the end. */
 export const longestFirst: readonly string[] = [
-  ...daemons("getting-started", "procedures", "containers", "standby-volumes", "full-disk", "upgrade", "backup"),
+  ...daemons("getting-started", "containers", "standby-volumes", "full-disk", "upgrade", "backup"),
   ...daemons("systemd", "access-table", "notifications", "recovering", "leaving", "supervisor-cluster"),
 ];
