@@ -45,6 +45,7 @@ describe.skipIf(obstacle !== undefined)("init and join", () => {
 
   test("a dry run, a bad pool and a failed check change nothing", async () => {
     const { a } = machines;
+    await a.run("apt install -y iptables");
     const before = await a.run(`${files}; ${services}`);
     expect(await a.run("revoada init --dry-run")).toMatch(/would write \/etc\/revoada.yaml[^]*interface: eth0/);
     await expect(a.run("revoada init --pool 192.0.2.10-192.0.2.20")).rejects.toThrow(/ADDRESS_INVALID.*192.0.2.11/);
