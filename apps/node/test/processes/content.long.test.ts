@@ -87,9 +87,9 @@ test("an image, a file and a large resource outlive the node that took them, and
   // Blobs are still being copied, so a file can be renamed between the listing and the read.
   const files = await eventually(() => nodes.flatMap(contentFiles));
   expect(files.filter((file) => file.includes(planted))).toEqual([]);
-  // Compression or encryption would hide the text, so every blob is accounted for: manifest, config, layer, file and ConfigMap.
+  // Compression or encryption would hide the text, so every blob is accounted for: manifest, config, six layers, file and ConfigMap.
   const blobs = nodes.flatMap(({ directory }) => readdirSync(join(directory, "content", "blobs")));
-  expect(new Set(blobs.map((name) => name.replace(/\.partial$/, ""))).size).toBe(5);
+  expect(new Set(blobs.map((name) => name.replace(/\.partial$/, ""))).size).toBe(10);
 });
 
 test("beyond loopback the registry uses the cluster's certificate and needs a token for pulls", async ({ skip }) => {

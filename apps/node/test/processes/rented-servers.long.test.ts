@@ -121,6 +121,7 @@ for (const provider of providers)
 
     test("when up says that the app is up, a visitor can use it at each address", async () => {
       expect(await site.runApp("198.51.100.11")).toContain(`\ngitea is up\nhttps://${host}\n`);
+      record = records[0] as string;
       await visitor.install();
       await visitEach();
     });
