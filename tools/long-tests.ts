@@ -74,12 +74,12 @@ export const leftToFullRun: readonly string[] = [
 
 /** These assert that something happens in time, or run several clusters at once, so each has the machine to itself. */
 export const alone: readonly string[] = [
-  ...daemons("addresses", "faulty-face", "kubectl", "outage", "page"),
+  ...daemons("addresses", "faulty-face", "getting-started", "kubectl", "outage", "page"),
   ...daemons("kubernetes-comparison", "manual", "prometheus"),
 ];
 
 /** The files that start first, so that no long one runs by itself at the end. */
 export const longestFirst: readonly string[] = [
-  ...daemons("getting-started", "containers", "standby-volumes", "full-disk", "upgrade", "backup"),
+  ...daemons("containers", "standby-volumes", "full-disk", "upgrade", "backup"),
   ...daemons("systemd", "access-table", "notifications", "recovering", "leaving", "supervisor-cluster"),
 ];
