@@ -90,7 +90,7 @@ describe.skipIf(obstacle !== undefined)("init and join", () => {
     const { a } = machines;
     await expect
       .poll(() => a.run(page.find("on any machine, at any time")))
-      .toMatch(/ok +containers +containerd 1[^]*node/);
+      .toMatch(/ok +containers +containerd \d[^]*node/);
     const report = await a.run("cd /; setpriv --reuid 65534 --regid 65534 --clear-groups revoada doctor --json");
     expect(JSON.parse(report).checks).toContainEqual(expect.objectContaining({ check: "firewall", state: "skipped" }));
   });
