@@ -8,6 +8,7 @@ import { followRun, order } from "../home/reboot-runs.ts";
 import { until } from "../home/until.ts";
 import { expectAnswer, healthOf, nodeOf, type Stage, untilAnswers } from "./stage.ts";
 import type { WatchedApp } from "./watched-app.ts";
+import { mountDropIn } from "./year-home.ts";
 
 /** From a power-off to the next boot. */
 const bootMs = 10_000;
@@ -189,6 +190,7 @@ export async function replaceMachine(stage: Stage): Promise<void> {
 export async function upgrade({ home, year, find, act }: Stage): Promise<void> {
   const install = "apt install -y /mnt/present/revoada_*.deb";
   await home.onMaster("revoada snapshot save before-upgrade.rvds");
+  for (const guest of home.members) await guest.run(`rm -f ${mountDropIn}; systemctl daemon-reload`);
   for (const guest of home.members)
     if (!(await home.type(install, guest)).includes("this node runs")) find(`${guest.name} has not restarted`);
   await home.type(install);

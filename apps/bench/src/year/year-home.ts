@@ -34,6 +34,10 @@ const hubCertificateScript = `openssl req -x509 -newkey ec -pkeyopt ec_paramgen_
 const trustScript =
   "cp /mnt/hub.crt /usr/local/share/ca-certificates; update-ca-certificates; systemctl restart containerd";
 
+/** With Debian 13's mount, the earlier release cannot otherwise start an image of six layers. The upgrade deletes the file. */
+export const mountDropIn = "/etc/systemd/system/revoada.service.d/mount.conf";
+const mountScript = `printf '[Service]\\nEnvironment=LIBMOUNT_FORCE_MOUNT2=always\\n' | install -D -m 644 /dev/stdin ${mountDropIn}`;
+
 export class YearHome extends GuestHome {
   readonly disks: Disks = new Disks(this.machines.shared);
   readonly #dhcp = new DhcpRouter(this.machines.router, { renewalSeconds: 10, names: [hubName] });
@@ -193,6 +197,7 @@ export class YearHome extends GuestHome {
 
   async #install(guest: DebianGuest, release: string): Promise<void> {
     if (guest !== this.machines.workstation) await guest.run(trustScript);
+    if (release === "earlier") await guest.run(mountScript);
     await this.type(`apt install -y /mnt/${release}/revoada_*.deb`, guest);
   }
 

@@ -11,7 +11,14 @@ import { job, machine, obstacle, project, server, sharesComposeMachine, startDae
 
 /** `.ci/install` puts it there. */
 const tree = join(process.env["XDG_CACHE_HOME"] ?? join(homedir(), ".cache"), "revoada-ci/first-with-compose");
-const earlier = [process.execPath, "--conditions=@revoada/source", join(tree, "apps/node/src/main.ts")];
+/** With Debian 13's mount, that release cannot otherwise start an image of six layers. */
+const olderMountCall = ["env", "LIBMOUNT_FORCE_MOUNT2=always"];
+const earlier = [
+  ...olderMountCall,
+  process.execPath,
+  "--conditions=@revoada/source",
+  join(tree, "apps/node/src/main.ts"),
+];
 const canRun = obstacle === undefined && existsSync(join(tree, "installed"));
 const hasPools = spawnSync("restic", ["version"]).status === 0 && (await whyNoStandbyVolumes()) === undefined;
 
