@@ -1,18 +1,25 @@
 import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
+import { createInterface } from "node:readline";
 import { FabricError } from "@revoada/fabric";
 import { Mutex } from "@revoada/fabric/unstable/failures";
 import { commandEnvironment } from "./command.ts";
 
 /** Counted in ticks, so that a pause of this process is not taken for a command that hangs. */
 const timeoutSeconds = 5;
-/** `ip` prints nothing for a change, and exits at an error. So the output of a query after the change confirms it. */
-const query = "link show dev lo";
+/**
+ * `ip` prints nothing for a change, and iproute2 7 keeps the output of a query in a buffer. Errors come at once, with the number of their line.
+ * So the error of this unknown command confirms that the line before it has run.
+ */
+const marker = "revoada";
+const failedLine = /^Command failed -:(\d+)$/;
 
 /** One long-lived `ip -batch`. Starting a process for each frequent command would block the event loop for milliseconds. */
 export class IpSession implements AsyncDisposable {
   #child: ChildProcessWithoutNullStreams | undefined;
   readonly #mutex = new Mutex();
   #pending: PromiseWithResolvers<void> | undefined;
+  /** How many lines the child has been sent. */
+  #lineCount = 0;
   #isDisposed = false;
 
   /** Runs commands in order. `command` is called when its turn has come, and may decline. None runs after the disposal. Rejects with `NETWORK_COMMAND_FAILED`. */
@@ -41,20 +48,37 @@ export class IpSession implements AsyncDisposable {
       if (seconds >= timeoutSeconds) child.kill("SIGKILL");
     }, 1_000);
     this.#pending = Promise.withResolvers();
-    child.stdin.write(`${line}\n${query}\n`);
+    this.#lineCount += 2;
+    child.stdin.write(`${line}\n${marker}\n`);
     return this.#pending.promise.finally(() => clearInterval(timer));
   }
 
   #start(): ChildProcessWithoutNullStreams {
-    const child = spawn("ip", ["-brief", "-batch", "-"], { env: commandEnvironment() });
-    let reason = "it ended";
+    const child = spawn("ip", ["-force", "-batch", "-"], { env: commandEnvironment() });
+    this.#lineCount = 0;
+    let reason: string | undefined;
+    let hasFailed = false;
+    const fail = (): void =>
+      this.#pending?.reject(
+        new FabricError("NETWORK_COMMAND_FAILED", `ip failed: ${reason ?? "it ended"}`, { retryable: true }),
+      );
     child.on("error", (error) => (reason = error.message));
     child.stdin.on("error", () => undefined);
-    child.stdout.on("data", (chunk: Buffer) => chunk.includes("\n") && this.#pending?.resolve());
-    child.stderr.once("data", (chunk: Buffer) => (reason = chunk.toString().split("\n", 1).join("")));
+    child.stdout.resume();
+    createInterface(child.stderr).on("line", (text) => {
+      const number = failedLine.exec(text)?.[1];
+      if (number === undefined) reason ??= text;
+      else if (Number(number) < this.#lineCount) hasFailed = true;
+      else {
+        if (hasFailed) fail();
+        else this.#pending?.resolve();
+        reason = undefined;
+        hasFailed = false;
+      }
+    });
     return child.once("close", () => {
       this.#child = undefined;
-      this.#pending?.reject(new FabricError("NETWORK_COMMAND_FAILED", `ip failed: ${reason}`, { retryable: true }));
+      fail();
     });
   }
 }

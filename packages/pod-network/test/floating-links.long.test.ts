@@ -25,6 +25,19 @@ describe.skipIf(!canRun)("a host with a floating address (needs root and arping)
     expect(neighbours.match(/^\S+/gm)).toEqual(["192.0.2.254"]);
   });
 
+  test("sets addresses with an ip that keeps its output in a buffer, and goes on after a refusal", () => {
+    const program = `const folder = fs.mkdtempSync(os.tmpdir() + "/revoada-ip-");
+      const real = child_process.execSync("command -v ip", { encoding: "utf8" }).trim();
+      fs.writeFileSync(folder + "/ip", "#!/bin/sh\\nexec " + real + ' "$@" >/dev/null', { mode: 0o755 });
+      process.env.PATH = folder + ":" + process.env.PATH;
+      await using silent = new FloatingLinks();
+      for (const [host, device] of [[102, "eth0"], [103, "absent"], [104, "eth0"]])
+        console.log(await silent.put("192.0.2." + host, device, () => 60).catch(({ message }) => message));
+      child_process.execFileSync(real, ["-brief", "-4", "address", "show", "eth0"], { stdio: "inherit" });
+      fs.rmSync(folder, { recursive: true });`;
+    expect(afterTakeover(program)).toMatch(/^true\nip failed: Cannot find device "absent"\ntrue\n.*\.102.*\.104/);
+  });
+
   test("exits although an announcement was under way when its links were disposed of", () => {
     const program = `const late = links.announce("192.0.2.101", "eth0");
       await links[Symbol.asyncDispose]();
