@@ -62,7 +62,9 @@ async function app(guest: Guest): Promise<void> {
   // Under emulation, the first request for the API's schemas outlasts kubectl's timeout.
   await ask(guest, "ssh root@192.0.2.11 revoada kubeconfig >kubeconfig");
   await eventually(() => ask(guest, "kubectl explain deployment; kubectl explain service"));
-  assert.match(await guest.workstation(page("on the workstation", "deployment.md")), /hello from web-/);
+  // The rules of a Service can likewise take longer than the page's curl waits.
+  const block = page("on the workstation", "deployment.md");
+  assert.match(await eventually(() => guest.workstation(block)), /hello from web-/);
   await guest.workstation(`kubectl apply -f '${join(import.meta.dirname, "programs.yaml")}'
     kubectl rollout status deployment/db; kubectl rollout status deployment/process`);
   await eventually(() => expectAnswers(guest));
