@@ -2,13 +2,18 @@ import { authenticatedGroup, type User } from "@revoada/workload/rbac";
 import { at, type Json } from "../../api/object.ts";
 import type { OidcSettings } from "./settings.ts";
 
+/** The cluster's own users and groups have rights from the start, and people can often choose their names at a provider. */
+const isReserved = (name: string): boolean => name.startsWith("system:");
+
 function usernameOf(claims: Json, { usernameClaim, usernamePrefix }: OidcSettings): string {
   const name = claims[usernameClaim];
   if (typeof name !== "string" || name === "") throw new Error(`the claim ${usernameClaim} is missing or no text`);
   // Some providers never send this claim. Where it is false, the user has typed in the address.
   if (usernameClaim === "email" && "email_verified" in claims && claims["email_verified"] !== true)
     throw new Error("the claim email_verified is not true");
-  return usernamePrefix + name;
+  const username = usernamePrefix + name;
+  if (isReserved(username)) throw new Error(`the name ${username} is reserved for the cluster`);
+  return username;
 }
 
 function groupsOf(claims: Json, { groupsClaim, groupsPrefix }: OidcSettings): readonly string[] {
@@ -18,10 +23,10 @@ function groupsOf(claims: Json, { groupsClaim, groupsPrefix }: OidcSettings): re
   const groups = [claims[groupsClaim] ?? []].flat();
   if (!groups.every((group) => typeof group === "string"))
     throw new Error(`the claim ${groupsClaim} is neither a text nor a list of texts`);
-  return groups.map((group) => groupsPrefix + group);
+  return groups.map((group) => groupsPrefix + group).filter((group) => !isReserved(group));
 }
 
-/** The user that the verified claims of an ID token name, by kube-apiserver's rules. Throws if they name none. */
+/** The user that the verified claims of an ID token name, by kube-apiserver's rules, except for `system:` names. Throws if they name none. */
 export function userOfClaims(claims: Json, settings: OidcSettings): User {
   for (const [name, wanted] of settings.requiredClaims)
     if (claims[name] !== wanted) throw new Error(`the required claim ${name} is missing or has another value`);
