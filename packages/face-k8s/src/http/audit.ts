@@ -1,9 +1,19 @@
 import { createWriteStream, type WriteStream } from "node:fs";
 import type { Logger } from "@revoada/fabric";
+import { dockerExecCommand } from "@revoada/workload/conventions";
 import type { Exchange } from "./exchange.ts";
 
 /** The write buffer's limit. Further events are dropped and counted in the log. */
 const maxWaitingBytes = 8 * 1024 * 1024;
+
+/** The options of `revoada compose exec` follow their marker in the command, and have the values of its variables. */
+function withoutExecOptions(url: string): string {
+  const start = url.indexOf("?") + 1;
+  const query = [...new URLSearchParams(url.slice(start))];
+  const marker = query.findIndex(([, value]) => value === dockerExecCommand);
+  if (marker < 0) return url;
+  return url.slice(0, start) + new URLSearchParams(query.toSpliced(marker, 2)).toString();
+}
 
 /** Writes one `audit.k8s.io/v1` event per line at the Metadata level, because bodies may hold secrets. */
 export class AuditLog implements AsyncDisposable {
@@ -39,7 +49,7 @@ export class AuditLog implements AsyncDisposable {
       level: "Metadata",
       auditID: times.id,
       stage: "ResponseComplete",
-      requestURI: exchange.url,
+      requestURI: info.type !== "path" && info.subresource === "exec" ? withoutExecOptions(exchange.url) : exchange.url,
       verb: info.verb,
       ...exchange.auditUsers(),
       sourceIPs: [request.socket.remoteAddress],

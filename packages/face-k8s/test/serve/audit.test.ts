@@ -1,6 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { AuditEvent } from "@revoada/fabric";
+import { dockerExecCommand } from "@revoada/workload/conventions";
 import { expect, test } from "vitest";
 import { adminClient, clientWith, created, watch } from "../support/client.ts";
 import { startTestFace } from "../support/test-face.ts";
@@ -32,6 +33,17 @@ test("the audit log has a policy's annotations and audited failures", async () =
     "rule/name": "key",
     "validation.policy.admission.k8s.io/validation_failure": JSON.stringify([failure]),
   });
+});
+
+test("the audit log has the command of a Compose exec, without its variables", async () => {
+  await using face = await startTestFace({ settings: { auditLog: "audit.log" } });
+  const ask = await adminClient(face);
+  const words = [dockerExecCommand, JSON.stringify({ environment: ["PASSWORD=hidden"] }), "psql"];
+  const path = "/api/v1/namespaces/default/pods/web/exec";
+  await ask(`${path}?${new URLSearchParams(words.map((word) => ["command", word])).toString()}`, { method: "POST" });
+  const log = (): Promise<string> => readFile(join(face.context.node.directory, "audit.log"), "utf8");
+  await expect.poll(log).toContain(`"${path}?command=psql"`);
+  expect(await log()).not.toContain("hidden");
 });
 
 test("the node's audit log gets one record per request, without bodies, tokens and commands", async () => {
