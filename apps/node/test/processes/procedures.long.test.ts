@@ -70,10 +70,8 @@ describe.skipIf(!canRunDatabase)("the database stays whole and the API reachable
         await b.run("leave");
       },
       "node remove": async () => {
+        await cluster.run(`delete node ${name}`, 1);
         await a.run(`node remove ${name}`);
-      },
-      "kubectl delete node": async () => {
-        await cluster.run(`delete node ${name}`);
       },
     };
     for (const [way, takeOut] of Object.entries(ways)) {

@@ -1,5 +1,5 @@
 import { isFabricError, type ClusterAccess, type ClusterNodes, type NodeId } from "@revoada/fabric";
-import { providerPrefix } from "@revoada/workload/conventions";
+import { nodeOfVolume, type PersistentVolume, placeOfVolume, providerPrefix } from "@revoada/workload/conventions";
 import { ifGone } from "@revoada/workload/objects";
 import { at, type KubeObject, textAt } from "../api/object.ts";
 import { conflict } from "../api/status.ts";
@@ -7,9 +7,20 @@ import type { AdmissionPlugin } from "./admission.ts";
 
 const isCordoned = (node: KubeObject | undefined): boolean => at(node, "spec", "unschedulable") === true;
 
+/** kubectl cannot ask before data is given up. */
+function refuseLoss(node: string, volumes: readonly PersistentVolume[]): void {
+  const claims = volumes
+    .filter((one) => one.status?.phase === "Bound" && placeOfVolume(one) !== undefined && nodeOfVolume(one) === node)
+    .map(({ spec }) => `${spec?.claimRef?.namespace}/${spec?.claimRef?.name}`);
+  if (claims.length === 0) return;
+  const remedy = `Move them with revoada volume move, or give them up with revoada node remove ${node}`;
+  throw conflict({ group: "", resource: "nodes" }, node, `it has the only copy of ${claims.join(", ")}. ${remedy}`);
+}
+
 /** Applies cordon, uncordon and deletion of a Node to the formation before the object changes. */
 export function formationRule(
   nodes: Pick<ClusterNodes, "list" | "order" | "checkOrder">,
+  volumes: (signal: AbortSignal) => Promise<readonly PersistentVolume[]>,
   access: Pick<ClusterAccess, "removalWarning"> = {},
 ): AdmissionPlugin {
   const order = async (isDryRun: boolean, ...given: Parameters<ClusterNodes["order"]>): Promise<void> => {
@@ -33,6 +44,7 @@ export function formationRule(
       const member = memberOf(previous);
       if (member === undefined) return;
       if (operation === "DELETE") {
+        refuseLoss(textAt(previous, "metadata", "name"), await volumes(signal));
         const isSilent = nodes.list().some(({ id, isAlive }) => id === member && !isAlive);
         const warning = await access.removalWarning?.(member);
         await order(isDryRun, "remove", member, { signal });

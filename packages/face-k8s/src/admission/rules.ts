@@ -1,7 +1,8 @@
 import type { Random, ServedFaceContext } from "@revoada/fabric";
 import { serviceAccountUser } from "@revoada/workload/rbac";
 import type { Cluster } from "../cluster.ts";
-import { type KubeObject, mapAt, textAt } from "../api/object.ts";
+import { type KubeObject, mapAt, textAt, typed } from "../api/object.ts";
+import { builtinKind } from "../kinds/builtin.ts";
 import { RequestAuthorizer } from "../schema/index.ts";
 import { completed, serverSideApply, shapeObject } from "../write/kind-schemas.ts";
 import { randomUid } from "../write/random-names.ts";
@@ -148,6 +149,13 @@ export function clusterAdmission(
     }),
     nodePorts,
     // Last, because a change of the formation cannot be undone if a later plugin denies the request.
-    formationRule(nodes, access),
+    formationRule(
+      nodes,
+      async (signal) =>
+        (await cluster.store.list(builtinKind("", "PersistentVolume"), signal)).objects.map(({ object }) =>
+          typed(object),
+        ),
+      access,
+    ),
   ]);
 }

@@ -13,6 +13,7 @@ async function ordersFor(
   request: Partial<AdmissionRequest>,
   isAlive = true,
   warning?: string,
+  volumes: readonly object[] = [],
 ): Promise<readonly string[]> {
   const orders: string[] = [];
   const rule = formationRule(
@@ -21,6 +22,7 @@ async function ordersFor(
       checkOrder: async (verb) => void orders.push(`check ${verb}`),
       order: async (verb, node) => void orders.push(`${verb} ${node === id ? "n1" : node}`),
     },
+    async () => volumes as never,
     { removalWarning: async () => (orders.length === 0 ? warning : undefined) },
   );
   const kind = new KindRegistry().byKind("", "v1", "Node");
@@ -53,6 +55,26 @@ test("deleting a node that does not answer warns of its pods", async () => {
 
 test("deleting a node that held the keys says what to rotate", async () => {
   expect(await ordersFor({ operation: "DELETE", previous: node({}) }, true, "rotate")).toEqual(["remove n1", "rotate"]);
+});
+
+test("a node with the only copy of a claim is not deleted", async () => {
+  const volume = (values: readonly string[], phase = "Bound") => ({
+    metadata: { name: "volume" },
+    spec: {
+      local: { path: "/data" },
+      claimRef: { namespace: "shop", name: "data" },
+      nodeAffinity: {
+        required: {
+          nodeSelectorTerms: [{ matchExpressions: [{ key: "kubernetes.io/hostname", operator: "In", values }] }],
+        },
+      },
+    },
+    status: { phase },
+  });
+  const remove = (...volumes: object[]) =>
+    ordersFor({ operation: "DELETE", previous: node({}) }, true, undefined, volumes);
+  await expect(remove(volume(["n1"]))).rejects.toThrow(/only copy of shop\/data.*revoada node remove n1/);
+  expect(await remove(volume(["n2"]), volume(["n1", "n2"]), volume(["n1"], "Available"))).toEqual(["remove n1"]);
 });
 
 test("other changes, dry runs and non-member nodes leave the formation alone", async () => {
