@@ -16,7 +16,7 @@ const resources = { limits: { [stick]: 1 } };
 const containers = [{ name: "main", command: ["run"], resources }];
 
 /** An agent whose source has one device. */
-function setUp() {
+function setUp(environment: Record<string, string> = { STICK: "a", OWN: "plugin" }) {
   const directory = mkdtempSync(join(tmpdir(), "revoada-devices-"));
   const state: { holder?: string | undefined; count: DeviceCount; context?: DeviceContext } = {
     count: { total: 1, healthy: 1 },
@@ -31,7 +31,7 @@ function setUp() {
         resources: () => ({ [stick]: state.count }),
         async allocate({ podUid }) {
           if ((state.holder ??= podUid) !== podUid) throw new Error("no stick is free");
-          return { environment: { STICK: "a", OWN: "plugin" }, mounts: [], annotations: {}, cdiDevices: ["x/y=a"] };
+          return { environment, mounts: [], annotations: {}, cdiDevices: ["x/y=a"] };
         },
         pods: () => (state.holder === undefined ? [] : [state.holder]),
         release: async () => void (state.holder = undefined),
@@ -64,6 +64,13 @@ test("a pod waits for a device, also across a restart of the agent, until its ho
   expect((await fixture.event("FailedDeviceAllocation", "second")).message).toBe("no stick is free");
   await fixture.objects.write({ writes: [{ type: "delete", ref: refOf(first) }] });
   await fixture.pod("second", isPodReady);
+});
+
+test("a container does not start without a device that only CDI names", async () => {
+  const { fixture, started } = setUp({});
+  await fixture.create("first", { containers });
+  expect((await fixture.event("FailedDeviceAllocation", "first")).message).toMatch(/x\/y=a need .*enable_cdi/);
+  expect(started).toEqual([]);
 });
 
 test("the Node follows the health of its devices", async () => {

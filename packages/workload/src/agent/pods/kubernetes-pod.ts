@@ -53,7 +53,7 @@ const deadlineExceeded = {
 };
 
 function cdiMessage(names: string): string {
-  return `The CDI devices ${names} are left out: they need a container on CRI-O, or on containerd 1.7 or newer with enable_cdi`;
+  return `The CDI devices ${names} need a container on CRI-O, or on containerd 1.7 or newer with enable_cdi`;
 }
 
 /** A pod that runs as kubelet would run it: volumes, init containers, sidecars and restart policies. */
@@ -389,7 +389,9 @@ export class KubernetesPod extends PodWorker {
     try {
       const grant = await this.dependencies.devices.allocate(this.pod, container.spec, this.deleted);
       const ignored = this.runtime?.manifest.cdi === true ? "" : (grant?.cdiDevices.join(", ") ?? "");
-      // Not a failure: many plugins name the same devices as nodes too.
+      // Many plugins name the same devices as mounts or variables too.
+      if (ignored !== "" && grant?.mounts.length === 0 && Object.keys(grant.environment).length === 0)
+        throw new Error(cdiMessage(ignored));
       if (ignored !== "") this.event("Warning", "CDIUnsupported", cdiMessage(ignored), name);
       return grant;
     } catch (error) {
