@@ -100,6 +100,12 @@ test("writes to a host directory beside a new mount point reach the host", async
   expect(fs.readdirSync(logs)).toEqual(["line"]);
 });
 
+test("a new file beside a new mount point is refused, since it would not last", async () => {
+  const script = `touch ${base}/app/rows 2>&1 || true`;
+  directory("app");
+  expect(await output(script, [mount(directory("volume"), `${base}/app/new`)])).toMatch(/Read-only file system/);
+});
+
 test("a new mount point does not hide the file systems that are mounted beside it", async () => {
   const text = await output("stat -f -c %T /dev/pts; echo > /dev/null", [mount(directory("v"), "/dev/revoada-test")]);
   expect(text).toBe("devpts");

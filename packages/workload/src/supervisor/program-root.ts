@@ -1,5 +1,5 @@
 import { existsSync, mkdirSync } from "node:fs";
-import { realpath, stat } from "node:fs/promises";
+import { realpath, stat, statfs } from "node:fs/promises";
 import { basename, dirname, join, relative } from "node:path";
 import type { RunUser } from "@revoada/fabric";
 import { mount, type MountNamespace } from "./mount-namespace.ts";
@@ -28,6 +28,14 @@ function failureAt(mounts: readonly PlannedMount[]): (error: Error) => never {
   };
 }
 
+const tmpfsType = 0x01021994;
+const stickyBit = 0o1000;
+
+/** True for a directory such as `/tmp` or `/run`, where no program expects its files to last. */
+async function isTemporary(directory: string): Promise<boolean> {
+  return ((await stat(directory)).mode & stickyBit) !== 0 || (await statfs(directory)).type === tmpfsType;
+}
+
 /** Replaces a host directory with a mirror that has the mount points of `mounts`. */
 async function extendDirectory(
   { namespace, root }: Setup,
@@ -40,6 +48,8 @@ async function extendDirectory(
   for (const { source, path } of mounts)
     await makeMountPoint(namespace.outside(stage), relative(directory, path), (await stat(source)).isDirectory());
   await mirrorDirectory(namespace, directory, stage);
+  // What a program put there would end with it.
+  if (!(await isTemporary(directory))) await namespace.run(mount("-o", "remount,bind,ro", stage));
   await using target = await namespace.pin(root, directory);
   await namespace.run(mount("--move", stage, target.operand));
 }
