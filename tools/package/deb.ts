@@ -37,6 +37,8 @@ const completionPaths: Readonly<Record<(typeof shells)[number], string>> = {
 };
 
 const dhclientHook = "etc/dhcp/dhclient-enter-hooks.d/revoada";
+/** The hooks run in the order of their names, and those of the boot loaders begin with `zz-`. */
+const kernelHook = "etc/kernel/postinst.d/zzz-revoada";
 
 const pages = ["CHANGELOG.md", "docs/upgrading.md", "docs/releases"];
 
@@ -76,6 +78,7 @@ export async function buildDeb({ program, architecture, staging, output, ...opti
   for (const page of pages)
     cpSync(join(root, page), place(`usr/share/doc/revoada/${basename(page)}`), { recursive: true });
   cpSync(join(import.meta.dirname, "debian/dhclient-hook"), place(dhclientHook));
+  cpSync(join(import.meta.dirname, "debian/kernel-hook"), place(kernelHook));
 
   const files = readdirSync(staging, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
@@ -84,7 +87,7 @@ export async function buildDeb({ program, architecture, staging, output, ...opti
   const sums = files.map((path) => `${hash("md5", readFileSync(path))}  ${relative(staging, path)}\n`);
   const sizeKiB = files.reduce((sum, path) => sum + Math.ceil(statSync(path).size / 1024), 0);
   writeFileSync(place("DEBIAN/md5sums"), sums.join(""));
-  writeFileSync(place("DEBIAN/conffiles"), `/${dhclientHook}\n`);
+  writeFileSync(place("DEBIAN/conffiles"), `/${dhclientHook}\n/${kernelHook}\n`);
   writeFileSync(place("DEBIAN/control"), control(version, architecture, sizeKiB));
   for (const [name, first] of Object.entries(scripts))
     writeFileSync(place(`DEBIAN/${name}`), maintainerScript(name, first, version), { mode: 0o755 });

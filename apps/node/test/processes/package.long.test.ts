@@ -109,6 +109,10 @@ describe.skipIf(process.getuid?.() !== 0 || !existsSync(debianRoot))("the packag
       for name in pino preact libp2p; do grep -q "^$name [0-9]" ${licenses}/libraries.txt; done`);
   });
 
+  test("a new kernel asks for a reboot", async () => {
+    await guest.run("run-parts --regex revoada /etc/kernel/postinst.d; rm /run/reboot-required");
+  });
+
   test("every chunk that runs no program can be loaded", async () => {
     const script =
       'for (const name of process.argv.slice(1)) require("../loader.js").loadChunk(name); console.log(process.argv.length)';
