@@ -53,6 +53,18 @@ describe.skipIf(!mayMount)("on a node that runs as root", () => {
     await expect.poll(() => readFileSync("/proc/self/mountinfo", "utf8")).not.toContain(ID);
   });
 
+  test("a task runs as the user of its namespace, who owns its private templates", async () => {
+    const nomad = await new Cluster().start();
+    await nomad.addProcessNode(false);
+    const Templates = [{ DestPath: "secrets/password", EmbeddedTmpl: "made-up", Perms: "600" }];
+    const Tasks = [exec("echo $(id -u) $(cat /secrets/password) >/alloc/out", {}, { Templates })];
+    await nomad.run(job({ Type: "batch" }, { Tasks }));
+    const { ID } = await nomad.until("job/web/allocations", (all) =>
+      all.find((one: any) => one.ClientStatus === "complete"),
+    );
+    expect(await nomad.get(`client/fs/cat/${ID}?path=alloc/out`)).toMatch(/^2\d{9} made-up\n$/);
+  });
+
   test("a template in secrets/ is written again after a reboot has emptied it", async () => {
     const nomad = await new Cluster().start();
     const restartAgent = await nomad.addProcessNode();

@@ -22,6 +22,7 @@ import { UnitTable } from "./core/unit-table.ts";
 import { isDown, Unit } from "./core/unit.ts";
 import { bootAnnotation, type BootPlan, unitLabel } from "./names.ts";
 import { type OpenRelay, ShimClients } from "./shim/client.ts";
+import { formerDirectoriesOf } from "./shim/former-directories.ts";
 import { explainStartFailure, relayCommand, shimCommand, shimEnvironment } from "./shim/scripts.ts";
 import { recordOf, type UnitRecord } from "./store.ts";
 import { FileSet } from "./unit-file/file-set.ts";
@@ -174,7 +175,11 @@ class BootWorker implements FaceWorker {
         command: shimCommand,
         environment,
         limits: limitsOf(unit),
-        process: { ...processOf(manager.table, unit), isolation: unit.isolation },
+        process: {
+          ...processOf(manager.table, unit),
+          isolation: unit.isolation,
+          formerDirectories: formerDirectoriesOf(unit.settings),
+        },
       });
       if (notes.some(isIsolationNote)) unit.state.notes = notes.filter(isIsolationNote);
       this.#shims[name] = id;

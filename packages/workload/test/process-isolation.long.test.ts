@@ -7,7 +7,7 @@ import type { ProcessRuntime } from "@revoada/workload/agent";
 import { afterAll, beforeEach, describe, expect, test } from "vitest";
 import { isolate, unenforcedOnNode } from "../src/agent/processes/isolator.ts";
 import { protocolVersion } from "../src/supervisor/protocol.ts";
-import { isRoot, SharedRuntime, shell } from "./support/process-fixture.ts";
+import { idOfNamespace, isRoot, SharedRuntime, shell } from "./support/process-fixture.ts";
 
 const pod = { id: "isolated", namespace: "default", name: "isolated", ports: [], hostNetwork: false };
 const isCapable = (await unenforcedOnNode(protocolVersion)).length === 0;
@@ -87,7 +87,9 @@ describe.skipIf(!isRoot || !isCapable)("on a node that runs as root", () => {
     ["a volume over the host's files", "/mnt", "1"],
   ] as const)("a program with %s has exactly its capabilities", async ([, path, noNewPrivileges]) => {
     const mounts = path === undefined ? [] : [volumeAt(path)];
-    expect(await output(`${privileges}; id -u`, server, { mounts })).toBe(`400 400 420 400 ${noNewPrivileges}\n65534`);
+    expect(await output(`${privileges}; id -u`, server, { mounts })).toBe(
+      `400 400 420 400 ${noNewPrivileges}\n${idOfNamespace(pod)}`,
+    );
   });
 
   test("exec has the restrictions of its program", async () => {
@@ -99,7 +101,9 @@ describe.skipIf(!isRoot || !isCapable)("on a node that runs as root", () => {
 
   test("capabilities that lead to root are not granted, which the next daemon still says", async () => {
     const isolation = { ambientCapabilities: ["SETUID", "NET_BIND_SERVICE", "DAC_OVERRIDE"], switchesUser: true };
-    expect(await output("grep CapEff /proc/self/status; id -u", isolation)).toBe("CapEff:\t0000000000000400\n65534");
+    expect(await output("grep CapEff /proc/self/status; id -u", isolation)).toBe(
+      `CapEff:\t0000000000000400\n${idOfNamespace(pod)}`,
+    );
     runtime = await shared.open();
     expect((await runtime.pods())[0]?.runs[0]?.notes).toContain(
       "not granted, because programs may not act as root on this node: CAP_SETUID, CAP_DAC_OVERRIDE",
@@ -142,11 +146,12 @@ describe.skipIf(!isRoot || !isCapable)("on a node that runs as root", () => {
       { path: `${base}/people/%U/state`, access: "writable", create },
       { path: directory("people/closed/open"), access: "writable" },
     ] as const;
-    expect(await output(writable(`${base}/people/65534/state`, `${base}/people/closed/open`), { paths })).toBe(
+    const uid = idOfNamespace(pod);
+    expect(await output(writable(`${base}/people/${uid}/state`, `${base}/people/closed/open`), { paths })).toBe(
       "yes no",
     );
-    expect(fs.statSync(`${base}/people/65534/state`)).toMatchObject({ uid: 65_534, mode: 0o40750 });
-    expect(fs.readdirSync(`${base}/people/65534/state`)).toEqual(["new"]);
+    expect(fs.statSync(`${base}/people/${uid}/state`)).toMatchObject({ uid, mode: 0o40750 });
+    expect(fs.readdirSync(`${base}/people/${uid}/state`)).toEqual(["new"]);
   });
 
   test("setuid programs gain nothing once files that they may trust are replaced", async () => {

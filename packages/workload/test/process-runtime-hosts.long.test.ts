@@ -93,10 +93,10 @@ describe("programs of the process runtime", () => {
     });
   });
 
-  test.skipIf(!isRoot)("[needs root] programs run as nobody, or as the user and groups that they ask for", async () => {
+  test.skipIf(!isRoot)("[needs root] programs run as their namespace's user, or as they ask", async () => {
     await using fixture = await shared.fixture();
     await run(fixture.runtime, shell("default", "id -u; id -G"));
-    expect(await output(fixture.runtime, "default")).toBe("65534\n65534\n");
+    expect(await output(fixture.runtime, "default")).toMatch(/^(2\d{9})\n\1\n$/);
     const user = { uid: 2000, gid: 2001, groups: [2002, 2003] };
     await run(fixture.runtime, { ...shell("chosen", "id -u; id -G"), user });
     expect(await output(fixture.runtime, "chosen")).toBe("2000\n2001 2002 2003\n");

@@ -23,19 +23,28 @@ beforeEach(() => void (directory = realpathSync(mkdtempSync(join(tmpdir(), "revo
 afterEach(() => rmSync(directory, { recursive: true }));
 
 /** Sets up the volume `v` of a process, and returns its mounts. */
-async function mount(volume: object, { subPath = "", data = {}, securityContext = {}, isFilled = false } = {}) {
+async function mount(
+  volume: object,
+  { subPath = "", data = {}, securityContext = {}, isFilled = false, isProvisioned = false, isShared = false } = {},
+) {
   const container = { name: "a", volumeMounts: [{ name: "v", mountPath: "/mnt", subPath }] };
   const spec = { securityContext, containers: [container], volumes: [{ name: "v", ...volume }] };
   const pod: Pod = { apiVersion: "v1", kind: "Pod", metadata: { name: "a" }, spec };
-  const volumes = new PodVolumes(directory, false, {
+  const volumes = new PodVolumes(
     directory,
-    async claimDirectory(_namespace, name, _create, onVolume) {
-      const readOnly = { local: { path: directory }, mountOptions: ["ro"] };
-      onVolume?.({ apiVersion: "v1", kind: "PersistentVolume", metadata: { name }, spec: readOnly });
-      return directory;
+    false,
+    {
+      directory,
+      async claimDirectory(_namespace, name, _create, onVolume) {
+        const readOnly = { local: { path: directory }, mountOptions: ["ro"] };
+        if (!isProvisioned)
+          onVolume?.({ apiVersion: "v1", kind: "PersistentVolume", metadata: { name }, spec: readOnly });
+        return directory;
+      },
+      issueToken: undefined,
     },
-    issueToken: undefined,
-  });
+    { runtime: undefined, isRunning: () => false, isShared: () => isShared },
+  );
   const sources = { configMaps: new Map([["app", { kind: "ConfigMap", data }]]), secrets: new Map() };
   await volumes.update({ pod, network: { address: "", ports: [] }, allocatable: {} }, sources as never);
   return volumes.mountsOf(pod, container, {}, isFilled ? ["/mnt"] : []);
@@ -45,6 +54,15 @@ test("a claim whose volume has the option ro gets no files from the image", asyn
   const claim = { persistentVolumeClaim: { claimName: "archive" } };
   expect(await mount(claim)).toMatchObject([{ readOnly: true }]);
   expect(await mount(claim, { isFilled: true })).toEqual({ problem: expect.stringContaining("is read-only") });
+});
+
+test("the files of a pod's own volumes may be given to its user, and those of an operator's may not", async () => {
+  const claim = { persistentVolumeClaim: { claimName: "db" } };
+  expect(await mount({ emptyDir: {} })).toMatchObject([{ belongsTo: "pod" }]);
+  expect(await mount(claim, { isProvisioned: true })).toMatchObject([{ belongsTo: "pod" }]);
+  expect(await mount(claim, { isProvisioned: true, isShared: true })).toMatchObject([{ belongsTo: "namespace" }]);
+  for (const volume of [claim, { hostPath: { path: directory } }])
+    expect(await mount(volume)).toEqual([expect.not.objectContaining({ belongsTo: expect.anything() })]);
 });
 
 test("a new subPath keeps the setgid bit of an fsGroup", async () => {

@@ -91,6 +91,11 @@ export interface RunMount {
   readonly isDevice?: boolean;
   /** What a container may do with a device: any of `r`, `w` and `m`. Default: as `readOnly` says. */
   readonly permissions?: string;
+  /**
+   * Who uses the volume: only this pod, or only pods of its namespace. The process runtime then gives the files of other default users to the
+   * program's, as after a restore into another namespace. Absent: it changes no owner.
+   */
+  readonly belongsTo?: "pod" | "namespace";
 }
 
 /** Settings that only the process runtime uses. */
@@ -108,6 +113,8 @@ export interface RunProcess {
   /** The number of runs whose logs are kept. */
   readonly keptRuns?: number;
   readonly isolation?: RunIsolation;
+  /** Directories of the node that may hold the program's files. If one belongs to `nobody`, that is its default user. */
+  readonly formerDirectories?: readonly string[];
 }
 
 /** One program of a pod, with everything resolved: a runtime looks nothing up. */
@@ -301,6 +308,8 @@ export interface RuntimeLifecycle {
    * start, one call at a time. Without this method, every failure counts as the pod's.
    */
   checkStart?(options: Pick<RunPod, "hostNetwork">): Promise<void>;
+  /** Who should own the files of a program that chooses no user. Undefined unless that user depends on the namespace. */
+  defaultUser?(pod: Pick<RunPod, "id" | "namespace">, program: string): Promise<RunUser | undefined>;
   /** Sends `signal` (default: SIGTERM), then SIGKILL after `graceMs`. Resolves once the program has no processes. */
   stop(pod: string, program: string, options: { readonly graceMs: number; readonly signal?: string }): Promise<void>;
   /** Sends a signal such as `SIGHUP` to the main process. Rejects with `RUNTIME_NOT_RUNNING`. */

@@ -65,11 +65,12 @@ export async function fetchArtifact(sandbox: Sandbox, artifact: Artifact, signal
   const isFile = artifact.GetterMode === "file";
   if (isFile && files.length !== 1) throw new Error(`expected a single file, but the archive has ${files.length}`);
   const destination = sandbox.resolve(artifact.RelativeDest);
+  const owner = await sandbox.owner();
   for (const file of files)
     await sandbox.context.directory.write(
       isFile ? destination : join(destination, join("/", file.path)),
       file.bytes,
       file.mode,
-      sandbox.owner,
+      owner,
     );
 }

@@ -56,7 +56,17 @@ export class Sandbox {
   }
 
   /** The owner of files that the daemon writes for the task; undefined for the daemon's own user. */
-  get owner(): FileOwner | undefined {
+  async owner(): Promise<FileOwner | undefined> {
+    const { agent } = this.context;
+    const { User, Driver } = this.task;
+    if (User !== "" || Driver === "docker") return this.#fixedUser;
+    const pod = { id: agent.uid, namespace: agent.pod().metadata.namespace ?? "default" };
+    const runtime = agent.runtimes.find(({ manifest }) => !manifest.images);
+    return (await runtime?.defaultUser?.(pod, this.program)) ?? this.#fixedUser;
+  }
+
+  /** The task's user, where its namespace does not decide. */
+  get #fixedUser(): FileOwner | undefined {
     const { User, Driver } = this.task;
     if (process.getuid?.() !== 0) return undefined;
     return numericUser(User || (Driver === "docker" || this.#isNodeUser ? "" : "nobody"));
@@ -168,8 +178,11 @@ export class Sandbox {
         command: [this.#findCommand(this.expand(config.command))],
         args: expandAll(config.args),
         workingDirectory: workingDirectory || this.#home(),
-        ...(task.Driver === "exec" && task.User === "" && this.owner !== undefined && this.context.agent.runsAsNodeUser
-          ? { user: this.owner }
+        ...(task.Driver === "exec" &&
+        task.User === "" &&
+        this.#fixedUser !== undefined &&
+        this.context.agent.runsAsNodeUser
+          ? { user: this.#fixedUser }
           : {}),
         process: {
           keptRuns,
@@ -216,12 +229,17 @@ export class Sandbox {
   #bind(source: string, path: string, readOnly = false): RunMount {
     const { directory } = this.context;
     if (!existsSync(join(directory.root, source))) directory.makeDirectory(source);
+    // A container or a task that names its user may need the files of `nobody` to stay so.
+    const hasOneUser = this.context.assignment.group.Tasks.every(
+      ({ Driver, User }) => Driver !== "docker" && User === "",
+    );
     return {
       source: directory.visit(source, (_, real) => join(directory.root, real)),
       path,
       readOnly,
       isOfHost: false,
       within: directory.root,
+      belongsTo: hasOneUser ? "pod" : "namespace",
     };
   }
 

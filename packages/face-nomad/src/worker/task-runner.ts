@@ -211,7 +211,7 @@ export class TaskRunner {
         sandbox.resolve(`local/${task.DispatchPayload.File}`),
         Buffer.from(Payload, "base64"),
         0o755,
-        sandbox.owner,
+        await sandbox.owner(),
       );
     if (task.Artifacts.length > 0) record.event("Downloading Artifacts", "Client is downloading artifacts");
     for (const artifact of task.Artifacts) {

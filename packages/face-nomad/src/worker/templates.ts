@@ -205,6 +205,7 @@ export class Templates {
   async #write(templates: readonly Template[], outputs: readonly Output[]): Promise<readonly Template[]> {
     const sandbox = this.#sandbox;
     const { directory } = sandbox.context;
+    const user = await sandbox.owner();
     const changed = new Set(
       templates.filter(
         (template, index) => !this.#isFinal(template) && this.#digests[template.DestPath] !== outputs[index]?.digest,
@@ -215,7 +216,7 @@ export class Templates {
       // A reboot empties `secrets/`.
       if (!changed.has(template) && existsSync(join(directory.root, path))) continue;
       const { text, digest } = outputs[index] as Output;
-      const owner = { uid: template.Uid ?? sandbox.owner?.uid ?? -1, gid: template.Gid ?? sandbox.owner?.gid ?? -1 };
+      const owner = { uid: template.Uid ?? user?.uid ?? -1, gid: template.Gid ?? user?.gid ?? -1 };
       await directory.write(path, text, Number.parseInt(template.Perms, 8), owner);
       this.#digests[template.DestPath] = digest;
     }

@@ -66,12 +66,12 @@ export class Cluster {
   }
 
   /** Adds a node that runs real processes. Returns a function that restarts its agent. */
-  async addProcessNode() {
+  async addProcessNode(runsAsNodeUser = true) {
     const { objects, node } = this.context;
     const runtime = await processRuntime({
       directory: join(this.directory, "run"),
       address: "127.0.0.1",
-      users: { allowNodeUser: true },
+      users: { allowNodeUser: runsAsNodeUser },
       controlGroups: false,
     });
     const restart = async (options: Partial<NodeAgentOptions> = {}) => {
@@ -81,7 +81,7 @@ export class Cluster {
         objects,
         runtimes: [runtime],
         directory: join(this.directory, "pods"),
-        runsAsNodeUser: true,
+        runsAsNodeUser,
         loadWorker: () => import("@revoada/face-nomad/worker"),
         ...options,
       });

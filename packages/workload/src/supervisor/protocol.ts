@@ -29,6 +29,8 @@ export interface StartRun {
   readonly keptRuns?: number | undefined;
   /** What is not enforced of the isolation that was asked for. Only kept for the next daemon. */
   readonly isolationNotes?: readonly string[] | undefined;
+  /** No pod of another namespace may have the same user and group. Only kept for the next daemon. */
+  readonly reservesUser?: boolean | undefined;
 }
 
 /** The state of a run. */

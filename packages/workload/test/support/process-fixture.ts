@@ -11,6 +11,7 @@ import {
   type ProcessRuntimeOptions,
 } from "@revoada/workload/agent";
 import { isReachable } from "../../src/agent/processes/access-rights.ts";
+import { candidateIds, namespaceIds } from "../../src/core/agent/namespace-ids.ts";
 
 /** Control groups and other users take root. */
 export const isRoot: boolean = process.getuid?.() === 0;
@@ -108,4 +109,9 @@ export class SharedRuntime implements AsyncDisposable {
     nodeCopy = undefined;
     rmSync(this.directory, { recursive: true, force: true });
   }
+}
+
+/** The id of the user and the group of a namespace's processes. */
+export function idOfNamespace({ namespace }: { readonly namespace: string }): number {
+  return candidateIds(namespace, namespaceIds).next().value as number;
 }

@@ -39,6 +39,12 @@ async function lookUpGroup(name: string): Promise<number> {
   return numericId("group", entry?.split(":")[2] ?? name);
 }
 
+/** The names of the machine's user and group with this id. */
+export async function namesOfId(id: number): Promise<readonly string[]> {
+  const entries = await Promise.all(["passwd", "group"].map((database) => query("getent", database, String(id))));
+  return entries.flatMap((entry) => entry?.split(":", 1) ?? []);
+}
+
 /** Resolves user and group names to ids. Rejects with `RUNTIME_FORBIDDEN_USER` for an unknown name. */
 export async function namedUser({ user, group }: RunProcess = {}): Promise<RequestedUser> {
   return {

@@ -22,6 +22,7 @@ import {
   type RunStartOptions,
   type RunStatus,
   type RunUsage,
+  type RunUser,
 } from "@revoada/fabric";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
 import {
@@ -53,6 +54,7 @@ import { execBeside } from "./process-exec.ts";
 import { resizeRun } from "./process-resize.ts";
 import type { ProcessRuntime, ProcessRuntimeOptions } from "./process-runtime.ts";
 import { SupervisorClient } from "./supervisor-client.ts";
+import { NamespaceUsers } from "./users/namespace-users.ts";
 
 /** The longest delay of a timer. With a longer one, the supervisor would kill at once. */
 const maxGraceMs = 2 ** 31 - 1;
@@ -87,6 +89,8 @@ function socketPath(directory: string): string {
 export class SupervisedProcesses implements ProcessRuntime {
   readonly #options: ProcessRuntimeOptions;
   readonly #users: UserPolicy;
+  /** Undefined if all namespaces have the same default user. */
+  readonly #namespaceUsers: NamespaceUsers | undefined;
   readonly #random: Random;
   readonly #instance: string;
   readonly #client: SupervisorClient;
@@ -121,6 +125,9 @@ export class SupervisedProcesses implements ProcessRuntime {
     this.#options = options;
     this.#random = random;
     this.#users = { ...defaultUserPolicy, ...options.users };
+    const hasOneUser = this.#users.allowNodeUser || this.#users.defaultUser !== defaultUserPolicy.defaultUser;
+    this.#namespaceUsers =
+      hasOneUser || process.getuid?.() !== 0 ? undefined : new NamespaceUsers(directory, options.logger);
     this.#instance = instanceOf(directory);
     this.#client = new SupervisorClient(
       {
@@ -161,7 +168,10 @@ export class SupervisedProcesses implements ProcessRuntime {
       const spec = await this.#client
         .request<StartRun>({ verb: "describe", pod, program })
         .catch(ignore("the run has ended, or the supervisor is too old"));
-      if (spec !== undefined) this.#noteIsolation(spec);
+      if (spec === undefined) continue;
+      this.#noteIsolation(spec);
+      const held = this.#pods.get(pod);
+      if (held !== undefined) this.#namespaceUsers?.adopt(held.pod, spec);
     }
     await this.#startWitness();
   }
@@ -226,14 +236,19 @@ export class SupervisedProcesses implements ProcessRuntime {
     return prepared;
   }
 
+  async defaultUser(pod: Pick<RunPod, "id" | "namespace">, program: string): Promise<RunUser | undefined> {
+    return this.#namespaceUsers?.userOf(pod, program);
+  }
+
   async start(id: string, spec: RunSpec, options: RunStartOptions = {}): Promise<RunStatus> {
-    if (!this.#pods.has(id)) throw new PodRuntimeError("RUNTIME_POD_NOT_FOUND", `pod ${id} is not held here`);
+    const pod = this.#pods.get(id)?.pod;
+    if (pod === undefined) throw new PodRuntimeError("RUNTIME_POD_NOT_FOUND", `pod ${id} is not held here`);
     const { name: program, run, stdin, exclusive } = spec;
     const { maxProcesses, stopAsGroup, keptRuns } = spec.process ?? {};
     const limits = maxProcesses === undefined ? spec.limits : { ...spec.limits, processes: maxProcesses };
     if (!programPattern.test(program))
       throw new PodRuntimeError("RUNTIME_UNSUPPORTED", `invalid program name ${JSON.stringify(program)}`);
-    const plain = this.#commandOf(id, { ...spec, user: { ...spec.user, ...(await namedUser(spec.process)) } });
+    const plain = await this.#resolve(pod, spec, options.signal);
     const { command, notes: isolationNotes } = await this.#isolate(id, spec, plain);
     await mkdir(command.scratch, { recursive: true });
     const logDirectory = this.#path(id, "logs", program);
@@ -249,6 +264,7 @@ export class SupervisedProcesses implements ProcessRuntime {
       stopAsGroup,
       keptRuns,
       isolationNotes,
+      reservesUser: this.#namespaceUsers !== undefined,
     };
     this.#noteIsolation(start);
     this.#starting.add(start);
@@ -312,6 +328,7 @@ export class SupervisedProcesses implements ProcessRuntime {
 
   async release(id: string): Promise<void> {
     if (this.#pods.has(id)) this.#released.add(id);
+    this.#namespaceUsers?.release(id);
   }
 
   async remove(id: string): Promise<void> {
@@ -320,6 +337,7 @@ export class SupervisedProcesses implements ProcessRuntime {
     this.#pods.delete(id);
     this.#released.delete(id);
     this.#isolationNotes.delete(id);
+    this.#namespaceUsers?.release(id);
     await removeTree(this.#path(id));
   }
 
@@ -563,13 +581,34 @@ export class SupervisedProcesses implements ProcessRuntime {
     return notes === undefined ? status : { ...status, isIsolated: true, notes: [...status.notes, ...notes] };
   }
 
-  #commandOf(id: string, spec: RunSpec): LaunchCommand {
-    const refused = this.refusal(spec);
+  /** The command of a run, with its user. */
+  async #resolve(pod: RunPod, given: RunSpec, signal: AbortSignal | undefined): Promise<LaunchCommand> {
+    const refused = this.refusal(given);
     if (refused !== undefined) throw new PodRuntimeError("RUNTIME_UNSUPPORTED", refused);
+    const spec = { ...given, user: { ...given.user, ...(await namedUser(given.process)) } };
+    const users = this.#namespaceUsers;
+    if (users === undefined) return this.#commandOf(pod.id, spec, this.#users);
+    const records = users.knows(pod.id) ? await this.#client.list() : [];
+    const running = records.filter((one) => one.pod === pod.id && one.state === "running").map((one) => one.program);
+    // The supervisor answers or refuses this start from its record.
+    if (running.includes(spec.name))
+      return this.#commandOf(pod.id, spec, { ...this.#users, defaultUser: await users.userOf(pod, spec.name) });
+    const defaultUser = await users.defaultsFor(pod, { spec, running, signal });
+    if (!this.#pods.has(pod.id)) throw new PodRuntimeError("RUNTIME_POD_NOT_FOUND", `pod ${pod.id} was removed`);
+    const allowedIds = [
+      ...this.#users.allowedIds,
+      ...[defaultUser.uid, defaultUser.gid].map((id) => ({ from: id, to: id })),
+    ];
+    const command = this.#commandOf(pod.id, spec, { ...this.#users, defaultUser, allowedIds });
+    if (command.user !== undefined) users.reserve(pod, spec.name, command.user, defaultUser.gid);
+    return command;
+  }
+
+  #commandOf(id: string, spec: RunSpec, policy: UserPolicy): LaunchCommand {
     const { name: program, workingDirectory = "/" } = spec;
     const mounts = spec.mounts.map((mount) => ({ ...mount, source: resolveMountSource(mount) }));
     const own = { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
-    const resolved = resolveUser(spec.user, own, this.#users);
+    const resolved = resolveUser(spec.user, own, policy);
     if ("refused" in resolved) throw new PodRuntimeError("RUNTIME_FORBIDDEN_USER", resolved.refused);
     const closed = mounts.find(
       ({ source, isOfHost }) => isOfHost && !isReachable(source, resolved.user ?? { ...own, groups: [] }),

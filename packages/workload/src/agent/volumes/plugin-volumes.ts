@@ -131,12 +131,16 @@ export class PluginVolumes {
     this.refreshMs = Math.min(this.refreshMs, mounted.refreshMs ?? Number.POSITIVE_INFINITY);
     const isDevice = resolved.persistent?.isBlock === true;
     if (mounted.needsOwnership === true && !readOnly && !isDevice) await this.#own(pod, name, mounted.path, signal);
+    // Pods of other namespaces and machines may use a network file system.
+    const isExclusive =
+      plugin.kind !== "nfs" && resolved.persistent?.accessModes.some((mode) => mode.endsWith("Many")) === false;
     return {
       source: mounted.path,
       readOnly: readOnly || claim?.readOnly === true,
       isOfHost: false,
       isExternal: true,
       ...(isDevice && { isDevice }),
+      ...(isExclusive && !isDevice && !readOnly && { belongsTo: "namespace" }),
     };
   }
 

@@ -15,6 +15,7 @@ import { type VolumeFile, volumeFiles } from "../../core/agent/volume-files.ts";
 import { keepInMemory } from "../../faces/memory-directory.ts";
 import { claimNameOf } from "../../core/engine/pod-claims.ts";
 import type { PodDirectory } from "../../faces/worker.ts";
+import { containersOf } from "../../helpers/pods.ts";
 import type { Container } from "../../types/container.ts";
 import type { Pod } from "../../types/pod.ts";
 import type { Volume } from "../../types/volume.ts";
@@ -118,13 +119,18 @@ export class PodVolumes {
       const source = await this.#sourceOf(volume, facts, sources);
       if (isUnresolved(source)) return setUpFailure(name, source);
       const readOnly = (hostPath ?? emptyDir) === undefined;
-      this.#sources.set(name, { source, readOnly, isOfHost: hostPath !== undefined });
+      this.#sources.set(name, {
+        source,
+        readOnly,
+        isOfHost: hostPath !== undefined,
+        ...(emptyDir && { belongsTo: "pod" }),
+      });
     }
     // These come last, so that a failing driver does not keep tokens and files from being renewed.
     for (const volume of mounted) {
       const source = await (external as PluginVolumes).mount(facts.pod, volume).catch(unresolved);
       if (isUnresolved(source)) return setUpFailure(volume.name, source);
-      this.#sources.set(volume.name, source);
+      this.#sources.set(volume.name, source.belongsTo === undefined ? source : this.#asOwn(facts.pod, volume, source));
     }
     return undefined;
   }
@@ -230,10 +236,22 @@ export class PodVolumes {
       return { problem: `persistentvolumeclaim "${claimName}" is ReadWriteOncePod and used by another pod` };
     const options = bound === undefined ? [] : mountOptionsOf(bound).flatMap((one) => one.split(","));
     const readOnly = volume.persistentVolumeClaim?.readOnly === true || options.includes("ro");
-    this.#sources.set(volume.name, { source: path, readOnly, isOfHost: false });
+    const source = { source: path, readOnly, isOfHost: false };
+    // An operator's volume is a directory of the machine, which others may use.
+    const isOwn = bound === undefined || isProvisioned(bound);
+    this.#sources.set(volume.name, isOwn ? this.#asOwn(pod, volume, source) : source);
     if (bound !== undefined && isStarting && !isShared && !readOnly && needsGroup(pod, bound))
       await this.#users?.external?.applyGroup(pod, volume.name, path);
     return undefined;
+  }
+
+  /** Marks a claim of the pod's namespace. A reader, such as a backup job, leaves it to the pod that writes. */
+  #asOwn(pod: Pod, volume: Volume, source: Source): Source {
+    const isShared = this.#users?.isShared?.(claimNameOf(pod, volume) ?? "") === true;
+    const isWritten = containersOf(pod).some(({ volumeMounts = [] }) =>
+      volumeMounts.some(({ name, readOnly }) => name === volume.name && readOnly !== true),
+    );
+    return { ...source, belongsTo: isWritten && !source.readOnly && !isShared ? "pod" : "namespace" };
   }
 
   async #sourceOf(volume: Volume, facts: PodFacts, sources: PodSources): Promise<string | Unresolved> {

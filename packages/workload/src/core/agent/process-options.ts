@@ -23,7 +23,7 @@ const integer = (min: number, max: number): Rule => ({
   accepts: (value) => typeof value === "number" && Number.isInteger(value) && value >= min && value <= max,
 });
 
-const rules: Readonly<Record<Exclude<keyof RunProcess, "isolation">, Rule>> = {
+const rules: Readonly<Record<Exclude<keyof RunProcess, "isolation" | "formerDirectories">, Rule>> = {
   user: text,
   group: text,
   umask: integer(0, 0o777),

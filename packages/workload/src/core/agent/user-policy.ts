@@ -8,7 +8,7 @@ export interface IdRange {
 
 /** The users that programs may run as. */
 export interface UserPolicy {
-  /** The user and group of programs that ask for none. */
+  /** The user and group of programs that ask for none. Unless a runtime is given one, each namespace has its own. */
   readonly defaultUser: RunUser;
   /** User and group ids that programs may ask for. */
   readonly allowedIds: readonly IdRange[];
@@ -19,7 +19,7 @@ export interface UserPolicy {
   readonly allowNodeUser: boolean;
 }
 
-/** Runs programs as `nobody`, and allows ids from 1000 up: lower ones belong to system services. */
+/** Allows ids from 1000 up: lower ones belong to system services. */
 export const defaultUserPolicy: UserPolicy = {
   defaultUser: { uid: 65_534, gid: 65_534, groups: [] },
   allowedIds: [{ from: 1_000, to: 4_294_967_294 }],
