@@ -2,6 +2,7 @@ import {
   type Clock,
   type ClusterAccess,
   type ClusterNodes,
+  type Consistency,
   FabricError,
   type FaceUser,
   isFabricError,
@@ -202,6 +203,10 @@ export class ClusterKeys implements ClusterAccess, ValueCipher, AsyncDisposable 
       unsubscribe();
       this.#nameListeners.delete(listener);
     };
+  }
+
+  lastRevocation(options: { readonly user?: string; readonly consistency: Consistency }): Promise<number> {
+    return this.#trust.lastRevocation(options.user, options.consistency);
   }
 
   async removalWarning(node: NodeId): Promise<string | undefined> {

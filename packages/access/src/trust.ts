@@ -149,6 +149,17 @@ export class Trust {
     return tokenPart(token, 0)["kid"] === current?.kid && !this.#revocations.has(revokedPrefix + id);
   }
 
+  /** The revision of the latest revocation for a user, or for anybody, or of a change of the keys. Creates no keys. */
+  async lastRevocation(user: string | undefined, consistency: Consistency): Promise<number> {
+    const { entries } = await this.#options.catalog.range(watched, { consistency });
+    const counts = ({ key, value, createRevision, modRevision }: CatalogEntry): boolean => {
+      if (textOf(key) === signingRecordKey) return modRevision !== createRevision;
+      if (user === undefined || textOf(key) === revokedUserPrefix + user) return true;
+      return textOf(key).startsWith(revokedPrefix) && (decodeJson(value) as Credential).user === user;
+    };
+    return entries.filter(counts).reduce((latest, { modRevision }) => Math.max(latest, modRevision), 0);
+  }
+
   /** A credential of a new key can arrive before the watch reports that key. */
   async #find<Key>(pick: (keys: TrustedKeys) => Key | undefined): Promise<Key | undefined> {
     const found = pick(await this.keys());

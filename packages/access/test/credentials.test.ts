@@ -387,3 +387,21 @@ test("a node that first verifies a token without a quorum goes by its replica, r
       : Promise.reject(new FabricError("RAFT_NO_QUORUM", "no leader"));
   expect([await accepts(access[1]!, good), await accepts(access[1]!, revoked)]).toEqual([true, false]);
 });
+
+test("each kind of revocation is the latest one for its user, and a change of the keys for everybody", async () => {
+  const keys = (await cluster(1, 1)).access[0]!;
+  const first = await tokenOf(keys, "anna");
+  const second = await tokenOf(keys, "anna");
+  const latest = () => Promise.all(["anna", "bert"].map((user) => keys.lastRevocation({ user, consistency: "stale" })));
+  const changedBy = async (step: () => Promise<unknown>) => {
+    const before = await latest();
+    await step();
+    return (await latest()).map((revision, index) => revision > before[index]!);
+  };
+  expect(await latest()).toEqual([0, 0]);
+  for (const order of [{ ids: [claimsOf(first).jti] }, { text: second }, { user: "anna" }, { user: "anna" }])
+    expect(await changedBy(() => keys.credentials.revoke(order))).toEqual([true, false]);
+  expect(await changedBy(() => keys.credentials.revoke({ user: "bert" }))).toEqual([false, true]);
+  for (const step of [() => rotate(keys, dayMs), () => keys.credentials.retire(), () => rotate(keys, 0)])
+    expect(await changedBy(step)).toEqual([true, true]);
+});

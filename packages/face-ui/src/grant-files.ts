@@ -6,6 +6,8 @@ import { readJsonFile } from "@revoada/fabric/node";
 
 /** In the face's directory: the address of the page, while it is served. */
 export const endpointFile = "endpoint.json";
+/** In the face's directory: the revision of the latest revocation that the node knows of. */
+export const revocationFile = "revocation.json";
 
 /** What a login link or a session stands for. */
 export interface Grant {
@@ -13,6 +15,8 @@ export interface Grant {
   readonly expiresMs: number;
   /** The cluster's token that a session depends on. */
   readonly token?: string;
+  /** Until there is a token: the content of {@link revocationFile} when the link was made. */
+  readonly lastRevocation?: number;
 }
 
 interface GrantFile {

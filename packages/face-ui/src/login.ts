@@ -9,7 +9,7 @@
 import { join } from "node:path";
 import { FabricError, type FaceUser, InvalidValueError } from "@revoada/fabric";
 import { readJsonFile } from "@revoada/fabric/node";
-import { endpointFile, GrantFiles } from "./grant-files.ts";
+import { endpointFile, GrantFiles, revocationFile } from "./grant-files.ts";
 
 const linkTtlMs = 5 * 60_000;
 const maxLinkTtlMs = 24 * 3_600_000;
@@ -23,7 +23,7 @@ export interface LoginLinkOptions {
   readonly ttlMs?: number;
 }
 
-/** A link that logs one browser in, once. */
+/** A link that logs one browser in, once. A revocation for its user ends it, and so does a rotation of the keys. */
 export interface LoginLink {
   readonly url: string;
   readonly expiresMs: number;
@@ -49,6 +49,8 @@ export async function loginLink(
     throw new FabricError("UI_NOT_SERVED", `the node in ${directory} does not serve the page`, { retryable: true });
   const nowMs = Date.now();
   const expiresMs = nowMs + ttlMs;
+  const lastRevocation = readJsonFile<{ readonly revision?: number }>(join(own, revocationFile))?.revision ?? 0;
+  const secret = new GrantFiles(own, "link").add({ user, expiresMs, lastRevocation }, nowMs);
   // Browsers send the fragment neither in requests nor as a referrer.
-  return { url: `${url}/#login=${new GrantFiles(own, "link").add({ user, expiresMs }, nowMs)}`, expiresMs };
+  return { url: `${url}/#login=${secret}`, expiresMs };
 }

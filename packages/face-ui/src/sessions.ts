@@ -3,8 +3,9 @@ import { ignore } from "@revoada/fabric/unstable/failures";
 import { sleep, waitAtMost } from "@revoada/fabric/util";
 import { machineClock } from "@revoada/fabric/unstable/time";
 import { apiAudience, authenticatedGroup, Authorizer, openRbac, type Rbac } from "@revoada/workload/rbac";
-import { GrantFiles } from "./grant-files.ts";
+import { type Grant, GrantFiles } from "./grant-files.ts";
 import { Refusal } from "./http/refusal.ts";
+import type { Revocations } from "./revocations.ts";
 
 const pageAudience = "revoada-ui";
 const sessionTtlMs = 12 * 3_600_000;
@@ -24,19 +25,24 @@ export class Sessions {
   readonly #context: ServedFaceContext;
   readonly #links: GrantFiles;
   readonly #sessions: GrantFiles;
+  readonly #revocations: Revocations;
   readonly #rbac: Promise<Rbac>;
   readonly #recording = new Set<string>();
   /** Until a replica has answered there are no roles, and only `system:masters` has rights. */
   #authorizer = new Authorizer({ role: () => undefined, clusterBindings: () => [], bindings: () => [] });
 
-  constructor(context: ServedFaceContext) {
+  constructor(context: ServedFaceContext, revocations: Revocations) {
+    this.#revocations = revocations;
     this.#context = context;
     this.#links = new GrantFiles(context.node.directory, "link");
     this.#sessions = new GrantFiles(context.node.directory, "session");
     this.#rbac = openRbac(context);
     this.#rbac.then(({ authorizer }) => (this.#authorizer = authorizer)).catch(ignore("each request awaits it"));
     // From its first use on, the node follows the keys and can check tokens without a quorum.
-    context.access.tokenKeys().catch(ignore("the first login asks again"));
+    context.access
+      .tokenKeys()
+      .then(() => revocations.publish())
+      .catch(ignore("the first login asks again"));
   }
 
   get authorizer(): Authorizer {
@@ -46,12 +52,17 @@ export class Sessions {
   async openWithLink(code: string): Promise<Session> {
     const nowMs = this.#context.clock.wallMs();
     // The command that wrote the link knows only the machine's clock.
-    const user = this.#links.get(code, machineClock(this.#context.clock).wallMs())?.user;
-    if (user === undefined) throw new Refusal(401, "This link has expired or was already used.");
+    const link = this.#links.get(code, machineClock(this.#context.clock).wallMs());
+    if (link === undefined) throw new Refusal(401, "This link has expired or was already used.");
     this.#links.delete(code);
-    const secret = this.#sessions.add({ user, expiresMs: nowMs + unrecordedTtlMs }, nowMs);
-    await waitAtMost(recordWaitMs, this.#record({ secret, user }), this.#context);
-    return { secret, user };
+    if (!(await this.#revocations.isKnownToHaveEnded(link))) {
+      const secret = this.#sessions.add({ ...link, expiresMs: nowMs + unrecordedTtlMs }, nowMs);
+      await waitAtMost(recordWaitMs, this.#record(secret, link), this.#context);
+      if (this.#sessions.get(secret, nowMs) !== undefined) return { secret, user: link.user };
+    }
+    // The node may have missed the revocation until now, and the next link must not end by it too.
+    await this.#revocations.publish();
+    throw new Refusal(401, "Credentials were revoked after this link was made. Run revoada ui again.");
   }
 
   async openWithToken(token: string): Promise<Session> {
@@ -66,7 +77,7 @@ export class Sessions {
     const grant = this.#sessions.get(secret, this.#context.clock.wallMs());
     if (grant === undefined) throw new Refusal(401, "The session has ended.");
     if (grant.token === undefined) {
-      void this.#record({ secret, user: grant.user });
+      void this.#record(secret, grant);
       return { name: grant.user.name, groups: [...grant.user.groups, authenticatedGroup] };
     }
     const user = await this.#review(grant.token);
@@ -92,7 +103,8 @@ export class Sessions {
   }
 
   /** Binds the session of a link to a token as soon as there is a quorum, so that it is listed and revoked like any credential. */
-  async #record({ secret, user }: Session): Promise<void> {
+  async #record(secret: string, grant: Grant): Promise<void> {
+    const { user } = grant;
     const { access, clock, logger, signal } = this.#context;
     if (this.#recording.has(secret)) return;
     this.#recording.add(secret);
@@ -102,6 +114,8 @@ export class Sessions {
       try {
         const claims = { sub: user.name, groups: user.groups, aud: [pageAudience] };
         issued ??= await access.issueToken(claims, { ttlMs: sessionTtlMs });
+        // After the token exists, so that no revocation falls between the two.
+        if (await this.#revocations.hasEnded(grant, "linearizable")) this.#sessions.delete(secret);
         if (isOpen()) this.#sessions.put(secret, { user, ...issued });
         break;
       } catch (error) {

@@ -94,3 +94,28 @@ test("a user's surplus sessions and streams do not affect others", async () => {
   while (streams.length < 65) streams.push(await page.ask("cluster", one));
   expect(streams.findIndex(({ status }) => status === 429)).toBe(64);
 });
+
+test.for([true, false])(
+  "a revocation ends its user's unopened links, and no later ones (quorum: %s)",
+  async (hasQuorum) => {
+    const page = await new TestPage().start();
+    const use = async (code: string): Promise<number> => (await page.ask("session", code, "POST", "Link")).status;
+    const [first, second, others] = await Promise.all([page.code(anna), page.code(anna), page.code()]);
+    page.hasQuorum = hasQuorum;
+    page.revoked.push("anna");
+    expect(await use(first)).toBe(401);
+    await page.start();
+    expect([await use(second), await use(others), await use(await page.code(anna))]).toEqual([401, 200, 200]);
+  },
+);
+
+test("a link that is opened on a node that has missed its revocation ends when the quorum is back", async () => {
+  const page = await new TestPage().start();
+  const code = await page.code(anna);
+  page.hasQuorum = false;
+  page.unheard = page.revoked.push("anna");
+  const next = await page.stream("cluster", await (await page.ask("session", code, "POST", "Link")).text());
+  await next("tables");
+  page.hasQuorum = true;
+  expect(await next("error")).toMatchObject({ status: 401 });
+});

@@ -28,6 +28,10 @@ export class TestPage {
   readonly context: ServedFaceContext;
   readonly audited: AuditEvent[] = [];
   readonly tokens = new Map<string, Readonly<Record<string, unknown>>>();
+  /** The users whose credentials were revoked, in order. */
+  readonly revoked: string[] = [];
+  /** How many of them this node has not heard of. */
+  unheard = 0;
   hasQuorum = true;
   aheadMs = 0;
   url = "";
@@ -43,6 +47,10 @@ export class TestPage {
     const access: ClusterAccess = {
       ...base.access,
       verifyToken: async (token) => this.tokens.get(token),
+      lastRevocation: async ({ user, consistency }) =>
+        this.revoked
+          .slice(0, this.revoked.length - (consistency === "stale" ? this.unheard : 0))
+          .findLastIndex((name) => name === (user ?? name)) + 1,
       issueToken: async (claims, { ttlMs }) => {
         if (!this.hasQuorum) throw new Error("no quorum");
         const token = crypto.randomUUID();

@@ -1,6 +1,6 @@
 import type { Formation } from "../formation/formation.ts";
 import type { NodeId } from "../ids.ts";
-import type { PrivateCatalog } from "./catalog.ts";
+import type { Consistency, PrivateCatalog } from "./catalog.ts";
 import type { AgentAccess, FaceUser } from "./agent.ts";
 import type { Auditor } from "./audit.ts";
 import type { Clock, Random } from "./clock.ts";
@@ -114,6 +114,8 @@ export interface ClusterAccess {
   tokenKeys(): Promise<{ readonly keys: readonly Readonly<Record<string, unknown>>[] }>;
   /** Calls `listener` after a key changed or a credential was revoked, until the returned function is called. */
   onChange?(listener: () => void): () => void;
+  /** The catalog revision of the latest change of the signing keys, or of the latest revocation for `user` (default: for anybody). 0 if there was none. */
+  lastRevocation?(options: { readonly user?: string; readonly consistency: Consistency }): Promise<number>;
   /** What an operator should rotate after removing `node`; undefined if it never held the cluster's keys. Ask before the removal. */
   removalWarning?(node: NodeId): Promise<string | undefined>;
 }

@@ -2,6 +2,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import type { AuditOutcome, ServedFaceContext } from "@revoada/fabric";
 import { messageOf } from "@revoada/fabric/util";
 import type { Message } from "../protocol.ts";
+import type { Revocations } from "../revocations.ts";
 import { Sessions } from "../sessions.ts";
 import { type Observer, sharedObserver } from "../view/observer.ts";
 import { UserView } from "../view/user-view.ts";
@@ -70,9 +71,9 @@ export class Api {
   readonly #observe: (signal: AbortSignal) => Observer;
   readonly #reading = new Set<Exchange>();
 
-  constructor(context: ServedFaceContext) {
+  constructor(context: ServedFaceContext, revocations: Revocations) {
     this.#context = context;
-    this.#sessions = new Sessions(context);
+    this.#sessions = new Sessions(context, revocations);
     this.#observe = sharedObserver(context);
   }
 

@@ -5,6 +5,7 @@ import { replaceFile, serveHttp } from "@revoada/fabric/node";
 import { publicAddressOf } from "@revoada/fabric/unstable/paths";
 import { formatAddress, splitAddress } from "@revoada/fabric/util";
 import { endpointFile } from "../grant-files.ts";
+import { Revocations } from "../revocations.ts";
 import type { UiSettings } from "../settings.ts";
 import { Api } from "./api.ts";
 
@@ -31,8 +32,10 @@ export async function startServer(given: ServedFaceContext, settings: UiSettings
     const { host } = settings;
     const tls = settings.tls ? { access, names, directory: context.node.directory } : undefined;
     const options = { host, port: settings.port, maxConnections, server: limits, tls, clock, logger, signal };
+    const revocations = new Revocations(context);
+    await revocations.publish();
     const { port, closed } = await serveHttp(options, (server) => {
-      const api = new Api(context);
+      const api = new Api(context, revocations);
       server.on("request", (request, response) => void api.answer(request, response));
     });
     const url = `${settings.tls ? "https" : "http"}://${formatAddress(names[0] ?? settings.host, port)}`;

@@ -85,6 +85,7 @@ function remoteAccess(channel: NodeChannel): ClusterAccess {
     verifyToken: (...input) => channel.call("verifyToken", input),
     tokenKeys: () => channel.call("tokenKeys", []),
     sharedNames: () => channel.call("sharedNames", []),
+    lastRevocation: (...input) => channel.call("lastRevocation", input),
     removalWarning: (...input) => channel.call("removalWarning", input),
     serverCertificate(names, { signal } = {}) {
       if (signal?.aborted !== false) return channel.call("serverCertificate", [names, undefined]);
