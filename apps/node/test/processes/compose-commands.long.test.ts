@@ -229,7 +229,10 @@ describe.skipIf(obstacle !== undefined)("revoada compose", { concurrent: true },
     write({ app: server("echo $$VERSION", { image: `${registry}/app` }) });
     await sh("revoada compose up", 1);
     const auths = { [registry]: { auth: btoa("anna:secret") }, "other.example": { auth: btoa("anna:other") } };
-    await sh(`mkdir docker; echo '${JSON.stringify({ auths })}' >docker/config.json; revoada compose up; rm -r docker`);
+    await sh(`mkdir docker; echo '${JSON.stringify({ auths })}' >docker/config.json`);
+    await sh("revoada compose up", 1);
+    expect(await sh("k get secrets -o name")).toBe("");
+    await sh("revoada compose up --store-login; rm -r docker");
     const stored = await sh("k get secrets -o jsonpath='{.items[*].data.*}' | base64 -d");
     expect(Object.keys(JSON.parse(stored).auths)).toEqual([registry]);
     expect(await sh("revoada compose up --pull always")).toContain("app: running, unchanged");

@@ -24,7 +24,9 @@ describe.skipIf(obstacle !== undefined || lacksPools)("the history of a Compose 
     write({ web: server(script, { image: `${registry}/store`, ports: ["8081:80"], volumes: ["rows:/data"] }) }, top);
     const auths = { [registry]: { auth: btoa("anna:secret") } };
     await sh(`mkdir docker; echo '${JSON.stringify({ auths })}' >docker/config.json`);
-    await sh("revoada compose up --history --size 32Mi; revoada compose exec -T web sh -c 'echo paid >/data/orders'");
+    await sh(
+      "revoada compose up --store-login --history --size 32Mi; revoada compose exec -T web sh -c 'echo paid >/data/orders'",
+    );
     expect(await sh("revoada compose up --pull always")).not.toContain("took point");
     push(2);
     const [, point] = /took point (\d+)/.exec(await sh("revoada compose up --pull always")) ?? [];

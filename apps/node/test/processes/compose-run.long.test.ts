@@ -259,7 +259,7 @@ describe.skipIf(obstacle !== undefined)("revoada compose", { concurrent: true },
     publish("still", "1");
     write({ moving: service("moving"), still: service("still") });
     const login = JSON.stringify({ auths: { [registry]: { auth: btoa("anna:secret") } } });
-    await sh(`mkdir docker; echo '${login}' >docker/config.json; revoada compose up`);
+    await sh(`mkdir docker; echo '${login}' >docker/config.json; revoada compose up --store-login`);
     const before = await pods();
     const version = "sh -c 'echo $VERSION'";
     publish("moving", "2");

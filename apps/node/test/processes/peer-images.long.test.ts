@@ -55,7 +55,7 @@ describe.skipIf(obstacle !== undefined)("with a private registry that is not mir
     writeFileSync(join(folder, "compose.yaml"), stringify({ services: { web }, volumes: { rows: {} } }));
     writeFileSync(join(folder, "config.json"), JSON.stringify({ auths: { [registry]: { auth: btoa(login) } } }));
     push(1);
-    await sh("revoada compose up --max-loss 1m --size 32Mi");
+    await sh("revoada compose up --store-login --max-loss 1m --size 32Mi");
     push(2);
     await sh("revoada compose up --pull always");
     const holders = async () => (await cluster.list<PersistentVolume>("PersistentVolume")).flatMap(nodesOfStandby);

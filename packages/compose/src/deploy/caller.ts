@@ -14,6 +14,8 @@ export interface Caller {
   readonly signal: AbortSignal;
   /** Must not throw. */
   readonly report: (event: DeployEvent) => void;
+  /** Asks whether the user's `docker login` for a registry may be stored in the cluster. Default: it may not. */
+  readonly mayStoreLogin?: (registry: string) => Promise<boolean>;
 }
 
 export function note({ report }: Caller, text: string): void {

@@ -4,7 +4,7 @@ import { readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { FabricError } from "@revoada/fabric";
 import { runProgram } from "@revoada/fabric/unstable/commands";
-import { unlessMissing } from "@revoada/fabric/unstable/failures";
+import { Mutex, unlessMissing } from "@revoada/fabric/unstable/failures";
 import { messageOf } from "@revoada/fabric/util";
 import type { Secret } from "@revoada/workload/objects";
 import type { Caller } from "../caller.ts";
@@ -55,6 +55,16 @@ async function askHelper(caller: Caller, helper: string, server: string): Promis
   const { Username: username, Secret: password } = parseJson<Record<string, string>>(result.stdout, program);
   if (!password) return undefined;
   return username === "<token>" ? { identitytoken: password } : { username, password };
+}
+
+/** Makes a caller answer once for each registry, and one question at a time. */
+export function askingOnce(caller: Caller): (registry: string) => Promise<boolean> {
+  const answers = new Map<string, Promise<boolean>>();
+  const mutex = new Mutex();
+  return (registry) =>
+    answers.getOrInsertComputed(registry, () =>
+      mutex.run(async () => !caller.signal.aborted && (await caller.mayStoreLogin?.(registry)) === true),
+    );
 }
 
 /** A Secret with the user's login for this one registry, if there is one. */

@@ -2,15 +2,16 @@
  * Pulls all images before any workload is written. A Deployment can pull first by itself, but would be left with a bad name in its
  * template, and the other services would have been updated.
  */
+import { isDeepStrictEqual } from "node:util";
 import { FabricError } from "@revoada/fabric";
 import { dockerOptionsAnnotation } from "@revoada/workload/conventions";
-import { type Container, isPodReady, type Pod } from "@revoada/workload/objects";
+import { type Container, isPodReady, type Pod, type Secret } from "@revoada/workload/objects";
 import { currentTagsAnnotation } from "@revoada/workload/unstable/images";
 import { stateOfPod } from "@revoada/workload/unstable/programs";
 import { note, warn } from "../caller.ts";
 import { fleetingVolumesOf } from "../data/image-volumes.ts";
 import { helperMetadata, helperPod, idleContainer, removeHelper, tryHelper } from "../helper-pods.ts";
-import { localLogin, loginName, registryOf } from "../local/logins.ts";
+import { askingOnce, localLogin, loginName, registryOf } from "../local/logins.ts";
 import type { ProjectApi } from "../project-api.ts";
 import { cannotPull } from "../service-state.ts";
 import {
@@ -47,13 +48,24 @@ function likelyNode(workload: Workload, running: readonly Running[]): string | u
   return (withData ?? pods.find((pod) => serviceOf(pod) === serviceOf(workload)))?.spec.nodeName;
 }
 
-/** Starts a pod of the image, and resolves with it as it was before its removal. */
-type Probe = (pull: Pull) => Promise<Pod>;
+/** What the pulls of one operation share. */
+interface Probe {
+  /** Starts a pod of the image, and resolves with it as it was before its removal. */
+  run(pull: Pull): Promise<Pod>;
+  mayStoreLogin(registry: string): Promise<boolean>;
+}
+
+interface Probed {
+  readonly pod: Pod;
+  readonly workload: Workload;
+  /** The user has a login that was not tried. */
+  readonly isLoginWithheld?: boolean;
+}
 
 /** Services often share an image, and then share a pod. */
 function probesOf(api: ProjectApi): Probe {
   const results = new Map<string, Promise<Pod>>();
-  return ({ workload, node, needsCurrentTag = false, ...image }) => {
+  const run: Probe["run"] = ({ workload, node, needsCurrentTag = false, ...image }) => {
     const pod = helperPod("pull", workload, { ...idleContainer, ...image }, node ? { nodeName: node } : {});
     // With these, the node reports the image's volumes.
     const annotations = {
@@ -65,24 +77,24 @@ function probesOf(api: ProjectApi): Probe {
     results.set(key, result);
     return result;
   };
+  return { run, mayStoreLogin: askingOnce(api.caller) };
 }
 
-/** The user's login leaves this machine only if a pull fails without it, and stays in the cluster only if it helps. */
-async function probeWithLogins(
-  api: ProjectApi,
-  probe: Probe,
-  pull: Pull,
-): Promise<{ readonly pod: Pod; readonly workload: Workload }> {
+/** The user's login leaves this machine only if a pull fails without it and the user agrees, and stays in the cluster only if it helps. */
+async function probeWithLogins(api: ProjectApi, probe: Probe, pull: Pull): Promise<Probed> {
   const registry = registryOf(pull.image);
   const loggedIn = withLogin(pull.workload, loginName(registry));
-  const workload = (await api.get("Secret", loginName(registry))) === undefined ? pull.workload : loggedIn;
-  const first = await probe({ ...pull, workload });
+  const stored = await api.get<Secret>("Secret", loginName(registry));
+  const workload = stored === undefined ? pull.workload : loggedIn;
+  const first = await probe.run({ ...pull, workload });
   const login = cannotPull(first) ? await localLogin(api.caller, registry) : undefined;
-  if (login === undefined) return { pod: first, workload };
+  if (login === undefined || isDeepStrictEqual(login.data, stored?.data)) return { pod: first, workload };
+  // The trial is a Secret too, and stays in the cluster's history.
+  if (!(await probe.mayStoreLogin(registry))) return { pod: first, workload, isLoginWithheld: true };
   const trial = { ...login, metadata: helperMetadata("login") };
   try {
     await api.apply(trial);
-    const pod = await probe({ ...pull, workload: withLogin(workload, trial.metadata.name) });
+    const pod = await probe.run({ ...pull, workload: withLogin(workload, trial.metadata.name) });
     if (stateOfPod(pod).phase === "blocked") return { pod, workload };
     await api.apply(login);
     note(api.caller, `${serviceOf(workload)}: your login for ${registry} is now in the Secret ${login.metadata.name}`);
@@ -93,7 +105,7 @@ async function probeWithLogins(
 }
 
 /** A service without data can leave a node that cannot run its new image. */
-async function probeWhereItFits(api: ProjectApi, probe: Probe, pull: Pull): ReturnType<typeof probeWithLogins> {
+async function probeWhereItFits(api: ProjectApi, probe: Probe, pull: Pull): Promise<Probed> {
   const first = await probeWithLogins(api, probe, pull);
   const mayLeave = pull.node !== undefined && claimsOf(pull.workload.spec.template.spec).length === 0;
   if (!mayLeave || !stateOfPod(first.pod).text.startsWith("the image is not built for")) return first;
@@ -101,12 +113,7 @@ async function probeWhereItFits(api: ProjectApi, probe: Probe, pull: Pull): Retu
 }
 
 /** Asks the registry what a tag names. If only the file's `pull_policy` wants that, the app also starts while the registry does not answer. */
-async function probeTag(
-  api: ProjectApi,
-  probe: Probe,
-  pull: Pull,
-  isAsked: boolean,
-): ReturnType<typeof probeWithLogins> {
+async function probeTag(api: ProjectApi, probe: Probe, pull: Pull, isAsked: boolean): Promise<Probed> {
   const first = await probeWhereItFits(api, probe, { ...pull, needsCurrentTag: true });
   const [cause] = unavailable.exec(stateOfPod(first.pod).text) ?? [];
   if (isAsked || cause === undefined) return first;
@@ -116,10 +123,14 @@ async function probeTag(
   return second;
 }
 
-function pullFailure(service: string, image: string, message: string): FabricError {
+function pullFailure(service: string, image: string, message: string, isLoginWithheld = false): FabricError {
+  const registry = registryOf(image);
+  const advice = isLoginWithheld
+    ? `your login for ${registry} was not tried: add --store-login to store it in the cluster, or pass --pull-secret`
+    : `if it is private, run docker login ${registry}, or pass --pull-secret`;
   // The node's advice is for those who write pods.
-  const advice = `if it is private, run docker login ${registryOf(image)}, or pass --pull-secret`;
-  const why = message.replace(/give the pod imagePullSecrets[^;]*/, advice);
+  const replaced = message.replace(/give the pod imagePullSecrets[^;]*/, advice);
+  const why = isLoginWithheld && replaced === message ? `${message}; ${advice}` : replaced;
   return new FabricError("COMPOSE_PULL_FAILED", `${service}: ${why}; no service was changed`);
 }
 
@@ -150,9 +161,11 @@ async function pullFor(
     ? ({ image: tag, imagePullPolicy: "Always" } as const)
     : { image, imagePullPolicy: isHeld ? "IfNotPresent" : imagePullPolicy };
   const pull = { workload: step.workload, node, ...wanted };
-  const { pod, workload } = await (isAlways ? probeTag(api, probe, pull, isAsked) : probeWhereItFits(api, probe, pull));
+  const { pod, workload, isLoginWithheld } = await (isAlways
+    ? probeTag(api, probe, pull, isAsked)
+    : probeWhereItFits(api, probe, pull));
   const { phase, text } = stateOfPod(pod);
-  if (phase === "blocked") throw pullFailure(service, tag, text);
+  if (phase === "blocked") throw pullFailure(service, tag, text, isLoginWithheld);
   const paths = fleetingVolumesOf(pod);
   const imageVolumes = { ...step.imageVolumes, ...(paths && { [name]: paths }) };
   if (!isAlways) return { ...step, workload, imageVolumes };
