@@ -91,18 +91,28 @@ describe("revoada reset", () => {
     expect(out).toMatch(/would remove:\n {2}wal .*would keep:\n.*the volume of claim default\/db/s);
   });
 
-  test("keeps volumes, name, encryption keys and unknown files, and the node joins another cluster", async () => {
+  test("keeps volumes, name, unknown files and on request the encryption keys, and the node joins another cluster", async () => {
     const { directory, node, name, reset } = await withVolume();
     const { id } = node.status();
     await node.stop();
     writeFileSync(join(directory, "encryption.key"), "keys");
     writeFileSync(join(directory, "notes"), "");
-    expect([(await reset()).code, (await reset()).code]).toEqual([0, 0]);
+    expect([(await reset("--keep-content")).code, (await reset("--keep-content")).code]).toEqual([0, 0]);
     const again = await start(directory, { join: (await founded()).token });
     expect([await registeredName(again), again.status().id === id]).toEqual([name, false]);
     const keys = readdirSync(directory).find((one) => one.startsWith("encryption.key.before-reset")) ?? "";
     const kept = [`${volume}/rows`, keys, "notes"].map((path) => readFileSync(join(directory, path), "utf8"));
     expect(kept).toEqual(["rows", "keys", ""]);
+  });
+
+  test("removes each copy of the encryption keys, and says what needs them", async () => {
+    const { directory, node, reset } = await withVolume();
+    await node.stop();
+    for (const suffix of ["", ".before-reset-1", ".0a.tmp", ".gpg"])
+      writeFileSync(join(directory, `encryption.key${suffix}`), "keys");
+    expect((await reset("--dry-run")).out).toMatch(/encryption.key .*lost unless .*--keep-content.*would keep/s);
+    await reset();
+    expect(readdirSync(directory).filter((name) => name.startsWith("encryption"))).toEqual(["encryption.key.gpg"]);
   });
 
   test("deletes volumes and name only with --delete-volumes", async () => {

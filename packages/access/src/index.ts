@@ -13,7 +13,7 @@ export {
 } from "./credentials.ts";
 export { decryptWithKeyFile, Encryption, type EncryptionReport } from "./encryption.ts";
 export { rotationAdvice } from "./errors.ts";
-export { lacksKeys } from "./keyring.ts";
+export { isKeyFile, lacksKeys } from "./keyring.ts";
 export { createKubeconfig, kubernetesEndpointKey } from "./kubeconfig.ts";
 export { kindsListedByNodes, nodePolicy, type PolicySources } from "./node-policy.ts";
 export { podTokenIssuer } from "./pod-tokens.ts";

@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
-import { readFile, rm } from "node:fs/promises";
+import { readdir, readFile, rm } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
 import {
   FabricError,
   type Consistency,
@@ -8,7 +9,7 @@ import {
   type PrivateCatalog,
   type Random,
 } from "@revoada/fabric";
-import { writeDurably } from "@revoada/fabric/node";
+import { syncDirectory, writeDurably } from "@revoada/fabric/node";
 import { privateCatalog } from "@revoada/fabric/objects";
 import { Mutex } from "@revoada/fabric/unstable/failures";
 import { keyId, keyLength } from "./cipher.ts";
@@ -70,6 +71,11 @@ export function parseKeys(text: string): Keys {
   return [parseLine(first), ...rest.map(parseLine)];
 }
 
+/** True for the key file, one that a reset has kept, and an unfinished copy. An operator's own copies have other names. */
+export function isKeyFile(name: string, keyFile: string): boolean {
+  return name.startsWith(keyFile) && /^(\.before-reset-\d+|\.[0-9a-f]+\.tmp)?$/.test(name.slice(keyFile.length));
+}
+
 /** The nodes entitled to the keys: masters, and arbiters too, so that the keys survive every failure that the log survives. */
 export function keyHolders({ nodes }: Formation): readonly NodeId[] {
   return [...nodes]
@@ -119,6 +125,7 @@ export async function lacksKeys(catalog: PrivateCatalog, node: NodeId, file: str
 export class Keyring {
   readonly #options: KeyringOptions;
   #state: KeyringState = { revision: 0 };
+  #isErased = false;
   readonly #mutex = new Mutex();
 
   constructor(options: KeyringOptions) {
@@ -172,6 +179,31 @@ export class Keyring {
     if (this.#keepsCopy() || sealedKeysOf(latest.record, this.#options.node) !== undefined) return;
     this.#state = { ...latest, keys: undefined };
     await rm(this.#options.file, { force: true });
+  }
+
+  /**
+   * Deletes the key file of a node that has left, and the copies beside it. A file stays if it has a key that no remaining member holds, by the
+   * keyring as last read. Returns those files.
+   */
+  erase(): Promise<readonly string[]> {
+    const { file, node, formation } = this.#options;
+    return this.#mutex.run(async () => {
+      const { record } = this.#state;
+      const isHeld = formation()
+        .nodes.keys()
+        .some((id) => id !== node && Boolean(sealedKeysOf(record, id)));
+      const held = isHeld ? (record?.keyIds ?? []) : [];
+      const kept: string[] = [];
+      this.#isErased = true;
+      for (const name of (await readdir(dirname(file))).filter((one) => isKeyFile(one, basename(file)))) {
+        const path = join(dirname(file), name);
+        const lines = (await readFile(path, "utf8")).split(/\s+/).filter((line) => keyLine.test(line));
+        if (lines.every((line) => held.includes(keyId(parseKeys(line)[0])))) await rm(path);
+        else kept.push(path);
+      }
+      await syncDirectory(dirname(file));
+      return kept;
+    });
   }
 
   /** Makes a new key the primary one. */
@@ -272,7 +304,7 @@ export class Keyring {
     if (sealed === undefined || sealed === "") return savedKeys(record, file);
     const { openSealed } = await import("./sealed-box.ts");
     const plain = openSealed(node, seed, Buffer.from(sealed, "base64"));
-    await writeDurably(file, [plain], { mode: 0o600 });
+    if (!this.#isErased) await writeDurably(file, [plain], { mode: 0o600 });
     return parseKeys(new TextDecoder().decode(plain));
   }
 }

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from "node:fs";
+import { copyFileSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { identityFromSeed } from "@revoada/attest-blake3";
@@ -6,6 +6,7 @@ import type { Formation, NodeId } from "@revoada/fabric";
 import { memoryCatalog, seededRandom } from "@revoada/fabric/memory";
 import { expect, onTestFinished, test } from "vitest";
 import { Keyring } from "../src/keyring.ts";
+import { cluster } from "./cluster.ts";
 
 test("a removed voter cannot open a rotated keyring, even after a master that ignores removals has checked it", async () => {
   const folder = mkdtempSync(join(tmpdir(), "revoada-keyring-"));
@@ -21,4 +22,18 @@ test("a removed voter cannot open a rotated keyring, even after a master that ig
   await keyring(2).reconcile();
   expect(await keyring(2).keys()).toHaveLength(2);
   await expect(keyring(3).keys()).rejects.toMatchObject({ code: "ACCESS_NOT_HELD" });
+});
+
+test("a node that has left deletes its key files, except those with a key that no member holds", async () => {
+  const { access, ids, nodes, folder } = await cluster(2, 2);
+  await access[1]!.keyring.keys();
+  await access[0]!.keyring.keys();
+  const path = (name: string) => join(folder, name);
+  copyFileSync(path("0.key"), path("0.key.before-reset-1"));
+  copyFileSync(path("0.key"), path("0.key.mine"));
+  writeFileSync(path("0.key.before-reset-2"), `revoada-key-1:${"7".repeat(64)}\n`);
+  nodes.delete(ids[0]!);
+  expect(await access[0]!.keyring.erase()).toEqual([path("0.key.before-reset-2")]);
+  expect(await access[1]!.keyring.erase()).toEqual([path("1.key")]);
+  expect(readdirSync(folder).toSorted()).toEqual(["0.key.before-reset-2", "0.key.mine", "1.key"]);
 });

@@ -10,7 +10,7 @@ import {
   type ServiceKey,
   shortId,
 } from "@revoada/fabric";
-import { Mutex } from "@revoada/fabric/unstable/failures";
+import { ignore, Mutex } from "@revoada/fabric/unstable/failures";
 import { type ReleaseStack, sleep, sleepAligned } from "@revoada/fabric/util";
 import { controlRegistry, controlServer, type ControlServerOptions } from "@revoada/face-pure-raft";
 import type { ClusterDeclaration, ClusterMember, ClusterOperations } from "@revoada/formation";
@@ -63,7 +63,7 @@ export interface CoreNode {
   stop(): Promise<void>;
   /** Stops the programs too, and hands nothing over: for a cluster that is thrown away. */
   discard(): Promise<void>;
-  /** Leaves the cluster and stops. If the cluster refuses, rejects and keeps running. */
+  /** Leaves the cluster, deletes its copies of the encryption keys and the log, and stops. If the cluster refuses, rejects and keeps running. */
   leave(options: { readonly timeoutMs: number }): Promise<void>;
   /**
    * Commits the next key and stops for a restart. Resolves with the new id. If the cluster refuses, rejects and keeps
@@ -72,7 +72,7 @@ export interface CoreNode {
   rotateKey(options: { readonly timeoutMs: number }): Promise<NodeId>;
   /** A kubeconfig for all live API servers, by default an administrator's for a year. Rejects with `FACE_NO_KUBERNETES`. */
   kubeconfig(order?: Partial<UserOrder>): Promise<string>;
-  /** A token for the option `join` of other nodes. By default it admits 64 nodes within a day. */
+  /** A token for the option `join` of other nodes. By default it admits 64 nodes within an hour. */
   joinToken(options?: Partial<Parameters<ClusterOperations["createToken"]>[0]>): Promise<string>;
   /** Merges the newest matching records of the members' audit logs, and names the members that gave none. Needs no quorum. */
   searchAudit(search?: AuditSearch): Promise<AuditReport>;
@@ -325,12 +325,29 @@ export class NodeProcess implements CoreNode {
   async leave(options: { readonly timeoutMs: number }): Promise<void> {
     const { cluster, logger } = this.#parts;
     logger.info("leaving the cluster");
+    // A member that takes this one's place needs the keys first.
+    await this.#parts.services.access.keyring.reconcile().catch(ignore("keys that no member holds are kept"));
     await this.#parts.services.set.aroundLeave(() => cluster.leave(options));
     await this.#save({ left: true });
+    await this.#eraseKeys();
     // Let the response go out before the socket closes.
     this.#parts.clock.schedule(100, () => {
       this.#stopping ??= this.#stop({ reason: "left" });
     });
+  }
+
+  /** The node has left whatever happens here, so a failure is only logged. */
+  async #eraseKeys(): Promise<void> {
+    const { services, data, logger } = this.#parts;
+    const remedy = "revoada reset removes them";
+    data.eraseKeysOnClose();
+    try {
+      const files = await services.access.keyring.erase();
+      if (files.length > 0)
+        logger.warn("keeping encryption keys that no member holds", { files: files.join(), remedy });
+    } catch (error) {
+      logger.warn("failed to remove the encryption keys", { error, remedy });
+    }
   }
 
   async rotateKey(options: { readonly timeoutMs: number }): Promise<NodeId> {

@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { cp, lstat, readdir, readFile, realpath, rename, rmdir } from "node:fs/promises";
 import { basename, join } from "node:path";
+import { isKeyFile } from "@revoada/access";
 import { isFabricError } from "@revoada/fabric";
 import { writeDurably } from "@revoada/fabric/node";
 import { isOwnMount, parseMountTable, removeTree } from "@revoada/fabric/runtime";
@@ -24,7 +25,7 @@ import { ResetRefusedError } from "../errors.ts";
 export interface ResetOptions {
   readonly dryRun: boolean;
   readonly deleteVolumes: boolean;
-  /** Keep the images and files, for a snapshot that refers to them. */
+  /** Keep the images, files and encryption keys, for a snapshot that needs them. */
   readonly keepContent?: boolean;
   /** Go on if programs cannot be stopped. */
   readonly force: boolean;
@@ -117,9 +118,9 @@ export async function resetNode(directory: string, options: ResetOptions): Promi
   try {
     await writeDurably(join(directory, resetMark), [], { mode: 0o600 });
     if (!options.deleteVolumes) await keepVolumes(join(directory, claims));
-    // The next cluster would overwrite the keys, and this may be the last copy.
+    // The next cluster would overwrite the keys.
     const keys = join(directory, keyFile);
-    if (existsSync(keys)) await rename(keys, keys + suffix);
+    if (options.keepContent === true && existsSync(keys)) await rename(keys, keys + suffix);
     if (existsSync(data.paths.audit)) await setAuditAside(data.paths.audit, data.paths.audit + suffix);
     for (const { path } of plan.removed) await removeEntry(join(directory, path));
   } catch (error) {
@@ -161,27 +162,41 @@ async function planReset(
     ...pools.map((one) => ({ path: `${standbyPools}/${one}`, holds: "a standby volume, or a copy of one" })),
   );
   const keepsName = !deleteVolumes && name !== undefined;
-  const keys = (await namesIn(directory)).filter((one) => one.startsWith(keyFile) && !one.endsWith(".tmp"));
+  const keys = await planKeys(directory, keepContent, suffix);
   const kept = [
     ...(deleteVolumes ? [] : volumes),
     ...[...(deleteVolumes ? [] : [snapshots]), ...(keepContent ? [content] : [])].filter(exists),
     ...[...(keepsName ? [nameFile] : []), ...lasting].filter(exists),
-    ...keys.map((one) => ({
-      path: one === keyFile ? one + suffix : one,
-      holds: "the keys to the Secrets in snapshots",
-    })),
+    ...keys.kept,
     ...[{ path: "audit", holds: "the audit log" }].filter(exists).map((one) => ({ ...one, path: one.path + suffix })),
   ];
   const removed = [
     ...(deleteVolumes ? [...volumes, snapshots] : []),
     ...(keepContent ? [] : [content]),
     ...(keepsName ? [] : [nameFile]),
+    ...keys.removed,
     ...nodeState,
   ].filter(exists);
   const pods = await Promise.all(
     [processDirectory(directory), containerDirectory(directory)].map((runtime) => namesIn(join(runtime, "pods"))),
   );
   return { ...(keepsName ? { name } : {}), pods: pods.flat().length, removed, kept };
+}
+
+/** A stopped node cannot know whether another machine still has the keys, so the plan says what their loss would mean. */
+async function planKeys(
+  directory: string,
+  isKept: boolean,
+  suffix: string,
+): Promise<Pick<ResetReport, "kept" | "removed">> {
+  const names = (await namesIn(directory)).filter((one) => isKeyFile(one, keyFile));
+  const unfinished = names.filter((one) => one.endsWith(".tmp")).map((path) => ({ path, holds: "a copy of the keys" }));
+  const files = names.filter((one) => !one.endsWith(".tmp"));
+  const holds = "the keys to the Secrets in snapshots";
+  if (isKept)
+    return { kept: files.map((one) => ({ path: one === keyFile ? one + suffix : one, holds })), removed: unfinished };
+  const loss = `${holds}, which are lost unless another master or a backup has the keys; --keep-content keeps them`;
+  return { kept: [], removed: [...files.map((path) => ({ path, holds: loss })), ...unfinished] };
 }
 
 async function namesIn(directory: string): Promise<readonly string[]> {

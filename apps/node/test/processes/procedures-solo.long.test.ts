@@ -93,7 +93,7 @@ describe.skipIf(!canRunDatabase)("the database stays whole and the API reachable
     });
     await step("a new cluster from the snapshot", async () => {
       await a.stop();
-      await a.run("reset");
+      await a.run("reset --keep-content");
       await a.up(...solo);
       await untilReady(a);
       const keys = readdirSync(a.directory).find((file) => file.startsWith("encryption.key.before-reset")) ?? "";

@@ -14,6 +14,7 @@ import { ignore } from "@revoada/fabric/unstable/failures";
 import { maxSocketPathBytes } from "@revoada/face-pure-raft";
 import { nodeNamePattern } from "../checks.ts";
 import { DataUnavailableError, NodeFileCorruptError } from "../errors.ts";
+import { eraseSealedKeys } from "./erase-keys.ts";
 import { decodeNodeFile, encodeNodeFile, type NodeFile } from "./node-file.ts";
 import { ballastName, dataPaths, foundedMark, resetMark, type DataPaths } from "./paths.ts";
 
@@ -62,6 +63,7 @@ export class DataDirectory implements AsyncDisposable {
   readonly paths: DataPaths;
   readonly #lock: DirectoryLock;
   #socketFolder: string | undefined;
+  #erasesKeys = false;
 
   private constructor(paths: DataPaths, lock: DirectoryLock) {
     this.paths = paths;
@@ -103,6 +105,11 @@ export class DataDirectory implements AsyncDisposable {
     } catch (error) {
       throw new DataUnavailableError(this.paths.key, "replace", error);
     }
+  }
+
+  /** Has the sealed copies of the encryption keys deleted once the log and the store are closed, before the lock is released. */
+  eraseKeysOnClose(): void {
+    this.#erasesKeys = true;
   }
 
   /** Deletes the next key. */
@@ -162,7 +169,11 @@ export class DataDirectory implements AsyncDisposable {
       await rm(this.paths.socketRecord, { force: true });
       await rm(this.#socketFolder, { recursive: true, force: true });
     }
-    await this.#lock.release();
+    try {
+      if (this.#erasesKeys) await eraseSealedKeys(this.paths);
+    } finally {
+      await this.#lock.release();
+    }
   }
 
   async #write(path: string, bytes: Uint8Array): Promise<void> {
