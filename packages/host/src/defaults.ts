@@ -4,8 +4,8 @@ export const defaultPort = 7400;
 export const defaultListen: string = `127.0.0.1:${defaultPort}`;
 /** The default time between comparisons of the replicas' states. */
 export const defaultStateCheckSeconds = 3600;
-/** By default a join token admits 64 nodes within a day. */
-export const tokenDefaults: { readonly ttlMs: number; readonly uses: number } = { ttlMs: 24 * 3_600_000, uses: 64 };
+/** By default a join token admits 64 nodes within an hour. */
+export const tokenDefaults: { readonly ttlMs: number; readonly uses: number } = { ttlMs: 3_600_000, uses: 64 };
 /** By default a voter keeps five snapshots, 15 minutes apart. */
 export const snapshotDefaults: { readonly keep: number; readonly intervalMs: number } = {
   keep: 5,

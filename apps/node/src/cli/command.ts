@@ -67,6 +67,8 @@ export interface CommandSpec {
   readonly refusedCommands?: Refusals;
   /** Everything after the first argument is an argument too, as in `compose exec web ls -l`. */
   readonly hasTrailingCommand?: boolean;
+  /** Its output has credentials, so a file that it is redirected to becomes private. */
+  readonly printsSecrets?: boolean;
   readonly examples: readonly ExampleSpec[];
   /** Resolves with the exit code, or with nothing for success. */
   readonly run: (invocation: Invocation) => Promise<number | void>;

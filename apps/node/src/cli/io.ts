@@ -1,10 +1,14 @@
+import { fchmodSync, fstatSync } from "node:fs";
 import { isatty } from "node:tty";
+import { FabricError } from "@revoada/fabric";
 
 /** An output stream of a command. */
 export interface CliOutput {
   write(data: string | Uint8Array): void;
   /** Resolves once the operating system has taken all that was written, or the user interrupts. Writes to a full pipe are queued without a limit. */
   flushed?(): Promise<void>;
+  /** If this is a file, closes it to all but its owner. */
+  makePrivate?(): void;
   readonly isTerminal: boolean;
   /** Width of the terminal in characters. */
   readonly columns: number;
@@ -57,6 +61,21 @@ function flushed(stream: NodeJS.WriteStream, signal: AbortSignal): Promise<void>
   });
 }
 
+/** The shell has created the file, by its umask. */
+function makePrivate(descriptor: number): void {
+  const stats = fstatSync(descriptor);
+  if (!stats.isFile() || (stats.mode & 0o077) === 0) return;
+  try {
+    fchmodSync(descriptor, stats.mode & 0o700);
+  } catch (cause) {
+    throw new FabricError(
+      "CLI_FILE_UNAVAILABLE",
+      "the output has secrets, and its file cannot be made private: write to a file of your own",
+      { cause },
+    );
+  }
+}
+
 /** The process's own streams and environment. */
 export function processIo(signal: AbortSignal): CliIo {
   const output = (stream: NodeJS.WriteStream & { readonly fd: number }): CliOutput => ({
@@ -64,6 +83,7 @@ export function processIo(signal: AbortSignal): CliIo {
       stream.write(data);
     },
     flushed: () => flushed(stream, signal),
+    makePrivate: () => makePrivate(stream.fd),
     isTerminal: isatty(stream.fd),
     get columns() {
       return stream.columns || 80;

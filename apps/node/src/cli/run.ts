@@ -26,6 +26,7 @@ async function dispatch(parsed: ParsedLine, commands: readonly CommandSpec[], io
       io.stdout.write(helpOf(parsed, commands, io.stdout));
       return exitCodes.ok;
     case "run":
+      if (parsed.command.printsSecrets === true) io.stdout.makePrivate?.();
       return (await parsed.command.run(invocationOf(parsed, io))) ?? exitCodes.ok;
   }
 }

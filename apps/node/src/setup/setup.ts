@@ -22,7 +22,7 @@ import { unusedAddressNote } from "./visitors.ts";
 import { waitFor } from "./waiting.ts";
 
 /** The least time for which a printed token stays valid. */
-const tokenMarginMs = 3_600_000;
+const tokenMarginMs = 30 * 60_000;
 
 export interface SetupOptions extends SetupOrder {
   readonly checks: readonly CheckName[];
@@ -114,7 +114,9 @@ async function finish(config: NodeConfig, { say, signal, pool, token }: SetupOpt
   if (next !== undefined) say(next);
   if (token !== undefined) return;
   const secret = await ask("a join token", (node) => joinToken(node, config.dataDir));
-  say("\nRun this as root on each other machine. Keep it secret: for up to a day, it lets any machine join.\n");
+  say(
+    "\nRun this as root on each other machine. Keep it secret: for up to an hour, it lets any machine join. Repeat init for a new one.\n",
+  );
   say(joinLine(secret, config, pool));
 }
 

@@ -16,6 +16,8 @@ interface FoundingParts {
 
 /** The interval for checking whether all bootstrap nodes have joined. */
 const bootstrapPollMs = 2_000;
+/** Nobody can make another token for the bootstrap nodes, whose machines may start much later. */
+const bootstrapTokenTtlMs = 24 * 3_600_000;
 
 /** Starts discovery. A founder first looks for the other bootstrap nodes. */
 export async function startDiscovery(parts: FoundingParts): Promise<void> {
@@ -62,7 +64,7 @@ export async function admitBootstrapNodes(parts: FoundingParts, expectation: Exp
     if (known !== undefined && known.expiresMs > clock.wallMs() && known.usesLeft > 0) return;
     if (known !== undefined) await cluster.revokeToken(id, { signal });
     const uses = expectation.others.length;
-    await cluster.createToken({ ...tokenDefaults, uses, label: "bootstrap-expect", material, signal });
+    await cluster.createToken({ ttlMs: bootstrapTokenTtlMs, uses, label: "bootstrap-expect", material, signal });
   } catch (error) {
     if (!signal.aborted) logger.error("failed to admit the other bootstrap nodes", { error });
   }

@@ -148,6 +148,7 @@ function rotate(invocation: Invocation): Promise<void> {
 export const credentialCommands: readonly CommandSpec[] = [
   {
     path: ["credential", "create"],
+    printsSecrets: true,
     summary: "print a new token for a user, or write a client certificate",
     details: ["Needs no face. Join tokens for nodes come from revoada token create."],
     flags: [

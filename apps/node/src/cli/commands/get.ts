@@ -42,6 +42,7 @@ async function getOne(invocation: Invocation, node: NodeClient, target: Target):
   const format = isBody ? output : "json";
   await atItsPlace(invocation, node, target, async (ref, known) => {
     const found = await node.face.get(ref, { ...(format === undefined ? {} : { format }), ...readOptions(invocation) });
+    if (isBody && known.kind === "Secret") invocation.io.stdout.makePrivate?.();
     if (isBody) writeBody(invocation, found);
     else await printOne(invocation, printerOf(invocation, known), found);
   });
@@ -51,6 +52,7 @@ function printerOf(invocation: Invocation, known: KnownKind): ListPrinter<unknow
   const output = formatOf(invocation);
   if (output === undefined || output === "wide") return tableOf(invocation, known);
   if (output === "name") return namePrinter;
+  if (known.kind === "Secret") invocation.io.stdout.makePrivate?.();
   return output === "native" ? nativePrinter : documentPrinter(output);
 }
 

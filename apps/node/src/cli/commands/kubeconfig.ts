@@ -4,6 +4,7 @@ import { clientFlags, durationFlag, onNode, show } from "./common.ts";
 /** `revoada kubeconfig`. */
 export const kubeconfigCommand: CommandSpec = {
   path: ["kubeconfig"],
+  printsSecrets: true,
   summary: "print a kubeconfig with a new token",
   details: [
     "Needs a node that serves the Kubernetes API: revoada up --face kubernetes. The file has a context for each of them. The one in use has the",

@@ -39,6 +39,7 @@ async function run(invocation: Invocation, token: string | undefined): Promise<v
 /** `revoada init`. */
 export const initCommand: CommandSpec = {
   path: ["init"],
+  printsSecrets: true,
   summary: "set this machine up as the first of a cluster",
   details: [
     "Checks the machine, founds a cluster, writes the settings, configures an unconfigured containerd, starts the systemd service,",

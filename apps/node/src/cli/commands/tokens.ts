@@ -5,13 +5,14 @@ import { clientFlags, durationFlag, numberFlag, onNode, show } from "./common.ts
 
 const createCommand: CommandSpec = {
   path: ["token", "create"],
+  printsSecrets: true,
   summary: "create a join token",
   details: [
     "The secret is shown once; the cluster stores only its public key. A node that joins with a worker or observer token",
     "never votes and never becomes a master. It is restricted: it changes only its own Node and the status of its own pods.",
   ],
   flags: [
-    { name: "ttl", value: "DURATION", summary: "how long it is valid (default: 24h)" },
+    { name: "ttl", value: "DURATION", summary: "how long it is valid (default: 1h)" },
     { name: "uses", value: "N", summary: "how many nodes may join with it (default: 64)" },
     {
       name: "role",
@@ -24,7 +25,7 @@ const createCommand: CommandSpec = {
     ...clientFlags,
   ],
   examples: [
-    { command: "revoada token create --ttl 1h --uses 1", meaning: "for one node, within the hour" },
+    { command: "revoada token create --ttl 24h --uses 1", meaning: "for one node, within a day" },
     {
       command: "revoada token create --role worker --uses 20",
       meaning: "for 20 workers",

@@ -33,6 +33,7 @@ function hintFor({ protocol, host, port }: URL): string {
 /** `revoada ui`. */
 export const uiCommand: CommandSpec = {
   path: ["ui"],
+  printsSecrets: true,
   summary: "print a login link for the cluster's web page",
   details: [
     "Needs a node started with --face ui, and no quorum. The link works once, within 5 minutes. The page is read-only, and shows what",
