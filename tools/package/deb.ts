@@ -23,6 +23,7 @@ const recommends = [
   "containernetworking-plugins",
   "iproute2",
   "iputils-arping",
+  "libnss-systemd",
   "nftables",
   "restic",
   "systemd-timesyncd | time-daemon",

@@ -7,7 +7,7 @@ import type { AgentFrame, RunMount, RunSpec } from "@revoada/fabric";
 import type { ProcessRuntime } from "@revoada/workload/agent";
 import { afterAll, beforeEach, describe, expect, test } from "vitest";
 import { launch } from "../src/supervisor/launch.ts";
-import { isRoot, SharedRuntime, shell } from "./support/process-fixture.ts";
+import { idOfNamespace, isRoot, SharedRuntime, shell } from "./support/process-fixture.ts";
 
 const pod = { id: "mounts", namespace: "default", name: "mounts", ports: [], hostNetwork: false };
 const shared = new SharedRuntime();
@@ -193,7 +193,9 @@ describe.skipIf(!isRoot)("[needs root]", () => {
   test.each([output, execOutput])("no setup tool is taken from a volume (%#)", async (run) => {
     for (const name of ["setpriv", "mount", "chroot", "nsenter"])
       file(`tools/${name}`, `#!/bin/sh\necho ${name} ran as $(id -u)\nPATH=/usr/bin exec ${name} "$@"\n`);
-    expect(await run("id -u", [mount(directory("tools"), "/usr/sbin", { readOnly: true })])).toBe("65534");
+    expect(await run("id -u", [mount(directory("tools"), "/usr/sbin", { readOnly: true })])).toBe(
+      String(idOfNamespace(pod)),
+    );
   });
 
   test("a program with volumes has its user and groups, and no capabilities", async () => {

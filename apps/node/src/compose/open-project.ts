@@ -5,6 +5,7 @@ import type { Invocation } from "../cli/command.ts";
 import { readStdin } from "../cli/files.ts";
 import { CliValueError } from "../errors.ts";
 import { connectKubernetes } from "../kubernetes/connect.ts";
+import { mayStoreLogin } from "./login-consent.ts";
 import { callerOf, explainRefusal } from "./messages.ts";
 
 export async function findProgram(invocation: Invocation): Promise<ComposeProgram> {
@@ -54,7 +55,10 @@ export async function withTarget<T>(
   const target = {
     client,
     name,
-    caller: callerOf(invocation.io, invocation.has("quiet") || invocation.has("quiet-pull")),
+    caller: {
+      ...callerOf(invocation.io, invocation.has("quiet") || invocation.has("quiet-pull")),
+      mayStoreLogin: (registry: string) => mayStoreLogin(invocation, registry, name),
+    },
   };
   return await work(target).catch((error: unknown) => explainRefusal(invocation, error));
 }

@@ -106,7 +106,7 @@ spec:
     metadata:
       labels: { app.kubernetes.io/name: patroni, cluster-name: db }
       annotations:
-        # Other processes run as nobody, and could read the files and passwords of that user.
+        # Other processes of the namespace could read the files and passwords of its default user.
         revoada.dev/process: '{"user": "patroni"}'
     spec:
       serviceAccountName: patroni

@@ -1,5 +1,6 @@
 import type { CommandSpec } from "../command.ts";
 import { leadingFlags, services } from "./compose-flags.ts";
+import { storeLoginFlag } from "./compose-login-flag.ts";
 import { otherFlags } from "./compose-refusals.ts";
 
 export const composePullCommand: CommandSpec = {
@@ -18,6 +19,7 @@ export const composePullCommand: CommandSpec = {
       summary: "missing: only images that the node lacks",
       choices: ["missing", "always"],
     },
+    storeLoginFlag,
     { name: "quiet", short: "q", summary: "print no progress" },
     ...leadingFlags,
   ],

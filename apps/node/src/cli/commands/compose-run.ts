@@ -2,6 +2,7 @@
 import type { CommandSpec, FlagSpec } from "../command.ts";
 import { dataFlags } from "./compose-data.ts";
 import { atFlag, implied, leadingFlags, settingFlags } from "./compose-flags.ts";
+import { storeLoginFlag } from "./compose-login-flag.ts";
 import { otherFlagsOfCopy, otherFlagsOfExec, otherFlagsOfRun } from "./compose-refusals.ts";
 
 const processFlags: readonly FlagSpec[] = [
@@ -55,6 +56,7 @@ export const composeRunCommands: readonly CommandSpec[] = [
       { name: "rm", summary: "remove the container when it has ended" },
       ...processFlags,
       { name: "entrypoint", value: "COMMAND", summary: "in place of the image's; may be empty", mayBeEmpty: true },
+      storeLoginFlag,
       { name: "no-deps", summary: "start no dependencies" },
       { name: "name", value: "NAME", summary: "the name of its pod" },
       {

@@ -14,6 +14,7 @@ import {
   skipHostCheckFlag,
   skipSnapshotFlag,
 } from "./compose-flags.ts";
+import { storeLoginFlag } from "./compose-login-flag.ts";
 import { composeHistoryCommands } from "./compose-history.ts";
 import { selectionFlags, timeoutFlag } from "./compose-life.ts";
 import { composeListCommands } from "./compose-lists.ts";
@@ -46,6 +47,7 @@ export const composeCommands: readonly CommandSpec[] = [
         summary: "always: update the services whose tags have moved",
         choices: ["missing", "always", "never"],
       },
+      storeLoginFlag,
       { name: "dry-run", summary: "check the project, and print what would change" },
       { name: "force-recreate", summary: "restart unchanged services too" },
       ...selectionFlags,
@@ -114,6 +116,7 @@ export const composeCommands: readonly CommandSpec[] = [
   ...composeHistoryCommands,
   {
     path: ["compose", "convert"],
+    printsSecrets: true,
     summary: "print the Kubernetes objects of a Compose file; needs no cluster",
     details: ["The output has the project's secrets, and none of the settings that an earlier up has kept."],
     leadingFlags,

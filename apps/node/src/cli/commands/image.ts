@@ -83,6 +83,7 @@ const prune: CommandSpec = {
 
 const token: CommandSpec = {
   path: ["image", "token"],
+  printsSecrets: true,
   summary: "print a password for the registry of every node",
   details: ["Run it on a master, and log in with any user name. revoada credential revoke ends a token early."],
   flags: [

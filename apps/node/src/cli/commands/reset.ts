@@ -48,15 +48,15 @@ export const resetCommand: CommandSpec = {
   path: ["reset"],
   summary: "make a stopped node ready to join or found a cluster anew; keeps its volumes",
   details: [
-    "Stops the programs that still run, and removes the node's key, log and copy of the resources. Volumes, the node's name,",
-    "static manifests, snapshots, the audit log and encryption keys stay. The cluster is not told: let the node leave first, or remove it afterwards.",
+    "Stops the programs that still run, and removes the node's key, the encryption keys, its log and copy of the resources. Volumes, the node's name,",
+    "static manifests, snapshots and the audit log stay. The cluster is not told: let the node leave first, or remove it afterwards.",
     "On the only node of a cluster, save a snapshot first: the resources exist nowhere else.",
     "It takes the directory of the machine's service only if --data-dir or $REVOADA_DATA_DIR names it.",
   ],
   flags: [
     { name: "dry-run", summary: "show what would be removed and kept, and change nothing" },
     { name: "delete-volumes", summary: "also delete the data of all claims, the local snapshots, and the node's name" },
-    { name: "keep-content", summary: "keep images and files, to restore a snapshot that refers to them" },
+    { name: "keep-content", summary: "keep images, files and the encryption keys, to restore a snapshot" },
     { name: "grace-period", value: "DURATION", summary: "how long programs may take to stop (default: 30s)" },
     { name: "force", summary: "go on if the container runtime or the supervisor does not answer" },
     ...clientFlags,
