@@ -106,6 +106,7 @@ test("an update that loses to another writer is retried", async () => {
     return { size: (current?.value["size"] as number) + 1 };
   });
   expect(looks).toBe(2);
+  await expect(updateObject(objects, pod("a"), (async () => ({ size: 0 })) as never)).rejects.toThrow("no promise");
   expect((await objects.get(pod("a")))?.value).toEqual({ size: 11 });
 });
 

@@ -13,6 +13,7 @@ import type {
   TransportChannel,
   TransportEvent,
 } from "../seams/transport.ts";
+import { refusePromise } from "../util/refuse-promise.ts";
 import { Settlement } from "../util/settlement.ts";
 import type { ConnectionEnd, EndReason, MemoryTransportLimits, Waiting } from "./connection.ts";
 import { messageBytes } from "./frames.ts";
@@ -271,7 +272,7 @@ export class MemoryTransport implements Transport, Station {
   }
 
   admits(peer: NodeId, channel: TransportChannel): boolean {
-    return this.#admission(peer, channel);
+    return refusePromise("transport.admission", this.#admission(peer, channel));
   }
 
   handler(protocol: Protocol): ProtocolHandler | undefined {

@@ -1,6 +1,7 @@
 import type { Revision } from "../ids.ts";
 import type { Fence } from "../seams/lease.ts";
 import { type CatalogObject, type ObjectCatalog, ObjectConflictError, type ObjectValue } from "../seams/objects.ts";
+import { refusePromise } from "../util/refuse-promise.ts";
 import type { ResourceRef } from "./resource.ts";
 
 const maxUpdateAttempts = 16;
@@ -21,7 +22,7 @@ export async function updateObject(
   for (let attempt = 0; attempt < maxUpdateAttempts; attempt += 1) {
     // The first look needs no quorum: the expectation catches what this replica did not know yet.
     const current = await objects.get(ref, { ...call, consistency: attempt === 0 ? "stale" : "linearizable" });
-    const next = change(current);
+    const next = refusePromise("change", change(current));
     if (next === "keep" || (next === "delete" && current === undefined)) {
       if (attempt > 0) return undefined;
       continue;

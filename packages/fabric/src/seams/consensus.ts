@@ -135,11 +135,15 @@ export interface ReplicaProgress {
   readonly state: "probe" | "replicate" | "snapshot";
   /** Monotonic milliseconds since its last message. */
   readonly silentMs: number;
+  /** Present if it belongs to another group and refuses this leader. */
+  readonly foreign?: true;
 }
 
 export interface ConsensusStatus {
   readonly id: NodeId;
   readonly storeId: StoreId;
+  /** The same on all replicas of a group, and on no others. Absent until this replica has founded a group or learned it from one. */
+  readonly groupIdentity?: string;
   readonly role: ConsensusRole;
   readonly term: Term;
   readonly leader?: NodeId;
