@@ -115,6 +115,32 @@ export class RaftLogForkedError extends FabricError {
   }
 }
 
+/** A replica has founded or joined another group. Nothing was appended. */
+export class RaftOtherGroupError extends FabricError {
+  readonly replica: NodeId;
+
+  /** `addedBy` is the leader that has added it all the same. */
+  constructor(replica: NodeId, addedBy?: NodeId) {
+    const expected = addedBy === undefined ? "" : ` than ${shortId(addedBy)}, which has added it`;
+    super(
+      "RAFT_OTHER_GROUP",
+      `replica ${shortId(replica)} belongs to another group${expected}. To join, it needs an empty log, an empty state and no \`bootstrap\``,
+    );
+    this.replica = replica;
+  }
+}
+
+/** The voters of a change would have no majority without new ones that do not answer. Nothing was appended. */
+export class RaftVotersUnreachableError extends FabricError {
+  constructor(silent: readonly NodeId[]) {
+    super(
+      "RAFT_VOTERS_UNREACHABLE",
+      `the new voters would have no majority, because ${silent.map((id) => shortId(id)).join(", ")} did not answer from the given store`,
+      { retryable: true },
+    );
+  }
+}
+
 /** After a failure, the reopened log belongs to another store: the disk was replaced or unmounted. */
 export class RaftOtherStoreError extends FabricError {
   constructor(own: StoreId, found: StoreId) {

@@ -12,6 +12,7 @@ export { groupsProtocol } from "./groups/host-frame.ts";
 export type { RaftCodec, RaftLimits, RaftOptions } from "./driver/options.ts";
 export type { CoreLimits } from "./core/types.ts";
 export { forwardProtocol } from "./driver/forwarding.ts";
+export { identityProtocol } from "./driver/identity-guard.ts";
 export { runsProtocol } from "./driver/run-guard.ts";
 export { heartbeatProtocol, raftProtocol } from "./driver/outbox.ts";
 export { snapshotProtocol } from "./driver/snapshot-frames.ts";
@@ -33,6 +34,7 @@ export {
   RaftNewerCommandError,
   RaftNoQuorumError,
   RaftNotLeaderError,
+  RaftOtherGroupError,
   RaftOtherStoreError,
   RaftOutcomeUnknownError,
   RaftResultNotKeptError,
@@ -43,5 +45,6 @@ export {
   RaftTooLargeError,
   RaftTransferFailedError,
   RaftUnknownGroupError,
+  RaftVotersUnreachableError,
 } from "./errors.ts";
 export * from "./wal/index.ts";

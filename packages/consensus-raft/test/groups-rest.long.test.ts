@@ -204,11 +204,8 @@ test("quiescent groups keep their leaders when every second frame is lost", asyn
   const hosts = await formSpread(names);
   await expectRest(hosts, names);
   const terms = termsOf(hosts, names);
-  let sent = 0;
-  hosts.network.shape(() => {
-    sent += 1;
-    return sent % 2 === 0 ? { drop: true } : {};
-  });
+  // Each link has one frame per beat. Counting the frames of all six links together would cut three of them for good.
+  hosts.network.shape(() => (Math.floor(hosts.clock.monotonicMs() / (T / 5)) % 2 === 0 ? { drop: true } : {}));
   await hosts.clock.advanceAsync(minuteMs / 2);
   expect(termsOf(hosts, names)).toEqual(terms);
   hosts.network.shape(undefined);

@@ -159,7 +159,6 @@ async function windowedLeader(slowIds: readonly number[]) {
   let isBlocked = false;
   const { consensus } = await world.form([1, 2, 3], (id) => ({
     limits: { appendWindowBytes: 2_500 },
-    leaderWaitMs: 100,
     disk: memoryDisk({ onOperation: () => (isBlocked && slowIds.includes(id) ? blocked.promise : undefined) }),
   }));
   await world.clock.advanceAsync(1_000);

@@ -18,6 +18,11 @@ function eachReplica(configuration: Configuration, visit: (replica: ReplicaId) =
   for (const replica of configuration.learners) visit(replica);
 }
 
+/** The replicas of a configuration. In a joint one, some occur twice. */
+export function membersOf({ voters, outgoing = [], learners }: Configuration): readonly ReplicaId[] {
+  return [...voters, ...outgoing, ...learners];
+}
+
 /**
  * Maps each node of a configuration to its store. A node listed with two stores had its disk wiped, and the newer one
  * wins: learners over voters over outgoing voters.

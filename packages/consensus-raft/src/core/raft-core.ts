@@ -9,7 +9,7 @@ import {
   shortId,
   type StoreId,
 } from "@revoada/fabric";
-import { isLearner } from "./configuration.ts";
+import { isLearner, membersOf } from "./configuration.ts";
 import { handleVoteRequest, handleVoteResponse, mayCampaign, ownVoteDurable, preCampaign } from "./election.ts";
 import {
   forks,
@@ -494,7 +494,6 @@ export class RaftCore {
   #leaderStore(core: CoreState): StoreId | undefined {
     const { configuration, leader } = core;
     if (configuration === undefined) return undefined;
-    const all = [...configuration.voters, ...(configuration.outgoing ?? []), ...configuration.learners];
-    return all.find((replica) => replica.id === leader)?.storeId;
+    return membersOf(configuration).find((replica) => replica.id === leader)?.storeId;
   }
 }

@@ -11,6 +11,7 @@ import {
   encodeReadIndex,
   type ForwardedOutcome,
 } from "../wire/forward.ts";
+import type { IdentityGuard, Requester } from "./identity-guard.ts";
 import type { ResolvedOptions } from "./options.ts";
 import type { Proposals } from "./proposals.ts";
 import type { Reads } from "./reads.ts";
@@ -20,14 +21,14 @@ export const forwardProtocol: Protocol = { name: "/revoada/raft-forward/1", chan
 
 /** Forwards commands to `to` and returns the outcome of each. */
 export async function forwardCommands(
-  options: Pick<ResolvedOptions<never, never>, "transport" | "groupId">,
+  { request, groupId }: Requester,
   to: NodeId,
   commands: readonly Uint8Array[],
   timeoutMs: number,
 ): Promise<readonly ForwardedOutcome[]> {
-  const { transport, groupId } = options;
-  const payload = encodeForward(groupId, { type: "propose", timeoutMs, commands });
-  const answer = await transport.request(to, forwardProtocol, payload, { timeoutMs: timeoutMs + answerAheadMs });
+  const encode = (identity?: string): Uint8Array =>
+    encodeForward(groupId, { type: "propose", timeoutMs, commands }, identity);
+  const answer = await request(to, forwardProtocol, encode, { timeoutMs: timeoutMs + answerAheadMs });
   try {
     return decodeOutcomes(answer, groupId, commands.length);
   } catch (error) {
@@ -38,26 +39,30 @@ export async function forwardCommands(
 
 /** Asks `to` for an index that a linearizable read must have seen. */
 export async function requestReadIndex(
-  options: Pick<ResolvedOptions<never, never>, "transport" | "groupId">,
+  { request, groupId }: Requester,
   to: NodeId,
   timeoutMs: number,
 ): Promise<number> {
-  const { transport, groupId } = options;
-  const answer = await transport.request(to, forwardProtocol, encodeForward(groupId, { type: "read", timeoutMs }), {
-    timeoutMs,
-  });
+  const encode = (identity?: string): Uint8Array => encodeForward(groupId, { type: "read", timeoutMs }, identity);
+  const answer = await request(to, forwardProtocol, encode, { timeoutMs });
   return decodeReadIndex(answer, groupId);
 }
 
 /** Answers another node's request, where this one leads. */
 export async function answerForward<Command, Result>(
   options: ResolvedOptions<Command, Result>,
-  replica: { readonly proposals: Proposals<Result>; readonly reads: Reads },
+  replica: {
+    readonly proposals: Proposals<Result>;
+    readonly reads: Reads;
+    readonly identity: IdentityGuard | undefined;
+  },
   payload: Uint8Array,
   peer: NodeId,
 ): Promise<Uint8Array> {
   const { groupId, limits } = options;
   const request = decodeForward(payload, groupId);
+  const inquiry = replica.identity?.checkForwarded(peer, request.identity);
+  if (inquiry !== undefined) await inquiry;
   const timeoutMs = Math.max(1, Math.min(request.timeoutMs, limits.proposalTimeoutMs * 10));
   if (request.type === "read")
     return encodeReadIndex(groupId, await replica.reads.wait({ timeoutMs, indexOnly: true }));
@@ -98,16 +103,14 @@ function whyBad<Command, Result>(
   bytes: Uint8Array,
   peer: NodeId,
 ): Error | undefined {
-  let command: Command;
   try {
     // An undecodable command in the log would stop every replica.
-    command = codec.decodeCommand(bytes);
+    const command = codec.decodeCommand(bytes);
+    if (mayPropose?.(peer, command) !== false) return undefined;
   } catch (error) {
     return new RaftBadCommandError(messageOf(error), error);
   }
-  return mayPropose?.(peer, command) === false
-    ? new RaftBadCommandError(`${shortId(peer)} may not propose it`)
-    : undefined;
+  return new RaftBadCommandError(`${shortId(peer)} may not propose it`);
 }
 
 /** The command was applied, even if its result cannot be encoded. */

@@ -25,6 +25,8 @@ export interface HostedReplica {
 
 /** A host as its replicas see it. */
 export interface HostLink {
+  /** Where on the host's disk this group's identity is kept. */
+  readonly identityFile: string;
   /** Ticks from the host's shared timer. */
   ticks(target: TickerTarget): Ticks;
   /** What is known of the hosts of this group's other replicas. */

@@ -1,4 +1,5 @@
 import {
+  InvalidValueError,
   InvariantError,
   type AppliedEntry,
   type LogEntry,
@@ -7,9 +8,26 @@ import {
   type StateMachine,
   type Term,
 } from "@revoada/fabric";
+import { ignore } from "@revoada/fabric/unstable/failures";
+import { isThenable, refuseAsync, refusePromise, requireBooleans } from "@revoada/fabric/util";
 import { decodeConfiguration } from "../core/configuration-codec.ts";
 import { RaftMachineFailedError, RaftStoppedError } from "../errors.ts";
 import type { ApplyPace } from "./apply-pace.ts";
+
+/** Refuses a machine whose promises would be taken for positions. Throws `FABRIC_INVALID_VALUE`. */
+export function checkMachine<Command, Result>(machine: StateMachine<Command, Result>): void {
+  requireBooleans("machine", machine, ["durable", "keepsAnnex"]);
+  refuseAsync("machine", machine, ["position", "flushedIndex"]);
+  refusePromise("machine.position", machine.position());
+  refusePromise("machine.flushedIndex", machine.flushedIndex());
+}
+
+/** Throws for promises among the results of a batch, as from `entries.map(async …)`: those commands may still fail. */
+export function refusePending(results: readonly unknown[]): void {
+  if (!results.some(isThenable)) return;
+  for (const result of results) Promise.resolve(result).catch(ignore("the replica stops"));
+  throw new InvalidValueError("machine.apply", "promises in an array", "an array of results, or a promise of one");
+}
 
 /** Serializes access to the state machine: apply, flush, snapshot and restore run one after the other. */
 export class MachineRunner<Command, Result> {
@@ -77,6 +95,7 @@ export class MachineRunner<Command, Result> {
     // A caller must not get the result of another command.
     if (results.length !== entries.length && !endedEarly)
       throw new InvariantError(`the machine gave ${results.length} results for ${entries.length} entries`);
+    refusePending(results);
     done(results);
   }
 

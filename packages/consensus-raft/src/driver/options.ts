@@ -13,6 +13,7 @@ import {
   silentLogger,
   silentMetrics,
 } from "@revoada/fabric";
+import { refuseUnknown } from "@revoada/fabric/util";
 import type { SessionLimits } from "../sessions/core/limits.ts";
 import { defaultCoreLimits, type CoreLimits } from "../core/types.ts";
 import { walLogStore } from "../wal/index.ts";
@@ -108,7 +109,7 @@ export interface RaftOptions<Command, Result> {
   readonly snapshotDirectory?: string;
   /**
    * The file on `disk` that records the starts of this replica and its peers. Keep it with the log, so that backups
-   * include both. Default: `wal/runs`.
+   * include both. The group's identity is in the same path with `-identity` appended. Default: `wal/runs`.
    */
   readonly runFile?: string;
   /**
@@ -122,13 +123,18 @@ export interface RaftOptions<Command, Result> {
   readonly snapshotIntervalEntries?: number;
   /**
    * The first configuration of a new group, used only with an empty store. All founders must give the same one;
-   * replicas that join later give none.
+   * replicas that join later give none, or they found a group of their own and cannot be added.
    */
   readonly bootstrap?: Configuration | ((self: ReplicaId) => Configuration);
   /** Replaces the WAL on `disk`. Called again to reopen the log after a failure. */
   readonly logStore?: () => LogStore;
   /** Binds frames and files to one cluster or group: those of others are dropped. At most 32 bytes. */
   readonly groupId?: Uint8Array;
+  /**
+   * Declares that every founding gets a `groupId` of its own, with at least 16 random bytes, as a Revoada cluster's does. It then is the group's
+   * identity, and `changeVoters` does not ask new members. Default: false, and the group makes an identity.
+   */
+  readonly uniqueGroupId?: boolean;
   /**
    * If false, local proposals on a follower reject with `RAFT_NOT_LEADER` instead of being forwarded. Default: true.
    */
@@ -166,6 +172,7 @@ export interface ResolvedOptions<Command, Result> extends RaftOptions<Command, R
   readonly leaderWaitMs: number;
   readonly snapshotDirectory: string;
   readonly runFile: string;
+  readonly identityFile: string;
   readonly leaseReads: boolean;
   readonly leaseMarginMs: number;
   readonly snapshotIntervalEntries: number;
@@ -180,6 +187,8 @@ export interface ResolvedOptions<Command, Result> extends RaftOptions<Command, R
 }
 
 const defaultStallToleranceMs = 1_000;
+
+const minUniqueBytes = 16;
 
 const maxFramedBytes = 15 * 1024 * 1024;
 
@@ -200,8 +209,17 @@ function checkPositive(path: string, value: number): void {
 
 const mayBeZero = ["trailingEntries", "minSnapshotIntervalMs", "commitNoticeDelayMs", "followerApplyIntervalMs"];
 
+const withoutDefault: readonly (keyof RaftLimits)[] = [
+  "minSnapshotIntervalMs",
+  "commitNoticeDelayMs",
+  "followerApplyIntervalMs",
+  "appendWindowBytes",
+  "applyUnsyncedAfterMs",
+  "commitRecordDelayMs",
+];
+
 function limitsFor(electionTimeoutMs: number, snapshotIntervalEntries: number, given: Partial<RaftLimits>): RaftLimits {
-  const limits: RaftLimits = {
+  const defaults: RaftLimits = {
     ...defaultCoreLimits,
     storageStallMs: Math.max(2000, 4 * electionTimeoutMs),
     snapshotStallMs: Math.max(10_000, 10 * electionTimeoutMs),
@@ -221,8 +239,9 @@ function limitsFor(electionTimeoutMs: number, snapshotIntervalEntries: number, g
     snapshotViewMs: 10 * 60_000,
     maxHeldEntries: 1_000_000,
     shutdownMs: 5000,
-    ...given,
   };
+  refuseUnknown("limits", given, [...Object.keys(defaults), ...withoutDefault] as (keyof RaftLimits)[]);
+  const limits = { ...defaults, ...given };
   for (const [name, value] of Object.entries(limits)) {
     if (!mayBeZero.includes(name)) checkPositive(`limits.${name}`, value as number);
   }
@@ -240,6 +259,7 @@ function limitsFor(electionTimeoutMs: number, snapshotIntervalEntries: number, g
 /** Validates the options and fills in defaults. Throws `FABRIC_INVALID_VALUE`. */
 export function resolveOptions<Command, Result>(
   options: RaftOptions<Command, Result>,
+  host?: HostLink,
 ): ResolvedOptions<Command, Result> {
   const electionTimeoutMs = options.electionTimeoutMs ?? 150;
   const snapshotIntervalEntries = options.snapshotIntervalEntries ?? 10_000;
@@ -255,7 +275,9 @@ export function resolveOptions<Command, Result>(
     throw new InvalidValueError("leaseMarginMs", leaseMarginMs, `above 0 and below ${electionTimeoutMs}`);
   const groupId = options.groupId ?? new Uint8Array(0);
   if (groupId.length > maxGroupBytes) throw new InvalidValueError("groupId", groupId, `at most ${maxGroupBytes} bytes`);
-  const { disk, random, clock } = options;
+  if (options.uniqueGroupId === true && groupId.length < minUniqueBytes)
+    throw new InvalidValueError("groupId", groupId, `at least ${minUniqueBytes} bytes with uniqueGroupId`);
+  const { disk, random, clock, runFile = "wal/runs" } = options;
   const logger = options.logger ?? silentLogger;
   const metrics = options.metrics ?? silentMetrics;
   return {
@@ -265,7 +287,9 @@ export function resolveOptions<Command, Result>(
     campaignDelayMs,
     leaderWaitMs: Math.max(4 * electionTimeoutMs, stallToleranceMs + 3 * electionTimeoutMs) + campaignDelayMs,
     snapshotDirectory: options.snapshotDirectory ?? "snapshots",
-    runFile: options.runFile ?? "wal/runs",
+    runFile,
+    identityFile: host?.identityFile ?? `${runFile}-identity`,
+    host,
     leaseReads: options.leaseReads ?? false,
     leaseMarginMs,
     snapshotIntervalEntries,

@@ -1,6 +1,7 @@
 import type { Messenger, Metrics, NodeId, Protocol, ReplicaId, StoreId } from "@revoada/fabric";
 import type { Message } from "../core/types.ts";
 import { EntriesEncoder } from "../wire/entries.ts";
+import type { Stamp } from "../wire/identity.ts";
 import { encodeMessages, maxMessagesPerFrame } from "../wire/messages.ts";
 
 /** Raft messages: one-way, ordered, lossy. */
@@ -15,6 +16,9 @@ const maxBytesAhead = 32 * 1024;
 /** A frame is closed once it carries this much; a heartbeat behind it need not wait for more. */
 const frameBytes = 1024 * 1024;
 
+/** Leaves room for the stamp. */
+const maxMessages = maxMessagesPerFrame - 1;
+
 /** Collects the messages of one turn and sends each peer as few frames as possible. */
 export class Outbox {
   readonly #transport: Messenger;
@@ -22,6 +26,7 @@ export class Outbox {
   readonly #storeId: StoreId;
   readonly #metrics: Metrics;
   readonly #bytesAhead: (to: NodeId) => number;
+  readonly #stamp: () => Stamp | undefined;
   readonly #encoder = new EntriesEncoder();
   #messages: Message[] = [];
 
@@ -31,7 +36,9 @@ export class Outbox {
     storeId: StoreId,
     metrics: Metrics,
     bytesAhead: (to: NodeId) => number,
+    stamp: () => Stamp | undefined,
   ) {
+    this.#stamp = stamp;
     this.#transport = transport;
     this.#groupId = groupId;
     this.#storeId = storeId;
@@ -52,6 +59,15 @@ export class Outbox {
     );
   }
 
+  /** Tells a leader of another group that this replica will not follow it. */
+  refuse(leader: ReplicaId): void {
+    this.#transport.send(leader.id, raftProtocol, this.#encode(leader.storeId, []));
+  }
+
+  #encode(toStore: StoreId, messages: readonly Message[]): Uint8Array {
+    return encodeMessages(this.#groupId, this.#storeId, toStore, messages, this.#encoder, this.#stamp());
+  }
+
   flush(): void {
     for (const message of this.#messages) this.#copyHeartbeat(message);
     while (this.#messages.length > 0) {
@@ -66,8 +82,7 @@ export class Outbox {
   #copyHeartbeat(message: Message): void {
     if (message.type !== "heartbeat" && message.type !== "heartbeat-response") return;
     if (this.#bytesAhead(message.to) <= maxBytesAhead) return;
-    const frame = encodeMessages(this.#groupId, this.#storeId, message.toStore, [message], this.#encoder);
-    this.#transport.send(message.to, heartbeatProtocol, frame);
+    this.#transport.send(message.to, heartbeatProtocol, this.#encode(message.toStore, [message]));
   }
 
   #sendAll(to: NodeId, messages: readonly Message[]): void {
@@ -76,7 +91,7 @@ export class Outbox {
     for (let at = 0; at < messages.length; at += 1) {
       const message = messages[at] as Message;
       const otherStore = message.toStore !== (messages[start] as Message).toStore;
-      if (at > start && (otherStore || bytes >= frameBytes || at - start >= maxMessagesPerFrame)) {
+      if (at > start && (otherStore || bytes >= frameBytes || at - start >= maxMessages)) {
         this.#send(to, messages.slice(start, at));
         start = at;
         bytes = 0;
@@ -88,7 +103,7 @@ export class Outbox {
 
   #send(to: NodeId, messages: readonly Message[]): void {
     const { toStore } = messages[0] as Message;
-    const frame = encodeMessages(this.#groupId, this.#storeId, toStore, messages, this.#encoder);
+    const frame = this.#encode(toStore, messages);
     if (!this.#transport.send(to, raftProtocol, frame)) this.#metrics.count("revoada_raft_frames_unsent_total");
   }
 }

@@ -77,6 +77,7 @@ const definiteTransportCodes = [
   "RAFT_BAD_FRAME",
   "RAFT_STOPPED",
   "RAFT_UNKNOWN_GROUP",
+  "RAFT_OTHER_GROUP",
 ];
 
 const encodedOverheadBytes = 16;

@@ -20,8 +20,9 @@ import { checkConfiguration } from "../core/configuration.ts";
 import { RaftBadCommandError, RaftNotLeaderError, RaftStoppedError } from "../errors.ts";
 import type { HostLink } from "./host-link.ts";
 import { ApplyPace } from "./apply-pace.ts";
+import { checkedOptions } from "./checked-options.ts";
 import { checkTimeout, resolveOptions, type RaftOptions, type ResolvedOptions } from "./options.ts";
-import { MachineRunner } from "./machine-runner.ts";
+import { checkMachine, MachineRunner } from "./machine-runner.ts";
 import { Replica } from "./replica.ts";
 import type { SessionLimits } from "../sessions/core/limits.ts";
 import { envelopedOptions, type SessionedConsensus, SessionedRaft } from "../sessions/sessioned-raft.ts";
@@ -44,11 +45,12 @@ export function raft<Command, Result>(options: RaftOptions<Command, Result>): Co
 
 /** Creates a replica that is alone on its transport, or one group of `host`. */
 export function createReplica<Command, Result>(
-  options: RaftOptions<Command, Result>,
+  given: RaftOptions<Command, Result>,
   host: HostLink | undefined,
 ): Consensus<Command, Result> {
-  if (options.sessions === undefined) return new Raft({ ...resolveOptions(options), host });
-  const resolved = { ...resolveOptions(envelopedOptions(options)), host };
+  const options = checkedOptions(given);
+  if (options.sessions === undefined) return new Raft(resolveOptions(options, host));
+  const resolved = resolveOptions(envelopedOptions(options), host);
   return new SessionedRaft(options, resolved, new Raft(resolved));
 }
 
@@ -71,6 +73,7 @@ class Raft<Command, Result> implements Consensus<Command, Result> {
 
   async start(machine: StateMachine<Command, Result>): Promise<void> {
     if (this.#state !== "new") throw new RaftStoppedError(new Error(`it was started before and is ${this.#state}`));
+    checkMachine(machine);
     this.#state = "starting";
     const { codec, clock, limits } = this.#options;
     const runner: MachineRunner<Command, Result> = new MachineRunner(
@@ -183,6 +186,7 @@ class Raft<Command, Result> implements Consensus<Command, Result> {
     checkConfiguration(target, "change");
     const replica = this.#running();
     if (!replica.isLeader) throw this.#notLeader(replica);
+    await replica.identity?.checkChange(target, options.signal);
     // Confirms the leadership, and with it that an entry of the own term has committed.
     await replica.reads.wait({ ...options, indexOnly: true });
     await replica.control.change(target, options.signal);

@@ -16,9 +16,16 @@ import { ignore } from "@revoada/fabric/unstable/failures";
 import { sleep } from "@revoada/fabric/util";
 import { RaftCore } from "../core/raft-core.ts";
 import type { Effect, Event, MessageBody } from "../core/types.ts";
-import { RaftBadFrameError, RaftLogForkedError, RaftNotLeaderError, RaftStoppedError } from "../errors.ts";
+import {
+  RaftBadFrameError,
+  RaftLogForkedError,
+  RaftNotLeaderError,
+  RaftOtherGroupError,
+  RaftStoppedError,
+} from "../errors.ts";
 import { ForeignFrameError } from "../wire/cbor.ts";
 import type { ForwardedOutcome } from "../wire/forward.ts";
+import { isStamp } from "../wire/identity.ts";
 import { decodeMessages } from "../wire/messages.ts";
 import { decodeTermStarts, encodeTermStarts } from "../wire/runs.ts";
 import { Applier } from "./applier.ts";
@@ -28,10 +35,12 @@ import { Control } from "./control.ts";
 import { ReplicaGauges } from "./gauges.ts";
 import { answerForward, forwardCommands, requestReadIndex, forwardProtocol } from "./forwarding.ts";
 import type { HostedReplica, Ticks } from "./host-link.ts";
+import { IdentityGuard, type Requester, requesterOf } from "./identity-guard.ts";
 import type { MachineRunner } from "./machine-runner.ts";
 import { openLog, type OpenedLog } from "./opening.ts";
 import type { ResolvedOptions } from "./options.ts";
 import { heartbeatProtocol, Outbox, raftProtocol } from "./outbox.ts";
+import { OwnIdentity } from "./own-identity.ts";
 import { type InFlight, Proposals } from "./proposals.ts";
 import { Reads } from "./reads.ts";
 import { RunGuard, type GuardedReplica } from "./run-guard.ts";
@@ -68,6 +77,9 @@ export class Replica<Command, Result> {
   readonly #gauges: ReplicaGauges;
   /** Absent among many groups of one host. */
   readonly #guard: RunGuard | undefined;
+  /** Absent if the group id is the identity. */
+  readonly identity: IdentityGuard | undefined;
+  readonly #requester: Requester;
   /** Set if lease reads are enabled. */
   readonly #clocks: ClockWatch | undefined;
   #core!: RaftCore;
@@ -93,6 +105,8 @@ export class Replica<Command, Result> {
     this.#options = options;
     this.#runner = runner;
     this.#owner = owner;
+    if (options.uniqueGroupId !== true) this.identity = this.#makeIdentityGuard();
+    this.#requester = requesterOf(options, this.identity);
     const { clock, electionTimeoutMs, limits, metrics, codec } = options;
     const shared = {
       clock,
@@ -124,7 +138,7 @@ export class Replica<Command, Result> {
       hasLeader: () => this.#core.leader !== undefined,
       appliedIndex: () => this.#core.appliedIndex,
       checkClocks: () => this.#checkClocks(),
-      forwardRead: (to, timeoutMs) => requestReadIndex(this.#options, to, timeoutMs),
+      forwardRead: (to, timeoutMs) => requestReadIndex(this.#requester, to, timeoutMs),
     });
     this.#commitNotice = new CommitNotice(clock, limits.commitNoticeDelayMs ?? 0, () => {
       this.proposals.flush();
@@ -139,7 +153,7 @@ export class Replica<Command, Result> {
       waitingProposals: () => this.proposals.waiting,
     });
     if (options.host === undefined) this.#guard = new RunGuard(options, this.#guarded());
-    this.#reporter = new StatusReporter(options, this.#guard);
+    this.#reporter = new StatusReporter(options, this.#guard, this.identity);
     this.#snapshots = new Snapshots(this.#snapshotDependencies(), runner);
     // Two windows overlap a lease at most, and together they stay within its margin.
     if (options.leaseReads) this.#clocks = new ClockWatch(clock, electionTimeoutMs, options.leaseMarginMs / 2);
@@ -149,7 +163,7 @@ export class Replica<Command, Result> {
     const bytes = commands.reduce((sum, command) => sum + command.length, 0);
     this.#forwardedBytes += bytes;
     try {
-      return await forwardCommands(this.#options, to, commands, timeoutMs);
+      return await forwardCommands(this.#requester, to, commands, timeoutMs);
     } finally {
       this.#forwardedBytes -= bytes;
     }
@@ -166,8 +180,19 @@ export class Replica<Command, Result> {
     return this.#core.lastIndex > this.#core.commitIndex ? "replication" : "nothing";
   }
 
+  #makeIdentityGuard(): IdentityGuard {
+    const own = new OwnIdentity(this.#options, (work, dropped) => this.#queue.task(work, dropped));
+    return new IdentityGuard(this.#options, own, {
+      core: () => this.#core,
+      refuse: (leader) => this.#outbox.refuse(leader),
+      fail: (error) => this.fail(error),
+    });
+  }
+
   #guarded(): GuardedReplica {
     return {
+      request: this.#requester.request,
+      checkIdentity: (peer, identity) => this.identity?.checkRequest(peer, identity),
       configuration: () => this.#core.configuration,
       witness: (peer, storeId) => {
         const core = this.#core;
@@ -246,7 +271,13 @@ export class Replica<Command, Result> {
   async open(): Promise<void> {
     await this.#snapshots.open();
     const log = await openLog(this.#options, this.#runner.machine, this.#storeId);
-    await this.#guard?.open(log);
+    try {
+      await this.identity?.own.open(log);
+      await this.#guard?.open(log);
+    } catch (error) {
+      await log.store.close();
+      throw error;
+    }
     this.#adopt(log);
   }
 
@@ -254,7 +285,14 @@ export class Replica<Command, Result> {
     const { clock, random, transport, groupId, metrics } = this.#options;
     this.#store = log.store;
     this.#storeId = log.storeId;
-    this.#outbox = new Outbox(transport, groupId, log.storeId, metrics, (to) => this.#bytesAhead(to));
+    this.#outbox = new Outbox(
+      transport,
+      groupId,
+      log.storeId,
+      metrics,
+      (to) => this.#bytesAhead(to),
+      () => this.identity?.own.stamp,
+    );
     this.#openedMs = clock.monotonicMs();
     this.#core = new RaftCore({
       id: this.#options.id,
@@ -312,6 +350,7 @@ export class Replica<Command, Result> {
       }),
       transport.handle(snapshotProtocol, { onRequest: (payload, context) => this.#receiveSnapshot(payload, context) }),
     ];
+    if (this.identity !== undefined) this.#withdraw.push(this.identity.start());
     const { host } = this.#options;
     if (host === undefined) this.#withdraw.push(transport.onEvent((event) => this.#onTransport(event)));
     if (host === undefined)
@@ -373,10 +412,14 @@ export class Replica<Command, Result> {
     }
     if (this.#stopped) return;
     const [first] = messages;
-    if (first === undefined || !this.#isHeard(context, first.fromStore)) return;
+    if (first === undefined) return;
+    if (this.identity?.hears(messages) === false)
+      return metrics.count("revoada_raft_frames_dropped_total", 1, { reason: "identity" });
+    if (!this.#isHeard(context, first.fromStore)) return;
     this.#linked.add(context.peer);
     const mayLead = this.#mayLead(context.peer);
     for (const message of messages) {
+      if (isStamp(message)) continue;
       if (mayLead || (!leads.has(message.type) && message.term <= this.#core.term))
         this.#inbox.push({ type: "message", message });
       else metrics.count("revoada_raft_frames_dropped_total", 1, { reason: "no-leader" });
@@ -396,6 +439,7 @@ export class Replica<Command, Result> {
   async #receiveSnapshot(payload: Uint8Array, context: PeerContext): Promise<Uint8Array> {
     if (this.#guard?.isAdmitted === false) throw new RaftBadFrameError("this replica has not been admitted");
     if (!this.#mayLead(context.peer)) throw new RaftBadFrameError(`${shortId(context.peer)} may not lead`);
+    if (this.identity?.isForeign(context.peer) === true) throw new RaftOtherGroupError(context.peer);
     return this.#snapshots.receive(payload, context);
   }
 
@@ -438,6 +482,7 @@ export class Replica<Command, Result> {
 
   #afterDrain(): void {
     if (this.#stopped) return;
+    this.identity?.review();
     this.#outbox.flush();
     if (this.#changed) {
       this.#changed = false;

@@ -1,7 +1,7 @@
-import { crc32 } from "node:zlib";
-import { isFabricError, parseNodeId, parseStoreId, type Disk, type StoreId } from "@revoada/fabric";
+import { parseNodeId, parseStoreId, type Disk, type StoreId } from "@revoada/fabric";
 import type { RememberedRun, Run } from "../core/runs.ts";
 import type { TermStart } from "../core/types.ts";
+import { readCheckedFile, writeCheckedFile } from "./checked-file.ts";
 
 /** The persisted runs of this replica and its peers. */
 export interface RunRecord {
@@ -21,50 +21,19 @@ const formatVersion = 1;
  * that know a later run have it refilled.
  */
 export async function readRunFile(disk: Disk, path: string, storeId: StoreId): Promise<RunRecord | undefined> {
-  let bytes: Uint8Array;
-  try {
-    const file = await disk.open(path);
-    try {
-      bytes = await file.read(0, await file.size());
-    } finally {
-      await file.close();
-    }
-  } catch (error) {
-    if (isFabricError(error, "DISK_NOT_FOUND")) return undefined;
-    throw error;
-  }
-  const record = decodeRecord(Buffer.from(bytes).toString("utf8"));
+  const text = await readCheckedFile(disk, path);
+  const record = text === undefined ? undefined : decodeRecord(text);
   return record?.storeId === storeId ? record : undefined;
 }
 
 /** Replaces the file; durable once this has resolved. */
-export async function writeRunFile(disk: Disk, path: string, record: RunRecord): Promise<void> {
-  const directory = path.slice(0, Math.max(0, path.lastIndexOf("/")));
-  const text = JSON.stringify({ version: formatVersion, ...record });
-  const bytes = Buffer.from(`${checksumOf(text)}\n${text}\n`);
-  const temporary = `${path}.tmp`;
-  await disk.makeDirectory(directory);
-  await disk.remove(temporary);
-  const file = await disk.open(temporary, { create: true });
-  try {
-    await file.write(0, [bytes]);
-    await file.datasync();
-  } finally {
-    await file.close();
-  }
-  await disk.rename(temporary, path);
-  await disk.syncDirectory(directory);
-}
-
-function checksumOf(text: string): string {
-  return crc32(text).toString(16).padStart(8, "0");
+export function writeRunFile(disk: Disk, path: string, record: RunRecord): Promise<void> {
+  return writeCheckedFile(disk, path, JSON.stringify({ version: formatVersion, ...record }));
 }
 
 type Fields = Readonly<Record<string, unknown>>;
 
-function decodeRecord(content: string): RunRecord | undefined {
-  const [checksum, text = ""] = content.split("\n", 2);
-  if (checksum !== checksumOf(text)) return undefined;
+function decodeRecord(text: string): RunRecord | undefined {
   try {
     const value = JSON.parse(text) as Fields;
     if (value["version"] !== formatVersion) return undefined;

@@ -14,6 +14,7 @@ import { replicasOf, voteResult } from "../core/configuration.ts";
 import { renewTimeouts, RunRegister, type Run, type RunAnswer, type RunClaim } from "../core/runs.ts";
 import type { TermStart } from "../core/types.ts";
 import { decodeClaim, decodeRunAnswer, encodeClaim, encodeRunAnswer } from "../wire/runs.ts";
+import type { Requester } from "./identity-guard.ts";
 import type { OpenedLog } from "./opening.ts";
 import type { ResolvedOptions } from "./options.ts";
 import { readRunFile, writeRunFile, type RunRecord } from "./run-file.ts";
@@ -37,7 +38,9 @@ type GuardOptions = Pick<
 >;
 
 /** A replica as the guard sees it. */
-export interface GuardedReplica {
+export interface GuardedReplica extends Pick<Requester, "request"> {
+  /** Throws for a claim from another group, whose answer would be about the wrong replicas. */
+  checkIdentity(peer: NodeId, identity: string | undefined): void;
   configuration(): Configuration | undefined;
   /** Whether it leads with a quorum, whom it follows, and what `peer` has acknowledged to it in this term. */
   witness(
@@ -305,10 +308,11 @@ export class RunGuard {
 
   /** Resolves with undefined if the peer does not answer. */
   async #request(peer: NodeId, claim: RunClaim): Promise<RunAnswer | undefined> {
-    const { transport, groupId, electionTimeoutMs } = this.#options;
+    const { groupId, electionTimeoutMs } = this.#options;
     try {
       const timeoutMs = 4 * electionTimeoutMs;
-      const payload = await transport.request(peer, runsProtocol, encodeClaim(groupId, claim), { timeoutMs });
+      const encode = (identity?: string): Uint8Array => encodeClaim(groupId, claim, identity);
+      const payload = await this.#replica.request(peer, runsProtocol, encode, { timeoutMs });
       this.#withoutProtocol.delete(peer);
       return decodeRunAnswer(payload, groupId);
     } catch (error) {
@@ -417,6 +421,7 @@ export class RunGuard {
   async #answer(payload: Uint8Array, { peer, session }: PeerContext): Promise<Uint8Array> {
     const { groupId, clock, logger } = this.#options;
     const claim = decodeClaim(payload, groupId);
+    this.#replica.checkIdentity(peer, claim.identity);
     const before = this.#register.remembered().find((each) => each.id === peer && each.storeId === claim.storeId);
     const witness = { nowMs: clock.monotonicMs(), ...this.#replica.witness(peer, claim.storeId) };
     const answer = this.#register.answer(peer, session, claim, witness);

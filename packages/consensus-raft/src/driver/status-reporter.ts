@@ -7,7 +7,9 @@ import {
   type StoreId,
   type Term,
 } from "@revoada/fabric";
+import { toHex } from "@revoada/fabric/util";
 import type { RaftCore } from "../core/raft-core.ts";
+import type { IdentityGuard } from "./identity-guard.ts";
 import type { ResolvedOptions } from "./options.ts";
 import type { RunGuard } from "./run-guard.ts";
 
@@ -15,10 +17,18 @@ import type { RunGuard } from "./run-guard.ts";
 export class StatusReporter<Command, Result> {
   readonly #options: ResolvedOptions<Command, Result>;
   readonly #guard: RunGuard | undefined;
+  readonly #identity: IdentityGuard | undefined;
+  readonly #groupKey: string;
   #quorum = { value: false, sinceMs: 0 };
   #logged: { readonly leader: NodeId; readonly term: number } | undefined;
 
-  constructor(options: ResolvedOptions<Command, Result>, guard: RunGuard | undefined) {
+  constructor(
+    options: ResolvedOptions<Command, Result>,
+    guard: RunGuard | undefined,
+    identity: IdentityGuard | undefined,
+  ) {
+    this.#identity = identity;
+    this.#groupKey = toHex(options.groupId);
     this.#options = options;
     this.#guard = guard;
   }
@@ -28,6 +38,7 @@ export class StatusReporter<Command, Result> {
     this.noteQuorum(core, stopped);
     const leader = core.leader;
     const slowSyncMs = core.slowSyncMs(nowMs);
+    const groupIdentity = this.#identity === undefined ? this.#groupKey : this.#identity.own.value;
     return {
       id: this.#options.id,
       storeId,
@@ -42,14 +53,24 @@ export class StatusReporter<Command, Result> {
       configurationIndex: core.configurationIndex as LogIndex,
       quorum: this.#quorum.value,
       quorumSinceMs: Math.max(0, nowMs - this.#quorum.sinceMs),
-      progress: core.progress(nowMs),
+      progress: this.#progress(core, nowMs),
       storage: core.storage,
       // Spreads come last, because V8 defines each property after one in a slow path.
       ...(leader === undefined || stopped ? {} : { leader }),
+      ...(groupIdentity === undefined ? {} : { groupIdentity }),
       ...(slowSyncMs === undefined ? {} : { slowSyncMs }),
       ...(stopped ? {} : this.#withheld()),
       ...(core.isForked ? { withheld: "forked" } : {}),
     };
+  }
+
+  #progress(core: RaftCore, nowMs: number): ConsensusStatus["progress"] {
+    const progress = core.progress(nowMs);
+    const foreign = this.#identity?.foreignMembers() ?? [];
+    if (foreign.length === 0) return progress;
+    return new Map(
+      progress.entries().map(([id, seen]) => [id, foreign.includes(id) ? { ...seen, foreign: true } : seen]),
+    );
   }
 
   #withheld(): Pick<ConsensusStatus, "withheld"> {

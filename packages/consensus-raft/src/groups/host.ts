@@ -12,6 +12,7 @@ import {
   silentLogger,
   silentMetrics,
 } from "@revoada/fabric";
+import { refuseUnknownToLayer } from "@revoada/fabric/util";
 import type { HostedReplica, HostLink, Ticks } from "../driver/host-link.ts";
 import type { RaftLimits, RaftOptions } from "../driver/options.ts";
 import { raftProtocol } from "../driver/outbox.ts";
@@ -97,11 +98,23 @@ export interface RaftHost extends AsyncDisposable {
  * ```
  */
 export function raftHost(options: RaftHostOptions): RaftHost {
+  refuseUnknownToLayer("raftHost", options, [...hostOptionNames, "wal", "limits"]);
   const electionTimeoutMs = options.electionTimeoutMs ?? 150;
   if (!Number.isFinite(electionTimeoutMs) || electionTimeoutMs <= 0)
     throw new InvalidValueError("electionTimeoutMs", electionTimeoutMs, "a number above 0");
   return new Host({ ...options, electionTimeoutMs });
 }
+
+const hostOptionNames = [
+  "id",
+  "transport",
+  "clock",
+  "random",
+  "disk",
+  "electionTimeoutMs",
+  "logger",
+  "metrics",
+] as const;
 
 /** Not the one that a lone replica uses: both may be on one disk. */
 const walDirectory = "groups-wal";
@@ -114,6 +127,10 @@ function checkedKey(groupId: Uint8Array): string {
 /** Each group has its own snapshot directory. */
 function snapshotDirectoryOf(key: string): string {
   return `groups/${key}/snapshots`;
+}
+
+function identityFileOf(key: string): string {
+  return `groups/${key}/identity`;
 }
 
 interface Group {
@@ -212,6 +229,7 @@ class Host implements RaftHost, HostClockOwner {
     const { disk } = this.#options;
     const directory = snapshotDirectoryOf(key);
     for (const name of await disk.list(directory)) await disk.remove(`${directory}/${name}`);
+    await disk.remove(identityFileOf(key));
   }
 
   /** One group's view of the transport. Its Raft frames travel with those of the other groups. */
@@ -234,6 +252,7 @@ class Host implements RaftHost, HostClockOwner {
 
   #linkOf(key: string, groupId: Uint8Array): HostLink {
     return {
+      identityFile: identityFileOf(key),
       ticks: (target: TickerTarget): Ticks => {
         const metrics = labelled(this.#metrics, { group: key });
         const { electionTimeoutMs } = this.#options;

@@ -10,6 +10,7 @@ import {
   type Metrics,
   type StateMachine,
 } from "@revoada/fabric";
+import { checkMachine, refusePending } from "../driver/machine-runner.ts";
 import type { RaftCodec } from "../driver/options.ts";
 import { done, type Answer } from "./answer.ts";
 import type { Envelope } from "./core/envelope.ts";
@@ -54,6 +55,7 @@ export class SessionMachine<Command, Result> implements StateMachine<Envelope<Co
 
   /** Throws `FABRIC_INVALID_VALUE` for a durable machine that could not keep the table with its data. */
   constructor(machine: StateMachine<Command, Result>, codec: RaftCodec<Command, Result>, watch: SessionWatch) {
+    checkMachine(machine);
     if (machine.durable && !hasAnnex(machine))
       throw new InvalidValueError(
         "machine.keepsAnnex",
@@ -167,6 +169,7 @@ export class SessionMachine<Command, Result> implements StateMachine<Envelope<Co
 
   /** Caches the results for retries. */
   #complete(step: Step<Command>, results: Results<Result>): void {
+    refusePending(results);
     step.known.forEach((decision, at) => {
       if (decision?.kind === "apply") this.#table.complete(decision.slot, this.#encoded(results[at] as Result));
     });

@@ -8,6 +8,7 @@ import type {
   StateMachine,
   WaitOptions,
 } from "@revoada/fabric";
+import { refuseUnknown } from "@revoada/fabric/util";
 import { RaftOutcomeUnknownError } from "../errors.ts";
 import type { RaftOptions, ResolvedOptions } from "../driver/options.ts";
 import { envelopeCodec, type Answer } from "./answer.ts";
@@ -55,6 +56,7 @@ export class SessionedRaft<Command, Result> implements SessionedConsensus<Comman
     this.#options = options;
     this.#resolved = resolved;
     this.#log = log;
+    refuseUnknown("sessions", options.sessions ?? {}, Object.keys(defaultSessionLimits) as (keyof SessionLimits)[]);
     this.#limits = checkSessionLimits({ ...defaultSessionLimits, ...options.sessions }, "sessions");
     this.#ground = {
       clock: resolved.clock,

@@ -1,4 +1,5 @@
 import { type Clock, type Disk, InvalidValueError, type Logger, type Metrics, type Random } from "@revoada/fabric";
+import { refuseUnknownToLayer } from "@revoada/fabric/util";
 import { maxGroupIdBytes, maxSegmentBytes } from "./format.ts";
 
 const minSegmentBytes = 4096;
@@ -25,8 +26,23 @@ export interface WalOptions {
   readonly clock?: Clock;
 }
 
-/** Throws `FABRIC_INVALID_VALUE` where an option is out of range. */
+const optionNames: readonly (keyof WalOptions)[] = [
+  "disk",
+  "directory",
+  "random",
+  "groupId",
+  "segmentBytes",
+  "allocateBytes",
+  "cacheBytes",
+  "flushBytes",
+  "logger",
+  "metrics",
+  "clock",
+];
+
+/** Throws `FABRIC_INVALID_VALUE` where an option is unknown or out of range. */
 export function checkOptions(options: WalOptions): WalOptions {
+  refuseUnknownToLayer("wal", options, optionNames);
   if (options.directory === "" || options.directory === ".") {
     throw new InvalidValueError("directory", options.directory, "a directory of the log's own");
   }

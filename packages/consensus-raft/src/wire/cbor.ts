@@ -62,8 +62,12 @@ export class TupleReader {
     ] as T;
   }
 
+  get isFinished(): boolean {
+    return this.#at === this.#values.length;
+  }
+
   finish(): void {
-    if (this.#at !== this.#values.length)
+    if (!this.isFinished)
       throw new RaftBadFrameError(`${this.#what} has ${this.#values.length} elements, not ${this.#at}`);
   }
 }

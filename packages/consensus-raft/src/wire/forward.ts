@@ -8,6 +8,7 @@ import {
   RaftTooLargeError,
 } from "../errors.ts";
 import { encodeFrameValue, frameVersion, openFrame, TupleReader } from "./cbor.ts";
+import { identityField, readIdentityField } from "./identity.ts";
 
 /** A request that a follower forwards to the leader. */
 export type ForwardRequest =
@@ -29,23 +30,25 @@ const maxTextLength = 1024;
 const kinds = ["propose", "read"] as const;
 
 /** Encodes a request to the leader. */
-export function encodeForward(groupId: Uint8Array, request: ForwardRequest): Uint8Array {
+export function encodeForward(groupId: Uint8Array, request: ForwardRequest, identity?: string): Uint8Array {
   const commands = request.type === "propose" ? request.commands : [];
-  return encodeFrameValue([frameVersion, groupId, kinds.indexOf(request.type), Math.ceil(request.timeoutMs), commands]);
+  const fields = [kinds.indexOf(request.type), Math.ceil(request.timeoutMs), commands];
+  return encodeFrameValue([frameVersion, groupId, ...fields, ...identityField(identity)]);
 }
 
 /** Decodes and checks a request. Throws `RAFT_BAD_FRAME`. */
-export function decodeForward(bytes: Uint8Array, groupId: Uint8Array): ForwardRequest {
+export function decodeForward(bytes: Uint8Array, groupId: Uint8Array): ForwardRequest & { readonly identity?: string } {
   const frame = openFrame(bytes, groupId, "a forwarded request");
   const type = frame.oneOf(kinds);
   const timeoutMs = frame.counter();
   const commands = frame.list(maxForwardedCommands);
+  const sender = readIdentityField(frame);
   frame.finish();
-  if (type === "read") return { type, timeoutMs };
+  if (type === "read") return { type, timeoutMs, ...sender };
   for (const command of commands) {
     if (!(command instanceof Uint8Array)) throw new RaftBadFrameError("a forwarded command is not bytes");
   }
-  return { type, timeoutMs, commands: commands as readonly Uint8Array[] };
+  return { type, timeoutMs, commands: commands as readonly Uint8Array[], ...sender };
 }
 
 /** Encodes the outcomes of a forwarded batch, in its order. */

@@ -26,13 +26,16 @@ const frameFields = 5;
 const fieldCounts = [6, 4, 6, 7, 5, 4, 2] as const;
 const maxMessageHeadBytes = 8 * maxHeadBytes;
 
+/** What is encoded of a message. The frame has its route. */
+type Outgoing = MessageBody & { readonly term: number };
+
 /** Appends a byte string that the caller must fill. */
 function reserveBytes(out: CborWriter, length: number): Buffer {
   const start = out.head(cborMajor.bytes, length).skip(length);
   return Buffer.from(out.bytes.buffer, out.bytes.byteOffset + start, length);
 }
 
-function writeMessage(out: CborWriter, message: Message, encoder: EntriesEncoder): CborWriter {
+function writeMessage(out: CborWriter, message: Outgoing, encoder: EntriesEncoder): CborWriter {
   const tag = tags.indexOf(message.type);
   out
     .list(fieldCounts[tag] as number)
@@ -59,20 +62,24 @@ function writeMessage(out: CborWriter, message: Message, encoder: EntriesEncoder
   }
 }
 
-/** Encodes messages from one store to one other. */
+/** Encodes messages from one store to one other. `stamp` goes before them. */
 export function encodeMessages(
   groupId: Uint8Array,
   fromStore: StoreId,
   toStore: StoreId,
   messages: readonly Message[],
   encoder: EntriesEncoder,
+  stamp?: Outgoing,
 ): Uint8Array {
   let capacity = (1 + frameFields) * maxHeadBytes + groupId.length + fromStore.length + toStore.length;
+  if (stamp !== undefined) capacity += maxMessageHeadBytes;
   for (const message of messages)
     capacity += maxMessageHeadBytes + (message.type === "append" ? entriesBytes(message.entries) : 0);
   const { buffer, byteOffset } = Buffer.allocUnsafe(capacity);
   const out = new CborWriter(new Uint8Array(buffer, byteOffset, capacity));
-  out.list(frameFields).number(frameVersion).byteString(groupId).text(fromStore).text(toStore).list(messages.length);
+  out.list(frameFields).number(frameVersion).byteString(groupId).text(fromStore).text(toStore);
+  if (stamp === undefined) out.list(messages.length);
+  else writeMessage(out.list(messages.length + 1), stamp, encoder);
   for (const message of messages) writeMessage(out, message, encoder);
   return out.bytes.subarray(0, out.length);
 }

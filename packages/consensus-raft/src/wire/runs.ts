@@ -3,6 +3,7 @@ import type { RunAnswer, RunClaim } from "../core/runs.ts";
 import type { TermStart } from "../core/types.ts";
 import { RaftBadFrameError } from "../errors.ts";
 import { encodeFrameValue, frameVersion, openFrame } from "./cbor.ts";
+import { identityField, readIdentityField } from "./identity.ts";
 import { storeOf } from "./messages.ts";
 
 const stages = ["asking", "refilling", "admitted"] as const satisfies readonly RunClaim["stage"][];
@@ -10,14 +11,14 @@ const verdicts = ["granted", "outdated", "duplicate", "wait", "ask"] as const sa
 /** Hexadecimal digits of a run's id. */
 const runIdLength = 32;
 
-export function encodeClaim(groupId: Uint8Array, claim: RunClaim): Uint8Array {
+export function encodeClaim(groupId: Uint8Array, claim: RunClaim, identity?: string): Uint8Array {
   const { storeId, run, previousId, lastIndex, heldIndex, stage } = claim;
   const fields = [storeId, run.number, run.id, previousId, lastIndex, heldIndex, stages.indexOf(stage)];
-  return encodeFrameValue([frameVersion, groupId, ...fields]);
+  return encodeFrameValue([frameVersion, groupId, ...fields, ...identityField(identity)]);
 }
 
 /** Throws `RAFT_BAD_FRAME`. */
-export function decodeClaim(bytes: Uint8Array, groupId: Uint8Array): RunClaim {
+export function decodeClaim(bytes: Uint8Array, groupId: Uint8Array): RunClaim & { readonly identity?: string } {
   const frame = openFrame(bytes, groupId, "a claim");
   const claim = {
     storeId: storeOf(frame.text(32)),
@@ -26,6 +27,7 @@ export function decodeClaim(bytes: Uint8Array, groupId: Uint8Array): RunClaim {
     lastIndex: frame.counter(),
     heldIndex: frame.counter(),
     stage: frame.oneOf(stages),
+    ...readIdentityField(frame),
   };
   frame.finish();
   return claim;

@@ -121,6 +121,8 @@ export type MemberOptions = Partial<RaftOptions<string, string>> & {
   readonly disk?: MemoryDisk;
   /** A second process under the same id needs a port of its own. It is not among the members. */
   readonly port?: number;
+  /** The code of another release. */
+  readonly create?: typeof raft;
   /** Puts something between the replica and its transport. */
   readonly wrap?: (transport: Transport) => Transport;
 };
@@ -141,16 +143,15 @@ export class World {
     this.#lives += 1;
     const id = nodeId(n);
     const host = this.clock.host(`node-${n}-${this.#lives}`);
-    const { port } = options;
+    const { port, wrap, create = raft, machine = new ListMachine(), ...rest } = options;
     const transport = this.network.transport(id, { clock: host, ...(port === undefined ? {} : { port }) });
     const disk = options.disk ?? memoryDisk({ name: `disk-${n}`, random: seededRandom(`disk-${n}`) });
-    const machine = options.machine ?? new ListMachine();
-    const consensus = raft<string, string>({
+    const consensus = create<string, string>({
       codec: textCodec,
       electionTimeoutMs: T,
-      ...options,
+      ...rest,
       id,
-      transport: options.wrap?.(transport) ?? transport,
+      transport: wrap?.(transport) ?? transport,
       clock: host,
       random: seededRandom(`node-${n}-${this.#lives}`),
       disk,
