@@ -434,6 +434,7 @@ export class SimulatedNode {
       logStore: () => observedLog(this.#openLog(host, String((opened += 1))), this.id, this.#world.monitor),
       codec: commandCodec,
       // As in the daemon.
+      uniqueGroupId: true,
       coalesceProposals: true,
       limits: {
         commitNoticeDelayMs: 3,

@@ -1,6 +1,6 @@
 import type { Patch, PlantedBug } from "../planted-bug.ts";
 
-/** A bug known from other implementations, patched into the production code. */
+/** A bug known from other implementations or earlier releases, patched into the production code. */
 export interface Mutation extends PlantedBug {
   readonly origin: string;
 }
@@ -230,6 +230,32 @@ export const mutations: readonly Mutation[] = [
         file: "core/runs.ts",
         text: "isOther && overridden === undefined && nowMs - known.heardMs < aliveMs",
         replacement: "false",
+      },
+    ],
+  },
+  {
+    number: 17,
+    title: "a group has no identity, so a second founder is added and follows its leader",
+    origin: "Revoada 0.6.0",
+    breaks: ["one-group"],
+    patches: [
+      {
+        file: "driver/replica.ts",
+        text: "if (options.uniqueGroupId !== true) this.identity = this.#makeIdentityGuard();",
+        replacement: "",
+      },
+    ],
+  },
+  {
+    number: 18,
+    title: "identities are compared when a member is added, and not when it is heard",
+    origin: "half a repair of bug 17",
+    breaks: ["one-group"],
+    patches: [
+      {
+        file: "driver/identity-guard.ts",
+        text: "if (identity !== undefined && this.own.value !== undefined) return this.#refuse(message, true);",
+        replacement: "if (identity !== undefined && this.own.value !== undefined) return true;",
       },
     ],
   },

@@ -30,6 +30,8 @@ export const consensusEvents = [
   "rejoins",
   "copies",
   "copiesStoodDown",
+  "secondFoundersRefused",
+  "secondFoundersAdded",
   "syncFailures",
   "writeFailures",
   "fullDisks",

@@ -13,6 +13,7 @@ import { ConsensusMonitor } from "./monitor.ts";
 import { Operator } from "./operator.ts";
 import type { RegisterCommand } from "./register-machine.ts";
 import { SimulatedReplica, type Surroundings } from "./replica.ts";
+import { SecondFounder } from "./second-founder.ts";
 import { drawSetup, leastFaultKinds, type Setup } from "./setup.ts";
 import { faultKindsSeen, noTotals, type ConsensusTotals } from "./totals.ts";
 
@@ -61,6 +62,7 @@ class ConsensusWorld {
   readonly #operator: Operator;
   readonly #chaos: Chaos;
   readonly #healing: Healing;
+  readonly #secondFounder: SecondFounder;
   readonly #faults: readonly TimedFault[];
   readonly #batches: readonly Batch[];
   /** The log position of each operation. */
@@ -104,12 +106,14 @@ class ConsensusWorld {
     this.#chaos = new Chaos({ ...actors, random: random.fork("chaos") });
     const until = this.#until.bind(this);
     this.#healing = new Healing({ ...actors, random: random.fork("healing"), chaos: this.#chaos, until });
+    this.#secondFounder = new SecondFounder({ ...shared, random: random.fork("second-founder"), until });
     this.#faults = planFaults(setup, random.fork("faults"));
     this.#batches = planBatches(setup, random.fork("batches"));
   }
 
   async run(): Promise<ConsensusRunResult> {
     const unwatch = watchCores((core, event, effects) => {
+      if (this.#secondFounder.stepped(core)) return;
       const owner = this.#ownerOf(core);
       if (owner === "copy") {
         const { isLeader, term } = core;
@@ -155,6 +159,7 @@ class ConsensusWorld {
     if (this.#setup.durableMachines) this.#totals.durableMachines += 1;
     await this.#healing.heal();
     this.#judgeWrites();
+    await this.#secondFounder.play();
     await this.#healing.restartAll();
     await this.#until(() => false, (this.#options.minutes ?? 1) * 60_000 + 1 - this.#clock.monotonicMs());
     this.#judgeWrites();
