@@ -549,3 +549,11 @@ describe("a chain is refused as", () => {
     expect(faultOf(longer)).toMatchObject({ reason: "trailing-bytes", height: 12 });
   });
 });
+
+test("an asynchronous verifier passes no signature", () => {
+  const verifier = { verify: (async () => false) as never };
+  expect(verifyChainWith(writeStory().file(), clusterId, verifier)).toMatchObject({
+    ok: false,
+    fault: { message: expect.stringContaining("no promise") },
+  });
+});

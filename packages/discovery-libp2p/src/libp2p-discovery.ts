@@ -11,7 +11,15 @@ import {
   silentMetrics,
 } from "@revoada/fabric";
 import { ignore } from "@revoada/fabric/unstable/failures";
-import { formatAddress, HintFeed, messageOf, parseAddress, setBounded } from "@revoada/fabric/util";
+import {
+  formatAddress,
+  HintFeed,
+  messageOf,
+  parseAddress,
+  refuseAsync,
+  requireBooleans,
+  setBounded,
+} from "@revoada/fabric/util";
 import type { CID } from "multiformats/cid";
 import { multiaddrOf } from "./core/endpoint.ts";
 import { groupLength, rendezvousOf, type Rendezvous } from "./core/rendezvous.ts";
@@ -76,6 +84,8 @@ type Source = "mdns" | "dht" | "libp2p";
  * ```
  */
 export function libp2pDiscovery(options: Libp2pDiscoveryOptions): Libp2pDiscovery {
+  refuseAsync("libp2pDiscovery", options, ["addresses", "isWelcome", "isKnown"]);
+  requireBooleans("libp2pDiscovery", options, ["dht"]);
   if (options.group.length !== groupLength)
     throw new DiscoveryOptionsError("group", options.group, `${groupLength} bytes`);
   if (options.listen.length === 0) throw new DiscoveryOptionsError("listen", options.listen, "at least one address");

@@ -8,7 +8,7 @@ import {
   quorumSizeOf,
   type TopologyStrategy,
 } from "@revoada/fabric";
-import { FieldReader } from "@revoada/fabric/util";
+import { FieldReader, refuseAsync, refusePromise } from "@revoada/fabric/util";
 import { decodeCanonical, encodeCanonical } from "./codec.ts";
 import { SignaturePromiseError, StandaloneTopologyError, TopologyTooSmallError } from "./errors.ts";
 
@@ -42,11 +42,16 @@ export class ClusterDeclaration {
   /**
    * Checks the three against themselves and each other.
    *
-   * Throws what `proveLiveness` throws, `CLUSTER_STANDALONE_TOPOLOGY`, `TOPOLOGY_TOO_SMALL_FOR_QUORUM` or
+   * Throws what `proveLiveness` throws, `FABRIC_INVALID_VALUE`, `CLUSTER_STANDALONE_TOPOLOGY`, `TOPOLOGY_TOO_SMALL_FOR_QUORUM` or
    * `FACE_SIGNATURE_PROMISE_UNMET`.
    */
   static create(strategy: FabricStrategy, face: FabricFace, topology: TopologyStrategy): ClusterDeclaration {
     proveLiveness(strategy);
+    // What `decode` would refuse must not get into a genesis.
+    parseStrategy(strategy, "strategy");
+    parseFace(face, "face");
+    refusePromise("topology", topology);
+    refuseAsync("topology", topology, ["targetMasters", "assign", "reactToLoss", "mayVote", "validate"]);
     const voters = quorumSizeOf(strategy);
     if (strategy.consensus.protocol === "standalone" && topology.minNodes > 1) {
       throw new StandaloneTopologyError(strategy.name, topology.name);

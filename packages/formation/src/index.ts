@@ -21,6 +21,7 @@ export type { TokenOptions } from "./join/tokens.ts";
 export type { FullRights, FullRightsReason } from "./machine/full-rights.ts";
 export type { Names } from "./machine/names.ts";
 export { defaultHistoryLimits, defaultKeepBlocks } from "./defaults.ts";
+export { checkDuty } from "./duties/check-duty.ts";
 export { controllersDuty, type ChainLimits, type HistoryLimits } from "./duties/controllers.ts";
 export type { DutyReport } from "./duties/duties.ts";
 export type { DutyState } from "./duties/duty-runner.ts";

@@ -13,7 +13,7 @@ import {
   silentLogger,
   silentMetrics,
 } from "@revoada/fabric";
-import { alignedDelayMs, RepeatedLines, waitAtMost } from "@revoada/fabric/util";
+import { alignedDelayMs, refusePromise, RepeatedLines, waitAtMost } from "@revoada/fabric/util";
 import { ChangeFeed } from "./change-feed.ts";
 import { GossipCore } from "./core/core.ts";
 import type { Effect } from "./core/effects.ts";
@@ -73,17 +73,18 @@ class GossipMembership implements Membership {
     this.#logger = (options.logger ?? silentLogger).child({ layer: "membership" });
     this.#lines = new RepeatedLines({ logger: this.#logger, clock: options.clock });
     this.#metrics = options.metrics ?? silentMetrics;
+    const { verifier, isKnown } = options;
     this.#core = new GossipCore(
       {
         identity: options.identity,
-        verifier: options.verifier,
+        verifier: { verify: (...signed) => refusePromise("verifier.verify", verifier.verify(...signed)) },
         random: options.random,
         clusterId: options.clusterId,
         strategy: options.strategy,
         generation: options.generation,
         addresses: options.addresses(),
         keys: new Map(Object.entries(options.keys ?? {})),
-        isKnown: options.isKnown,
+        isKnown: isKnown && ((id) => refusePromise("gossipMembership.isKnown", isKnown(id))),
       },
       this.#now(),
     );

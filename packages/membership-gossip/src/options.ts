@@ -11,6 +11,7 @@ import type {
   SignatureVerifier,
   Transport,
 } from "@revoada/fabric";
+import { refuseAsync, refuseUnknownToLayer } from "@revoada/fabric/util";
 import { MembershipOptionsError } from "./errors.ts";
 
 /** A possible address of a member. The handshake verifies its key. */
@@ -42,13 +43,33 @@ export interface GossipMembershipOptions {
   readonly metrics?: Metrics;
 }
 
+const optionNames: readonly (keyof GossipMembershipOptions)[] = [
+  "identity",
+  "verifier",
+  "transport",
+  "clock",
+  "random",
+  "clusterId",
+  "strategy",
+  "generation",
+  "addresses",
+  "seeds",
+  "keys",
+  "isKnown",
+  "logger",
+  "metrics",
+];
+
 function requirePositive(name: string, value: number): void {
   if (!Number.isFinite(value) || value <= 0)
     throw new MembershipOptionsError(`${name}: expected a positive number, got ${value}`);
 }
 
-/** Refuses options that could not work. Throws `MEMBERSHIP_INVALID_OPTIONS`. */
+/** Refuses options that could not work. Throws `MEMBERSHIP_INVALID_OPTIONS`, or `FABRIC_INVALID_VALUE` for an unknown option or an asynchronous callback. */
 export function checkOptions(options: GossipMembershipOptions): void {
+  refuseUnknownToLayer("gossipMembership", options, optionNames);
+  refuseAsync("gossipMembership", options, ["addresses", "seeds", "isKnown"]);
+  refuseAsync("verifier", options.verifier, ["verify"]);
   const { strategy, generation, identity, transport } = options;
   requirePositive("strategy.phiThreshold", strategy.phiThreshold);
   requirePositive("strategy.gossipCadenceMs", strategy.gossipCadenceMs);

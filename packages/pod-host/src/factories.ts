@@ -1,6 +1,6 @@
 import { join, resolve } from "node:path";
 import { type DeviceSource, InvalidValueError, type NodeService, type VolumePlugin } from "@revoada/fabric";
-import { parseAddress, refuseUnknown } from "@revoada/fabric/util";
+import { parseAddress, refuseUnknown, requireBooleans, requireOneOf } from "@revoada/fabric/util";
 import { checkAddressOptions } from "./addresses/options.ts";
 import type { PodHostNeeds } from "./needs.ts";
 import type { ProcessOptions } from "./pods/options.ts";
@@ -30,6 +30,7 @@ export function workloads(options: WorkloadOptions = {}): NodeService<PodHostNee
   const network = options.network ?? (needsNetwork ? {} : undefined);
   if (network !== undefined) {
     refuseUnknown("workloads.network", network, ["mode", "range", "cniConfigDir", "resolvConf"]);
+    requireOneOf("workloads.network.mode", network.mode, ["auto", "direct", "vxlan", "wireguard", "off", undefined]);
     requirePackage("@revoada/pod-network", "the pod network");
   }
   return {
@@ -41,6 +42,7 @@ export function workloads(options: WorkloadOptions = {}): NodeService<PodHostNee
 /** Runs containers that have no image as processes. Anyone who may create pods can then start programs on this machine. */
 export function processes(options: ProcessOptions = {}): RuntimePlugin {
   refuseUnknown("processes", options, ["ownUser", "ids"]);
+  requireBooleans("processes", options, ["ownUser"]);
   const load = () => import("./pods/process-runtime.ts");
   return {
     name: "process",

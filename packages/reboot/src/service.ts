@@ -9,7 +9,16 @@ import {
   type ServiceInstance,
   type ServiceMethod,
 } from "@revoada/fabric";
-import { auditFields, fieldOf, joinWords, keepWatching, toPlain, whenAborted } from "@revoada/fabric/util";
+import {
+  auditFields,
+  fieldOf,
+  joinWords,
+  keepWatching,
+  refuseUnknown,
+  requireBooleans,
+  toPlain,
+  whenAborted,
+} from "@revoada/fabric/util";
 import { isLimited, peerProtocol, serviceName } from "./host.ts";
 import { Agent } from "./machine/agent.ts";
 import { machineAsker, parseRequest } from "./machine/messages.ts";
@@ -142,7 +151,10 @@ export function createService(systemOf: (directory: string) => System, loadMoves
 }
 
 /** The service behind `revoada reboot`. Give it to every node, together with `whatIf()` of `@revoada/what-if`. */
-export function reboots({ command = [], heedsInhibitors = false }: RebootOptions = {}): NodeService {
+export function reboots(options: RebootOptions = {}): NodeService {
+  refuseUnknown("reboots", options, ["command", "heedsInhibitors"]);
+  requireBooleans("reboots", options, ["heedsInhibitors"]);
+  const { command = [], heedsInhibitors = false } = options;
   const loadMoves: LoadMoves = async (host) => (await import("./moves/cluster-moves.ts")).clusterMoves(host);
   return {
     name: serviceName,

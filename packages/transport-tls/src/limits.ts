@@ -1,4 +1,5 @@
 import { InvalidValueError } from "@revoada/fabric";
+import { refuseUnknown } from "@revoada/fabric/util";
 import { maxPayloadBytes } from "./core/frame.ts";
 import { messageCost } from "./core/segment.ts";
 
@@ -100,6 +101,7 @@ const highestMs = 2 ** 31 - 1;
 
 /** Checks limits and fills in the defaults. Throws `FABRIC_INVALID_VALUE`. */
 export function resolveLimits(given: Partial<TransportLimits> = {}): TransportLimits {
+  refuseUnknown("limits", given, Object.keys(defaultLimits) as (keyof TransportLimits)[]);
   const limits: TransportLimits = { ...defaultLimits, ...given };
   for (const [name, value] of Object.entries(limits)) {
     const least = lowest[name as keyof TransportLimits] ?? 1;

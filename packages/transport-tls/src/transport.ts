@@ -23,7 +23,14 @@ import {
   type WaitOptions,
 } from "@revoada/fabric";
 import { ignore } from "@revoada/fabric/unstable/failures";
-import { alignedDelayMs, parseAddress, RepeatedLines } from "@revoada/fabric/util";
+import {
+  alignedDelayMs,
+  parseAddress,
+  refuseAsync,
+  refusePromise,
+  refuseUnknownToLayer,
+  RepeatedLines,
+} from "@revoada/fabric/util";
 import { loadPrivateKey, nodeIdOfKey, selfSigned } from "./certificate.ts";
 import { maxPayloadBytes } from "./core/frame.ts";
 import { sessionBytes } from "./core/greeting.ts";
@@ -78,6 +85,17 @@ const clockToleranceMs = 3_600_000;
  * ```
  */
 export function tlsTransport(options: TlsTransportOptions): Transport {
+  refuseUnknownToLayer("tlsTransport", options, [
+    "privateKey",
+    "listen",
+    "addresses",
+    "admission",
+    "clock",
+    "random",
+    "logger",
+    "metrics",
+    "limits",
+  ]);
   return new TlsTransport(options);
 }
 
@@ -281,11 +299,12 @@ class TlsTransport implements Transport {
     });
   }
 
-  /** A policy that throws denies the peer. */
+  /** A policy that throws or returns a promise denies the peer. */
   #guard(policy: AdmissionPolicy): AdmissionPolicy {
+    refuseAsync("transport", { admission: policy }, ["admission"]);
     return (peer, channel) => {
       try {
-        return policy(peer, channel);
+        return refusePromise("transport.admission", policy(peer, channel));
       } catch (error) {
         this.#logger.error("the admission policy failed", { peer, channel, error });
         return false;

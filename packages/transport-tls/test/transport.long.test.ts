@@ -256,6 +256,16 @@ describe("life cycle", () => {
     }
   });
 
+  test("a promise from the admission policy admits nobody", async () => {
+    await using nodes = new Nodes();
+    const [left, right] = await nodes.pair();
+    right.handle(echo, { onRequest: async (payload) => payload });
+    right.setAdmission(() => Promise.resolve(false) as never);
+    await expect(left.request(right.localId, echo, bytes("hi"))).rejects.toMatchObject({
+      code: "TRANSPORT_NOT_ADMITTED",
+    });
+  });
+
   test("invalid keys, addresses, limits and timeouts are refused before anything is opened", async () => {
     const options = { privateKey: seed(1), listen: [], clock: realClock, random };
     const bad = code("FABRIC_INVALID_VALUE");
@@ -263,6 +273,8 @@ describe("life cycle", () => {
     expect(() => tlsTransport({ ...options, listen: ["nowhere"] })).toThrow(expect.objectContaining(bad));
     expect(() => tlsTransport({ ...options, limits: { streams: 0 } })).toThrow(expect.objectContaining(bad));
     expect(() => tlsTransport({ ...options, limits: { queueBytes: 1 } })).toThrow(expect.objectContaining(bad));
+    for (const wrong of [{ admit: () => true }, { limits: { stream: 1 } }, { admission: async () => false }])
+      expect(() => tlsTransport({ ...options, ...(wrong as object) })).toThrow(expect.objectContaining(bad));
     await using nodes = new Nodes();
     const [left, right] = await nodes.pair();
     for (const timeoutMs of [Number.NaN, -1, 2 ** 31]) {

@@ -12,6 +12,7 @@ import { encodeTransition, readTransition } from "./command.ts";
 import { decodingAt } from "./faults.ts";
 import { domainOf, openRecord } from "./fields.ts";
 import { idBytes } from "./hash.ts";
+import { isSigned } from "./is-signed.ts";
 import { maxCommandBytes, maxReasonBytes } from "./limits.ts";
 
 /**
@@ -47,7 +48,7 @@ export function checkApproval(
   { operator, signature }: OperatorSignature,
   verifier: SignatureVerifier,
 ): boolean {
-  return verifier.verify(operator, encodeApproval(statement), signature);
+  return isSigned(verifier, operator, encodeApproval(statement), signature);
 }
 
 function readStatement(bytes: Uint8Array): ApprovalStatement {

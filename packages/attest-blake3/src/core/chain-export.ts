@@ -5,6 +5,7 @@ import { type ChainRecord, type ChainRecordKind, maxBytesOf } from "./chain-file
 import { decodingAt, refuse } from "./faults.ts";
 import { domainOf, FieldList, openRecord } from "./fields.ts";
 import { hashBytes, idBytes } from "./hash.ts";
+import { isSigned } from "./is-signed.ts";
 import { maxExportBytes, maxExportRecords } from "./limits.ts";
 import { signatureLength } from "./signed.ts";
 
@@ -105,6 +106,6 @@ export function checkExport(
   { exporter, signature, to }: ChainExport,
   verifier: SignatureVerifier,
 ): void {
-  if (verifier.verify(exporter, exportStatement(file), signature)) return;
+  if (isSigned(verifier, exporter, exportStatement(file), signature)) return;
   refuse("bad-export", to, `the file was changed after ${shortId(exporter)} exported it: the signature is wrong`);
 }

@@ -16,6 +16,7 @@ import {
   type Transition,
 } from "@revoada/fabric";
 import { afterBlock, afterSeal, applyTransition, type FormationStep, isRecovery } from "@revoada/fabric/formation";
+import { refusePromise } from "@revoada/fabric/util";
 import { type BlockFields, readBlock } from "./block.ts";
 import { copyBytes } from "./canonical.ts";
 import type { ChainRecord } from "./chain-file.ts";
@@ -97,7 +98,7 @@ export class ChainVerifier {
     }
     this.genesis = genesis;
     this.#verifier = options.verifier;
-    this.#believes = options.believes ?? ((): boolean => false);
+    this.#believes = (recovery) => refusePromise("believes", options.believes?.(recovery) ?? false);
     this.#state = stateAtGenesis(genesis);
   }
 

@@ -22,6 +22,7 @@ import { encodeCanonical } from "./canonical.ts";
 import { decodingAt, refuse } from "./faults.ts";
 import { domainOf, FieldList, openRecord } from "./fields.ts";
 import { idBytes } from "./hash.ts";
+import { isSigned } from "./is-signed.ts";
 import { maxCommandBytes, maxDeclarationBytes, maxReasonBytes, maxVersionBytes, maxZoneBytes } from "./limits.ts";
 import {
   decodeSigned,
@@ -114,7 +115,7 @@ export function openCommand(bytes: Uint8Array, verifier: SignatureVerifier, heig
     return { ...signed, command: readBody(signed.body) };
   });
   if (signature.length === 0) refuse("missing-signature", height, "the command is not signed");
-  if (!verifier.verify(command.proposer, body, signature)) {
+  if (!isSigned(verifier, command.proposer, body, signature)) {
     refuse("bad-signature", height, `the signature of ${shortId(command.proposer)} is wrong`);
   }
   for (const transition of command.transitions) checkSuccession(command.clusterId, transition, verifier, height);
@@ -129,7 +130,7 @@ function checkSuccession(
 ): void {
   if (transition.verb !== "succeed") return;
   const { node, predecessor, signature } = transition;
-  if (verifier.verify(predecessor, successionStatement(clusterId, predecessor, node), signature)) return;
+  if (isSigned(verifier, predecessor, successionStatement(clusterId, predecessor, node), signature)) return;
   refuse("bad-signature", height, `${shortId(predecessor)} did not name ${shortId(node)} as its next key`);
 }
 

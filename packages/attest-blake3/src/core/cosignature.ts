@@ -11,6 +11,7 @@ import { encodeCanonical } from "./canonical.ts";
 import { decodingAt, refuse } from "./faults.ts";
 import { domainOf, openRecord } from "./fields.ts";
 import { idBytes } from "./hash.ts";
+import { isSigned } from "./is-signed.ts";
 import { maxCosignatureBytes } from "./limits.ts";
 import { encodeOperatorSignature, readOperatorSignature } from "./signed.ts";
 
@@ -45,7 +46,7 @@ export function readCosignature(bytes: Uint8Array, height = 0): Cosignature {
 export function openCosignature(bytes: Uint8Array, clusterId: ClusterId, verifier: SignatureVerifier): Cosignature {
   const cosignature = readCosignature(bytes);
   const { head, operator, signature } = cosignature;
-  if (verifier.verify(operator, cosignStatement(clusterId, head), signature)) return cosignature;
+  if (isSigned(verifier, operator, cosignStatement(clusterId, head), signature)) return cosignature;
   return refuse("bad-cosignature", head.height, `the signature of ${shortId(operator)} is wrong`);
 }
 

@@ -5,6 +5,7 @@ import { NotCanonicalError } from "../errors.ts";
 import { decodingAt, refuse } from "./faults.ts";
 import { domainOf, idList, openRecord } from "./fields.ts";
 import { hashOf, idBytes } from "./hash.ts";
+import { isSigned } from "./is-signed.ts";
 import { maxDeclarationBytes, maxGenesisBytes, maxVersionBytes, maxZoneBytes } from "./limits.ts";
 import { decodeSigned, encodeSigned } from "./signed.ts";
 
@@ -34,7 +35,8 @@ export function openGenesis(bytes: Uint8Array, verifier: SignatureVerifier): Gen
     const signed = decodeSigned(own, "genesis", { maxBytes: maxGenesisBytes });
     return { ...signed, fields: readBody(signed.body) };
   });
-  if (!verifier.verify(fields.founder, body, signature)) refuse("bad-genesis", 0, "its founder's signature is wrong");
+  if (!isSigned(verifier, fields.founder, body, signature))
+    refuse("bad-genesis", 0, "its founder's signature is wrong");
   return { ...fields, clusterId: hashOf(own) as string as ClusterId, bytes: own };
 }
 

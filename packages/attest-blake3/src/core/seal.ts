@@ -14,6 +14,7 @@ import { encodeCanonical } from "./canonical.ts";
 import { decodingAt, refuse } from "./faults.ts";
 import { domainOf, FieldList, openRecord } from "./fields.ts";
 import { idBytes } from "./hash.ts";
+import { isSigned } from "./is-signed.ts";
 import { maxSealBytes, maxSealSignatures } from "./limits.ts";
 import { signatureLength } from "./signed.ts";
 
@@ -64,7 +65,7 @@ export function checkSeal(
     refuse("bad-seal", height, `${signers.size} of ${voters.size} voters signed, no majority`);
   const statement = sealStatement(clusterId, seal.head);
   for (const { signer, signature } of seal.signatures) {
-    if (!verifier.verify(signer, statement, signature))
+    if (!isSigned(verifier, signer, statement, signature))
       refuse("bad-seal", height, `the signature of ${shortId(signer)} is wrong`);
   }
 }
@@ -78,7 +79,7 @@ export function countSealers(
 ): number {
   const statement = sealStatement(clusterId, seal.head);
   return seal.signatures.filter(
-    ({ signer, signature }) => keys.has(signer) && verifier.verify(signer, statement, signature),
+    ({ signer, signature }) => keys.has(signer) && isSigned(verifier, signer, statement, signature),
   ).length;
 }
 

@@ -16,6 +16,7 @@ import { fromBase64url, toBase64url } from "./base64url.ts";
 import { copyBytes, encodeCanonical } from "./canonical.ts";
 import { domainOf, FieldList, idList, openRecord } from "./fields.ts";
 import { hashBytes, hexOf, idBytes } from "./hash.ts";
+import { isSigned } from "./is-signed.ts";
 
 const prefix = "rvd1";
 const checksumLength = 4;
@@ -158,7 +159,7 @@ export function checkTokenProof(
     if (isFabricError(error, "ATTEST_NOT_CANONICAL")) return false;
     throw error;
   }
-  return verifier.verify(record.publicKey, statement, claim.proof);
+  return isSigned(verifier, record.publicKey, statement, claim.proof);
 }
 
 function proofStatement(tokenId: string, clusterId: ClusterId, channelBinding: Uint8Array, node: NodeId): Uint8Array {

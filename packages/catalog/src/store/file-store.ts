@@ -18,7 +18,7 @@ import {
 } from "@revoada/fabric";
 import { type DirectoryLock, lockDirectory, makeDirectories } from "@revoada/fabric/node";
 import { ignore } from "@revoada/fabric/unstable/failures";
-import { copyBytes } from "@revoada/fabric/util";
+import { copyBytes, refuseUnknownToLayer, requireOneOf } from "@revoada/fabric/util";
 import type { SortedEntry } from "../core/sorted-map.ts";
 import { CatalogStoreBackpressureError, CatalogStoreClosedError, CatalogStoreCorruptError } from "../errors.ts";
 import { FileReplacement } from "./file-replacement.ts";
@@ -88,6 +88,17 @@ const maxPackMisses = 3;
  * `CATALOG_STORE_CORRUPT`.
  */
 export async function fileStore(options: FileStoreOptions): Promise<MachineStore> {
+  refuseUnknownToLayer("fileStore", options, [
+    "directory",
+    "damaged",
+    "onDamage",
+    "flushBytes",
+    "waitingBytes",
+    "cacheBytes",
+    "logger",
+    "metrics",
+  ]);
+  requireOneOf("damaged", options.damaged, ["reject", "replace", undefined]);
   for (const name of ["flushBytes", "waitingBytes", "cacheBytes"] as const) {
     const value = options[name];
     if (value !== undefined && !(Number.isSafeInteger(value) && value > 0))

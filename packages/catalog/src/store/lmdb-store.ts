@@ -19,8 +19,8 @@ export interface LmdbStoreOptions extends FileStoreOptions {
  * @deprecated Use `fileStore` of `@revoada/catalog/file`.
  */
 export async function lmdbStore(options: LmdbStoreOptions): Promise<MachineStore> {
-  const { mapSizeBytes = 1 } = options;
+  const { mapSizeBytes = 1, freeBytes: _freeBytes, ...rest } = options;
   if (!(Number.isSafeInteger(mapSizeBytes) && mapSizeBytes > 0))
     throw new InvalidValueError("mapSizeBytes", mapSizeBytes, "a positive number of bytes");
-  return fileStore(options);
+  return fileStore(rest);
 }

@@ -1,7 +1,6 @@
 import {
   InvalidValueError,
   LeasesUnsupportedError,
-  parseDutyName,
   silentMetrics,
   type Catalog,
   type Clock,
@@ -17,6 +16,7 @@ import {
 import { replicasOf } from "@revoada/fabric/formation";
 import type { ChainArchiver } from "../chain/archiver.ts";
 import { publishDuties, publishedDuties } from "../gossip-keys.ts";
+import { checkDuty } from "./check-duty.ts";
 import { DutyRunner, type DutyState } from "./duty-runner.ts";
 import { dutyRank, dutyStanding } from "./placement.ts";
 
@@ -67,13 +67,15 @@ export class Duties {
   readonly #runners: readonly DutyRunner[];
   #unsubscribe: () => void = () => undefined;
 
-  /** Throws `FABRIC_INVALID_VALUE` for names that are malformed or taken, `CATALOG_LEASES_UNSUPPORTED` for singletons without leases. */
+  /** Throws `FABRIC_INVALID_VALUE` for malformed duties and names that are taken, `CATALOG_LEASES_UNSUPPORTED` for singletons without leases. */
   constructor(options: DutiesOptions) {
     this.#options = options;
     const { duties, node, catalog, membership, leaseTtlMs, metrics = silentMetrics } = options;
     const names = new Set<string>();
-    for (const { name, kind } of duties) {
-      if (names.has(parseDutyName(name))) throw new InvalidValueError("duty", name, "a name that no other duty has");
+    for (const duty of duties) {
+      checkDuty(duty);
+      const { name, kind } = duty;
+      if (names.has(name)) throw new InvalidValueError("duty", name, "a name that no other duty has");
       names.add(name);
       if (kind === "singleton" && !catalog.leases.supported) throw new LeasesUnsupportedError();
     }

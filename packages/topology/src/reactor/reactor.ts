@@ -1,4 +1,5 @@
 import type { ShiftDecision, TopologyStrategy } from "@revoada/fabric";
+import { refuseAsync, refusePromise, refuseUnknown } from "@revoada/fabric/util";
 import { autopilotPolicy } from "../policies/autopilot.ts";
 import { formationPolicy } from "../policies/formation.ts";
 import type { Policy } from "../policies/policy.ts";
@@ -36,9 +37,10 @@ export const defaultPolicies: readonly Policy[] = [replacementPolicy, formationP
 
 /**
  * The reactor of one topology. Keeps no state: damping reads only what the formation has committed. Throws `TOPOLOGY_POLICY_BROKEN`
- * for policies without a proper name, or two of one name.
+ * for policies without a proper name, or two of one name, and `FABRIC_INVALID_VALUE` for an asynchronous one.
  */
 export function topologyReactor(options: ReactorOptions): TopologyReactor {
+  refuseUnknown("topologyReactor", options, ["topology", "policies", "limits"]);
   const topology = checkedTopology(options.topology);
   const policies = checkedPolicies(options.policies ?? defaultPolicies);
   return {
@@ -48,7 +50,7 @@ export function topologyReactor(options: ReactorOptions): TopologyReactor {
       const draft = new Draft(observation, limits);
       for (const policy of policies) {
         draft.enter(policy.name);
-        policy.decide({ draft, observation, topology, limits });
+        refusePromise(`policy ${policy.name}.decide`, policy.decide({ draft, observation, topology, limits }));
       }
       return [...draft.decisions, ...draft.withheld];
     },
@@ -57,7 +59,9 @@ export function topologyReactor(options: ReactorOptions): TopologyReactor {
 
 function checkedPolicies(policies: readonly Policy[]): readonly Policy[] {
   const names = new Set<string>();
-  for (const { name } of policies) {
+  for (const policy of policies) {
+    const { name } = policy;
+    refuseAsync(`policy ${name}`, policy, ["decide"]);
     if (!/^[a-z][a-z0-9-]{0,63}$/.test(name)) throw new BrokenPolicyError(JSON.stringify(name), "has no proper name");
     if (names.has(name)) throw new BrokenPolicyError(name, "is there twice");
     names.add(name);

@@ -6,6 +6,7 @@ import {
   type Role,
   type TopologyStrategy,
 } from "@revoada/fabric";
+import { isThenable } from "@revoada/fabric/util";
 
 /** A topology threw, or gave an invalid answer; nothing was decided. */
 export class BrokenTopologyError extends FabricError {
@@ -22,11 +23,16 @@ const roles: ReadonlySet<unknown> = new Set<Role>(["master", "worker", "observer
  */
 export function checkedTopology(topology: TopologyStrategy): TopologyStrategy {
   const call = <Result>(method: keyof TopologyStrategy, body: () => Result): Result => {
+    let result: Result;
     try {
-      return body();
+      result = body();
     } catch (error) {
       throw new BrokenTopologyError(topology.name, `failed in ${method}: ${String(error)}`, error);
     }
+    if (!isThenable(result)) return result;
+    // Nobody awaits it, and a rejection would end the process.
+    result.then(undefined, () => undefined);
+    throw new BrokenTopologyError(topology.name, `failed in ${method}: expected its result, got a promise`);
   };
   const mismatch = (method: keyof TopologyStrategy, expected: string, value: unknown): BrokenTopologyError =>
     new BrokenTopologyError(topology.name, `failed in ${method}: expected ${expected}, got ${describeShape(value)}`);

@@ -1,4 +1,5 @@
-import { FabricError, InvalidValueError, type TopologyStrategy } from "@revoada/fabric";
+import { FabricError, InvalidValueError, type TopologyPackageOptions, type TopologyStrategy } from "@revoada/fabric";
+import { refuseUnknown, requireBooleans } from "@revoada/fabric/util";
 import { shapedTopology } from "./shape.ts";
 
 /** Options of the topologies whose smallest shape is a choice. */
@@ -19,6 +20,12 @@ function requireNodes(path: string, value: number, least: number): number {
   throw new InvalidValueError(path, value, `a whole number from ${least} to 1024`);
 }
 
+function minNodesOf(topology: string, options: MinNodesOptions, usual: number, least: number): number {
+  // A package's topology may pass its own options on.
+  refuseUnknown<Partial<TopologyPackageOptions>>(topology, options, ["minNodes", "name", "parameters"]);
+  return requireNodes(`${topology}.minNodes`, options.minNodes ?? usual, least);
+}
+
 /** One master; every other node stands by. If the master is lost, so is the quorum, and no node is promoted. */
 export function solo(): TopologyStrategy {
   return shapedTopology({ name: "solo", minNodes: 1, targetMasters: () => 1 });
@@ -26,12 +33,14 @@ export function solo(): TopologyStrategy {
 
 /** Two masters; the third voter is an arbiter, all others stand by. */
 export function pair(options: MinNodesOptions = {}): TopologyStrategy {
-  const minNodes = requireNodes("pair.minNodes", options.minNodes ?? 2, 2);
+  const minNodes = minNodesOf("pair", options, 2, 2);
   return shapedTopology({ name: "pair", minNodes, targetMasters: () => 2 });
 }
 
 /** A fixed number of masters. The other nodes work with `workers`, and stand by without. */
 export function quorum(options: { readonly masters: number; readonly workers?: boolean }): TopologyStrategy {
+  refuseUnknown("quorum", options, ["masters", "workers"]);
+  requireBooleans("quorum", options, ["workers"]);
   const masters = requireNodes("quorum.masters", options.masters, 1);
   const name = options.workers === true ? `cluster_${masters}m_nw` : `quorum_${masters}m`;
   return shapedTopology({
@@ -54,7 +63,7 @@ export function cluster3mnw(): TopologyStrategy {
 
 /** Every node is a master. */
 export function meshAllPeers(options: MinNodesOptions = {}): TopologyStrategy {
-  const minNodes = requireNodes("meshAllPeers.minNodes", options.minNodes ?? 2, 1);
+  const minNodes = minNodesOf("meshAllPeers", options, 2, 1);
   return shapedTopology({ name: "mesh_all_peers", minNodes, targetMasters: (eligible) => eligible, rest: "worker" });
 }
 
@@ -65,7 +74,7 @@ export function phalanxMasters(nodes: number): number {
 
 /** Two masters for every five nodes; the rest work. */
 export function phalanx(options: MinNodesOptions = {}): TopologyStrategy {
-  const minNodes = requireNodes("phalanx.minNodes", options.minNodes ?? 3, 1);
+  const minNodes = minNodesOf("phalanx", options, 3, 1);
   return shapedTopology({ name: "phalanx", minNodes, targetMasters: phalanxMasters, rest: "worker" });
 }
 
