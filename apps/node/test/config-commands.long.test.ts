@@ -99,6 +99,7 @@ describe("config validate", () => {
         directory,
         name: "a",
         listen: "127.0.0.1:0",
+        bootstrap: true,
         declaration: await declare({ strategy: "solo" }),
       })
     ).stop();

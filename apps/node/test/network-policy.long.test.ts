@@ -16,7 +16,7 @@ const untilStatus = ({ run }: Desk, text: string) =>
 async function restoreEarlier({ folder, run }: Desk, body: string): Promise<void> {
   const declaration = Cluster.builder().facePureRaft("raw").strategy(prescribedSolo()).topology(solo()).declaration();
   const directory = join(folder, "earlier");
-  await using earlier = await createNode({ directory, listen: "127.0.0.1:0", declaration });
+  await using earlier = await createNode({ directory, listen: "127.0.0.1:0", bootstrap: true, declaration });
   await earlier.cluster.apply({ format: "yaml", body });
   expect(await run(["snapshot", "save", "earlier.snapshot", "--data-dir", directory])).toMatchObject({ code: 0 });
   expect(await run("snapshot restore earlier.snapshot")).toMatchObject({ code: 0 });

@@ -26,6 +26,7 @@ test("a node with the daemon's services keeps its control methods and the fields
   await using node = await createNode({
     directory,
     listen: "127.0.0.1:0",
+    bootstrap: true,
     declaration: Cluster.builder().facePureRaft("raw").strategy(prescribedSolo()).topology(solo()).declaration(),
     services: [...servicesOf({ containers: "off" } as NodeConfig), probe],
   });

@@ -27,12 +27,12 @@ const watchman: Duty = {
   },
 };
 
-const [directory = "data", listen, tokenFile] = process.argv.slice(2);
+const [directory = "data", listen, entrance] = process.argv.slice(2);
 await using node = await createNode({
   directory,
   listen,
   declaration: Cluster.builder().strategy(prescribedHomelab()).facePureRaft("raw").topology(quorum3m()).declaration(),
-  join: tokenFile && (await readFile(tokenFile, "utf8")),
+  ...(entrance === "bootstrap" ? { bootstrap: true } : { join: entrance && (await readFile(entrance, "utf8")) }),
   faces: [{ name: "pod-list", serve: async () => podList }],
   services: [workloads({ runtimes: [processes({ ownUser: true })] })],
   duties: [watchman],
@@ -41,7 +41,7 @@ await node.ready({ timeoutMs: 600_000 });
 const body = `{ apiVersion: apps/v1, kind: Deployment, metadata: { name: nap, namespace: default },
   spec: { replicas: 3, selector: { matchLabels: { app: nap } }, template: { metadata: { labels: { app: nap } },
     spec: { containers: [{ name: nap, command: [sleep, "600"] }] } } } }`;
-if (tokenFile === undefined) await node.cluster.apply({ format: "yaml", body });
+if (entrance === "bootstrap") await node.cluster.apply({ format: "yaml", body });
 process.once("SIGTERM", () => void node.stop()).once("SIGINT", () => void node.discard());
 console.log("ready");
 console.log(await node.ended);

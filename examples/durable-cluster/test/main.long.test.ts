@@ -36,7 +36,7 @@ test(
   async () => {
     const root = mkdtempSync(join(tmpdir(), "durable-"));
     const token = join(root, "1/join-token");
-    const members = [member(join(root, "1"), "127.0.0.1:0")];
+    const members = [member(join(root, "1"), "127.0.0.1:0", "bootstrap")];
     onTestFinished(async () => {
       await Promise.all(members.map((one) => one.end("SIGINT")));
       rmSync(root, { recursive: true });

@@ -25,7 +25,7 @@ async function waitForLeader(replicas: readonly Replica[]): Promise<Replica> {
   }
 }
 
-/** New replicas catch up as learners first, because a group stops if most of its voters cannot answer. */
+/** New replicas catch up as learners first, because nothing commits until most voters have the whole log. */
 async function addVoters(leader: Replica, replicas: readonly Replica[]): Promise<void> {
   await leader.log.readBarrier();
   const { voters, generation } = leader.log.status().configuration;

@@ -11,6 +11,7 @@ test("a program that gives the service to a node reads its measurement by the ke
   await using node = await createNode({
     directory: join(path, "node"),
     listen: "127.0.0.1:0",
+    bootstrap: true,
     declaration: Cluster.builder().facePureRaft("raw").strategy(prescribedSolo()).topology(solo()).declaration(),
     services: [nodeService({ path })],
   });

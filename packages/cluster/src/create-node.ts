@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { FabricError } from "@revoada/fabric";
 import { ignore } from "@revoada/fabric/unstable/failures";
+import { requireBooleans } from "@revoada/fabric/util";
 import type { HostedNode, NodeEnd, NodeLayers, NodeOptions } from "@revoada/host";
 import { areVotersChanging, refuseUnknown } from "@revoada/host/client";
 import { declaredFace } from "./builtin-faces.ts";
@@ -8,7 +9,10 @@ import { declaredFace } from "./builtin-faces.ts";
 /** Options of {@link createNode}. */
 export interface CreateNodeOptions extends NodeOptions {
   /** Replaces layers. A function gets the defaults, to wrap them. */
-  readonly layers?: Partial<NodeLayers> | ((defaults: NodeLayers) => Partial<NodeLayers>) | undefined;
+  readonly layers?:
+    | Partial<NodeLayers>
+    | ((defaults: NodeLayers) => Partial<NodeLayers> | Promise<Partial<NodeLayers>>)
+    | undefined;
   /** Whether the node starts itself again after a key rotation, or to repair a damaged store or a forked log. Default: true. */
   readonly restarts?: boolean | undefined;
 }
@@ -29,7 +33,7 @@ const readyPollMs = 25;
 const faceFailureMs = 5_000;
 
 /**
- * Starts one durable member: founds a cluster, joins one, or resumes from its directory. Does not wait for other nodes; see {@link Node.ready}.
+ * Starts one durable member: resumes from its directory, joins a cluster, or founds one if `bootstrap` or `expect` says so. Does not wait for other nodes; see {@link Node.ready}.
  *
  * @example
  * ```ts
@@ -37,12 +41,13 @@ const faceFailureMs = 5_000;
  * ```
  */
 export async function createNode({ layers: own = {}, restarts = true, ...given }: CreateNodeOptions): Promise<Node> {
+  requireBooleans("node", { restarts }, ["restarts"]);
   const [{ hostNode, runAgain }, { defaultLayers }] = await Promise.all([
     import("@revoada/host/node"),
     import("./default-layers.ts"),
   ]);
   const defaults = defaultLayers();
-  const replaced = typeof own === "function" ? own(defaults) : own;
+  const replaced = typeof own === "function" ? await own(defaults) : own;
   refuseUnknown("layers", replaced, Object.keys(defaults) as (keyof NodeLayers)[]);
   const parts = { layers: { ...defaults, ...replaced }, declaredFace };
   // The default `identify` speaks only to the default transport.
@@ -53,7 +58,8 @@ export async function createNode({ layers: own = {}, restarts = true, ...given }
   let runs = 0;
   const run = async (): Promise<NodeEnd> => {
     // The cluster may have switched its declaration since the options were compared with it.
-    const again = { ...options, signal: undefined, accept: async () => undefined };
+    // A directory that has vanished meanwhile is no reason to found another one.
+    const again = { ...options, bootstrap: false, signal: undefined, accept: async () => undefined };
     if (runs++ > 0) await (restarting = hostNode(again, parts).then((next) => (current = next)));
     return current.ended;
   };

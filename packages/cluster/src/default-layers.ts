@@ -56,6 +56,8 @@ export function defaultLayers(): NodeLayers {
     consensus: ({ declaration, founding, leaderHint, ...parts }) =>
       raft({
         ...parts,
+        // The cluster id is the hash of a genesis with a random nonce.
+        uniqueGroupId: true,
         id: parts.transport.localId,
         codec: commandCodec,
         electionTimeoutMs: declaration.strategy.consensus.electionTimeoutMs,

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { InvalidValueError } from "@revoada/fabric";
 import { ignore, Mutex } from "@revoada/fabric/unstable/failures";
-import { ReleaseStack } from "@revoada/fabric/util";
+import { refuseUnknown, ReleaseStack } from "@revoada/fabric/util";
 import {
   ClusterAlreadyStartedError,
   ClusterNotStartedError,
@@ -13,7 +13,7 @@ import {
 import { declaredFace } from "./builtin-faces.ts";
 import { createNode, type CreateNodeOptions, defaultReadyMs, type Node } from "./create-node.ts";
 
-const chosenOptions = ["directory", "declaration", "join", "expect"] as const;
+const chosenOptions = ["directory", "bootstrap", "declaration", "join", "expect"] as const;
 /** The options of `createNode` that a cluster in this process leaves to its user. */
 export type LocalNodeOptions = Omit<CreateNodeOptions, (typeof chosenOptions)[number]>;
 
@@ -22,7 +22,7 @@ export interface LocalOptions {
   /** Default: the fewest that the topology needs. */
   readonly count?: number;
   /** The options of each node, or a function of its index. */
-  readonly each?: LocalNodeOptions | ((index: number) => LocalNodeOptions);
+  readonly each?: LocalNodeOptions | ((index: number) => LocalNodeOptions | Promise<LocalNodeOptions>);
 }
 
 /** Options of a cluster's start. */
@@ -44,6 +44,7 @@ export class LocalNodes implements AsyncDisposable {
 
   constructor(declaration: ClusterDeclaration, options: LocalOptions) {
     const { name, minNodes } = declaration.topology;
+    refuseUnknown("cluster", options, ["count", "each"]);
     const { count = minNodes, each = {} } = options;
     if (!Number.isInteger(count) || count < minNodes)
       throw new InvalidValueError("nodes", count, `a whole number from ${minNodes}, which ${name} needs`);
@@ -111,7 +112,7 @@ export class LocalNodes implements AsyncDisposable {
     for (let index = 0; index < count; index += 1) {
       const token = await nodes[0]?.joinToken({ uses: 1 });
       const entrance = { directory: join(root, String(index + 1)), declaration: this.#declaration, join: token };
-      nodes.push(await createNode({ ...(await this.#optionsOf(index)), ...entrance }));
+      nodes.push(await createNode({ ...(await this.#optionsOf(index)), ...entrance, bootstrap: index === 0 }));
     }
     for (const node of nodes) await node.ready({ timeoutMs: untilMs - performance.now() });
     this.#isRunning = true;
@@ -120,7 +121,7 @@ export class LocalNodes implements AsyncDisposable {
   async #optionsOf(index: number): Promise<LocalNodeOptions> {
     const { each } = this.#options;
     const { face, strategy } = this.#declaration;
-    const { faces = [], ...own } = typeof each === "function" ? each(index) : each;
+    const { faces = [], ...own } = typeof each === "function" ? await each(index) : each;
     const chosen = chosenOptions.find((name) => name in own);
     if (chosen !== undefined)
       throw new InvalidValueError("nodeOptions", chosen, "no such option: createNode() starts a durable node");

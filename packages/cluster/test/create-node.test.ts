@@ -5,14 +5,14 @@ import {
   backups,
   Cluster,
   createNode,
+  type NodeLayers,
+  type NodeService,
   prescribedHomelab,
   prescribedSolo,
   processes,
   quorum3m,
   solo,
   workloads,
-  type NodeLayers,
-  type NodeService,
 } from "@revoada/cluster";
 import { identityFromSeed } from "@revoada/attest-blake3";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
@@ -28,6 +28,9 @@ const ofThree = raw().strategy(prescribedHomelab()).topology(quorum3m()).declara
 const lamp = { kind: "Lamp", name: "desk" };
 const body = "{ apiVersion: v1, kind: Lamp, metadata: { name: desk } }";
 
+const duty = { name: "app.bills", kind: "singleton", start: async () => new AsyncDisposableStack() };
+const serviceWith = (members: object) => ({ name: "own", create: () => ({ start() {}, ...members }) });
+
 function place() {
   const parent = mkdtempSync(join(tmpdir(), "revoada-test-"));
   onTestFinished(() => rmSync(parent, { recursive: true }));
@@ -36,7 +39,7 @@ function place() {
 
 test("a node resumes from its directory alone, and refuses another declaration", async () => {
   const where = place();
-  await using first = await createNode({ ...where, declaration, name: "attic" });
+  await using first = await createNode({ ...where, bootstrap: true, declaration, name: "attic" });
   await first.cluster.apply({ format: "yaml", body });
   await first.stop();
   expect(await first.ended).toEqual({ reason: "stopped" });
@@ -45,10 +48,28 @@ test("a node resumes from its directory alone, and refuses another declaration",
   });
   await using second = await createNode(where);
   expect([second.name, (await second.cluster.get(lamp)).ref]).toEqual(["attic", lamp]);
+  await second.stop();
+  await using third = await createNode({ ...where, declaration });
+  expect((await third.cluster.get(lamp)).ref).toEqual(lamp);
 });
 
 test.for([
-  ["pass `declaration`", {}],
+  ["pass `bootstrap: true`", {}],
+  ["pass `bootstrap: true`", { declaration }],
+  ["pass `bootstrap: true`", { declaration, bootstrap: false, join: undefined }],
+  ["and a `declaration`", { bootstrap: true }],
+  ["no bootstrap together with join", { declaration, bootstrap: true, join: "rvd1nonsense" }],
+  ["node.bootstrap", { declaration, bootstrap: "false" }],
+  ["node.voteOnly", { declaration, voteOnly: "yes" }],
+  ["node.restarts", { declaration, restarts: "no" }],
+  ["keepRevision", { declaration, history: { keepRevision: 1 } }],
+  ['app.bills.kind: expected one of "singleton"', { declaration, duties: [{ ...duty, kind: "Singleton" }] }],
+  ["app.bills.kind", { declaration, duties: [{ ...duty, kind: undefined }] }],
+  ["app.bills.revokeOnEviction", { declaration, duties: [{ ...duty, revokeOnEviction: "true" }] }],
+  ["app.bills.kind", { declaration, bootstrap: true, services: [serviceWith({ duties: [{ ...duty, kind: "one" }] })] }],
+  ["service.valueBytes", { declaration, bootstrap: true, services: [serviceWith({ valueBytes: async () => 1 })] }],
+  ["policy late.decide", { declaration, policies: [{ name: "late", async decide() {} }] }],
+  ["raft", { declaration, layers: async () => ({ raft: () => undefined }) }],
   ["dataDir", { declaration, dataDir: "data" }],
   ["raft", { declaration, layers: { raft: () => undefined } }],
   ["a DNS label", { declaration, name: "Attic" }],
@@ -63,9 +84,56 @@ test.for([
   expect(existsSync(where.directory)).toBe(false);
 });
 
+const { strategy, face, topology } = declaration;
+test.for([
+  [
+    "strategy.placement.policy",
+    () =>
+      raw()
+        .topology(topology)
+        .strategy({ ...strategy, placement: { policy: "Spread" } as never })
+        .declaration(),
+  ],
+  [
+    "face.kind.protocol",
+    () =>
+      raw()
+        .topology(topology)
+        .strategy(strategy)
+        .face({ ...face, kind: { protocol: "k8s" } as never })
+        .declaration(),
+  ],
+  [
+    "topology.validate",
+    () =>
+      raw()
+        .strategy(strategy)
+        .topology({ ...topology, validate: (async () => []) as never })
+        .declaration(),
+  ],
+  ["workloads.network.mode", () => workloads({ network: { mode: "WireGuard" as never } })],
+  ["processes.ownUser", () => processes({ ownUser: "false" as never })],
+] as const)("a value that would be taken for another is refused at %s", ([path, make]) => {
+  expect(make).toThrow(expect.objectContaining({ code: "FABRIC_INVALID_VALUE", path }));
+});
+
+test("the options of local nodes may come from an asynchronous function", async () => {
+  const starting = raw()
+    .strategy(strategy)
+    .topology(topology)
+    .nodeOptions(async () => ({ name: "Attic" }))
+    .start();
+  await expect(starting).rejects.toThrow("a DNS label");
+});
+
 test("a node with backups() refuses a repository while restic is missing, and stores nothing", async () => {
   const where = place();
-  await using node = await createNode({ ...where, declaration, services: [backups({ restic: "./no-restic" })] });
+  await using node = await createNode({
+    ...where,
+    bootstrap: true,
+    declaration,
+    services: [backups({ restic: "./no-restic" })],
+  });
   await node.ready();
   const service = await node.backups();
   const repository = { location: `${where.directory}-backups`, password: "example" };
@@ -79,7 +147,13 @@ test("a service's problem fails health and shows in status, the overview and the
   const problems = vi.fn<() => (typeof warning)[]>(() => [warning, failure]);
   const lamps: NodeService = { name: "lamps", create: () => ({ start: () => undefined, problems }) };
   const where = place();
-  await using node = await createNode({ ...where, declaration, services: [lamps], adminListen: "127.0.0.1:0" });
+  await using node = await createNode({
+    ...where,
+    bootstrap: true,
+    declaration,
+    services: [lamps],
+    adminListen: "127.0.0.1:0",
+  });
   await node.ready();
   await using control = await controlClient(join(where.directory, "control.sock"));
   const page = async (path: string) => (await fetch(`http://${node.status().admin}/${path}`)).text();
@@ -138,7 +212,7 @@ test("a replaced layer is used instead of the default", async () => {
 });
 
 test("a founder that waits for others says so", async () => {
-  await using node = await createNode({ ...place(), declaration: ofThree });
+  await using node = await createNode({ ...place(), bootstrap: true, declaration: ofThree });
   await expect(node.ready({ timeoutMs: 0 })).rejects.toMatchObject({ code: "NODE_NOT_READY" });
 });
 
@@ -150,7 +224,7 @@ test("a node starts itself again under its next key", async () => {
 });
 
 test("ready() rejects when the node stops while it waits for others", async () => {
-  const node = await createNode({ ...place(), declaration: ofThree });
+  const node = await createNode({ ...place(), bootstrap: true, declaration: ofThree });
   const outcome = node.ready().catch((error: unknown) => error);
   await node.stop();
   expect(await outcome).toMatchObject({ code: "NODE_NOT_READY", message: expect.stringContaining("stopped") });
@@ -160,7 +234,7 @@ test.for([
   [30 * 86_400_000, /^the clock of cellar is 30 days ahead of the cluster's/],
   [-Date.UTC(2025, 0), /^the clock of cellar is \d+ days behind the cluster's/],
 ] as const)("a node that boots %i ms off uses the cluster's time, and is named", async ([errorMs, message]) => {
-  await using first = await createNode({ ...place(), declaration: ofThree, name: "attic" });
+  await using first = await createNode({ ...place(), bootstrap: true, declaration: ofThree, name: "attic" });
   const clock = { ...systemClock(), wallMs: () => Date.now() + errorMs };
   await using second = await createNode({
     ...place(),

@@ -12,7 +12,7 @@ function place(topology = solo()) {
   const parent = mkdtempSync(join(tmpdir(), "revoada-test-"));
   onTestFinished(() => rmSync(parent, { recursive: true }));
   const declaration = Cluster.builder().facePureRaft("raw").strategy(prescribedSolo()).topology(topology).declaration();
-  return { directory: join(parent, "node"), listen: "127.0.0.1:0", declaration };
+  return { directory: join(parent, "node"), listen: "127.0.0.1:0", bootstrap: true, declaration };
 }
 
 test("a service whose retries keep failing fails health until one succeeds", async () => {

@@ -45,7 +45,7 @@ async function start({ directory = scratch(), ...options }: Partial<CreateNodeOp
 
 /** A node whose face holds a large value, and a lock that it keeps renewing. */
 async function filled(options: Partial<CreateNodeOptions>) {
-  const started = await start({ declaration: alone, ...options });
+  const started = await start({ bootstrap: true, declaration: alone, ...options });
   const { node, space, signal } = started;
   await node.ready();
   await space.grant({ id: -1n, ttlMs: 4_000 });
@@ -64,7 +64,7 @@ async function expectRestored(space: KeySpace): Promise<void> {
 }
 
 test("a follower's key space follows the contract, its lock outlives the leader, and a worker has none", async () => {
-  const first = await start({ declaration: ofThree });
+  const first = await start({ bootstrap: true, declaration: ofThree });
   const token = await first.node.joinToken({ uses: 2 });
   const members = [first, await start({ join: token }), await start({ join: token })];
   for (const { node } of members) await node.ready();
@@ -105,7 +105,7 @@ test("a face's large value and lock come back from a local snapshot and after a 
     .toBeGreaterThanOrEqual(node.cluster.catalog().revision());
   await node.stop();
   const again = await start({ directory });
-  const other = await start({ declaration: alone });
+  const other = await start({ bootstrap: true, declaration: alone });
   await other.node.ready();
   await other.node.cluster.restore(createReadStream((await latest())!.path));
   await expectRestored(other.space);
@@ -117,7 +117,7 @@ test.skipIf(!hasRestic)("a face's large value and lock come back from a backup, 
   const source = await (await filled({ services: [backups()] })).node.backups();
   await source.configure({ repository });
   await source.create();
-  const { node, space } = await start({ declaration: alone, services: [backups()] });
+  const { node, space } = await start({ bootstrap: true, declaration: alone, services: [backups()] });
   await node.ready();
   await (await node.backups()).restore({ repository, id: "latest" });
   await expectRestored(space);

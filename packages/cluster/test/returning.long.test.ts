@@ -38,7 +38,10 @@ function machines() {
 test("a clean-up spares a node with a volume; the others say that they were forgotten, and rejoin with a token", async () => {
   const { start, call } = machines();
   const strategy = { ...prescribedSolo(), autopilot: { deadNodeMs: 1 } };
-  const master = await start("master", { declaration: raw().strategy(strategy).topology(solo()).declaration() });
+  const master = await start("master", {
+    bootstrap: true,
+    declaration: raw().strategy(strategy).topology(solo()).declaration(),
+  });
   const token = await master.joinToken({ uses: 3 });
   const nodes: Node[] = [];
   for (const name of ["db", "web", "cache"]) nodes.push(await start(name, { join: token }));
@@ -70,7 +73,10 @@ test("a clean-up spares a node with a volume; the others say that they were forg
 
 test("a voter that was removed in its seat gets neither writes nor keys when it returns, and says why it stops", async () => {
   const { parent, start, call } = machines();
-  const a = await start("a", { declaration: raw().strategy(prescribedHomelab()).topology(quorum3m()).declaration() });
+  const a = await start("a", {
+    bootstrap: true,
+    declaration: raw().strategy(prescribedHomelab()).topology(quorum3m()).declaration(),
+  });
   const token = await a.joinToken();
   await start("b", { join: token });
   const c = await start("c", { join: token });

@@ -19,7 +19,7 @@ const declaration = Cluster.builder().facePureRaft("raw").strategy(prescribedSol
 function place() {
   const parent = mkdtempSync(join(tmpdir(), "revoada-test-"));
   onTestFinished(() => rmSync(parent, { recursive: true }));
-  return { directory: join(parent, "node"), listen: "127.0.0.1:0", declaration };
+  return { directory: join(parent, "node"), listen: "127.0.0.1:0", bootstrap: true, declaration };
 }
 
 test("a start that rejects fails the node's start, and the services before it are disposed of", async () => {

@@ -10,7 +10,14 @@ import {
 } from "@revoada/fabric";
 import { nodeDisk } from "@revoada/fabric/node";
 import { isVisitable } from "@revoada/fabric/unstable/paths";
-import { type ChainLimits, type ClusterDeclaration, fileArchive, type HistoryLimits } from "@revoada/formation";
+import { refuseAsync, refuseUnknown, requireBooleans } from "@revoada/fabric/util";
+import {
+  type ChainLimits,
+  checkDuty,
+  type ClusterDeclaration,
+  fileArchive,
+  type HistoryLimits,
+} from "@revoada/formation";
 import { type Policy, topologyByName } from "@revoada/topology";
 import { type AuditOptions, checkAuditOptions } from "./audit/options.ts";
 import { nodeNamePattern } from "./checks.ts";
@@ -21,7 +28,12 @@ import type { AskedExpectation } from "./start/expect/together.ts";
 export interface CoreOptions {
   /** The data directory. It is created if needed. If it belongs to a cluster, the node resumes there. */
   readonly directory: string;
-  /** Founds this cluster, unless `join` is given. A node that joins or resumes compares it with the committed one. */
+  /**
+   * Founds the cluster of `declaration` if the directory belongs to none. Pass it for the first start of one node only: after the loss of its
+   * directory, a node that still has it founds a second cluster.
+   */
+  readonly bootstrap?: boolean | undefined;
+  /** The cluster that `bootstrap` or `expect` founds. A node that joins or resumes compares it with the committed one. */
   readonly declaration?: ClusterDeclaration | undefined;
   /** A join token. The founder writes one to the file `join-token` in its directory. */
   readonly join?: string | undefined;
@@ -88,6 +100,7 @@ export type FindTopology = (name: string, options?: { readonly minNodes?: number
 
 export const coreOptionNames: readonly (keyof CoreOptions)[] = [
   "directory",
+  "bootstrap",
   "declaration",
   "join",
   "expect",
@@ -132,7 +145,20 @@ export function checkOptions(options: CoreOptions): void {
   if (!Number.isFinite(faceMemoryBytes) || faceMemoryBytes < 128 * 2 ** 20)
     throw new InvalidValueError("faceMemoryBytes", faceMemoryBytes, "at least 128 MiB");
   if (!(stateCheckMs > 0)) throw new InvalidValueError("stateCheckMs", stateCheckMs, "a positive number");
+  requireBooleans("node", options, ["bootstrap", "dialBack", "voteOnly", "leaseReads"]);
+  const rival = (["join", "expect"] as const).find((way) => options[way] !== undefined);
+  if (options.bootstrap === true && rival !== undefined)
+    throw new InvalidValueError("bootstrap", true, `no bootstrap together with ${rival}`);
+  refuseUnknown("history", options.history ?? {}, ["keepRevisions", "keepMs", "maxBytes"]);
+  refuseUnknown("chainArchive", options.chainArchive ?? {}, ["directory", "keepBlocks"]);
+  for (const duty of options.duties ?? []) checkDuty(duty);
+  for (const policy of options.policies ?? []) refuseAsync(`policy ${policy.name}`, policy, ["decide"]);
   checkAuditOptions(options.audit ?? {});
+}
+
+/** The cluster that the node was told to found, if its directory belongs to none. */
+export function declarationToFound({ bootstrap, expect, declaration }: CoreOptions): ClusterDeclaration | undefined {
+  return bootstrap === true || expect !== undefined ? declaration : undefined;
 }
 
 /** The topologies that a node may follow now. */

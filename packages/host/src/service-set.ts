@@ -17,7 +17,16 @@ import {
   type StopReason,
 } from "@revoada/fabric";
 import { ignore } from "@revoada/fabric/unstable/failures";
-import { mapAsync, messageOf, ReleaseStack, toPlain, unlessAborted, waitAtMost } from "@revoada/fabric/util";
+import {
+  mapAsync,
+  messageOf,
+  refuseAsync,
+  ReleaseStack,
+  toPlain,
+  unlessAborted,
+  waitAtMost,
+} from "@revoada/fabric/util";
+import { checkDuty } from "@revoada/formation";
 import { ServiceFailedError } from "./errors.ts";
 
 const startTimeoutMs = 60_000;
@@ -225,6 +234,10 @@ export class ServiceSet<Host extends SetHost> implements AsyncDisposable {
     if (typeof instance?.start !== "function") throw mismatch("the result of `create`", "{ start(host) }", instance);
     for (const member of ["methods", "offers", "duties"] as const)
       if (!Array.isArray(instance[member] ?? [])) throw mismatch(`\`${member}\``, "a list", instance[member]);
+    for (const duty of instance.duties ?? []) checkDuty(duty);
+    refuseAsync("service", instance, ["wrapCatalog", "valueBytes"]);
+    for (const { name, audit = {} } of instance.methods ?? [])
+      refuseAsync(`${name}.audit`, audit, ["input", "result", "skips"]);
     const exclusive = (offers: readonly Offer[]): string[] => offers.flatMap((one) => (one.isShared ? [] : one.name));
     const taken = exclusive(instance.offers ?? []).find((name) => exclusive(this.#offers()).includes(name));
     if (taken !== undefined) throw new InvalidValueError("offers", taken, "a key that no other service offers");

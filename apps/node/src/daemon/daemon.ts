@@ -90,6 +90,7 @@ export async function startNode(options: StartOptions): Promise<RunningNode> {
     ...plainOptionsOf(config),
     listen,
     discovery: discoveryOf(config, listen),
+    bootstrap: config.bootstrap,
     declaration,
     join,
     expect,

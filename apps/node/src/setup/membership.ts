@@ -76,7 +76,7 @@ export async function enterCluster(
     await using node = await createNode({
       ...plainOptionsOf(config),
       dialBack: config.dialBack !== "off",
-      ...(token === undefined ? { declaration: await declare(config) } : { join: token }),
+      ...(token === undefined ? { bootstrap: true, declaration: await declare(config) } : { join: token }),
       operators: (founded) => foundingOperators(config, founded),
       topologies: () => knownTopologies(config.topology, config.topologyPackages),
       accept: (committed) => checkDeclaration(config, committed),

@@ -1,5 +1,5 @@
 import type { Address, ContentRouter, Discovery, NodeId } from "@revoada/fabric";
-import { isLoopback, refuseUnknown } from "@revoada/fabric/util";
+import { isLoopback, refuseUnknown, requireBooleans } from "@revoada/fabric/util";
 import { requirePackage } from "../checks.ts";
 import { defaultPort } from "../defaults.ts";
 import type { NodeEnvironment } from "../layers.ts";
@@ -42,6 +42,7 @@ export function libp2p(options: {
   readonly port?: number | undefined;
 }): DiscoverySource {
   refuseUnknown("libp2p", options, ["mdns", "listen", "peers", "mdnsAddress", "port"]);
+  requireBooleans("libp2p", options, ["mdns"]);
   requirePackage("@revoada/discovery-libp2p", "libp2p()");
   const { mdns = false, peers = [], mdnsAddress: address, port = 0 } = options;
   const dht = options.listen !== undefined || peers.length > 0;

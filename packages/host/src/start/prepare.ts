@@ -14,6 +14,7 @@ import type { NodeFile } from "../data-directory/node-file.ts";
 import { defaultListen } from "../defaults.ts";
 import { ExpectInvalidError, NodeLeftError, NotInitialisedError, OtherClusterError } from "../errors.ts";
 import { chooseName } from "../node-name.ts";
+import { declarationToFound } from "../options.ts";
 import { Expectation } from "./expect/expectation.ts";
 import { PeerDiscovery } from "../peers/peer-discovery.ts";
 import { startFormingControl } from "../control/forming-control.ts";
@@ -36,7 +37,7 @@ export function parseJoinToken(text: string): JoinToken {
  */
 export async function prepareNode(options: PrepareOptions): Promise<PreparedNode> {
   const { config, layers, data, clock, random, logger, metrics, token } = options;
-  const { declaration } = config;
+  const declaration = declarationToFound(config);
   const file = await data.readNode();
   if (file === undefined && token === undefined && declaration === undefined)
     throw new NotInitialisedError(data.paths.directory);

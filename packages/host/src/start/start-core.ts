@@ -17,7 +17,7 @@ import { AdminEndpoint } from "../monitoring/admin-endpoint.ts";
 import { createMetrics } from "../monitoring/metrics.ts";
 import { type CoreNode, type NodeParts, NodeProcess, rootOf } from "../node-process.ts";
 import { NodeServices } from "../node-services.ts";
-import { checkOptions, type CoreOptions } from "../options.ts";
+import { checkOptions, type CoreOptions, declarationToFound } from "../options.ts";
 import { TaskRunner } from "../thread/task-runner.ts";
 import { Forks } from "./forks.ts";
 import { memberLayers } from "./layers.ts";
@@ -47,8 +47,11 @@ export async function startCore(
   const config = { ...options, directory: resolve(options.directory) };
   const { directory, declaration, signal = new AbortController().signal } = config;
   const token = config.join === undefined ? undefined : parseJoinToken(config.join);
-  if ((declaration ?? token ?? (await readNodeFile(dataPaths(directory)))) === undefined)
-    throw new NotInitialisedError(directory, "pass `declaration` to found one or `join` to enter one");
+  if ((declarationToFound(config) ?? token ?? (await readNodeFile(dataPaths(directory)))) === undefined)
+    throw new NotInitialisedError(
+      directory,
+      "pass `bootstrap: true` and a `declaration` to found one, or `join` to enter one",
+    );
   const createServices = async ({ face }: ClusterDeclaration): Promise<NodeServices> => {
     const { faces = [] } = config;
     const declared = faces.some(({ protocol }) => protocol === face.kind.protocol)
