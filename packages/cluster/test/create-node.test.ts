@@ -28,7 +28,7 @@ const ofThree = raw().strategy(prescribedHomelab()).topology(quorum3m()).declara
 const lamp = { kind: "Lamp", name: "desk" };
 const body = "{ apiVersion: v1, kind: Lamp, metadata: { name: desk } }";
 
-const duty = { name: "app.bills", kind: "singleton", start: async () => new AsyncDisposableStack() };
+const bills = { name: "app.bills", kind: "singleton", start: async () => new AsyncDisposableStack() };
 const serviceWith = (members: object) => ({ name: "own", create: () => ({ start() {}, ...members }) });
 
 function place() {
@@ -63,10 +63,13 @@ test.for([
   ["node.voteOnly", { declaration, voteOnly: "yes" }],
   ["node.restarts", { declaration, restarts: "no" }],
   ["keepRevision", { declaration, history: { keepRevision: 1 } }],
-  ['app.bills.kind: expected one of "singleton"', { declaration, duties: [{ ...duty, kind: "Singleton" }] }],
-  ["app.bills.kind", { declaration, duties: [{ ...duty, kind: undefined }] }],
-  ["app.bills.revokeOnEviction", { declaration, duties: [{ ...duty, revokeOnEviction: "true" }] }],
-  ["app.bills.kind", { declaration, bootstrap: true, services: [serviceWith({ duties: [{ ...duty, kind: "one" }] })] }],
+  ['app.bills.kind: expected one of "singleton"', { declaration, duties: [{ ...bills, kind: "Singleton" }] }],
+  ["app.bills.kind", { declaration, duties: [{ ...bills, kind: undefined }] }],
+  ["app.bills.revokeOnEviction", { declaration, duties: [{ ...bills, revokeOnEviction: "true" }] }],
+  [
+    "app.bills.kind",
+    { declaration, bootstrap: true, services: [serviceWith({ duties: [{ ...bills, kind: "one" }] })] },
+  ],
   ["service.valueBytes", { declaration, bootstrap: true, services: [serviceWith({ valueBytes: async () => 1 })] }],
   ["policy late.decide", { declaration, policies: [{ name: "late", async decide() {} }] }],
   ["raft", { declaration, layers: async () => ({ raft: () => undefined }) }],

@@ -15,7 +15,7 @@ export interface InMemoryState<Command, Result> {
   /** Encodes the whole state, as bytes that later commands do not change. */
   save(): Uint8Array | PromiseLike<Uint8Array>;
   /** Replaces the whole state with one that `save` encoded. If it fails, it must have changed nothing. */
-  load(bytes: Uint8Array): unknown;
+  readonly load: ((bytes: Uint8Array) => void) | ((bytes: Uint8Array) => PromiseLike<void>);
 }
 
 /**
@@ -39,7 +39,7 @@ export function inMemoryMachine<Command, Result>(state: InMemoryState<Command, R
       const result = entry.kind === "command" ? state.apply(entry.command) : undefined;
       if (isThenable(result))
         return Promise.resolve(result).then((settled) => {
-          results.push(settled as Result);
+          results.push(settled);
           advance(entry);
           return applyFrom(entries, results);
         });

@@ -243,7 +243,7 @@ function limitsFor(electionTimeoutMs: number, snapshotIntervalEntries: number, g
   refuseUnknown("limits", given, [...Object.keys(defaults), ...withoutDefault] as (keyof RaftLimits)[]);
   const limits = { ...defaults, ...given };
   for (const [name, value] of Object.entries(limits)) {
-    if (!mayBeZero.includes(name)) checkPositive(`limits.${name}`, value as number);
+    if (!mayBeZero.includes(name)) checkPositive(`limits.${name}`, value);
   }
   for (const name of ["maxCommandBytes", "maxForwardBytes"] as const) {
     const bytes = limits[name];

@@ -1,4 +1,5 @@
 import { InvalidValueError } from "../errors.ts";
+import { ignore } from "../failures/handlers.ts";
 
 const expected = "a function that returns its result directly, and no promise";
 
@@ -10,8 +11,8 @@ export function isThenable(value: unknown): value is PromiseLike<unknown> {
 /** Returns the result of a user's callback. Throws `FABRIC_INVALID_VALUE` for a promise, which would be taken for a result, and usually for a yes. */
 export function refusePromise<Result>(path: string, result: Result): Result {
   if (!isThenable(result)) return result;
-  // The error below reports the mistake. A rejection that nobody awaits would end the process too.
-  result.then(undefined, () => undefined);
+  // A rejection that nobody awaits would end the process.
+  result.then(undefined, ignore("the error below is thrown"));
   throw new InvalidValueError(path, "async", expected);
 }
 

@@ -6,6 +6,7 @@ import {
   type Role,
   type TopologyStrategy,
 } from "@revoada/fabric";
+import { ignore } from "@revoada/fabric/unstable/failures";
 import { isThenable } from "@revoada/fabric/util";
 
 /** A topology threw, or gave an invalid answer; nothing was decided. */
@@ -31,7 +32,7 @@ export function checkedTopology(topology: TopologyStrategy): TopologyStrategy {
     }
     if (!isThenable(result)) return result;
     // Nobody awaits it, and a rejection would end the process.
-    result.then(undefined, () => undefined);
+    result.then(undefined, ignore("the error below is thrown"));
     throw new BrokenTopologyError(topology.name, `failed in ${method}: expected its result, got a promise`);
   };
   const mismatch = (method: keyof TopologyStrategy, expected: string, value: unknown): BrokenTopologyError =>
