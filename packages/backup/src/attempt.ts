@@ -3,7 +3,7 @@ import { isFabricError } from "@revoada/fabric";
 import { ignore } from "@revoada/fabric/unstable/failures";
 import { messageOf, toHex } from "@revoada/fabric/util";
 import { copiesIn } from "./core/listing.ts";
-import { gapsOf, reportOf } from "./core/manifest.ts";
+import { gapsOf, lacksOnlyChoices, reportOf } from "./core/manifest.ts";
 import type { BackupReport, BackupState } from "./core/types.ts";
 import { NoRoomError, writeBackup } from "./create.ts";
 import { retain } from "./deletion.ts";
@@ -15,15 +15,19 @@ import { maxErrorLength, readBackupState, updateState } from "./store.ts";
 
 /** Each freezes pods again. */
 const maxPasses = 4;
+/** The state is one value of the catalog. */
+const maxEmptyPaths = 1_000;
 
 type Attempt = NonNullable<BackupState["attempt"]>;
 
 export function nextAttempt({ nodeName, clock }: BackupHost, { attempt }: BackupState): Attempt {
-  return { node: nodeName, count: (attempt?.count ?? 0) + 1, startedMs: clock.wallMs(), error: attempt?.error };
+  const { count = 0, error, lacksChoice, failedMs } = attempt ?? {};
+  const hasFailed = !lacksChoice || failedMs === undefined;
+  return { node: nodeName, count: hasFailed ? count + 1 : 1, startedMs: clock.wallMs(), error, lacksChoice };
 }
 
-export function failed({ clock }: BackupHost, attempt: Attempt, error: unknown): Attempt {
-  return { ...attempt, failedMs: clock.wallMs(), error: messageOf(error).slice(0, maxErrorLength) };
+export function failed({ clock }: BackupHost, attempt: Attempt, error: unknown, lacksChoice?: true): Attempt {
+  return { ...attempt, lacksChoice, failedMs: clock.wallMs(), error: messageOf(error).slice(0, maxErrorLength) };
 }
 
 /**
@@ -72,6 +76,7 @@ export async function attemptBackup(
   if (!isConfigured) await restic.openOrCreate();
   const attempt = nextAttempt(host, before);
   await record({ attempt });
+  let lacksChoice: true | undefined;
   try {
     // Never created here: its disk may not be mounted.
     if (isConfigured) await restic.unlock();
@@ -80,9 +85,12 @@ export async function attemptBackup(
     const success = { id, startedMs, bytes, finishedMs: host.clock.wallMs() };
     const made = Object.fromEntries(copiesIn(manifest).map(({ uid }) => [uid, { id, startedMs }]));
     const copies = { ...(await readBackupState(host.catalog)).copies, ...made };
-    await record(state === "whole" ? { copies, success, attempt: undefined, obstacle: undefined } : { copies });
+    const empty = (manifest.paths ?? []).flatMap(({ name, hasNoData }) => (hasNoData ? name : []));
+    const found = { copies, emptyPaths: empty.length === 0 ? undefined : empty.slice(0, maxEmptyPaths) };
+    await record(state === "whole" ? { ...found, success, attempt: undefined, obstacle: undefined } : found);
     const { error: retentionError } = isConfigured ? await retain(job, lock, { isConfigured, made: id }) : {};
     if (retentionError !== before.retentionError) await record({ retentionError });
+    lacksChoice = lacksOnlyChoices(manifest) || undefined;
     if (state !== "whole")
       throw new BackupError("BACKUP_PARTIAL", `backup ${id} is partial; it lacks ${gapsOf(manifest).join("; ")}`);
     host.logger.info("made a backup", { id, bytes });
@@ -91,7 +99,7 @@ export async function attemptBackup(
     if (!cancelled()) host.logger.warn("the backup failed", { error });
     // If this is not recorded, the attempt counts as interrupted.
     if (cancelled() || !job.signal.aborted)
-      await record({ attempt: cancelled() ? before.attempt : failed(host, attempt, error) }).catch(
+      await record({ attempt: cancelled() ? before.attempt : failed(host, attempt, error, lacksChoice) }).catch(
         ignore("the original error is thrown"),
       );
     throw job.signal.reason ?? error;

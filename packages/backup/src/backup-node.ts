@@ -34,12 +34,15 @@ import { verifyBackup, verifyNewest } from "./verify.ts";
 import type { ExportOrder } from "./volume-export.ts";
 import { removeTrial } from "./volume-trial.ts";
 
+/** The answer to a probe, from a release whose backups have the paths of machines. Earlier ones give none. */
+export const pathsAnswer = "paths";
 const progressMs = 250;
 const stopMs = 10_000;
 
 /** Work in one queue runs in turn, so that that of a caller who is gone has ended before a sweep or the next hook. No restore waits for a hook. */
 function queueOf({ verb, order }: Request): string | undefined {
-  if (["check-volumes", "room", "pool-room"].includes(verb)) return undefined;
+  if (["check-volumes", "room", "pool-room", "inspect-path", "examine-path", "pack-left-out"].includes(verb))
+    return undefined;
   if (verb === "export") return `export ${(order as ExportOrder).volumes[0]?.name}`;
   return verb === "try" ? "try" : "restore";
 }
@@ -114,7 +117,7 @@ export class BackupNode implements AsyncDisposable {
     }
     switch (verb) {
       case "probe":
-        return this.#probe(order as Partial<BackupSettings>, call);
+        return this.#probe(order as Partial<BackupSettings>, call).then(() => pathsAnswer);
       case "locate":
         return this.#locate(order as Partial<BackupSettings>, call);
       case "check":

@@ -2,7 +2,7 @@ import { PassThrough } from "node:stream";
 import { type Duplex, isFabricError, NodeRestrictedError, type OverviewRepository } from "@revoada/fabric";
 import { ignore } from "@revoada/fabric/unstable/failures";
 import { messageOf, sleep, unlessAborted, waitAtMost } from "@revoada/fabric/util";
-import { BackupNode } from "./backup-node.ts";
+import { BackupNode, pathsAnswer } from "./backup-node.ts";
 import type { Call } from "./calls.ts";
 import { configure, notConfigured, removeSettings } from "./configure.ts";
 import {
@@ -35,7 +35,7 @@ import { BackupError, isUnknownVerb } from "./errors.ts";
 import type { BackupHost } from "./host.ts";
 import { isTrusted, mayRunRestic } from "./nodes.ts";
 import { isDirectory } from "./repository-directory.ts";
-import { Schedule, statusNow } from "./schedule.ts";
+import { adoptDefaults, Schedule, statusNow } from "./schedule.ts";
 import { maxErrorLength, readBackupState, updateState } from "./store.ts";
 
 const probeMs = 20_000;
@@ -66,7 +66,7 @@ export interface Backups {
   configure(order: ConfigureOrder, options?: BackupCallOptions): Promise<BackupOverview>;
   /** Forgets the repository, its password, the schedule and the last outcome. Deletes no backup. */
   unconfigure(): Promise<BackupOverview>;
-  /** Rejects with `BACKUP_PARTIAL` if the backup was stored without a volume or blob. */
+  /** Rejects with `BACKUP_PARTIAL` if the backup was stored without data that nobody chose to leave out. */
   create(order?: RepositoryOrder, options?: BackupCallOptions): Promise<BackupReport>;
   /** Those of all clusters in the repository, oldest first. */
   list(order?: RepositoryOrder, options?: BackupCallOptions): Promise<readonly ListedBackup[]>;
@@ -97,6 +97,8 @@ export function openBackups(host: BackupHost): BackupService {
   return new Service(host);
 }
 
+type Probed = BackupOverview["masters"][number] & { readonly knowsPaths?: boolean };
+
 function answerOf(item: object): FileAnswer {
   // The bytes of a call are valid only until they have been emitted.
   if (item instanceof Uint8Array) return { bytes: Buffer.from(item) };
@@ -115,6 +117,7 @@ class Service implements BackupService {
   async status(): Promise<BackupOverview> {
     this.#requireTrusted();
     const { catalog, clock } = this.#host;
+    await adoptDefaults(this.#host, await readBackupState(catalog));
     const before = await readBackupState(catalog);
     const { settings } = before;
     if (settings === undefined) return { ...statusNow(this.#host, before), masters: [] };
@@ -130,7 +133,7 @@ class Service implements BackupService {
       )) === undefined;
     return {
       ...(isUnchecked && { isUnchecked }),
-      masters: await probes,
+      masters: (await probes).map(({ knowsPaths: _, ...master }) => master),
       ...statusNow(this.#host, await readBackupState(catalog)),
     };
   }
@@ -304,11 +307,15 @@ class Service implements BackupService {
     const settings = repository === undefined ? (await readBackupState(this.#host.catalog)).settings : {};
     if (settings === undefined) throw notConfigured();
     const problems: string[] = [];
+    let earlier: string | undefined;
     for (const node of repository === undefined ? this.#masters() : [this.#host.nodeName]) {
-      const { problem } = await this.#probe(node, settings);
-      if (problem === undefined) return node;
-      problems.push(`on ${node}: ${problem}`);
+      const { problem, knowsPaths } = await this.#probe(node, settings);
+      if (problem !== undefined) problems.push(`on ${node}: ${problem}`);
+      else if (knowsPaths) return node;
+      // It would call a backup whole that lacks the paths of machines.
+      else earlier ??= node;
     }
+    if (earlier !== undefined) return earlier;
     throw new BackupError("BACKUP_NO_REPOSITORY", `cannot use the repository ${problems.join("; ")}`);
   }
 
@@ -326,9 +333,9 @@ class Service implements BackupService {
       .catch(ignore("backup status says why a master cannot use the repository"));
   }
 
-  #probe(node: string, order: Partial<BackupSettings>): Promise<BackupOverview["masters"][number]> {
+  #probe(node: string, order: Partial<BackupSettings>): Promise<Probed> {
     return this.#node.ask(node, { verb: "probe", order }, { signal: AbortSignal.timeout(probeMs) }).then(
-      () => ({ node }),
+      (answer) => ({ node, knowsPaths: answer === pathsAnswer }),
       (error: unknown) => ({ node, problem: messageOf(error) }),
     );
   }

@@ -1,6 +1,10 @@
 import { InvalidValueError } from "@revoada/fabric";
 import { nextTime } from "@revoada/workload/unstable/next-time";
 import { parseCronSchedule } from "@revoada/workload/objects";
+import { listAppData } from "./app-data.ts";
+import { changedChoices } from "./core/choices.ts";
+import { defaultSchedule, defaultVerifySchedule, withDefaultSchedules } from "./core/default-schedules.ts";
+import { entriesOf } from "./core/manifest.ts";
 import { withoutCredentials } from "./core/orders.ts";
 import type { BackupRetention, BackupSettings, BackupState, ConfigureOrder } from "./core/types.ts";
 import { defaultMaxFreezeMs } from "./create.ts";
@@ -9,7 +13,7 @@ import type { BackupHost } from "./host.ts";
 import { takeLock } from "./lock.ts";
 import { fingerprintOf } from "./repository-directory.ts";
 import { Restic } from "./restic.ts";
-import { updateState } from "./store.ts";
+import { readBackupState, updateState } from "./store.ts";
 
 const defaultRetention: BackupRetention = { last: 3, daily: 7, weekly: 4, monthly: 0 };
 
@@ -42,6 +46,10 @@ export async function configure(host: BackupHost, order: ConfigureOrder, signal:
   const nowMs = host.clock.wallMs();
   checkSchedule("schedule", order.schedule, nowMs);
   checkSchedule("verifySchedule", order.verifySchedule, nowMs);
+  const stored = await readBackupState(host.catalog);
+  const known = (order.exclude ?? order.include) === undefined ? [] : entriesOf(await listAppData(host, stored));
+  // A wrong name must not leave a new repository behind.
+  changedChoices(stored.settings, order, known);
   // A running backup would be recorded as one in the new repository.
   await using _ = repository && (await takeLock(host, "change of the repository"));
   if (repository !== undefined) await new Restic(host, repository, signal).openOrCreate();
@@ -50,16 +58,20 @@ export async function configure(host: BackupHost, order: ConfigureOrder, signal:
     fingerprint: await fingerprintOf(repository.location),
   };
   const change = (state: BackupState): BackupState => {
-    const { settings: before, restoredFrom } = state;
+    const { settings: before, restoredFrom } = withDefaultSchedules(state, nowMs);
     const { location, fingerprint } = given ?? before ?? {};
     if (location === undefined) throw notConfigured();
-    const schedule = order.schedule === "off" ? undefined : (order.schedule ?? before?.schedule);
+    const asked = order.schedule ?? (before === undefined ? defaultSchedule : before.schedule);
+    const schedule = asked === "off" ? undefined : asked;
+    const verifySchedule = order.verifySchedule ?? (before === undefined ? defaultVerifySchedule : undefined);
     const isSame = location === before?.location && fingerprint === before.fingerprint;
     const settings: BackupSettings = {
       location,
       fingerprint,
       schedule,
-      verify: changedVerification(before?.verify, order.verifySchedule, nowMs),
+      verify: changedVerification(before?.verify, verifySchedule, nowMs),
+      hasDefaults: true,
+      ...changedChoices(before, order, known),
       sinceMs: isSame && schedule === before.schedule ? before.sinceMs : nowMs,
       changedMs: nowMs,
       keep: { ...defaultRetention, ...before?.keep, ...order.keep },

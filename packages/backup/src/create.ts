@@ -6,15 +6,19 @@ import { unlessCode } from "@revoada/fabric/unstable/failures";
 import { messageOf, toHex, unlessAborted, waitAtMost } from "@revoada/fabric/util";
 import { isMemberNode } from "@revoada/workload/conventions";
 import type { Node, Pod } from "@revoada/workload/objects";
+import { listAppData } from "./app-data.ts";
 import { sizeCheck } from "./archive-size.ts";
 import type { Call } from "./calls.ts";
 import { selectorOf } from "./core/kinds.ts";
-import { copiesIn, copyTags, manifestTags, partTags } from "./core/listing.ts";
+import { copiesIn, copyTags, lacksChoiceTag, manifestTags, partTags } from "./core/listing.ts";
 import {
   contentPart,
   gapsOf,
+  isPathEntry,
+  lacksOnlyChoices,
   type Manifest,
   manifestFile,
+  notFrozen,
   type Part,
   partsOf,
   resourcesPart,
@@ -29,8 +33,9 @@ import { BackupError, roomAdvice } from "./errors.ts";
 import type { BackupHost } from "./host.ts";
 import type { Job } from "./job.ts";
 import { listObjects, listVolumes } from "./objects.ts";
+import { surveyPaths } from "./paths/survey.ts";
 import type { Program } from "./program.ts";
-import type { ArchiveStart } from "./volume-export.ts";
+import type { ArchiveStart, ChangedPaths } from "./volume-export.ts";
 
 export const defaultMaxFreezeMs = 600_000;
 const maxSnapshotAttempts = 10;
@@ -141,7 +146,7 @@ async function exportFrom(
   } = job;
   const silence = new AbortController();
   const signal = AbortSignal.any([job.signal, silence.signal]);
-  const [namespace = ""] = volumes[0]?.name.split("/") ?? [];
+  const [namespace = ""] = volumes.flatMap((one) => (isPathEntry(one) ? one.namespaces : one.name.split("/")));
   const spentMs = job.hookTimes.get(namespace) ?? 0;
   let hasMoved = true;
   const emit: typeof take = async (item) => {
@@ -166,12 +171,21 @@ async function exportFrom(
   throw silence.signal.reason;
 }
 
+/** The directory of a volume that has moved is deleted, perhaps while it was read. */
+async function requireUnmoved(host: BackupHost, volumes: readonly VolumeEntry[]): Promise<void> {
+  const now = new Map((await listVolumes(host)).map((one) => [one.volume, one]));
+  const hasMoved = ({ without: _, ...one }: VolumeEntry): boolean => !isDeepStrictEqual(one, now.get(one.volume));
+  if (volumes.some((one) => !isPathEntry(one) && hasMoved(one)))
+    throw new BackupError("BACKUP_FAILED", "it was moved or deleted meanwhile");
+}
+
 /** A volume that cannot be read makes the backup partial, so that one dead machine does not end the backups of all others. */
 export async function writeVolumes(job: Writing, volumes: readonly VolumeEntry[]): Promise<readonly VolumeEntry[]> {
   const { node = "" } = volumes[0] ?? {};
   const parts: PartWriter[] = [];
   let checkSize: ((bytes: number) => void) | undefined;
   const empty = new Set<VolumeEntry>();
+  let changed: readonly string[] = [];
   let isRepositoryAtFault = false;
   const store = (step: Promise<void> | undefined) =>
     step?.catch((error: unknown) => {
@@ -185,6 +199,7 @@ export async function writeVolumes(job: Writing, volumes: readonly VolumeEntry[]
       checkSize?.(part.bytes + item.length);
       return store(part.write(item));
     }
+    if ("changed" in item) return void (changed = [(item as ChangedPaths).changed].flat());
     await store(parts.at(-1)?.finish());
     const volume = volumes[parts.length];
     if (volume === undefined) throw new BackupError("BACKUP_FAILED", `node ${node} sent too many archives`);
@@ -197,20 +212,25 @@ export async function writeVolumes(job: Writing, volumes: readonly VolumeEntry[]
   try {
     job.begin(`copying ${volumes.map(({ name }) => name).join(", ")} on ${node}`);
     const method = await exportFrom(job, node, volumes, emit);
-    // The directory of a volume that has moved is deleted, perhaps while it was read.
-    const now = new Map((await listVolumes(job.host)).map((one) => [one.volume, one]));
-    if (volumes.some((one) => !isDeepStrictEqual(one, now.get(one.volume))))
-      throw new BackupError("BACKUP_FAILED", "it was moved or deleted meanwhile");
+    await requireUnmoved(job.host, volumes);
     await store(parts.at(-1)?.finish());
     return volumes.map((volume, at) => {
       const bytes = parts[at]?.bytes;
       return bytes
-        ? { ...volume, copy: { bytes, method }, isEmpty: empty.has(volume) }
+        ? {
+            ...volume,
+            copy: { bytes, method: changed.includes(volume.name) ? notFrozen : method },
+            isEmpty: empty.has(volume),
+          }
         : { ...volume, error: `node ${node} sent no archive` };
     });
   } catch (error) {
     if (isRepositoryAtFault || job.signal.aborted) throw error;
-    return volumes.map((volume) => ({ ...volume, error: messageOf(error).slice(0, maxTextLength) }));
+    const failed = volumes.map((volume) => ({ ...volume, error: messageOf(error).slice(0, maxTextLength) }));
+    // A path that cannot be read must not cost the claims of its pod their backup. No file can be stored twice.
+    const claims = volumes.filter((one) => !isPathEntry(one));
+    if (parts.length > 0 || claims.length === 0 || claims.length === volumes.length) return failed;
+    return [...(await writeVolumes(job, claims)), ...failed.filter(isPathEntry)];
   } finally {
     await parts.at(-1)?.[Symbol.asyncDispose]();
   }
@@ -246,14 +266,37 @@ async function writeGroups(
   return entries;
 }
 
+/** Copies the volumes and the paths, and returns them all, also those that it leaves out. */
+async function writeData(
+  job: Writing,
+  listed: readonly VolumeEntry[],
+  state: BackupState,
+  tooLarge: readonly string[],
+): Promise<Pick<Manifest, "volumes" | "paths">> {
+  const data = await listAppData(job.host, state, listed);
+  const all = [...data.volumes, ...(await surveyPaths(job, data.paths, state, job.maxFreezeMs))];
+  const pods = await listObjects<Pod>(job.host, "Pod");
+  const isWanted = ({ excluded, error }: VolumeEntry): boolean => (excluded ?? error) === undefined;
+  const isLive = (one: VolumeEntry): boolean => isPathEntry(one) && one.isLive === true;
+  const frozen = all.filter((one) => isWanted(one) && !isLive(one));
+  const groups = [
+    ...inCopyOrder(copiedTogether(frozen, pods), pods, state.copies),
+    // They are the large ones, and the first to be left out of a full repository.
+    ...all.filter((one) => isWanted(one) && isLive(one)).map((one) => [one]),
+  ];
+  const entries = [...all.filter((one) => !isWanted(one)), ...(await writeGroups(job, groups, tooLarge))];
+  return { volumes: entries.filter((one) => !isPathEntry(one)), paths: entries.filter(isPathEntry) };
+}
+
 /** It lacks the volumes named in `tooLarge`. */
 export async function writeBackup(
   given: Job,
   id: string,
-  { settings, copies }: BackupState,
+  before: BackupState,
   tooLarge: readonly string[],
 ): Promise<{ readonly summary: BackupSummary; readonly manifest: Manifest }> {
   const { host } = given;
+  const { settings } = before;
   const name = { id, cluster: host.clusterId, startedMs: host.clock.wallMs() };
   const job = {
     ...given,
@@ -265,20 +308,17 @@ export async function writeBackup(
   // Keys are only ever added, so these open all of the snapshot.
   const keys = await host.keys.exportKeys();
   const nodes = (await listObjects<Node>(host, "Node")).filter(isMemberNode);
-  const pods = await listObjects<Pod>(host, "Pod");
-  const volumes = all.filter(({ excluded }) => excluded !== undefined);
   const programs = await Promise.all(
     programKinds.map(selectorOf).map(({ kind, group }) => listObjects(host, kind, group)),
   );
-  const included = all.filter(({ excluded }) => excluded === undefined);
-  volumes.push(...(await writeGroups(job, inCopyOrder(copiedTogether(included, pods), pods, copies), tooLarge)));
+  const data = await writeData(job, all, before, tooLarge);
   const manifest: Manifest = {
     version: 1,
     keys,
     settings,
     nodes,
-    volumes,
-    omitted: omittedData(programs.flat()),
+    ...data,
+    omitted: omittedData(programs.flat(), data.paths),
     ...resources,
     ...(await writeContent(job, hashes)),
   };
@@ -288,7 +328,11 @@ export async function writeBackup(
   job.begin("keys and manifest");
   await job.restic.writeWhole(
     manifestFile,
-    [...manifestTags(summary, parts.length, settings?.changedMs), ...copyTags(copiesIn(manifest))],
+    [
+      ...manifestTags(summary, parts.length, settings?.changedMs),
+      ...copyTags(copiesIn(manifest)),
+      ...(lacksOnlyChoices(manifest) ? [lacksChoiceTag] : []),
+    ],
     JSON.stringify(manifest),
   );
   return { summary, manifest };

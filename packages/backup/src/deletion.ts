@@ -1,14 +1,14 @@
 /** Deletes backups, by retention or by name. */
 import { messageOf } from "@revoada/fabric/util";
+import { listAppData } from "./app-data.ts";
 import { hadLaterSettings, snapshotOf, type StoredBackup } from "./core/listing.ts";
-import { manifestFile } from "./core/manifest.ts";
+import { entriesOf, manifestFile } from "./core/manifest.ts";
 import { expiredBackups, newestCopies, ofCluster, recordedCopies, recordedSuccess } from "./core/retention.ts";
 import type { BackupState, BackupSummary, DeleteOrder } from "./core/types.ts";
 import { BackupError } from "./errors.ts";
 import { inventory } from "./inventory.ts";
 import type { Job } from "./job.ts";
 import type { Lock } from "./lock.ts";
-import { listVolumes } from "./objects.ts";
 import { reclaim } from "./reclaim.ts";
 import { maxErrorLength, readBackupState, updateState } from "./store.ts";
 
@@ -32,9 +32,10 @@ export async function retain(
   const { host, restic } = job;
   try {
     const own = ofCluster(await inventory(restic, { isStrict: true }), host.clusterId);
-    const volumes = (await listVolumes(host)).filter(({ excluded }) => excluded === undefined);
     // They may have changed during the backup.
-    const { settings, verification } = isConfigured ? await readBackupState(host.catalog) : {};
+    const state = isConfigured ? await readBackupState(host.catalog) : {};
+    const { settings, verification } = state;
+    const volumes = entriesOf(await listAppData(host, state)).filter(({ excluded }) => excluded === undefined);
     const nowMs = host.clock.wallMs();
     const isOutdated = settings !== undefined && hadLaterSettings(own, settings.changedMs ?? 0, nowMs);
     const unneeded =

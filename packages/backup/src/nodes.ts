@@ -7,6 +7,10 @@ export function isTrusted({ nodes }: BackupHost, node: NodeId): boolean {
   return record !== undefined && record.limitedTo === undefined;
 }
 
+export function isTrustedName(host: BackupHost, name: string | undefined): boolean {
+  return host.nodes.list().some((one) => one.name === name && isTrusted(host, one.id));
+}
+
 export function onlyVotes({ facts }: ClusterNode): boolean {
   return facts.get(voteOnlyKey) === "1";
 }

@@ -1,4 +1,4 @@
-import type { ObjectListOptions } from "@revoada/fabric";
+import type { CatalogObject, ObjectListOptions } from "@revoada/fabric";
 import { storedFault, usableObject } from "@revoada/workload/controller";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import type { VolumeEntry } from "./core/manifest.ts";
@@ -11,11 +11,12 @@ export async function listObjects<T extends KubernetesObject>(
   { objects }: Pick<BackupHost, "objects">,
   kind: string,
   group = "",
+  isWanted: (item: CatalogObject) => boolean = () => true,
 ): Promise<T[]> {
   const all: T[] = [];
   for (let from: ObjectListOptions = {}; ;) {
     const { items, next, revision } = await objects.list({ group, kind }, { limit: 100, count: false, ...from });
-    for (const item of items) if (storedFault(item) === undefined) all.push(usableObject<T>(item));
+    for (const item of items) if (isWanted(item) && storedFault(item) === undefined) all.push(usableObject<T>(item));
     if (next === undefined) return all;
     from = { after: next, revision };
   }
@@ -26,6 +27,6 @@ export function volumesOf({ volumes, nodeName }: BackupHost): BackupVolumes {
   throw new BackupError("BACKUP_REFUSED", `node ${nodeName} runs no workloads`);
 }
 
-export async function listVolumes(host: BackupHost): Promise<readonly VolumeEntry[]> {
+export async function listVolumes(host: Pick<BackupHost, "objects">): Promise<readonly VolumeEntry[]> {
   return volumeEntries(await listObjects(host, "PersistentVolume"), await listObjects(host, "PersistentVolumeClaim"));
 }

@@ -1,6 +1,7 @@
 import { isFromFuture } from "@revoada/fabric/unstable/time";
-import { snapshotOf, type StoredBackup, type StoredCopy } from "./core/listing.ts";
-import type { Manifest, Part } from "./core/manifest.ts";
+import { isPathName, quoted } from "./core/data-names.ts";
+import { isFaultless, snapshotOf, type StoredBackup, type StoredCopy } from "./core/listing.ts";
+import type { Manifest, Part, PathEntry } from "./core/manifest.ts";
 import { newestCopies, ofCluster } from "./core/retention.ts";
 import type { BackupSummary } from "./core/types.ts";
 import { BackupError } from "./errors.ts";
@@ -20,18 +21,24 @@ export interface OpenedBackup {
 
 type Wants = (volumeName: string) => boolean;
 
+const kindOfName = (name: string): string => (isPathName(name) ? "path" : "claim");
+
 function notFound(id: string): Error {
   const what = id === "latest" ? "whole backup" : `backup ${id}`;
   return new BackupError("BACKUP_NOT_FOUND", `the repository has no ${what}; see revoada backup list`);
 }
 
-/** The newest of one cluster's backups that is whole, or has all wanted volumes. */
+/** The newest of one cluster's backups in which nothing failed, or that has all wanted volumes. */
 async function latestOf({ restic }: Job, own: readonly StoredBackup[], wants: Wants | undefined) {
   for (const backup of own.toReversed()) {
-    if (backup.summary.state === "whole") return backup;
+    if (isFaultless(backup)) return backup;
     if (wants === undefined || backup.summary.state !== "partial") continue;
-    if (backup.copies?.some(({ name }) => wants(name)) === false) continue;
-    const wanted = (await readManifest(restic, backup)).volumes.filter(({ name }) => wants(name));
+    if (backup.copies?.some(({ name }) => wants(name) || isPathName(name)) === false) continue;
+    const { volumes, paths = [] } = await readManifest(restic, backup);
+    // To a caller that wants a namespace, a path is a volume of each namespace that writes to it.
+    const isWanted = ({ name, namespaces }: PathEntry): boolean =>
+      wants(name) || namespaces.some((namespace) => wants(`${namespace}/${name}`));
+    const wanted = [...volumes.filter(({ name }) => wants(name)), ...paths.filter(isWanted)];
     if (wanted.some(({ copy }) => copy !== undefined) && wanted.every(({ error }) => error === undefined))
       return backup;
   }
@@ -68,9 +75,12 @@ function passedOver(own: readonly StoredBackup[], chosen: StoredBackup, wants: W
   return [
     ...later.map(({ summary }) => `the later backup ${summary.id} is ${summary.state}`),
     ...[...newer].map(
-      ([name, id]) => `${name} has a newer copy; run: revoada backup restore ${id} --claim ${name} --replace`,
+      ([name, id]) =>
+        `${name} has a newer copy; run: revoada backup restore ${id} --${kindOfName(name)} ${quoted(name)} --replace`,
     ),
-    ...others.map((copy) => `backup ${copy.backup.summary.id} has ${kindOf(copy)} of the claim ${copy.name}`),
+    ...others.map(
+      (copy) => `backup ${copy.backup.summary.id} has ${kindOf(copy)} of the ${kindOfName(copy.name)} ${copy.name}`,
+    ),
   ];
 }
 

@@ -1,13 +1,14 @@
 /** Finds out whether the next backup can work, on the master that would run it. */
 import { isDeepStrictEqual } from "node:util";
 import { messageOf, unlessAborted, waitAtMost } from "@revoada/fabric/util";
+import { listAppData } from "./app-data.ts";
+import { entriesOf, isPathEntry } from "./core/manifest.ts";
 import { recordedCopies, recordedSuccess } from "./core/retention.ts";
 import type { BackupState } from "./core/types.ts";
 import { isUnknownVerb } from "./errors.ts";
 import { inventory } from "./inventory.ts";
 import type { Job } from "./job.ts";
 import { lockHolder } from "./lock.ts";
-import { listVolumes } from "./objects.ts";
 import { checkDirectory, isDirectory } from "./repository-directory.ts";
 import { readBackupState, updateState } from "./store.ts";
 
@@ -34,9 +35,11 @@ async function open({ host, restic }: Job, before: BackupState): Promise<void> {
   );
 }
 
-async function volumeObstacles(job: Job): Promise<readonly string[]> {
-  const included = (await listVolumes(job.host)).filter(({ excluded }) => excluded === undefined);
-  const checks = [...Map.groupBy(included, ({ node = "" }) => node)].map(async ([node, volumes]) => {
+async function volumeObstacles(job: Job, state: BackupState): Promise<readonly string[]> {
+  const included = entriesOf(await listAppData(job.host, state)).filter(({ excluded }) => excluded === undefined);
+  const checks = [...Map.groupBy(included, ({ node = "" }) => node)].map(async ([node, entries]) => {
+    // A path need not exist, and is copied also without a freezer.
+    const volumes = entries.filter((one) => !isPathEntry(one));
     const end = new AbortController();
     const signal = AbortSignal.any([job.signal, end.signal]);
     const verdict = job.ask(node, "check-volumes", volumes, { signal }).then(
@@ -57,7 +60,7 @@ export class Readiness {
   async obstacles(job: Job, isFresh: boolean): Promise<readonly string[]> {
     const state = await readBackupState(job.host.catalog);
     const ofRepository = this.#repositoryObstacles(job, state, isFresh).catch((error: unknown) => [messageOf(error)]);
-    const found = await unlessAborted(Promise.all([ofRepository, volumeObstacles(job)]), job.signal);
+    const found = await unlessAborted(Promise.all([ofRepository, volumeObstacles(job, state)]), job.signal);
     return found.flat();
   }
 

@@ -6,6 +6,7 @@ import { messageOf, Notifier, sleep } from "@revoada/fabric/util";
 import { keepWatching, type TaskContext } from "@revoada/workload/controller";
 import { nextTime } from "@revoada/workload/unstable/next-time";
 import { failed, nextAttempt } from "./attempt.ts";
+import { withDefaultSchedules } from "./core/default-schedules.ts";
 import { statusOf } from "./core/status.ts";
 import type { BackupState, BackupStatus } from "./core/types.ts";
 import type { BackupHost } from "./host.ts";
@@ -19,6 +20,13 @@ const recheckMs = 2_000;
 export function statusNow(host: BackupHost, state: BackupState): BackupStatus {
   const next = (schedule: string, afterMs: number): number | undefined => nextTime(schedule, undefined, afterMs);
   return statusOf(state, { nowMs: host.clock.wallMs(), running: lockHolder(host), nextTime: next });
+}
+
+/** Stores the default schedules if the settings are those of an earlier release. */
+export async function adoptDefaults({ catalog, clock }: BackupHost, known: BackupState): Promise<void> {
+  const nowMs = clock.wallMs();
+  if (withDefaultSchedules(known, nowMs) !== known)
+    await updateState(catalog, (state) => withDefaultSchedules(state, nowMs));
 }
 
 export interface ScheduledWork {
@@ -51,6 +59,11 @@ export class Schedule {
     const stopMeasuring = metrics.beforeRead?.(() => this.#measure());
     void keepWatching("failed to watch the state of backups", this.#context, () => this.#watch());
     while (!signal.aborted) {
+      if (this.#state.settings !== undefined && this.#state.settings.hasDefaults !== true) {
+        await adoptDefaults(this.#host, this.#state).catch(ignore("the next round tries again"));
+        await sleep(recheckMs, this.#context);
+        continue;
+      }
       const { nextMs = Infinity, nextVerificationMs = Infinity, running } = this.status() ?? {};
       const waitMs = Math.min(nextMs, nextVerificationMs) - clock.wallMs();
       if (waitMs <= 0) {

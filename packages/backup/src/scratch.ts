@@ -5,7 +5,7 @@ import type { BackupHost } from "./host.ts";
 
 type Host = Pick<BackupHost, "directory">;
 
-export function folderOf({ directory }: Host, name: "cache" | "empty" | "tmp" | "view"): string {
+export function folderOf({ directory }: Host, name: "cache" | "empty" | "staged-paths" | "tmp" | "view"): string {
   return join(directory, "backup-work", name);
 }
 

@@ -12,6 +12,7 @@ import { replicationStep, type Storage } from "./core/storage.ts";
 import type { RestoreOrder } from "./core/types.ts";
 import { BackupError, isUnknownVerb } from "./errors.ts";
 import type { Job } from "./job.ts";
+import { keepLeftOut, withLeftOut } from "./left-out.ts";
 import type { Lock } from "./lock.ts";
 import { listVolumes, volumesOf } from "./objects.ts";
 import type { OpenedBackup } from "./opened-backup.ts";
@@ -102,15 +103,21 @@ async function fillPool(
   const order = { claim: { namespace, name }, node, sizeBytes, className, parameters, lease: lock.lease };
   const id = await pools.record(order, job.signal);
   const fill = (): Promise<boolean> =>
-    job.ask(node, "fill-pool", { id, isEmpty: volume.copy === undefined }, { input: backup.read(volumePart(volume)) });
+    job.ask(
+      node,
+      "fill-pool",
+      { id, isEmpty: volume.copy === undefined },
+      { input: withLeftOut(job, volume, backup.read(volumePart(volume))) },
+    );
   if ((await fill()) || (await fill())) return standbyPlace(id);
   throw new BackupError("BACKUP_FAILED", "its pool does not take the files");
 }
 
 async function fillDirectory({ job, backup, order }: Staging, volume: VolumeEntry, node: string): Promise<string> {
   const { name, copy } = volume;
-  const input = backup.read(volumePart(volume));
+  const input = withLeftOut(job, volume, backup.read(volumePart(volume)));
   const path = checkedDirectory(node, await job.ask(node, "stage", { name, isEmpty: copy === undefined }, { input }));
+  await keepLeftOut(job, volume, path);
   await markIfUnsound(job, volume, { node, path }, order);
   return path;
 }

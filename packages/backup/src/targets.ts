@@ -9,6 +9,7 @@ import type { PoolRoom, RestoreOrder } from "./core/types.ts";
 import { BackupError, isUnknownVerb } from "./errors.ts";
 import type { BackupHost } from "./host.ts";
 import type { Job } from "./job.ts";
+import { leftOutNotes } from "./left-out.ts";
 import { listObjects, listVolumes } from "./objects.ts";
 import type { RestoredPools } from "./pools.ts";
 
@@ -153,8 +154,10 @@ export async function planTargets(
     earlier.length > 0
       ? `node ${earlier[0]} runs an earlier release`
       : `node ${job.host.nodeName} runs no standby volumes`;
+  const kept = await Promise.all(filled.map(({ volume }) => leftOutNotes(job, volume, pooled.has(volume.name))));
   const notes = [
     ...storageNotes(storages),
+    ...kept.flat(),
     ...overfullNotes(rooms.flatMap(({ needs }) => needs)),
     ...(standby.length === 0 || canPrepare
       ? []

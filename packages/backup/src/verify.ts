@@ -5,8 +5,19 @@ import { ignore } from "@revoada/fabric/unstable/failures";
 import { messageOf } from "@revoada/fabric/util";
 import { standbyIdAt } from "@revoada/workload/conventions";
 import type { KubernetesObject } from "@revoada/workload/objects";
+import { isPathName } from "./core/data-names.ts";
 import { kindOfRef } from "./core/kinds.ts";
-import { contentPart, gapsOf, reportOf, resourcesPart, type VolumeEntry, volumePart } from "./core/manifest.ts";
+import {
+  contentPart,
+  entriesOf,
+  gapsOf,
+  isPathEntry,
+  labelOf,
+  reportOf,
+  resourcesPart,
+  type VolumeEntry,
+  volumePart,
+} from "./core/manifest.ts";
 import type { BackupOrder, BackupReport, BackupState } from "./core/types.ts";
 import { BackupError, isUnknownVerb } from "./errors.ts";
 import type { Job } from "./job.ts";
@@ -46,7 +57,7 @@ async function verifyPools(
   const { host } = job;
   const present = await listVolumes(host);
   const warnings: string[] = [];
-  const ofClaims = copies.filter(({ name, volume }) => name !== volume);
+  const ofClaims = copies.filter((one) => one.name !== one.volume && !isPathEntry(one));
   for (const [namespace, own] of Map.groupBy(ofClaims, ({ name }) => name.split("/")[0])) {
     const now = present.filter(({ name }) => own.some((one) => one.name === name));
     if ([...own, ...now].every(({ path }) => standbyIdAt(path) === undefined)) continue;
@@ -79,16 +90,16 @@ async function verifyVolume(job: Job, backup: OpenedBackup, volume: VolumeEntry)
     } catch (error) {
       if (isUnknownVerb(error)) continue;
       if (!isFabricError(error) || job.signal.aborted) throw error;
-      const message = `volume ${volume.name} of backup ${backup.summary.id} does not restore on ${node}: ${error.message}`;
+      const message = `${labelOf(volume)} of backup ${backup.summary.id} does not restore on ${node}: ${error.message}`;
       throw new FabricError(error.code, message, { cause: error });
     }
   }
   for await (const _ of backup.read(part));
-  return [`volume ${volume.name} was read but not unpacked: no node has room to restore it`];
+  return [`${labelOf(volume)} was read but not unpacked: no node has room to restore it`];
 }
 
 /** Returns the warnings. */
-async function verifyParts(job: Job, backup: OpenedBackup, volumes = backup.manifest.volumes): Promise<string[]> {
+async function verifyParts(job: Job, backup: OpenedBackup, volumes = entriesOf(backup.manifest)): Promise<string[]> {
   const warnings: string[] = [];
   const saved = await verifyResources(job, backup);
   const copies = volumes.filter(({ copy }) => copy !== undefined);
@@ -118,19 +129,21 @@ export async function verifyNewest(job: Job): Promise<BackupReport | undefined> 
     const subject = (state: BackupState): string => JSON.stringify([state.success?.id, state.attempt?.startedMs]);
     return updateState(catalog, (state) => (subject(state) === subject(before) ? { ...state, verification } : state));
   };
-  const newest = (await listVolumes(job.host)).flatMap(({ uid = "" }) => copies[uid] ?? []);
+  const uids = [...(await listVolumes(job.host)).map(({ uid = "" }) => uid), ...Object.keys(copies).filter(isPathName)];
+  const newest = uids.flatMap((uid) => copies[uid] ?? []);
   const later = newest.filter(({ startedMs }) => startedMs > (success?.startedMs ?? 0));
   try {
     const whole = success && (await openBackup(job, success.id));
     const warnings = whole === undefined ? [] : await verifyParts(job, whole);
     for (const id of new Set(later.map((copy) => copy.id))) {
       const partial = await openBackup(job, id);
-      const volumes = partial.manifest.volumes.filter(({ uid = "" }) => copies[uid]?.id === id);
+      const volumes = entriesOf(partial.manifest).filter(({ uid = "" }) => copies[uid]?.id === id);
       warnings.push(...(await verifyParts(job, partial, volumes)));
     }
     if (whole === undefined) warnings.push("this cluster has no whole backup");
     await record({ warning: warnings.join("; ").slice(0, maxErrorLength) || undefined });
-    return whole && report(whole, warnings);
+    // While a choice is open, the last whole one only gets older.
+    return before.attempt?.lacksChoice ? undefined : whole && report(whole, warnings);
   } catch (error) {
     if (!job.signal.aborted)
       await record({ error: messageOf(error).slice(0, maxErrorLength) }).catch(ignore("the original error is thrown"));

@@ -1,18 +1,20 @@
 /** Copies volumes on the node that has them. It never sees the repository. */
+import { basename, dirname } from "node:path";
 import { isFabricError } from "@revoada/fabric";
 import { freeBytesAt } from "@revoada/fabric/node";
 import { dayMs, ReleaseStack } from "@revoada/fabric/util";
 import { standbyIdAt } from "@revoada/workload/conventions";
 import type { Pod } from "@revoada/workload/objects";
 import type { Call } from "./calls.ts";
-import { notFrozen, type VolumeEntry } from "./core/manifest.ts";
+import { isPathEntry, notFrozen, type VolumeEntry } from "./core/manifest.ts";
 import { freezeAnnotation, mayFreeze, usesAny } from "./core/volumes.ts";
 import { BackupError } from "./errors.ts";
 import { betweenHooks, hasHook } from "./hooks.ts";
 import type { BackupHost } from "./host.ts";
 import { listObjects, volumesOf } from "./objects.ts";
+import { openDirectory } from "./paths/location.ts";
 import { chunksOf, scratchFile } from "./scratch.ts";
-import { changeMark, hasUnsoundMark, isEmptyDirectory, measure } from "./volume-files.ts";
+import { changeMark, hasUnsoundMark, isEmptyDirectory, measure, type Tree } from "./volume-files.ts";
 
 const unfrozenAdvice = `back up a dump instead, with ${freezeAnnotation}: "false"`;
 
@@ -36,10 +38,17 @@ export interface ArchiveStart {
   readonly isEmpty?: boolean;
 }
 
-interface Source {
-  readonly path: string;
+/** Follows the archives if paths changed while they were read. */
+export interface ChangedPaths {
+  readonly changed: readonly string[];
+}
+
+interface Source extends Tree {
   readonly totalBytes: number;
 }
+
+/** True if the pods run on, and the copy is sound only if they happen to write nothing. */
+const isLive = ({ volumes }: ExportOrder): boolean => volumes.every((one) => isPathEntry(one) && one.isLive === true);
 
 type Copy = (mayChange: boolean, signal: AbortSignal) => Promise<void>;
 
@@ -59,7 +68,7 @@ async function quiesced(host: BackupHost, order: ExportOrder, call: Call, plan: 
   // One snapshot shows one moment by itself. Several do only if nothing writes between them.
   const isAtomic = order.volumes.length === 1 && standbyIdAt(order.volumes[0]?.path) !== undefined;
   const running = new Set(users.filter((pod) => !mayFreeze(pod)).map(({ metadata }) => metadata.uid));
-  const isFrozen = (pod: Pod): boolean => !isAtomic && isUser(pod) && !running.has(pod.metadata.uid);
+  const isFrozen = (pod: Pod): boolean => !isAtomic && !isLive(order) && isUser(pod) && !running.has(pod.metadata.uid);
   const deadline = new AbortController();
   const signal = AbortSignal.any([call.signal, deadline.signal]);
   const onSpent = async (hookMs: number): Promise<void> => {
@@ -84,6 +93,7 @@ async function quiesced(host: BackupHost, order: ExportOrder, call: Call, plan: 
     if (running.size > 0) return notFrozen;
     for (const { path = "" } of order.volumes) if (await hasUnsoundMark(path)) return notFrozen;
     if (users.length === 0) return "not in use";
+    if (isLive(order)) return "unchanged while it was read";
     const frozen = `frozen for ${((clock.monotonicMs() - startedMs) / 1000).toFixed(1)} s`;
     return users.some((pod) => hasHook(pod, "before")) ? `${frozen} after a hook` : frozen;
   });
@@ -102,7 +112,7 @@ class Archives implements AsyncDisposable {
   }
 
   /** Takes a snapshot of a standby volume now, and reads it later. */
-  async addSnapshot(id: string): Promise<void> {
+  async addSnapshot(id: string, without: Tree["without"]): Promise<void> {
     const volumes = volumesOf(this.#host);
     const snapshot = await volumes.snapshot?.(id);
     if (snapshot === undefined)
@@ -110,30 +120,31 @@ class Archives implements AsyncDisposable {
     this.#release.defer(() => snapshot[Symbol.asyncDispose]());
     this.#pending.push(async () => {
       const { signal } = this.#call;
-      const totalBytes = await measure(this.#host, snapshot.path, signal);
+      const totalBytes = await measure(this.#host, { path: snapshot.path, without }, signal);
       const isEmpty = await isEmptyDirectory(snapshot.path);
       await this.#send(
         { totalBytes, isEmpty },
-        volumes.pack(snapshot.path, signal, { mayChange: false, into: undefined }),
+        volumes.pack(snapshot.path, signal, { mayChange: false, into: undefined, without }),
       );
     });
   }
 
   /** Reads a directory now. If the disk has room its archive is written there, so that no pod waits for the network or the repository. */
   async addDirectory(
-    { path, totalBytes }: Source,
+    { path, totalBytes, without, file: name }: Source,
     { hasRoom, mayChange }: { readonly hasRoom: boolean; readonly mayChange: boolean },
     signal: AbortSignal,
   ): Promise<void> {
     const volumes = volumesOf(this.#host);
-    const isEmpty = await isEmptyDirectory(path);
+    const isEmpty = name === undefined && (await isEmptyDirectory(path));
+    const options = { mayChange, without, file: name };
     if (!hasRoom) {
       await this.flush();
-      return this.#send({ totalBytes, isEmpty }, volumes.pack(path, signal, { mayChange, into: undefined }));
+      return this.#send({ totalBytes, isEmpty }, volumes.pack(path, signal, { ...options, into: undefined }));
     }
     const file = await scratchFile(this.#host);
     this.#release.defer(() => file.close());
-    for await (const _ of volumes.pack(path, signal, { mayChange, into: file.fd }));
+    for await (const _ of volumes.pack(path, signal, { ...options, into: file.fd }));
     const { size } = await file.stat();
     this.#pending.push(() => this.#send({ totalBytes: size, isExact: true, isEmpty }, chunksOf(file)));
   }
@@ -152,30 +163,51 @@ class Archives implements AsyncDisposable {
   }
 }
 
+/** Where the files of an entry are. A path of the machine is held open, so that no program can put a link in its place. */
+async function treeOf(entry: VolumeEntry, release: ReleaseStack): Promise<Tree> {
+  const { path = "", without } = entry;
+  if (!isPathEntry(entry)) return { path, without };
+  const { resolved = path, isFile, own = [] } = entry;
+  const directory = release.use(await openDirectory(isFile ? dirname(resolved) : resolved));
+  if (isFile) return { path: directory.path, file: basename(resolved) };
+  return { path: directory.path, without: [...(without ?? []), ...own] };
+}
+
 /** Emits the archives, and returns the method. */
 export async function exportVolumes(host: BackupHost, order: ExportOrder, call: Call): Promise<string> {
+  const release = new ReleaseStack();
+  await using _ = { [Symbol.asyncDispose]: () => release.release() };
   await using archives = new Archives(host, call);
-  const paths = order.volumes.map(({ path = "" }) => path);
-  const directories = paths.filter((path) => standbyIdAt(path) === undefined);
+  const changed: string[] = [];
   // A hook may write a dump as large as the volume.
   const plan = async (): Promise<Copy> => {
-    const sources: Source[] = [];
-    for (const path of paths)
-      sources.push({ path, totalBytes: directories.includes(path) ? await measure(host, path, call.signal) : 0 });
+    const sources: (Source & { readonly entry: VolumeEntry; readonly id: string | undefined })[] = [];
+    for (const entry of order.volumes) {
+      const id = standbyIdAt(entry.path);
+      const tree = await treeOf(entry, release);
+      sources.push({ ...tree, entry, id, totalBytes: id === undefined ? await measure(host, tree, call.signal) : 0 });
+    }
     const neededBytes = 1.5 * sources.reduce((sum, { totalBytes }) => sum + totalBytes, 0);
-    const hasRoom = (await freeBytesAt(host.directory)) - neededBytes > volumesOf(host).reserveBytes;
+    const hasRoom = !isLive(order) && (await freeBytesAt(host.directory)) - neededBytes > volumesOf(host).reserveBytes;
     return async (mayChange, signal) => {
-      const mark = mayChange || directories.length === 0 ? undefined : await changeMark(host, directories, signal);
+      const marks = new Map<(typeof sources)[number], string>();
+      for (const source of sources)
+        if (!mayChange && source.id === undefined) marks.set(source, await changeMark(host, source, signal));
       for (const source of sources) {
-        const id = standbyIdAt(source.path);
-        if (id === undefined) await archives.addDirectory(source, { hasRoom, mayChange }, signal);
-        else await archives.addSnapshot(id);
+        const options = { hasRoom, mayChange: mayChange || isPathEntry(source.entry) };
+        if (source.id === undefined) await archives.addDirectory(source, options, signal);
+        else await archives.addSnapshot(source.id, source.without);
       }
-      if (mark !== undefined && mark !== (await changeMark(host, directories, signal)))
-        throw new BackupError("BACKUP_FAILED", "a program outside its pods wrote to it during the copy");
+      for (const [source, mark] of marks) {
+        if (mark === (await changeMark(host, source, signal))) continue;
+        // The programs of a machine may write to its paths at any time, which would otherwise never have a copy.
+        if (isPathEntry(source.entry)) changed.push(source.entry.name);
+        else throw new BackupError("BACKUP_FAILED", "a program outside its pods wrote to it during the copy");
+      }
     };
   };
   const method = await quiesced(host, order, call, plan);
   await archives.flush();
+  if (changed.length > 0) await call.emit?.({ changed } satisfies ChangedPaths);
   return method;
 }

@@ -13,17 +13,56 @@ const maxPathBytes = 4_000;
 /** What an entry adds to an archive, also one that takes no disk space. */
 const headerBytes = 1_536;
 
+/** A directory, and the relative paths in it that do not count. */
+export interface Tree {
+  readonly path: string;
+  readonly without?: readonly string[] | undefined;
+  /** The name of its only entry that counts. */
+  readonly file?: string | undefined;
+}
+
+const literal = (path: string): string => path.replaceAll(/[*?[\\]/g, "\\$&");
+
+/** A `find` that has yet to get its action. */
+function findIn({ path, without = [], file }: Tree): readonly string[] {
+  const pruned = without.flatMap((inner) => ["-path", literal(`${path}/${inner}`), "-prune", "-o"]);
+  return ["find", `${path}/${file ?? ""}`, ...pruned];
+}
+
+/** True if the lengths of the files add up to more than `maxBytes`. It stops there, so that a large tree is not walked. */
+export async function exceeds(
+  { clock }: BackupHost,
+  tree: Tree,
+  maxBytes: number,
+  signal: AbortSignal,
+): Promise<boolean> {
+  if (maxBytes === Infinity) return false;
+  const command = [...findIn(tree), "-type", "f", "-printf", "%s\\n"];
+  await using find = new Program(command, { clock, signal, failure: () => undefined });
+  let bytes = 0;
+  let rest = "";
+  for await (const chunk of find.output()) {
+    const lines = (rest + Buffer.from(chunk).toString()).split("\n");
+    rest = lines.pop() ?? "";
+    for (const line of lines) bytes += Number(line);
+    if (bytes > maxBytes) return true;
+  }
+  return false;
+}
+
 /** Estimates the size of a directory's archive. Rejects if that could not be unpacked. */
-export async function measure({ clock, nodeName }: BackupHost, path: string, signal: AbortSignal): Promise<number> {
+export async function measure({ clock, nodeName }: BackupHost, tree: Tree, signal: AbortSignal): Promise<number> {
+  const { path, without = [], file = "" } = tree;
   await access(path).catch(() => {
     throw new BackupError("BACKUP_FAILED", `${path} does not exist on ${nodeName}`);
   });
   // Both fail if a file vanishes meanwhile, and still go through the others.
   const options = { clock, signal, failure: () => undefined };
-  const usage = await run(["du", "-sk", `${path}/`], options);
+  const excluded = without.map((inner) => `--exclude=${literal(`${path}/${inner}`)}`);
+  const usage = await run(["du", "-sk", ...excluded, `${path}/${file}`], options);
   const tooLong = `${"?".repeat(Buffer.byteLength(path) + maxPathBytes)}*`;
   const entries = await run(
-    ["find", `${path}/`, "-path", tooLong, "-printf", "!", "-quit", "-o", "-printf", "."],
+    [...findIn(tree), "-path", tooLong, "-printf", "!", "-quit", "-o", "-printf", "."],
     options,
   );
   if (entries.endsWith("!"))
@@ -34,13 +73,9 @@ export async function measure({ clock, nodeName }: BackupHost, path: string, sig
   return 1024 * (Number.parseInt(usage, 10) || 0) + headerBytes * entries.length;
 }
 
-/** Differs after a file in the directories was written, added or removed. tar notices only a change of the file that it is reading. */
-export async function changeMark(
-  { clock }: BackupHost,
-  paths: readonly string[],
-  signal: AbortSignal,
-): Promise<string> {
-  const command = ["find", ...paths.map((path) => `${path}/`), "-printf", "%C@ %s\\n"];
+/** Differs after a file in the tree was written, added or removed. tar notices only a change of the file that it is reading. */
+export async function changeMark({ clock }: BackupHost, tree: Tree, signal: AbortSignal): Promise<string> {
+  const command = [...findIn(tree), "-printf", "%C@ %s\\n"];
   await using find = new Program(command, { clock, signal, failure: () => undefined });
   const hash = createHash("sha256");
   for await (const chunk of find.output()) hash.update(chunk);

@@ -11,6 +11,7 @@ import type { PoolRoom } from "./core/types.ts";
 import { BackupError } from "./errors.ts";
 import type { BackupHost, ClaimName } from "./host.ts";
 import { volumesOf } from "./objects.ts";
+import { sweepPaths } from "./paths/import.ts";
 import { run } from "./program.ts";
 
 export interface FillOrder {
@@ -92,4 +93,5 @@ export async function sweepStaged(host: BackupHost, used: readonly string[]): Pr
     if (used.every((path) => basename(path) !== name)) await removeTree(join(directory, name));
     await rm(join(marks, name), { force: true });
   }
+  await sweepPaths(host);
 }

@@ -44,6 +44,7 @@ export async function removeTrial({ volumes }: BackupHost): Promise<void> {
 
 /** Rejects with the reason why this node cannot copy these volumes. Freezes nothing, and runs no hook. */
 export async function checkVolumes(host: BackupHost, entries: readonly VolumeEntry[], { signal }: Call): Promise<void> {
+  if (entries.length === 0 && host.volumes === undefined) return;
   const volumes = volumesOf(host);
   const directories = entries.filter(({ path }) => standbyIdAt(path) === undefined);
   for (const { name, path = "" } of directories)
@@ -51,7 +52,7 @@ export async function checkVolumes(host: BackupHost, entries: readonly VolumeEnt
       throw new BackupError("BACKUP_FAILED", `the directory of ${name} is missing: ${path}`);
     });
   const empty = await makeFolder(host, "empty");
-  await measure(host, empty, signal);
+  await measure(host, { path: empty }, signal);
   for await (const _ of volumes.pack(empty, signal, { mayChange: false, into: undefined }));
   await volumes.checkFreezer?.((pod) => usesAny(pod, directories) && mayFreeze(pod)).catch(explainFreezer);
 }

@@ -116,8 +116,8 @@ export {
   type ObjectWrite,
 } from "./seams/objects.ts";
 export type {
-  ClusterOverview, OverviewAddress, OverviewBackup, OverviewClaimBackup, OverviewHealth, OverviewRepository,
-  OverviewVolume,
+  ClusterOverview, OverviewAddress, OverviewBackup, OverviewClaimBackup, OverviewHealth, OverviewPathBackup,
+  OverviewRepository, OverviewVolume,
 } from "./seams/overview.ts";
 export {
   type HeldPod, type MemoryMountOptions, type PodNetwork, type PodRuntime, PodRuntimeError, type PodRuntimeErrorCode,

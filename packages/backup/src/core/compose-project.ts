@@ -22,13 +22,32 @@ export function isMadeByCompose(object: KubernetesObject): boolean {
 }
 
 /** Undefined for a damaged key, which the next `up` reports. */
-function textsOf({ data }: ConfigMap, key: string): Readonly<Record<string, unknown>> | undefined {
+export function textsOf({ data }: ConfigMap, key: string): Readonly<Record<string, unknown>> | undefined {
   try {
     const value: unknown = JSON.parse(data?.[key] ?? "{}");
     return isRecord(value) ? value : undefined;
   } catch {
     return undefined;
   }
+}
+
+/** A project's record, with the nodes that stand for those of its paths. Otherwise the next `up` would take its services back to the former ones. */
+export function withRenamedNodes(record: ConfigMap, nodes: ReadonlyMap<string, string>): ConfigMap {
+  const node = (name: string): string => nodes.get(name) ?? name;
+  const place = (text: string): string => text.replace(/(?<=^node )[^:]+(?=:)/, node);
+  const changes: Readonly<Record<string, (key: string, value: string) => readonly [string, string]>> = {
+    nodes: (service, name) => [service, node(name)],
+    places: (volume, text) => [volume, place(text)],
+    backups: (text, value) => [place(text), value],
+    flags: (path, value) => [path, /^(services\..+\.)?node$/.test(path) ? node(value) : value],
+  };
+  const changed = Object.entries(changes).flatMap(([key, change]) => {
+    const before = Object.entries(textsOf(record, key) ?? {});
+    const after = before.map(([name, value]) => change(name, String(value)));
+    if (JSON.stringify(before) === JSON.stringify(after)) return [];
+    return [[key, JSON.stringify(Object.fromEntries(after), after.map(([name]) => name).toSorted(), 1)] as const];
+  });
+  return changed.length === 0 ? record : { ...record, data: { ...record.data, ...Object.fromEntries(changed) } };
 }
 
 /** What the paths of a claim's settings begin with. */

@@ -1,5 +1,6 @@
-import type { OverviewClaimBackup } from "@revoada/fabric";
+import type { OverviewClaimBackup, OverviewPathBackup } from "@revoada/fabric";
 import { controllerOf, type PersistentVolume, type PersistentVolumeClaim, timeOf } from "@revoada/workload/objects";
+import type { PathEntry, VolumeEntry } from "./manifest.ts";
 import type { BackupState } from "./types.ts";
 import { unusedVolume, volumeEntries } from "./volumes.ts";
 
@@ -15,16 +16,30 @@ export function claimBackups(
   volumes: readonly PersistentVolume[],
   claims: readonly PersistentVolumeClaim[],
   state: BackupState,
+  chosen: readonly VolumeEntry[] = volumeEntries(volumes, claims),
 ): readonly OverviewClaimBackup[] {
-  const entries = new Map(volumeEntries(volumes, claims).map((entry) => [entry.name, entry]));
+  const entries = new Map(chosen.map((entry) => [entry.name, entry]));
   const byName = new Map(volumes.map((volume) => [volume.metadata.name, volume]));
   return claims.flatMap((claim) => {
     const { namespace = "default", name } = claim.metadata;
-    const { volume: volumeName = "", excluded } = entries.get(`${namespace}/${name}`) ?? {};
+    const { volume: volumeName = "", excluded, isUnchosen } = entries.get(`${namespace}/${name}`) ?? {};
     const volume = byName.get(volumeName);
     if (volume === undefined || excluded === unusedVolume || controllerOf(claim)?.kind === "Pod") return [];
     return excluded === undefined
       ? { namespace, name, savedMs: savedMsOf(volume, state) }
-      : { namespace, name, excluded };
+      : { namespace, name, excluded, ...(isUnchosen && { isUnchosen }) };
   });
+}
+
+/** Leaves out the paths at which the last backup has found no data. */
+export function pathBackups(
+  paths: readonly PathEntry[],
+  { copies, emptyPaths }: BackupState,
+): readonly OverviewPathBackup[] {
+  return paths
+    .filter(({ name }) => emptyPaths?.includes(name) !== true)
+    .map(({ name, path, namespaces, excluded, isUnchosen }) => ({
+      ...{ name, path, namespaces },
+      ...(excluded === undefined ? { savedMs: copies?.[name]?.startedMs } : { excluded, isUnchosen }),
+    }));
 }

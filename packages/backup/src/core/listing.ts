@@ -1,5 +1,5 @@
 /** A backup is one restic snapshot for each of its files, tied together by tags. */
-import { isUnsound, type Manifest, manifestFile, volumePart } from "./manifest.ts";
+import { entriesOf, isUnsound, type Manifest, manifestFile, volumePart } from "./manifest.ts";
 import type { BackupSummary } from "./types.ts";
 
 /** As `restic snapshots --json` prints it. */
@@ -22,7 +22,15 @@ export interface StoredBackup {
   readonly snapshots: readonly Snapshot[];
   /** Undefined if it has a manifest, and what that names is not known. */
   readonly copies?: readonly StoredCopy[];
+  /** True for a partial one that lacks only data for which an owner has yet to choose. */
+  readonly lacksChoice?: boolean;
 }
+
+export const lacksChoiceTag = "lacks=choice";
+
+/** True if nothing failed in it. A gap that all backups have must not make an old whole one pass for the latest. */
+export const isFaultless = ({ summary, lacksChoice }: StoredBackup): boolean =>
+  summary.state === "whole" || lacksChoice === true;
 
 export const ownTag = "revoada";
 
@@ -40,8 +48,8 @@ export function manifestTags(summary: BackupSummary, parts: number, settingsMs =
   ];
 }
 
-export function copiesIn({ volumes }: Pick<Manifest, "volumes">): readonly StoredCopy[] {
-  const held = volumes.filter(({ copy }) => copy !== undefined);
+export function copiesIn(manifest: Pick<Manifest, "volumes" | "paths">): readonly StoredCopy[] {
+  const held = entriesOf(manifest).filter(({ copy }) => copy !== undefined);
   return held.map((one) => ({
     uid: one.uid ?? one.volume,
     name: one.name,
@@ -98,7 +106,11 @@ export function backupsOf(all: readonly Snapshot[]): readonly StoredBackup[] {
     const hasAll = new Set(snapshots.map(({ paths }) => paths[0])).size > Number(tagOf(manifest, "parts"));
     const state = !hasAll ? "incomplete" : tagOf(manifest, "state") === "whole" ? "whole" : "partial";
     const bytes = Number(tagOf(manifest, "bytes") ?? 0);
-    const backup: StoredBackup = { snapshots, summary: { id, cluster, state, bytes, startedMs: Number(started) } };
+    const backup: StoredBackup = {
+      snapshots,
+      summary: { id, cluster, state, bytes, startedMs: Number(started) },
+      ...(state === "partial" && manifest?.tags?.includes(lacksChoiceTag) && { lacksChoice: true }),
+    };
     const copies = manifest === undefined ? [] : taggedCopies(manifest);
     return [copies === undefined ? backup : withCopies(backup, copies)];
   });

@@ -1,7 +1,7 @@
 import { InvalidValueError } from "@revoada/fabric";
 import type { Node } from "@revoada/workload/objects";
 import { architectureOf } from "@revoada/workload/unstable/images";
-import { type Manifest, totalBytes } from "./manifest.ts";
+import { entriesOf, type Manifest, totalBytes } from "./manifest.ts";
 
 const runtimesOf = (node: Node | undefined): readonly string[] =>
   node?.status?.runtimeHandlers?.map(({ name = "" }) => name) ?? [];
@@ -11,15 +11,16 @@ const runtimesOf = (node: Node | undefined): readonly string[] =>
  * others and bytes. Among equals, the first of `nodes` wins. Those named in `voteOnly` stand for no node that had volumes.
  */
 export function mapNodes(
-  backup: Pick<Manifest, "nodes" | "volumes">,
+  backup: Pick<Manifest, "nodes" | "volumes" | "paths">,
   nodes: readonly Node[],
   given: Readonly<Record<string, string>> = {},
   voteOnly: readonly string[] = [],
 ): ReadonlyMap<string, string> {
   const names = nodes.map(({ metadata }) => metadata.name);
   const before = new Map(backup.nodes.map((node) => [node.metadata.name, node]));
-  const oldNames = [...new Set([...before.keys(), ...backup.volumes.flatMap(({ node }) => node ?? [])])];
-  const copies = Map.groupBy(backup.volumes, ({ node }) => node);
+  const entries = entriesOf({ ...backup, paths: backup.paths?.filter(({ copy }) => copy !== undefined) });
+  const oldNames = [...new Set([...before.keys(), ...entries.flatMap(({ node }) => node ?? [])])];
+  const copies = Map.groupBy(entries, ({ node }) => node);
   const mayStandFor = (from: string, to: string): boolean => !voteOnly.includes(to) || !copies.has(from);
   const namesakes = oldNames.filter((name) => names.includes(name) && mayStandFor(name, name));
   const map = new Map(namesakes.map((name) => [name, name]));

@@ -1,4 +1,4 @@
-/** The data that programs keep outside of claims, which no backup holds. */
+/** The data that programs keep outside of claims, and that a backup does not hold. */
 import {
   controllerOf,
   type KubernetesObject,
@@ -43,8 +43,8 @@ function programOf(object: KubernetesObject): string {
   return `${kind} ${namespace}/${name}`;
 }
 
-/** One line for each such volume of the objects of {@link programKinds}. */
-export function omittedData(programs: readonly KubernetesObject[]): readonly string[] {
+/** One line for each such volume of the objects of {@link programKinds}. A backup with `paths` names its paths and shares itself. */
+export function omittedData(programs: readonly KubernetesObject[], paths?: readonly object[]): readonly string[] {
   const lines = new Set<string>();
   const temporary = new Set<string>();
   const ofFaces = new Set<string>();
@@ -52,7 +52,7 @@ export function omittedData(programs: readonly KubernetesObject[]): readonly str
     const program = programOf(object);
     if (object.metadata.annotations?.[workerAnnotation] !== undefined) ofFaces.add(program);
     for (const volume of podSpecOf(object).volumes ?? []) {
-      const why = whyOmitted(volume);
+      const why = paths === undefined && whyOmitted(volume);
       if (why) lines.add(`volume ${volume.name} of ${program}: ${why}`);
       if (volume.emptyDir) temporary.add(program);
     }

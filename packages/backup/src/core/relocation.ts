@@ -11,6 +11,7 @@ import {
   type Pod,
 } from "@revoada/workload/objects";
 import { pinsOf, withPins } from "@revoada/workload/unstable/images";
+import { isProjectRecord, withRenamedNodes } from "./compose-project.ts";
 import { kindOf, nameOf } from "./kinds.ts";
 import type { VolumeEntry } from "./manifest.ts";
 import { programKinds } from "./omitted.ts";
@@ -67,6 +68,7 @@ function restarted(pod: Pod, { newUid, places }: Relocation): Pod | undefined {
 
 /** A pod, a workload, a volume or a claim as it is restored; undefined if it is not. */
 export function relocated(stored: KubernetesObject, relocation: Relocation): KubernetesObject | undefined {
+  if (isProjectRecord(stored)) return withRenamedNodes(stored, relocation.nodes);
   if (!relocatedKinds.includes(kindOf(stored))) return stored;
   const object = renamed(stored, relocation.nodes);
   const { kind } = object;

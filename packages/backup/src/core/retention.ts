@@ -1,6 +1,6 @@
 /** Which backups must stay. All lists are oldest first. */
 import { dayMs, fromUtcParts, toUtcParts } from "@revoada/fabric/util";
-import type { StoredBackup, StoredCopy } from "./listing.ts";
+import { isFaultless, type StoredBackup, type StoredCopy } from "./listing.ts";
 import type { BackupRetention, BackupState, ListedBackup } from "./types.ts";
 
 /** The state is one value of the catalog. */
@@ -53,14 +53,14 @@ export interface RetentionPolicy {
 
 function keptOf(backups: readonly StoredBackup[], { keep, included }: RetentionPolicy): readonly StoredBackup[] {
   const finished = backups.filter(({ summary }) => summary.state !== "incomplete");
-  const isWhole = ({ summary }: StoredBackup): boolean => summary.state === "whole";
   const histories = [...copiesByVolume(finished)]
     .filter(([uid]) => included.has(uid))
     .map(([, copies]) => copies.map(({ backup }) => backup));
   return [
-    ...keptByRules(finished.filter(isWhole), keep),
+    ...keptByRules(finished.filter(isFaultless), keep),
+    ...finished.filter(({ summary }) => summary.state === "whole").slice(-1),
     // Partial ones after the last whole one have the newest resources.
-    ...finished.slice(finished.findLastIndex(isWhole) + 1).slice(-keep.last),
+    ...finished.slice(finished.findLastIndex(isFaultless) + 1).slice(-keep.last),
     ...histories.flatMap((history) => keptByRules(history, keep)),
     ...newestCopies(backups).map(({ backup }) => backup),
     ...backups.filter(({ copies }) => copies === undefined),

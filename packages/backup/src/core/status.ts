@@ -46,6 +46,7 @@ function timesOf(
   const staleMs = Math.max(after(dueMs), dueMs + graceMs);
   if (attempt === undefined) return { nextMs: next(dueMs), staleMs };
   const triedMs = past(attempt.failedMs ?? attempt.startedMs);
+  if (attempt.lacksChoice === true && attempt.failedMs !== undefined) return { nextMs: next(after(triedMs)), staleMs };
   const isTakeover = attempt.failedMs === undefined && attempt.count === 1;
   const pauseMs = isTakeover ? 0 : firstRetryMs * 4 ** (attempt.count - 1);
   return { nextMs: next(Math.min(triedMs + pauseMs, after(triedMs))), staleMs };
@@ -60,7 +61,8 @@ export function statusOf(state: BackupState, moment: Moment): BackupStatus {
   const isStale = nowMs >= staleMs;
   const age = success === undefined ? "there is none yet" : `the last is from ${timestamp(success.startedMs)}`;
   const problems = [
-    error && `the last backup failed: ${error}`,
+    // In other words, so that a failure after it is another problem, with a message of its own.
+    error && `the last backup ${attempt?.lacksChoice && !isInterrupted ? "is partial" : "failed"}: ${error}`,
     obstacle && !error?.includes(obstacle) && `the next backup will fail: ${obstacle}`,
     verification?.error && `the last verification failed: ${verification.error}; repeat it with: revoada backup verify`,
     isStale && `a whole backup is overdue: ${age}`,

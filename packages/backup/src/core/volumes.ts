@@ -13,7 +13,9 @@ import {
 } from "@revoada/workload/conventions";
 import { claimRefsOf } from "@revoada/workload/pods";
 import { controllerOf, isPodFinished, type PersistentVolumeClaim, type Pod } from "@revoada/workload/objects";
+import { liesIn } from "./data-names.ts";
 import type { VolumeEntry } from "./manifest.ts";
+import { csiReason, nfsReason } from "./paths/uses.ts";
 import type { BackupState } from "./types.ts";
 
 /** `"false"` on a claim or a volume leaves its data out. */
@@ -34,11 +36,20 @@ export function mayFreeze({ metadata: { namespace, name, annotations } }: Pod): 
   throw new InvalidValueError(`${freezeAnnotation} of pod ${namespace}/${name}`, value, '"true" or "false"');
 }
 
+/** What a volume is, if backups cannot copy it. */
+function externalKindOf(volume: PersistentVolume): string | undefined {
+  const { spec = {} } = volume;
+  if ("csi" in spec) return csiReason;
+  if ("nfs" in spec) return nfsReason;
+  return placeOfVolume(volume) === undefined ? "not a local volume" : undefined;
+}
+
+function isReadOnly({ spec }: PersistentVolume): boolean {
+  return (spec?.nfs ?? spec?.csi)?.readOnly === true || spec?.accessModes?.join() === "ReadOnlyMany";
+}
+
 function whyExcluded(volume: PersistentVolume, claim: PersistentVolumeClaim | undefined): string | undefined {
   const { spec = {} } = volume;
-  if ("csi" in spec) return "a CSI volume; back it up in its storage system";
-  if ("nfs" in spec) return "an NFS volume; back it up on its server";
-  if (placeOfVolume(volume) === undefined) return "not a local volume";
   if ([volume, claim].some((one) => one?.metadata.annotations?.[backupAnnotation] === "false"))
     return `annotated with ${backupAnnotation}: "false"`;
   if (claim !== undefined) return controllerOf(claim)?.kind === "Pod" ? "it ends with its pod" : undefined;
@@ -60,15 +71,14 @@ export function volumeEntries(
     // Users of the namespace can change the node that the claim names.
     const node = path && (primaryOf(one) ?? nodeOfVolume(one) ?? (claim && nodeOfClaim(claim)));
     const name = claim === undefined ? volume : `${claim.metadata.namespace}/${claim.metadata.name}`;
-    const excluded = whyExcluded(one, claim) ?? (node ? undefined : unusedVolume);
+    const external = externalKindOf(one);
+    const why = whyExcluded(one, claim);
+    const excluded = external ?? why ?? (node ? undefined : unusedVolume);
+    const isUnchosen = external !== undefined && why === undefined && claim !== undefined && !isReadOnly(one);
     const provisioner = one.metadata.annotations?.["pv.kubernetes.io/provisioned-by"];
     const isProvisioned = provisioner === localProvisioner || provisioner === standbyProvisioner;
-    return { volume, uid, name, node, path, excluded, isProvisioned };
+    return { volume, uid, name, node, path, excluded, isProvisioned, ...(isUnchosen && { isUnchosen }) };
   });
-}
-
-function liesIn(path: string | undefined, directory: string | undefined): boolean {
-  return path !== undefined && directory !== undefined && `${path}/`.startsWith(directory.replace(/\/?$/, "/"));
 }
 
 /** True if the pod has the claim of one of the volumes, or a `hostPath` in its directory. */
@@ -87,8 +97,9 @@ export function copiedTogether(volumes: readonly VolumeEntry[], pods: readonly P
     const used = groups.filter((group) => group[0]?.node === node && belongs(group));
     if (used.length > 1) groups = [...groups.filter((group) => !used.includes(group)), used.flat()];
   };
-  for (const pod of pods.filter((one) => claimRefsOf(one).length > 1))
-    join(pod.spec.nodeName, (group) => usesAny(pod, group));
+  const countOf = (pod: Pod): number =>
+    claimRefsOf(pod).length + (pod.spec.volumes ?? []).filter(({ hostPath }) => hostPath !== undefined).length;
+  for (const pod of pods.filter((one) => countOf(one) > 1)) join(pod.spec.nodeName, (group) => usesAny(pod, group));
   for (const { node, path } of volumes.filter(({ isProvisioned }) => isProvisioned !== true))
     join(node, (group) => group.some((other) => liesIn(other.path, path) || liesIn(path, other.path)));
   return groups;

@@ -3,6 +3,7 @@
  *
  * @packageDocumentation
  */
+export { readPathBackups } from "./coverage.ts";
 export { backups } from "./factory.ts";
 export {
   appPointKey,

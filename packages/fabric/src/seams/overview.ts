@@ -33,6 +33,18 @@ export interface OverviewClaimBackup {
   readonly savedMs?: number | undefined;
   /** Why backups leave it out. */
   readonly excluded?: string | undefined;
+  /** True if nobody has chosen that, so that no backup is whole. */
+  readonly isUnchosen?: boolean | undefined;
+}
+
+/** Whether a backup holds data that programs write outside of claims. */
+export interface OverviewPathBackup extends Pick<OverviewClaimBackup, "savedMs" | "excluded" | "isUnchosen"> {
+  /** `NODE:/PATH`, the `SERVER:/PATH` of a share, or the `NAMESPACE/VOLUME` of a pod's own CSI volume. */
+  readonly name: string;
+  /** Present for a path of a node. */
+  readonly path?: string | undefined;
+  /** Those whose programs write to it. */
+  readonly namespaces: readonly string[];
 }
 
 /** Where the backups go. */
@@ -90,6 +102,8 @@ export interface ClusterOverview {
   backup(): Promise<OverviewBackup | undefined>;
   /** The claims that have data, whether or not the cluster uses backups. */
   claimBackups?(): Promise<readonly OverviewClaimBackup[]>;
+  /** The same for the paths of machines, and for shares without a claim. */
+  pathBackups?(): Promise<readonly OverviewPathBackup[]>;
   /** Undefined if none is configured. It asks the masters, and so needs a quorum. */
   repository?(): Promise<OverviewRepository | undefined>;
   addresses(): Promise<readonly OverviewAddress[]>;

@@ -31,7 +31,10 @@ export interface RiskDoubt {
 }
 
 /** A weakness that the loss of one machine would not show, such as data with no backup. It can be accepted like a risk. */
-export type RiskWarning = Pick<Risk, "id" | "message" | "remedy" | "isAccepted">;
+export type RiskWarning = Pick<Risk, "id" | "message" | "remedy" | "isAccepted"> & {
+  /** True if it is about data that no scheduled backup will save, or complain of. Notifications tell of such a warning. */
+  readonly isUnattended?: boolean | undefined;
+};
 
 /** Whether the cluster would survive the loss of any one machine. */
 export interface RiskReport {

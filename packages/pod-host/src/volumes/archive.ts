@@ -1,10 +1,10 @@
 /** A directory as a stream, through GNU tar. */
 import { type ChildProcessByStdio, spawn } from "node:child_process";
-import { statfs } from "node:fs/promises";
-import { dirname } from "node:path";
+import { lstat, statfs } from "node:fs/promises";
+import { dirname, join } from "node:path";
 import { Readable, type Writable } from "node:stream";
 import { pipeline } from "node:stream/promises";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore, unlessMissing } from "@revoada/fabric/unstable/failures";
 import { type ByteSource, whenAborted } from "@revoada/fabric/util";
 import { repairedArchive } from "./archive-repair.ts";
 import { VolumeError } from "./errors.ts";
@@ -46,6 +46,10 @@ interface PackOptions {
   readonly into?: number | undefined;
   /** The name of the only entry of the directory to take. */
   readonly only?: string;
+  /** Like `only`, for a file, but the archive begins with the directory, as that of a volume does. */
+  readonly file?: string | undefined;
+  /** Relative paths to leave out. A directory among them is kept, empty, so that it has its owner and mode again. */
+  readonly without?: readonly string[] | undefined;
 }
 
 interface Tar extends AsyncDisposable {
@@ -95,15 +99,27 @@ export async function hasGnuTar(signal: AbortSignal): Promise<boolean> {
   return await tar.succeeded().then(() => true, ignore("this tar lacks the flags", false));
 }
 
+async function exclusionFlags(directory: string, without: readonly string[] = []): Promise<readonly string[]> {
+  const flags = without.length === 0 ? [] : ["--anchored", "--wildcards"];
+  for (const path of without) {
+    const isDirectory = (await lstat(join(directory, path)).catch(unlessMissing))?.isDirectory() === true;
+    flags.push(`--exclude=./${path.replaceAll(/[*?[\\]/g, "\\$&")}${isDirectory ? "/*" : ""}`);
+  }
+  return flags;
+}
+
 /** Streams a directory with its owners, modes, times, links, attributes and holes. Throws if a file changes while it is read, unless `mayChange`. */
 export async function* pack(
   directory: string,
   signal: AbortSignal,
   options: PackOptions = {},
 ): AsyncGenerator<Uint8Array, void> {
-  const member = options.only === undefined ? "." : `./${options.only}`;
+  const { only, file } = options;
+  const whole = only === undefined ? "." : `./${only}`;
+  const members = file === undefined ? [whole] : ["--no-recursion", ".", `./${file}`];
+  const exclusions = await exclusionFlags(directory, options.without);
   await using tar = startTar(
-    [...packFlags, ...(options.mayChange ? changeFlags : []), `--directory=${directory}`, member],
+    [...packFlags, ...(options.mayChange ? changeFlags : []), ...exclusions, `--directory=${directory}`, ...members],
     signal,
     options,
   );
