@@ -3,6 +3,7 @@ import type { KubernetesObject } from "@revoada/workload/objects";
 import type { Context } from "../context.ts";
 import type { Service } from "../project.ts";
 import type { ClaimConversion, DataImport, FollowedPath } from "../types.ts";
+import { recordBackups } from "./backups.ts";
 import { isUnusual } from "./claim-paths.ts";
 import { claimsFor } from "./claims.ts";
 import { dataPlace } from "./data-places.ts";
@@ -90,5 +91,6 @@ export function planStorage(context: Context, unplaced: readonly Mount[]): Stora
   retireAbandoned(context);
   if ([...context.record.places.values()].some(isUnusual)) context.record.needsVersion2 = true;
   recordUsage(context, mounts);
+  recordBackups(context, mounts);
   return storage;
 }

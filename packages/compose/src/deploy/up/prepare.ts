@@ -9,6 +9,7 @@ import type { ProjectApi } from "../project-api.ts";
 import { publish } from "../reach/client-address.ts";
 import { isRecordObject } from "../removal.ts";
 import type { Running } from "../workloads.ts";
+import { checkLargePaths } from "./large-paths.ts";
 import type { DeployOptions } from "./options.ts";
 import { plan, type Step, withFollowers } from "./plan.ts";
 import { containerNodes } from "./preflight.ts";
@@ -91,6 +92,7 @@ export function prepare(
     if (changesTranslation(imageVolumes, found.record, translation.objects.find(isRecordObject)))
       return { imageVolumes };
     await checkFleetingData(api, replacedBy(found, withFollowers(pulled)), flags);
+    await checkLargePaths(api, pulled, found.record, translation.objects.find(isRecordObject));
     await beforeChange?.(withFollowers(pulled));
     const workloads = pulled.map(({ workload }) => workload);
     await (pull === "always" ? recordPulled(api, workloads, running) : recordRestored(api, running));
