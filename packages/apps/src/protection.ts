@@ -15,8 +15,9 @@ async function readBackups(host: ProtectionHost): Promise<(app: App) => AppBacku
     const claims = await host.service(overviewKey)?.claimBackups?.();
     if (claims === undefined) return () => ({ state: "unknown", why: "this node does not know the backups" });
     const byName = new Map(claims.map((claim) => [`${claim.namespace}/${claim.name}`, claim]));
+    const paths = (await host.service(overviewKey)?.pathBackups?.()) ?? [];
     const outside = await readOutsideData(host);
-    return (app) => backupOf(app, byName, outside);
+    return (app) => backupOf(app, { claims: byName, paths }, outside);
   } catch (error) {
     return () => ({ state: "unknown", why: messageOf(error) });
   }

@@ -1,6 +1,7 @@
 import {
   type App,
   type OverviewClaimBackup,
+  type OverviewPathBackup,
   type Risk,
   type RiskReport,
   risksKey,
@@ -29,15 +30,18 @@ interface Cluster {
   readonly app?: Partial<App>;
   readonly report?: Partial<RiskReport>;
   readonly claimBackups?: () => Promise<readonly OverviewClaimBackup[]>;
+  readonly paths?: readonly OverviewPathBackup[];
   readonly stored?: readonly KubernetesObject[];
 }
 
-async function protection({ app, report, claimBackups = async () => [], stored = [] }: Cluster) {
+async function protection({ app, report, claimBackups = async () => [], paths = [], stored = [] }: Cluster) {
   const clock = virtualClock();
   const objects = objectCatalog(memoryCatalog(), jsonObjectCodec());
   for (const one of stored) await objects.write({ writes: [{ type: "put", ref: refOf(one), value: valueOf(one) }] });
   const service = ((key: unknown) =>
-    key === risksKey ? { report: async () => ({ ...sound, ...report }) } : { claimBackups }) as ServiceHost["service"];
+    key === risksKey
+      ? { report: async () => ({ ...sound, ...report }) }
+      : { claimBackups, pathBackups: async () => paths }) as ServiceHost["service"];
   const host = { service, objects, clock, signal: new AbortController().signal };
   return (await clock.run(protectionOf(host, [{ ...shop, ...app }], 1_500))).get("shop");
 }
@@ -108,14 +112,17 @@ test("a claim that is newer than the last backup, or left out, is not saved", as
   expect(await backup({}, {})).toMatchObject({ state: "never" });
 });
 
-test("data in a hostPath is not saved, also while its program has no pod, and the machine's time zone is no data", async () => {
-  const stored = [dumpingTo("/srv/dumps")];
-  expect(await backup({ savedMs: 9 }, { savedMs: 9 }, { stored })).toMatchObject({
+test("a path counts like a claim: for a project all those of its namespace, and for another app those of its programs", async () => {
+  const dumps = { name: "a:/srv/dumps", path: "/srv/dumps", namespaces: ["shop"] };
+  expect(await backup({ savedMs: 9 }, { savedMs: 9 }, { paths: [dumps] })).toMatchObject({
     state: "partial",
-    why: "no backup has the hostPath /srv/dumps",
+    why: "no backup has a:/srv/dumps",
   });
-  expect((await protection({ stored }))?.backup?.state).toBe("never");
-  expect((await protection({ stored: [dumpingTo("/etc/localtime")] }))?.backup).toEqual({ state: "no-data" });
+  const saved = { app: { isProject: false }, paths: [{ ...dumps, savedMs: 7 }] };
+  const stored = [dumpingTo("/srv/dumps")];
+  expect((await protection({ ...saved, stored }))?.backup).toEqual({ state: "saved", atMs: 7 });
+  expect((await protection({ ...saved, stored: [dumpingTo("/etc/localtime")] }))?.backup).toEqual({ state: "no-data" });
+  expect((await protection({ paths: [{ ...dumps, namespaces: ["blog"] }] }))?.backup).toEqual({ state: "no-data" });
 });
 
 test("backups that cannot be read, or not in time, are not known", async () => {

@@ -3,7 +3,14 @@ import { appsKey, healthChecksKey, overviewKey, rebootsKey, risksKey } from "@re
 import { unlessFromFuture } from "@revoada/fabric/unstable/time";
 import { AppTracker } from "./core/apps.ts";
 import { asReported, ConditionTracker } from "./core/conditions.ts";
-import { expiryConditions, expiryRules, riskConditions, riskRules } from "./core/findings.ts";
+import {
+  expiryConditions,
+  expiryRules,
+  riskConditions,
+  riskRules,
+  unsavedConditions,
+  unsavedRules,
+} from "./core/findings.ts";
 import { IncidentTracker } from "./core/incidents.ts";
 import { identityOf, type NodeProblem, ProblemTracker, withoutOutput } from "./core/problems.ts";
 import { isOfReboot, isStop, stopDraft } from "./core/reboots.ts";
@@ -30,6 +37,7 @@ export class Reporter {
   readonly #apps = new AppTracker();
   readonly #problems = new ProblemTracker();
   readonly #expiries = new ConditionTracker(expiryRules);
+  readonly #unsaved = new ConditionTracker(unsavedRules);
   #risks = new ConditionTracker(riskRules);
   #restarts = { members: "", firstMs: -Infinity, lastMs: -Infinity };
   #expiriesDueMs = -Infinity;
@@ -118,7 +126,18 @@ export class Reporter {
         { conditions },
         clock.monotonicMs(),
       );
-      return { ...journal, risks: reported, drafts };
+      // Unlike a risk, it is also told if it was there before the first target.
+      const unsaved = this.#unsaved.due(
+        journal.unsaved ?? [],
+        { conditions: unsavedConditions(report.warnings ?? []) },
+        clock.monotonicMs(),
+      );
+      return {
+        ...journal,
+        risks: reported,
+        unsaved: unlessEmpty(unsaved.reported),
+        drafts: [...drafts, ...unsaved.drafts],
+      };
     });
   }
 

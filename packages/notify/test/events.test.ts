@@ -209,6 +209,22 @@ describe("conditions", () => {
     expect(await world.pass(750)).toEqual(["new risk: volume/default/data"]);
   });
 
+  test("data without a backup is reported once, also if it was there first, unless a schedule or an acceptance covers it", async () => {
+    const unsaved = { id: "backup/claims", message: "no backup has shop/data", remedy: "make one", isAccepted: false };
+    const world = await World.start((it) => {
+      it.warnings = [{ ...unsaved, isUnattended: true }];
+    });
+    expect(await world.pass(400)).toEqual(["data has no backup"]);
+    expect(world.sent[0]?.lines).toEqual(["Warning: no backup has shop/data", "Remedy: make one"]);
+    world.warnings.push({ ...unsaved, id: "backup/paths", isUnattended: true });
+    expect(await world.pass(750)).toEqual([]);
+
+    const covered = await World.start((it) => {
+      it.warnings = [unsaved, { ...unsaved, id: "backup/paths", isUnattended: true, isAccepted: true }];
+    });
+    expect(await covered.pass(750)).toEqual([]);
+  });
+
   test("a risk that is slow to assess and long to describe is reported with its remedy", async () => {
     const world = await World.start();
     world.assessmentMs = 35_000;

@@ -13,6 +13,7 @@ import {
   rebootsKey,
   type Risk,
   risksKey,
+  type RiskWarning,
   type ServiceProblem,
   silentLogger,
 } from "@revoada/fabric";
@@ -64,6 +65,7 @@ export class World {
   stoppedRun: { id: string; reason: string } | undefined;
   term = 1;
   risks: Risk[] = [];
+  warnings: RiskWarning[] = [];
   assessmentMs = 0;
   credentials: IssuedCredential[] = [];
   /** Absent in a cluster without the service. */
@@ -183,7 +185,9 @@ export class World {
       },
       [risksKey.name]: {
         report: async ({ waitMs = 10_000 } = {}) =>
-          waitMs < this.assessmentMs ? { state: "unknown", risks: [] } : { state: "at-risk", risks: this.risks },
+          waitMs < this.assessmentMs
+            ? { state: "unknown", risks: [] }
+            : { state: "at-risk", risks: this.risks, warnings: this.warnings },
       },
     };
     return {

@@ -2,7 +2,14 @@ import { expect, test } from "vitest";
 import { reportOf } from "../src/risks/report.ts";
 import { type DataFacts, warningsOf } from "../src/risks/warnings.ts";
 
-const usual: DataFacts = { claims: [], hasRepository: true, records: [], sessionTtlMs: 10_000 };
+const usual: DataFacts = {
+  claims: [],
+  paths: [],
+  hasRepository: true,
+  hasSchedule: true,
+  records: [],
+  sessionTtlMs: 10_000,
+};
 const claim = (name: string) => ({ namespace: "shop", name });
 
 function maxLossWarnings(maxLossMs: number, sessionTtlMs: number): readonly string[] {
@@ -23,6 +30,21 @@ test("claims in no backup are one warning, without those that were left out on p
     { message: "no backup has the data of the claim shop/new", remedy: "revoada backup create" },
   ]);
   expect(warningsOf({ ...usual, claims, hasRepository: false })[0]?.remedy).toContain("backup configure");
+});
+
+test("paths and shares in no backup are warnings too, which are unattended while nothing is scheduled", () => {
+  const namespaces = ["shop"];
+  const paths = [
+    { name: "a:/new", path: "/new", namespaces },
+    { name: "a:/old", path: "/old", namespaces, savedMs: 1 },
+    { name: "nas:/media", namespaces, excluded: "an NFS volume", isUnchosen: true },
+    { name: "nas:/chosen", namespaces, excluded: "left out by its app" },
+  ];
+  expect(warningsOf({ ...usual, paths, hasSchedule: false })).toMatchObject([
+    { id: "backup/paths", reasons: ["/new"], isUnattended: true },
+    { id: "backup/external", reasons: ["nas:/media"], isUnattended: true },
+  ]);
+  expect(warningsOf({ ...usual, paths }).filter(({ isUnattended }) => isUnattended)).toEqual([]);
 });
 
 test("a warning changes no answer, and its acceptance covers no later claim", () => {

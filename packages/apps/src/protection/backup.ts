@@ -1,22 +1,38 @@
-import type { App, AppBackup, OverviewClaimBackup } from "@revoada/fabric";
+import type { App, AppBackup, OverviewClaimBackup, OverviewPathBackup } from "@revoada/fabric";
 import { idsOfProgram } from "./ids.ts";
 import type { OutsideData } from "./outside-data.ts";
 
-function gapOf({ name, savedMs, excluded }: OverviewClaimBackup): readonly string[] {
-  if (excluded !== undefined) return [`backups leave out the claim ${name}: ${excluded}`];
-  return savedMs === undefined ? [`no backup has the claim ${name}`] : [];
+/** What the backups have of the whole cluster. */
+export interface Saved {
+  /** Those with data, by `namespace/name`. */
+  readonly claims: ReadonlyMap<string, OverviewClaimBackup>;
+  readonly paths: readonly OverviewPathBackup[];
 }
 
-/** `claims` has those with data, by `namespace/name`. */
-export function backupOf(app: App, claims: ReadonlyMap<string, OverviewClaimBackup>, outside: OutsideData): AppBackup {
-  const own = app.claims.flatMap((name) => claims.get(name) ?? []);
-  const places = app.programs
-    // On several machines, a DaemonSet looks at each one's own files.
-    .filter(({ kind, pods }) => kind !== "DaemonSet" || pods.length < 2)
-    .flatMap(idsOfProgram)
-    .flatMap((id) => outside.get(id) ?? []);
-  const [gap, ...more] = new Set([...own.flatMap(gapOf), ...places.map((place) => `no backup has ${place}`)]);
-  const times = own.flatMap(({ savedMs }) => savedMs ?? []);
+type Data = Pick<OverviewClaimBackup, "savedMs" | "excluded"> & { readonly what: string };
+
+function gapOf({ what, savedMs, excluded }: Data): readonly string[] {
+  if (excluded !== undefined) return [`backups leave out ${what}: ${excluded}`];
+  return savedMs === undefined ? [`no backup has ${what}`] : [];
+}
+
+function pathsOf(app: App, paths: Saved["paths"], outside: OutsideData): readonly OverviewPathBackup[] {
+  const used = new Set(app.programs.flatMap(idsOfProgram).flatMap((id) => outside.get(id) ?? []));
+  const homes = new Set([app.namespace, ...app.programs.flatMap(({ pods }) => pods.map((pod) => pod.split("/")[0]))]);
+  // A project has its paths also while it has no program.
+  return paths.filter(
+    ({ name, path = name, namespaces }) =>
+      namespaces.some((one) => homes.has(one)) && (app.isProject || used.has(path)),
+  );
+}
+
+export function backupOf(app: App, { claims, paths }: Saved, outside: OutsideData): AppBackup {
+  const data: readonly Data[] = [
+    ...app.claims.flatMap((name) => claims.get(name) ?? []).map((one) => ({ ...one, what: `the claim ${one.name}` })),
+    ...pathsOf(app, paths, outside).map((one) => ({ ...one, what: one.name })),
+  ];
+  const [gap, ...more] = new Set(data.flatMap(gapOf));
+  const times = data.flatMap(({ savedMs }) => savedMs ?? []);
   const why = more.length === 0 ? gap : `${gap}, and ${more.length} more`;
   if (times.length === 0) return gap === undefined ? { state: "no-data" } : { state: "never", why };
   const atMs = Math.min(...times);

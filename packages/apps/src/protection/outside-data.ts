@@ -1,10 +1,10 @@
-/** The data that programs keep outside of claims, where no backup looks. */
+/** The data that programs keep outside of claims. */
 import type { CatalogObject, ObjectCatalog, ObjectListOptions, Revision, ServiceHost } from "@revoada/fabric";
 import { storedFault, usableObject } from "@revoada/workload/controller";
 import { machinePathsOf } from "@revoada/workload/conventions";
 import type { CronJob, Deployment, Pod, PodSpec } from "@revoada/workload/objects";
 
-/** Phrases such as `the hostPath /srv/photos`, by the id of a program or pod. */
+/** Paths of machines, and the `SERVER:/PATH` of shares, by the id of a program or pod. */
 export type OutsideData = ReadonlyMap<string, readonly string[]>;
 
 /** A program has its data also while it has no pod. */
@@ -30,8 +30,10 @@ function placesOf(item: CatalogObject): readonly string[] {
   if (storedFault(item) !== undefined) return [];
   const spec = specOf(item);
   return [
-    ...machinePathsOf(spec).flatMap(({ path, type }) => (type === "data" ? `the hostPath ${path}` : [])),
-    ...(spec.volumes ?? []).flatMap(({ nfs }) => (nfs === undefined ? [] : `the NFS export ${nfs.server}:${nfs.path}`)),
+    ...machinePathsOf(spec).flatMap(({ path, type }) => (type === "data" ? path : [])),
+    ...(spec.volumes ?? []).flatMap(({ nfs }) =>
+      nfs === undefined ? [] : `${nfs.server}:${nfs.path.replace(/(.)\/+$/, "$1")}`,
+    ),
   ];
 }
 

@@ -13,6 +13,7 @@ export function forwardedOverview(call: OverviewCall): ClusterOverview {
     evidence: (incident) => forward("evidence", incident),
     backup: () => forward("backup"),
     claimBackups: () => forward("claimBackups"),
+    pathBackups: () => forward("pathBackups"),
     repository: () => forward("repository"),
     addresses: () => forward("addresses"),
     volumes: () => forward("volumes"),

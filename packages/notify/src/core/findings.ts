@@ -1,5 +1,5 @@
-/** Risks and credentials as conditions. */
-import type { IssuedCredential, Risk } from "@revoada/fabric";
+/** Risks, data without a backup, and credentials as conditions. */
+import type { IssuedCredential, Risk, RiskWarning } from "@revoada/fabric";
 import { dayMs } from "@revoada/fabric/util";
 import type { Condition, ConditionRules } from "./conditions.ts";
 import { formatTime } from "./text.ts";
@@ -9,6 +9,8 @@ const minLifetimeMs = 7 * dayMs;
 const maxNoticeMs = 14 * dayMs;
 
 export const riskRules: ConditionRules = { lastingMs: 10 * 60_000, goneMs: 3_600_000 };
+/** Long enough to set up the backups after the first app. */
+export const unsavedRules: ConditionRules = { lastingMs: 3 * 60_000, goneMs: 3_600_000 };
 export const expiryRules: ConditionRules = { lastingMs: 0, goneMs: 0 };
 
 export function riskConditions(risks: readonly Risk[]): readonly Condition[] {
@@ -25,6 +27,19 @@ export function riskConditions(risks: readonly Risk[]): readonly Condition[] {
         action: "For all risks, and how to accept one, run: revoada risk list",
       },
     }));
+}
+
+/** One condition for all such data, whose count never grows: a message for each new app would say nothing new. */
+export function unsavedConditions(warnings: readonly RiskWarning[]): readonly Condition[] {
+  const open = warnings.filter(({ isUnattended, isAccepted }) => isUnattended && !isAccepted);
+  if (open.length === 0) return [];
+  const lines = [
+    ...open.map(({ message }) => `Warning: ${message}`),
+    ...new Set(open.map(({ remedy }) => `Remedy: ${remedy}`)),
+  ];
+  const action = `To go without, run: ${open.map(({ id }) => `revoada risk accept ${id}`).join("; ")}`;
+  const draft = { event: "risk", severity: "warning", title: "data has no backup", lines, action } as const;
+  return [{ key: "backup", count: 1, draft }];
 }
 
 function isNearEnd({ user, issuedMs, expiresMs }: IssuedCredential, nowMs: number): boolean {

@@ -23,6 +23,8 @@ export interface Journal {
   readonly expiries: readonly ReportedCondition[];
   /** Absent until the first report. The risks in that one are not new. */
   readonly risks?: readonly ReportedCondition[];
+  /** The reported data that has no backup. */
+  readonly unsaved?: readonly ReportedCondition[] | undefined;
   /** When the return of the quorum was last reported. */
   readonly quorumBackMs?: number;
   /** The id of the last reported stop of a run of reboots. */

@@ -10,7 +10,9 @@ export async function readDataFacts(
 ): Promise<DataFacts> {
   return {
     claims: (await service(overviewKey)?.claimBackups?.()) ?? [],
+    paths: (await service(overviewKey)?.pathBackups?.()) ?? [],
     hasRepository,
+    hasSchedule: (await service(overviewKey)?.backup())?.schedule !== undefined,
     records: records ?? (await objects.list(standbyKind, { signal })).items.flatMap((item) => recordOf(item) ?? []),
     sessionTtlMs: sessionTimings(cluster.declaration.strategy.sessions).ttlMs,
   };

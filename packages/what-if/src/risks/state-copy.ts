@@ -11,7 +11,7 @@ import { digestOf } from "./digest.ts";
 import { plaintextWarnings, readPodRouters } from "./plaintext.ts";
 import { assess, type Assessment, withoutNamespaces } from "./report.ts";
 import type { StateCopy } from "./standing-answer.ts";
-import { unsavedPaths, warningsOf } from "./warnings.ts";
+import { warningsOf } from "./warnings.ts";
 
 function liveNames({ nodes }: Snapshot): readonly string[] {
   return nodes.flatMap(({ name, isAlive }) => (isAlive ? name : []));
@@ -37,12 +37,9 @@ export async function copyState(host: ServiceHost): Promise<StateCopy> {
     digest: digestOf(snapshot, records) + JSON.stringify(warnings),
     async assess() {
       const predictions = await predictInThread(host, snapshot, losses, signal);
-      const paths = predictions
-        .flatMap(({ outages }) => outages)
-        .flatMap(({ id, reason }) => (reason === "host-path" && /^path\/[^/]+(.*)/.exec(id)?.[1]) || []);
       return {
         ...assess(withoutNamespaces(predictions, await namesOfCopies(host))),
-        warnings: [...warnings, ...unsavedPaths(paths)],
+        warnings,
       };
     },
   };

@@ -1,5 +1,5 @@
 /** Weaknesses that the loss of one machine would not show. */
-import type { OverviewClaimBackup } from "@revoada/fabric";
+import type { OverviewClaimBackup, OverviewPathBackup } from "@revoada/fabric";
 import type { VolumeRecord } from "@revoada/standby/unstable/reports";
 import { leastMaxLossMs, maxLossWarning } from "@revoada/workload/conventions";
 import { distinct, listed, type Warning } from "./report.ts";
@@ -7,23 +7,36 @@ import { distinct, listed, type Warning } from "./report.ts";
 /** What decides the warnings. */
 export interface DataFacts {
   readonly claims: readonly OverviewClaimBackup[];
+  readonly paths: readonly OverviewPathBackup[];
   readonly hasRepository: boolean;
+  readonly hasSchedule: boolean;
   readonly records: readonly Pick<VolumeRecord, "claim" | "settings" | "isDeleted">[];
   readonly sessionTtlMs: number;
 }
 
-/** One for all claims. Each is a reason, so that an acceptance covers no later one. */
-function unsavedClaims({ claims, hasRepository }: DataFacts): readonly Warning[] {
-  const names = claims
-    .filter(({ savedMs, excluded }) => savedMs === undefined && excluded === undefined)
-    .map(({ namespace, name }) => `${namespace}/${name}`);
-  if (names.length === 0) return [];
-  const reasons = distinct(names);
-  const message = `no backup has the data of the ${reasons.length === 1 ? "claim" : "claims"} ${listed(reasons, "and")}`;
-  const remedy = hasRepository
-    ? "revoada backup create"
-    : "revoada backup configure --repository LOCATION --password-file FILE --schedule @daily";
-  return [{ id: "backup/claims", message, remedy, reasons }];
+/** One for all data of a kind. Each name is a reason, so that an acceptance covers no later one. */
+function unsavedData({ claims, paths, hasRepository, hasSchedule }: DataFacts): readonly Warning[] {
+  const configure = "revoada backup configure --repository LOCATION --password-file FILE";
+  const remedy = hasRepository ? "revoada backup create" : configure;
+  const warning = (id: string, names: readonly string[], what: string, how = remedy): readonly Warning[] => {
+    const reasons = distinct(names);
+    const message = `no backup has ${what} ${listed(reasons, "and")}`;
+    return names.length === 0
+      ? []
+      : [{ id, message, remedy: how, reasons, ...(!hasSchedule && { isUnattended: true }) }];
+  };
+  const named = claims.map((one) => ({ ...one, name: `${one.namespace}/${one.name}` }));
+  const isUnsaved = ({ savedMs, excluded }: Pick<OverviewClaimBackup, "savedMs" | "excluded">): boolean =>
+    savedMs === undefined && excluded === undefined;
+  const ofClaims = named.filter(isUnsaved).map(({ name }) => name);
+  const ofPaths = paths.filter(isUnsaved).map(({ name, path = name }) => path);
+  const external = [...named, ...paths].filter(({ isUnchosen }) => isUnchosen).map(({ name }) => name);
+  const choice = hasRepository ? "revoada backup configure --exclude NAME" : "revoada risk accept backup/external";
+  return [
+    ...warning("backup/claims", ofClaims, `the data of the ${ofClaims.length === 1 ? "claim" : "claims"}`),
+    ...warning("backup/paths", ofPaths, "the files in"),
+    ...warning("backup/external", external, "the data of", `save it by other means, then run: ${choice}`),
+  ];
 }
 
 function shortMaxLosses({ records, sessionTtlMs }: DataFacts): readonly Warning[] {
@@ -42,14 +55,5 @@ function shortMaxLosses({ records, sessionTtlMs }: DataFacts): readonly Warning[
 }
 
 export function warningsOf(facts: DataFacts): readonly Warning[] {
-  return [...shortMaxLosses(facts), ...unsavedClaims(facts)];
-}
-
-/** `paths` are the directories and files of machines in which programs have data. */
-export function unsavedPaths(paths: readonly string[]): readonly Warning[] {
-  if (paths.length === 0) return [];
-  const reasons = distinct(paths);
-  const message = `no backup has the files in the hostPath ${listed(reasons, "and")}`;
-  const remedy = "move them to a claim; if you save them by other means, run: revoada risk accept backup/paths";
-  return [{ id: "backup/paths", message, remedy, reasons }];
+  return [...shortMaxLosses(facts), ...unsavedData(facts)];
 }

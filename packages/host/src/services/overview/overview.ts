@@ -1,4 +1,4 @@
-import { backupsKey, backupStateKey } from "@revoada/backup/service";
+import { backupsKey, backupStateKey, readPathBackups } from "@revoada/backup/service";
 import {
   appsKey,
   type ClusterOverview,
@@ -72,7 +72,8 @@ async function backupOf({ cluster, service }: CoreContext, options: ReadOptions)
   const { success, settings, attempt } = await (await import("@revoada/backup")).readBackupState(catalog);
   // Only voters follow the schedule.
   const problem =
-    service(backupsKey)?.status()?.problem ?? (attempt?.error && `the last backup failed: ${attempt.error}`);
+    service(backupsKey)?.status()?.problem ??
+    (attempt?.error && `the last backup ${attempt.lacksChoice ? "is partial" : "failed"}: ${attempt.error}`);
   return { last: success, schedule: settings?.schedule, problem };
 }
 
@@ -120,6 +121,10 @@ export function openOverview(context: CoreContext, observer: Observer): ClusterO
     evidence: (id) => read("incidents", (options) => incidents.evidence(id, options)),
     backup: () => read("backups", (options) => backupOf(context, options)),
     claimBackups: () => read("backups", (options) => claimBackupsOf(over(options), options)),
+    pathBackups: () =>
+      read("backups", (options) =>
+        readPathBackups({ catalog: reading(cluster.catalog(), options), objects: over(options).objects }),
+      ),
     repository: () => read("backups", (options) => repositoryOf(context, options)),
     risks: async () => context.service(risksKey)?.report({ waitMs: riskWaitMs }),
     apps: async (question) => context.service(appsKey)?.report({ details: question?.details }),
