@@ -42,6 +42,39 @@ describe.skipIf(!canRun)("the restore of a Compose project", { timeout: 300_000 
     await sh("revoada compose down --volumes --yes");
   });
 
+  test("brings back the paths of the machine, also of a project that was down, and keeps what is left out", async () => {
+    const { sh, write, pods } = project("paths");
+    const root = (await sh("mktemp -d")).trim();
+    await sh(`mkdir ${root}/media; truncate -s 11G ${root}/media/film; echo first >${root}/acme.json`);
+    const mounts = ["config", "media", "acme.json"].map((name) => `${root}/${name}:/${name}`);
+    const pooled = { ...top, "x-revoada": { size: "32Mi", history: true } };
+    write({ web: server(":", { volumes: [...stored.volumes, ...mounts] }) }, pooled);
+    expect(await sh("revoada compose up", 1)).toContain(`--volume ${root}/media:backup=false`);
+    await sh(`revoada compose up --volume ${root}/media:backup=false`);
+    const before = await pods();
+    await sh("revoada compose up --volume store:backup-exclude=cache");
+    expect(await pods()).toEqual(before);
+    const files = "/config/notes /acme.json /store/row /store/cache/entry";
+    const writeAll = (text: string) =>
+      inWeb(`mkdir -p /store/cache; for file in ${files}; do echo ${text} >$file; done`);
+    expect(await sh(`${writeAll("first")}; ${backUp}`)).toMatch(/config .* frozen for/);
+    expect(await sh(`revoada backup fetch latest --path ${root}/config notes -`)).toBe("first\n");
+    expect(await sh(`revoada backup files latest --path ${root}/acme.json`)).toContain("acme.json");
+
+    const restore = "revoada backup restore latest";
+    expect(await sh(`${writeAll("second")}; ${restore} --namespace paths`, 1)).toContain(`${root}/config on`);
+    await sh(`${restore} --namespace paths --replace`);
+    expect(await sh(inWeb(`cat ${files}`))).toBe("first\nfirst\nfirst\nsecond\n");
+    expect(await sh(`cat ${root}/config.before-restore-*/notes`), "lost write").toBe("second\n");
+
+    await sh(
+      `${writeAll("third")}; revoada compose down; revoada backup create; revoada compose up; ${writeAll("last")}`,
+    );
+    await sh(`${restore} --path ${root}/config --replace`);
+    expect(await sh(inWeb("cat /config/notes /acme.json"))).toBe("third\nlast\n");
+    await sh(`revoada compose down --volumes --yes; revoada backup configure --remove; rm -r ${root}`);
+  });
+
   test("is refused while the app runs if it cannot fit, and up follows the size and class that make it", async () => {
     const { sh, write, pods } = project("sized");
     write({ web: server(":", stored) }, { ...top, "x-revoada": { size: "32Mi", "max-loss": "1m" } });

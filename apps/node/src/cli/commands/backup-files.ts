@@ -1,4 +1,5 @@
 /** `revoada backup files` and `fetch`. */
+import { posix } from "node:path";
 import type { FileSource } from "@revoada/backup";
 import { CliValueError } from "../../errors.ts";
 import { readBackupFiles, repositoryFlags } from "../backup-client.ts";
@@ -16,25 +17,31 @@ import {
   type OldFiles,
 } from "../old-files.ts";
 import { oneLine } from "../output.ts";
+import { pathFlag, pathOf } from "./backup-path.ts";
 import { parseClaim } from "./claim-argument.ts";
 import { clientFlags, namespaceFlag, outputOf } from "./common.ts";
 
 const claimFlags: readonly FlagSpec[] = [
   { name: "claim", value: "NAME", summary: "the PersistentVolumeClaim that had the files" },
   { ...namespaceFlag, summary: "the namespace of the claim" },
+  pathFlag,
 ];
 
 function filesOf(invocation: Invocation): OldFiles {
   const [id = ""] = invocation.arguments;
   const given = invocation.value("claim");
-  if (given === undefined) throw new CliValueError("name the claim with --claim NAME");
-  const claim = parseClaim(invocation, given);
+  const path = pathOf(invocation);
+  if ((given ?? path) === undefined) throw new CliValueError("name the claim with --claim NAME, or a path with --path");
+  // What is fetched as a whole gets this name.
+  const claim =
+    path === undefined ? parseClaim(invocation, given ?? "") : { namespace: "", name: posix.basename(path) };
+  const subject = path === undefined ? { claim } : { hostPath: path };
   let backup: FileSource = { id, startedMs: 0, notes: [] };
   return {
     claim,
-    origin: () => ({ text: `backup ${backup.id} of ${timeText(backup.startedMs)}`, facts: { claim, backup } }),
+    origin: () => ({ text: `backup ${backup.id} of ${timeText(backup.startedMs)}`, facts: { ...subject, backup } }),
     async *read(order) {
-      const wanted = { ...order, id, claim: `${claim.namespace}/${claim.name}` };
+      const wanted = { ...order, id, claim: path ?? `${claim.namespace}/${claim.name}` };
       for await (const answer of readBackupFiles(invocation, wanted)) {
         if ("bytes" in answer) yield answer.bytes;
         if (!("source" in answer)) continue;
@@ -49,7 +56,7 @@ function filesOf(invocation: Invocation): OldFiles {
 export const backupFileCommands: readonly CommandSpec[] = [
   {
     path: ["backup", "files"],
-    summary: "list the files that a backup has of a claim",
+    summary: "list the files that a backup has of a claim or a path",
     details: ["BACKUP is an id or latest.", ...listDetails],
     arguments: [{ name: "BACKUP", required: true }, ...listArguments],
     flags: [...claimFlags, ...listFlags, ...repositoryFlags, ...clientFlags],
@@ -58,7 +65,7 @@ export const backupFileCommands: readonly CommandSpec[] = [
   },
   {
     path: ["backup", "fetch"],
-    summary: "copy a file or a directory of a claim out of a backup",
+    summary: "copy a file or a directory of a claim or a path out of a backup",
     details: ["BACKUP is an id or latest.", ...fetchDetails],
     arguments: [{ name: "BACKUP", required: true }, ...fetchArguments],
     flags: [...claimFlags, ...fetchFlags, ...repositoryFlags, ...clientFlags],

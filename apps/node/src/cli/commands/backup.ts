@@ -36,7 +36,7 @@ function renderOverview(
     ["repository", settings?.location ?? "none; see revoada backup configure"],
   ];
   if (settings !== undefined) {
-    const { schedule, verify, keep, maxFreezeMs } = settings;
+    const { schedule, verify, keep, maxFreezeMs, exclude, include } = settings;
     const able = masters.flatMap((one) => (one.problem === undefined ? one.node : []));
     const isSole = able.length === 1 && masters.length > 1;
     facts.push([
@@ -51,6 +51,8 @@ function renderOverview(
       ["keeps", `the last ${keep.last}, ${keep.daily} daily, ${keep.weekly} weekly, ${keep.monthly} monthly`],
       ["freezes", `for at most ${formatSpan(maxFreezeMs)}`],
     );
+    if (exclude !== undefined) facts.push(["leaves out", exclude.join(", ")]);
+    if (include !== undefined) facts.push(["at any size", include.join(", ")]);
   }
   facts.push([
     "last whole",
@@ -66,8 +68,15 @@ function renderOverview(
 
 const settingFlags: readonly FlagSpec[] = [
   ...repositoryFlags,
-  { name: "schedule", value: "CRON", summary: 'in UTC: "30 3 * * *", @daily, "@every 6h", or off' },
-  { name: "verify-schedule", value: "CRON", summary: "when to verify the latest backup, or off" },
+  { name: "schedule", value: "CRON", summary: 'in UTC: "30 3 * * *", @daily, "@every 6h", or off (at first daily)' },
+  { name: "verify-schedule", value: "CRON", summary: "when to verify the latest backup, or off (at first weekly)" },
+  {
+    name: "exclude",
+    value: "NAME",
+    repeatable: true,
+    summary: "leave out NAMESPACE/CLAIM, [NODE:]/PATH, a directory in one, or a share",
+  },
+  { name: "include", value: "NAME", repeatable: true, summary: "undo --exclude, or back up a path above 10 GB" },
   { name: "keep-last", value: "N", summary: "keep the latest backups (at first 3)" },
   { name: "keep-daily", value: "N", summary: "keep the last backup of this many days (at first 7)" },
   { name: "keep-weekly", value: "N", summary: "keep the last backup of this many weeks (at first 4)" },
@@ -88,10 +97,8 @@ const configureCommand: CommandSpec = {
   ],
   flags: [...settingFlags, { name: "remove", summary: "forget all settings; the backups stay" }, ...clientFlags],
   examples: [
-    {
-      command: "revoada backup configure -r /mnt/backups --password-file password --schedule @daily",
-      meaning: "every night",
-    },
+    { command: "revoada backup configure -r /mnt/backups --password-file password", meaning: "every night" },
+    { command: "revoada backup configure --exclude /srv/media/cache", meaning: "without this directory" },
   ],
   async run(invocation) {
     const isRemoval = invocation.has("remove");
@@ -104,6 +111,8 @@ const configureCommand: CommandSpec = {
     const order = {
       schedule: invocation.value("schedule"),
       verifySchedule: invocation.value("verify-schedule"),
+      exclude: invocation.has("exclude") ? invocation.values("exclude") : undefined,
+      include: invocation.has("include") ? invocation.values("include") : undefined,
       maxFreezeMs: durationFlag(invocation, "max-freeze"),
       keep: Object.fromEntries(counts),
     };
@@ -131,7 +140,9 @@ export const backupCommands: readonly CommandSpec[] = [
   {
     path: ["backup", "status"],
     summary: "show the settings of backups, and how the last one went",
-    details: ["Exits with 1 if the last backup or verification failed, or the next backup is overdue or cannot work."],
+    details: [
+      "Exits with 1 if the last backup or verification failed or is partial, or the next backup is overdue or cannot work.",
+    ],
     flags: clientFlags,
     examples: [{ command: "revoada backup status", meaning: "also which masters can run them" }],
     async run(invocation) {
@@ -142,7 +153,7 @@ export const backupCommands: readonly CommandSpec[] = [
   },
   {
     path: ["backup", "create"],
-    summary: "back up resources, keys, images, files and local volumes",
+    summary: "back up resources, keys, images, files, local volumes and the paths that apps write to",
     details: ["Needs restic on a master. Pods are frozen while their volumes are copied."],
     flags,
     examples: [
