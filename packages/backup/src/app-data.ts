@@ -3,7 +3,7 @@ import type { CatalogObject } from "@revoada/fabric";
 import { storedFault, usableObject } from "@revoada/workload/controller";
 import { copyLabel, isMemberNode } from "@revoada/workload/conventions";
 import type { KubernetesObject, Node } from "@revoada/workload/objects";
-import { chosenVolume } from "./core/choices.ts";
+import { byNamespace, chosenVolume } from "./core/choices.ts";
 import { projectRecordName } from "./core/compose-project.ts";
 import { selectorOf } from "./core/kinds.ts";
 import type { PathEntry, VolumeEntry } from "./core/manifest.ts";
@@ -57,8 +57,8 @@ export async function listAppData(
 ): Promise<AppData> {
   const namespaces = await listObjects(host, "Namespace");
   const nodes = (await listObjects<Node>(host, "Node")).filter(isMemberNode);
-  const { uses, choices: ofNamespaces } = await readUses(host, namespaces, nodes);
-  const choices = { exclude: settings?.exclude, include: settings?.include, ofNamespaces };
+  const { uses, choices: found } = await readUses(host, namespaces, nodes);
+  const choices = { exclude: settings?.exclude, include: settings?.include, ofNamespaces: byNamespace(found) };
   const volumes = (listed ?? (await listVolumes(host))).map((volume) => chosenVolume(volume, choices));
   const paths = pathEntries(uses, {
     choices,

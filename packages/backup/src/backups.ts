@@ -133,7 +133,7 @@ class Service implements BackupService {
       )) === undefined;
     return {
       ...(isUnchecked && { isUnchecked }),
-      masters: (await probes).map(({ knowsPaths: _, ...master }) => master),
+      masters: (await probes).map(({ node, problem }) => (problem === undefined ? { node } : { node, problem })),
       ...statusNow(this.#host, await readBackupState(catalog)),
     };
   }

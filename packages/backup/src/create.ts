@@ -174,7 +174,8 @@ async function exportFrom(
 /** The directory of a volume that has moved is deleted, perhaps while it was read. */
 async function requireUnmoved(host: BackupHost, volumes: readonly VolumeEntry[]): Promise<void> {
   const now = new Map((await listVolumes(host)).map((one) => [one.volume, one]));
-  const hasMoved = ({ without: _, ...one }: VolumeEntry): boolean => !isDeepStrictEqual(one, now.get(one.volume));
+  const hasMoved = (one: VolumeEntry): boolean =>
+    !isDeepStrictEqual({ ...one, without: [] }, { ...now.get(one.volume), without: [] });
   if (volumes.some((one) => !isPathEntry(one) && hasMoved(one)))
     throw new BackupError("BACKUP_FAILED", "it was moved or deleted meanwhile");
 }

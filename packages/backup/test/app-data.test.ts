@@ -85,7 +85,7 @@ test.for<[string, KubernetesObject[], string[], Partial<BackupSettings>?]>([
     [record("app", { places: { "/x": "node a:/x" } }), pod("app", at("/x"), { readOnly: true })],
     [],
   ],
-  ["no path that the namespace's pods may not have", [record("guest", written), stopped("guest", at("/root"))], []],
+  ["no path that the namespace's pods may not have", [record("guest", written), stopped("guest", at("/etc/ssh"))], []],
   ["no path for a copy", [record("copy", written)], []],
   ["a gap for a path that a policy may forbid", [policy, record("app", written)], ["a:/srv/x gap"]],
   ["a path that a policy has allowed", [policy, pod("app", at("/srv/x"))], ["a:/srv/x"]],
@@ -155,7 +155,7 @@ test("a node keeps its own path before that of a lost one, and gets none that a 
     entry("lost", "/x", { copy }),
     entry("a", "/x", { copy }),
     entry("a", "/x/inner", { copy }),
-    entry("worker", "/root/.ssh", { copy, isRestricted: true }),
+    entry("worker", "/etc/cron.d", { copy, isRestricted: true }),
   ];
   const nodes = new Map(["lost", "worker", "a"].map((name) => [name, "a"]));
   const { entries, notes } = planPathRestore(wanted, { id: "1" }, { id: "1", nodes, present: [] });

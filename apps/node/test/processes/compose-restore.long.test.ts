@@ -49,7 +49,7 @@ describe.skipIf(!canRun)("the restore of a Compose project", { timeout: 300_000 
     const mounts = ["config", "media", "acme.json"].map((name) => `${root}/${name}:/${name}`);
     const pooled = { ...top, "x-revoada": { size: "32Mi", history: true } };
     write({ web: server(":", { volumes: [...stored.volumes, ...mounts] }) }, pooled);
-    expect(await sh("revoada compose up", 1)).toContain(`--volume ${root}/media:backup=false`);
+    expect(await sh("revoada compose up", 2)).toContain(`--volume ${root}/media:backup=false`);
     await sh(`revoada compose up --volume ${root}/media:backup=false`);
     const before = await pods();
     await sh("revoada compose up --volume store:backup-exclude=cache");

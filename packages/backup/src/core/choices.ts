@@ -14,7 +14,16 @@ export interface Choice {
 }
 
 export interface Choices extends Pick<BackupSettings, "exclude" | "include"> {
-  readonly ofNamespaces: readonly Choice[];
+  readonly ofNamespaces: ReadonlyMap<string, readonly Choice[]>;
+}
+
+/** Any user can write choices, and each is compared with each of their volumes. What is dropped is saved, or is a gap. */
+const maxChoices = 1_000;
+
+export function byNamespace(choices: readonly Choice[]): Choices["ofNamespaces"] {
+  const distinct = new Map(choices.map((one) => [`${one.namespace} ${one.value} ${one.name}`, one]));
+  const groups = Map.groupBy(distinct.values(), ({ namespace }) => namespace);
+  return new Map([...groups].map(([namespace, own]) => [namespace, own.slice(0, maxChoices)]));
 }
 
 export interface Verdict {
@@ -33,17 +42,21 @@ export function verdictOn(
   { exclude = [], include = [], ofNamespaces }: Choices,
 ): Verdict {
   const full = (other: string): string => onNode(other, node);
+  // The nearest choice decides, and one for this node before one for all.
+  const rankOf = (other: string): number => 2 * full(other).length + Number(full(other) === other);
   const depthOf = (names: readonly string[]): number =>
-    Math.max(-1, ...names.map(full).flatMap((other) => (liesIn(name, other) ? other.length : [])));
+    Math.max(-1, ...names.filter((other) => liesIn(name, full(other))).map(rankOf));
   if (depthOf(exclude) > depthOf(include)) return { excluded: "left out with revoada backup configure --exclude" };
-  const hasChosen = (namespace: string, other: string, value: Choice["value"]): boolean =>
-    ofNamespaces.some((one) => one.namespace === namespace && full(one.name) === other && one.value === value);
-  const isUnwanted = (other: string): boolean =>
-    namespaces.length > 0 && namespaces.every((namespace) => hasChosen(namespace, other, "exclude"));
-  if (isUnwanted(name)) return { excluded: "left out by its app" };
-  const unwanted = [...exclude.map(full), ...ofNamespaces.map((one) => full(one.name)).filter(isUnwanted)];
-  const without = [...new Set(unwanted.flatMap((other) => pathBelow(other, name) ?? []))].toSorted();
-  const isWanted = namespaces.some((namespace) => hasChosen(namespace, name, "include"));
+  const chosen = (value: Choice["value"]): readonly ReadonlySet<string>[] =>
+    namespaces.map(
+      (one) => new Set(ofNamespaces.get(one)?.flatMap((own) => (own.value === value ? full(own.name) : []))),
+    );
+  const [first = [], ...others] = chosen("exclude");
+  const unwanted = [...first].filter((other) => others.every((names) => names.has(other)));
+  if (unwanted.includes(name)) return { excluded: "left out by its app" };
+  const below = [...exclude.map(full), ...unwanted].flatMap((other) => pathBelow(other, name) ?? []);
+  const without = [...new Set(below)].toSorted();
+  const isWanted = chosen("include").some((names) => names.has(name));
   return {
     ...(without.length > 0 && { without }),
     includedBy: depthOf(include) >= 0 ? "cluster" : isWanted ? "namespace" : undefined,
@@ -58,7 +71,9 @@ export function chosenVolume(volume: VolumeEntry, choices: Choices): VolumeEntry
   const { includedBy: _, ...verdict } = verdictOn({ name }, namespaces, choices);
   if (verdict.excluded !== undefined) return { ...volume, ...verdict, isUnchosen: undefined };
   if (excluded === undefined) return { ...volume, ...verdict };
-  const isUnwanted = choices.ofNamespaces.some((one) => one.name === name && one.value === "exclude-all");
+  const isUnwanted = choices.ofNamespaces
+    .get(namespaces[0] ?? "")
+    ?.some((one) => one.name === name && one.value === "exclude-all");
   return isUnwanted ? { ...volume, isUnchosen: undefined } : volume;
 }
 
@@ -91,9 +106,11 @@ export function changedChoices(
     const names = [...new Set([...stored, ...added])].filter((name) => !removed.includes(name));
     return names.length === 0 ? undefined : names.toSorted();
   };
+  const isCovered = (name: string): boolean =>
+    exclude.some((outer) => liesIn(name, onNode(outer, /^([^/]+):/.exec(name)?.[1])));
   return {
     exclude: merged(before?.exclude, exclude, include),
-    include: merged(before?.include, include.filter(isPath), exclude),
+    include: merged(before?.include, include.filter(isPath), before?.include?.filter(isCovered) ?? []),
   };
 }
 

@@ -6,6 +6,7 @@ import {
   type Volume,
   workerAnnotation,
 } from "@revoada/workload/objects";
+import { normalPath } from "./data-names.ts";
 import { someOf } from "./kinds.ts";
 
 /** A CronJob, or a workload that is scaled to zero, has its data also while it has no pod. */
@@ -34,6 +35,15 @@ function whyOmitted({ hostPath, nfs, csi }: Volume): string | undefined {
   return csi && "a CSI volume; back it up in its storage system";
 }
 
+/** For a backup that has the `paths` to which programs write, and names their shares itself. */
+function whyNoEntry(
+  { hostPath }: Volume,
+  paths: readonly { readonly path?: string | undefined }[],
+): string | undefined {
+  if (hostPath === undefined || paths.some(({ path }) => path === normalPath(hostPath.path))) return undefined;
+  return `the hostPath ${hostPath.path}, where it keeps no data of its own`;
+}
+
 /** The same for a workload and its pods. A ReplicaSet is named after its Deployment. */
 function programOf(object: KubernetesObject): string {
   const { namespace = "default", labels } = object.metadata;
@@ -43,8 +53,11 @@ function programOf(object: KubernetesObject): string {
   return `${kind} ${namespace}/${name}`;
 }
 
-/** One line for each such volume of the objects of {@link programKinds}. A backup with `paths` names its paths and shares itself. */
-export function omittedData(programs: readonly KubernetesObject[], paths?: readonly object[]): readonly string[] {
+/** One line for each such volume of the objects of {@link programKinds}. Backups of earlier releases have no `paths`. */
+export function omittedData(
+  programs: readonly KubernetesObject[],
+  paths?: Parameters<typeof whyNoEntry>[1],
+): readonly string[] {
   const lines = new Set<string>();
   const temporary = new Set<string>();
   const ofFaces = new Set<string>();
@@ -52,7 +65,7 @@ export function omittedData(programs: readonly KubernetesObject[], paths?: reado
     const program = programOf(object);
     if (object.metadata.annotations?.[workerAnnotation] !== undefined) ofFaces.add(program);
     for (const volume of podSpecOf(object).volumes ?? []) {
-      const why = paths === undefined && whyOmitted(volume);
+      const why = paths === undefined ? whyOmitted(volume) : whyNoEntry(volume, paths);
       if (why) lines.add(`volume ${volume.name} of ${program}: ${why}`);
       if (volume.emptyDir) temporary.add(program);
     }

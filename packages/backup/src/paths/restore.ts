@@ -80,6 +80,7 @@ export class PathRestore {
     if (this.#pending.length === 0) return;
     const job = this.#job;
     const mayReplace = this.#order.replace === true;
+    job.signal.throwIfAborted();
     await lock.confirm();
     for (const order of [...this.#pending]) {
       const { entry } = order;

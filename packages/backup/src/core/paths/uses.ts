@@ -104,7 +104,7 @@ export function usesOfPrograms(programs: readonly KubernetesObject[], nodes: rea
     const { namespace = "default" } = object.metadata;
     const spec = podSpecOf(object);
     const isAdmitted = isPod(object);
-    choices.push(...annotatedChoices(object, spec));
+    for (const choice of annotatedChoices(object, spec)) choices.push(choice);
     uses.push(...externalUses(namespace, spec));
     // A pod that waits for a node has written nothing, and its workload speaks for earlier ones.
     if (isAdmitted ? spec.nodeName === undefined : controllerOf(object)?.kind === "CronJob") continue;
