@@ -26,9 +26,11 @@ export function startWebhook(machine: Machine, address: string): Promise<void> {
 export function readMessages(machine: Machine): readonly Message[] {
   // The last line is empty, or still being written.
   const lines = readFileSync(join(machine.directory, "receiver.log"), "utf8").split("\n").slice(0, -1);
-  return lines.map((line) => {
+  return lines.flatMap((line) => {
     const { atMs, body } = JSON.parse(line) as { atMs: number; body: string };
     const { revoada } = JSON.parse(body) as { revoada: { title: string; lines: readonly string[] } };
+    // A home without a repository is rightly told so, in the middle of whichever trial runs then.
+    if (revoada.title === "data has no backup") return [];
     return { atMs, body, text: [revoada.title, ...revoada.lines].join(" / ") };
   });
 }

@@ -21,6 +21,8 @@ import { Disks } from "./disks.ts";
 import type { AppName } from "./plan.ts";
 import { hasHost, publishedPort } from "./projects.ts";
 
+/** The year must know what each backup has, so it makes them all itself. `off` would not outlast the upgrade. */
+const rareSchedule = "0 0 29 2 *";
 /** Release 0.5.0. */
 const earlierCommit = "4d48c3b";
 const hubName = "registry-1.docker.io";
@@ -87,7 +89,7 @@ export class YearHome extends GuestHome {
       `until revoada health >/dev/null; do sleep 1; done
       revoada kubeconfig >/mnt/kubeconfig
       (umask 077; head -c 24 /dev/urandom | base64 >backup-password)
-      revoada backup configure --repository /mnt/backups --password-file backup-password`,
+      revoada backup configure --repository /mnt/backups --password-file backup-password --schedule "${rareSchedule}"`,
       a,
     );
     await this.type(`export KUBECONFIG=/mnt/kubeconfig; ${authorityScript}; cp ca.pem /mnt
