@@ -103,6 +103,38 @@ describe.skipIf(!hasGnuTar)("backups of paths", () => {
     expect(objectOf<Pod>(pod!).metadata.deletionTimestamp).toBeDefined();
   });
 
+  test("the restore of a cluster brings back all paths but the skipped ones", async () => {
+    await using world = await open();
+    const [notes = "", film = ""] = ["config/notes", "media/film"].map((path) =>
+      write(join(world.directory, path), "first"),
+    );
+    await put(world, writer("app", dirname(notes)), writer("other", dirname(film)));
+    await world.backups.create();
+    for (const path of [notes, film]) write(path, "second");
+    await world.restart({ keys: { ...world.host.keys, importKeys: async () => undefined } });
+    await expect(world.backups.restore({ id: "latest" })).rejects.toThrow(`${dirname(film)} on a`);
+    await world.backups.restore({ id: "latest", replace: true, skip: [`a:${dirname(film)}`] });
+    expect([read(notes), read(film)]).toEqual(["first", "second"]);
+  });
+
+  test("a mount point gets its files once no pod uses it, and keeps the former ones inside", async ({ skip }) => {
+    await using world = await open();
+    const disk = join(world.directory, "disk");
+    mkdirSync(disk);
+    skip(spawnSync("mount", ["-t", "tmpfs", "disk", disk]).status !== 0, "needs the right to mount");
+    using _ = { [Symbol.dispose]: () => void spawnSync("umount", [disk]) };
+    write(join(disk, "notes"), "first");
+    await put(world, writer("app", disk));
+    await world.backups.create();
+    write(join(disk, "notes"), "second");
+    const order = { id: "latest", claim: disk, replace: true };
+    await expect(world.backups.restore(order)).rejects.toThrow("it is a mount point, and the pod app/web uses it");
+    await put(world, { ...writer("app", disk), status: { phase: "Succeeded" } });
+    await world.backups.restore(order);
+    const [former = "", ...others] = readdirSync(disk).toSorted();
+    expect([others, read(disk, "notes"), read(disk, former, "notes")]).toEqual([["notes"], "first", "second"]);
+  });
+
   test("a path that has vanished is a gap, and needs no consent; one that has become a link is not written", async () => {
     await using world = await open();
     const config = dirname(write(join(world.directory, "config/notes"), "first"));
@@ -227,7 +259,11 @@ describe.skipIf(!hasGnuTar)("backups of paths", () => {
     const target = join(world.directory, "target");
     mkdirSync(target);
     await host.volumes.unpack(chunks, target, signal);
-    expect(readdirSync(target, { recursive: true }).toSorted()).toEqual(["head", "media", "media/film"]);
+    expect(readdirSync(target, { recursive: true, encoding: "utf8" }).toSorted()).toEqual([
+      "head",
+      "media",
+      "media/film",
+    ]);
   });
 
   test("a repository of an earlier release is backed up to and verified from the upgrade on, unless that is turned off", async () => {
