@@ -74,10 +74,19 @@ export interface BackupVolumes extends Pick<NodeAgent, "whileFrozen"> {
   pack(
     directory: string,
     signal: AbortSignal,
-    options: { readonly mayChange: boolean; readonly into: number | undefined },
+    options: {
+      readonly mayChange: boolean;
+      readonly into: number | undefined;
+      /** Relative paths to leave out. A directory among them is kept, empty. */
+      readonly without?: readonly string[] | undefined;
+      /** The relative path of the only entry to take. */
+      readonly only?: string;
+      /** The name of the only entry to take, beside the directory itself. */
+      readonly file?: string | undefined;
+    },
   ): AsyncIterable<Uint8Array>;
-  /** Fills an empty directory, and sets its own owner and mode. */
-  unpack(chunks: ByteSource, directory: string, signal: AbortSignal): Promise<void>;
+  /** Fills an empty directory, and sets its own owner and mode. `reserveBytes` is for another disk than that of the volumes. */
+  unpack(chunks: ByteSource, directory: string, signal: AbortSignal, reserveBytes?: number): Promise<void>;
   /** Holds a claim while `copy` has {@link BackupVolumes.fill} run on `node`. Then stops its pods and gives it the new directory. The former one stays. */
   replace(claim: ClaimName, node: string, copy: (hold: string) => Promise<string>, signal: AbortSignal): Promise<void>;
   /** Keeps new pods off claims until the disposal, or until this node dies. Rejects with `VOLUME_BUSY` if one is held already. */

@@ -1,5 +1,7 @@
 import type { Call } from "./calls.ts";
 import type { BackupHost } from "./host.ts";
+import { examinePath, stagePath, swapPath } from "./paths/import.ts";
+import { inspectPath } from "./paths/inspect.ts";
 import type { Restic } from "./restic.ts";
 import { exportVolumes } from "./volume-export.ts";
 import {
@@ -11,6 +13,7 @@ import {
   stageVolume,
   sweepStaged,
 } from "./volume-import.ts";
+import { linkLeftOut, packLeftOut } from "./volume-left-out.ts";
 import { checkVolumes, tryUnpacking } from "./volume-trial.ts";
 
 interface VolumeVerbs {
@@ -24,6 +27,12 @@ interface VolumeVerbs {
   readonly stage: typeof stageVolume;
   readonly mark: typeof markUnsound;
   readonly sweep: typeof sweepStaged;
+  readonly "pack-left-out": typeof packLeftOut;
+  readonly "link-left-out": typeof linkLeftOut;
+  readonly "inspect-path": typeof inspectPath;
+  readonly "examine-path": typeof examinePath;
+  readonly "stage-path": typeof stagePath;
+  readonly "swap-path": typeof swapPath;
 }
 
 /** What the master that runs restic asks of the nodes that have the volumes. */
@@ -38,6 +47,12 @@ export const volumeVerbs: VolumeVerbs = {
   stage: stageVolume,
   mark: markUnsound,
   sweep: sweepStaged,
+  "pack-left-out": packLeftOut,
+  "link-left-out": linkLeftOut,
+  "inspect-path": inspectPath,
+  "examine-path": examinePath,
+  "stage-path": stagePath,
+  "swap-path": swapPath,
 };
 
 /** One command, on the master that runs restic. */

@@ -9,6 +9,7 @@ import { formerDataNote, type Place } from "./core/relocation.ts";
 import type { BackupReport, RestoreOrder } from "./core/types.ts";
 import { BackupError } from "./errors.ts";
 import type { Job } from "./job.ts";
+import { keepLeftOut } from "./left-out.ts";
 import type { Lock } from "./lock.ts";
 import { readPresent, validObjects } from "./namespace-objects.ts";
 import { listVolumes, volumesOf } from "./objects.ts";
@@ -30,6 +31,7 @@ async function replaceDirectory(
   const copy = async (hold: string): Promise<string> => {
     const filled = await job.ask(node, "fill", { claim, hold }, { input: backup.read(volumePart(volume)) });
     const place = { node, path: checkedDirectory(node, filled) };
+    await keepLeftOut(job, volume, place.path);
     await markIfUnsound(job, volume, place, order);
     places.set(volume.name, place);
     job.begin("stopping its pods");
@@ -105,7 +107,7 @@ export async function restoreClaim(
   const { bytes } = volume.copy;
   const imageWarnings = await checkClaimImages(job, backup, { namespace, name }, order);
   const report = (notes: readonly string[]): BackupReport =>
-    reportOf({ ...summary, bytes }, { ...manifest, volumes, blobs: [], lostBlobs: [], omitted: [] }, [
+    reportOf({ ...summary, bytes }, { ...manifest, volumes, paths: [], blobs: [], lostBlobs: [], omitted: [] }, [
       ...imageWarnings,
       ...backup.notes,
       ...former.map(formerDataNote),

@@ -8,7 +8,7 @@ import { ifGone, isPodFinished, type KubernetesObject, mirrorAnnotation, type Po
 import { imagesOfWorkloads, withRestoredImages, type WorkloadImages } from "@revoada/workload/unstable/images";
 import { requireReplace } from "./consent.ts";
 import { adapt, type Adaptation, adaptedKinds } from "./core/adaptation.ts";
-import { isProjectRecord, withClaimSettings } from "./core/compose-project.ts";
+import { isProjectRecord, withClaimSettings, withRenamedNodes } from "./core/compose-project.ts";
 import { handoversFor } from "./core/images.ts";
 import { kindOf, ofKind } from "./core/kinds.ts";
 import { reportOf, resourcesPart, type VolumeEntry, withoutVolumes } from "./core/manifest.ts";
@@ -22,12 +22,13 @@ import type { Job } from "./job.ts";
 import type { Lock } from "./lock.ts";
 import { listObjects, listVolumes } from "./objects.ts";
 import { openBackup, type OpenedBackup } from "./opened-backup.ts";
+import { PathRestore } from "./paths/restore.ts";
 import { chooseNodes } from "./placement.ts";
 import { stageContent } from "./restore-content.ts";
 import { prepareImages, previewImages } from "./restore-images.ts";
 import { isWithin, presentObjects, restoreTransform, type Survey, survey } from "./restored-entries.ts";
 import { scratchFile } from "./scratch.ts";
-import { replicate, saveResources, stage, sweep, sweptOnFailure, waitingNotes } from "./staging.ts";
+import { replicate, saveResources, stage, type Staging, sweep, sweptOnFailure, waitingNotes } from "./staging.ts";
 import { backupOwner, encodeJson, readBackupState, repositoryKey, stateKey } from "./store.ts";
 import { chooseStorages, listClasses, planTargets, storageKinds } from "./targets.ts";
 
@@ -135,7 +136,7 @@ async function commit({ host, signal }: Job, plan: Plan, places: Relocation["pla
     ],
     drops: (key) => dropped.has(toHex(key)) || droppedRanges.some((range) => isWithin(range, key)),
     change(object) {
-      if (isProjectRecord(object)) return withClaimSettings(object, claims, fitted);
+      if (isProjectRecord(object)) return withClaimSettings(withRenamedNodes(object, nodes), claims, fitted);
       const adapted = change(object);
       return adapted && relocated(withRestoredImages(adapted, images), relocation);
     },
@@ -149,6 +150,21 @@ async function commit({ host, signal }: Job, plan: Plan, places: Relocation["pla
   return notes;
 }
 
+async function stageVolumes(
+  staging: Staging,
+  volumes: readonly VolumeEntry[],
+  places: Map<string, Place>,
+): Promise<void> {
+  const { host } = staging.job;
+  // Those without a copy come last: they keep their present place, which a move may change meanwhile.
+  for (const volume of volumes.toSorted((one, other) => Number(!one.copy) - Number(!other.copy))) {
+    const isLocalGap = volume.copy === undefined && volume.path !== undefined;
+    const present = isLocalGap ? (await listVolumes(host)).find((one) => isSameVolume(one, volume)) : undefined;
+    const place = await stage(staging, volume, present);
+    if (place !== undefined) places.set(volume.volume, place).set(volume.name, place);
+  }
+}
+
 export async function restoreCluster(
   job: Job,
   order: RestoreOrder,
@@ -157,8 +173,9 @@ export async function restoreCluster(
   const { host, signal } = job;
   const backup = await openBackup(job, order.id);
   const manifest = withoutVolumes(backup.manifest, order.skip);
-  const warnings = await requireConsent(host, backup, order);
   const nodes = await chooseNodes(host, manifest, order);
+  const paths = await PathRestore.plan(job, backup, order, nodes);
+  const warnings = await requireConsent(host, backup, order);
   // Earlier releases list some volumes of pods here, without a PersistentVolume, and do not know of others.
   const volumes = manifest.volumes
     .filter(({ volume }) => volume !== "")
@@ -170,13 +187,14 @@ export async function restoreCluster(
     kinds,
     signal,
   });
-  const omitted = omittedData(surveyed.saved.filter((one) => programKinds.includes(kindOf(one))));
+  const savedPrograms = surveyed.saved.filter((one) => programKinds.includes(kindOf(one)));
+  const held = { ...manifest, volumes, omitted: omittedData(savedPrograms, manifest.paths), paths: paths.entries };
   const plan = { backup, surveyed, images: imagesOfWorkloads(surveyed.saved), nodes, volumes };
   const replaces = await isInUse(host, backup);
   const programs = { ...plan, objects: surveyed.saved, contentKeys: surveyed.contentKeys, replaces };
   const places = new Map<string, Place>();
   const report = (notes: readonly string[]): BackupReport =>
-    reportOf(backup.summary, { ...manifest, volumes, omitted }, [...notes, ...waitingNotes(volumes, places, order)]);
+    reportOf(backup.summary, held, [...notes, ...paths.notes, ...waitingNotes(volumes, places, order)]);
   const storages = await chooseStorages(host, volumes, { saved: surveyed.saved, replacesAll: true }, order);
   if (order.dryRun === true) {
     const { notes } = await planTargets(job, volumes, storages, order);
@@ -196,17 +214,13 @@ export async function restoreCluster(
   const notes = [...images.notes, ...targets.notes];
   await sweptOnFailure(job, lock, async () => {
     await stageContent(job, backup, lock);
-    // Those without a copy come last: they keep their present place, which a move may change meanwhile.
-    for (const volume of volumes.toSorted((one, other) => Number(!one.copy) - Number(!other.copy))) {
-      const isLocalGap = volume.copy === undefined && volume.path !== undefined;
-      const present = isLocalGap ? (await listVolumes(host)).find((one) => isSameVolume(one, volume)) : undefined;
-      const place = await stage(staging, volume, present);
-      if (place !== undefined) places.set(volume.volume, place).set(volume.name, place);
-    }
+    await stageVolumes(staging, volumes, places);
+    await paths.stage();
     notes.push(...(await replicate(staging, places)));
     await requireConsent(host, backup, order);
     notes.push(await saveResources(job));
     await lock.confirm();
+    await paths.swap(lock);
   });
 
   // The commit is not cancelled, which would leave its outcome open.

@@ -106,7 +106,8 @@ function asCopy(
   const opened: OpenedNamespace = {
     backup: {
       ...backup,
-      manifest: { ...backup.manifest, volumes: copy.volumes },
+      // The paths of machines belong to the live app.
+      manifest: { ...backup.manifest, volumes: copy.volumes, paths: [] },
       read: (part) => backup.read(savedParts.get(part.file) ?? part),
     },
     saved: { ...saved, objects: copy.objects, entries: new Map() },

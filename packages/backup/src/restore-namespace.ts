@@ -20,6 +20,7 @@ import type { Lock } from "./lock.ts";
 import { batchesOf, readPresent, readSaved, type SavedNamespace, validObjects } from "./namespace-objects.ts";
 import { listObjects, listVolumes } from "./objects.ts";
 import { openBackup, type OpenedBackup } from "./opened-backup.ts";
+import { PathRestore } from "./paths/restore.ts";
 import { chooseNodes, nodeFor, silentNodeNotes } from "./placement.ts";
 import { prepareImages, previewImages } from "./restore-images.ts";
 import { replicate, saveResources, stage, type Staging, sweep, sweptOnFailure, waitingNotes } from "./staging.ts";
@@ -43,6 +44,7 @@ interface Source {
   readonly nodes: Relocation["nodes"];
   /** With the nodes that get them. */
   readonly volumes: readonly VolumeEntry[];
+  readonly paths: PathRestore;
 }
 
 /** The deletion of an app can leave its namespace, so `latest` may have one with nothing to run or read in it. */
@@ -84,7 +86,8 @@ async function openSource(job: Job, order: Order, { backup, saved }: OpenedNames
   const homes = new Map((await listVolumes(host)).map(({ name, node }) => [name, node]));
   const own = withoutVolumes({ ...manifest, volumes: manifest.volumes.filter(({ name }) => isInside(name)) }, skip);
   const volumes = own.volumes.map((one) => ({ ...one, node: nodeFor(host, one, homes.get(one.name), nodes, order) }));
-  return { order, backup, saved, inside, images, nodes, volumes };
+  const paths = await PathRestore.plan(job, backup, order, nodes);
+  return { order, backup, saved, inside, images, nodes, volumes, paths };
 }
 
 /** Compares the backup with the cluster as it is now. */
@@ -129,7 +132,7 @@ function requireConsent({ replaces }: NamespacePlan, order: Order): readonly str
   return requireReplace(order, replaces, `objects and data in namespace ${order.namespace}`);
 }
 
-async function stageVolumes(staging: Staging, { volumes }: Source): Promise<ReadonlyMap<string, Place>> {
+async function stageVolumes(staging: Staging, { volumes, paths }: Source): Promise<ReadonlyMap<string, Place>> {
   const { job } = staging;
   const present = await listVolumes(job.host);
   const objects = await listObjects(job.host, "PersistentVolume");
@@ -141,22 +144,29 @@ async function stageVolumes(staging: Staging, { volumes }: Source): Promise<Read
     const place = await stage(staging, volume, left);
     if (place !== undefined) places.set(volume.name, place);
   }
+  await paths.stage();
   return places;
 }
 
 async function report(
   host: BackupHost,
-  { backup, inside, volumes }: Source,
+  { backup, inside, volumes, paths }: Source,
   notes: readonly string[],
 ): Promise<BackupReport> {
   const { summary, manifest } = backup;
-  const omitted = [...omittedData(inside.filter((one) => programKinds.includes(kindOf(one))))];
+  const omitted = [
+    ...omittedData(
+      inside.filter((one) => programKinds.includes(kindOf(one))),
+      manifest.paths,
+    ),
+  ];
   const content = manifest.blobs.length === 0 ? undefined : await host.content?.();
   const held = new Set(await content?.list());
   if (manifest.blobs.some(({ hash }) => !held.has(hash)))
     omitted.push("pushed images and files, of which this cluster lacks some");
-  const bytes = totalBytes(volumes.map(volumePart));
-  return reportOf({ ...summary, bytes }, { ...manifest, volumes, omitted, blobs: [], lostBlobs: [] }, notes);
+  const bytes = totalBytes([...volumes, ...paths.entries].map(volumePart));
+  const own = { ...manifest, volumes, paths: paths.entries, omitted, blobs: [], lostBlobs: [] };
+  return reportOf({ ...summary, bytes }, own, [...notes, ...paths.notes]);
 }
 
 export async function restoreOpened(
@@ -204,8 +214,9 @@ export async function restoreOpened(
 
   const { namespace } = order;
   const claims = restoredClaims(namespace, { places });
-  const plan = () => compare(host, source, places);
+  const plan = () => source.paths.swap(lock).then(() => compare(host, source, places));
   notes.push(...(await commitPlan(job, lock, { namespace, claims, saved: source.saved, plan })));
+  await source.paths.restartHolders(lock);
   host.logger.info("restored a namespace", { id: source.backup.summary.id, namespace: order.namespace });
   await sweep(job, lock);
   return report(host, source, [...images.notes, ...notes, ...waitingNotes(volumes, places, order)]);

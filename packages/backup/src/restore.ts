@@ -1,7 +1,9 @@
+import { isPathName } from "./core/data-names.ts";
 import type { BackupReport, RestoreOrder } from "./core/types.ts";
 import { BackupError } from "./errors.ts";
 import type { Job } from "./job.ts";
 import type { Lock } from "./lock.ts";
+import { restorePath } from "./paths/restore.ts";
 import { restoreClaim } from "./restore-claim.ts";
 import { restoreCluster } from "./restore-cluster.ts";
 import { restoreCopy } from "./restore-copy.ts";
@@ -17,6 +19,7 @@ export async function restore(job: Job, order: RestoreOrder, takeLock: () => Pro
       "BACKUP_REFUSED",
       "a point can be restored only under another name; see revoada compose rollback",
     );
+  if (namespace === undefined && isPathName(claim ?? "")) return restorePath(job, order, takeLock);
   if (namespace === undefined) return (claim === undefined ? restoreCluster : restoreClaim)(job, order, takeLock);
   if (claim !== undefined) throw new BackupError("BACKUP_REFUSED", "give either a claim or a namespace");
   const own = { ...order, namespace };

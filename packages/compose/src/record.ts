@@ -27,6 +27,8 @@ export interface ProjectRecord {
   readonly imageVolumes: Map<string, string>;
   /** Places whose data was abandoned, each with the name or path that finds it again, if any. */
   readonly retired: Map<string, string>;
+  /** What backups do with each place outside the claims, and with what is left out of those. */
+  readonly backups: Map<string, string>;
   /** Set once a release that reads only version 1 would look for data in the wrong place. */
   needsVersion2: boolean;
 }
@@ -70,6 +72,7 @@ export function parseRecord(stored: ConfigMap | undefined, onFault?: (fault: str
     services: read("services"),
     imageVolumes: read("imageVolumes"),
     retired: read("retired"),
+    backups: read("backups"),
     needsVersion2: version === "2",
   };
 }

@@ -56,6 +56,11 @@ const rules: Readonly<Record<Scope, Readonly<Record<string, Rule>>>> = {
     claim: name,
     nfs: { expected: "SERVER:/PATH", accepts: (value) => /^[\w.-]+:\/(?!\/)/.test(value) },
     content: oneOf("ship", "import", "empty"),
+    backup: oneOf("true", "false"),
+    "backup-exclude": {
+      expected: "paths in the volume, such as cache,tmp/thumbnails",
+      accepts: (value) => value.split(",").every((path) => /^[^/\s]/.test(path) && !/(^|\/)\.\.?(\/|$)/.test(path)),
+    },
     from: { expected: "the path of a directory or tar archive", accepts: (value) => /^[^~]/.test(value) },
   },
 };

@@ -134,7 +134,7 @@ describe.skipIf(!hasGnuTar)("backups", () => {
       await world.backups.create();
       await world.provision("n/later", "plain");
       rewrite(world, "data", text, damage);
-      await world.backups.configure({ verifySchedule: "@daily" });
+      await world.backups.configure({ schedule: "off", verifySchedule: "@daily" });
       world.clock.jumpWall(dayMs);
       const status = world.backups.follow();
       await expect.poll(() => status()?.problem).toContain(message);

@@ -115,6 +115,8 @@ export function parseConfigureOrder(value: unknown): ConfigureOrder {
     ...repositoryOf(fields),
     schedule: fields.optional("schedule", text),
     verifySchedule: fields.optional("verifySchedule", text),
+    exclude: fields.optional("exclude", textList),
+    include: fields.optional("include", textList),
     keep: fields.optional("keep", parseRetention),
     maxFreezeMs: fields.optional("maxFreezeMs", between(1_000, dayMs)),
   }));

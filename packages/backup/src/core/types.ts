@@ -30,6 +30,12 @@ export interface BackupSettings {
   readonly maxFreezeMs: number;
   /** When the newest backup of each volume is verified, and when that was set. */
   readonly verify?: { readonly schedule: string; readonly sinceMs: number } | undefined;
+  /** True once a schedule that is absent has been turned off. Settings of earlier releases lack it, and get the default schedules. */
+  readonly hasDefaults?: boolean | undefined;
+  /** The volumes, paths and directories that backups leave out. */
+  readonly exclude?: readonly string[] | undefined;
+  /** The paths that backups have whatever their size. */
+  readonly include?: readonly string[] | undefined;
 }
 
 /** What a cluster stores about its backups. */
@@ -47,9 +53,13 @@ export interface BackupState {
         readonly startedMs: number;
         readonly failedMs?: number;
         readonly error?: string | undefined;
+        /** True if it was stored, and lacks only data for which an owner has yet to choose. A repetition would not help. */
+        readonly lacksChoice?: boolean | undefined;
       }
     | undefined;
-  /** The newest backup that holds each PersistentVolume, by its uid. Undefined while that is not known. */
+  /** The paths, as `NODE:/PATH`, at which the last backup found nothing to save. */
+  readonly emptyPaths?: readonly string[] | undefined;
+  /** The newest backup that holds each PersistentVolume, by its uid, and each path, by `NODE:/PATH`. Undefined while that is not known. */
   readonly copies?: Readonly<Record<string, { readonly id: string; readonly startedMs: number }>> | undefined;
   /** The last verification of the newest backups. `warning` says what it could not check. */
   readonly verification?:
@@ -87,7 +97,7 @@ export interface BackupSummary {
   readonly id: string;
   readonly cluster: string;
   readonly startedMs: number;
-  /** `partial`: it lacks volumes or blobs that could not be read. `incomplete`: it is running or was interrupted, or parts of it were deleted. */
+  /** `partial`: it lacks data that nobody chose to leave out. `incomplete`: it is running or was interrupted, or parts of it were deleted. */
   readonly state: "whole" | "partial" | "incomplete";
   readonly bytes: number;
 }
@@ -103,12 +113,14 @@ export interface ListedBackup extends BackupSummary {
 /** The result of a backup, a verification or a restore. */
 export interface BackupReport extends BackupSummary {
   readonly blobs: number;
-  /** Each by `namespace/claim`, with its node and how it was copied. */
+  /** Each by `namespace/claim` or `NODE:/PATH`, with its node and how it was copied. */
   readonly volumes: readonly {
     readonly name: string;
     readonly node: string;
     readonly bytes: number;
     readonly method: string;
+    /** For a path: those whose programs write to it. */
+    readonly namespaces?: readonly string[] | undefined;
   }[];
   /** What is not included, and what else the operator must know. */
   readonly notes: readonly string[];
@@ -130,10 +142,14 @@ export interface BackupProgress {
 export interface ConfigureOrder {
   /** Created if it does not exist. */
   readonly repository?: BackupRepository | undefined;
-  /** `off` ends the schedule. */
+  /** `off` ends the schedule, which at first is daily. */
   readonly schedule?: string | undefined;
-  /** When to verify the newest backup of each volume, or `off`. */
+  /** When to verify the newest backup of each volume, or `off`. At first weekly. */
   readonly verifySchedule?: string | undefined;
+  /** More data to leave out: `namespace/claim`, `[NODE:]/PATH`, a directory in one of those, or the `SERVER:/PATH` of a share. */
+  readonly exclude?: readonly string[] | undefined;
+  /** Names to take off that list, and paths to copy whatever their size. */
+  readonly include?: readonly string[] | undefined;
   readonly keep?: Partial<BackupRetention> | undefined;
   /** How long pods may stay frozen, and how long the hooks of a namespace may run. */
   readonly maxFreezeMs?: number | undefined;
@@ -160,7 +176,7 @@ export interface DeleteOrder extends RepositoryOrder {
 
 /** What to restore, and where. */
 export interface RestoreOrder extends BackupOrder {
-  /** Only the data of this `namespace/claim`. */
+  /** Only the data of this `namespace/claim`, or of this `[NODE:]/PATH` of a machine. */
   readonly claim?: string | undefined;
   /** Only the objects and claims of this namespace. Not with `claim`. */
   readonly namespace?: string | undefined;
@@ -195,7 +211,7 @@ export interface FileOrder {
 
 /** What to read of a backup. */
 export interface BackupFileOrder extends BackupOrder, FileOrder {
-  /** As `namespace/claim`. */
+  /** As `namespace/claim`, or the `[NODE:]/PATH` of a machine. */
   readonly claim: string;
 }
 

@@ -25,7 +25,7 @@ export function backupVolumes(context: VolumeNode): BackupVolumes | undefined {
     pack,
     snapshot: standby && ((id) => standby.snapshot(id)),
     pools: standby?.restoredPools?.bind(standby),
-    unpack: (chunks, directory, signal) => unpack(chunks, directory, signal, reserveBytes),
+    unpack: (chunks, directory, signal, reserve = reserveBytes) => unpack(chunks, directory, signal, reserve),
     directory: volumeDirectory(context, "claims"),
     stagedMarks: stagedMarks(volumeDirectory(context, "claims")),
     reserveBytes,

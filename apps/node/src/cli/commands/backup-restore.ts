@@ -6,12 +6,13 @@ import { renderReport, showReport } from "../backup-report.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { checkApps, exitCodeAfter, renderOutcome, waitFlags, waitTimeoutOf } from "../restored-apps.ts";
 import { showCopy } from "../restored-copy.ts";
+import { pathFlag, pathOf } from "./backup-path.ts";
 import { clientFlags, defaultNamespace, namespaceFlag, show } from "./common.ts";
 
 type Scope = Pick<RestoreOrder, "claim" | "namespace">;
 
 function scopeOf(invocation: Invocation): Scope {
-  const claim = invocation.value("claim");
+  const claim = pathOf(invocation) ?? invocation.value("claim");
   const namespace = invocation.value("namespace");
   if (claim === undefined) return { namespace };
   if (!claim.includes("/")) return { claim: `${namespace ?? defaultNamespace}/${claim}` };
@@ -42,13 +43,14 @@ function choicesOf(
 /** The programs of other faces have no namespace, but their claims have. */
 function isAffected(app: App, { claim, namespace }: Scope, { volumes }: BackupReport): boolean {
   if (claim === undefined && namespace === undefined) return true;
+  if (claim !== undefined && volumes.some(({ namespaces }) => namespaces?.includes(app.namespace ?? ""))) return true;
   return app.namespace === namespace || volumes.some(({ name }) => app.claims.includes(name));
 }
 
 /** `revoada backup restore`. */
 export const restoreCommand: CommandSpec = {
   path: ["backup", "restore"],
-  summary: "restore a whole cluster, one namespace, or the data of one claim",
+  summary: "restore a whole cluster, one namespace, or the data of one claim or path",
   details: [
     "BACKUP is an id or latest. On new machines, form a cluster first and give --repository.",
     "Nothing stops until all data is on the disks. A restore that cannot fit is refused, also by --dry-run.",
@@ -59,8 +61,14 @@ export const restoreCommand: CommandSpec = {
   flags: [
     { name: "claim", value: "NAME", summary: "only the data of this PersistentVolumeClaim" },
     { ...namespaceFlag, summary: "only this namespace; with --claim, the namespace of the claim" },
+    pathFlag,
     { name: "as", value: "NAME", summary: "restore the namespace under this name, as a copy without a way in or out" },
-    { name: "skip", value: "NAMESPACE/CLAIM", repeatable: true, summary: "restore all but the data of this claim" },
+    {
+      name: "skip",
+      value: "NAMESPACE/CLAIM",
+      repeatable: true,
+      summary: "restore all but this claim, or this NODE:/PATH",
+    },
     { name: "node", value: "OLD=NEW", repeatable: true, summary: "the node that takes the place of one in the backup" },
     { name: "size", value: "[CLAIM=]SIZE", repeatable: true, summary: "another size for a claim, larger or smaller" },
     {
