@@ -11,7 +11,12 @@ import {
   refOf,
   timestamp,
 } from "@revoada/workload/objects";
-import { asStandbyVolume, matchesBothDaysAnnotation, skipsOverlapsAnnotation } from "@revoada/workload/conventions";
+import {
+  asStandbyVolume,
+  matchesBothDaysAnnotation,
+  resumeAfterAnnotation,
+  skipsOverlapsAnnotation,
+} from "@revoada/workload/conventions";
 import { writesCopiedCondition } from "@revoada/workload/unstable/volumes";
 import { describe, expect, test } from "vitest";
 import { nextTime } from "../src/driver/next-time.ts";
@@ -67,6 +72,23 @@ test("a job runs as many pods at once as it may, until enough have succeeded", a
   await cluster.clock.advanceAsync(61_000);
   expect(await cluster.get<Job>(jobRef)).toBeUndefined();
   expect(await cluster.list<Pod>("Pod")).toEqual([]);
+  expect(cluster.errors).toEqual([]);
+});
+
+test("a suspended job with a delay is resumed when that has passed, and only once", async () => {
+  await using cluster = await started();
+  const delayed = job({ suspend: true });
+  await cluster.apply({
+    ...delayed,
+    metadata: { ...delayed.metadata, annotations: { [resumeAfterAnnotation]: "90" } },
+  });
+  await cluster.clock.advanceAsync(88_000);
+  expect(await active(cluster)).toEqual([]);
+  await cluster.clock.advanceAsync(3_000);
+  expect((await active(cluster)).length).toBe(1);
+  await cluster.change<Job>(jobRef, (now) => ({ ...now, spec: { ...now.spec, suspend: true } }));
+  await cluster.clock.advanceAsync(1_000);
+  expect(await conditions(cluster)).toEqual(["Suspended"]);
   expect(cluster.errors).toEqual([]);
 });
 

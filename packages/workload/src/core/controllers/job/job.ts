@@ -10,6 +10,7 @@ import type { Pod } from "../../../types/pod.ts";
 import { foregroundFinalizer } from "../garbage.ts";
 import { claimOwned } from "../owned.ts";
 import { Plan, type Moment } from "../plan.ts";
+import { resumeIfDue } from "./delay.ts";
 import { formatIndexes, indexOf, isWantedIndex } from "./indexes.ts";
 import { jobPod, withJobSelector } from "./job-pod.ts";
 import { asCounted, countPods, endOf, type Tally, type Verdict, verdictOf } from "./outcome.ts";
@@ -183,6 +184,7 @@ export function reconcileJob(given: Job, candidates: readonly Pod[], hasStandbys
   }
   const isManagedElsewhere = job.spec.managedBy !== undefined && job.spec.managedBy !== "kubernetes.io/job-controller";
   if (isManagedElsewhere || job.metadata.deletionTimestamp !== undefined) return plan;
+  if (resumeIfDue(job, plan)) return plan;
   const tally = countPods(job, pods, plan);
   const active = pods.filter(isPodActive);
   const verdict = verdictOf(job, tally, active, plan);
