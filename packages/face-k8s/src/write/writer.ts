@@ -1,6 +1,8 @@
 import type { Clock, ClusterOverview, Random, ResourceRef, Revision } from "@revoada/fabric";
 import { timestamp } from "@revoada/workload/objects";
 import type { Authorizer } from "@revoada/workload/rbac";
+import { ignore } from "@revoada/fabric/unstable/failures";
+import { backupNotice } from "@revoada/workload/unstable/volumes";
 import { invalid } from "../api/field-error.ts";
 import { copy, type KubeObject } from "../api/object.ts";
 import type { DeleteOptions, WriteOptions } from "../api/options.ts";
@@ -78,6 +80,14 @@ export class Writer {
   async #warnOfMaxLoss(target: WriteTarget, object: KubeObject): Promise<void> {
     if (!isStandbyClass(target.kind, object)) return;
     for (const text of maxLossWarnings(object, (await this.#overview?.health())?.sessionTtlMs)) target.warn(text);
+  }
+
+  /** `revoada compose` asks for this before it deletes data. A node that cannot tell says nothing. */
+  async #warnOfBackup(target: WriteTarget, { metadata }: KubeObject): Promise<void> {
+    if (target.kind.group !== "" || target.kind.kind !== "PersistentVolumeClaim") return;
+    const claims = await this.#overview?.claimBackups?.().catch(ignore("the client shows the backup as unknown"));
+    const own = claims?.find(({ namespace, name }) => namespace === target.namespace && name === metadata.name);
+    if (claims !== undefined) target.warn(backupNotice(own?.savedMs));
   }
 
   /** Creates an object. Rejects with a 409 if it exists. */
@@ -199,6 +209,7 @@ export class Writer {
       if (kind.kind === "Node") admittedNode = found.object;
       const notice = options.propagationPolicy === undefined ? behaviourOf(kind).orphanWarning : undefined;
       if (notice !== undefined) target.warn(notice);
+      if (options.isDryRun) await this.#warnOfBackup(target, found.object);
       const outcome = startDeletion(kind, found.object, options, this.#clock.wallMs());
       const isGone = outcome === "gone";
       const object = typeof outcome === "string" ? found.object : amend(outcome);
