@@ -55,7 +55,7 @@ export { readBounded } from "./files.ts";
 export type { FormationLine, FormationReport, MemberStatusLine } from "./monitoring/status.ts";
 export { areVotersChanging } from "./monitoring/voters.ts";
 export type { UpgradeReport } from "./monitoring/upgrade.ts";
-export type { LastBackup, LostVolume, RemovalPlan, RemovalTarget } from "./services/removal/reports.ts";
+export type { LastBackup, LastBackups, LostVolume, RemovalPlan, RemovalTarget } from "./services/removal/reports.ts";
 export type { NodeStatus } from "./services/released/types.ts";
 export type { MethodReport, ServiceReport } from "./service-set.ts";
 export type { RestartReport } from "./thread/task-runner.ts";

@@ -24,6 +24,7 @@ export { checkExpectation, parseExpectedNodes, type ExpectedNode } from "./start
 export type { AskedExpectation } from "./start/expect/together.ts";
 export { hostNode, type NodeOptions } from "./services/host-node.ts";
 export type { HostedNode } from "./services/released/types.ts";
+export { readLastBackups } from "./services/removal/service.ts";
 export type { HostParts } from "./start/start-core.ts";
 export { openIdentity, parseJoinToken } from "./start/prepare.ts";
 export { groupIdOf } from "./start/prepared-node.ts";

@@ -7,6 +7,8 @@ import { type ObjectWrite, type ResourceRef, type Revision, type ServiceKey, ser
 import type { ClaimName } from "@revoada/pod-host/volumes";
 import type { History, HistoryPoint } from "@revoada/workload/unstable/history";
 
+export { defaultTiers } from "./core/retention.ts";
+
 /** Writes that are committed only if each expected object still has its revision, or is absent for 0. */
 export interface Transaction {
   readonly expect: readonly { readonly ref: ResourceRef; readonly revision: Revision | 0 }[];

@@ -8,6 +8,7 @@
  */
 export {
   currentTagsAnnotation,
+  fullImageName,
   type ImagePin,
   type ImagePins,
   pinsAnnotation,

@@ -1,5 +1,5 @@
 import { backupStateKey } from "@revoada/backup/service";
-import type { NodeId } from "@revoada/fabric";
+import { type PrivateCatalog, type NodeId, NodeRestrictedError } from "@revoada/fabric";
 import { replicasOf } from "@revoada/fabric/formation";
 import { claimText, isTrusted } from "@revoada/pod-host/volumes";
 import {
@@ -13,9 +13,10 @@ import {
 } from "@revoada/workload/conventions";
 import { type PersistentVolumeClaim, toAcceptLoss } from "@revoada/workload/objects";
 import type { CoreContext } from "../../service.ts";
+import { reading } from "../overview/overview.ts";
 import { ownVolumesProtocol } from "./protocol.ts";
-import type { LastBackup, LostVolume } from "./reports.ts";
-import { listAll, type Stored, storedOn } from "./stored.ts";
+import type { LastBackup, LastBackups, LostVolume } from "./reports.ts";
+import { listAll, type Stored, storedIn, storedOn } from "./stored.ts";
 
 const askTimeoutMs = 2_000;
 
@@ -32,6 +33,23 @@ async function readBackups({ catalog }: Stored): Promise<Backups> {
 function claimOf({ spec }: PersistentVolume): { readonly namespace: string; readonly name: string } {
   const { namespace = "default", name = "" } = spec?.claimRef ?? {};
   return { namespace, name };
+}
+
+function withBackup(volume: PersistentVolume, backupOf: Backups): LostVolume {
+  const claim = volume.status?.phase === "Released" ? undefined : claimOf(volume);
+  return { volume: volume.metadata.name, claim, backup: backupOf(volume.metadata.uid ?? "") };
+}
+
+/** Reads the last whole backup, and the newest that has each volume. */
+export async function lastBackupsIn(catalog: PrivateCatalog): Promise<LastBackups> {
+  const stored = storedIn(catalog);
+  const backupOf = await readBackups(stored);
+  const { success } = await (await import("@revoada/backup")).readBackupState(catalog);
+  const all = await listAll<PersistentVolume>(stored, { group: "", kind: "PersistentVolume" });
+  return {
+    whole: success === undefined ? "none" : { id: success.id, startedMs: success.startedMs },
+    volumes: all.filter((one) => one.spec?.claimRef !== undefined).map((one) => withBackup(one, backupOf)),
+  };
 }
 
 /** True for a standby volume that another node can take over, if need be with an operator's consent. */
@@ -60,11 +78,7 @@ async function volumesOn(
   const lost = all
     .filter((one) => one.spec?.claimRef !== undefined && placeOfVolume(one) !== undefined && homeOf(one) === node)
     .filter((one) => !hasCopy(one))
-    .map(({ metadata, spec, status }): LostVolume => {
-      const { namespace = "default", name = "" } = spec?.claimRef ?? {};
-      const claim = status?.phase === "Released" ? undefined : { namespace, name };
-      return { volume: metadata.name, claim, backup: backupOf(metadata.uid ?? "") };
-    });
+    .map((one) => withBackup(one, backupOf));
   const order = ({ claim, volume }: LostVolume): string => (claim ? `${claim.namespace}/${claim.name}` : volume);
   return lost.toSorted((one, other) => (order(one) < order(other) ? -1 : 1));
 }
@@ -73,6 +87,12 @@ async function volumesOn(
 export async function lostVolumes(stored: Stored, node: string): Promise<readonly LostVolume[]> {
   const claims = await listAll<PersistentVolumeClaim>(stored, { group: "", kind: "PersistentVolumeClaim" });
   return volumesOn(stored, node, claims, await readBackups(stored));
+}
+
+/** Needs no quorum. */
+export function ownLastBackups(context: CoreContext): Promise<LastBackups> {
+  if (!isTrusted(context, context.node.id)) throw new NodeRestrictedError("read backups");
+  return lastBackupsIn(reading(context.cluster.catalog(), { consistency: "stale" }));
 }
 
 export async function ownVolumes(context: CoreContext): Promise<readonly LostVolume[]> {

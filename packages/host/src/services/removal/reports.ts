@@ -10,6 +10,13 @@ export interface LostVolume {
   readonly backup: LastBackup;
 }
 
+/** What the backups have of a cluster. */
+export interface LastBackups {
+  readonly whole: LastBackup;
+  /** All volumes that a claim has used, of any kind. */
+  readonly volumes: readonly LostVolume[];
+}
+
 /** A present or former member. It has at least one of the two. */
 export interface RemovalTarget {
   readonly id?: string | undefined;

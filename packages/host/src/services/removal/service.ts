@@ -1,9 +1,16 @@
-import { type NodeService, type ServiceMethod, type ServiceProblem, shortId } from "@revoada/fabric";
+import {
+  type PrivateCatalog,
+  type NodeService,
+  type ServiceMethod,
+  type ServiceProblem,
+  shortId,
+} from "@revoada/fabric";
 import { auditFields, onAbort } from "@revoada/fabric/util";
 import { ifGone } from "@revoada/workload/objects";
 import { type CoreContext, hasVolumesKey } from "../../service.ts";
 import { quorumRemedy } from "../overview/quorum-remedy.ts";
 import { ownVolumesProtocol } from "./protocol.ts";
+import type { LastBackups } from "./reports.ts";
 import { strandedVoters, toFillSeat } from "./stranded-voters.ts";
 
 /** The conditions `degraded` and `no-quorum` fail health already. These add the way out. */
@@ -28,6 +35,11 @@ const methods: readonly ServiceMethod<CoreContext>[] = [
     name: "node.planLeave",
     answer: async (_, { host }) => ({ volumes: await (await import("./lost-volumes.ts")).ownVolumes(host) }),
   },
+  {
+    name: "removal.lastBackups",
+    audit: { skips: () => true },
+    answer: async (_, { host }) => (await import("./lost-volumes.ts")).ownLastBackups(host),
+  },
   { name: "node.planRemoval", answer: async (order, { host }) => (await import("./plan.ts")).planRemoval(host, order) },
   {
     name: "node.removeGone",
@@ -43,6 +55,11 @@ function serve(context: CoreContext): void {
     onRequest: async (_, { peer }) => (await import("./lost-volumes.ts")).answerOwnVolumes(context, peer),
   });
   onAbort(context.signal, withdraw);
+}
+
+/** Reads the last whole backup, and the newest that has each volume, such as from the store of a stopped node. */
+export async function readLastBackups(catalog: PrivateCatalog): Promise<LastBackups> {
+  return (await import("./lost-volumes.ts")).lastBackupsIn(catalog);
 }
 
 /** Tells what the loss of a node costs, and frees what a machine held that is gone. */

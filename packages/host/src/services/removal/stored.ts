@@ -17,9 +17,12 @@ export interface Stored {
 
 export const attachmentKind = { group: "storage.k8s.io", kind: "VolumeAttachment" } as const;
 
-export function storedOn({ cluster }: CoreContext, options: ReadOptions): Stored {
-  const catalog = reading(cluster.catalog(), options);
+export function storedIn(catalog: PrivateCatalog): Stored {
   return { catalog, objects: objectCatalog(catalog, storedObjectCodec(defaultFormats())) };
+}
+
+export function storedOn({ cluster }: CoreContext, options: ReadOptions): Stored {
+  return storedIn(reading(cluster.catalog(), options));
 }
 
 export async function listAll<Type extends KubernetesObject>(
