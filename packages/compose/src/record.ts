@@ -17,6 +17,8 @@ export interface ProjectRecord {
   readonly written: Map<string, string>;
   /** The name by which Docker knows each named volume. */
   readonly names: Map<string, string>;
+  /** For each such name that the file has chosen: `true` if the volume is external, which `down --volumes` keeps. */
+  readonly external: Map<string, string>;
   /** The volume at each `SERVICE:TARGET`. */
   readonly mounts: Map<string, string>;
   /** The same for volumes that have left the file. */
@@ -67,6 +69,7 @@ export function parseRecord(stored: ConfigMap | undefined, onFault?: (fault: str
     network: read("network"),
     written: read("written"),
     names: read("names"),
+    external: read("external"),
     mounts: read("mounts"),
     formerMounts: read("formerMounts"),
     services: read("services"),

@@ -76,7 +76,7 @@ export class Cluster implements ClusterClient {
   open = () => Promise.reject(new Error("not expected"));
   exec = () => Promise.reject(new Error("not expected"));
 
-  /** As `down --volumes`. */
+  /** As `down --purge`. */
   deleteData(name: string): void {
     for (const map of [this.records, this.deployed, this.claims]) map.delete(name);
     for (const path of this.files.keys()) if (path.startsWith(`${name} `)) this.files.delete(path);

@@ -147,7 +147,7 @@ test("data that Docker has used since the import is refused while the app is dow
   const state = { importedMs: Date.parse("2200-01-01"), isRunning: false };
   await up({ cluster, state });
   answers["/containers/c1/json"] = { State: { FinishedAt: "2200-01-02T00:00:00Z" } };
-  await expect(up({ cluster, state })).rejects.toThrow(/Docker has used rows.*down --volumes/);
+  await expect(up({ cluster, state })).rejects.toThrow(/Docker has used rows.*down --purge/);
   await up({ cluster, state, flags: empty("rows", "web/cache", "web:image") });
   expect(events).toEqual([]);
   await up({ cluster, state: { ...state, isRunning: true } });

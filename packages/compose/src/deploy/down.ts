@@ -1,5 +1,7 @@
 import { controllerOf, type KubernetesObject, type Pod } from "@revoada/workload/objects";
+import { recordName } from "../names.ts";
 import type { ComposeProject } from "../types.ts";
+import { listSweepers } from "./deleted/deletions.ts";
 import { isHelper, removeOldHelpers } from "./helper-pods.ts";
 import { isCopy } from "./identity/copies.ts";
 import { pointBeforeDown } from "./history/before-removal.ts";
@@ -7,6 +9,7 @@ import { guardAgainstRollback } from "./history/rollback-guard.ts";
 import { noteUnsavedChange } from "./history/unsaved-change.ts";
 import { checkDirectory } from "./identity/own-directory.ts";
 import { loginLabel } from "./local/logins.ts";
+import { type DataLoss, lastBackupOf } from "./losses.ts";
 import { apiOf, type ProjectApi, type ProjectTarget, unlessForbidden } from "./project-api.ts";
 import { refusal } from "./refusal.ts";
 import { awaitStopped, prune, stopServices } from "./removal.ts";
@@ -23,8 +26,8 @@ export interface DownOptions {
   readonly graceSeconds?: number | undefined;
   /** Takes no point of the history first. */
   readonly skipsSnapshot?: boolean | undefined;
-  /** With it, the data and the settings are deleted too. It gets a description of the data, and rejects to change nothing. */
-  readonly confirmDeletion?: ((what: string) => Promise<void>) | undefined;
+  /** With it, all data and the settings are deleted for good. It gets a description of the data and the claims' backups, and rejects to change nothing. */
+  readonly confirmDeletion?: ((what: string, losses: readonly DataLoss[]) => Promise<void>) | undefined;
 }
 
 async function describeDeletion(api: ProjectApi, claims: readonly KubernetesObject[]): Promise<string> {
@@ -35,10 +38,18 @@ async function describeDeletion(api: ProjectApi, claims: readonly KubernetesObje
   return `all data of the project ${api.namespace} at ${api.client.origin}, including that of mounts such as ./data (claims: ${names.join(", ")})`;
 }
 
+function lossesOf(api: ProjectApi, claims: readonly KubernetesObject[]): Promise<readonly DataLoss[]> {
+  const lossOf = async ({ metadata: { name } }: KubernetesObject): Promise<DataLoss> => ({
+    what: `the claim ${name}`,
+    backup: await lastBackupOf(api, name),
+  });
+  return Promise.all(claims.map(lossOf));
+}
+
 /** The namespace stays, with its certificates and whatever else people have put there. */
 async function deleteData(api: ProjectApi, claims: readonly KubernetesObject[]): Promise<void> {
   const settings = [...(await api.listOwn("ConfigMap")), ...(await api.list("Secret", { labelSelector: loginLabel }))];
-  for (const object of [...claims, ...settings]) await api.uninterrupted().delete(object);
+  for (const object of [...(await listSweepers(api)), ...claims, ...settings]) await api.uninterrupted().delete(object);
   for (const { kind, metadata } of claims) {
     const isGone = async () => (await api.get(kind, metadata.name)) === undefined;
     await api.waitFor(`the deletion of the ${kind} ${metadata.name}`, deletionMs, isGone);
@@ -53,6 +64,11 @@ async function deleteCopy(api: ProjectApi): Promise<boolean> {
   return true;
 }
 
+/** Whether the project was restored under another name, and so cannot be started with `up`. */
+export async function isCopyOfProject(target: ProjectTarget): Promise<boolean> {
+  return isCopy(await apiOf(target).get("ConfigMap", recordName));
+}
+
 /** Stops and removes a project's services. Resolves with false if the cluster has nothing of it. */
 export async function takeDown(
   target: ProjectTarget,
@@ -62,7 +78,8 @@ export async function takeDown(
   const { api } = guarded;
   if (local !== undefined && confirmDeletion !== undefined) await checkDirectory(target, local, { deletesData: true });
   const claims = await api.listOwn("PersistentVolumeClaim");
-  if (confirmDeletion !== undefined && claims.length > 0) await confirmDeletion(await describeDeletion(api, claims));
+  if (confirmDeletion !== undefined && claims.length > 0)
+    await confirmDeletion(await describeDeletion(api, claims), await lossesOf(api, claims));
   const running = await readRunning(api);
   const exists = running.length + claims.length + (await api.listOwn("ConfigMap")).length > 0;
   if (confirmDeletion === undefined && !skipsSnapshot) await pointBeforeDown(guarded, running);

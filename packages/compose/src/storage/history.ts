@@ -140,6 +140,15 @@ export function isUnedited({ record, services }: History, mounts: readonly Mount
   );
 }
 
+function recordName(history: History, volume: string): void {
+  const { record, root } = history;
+  const name = dockerNameOf(history, volume);
+  const isExternal = root.child("volumes").child(volume, "*").flag("external") === true;
+  record.names.set(volume, name);
+  if (isExternal || name !== `${history.name}_${volume}`) record.external.set(name, String(isExternal));
+  else record.external.delete(name);
+}
+
 export function recordUsage(history: History, mounts: readonly Mount[]): void {
   const { record, services } = history;
   const present = mounts.filter((mount) => isLasting(mount) && !isLeftAlone(history, mount.service.name));
@@ -150,7 +159,7 @@ export function recordUsage(history: History, mounts: readonly Mount[]): void {
   }
   for (const mount of present) {
     record.mounts.set(siteOf(mount), mount.volume);
-    if (mount.kind === "named") record.names.set(mount.volume, dockerNameOf(history, mount.volume));
+    if (mount.kind === "named") recordName(history, mount.volume);
   }
   const mounted = new Set(record.mounts.values());
   for (const [site, volume] of record.formerMounts)

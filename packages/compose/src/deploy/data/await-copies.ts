@@ -39,7 +39,10 @@ async function outcomeOf(api: ProjectApi, job: Job): Promise<Job> {
 }
 
 /** Warns if a standby cannot be had. Rejects with `COMPOSE_WRITES_LOST` if a failover comes first. `command` names what has written. */
-export async function awaitCopies(api: ProjectApi, command: "import" | "update" | "up" | "run"): Promise<void> {
+export async function awaitCopies(
+  api: ProjectApi,
+  command: "import" | "update" | "up" | "run" | "down" | "undelete" | "discard",
+): Promise<void> {
   if ((await api.list<PersistentVolumeClaim>("PersistentVolumeClaim")).every(isLocal)) return;
   const job = emptyJob(command);
   const live = await outcomeOf(api, job).catch((error: unknown) => {

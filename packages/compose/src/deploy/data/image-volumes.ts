@@ -4,6 +4,7 @@ import { isPodFinished, type KubernetesObject, type Pod } from "@revoada/workloa
 import { repositoryOf } from "../../names.ts";
 import { parseRecord, recordData } from "../../record.ts";
 import type { Flags } from "../../types.ts";
+import type { DataLoss } from "../losses.ts";
 import { runScript } from "../pod-script.ts";
 import type { ProjectApi } from "../project-api.ts";
 import { refusal } from "../refusal.ts";
@@ -55,6 +56,19 @@ async function hasFiles(api: ProjectApi, pod: Pod, path: string): Promise<boolea
   return output !== "";
 }
 
+async function* fleetingData(
+  api: ProjectApi,
+  services: readonly Running[],
+  abandoned: readonly string[] = [],
+): AsyncGenerator<{ readonly service: string; readonly path: string }> {
+  for (const { workload, pods } of services.filter((one) => !isJob(one.workload)))
+    for (const pod of pods.filter((one) => !isPodFinished(one)))
+      for (const path of fleetingVolumesOf(pod) ?? []) {
+        const service = serviceOf(workload);
+        if (!abandoned.includes(service + path) && (await hasFiles(api, pod, path))) yield { service, path };
+      }
+}
+
 /** The services that have left the file, and whose image one of `created` runs. They may have been renamed. */
 export function succeededBy(obsolete: readonly Running[], created: readonly Workload[]): readonly Running[] {
   const imagesOf = (workload: Workload): readonly string[] =>
@@ -71,15 +85,21 @@ export function succeededBy(obsolete: readonly Running[], created: readonly Work
  */
 export async function checkFleetingData(api: ProjectApi, replaced: readonly Running[], flags?: Flags): Promise<void> {
   if (flags?.renewAnonymous) return;
-  for (const { workload, pods } of replaced.filter((one) => !isJob(one.workload)))
-    for (const pod of pods.filter((one) => !isPodFinished(one)))
-      for (const path of fleetingVolumesOf(pod) ?? []) {
-        const service = serviceOf(workload);
-        if (flags?.abandon?.includes(service + path) || !(await hasFiles(api, pod, path))) continue;
-        const save = `To keep them, run: revoada compose cp ${service}:${path} ./${service}-data, and mount that directory there`;
-        const go = flags === undefined ? `run: revoada compose down ${service}` : `pass --abandon ${service + path}`;
-        throw refusal(
-          `${service} has files in ${path}, a VOLUME of its image, which would be lost with its pod. ${save}. Then, or to do without them, ${go}`,
-        );
-      }
+  for await (const { service, path } of fleetingData(api, replaced, flags?.abandon)) {
+    const save = `To keep them, run: revoada compose cp ${service}:${path} ./${service}-data, and mount that directory there`;
+    const go = flags === undefined ? `run: revoada compose down ${service}` : `pass --abandon ${service + path}`;
+    throw refusal(
+      `${service} has files in ${path}, a VOLUME of its image, which would be lost with its pod. ${save}. Then, or to do without them, ${go}`,
+    );
+  }
+}
+
+/** The files that end with the pods of these services. No backup has them. */
+export async function fleetingLosses(api: ProjectApi, removed: readonly Running[]): Promise<readonly DataLoss[]> {
+  const found = await Array.fromAsync(fleetingData(api, removed), ({ service, path }) => `${service}:${path}`);
+  const lossOf = (site: string): DataLoss => ({
+    what: `for good, the files in ${site}, a VOLUME of its image`,
+    backup: "none",
+  });
+  return [...new Set(found)].map(lossOf);
 }

@@ -59,7 +59,7 @@ function importsOf(
   }
   if (taken.length === 0) return [...all.values()];
   const names = taken.map(({ volume }) => volume).join(", ");
-  const remedy = `To keep it, leave out --from, or add: ${ignoringFlags(taken)}. To delete it, first run: revoada compose down --volumes`;
+  const remedy = `To keep it, leave out --from, or add: ${ignoringFlags(taken)}. To delete it, first run: revoada compose down --purge`;
   const finding = `the cluster has data for ${names}, which an import never replaces. ${remedy}`;
   // After an import, this may be the same command again.
   if (importedMs === undefined || importedMs < Date.parse(time)) throw refusal(finding);

@@ -41,7 +41,7 @@ interface Marking {
   readonly failures: string[];
 }
 
-/** An entry also replaces that of a project which `down --volumes` has ended. */
+/** An entry also replaces that of a project which `down --purge` has ended. */
 const isOf = (holder: Holder, entry: Holder): boolean =>
   entry.id === holder.id || (entry.home === holder.home && entry.project === holder.project);
 

@@ -24,7 +24,7 @@ interface Config {
 
 /** The annotations of the record. Release 0.5.0 wrote only `directory` and `images`. */
 export interface Origin {
-  /** The uid of the first record. It ends with `down --volumes`, and outlasts a restore. */
+  /** The uid of the first record. It ends with `down --purge`, and outlasts a restore. */
   readonly id: string;
   readonly directory: string | undefined;
   readonly host: string | undefined;

@@ -20,7 +20,7 @@ export interface Holder {
   readonly id: string;
   readonly project: string;
   readonly server: string;
-  /** The uid of its namespace, which outlasts `down --volumes`, or else the server. */
+  /** The uid of its namespace, which outlasts `down --purge`, or else the server. */
   readonly home: string;
 }
 
