@@ -48,7 +48,14 @@ async function readPassword(invocation: Invocation, file: string): Promise<strin
   }
 }
 
-async function repositoryOf(invocation: Invocation): Promise<BackupRepository | undefined> {
+/** Standard input can be read only once, and a command may make several calls. */
+const repositories = new WeakMap<Invocation, Promise<BackupRepository | undefined>>();
+
+function repositoryOf(invocation: Invocation): Promise<BackupRepository | undefined> {
+  return repositories.getOrInsertComputed(invocation, readRepository);
+}
+
+async function readRepository(invocation: Invocation): Promise<BackupRepository | undefined> {
   const [location, passwordFile, variables] = repositoryFlags.map(({ name }) => invocation.value(name));
   if ((location ?? passwordFile ?? variables) === undefined) return undefined;
   if (!location || passwordFile === undefined)

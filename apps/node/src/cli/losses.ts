@@ -1,64 +1,56 @@
-/** What `leave` and `node remove` say before they act. */
-import { formatSpan } from "@revoada/fabric/unstable/commands";
-import type { LastBackup, LostVolume, RemovalPlan } from "@revoada/host/client";
+/** The one rule for destroying: say what is lost and its last backup, and ask. Without a terminal, refuse unless `--yes`. */
 import { FabricError } from "@revoada/fabric";
+import { formatSpan } from "@revoada/fabric/unstable/commands";
 import { unlessAborted } from "@revoada/fabric/util";
 import type { FlagSpec, Invocation } from "./command.ts";
+import { outputOf } from "./commands/common.ts";
 import type { CliIo } from "./io.ts";
+import { oneLine } from "./output.ts";
 
-export const lossFlags: readonly FlagSpec[] = [
-  { name: "dry-run", summary: "only say what would be lost" },
-  { name: "yes", summary: "do not ask; without a terminal, the command never asks" },
-];
+/** Every command that can destroy data has this flag, and no other has. */
+export const yesFlag: FlagSpec = { name: "yes", short: "y", summary: "do not ask; needed without a terminal" };
 
-function backupText(backup: LastBackup): string {
+/** The flags with which three commands spell out their consent. They mean `--yes`. */
+const consentFlags = [yesFlag.name, "accept-loss", "accept-data-loss"];
+
+/** One thing that a command destroys. */
+export interface Loss {
+  readonly what: string;
+  /** The newest backup that has it. Absent for what is no data of the cluster, such as a backup itself. */
+  readonly backup?: { readonly id?: string; readonly startedMs: number } | "none" | "unknown" | undefined;
+}
+
+/** What a command is about to destroy. */
+export interface Destruction {
+  /** Stands before the losses, such as `this deletes`. */
+  readonly heading: string;
+  readonly losses: readonly Loss[];
+  /** Lines after the losses, such as how to avoid them. */
+  readonly notes?: readonly string[] | undefined;
+}
+
+function backupText(backup: NonNullable<Loss["backup"]>): string {
   if (backup === "none") return "NO BACKUP";
   if (backup === "unknown") return "last backup unknown; see revoada backup list on a master";
-  return `last backup ${formatSpan(Math.max(0, Date.now() - backup.startedMs))} old (${backup.id})`;
+  const age = formatSpan(Math.max(0, Date.now() - backup.startedMs));
+  return `last backup ${age} old${backup.id === undefined ? "" : ` (${backup.id})`}`;
 }
 
-/** Lists the volumes that go with a machine. `isAlive`: they can still be saved. */
-export function volumesText(machine: string, volumes: readonly LostVolume[], isAlive: boolean): string {
-  if (volumes.length === 0) return `${machine} has no local volumes\n`;
-  const lines = volumes.map(({ claim, volume, backup }) => {
-    const name = claim ? `${claim.namespace}/${claim.name}` : `${volume} (its claim was deleted)`;
-    return `  ${name}: ${backupText(backup)}\n`;
-  });
-  const claims = volumes.flatMap(({ claim }) => (claim ? `${claim.namespace}/${claim.name}` : []));
-  if (isAlive && claims.length > 0)
-    lines.push(`to keep them, first run on a master: revoada volume move ${claims.join(" ")} --to NODE\n`);
-  return `these volumes are lost with ${machine}:\n${lines.join("")}`;
+/** The text that {@link confirmLoss} shows, for a dry run. */
+export function renderDestruction({ heading, losses, notes = [] }: Destruction): string {
+  const items = losses.map(({ what, backup }) => `  ${oneLine(what)}${backup ? `: ${backupText(backup)}` : ""}`);
+  const lines = [...(items.length === 0 ? [] : [`${heading}:`]), ...items, ...notes.map(oneLine)];
+  return lines.map((line) => `${line}\n`).join("");
 }
 
-export function planText(machine: string, plan: RemovalPlan, isGone: boolean): string {
-  const { name, volumes, isAlive, attached, barePods, noQuorum } = plan;
-  const lines = name === undefined || (volumes.length === 0 && !isGone) ? [] : [volumesText(machine, volumes, isAlive)];
-  if (attached.length > 0)
-    lines.push(
-      `${isGone ? "these volumes are detached from it" : "it has these volumes attached"}: ${attached.join(", ")}\n`,
-    );
-  for (const claim of plan.copied ?? []) {
-    const remedy = isAlive
-      ? `to keep them, first run: revoada volume move ${claim} --to NODE`
-      : `if its pod waits, run: revoada volume failover ${claim} --accept-loss`;
-    lines.push(`${claim} has a standby copy, which may lack its last writes; ${remedy}\n`);
-  }
-  if (barePods.length > 0) lines.push(`these pods have no controller, and are deleted: ${barePods.join(", ")}\n`);
-  if (noQuorum !== undefined) lines.push(`warning: a removal needs a quorum. ${noQuorum}\n`);
-  return lines.join("");
+/** Whether the command line has agreed to any loss, so that a costly preview can be left out. */
+export function hasConsent(invocation: Invocation): boolean {
+  return consentFlags.some((flag) => invocation.has(flag));
 }
 
-/** What brings back the programs that had their data on a removed machine. */
-export function restoreText(volumes: readonly LostVolume[]): string {
-  const lines = volumes.flatMap(({ claim, backup }) => {
-    if (claim === undefined) return [];
-    const { namespace, name } = claim;
-    if (backup === "none")
-      return `to give ${namespace}/${name} up, run: revoada delete pvc ${name} --namespace ${namespace}\n`;
-    const id = backup === "unknown" ? "latest" : backup.id;
-    return `to restore ${namespace}/${name}, run: revoada backup restore ${id} --claim ${name} --namespace ${namespace} --replace\n`;
-  });
-  return lines.join("");
+/** Whether a person can answer a question. */
+export function canAsk({ terminal, stderr }: CliIo): boolean {
+  return terminal !== undefined && stderr.isTerminal;
 }
 
 /** A terminal delivers a line at a time. */
@@ -67,11 +59,22 @@ async function readAnswer({ stdin }: CliIo): Promise<string> {
   return "";
 }
 
-/** Asks a person at a terminal. Scripts go on. */
-export async function confirm(invocation: Invocation, question: string): Promise<void> {
-  const { io } = invocation;
-  if (invocation.has("yes") || io.terminal === undefined || !io.stderr.isTerminal) return;
+/** Rejects with `NODE_NOT_CONFIRMED` unless the person at the terminal says yes. */
+export async function ask(io: CliIo, question: string): Promise<void> {
   io.stderr.write(`${question} [y/N] `);
   const answer = await unlessAborted(readAnswer(io), io.signal).finally(io.closeStdin);
   if (!/^y(es)?$/i.test(answer)) throw new FabricError("NODE_NOT_CONFIRMED", "nothing was changed");
+}
+
+/** Shows the losses, and rejects with `NODE_NOT_CONFIRMED` unless the user agrees to them. Without any, it does not ask. */
+export async function confirmLoss(invocation: Invocation, destruction: Destruction, question: string): Promise<void> {
+  const { io } = invocation;
+  const text = renderDestruction(destruction);
+  // A program that asks for JSON reads errors as JSON too.
+  const isForProgram = outputOf(invocation) !== undefined && !io.stderr.isTerminal;
+  if (!isForProgram) io.stderr.write(text);
+  if (destruction.losses.length === 0 || hasConsent(invocation)) return;
+  if (canAsk(io)) return ask(io, question);
+  const refusal = "nothing was changed. To go on without a terminal, add --yes";
+  throw new FabricError("NODE_NOT_CONFIRMED", isForProgram ? text + refusal : refusal);
 }

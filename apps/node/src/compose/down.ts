@@ -1,31 +1,70 @@
 import { namespaceOf } from "@revoada/compose";
-import { takeDown } from "@revoada/compose/deploy";
-import { FabricError } from "@revoada/fabric";
+import {
+  type DownOptions,
+  isCopyOfProject,
+  type ProjectTarget,
+  type Removal,
+  removeFromProject,
+  takeDown,
+} from "@revoada/compose/deploy";
 import type { Invocation } from "../cli/command.ts";
-import { confirm } from "../cli/losses.ts";
+import { confirmLoss } from "../cli/losses.ts";
+import { oneLine } from "../cli/output.ts";
+import { CliValueError } from "../errors.ts";
+import { keptForAWeek, waysOn } from "./deleted.ts";
 import { graceSecondsOf } from "./life-flags.ts";
-import { remove } from "./life.ts";
 import { withProject } from "./open-project.ts";
 
-async function askToDelete(invocation: Invocation, what: string): Promise<void> {
-  const { terminal, stderr } = invocation.io;
-  if (!invocation.has("yes") && (terminal === undefined || !stderr.isTerminal))
-    throw new FabricError("NODE_NOT_CONFIRMED", `nothing was changed. To delete ${what} without a terminal, add --yes`);
-  await confirm(invocation, `Delete ${what}?`);
+const noProject = ({ name, client }: ProjectTarget): string =>
+  `there is no project ${namespaceOf(name)} at ${client.origin}`;
+
+async function purge(invocation: Invocation, target: ProjectTarget, options: DownOptions): Promise<readonly string[]> {
+  const name = namespaceOf(target.name);
+  const heading = `this deletes all data of ${name} at ${target.client.origin} for good, also that of mounts such as ./data`;
+  const exists = await takeDown(target, {
+    ...options,
+    confirmDeletion: (_what, losses) => confirmLoss(invocation, { heading, losses }, `Delete all data of ${name}?`),
+  });
+  return [exists ? `${name} is down. Its data and settings are deleted` : noProject(target)];
+}
+
+function describe(
+  target: ProjectTarget,
+  { services, deletion, kept }: Removal,
+  deletesVolumes: boolean,
+): readonly string[] {
+  const done = services.length > 0 ? `removed ${services.join(", ")}` : `${namespaceOf(target.name)} is down`;
+  if (!deletesVolumes) return [`${done}. ${services.length > 0 ? "The" : "Its"} data and settings are kept`];
+  return [
+    `${done}. ${deletion === undefined ? "No volume had files to delete" : `Deleted: ${deletion.volumes.join(", ")}`}`,
+    `Kept: ${[...kept.map(({ volume, why }) => `${volume} (${why})`), "the settings"].join(", ")}`,
+    ...(deletion === undefined ? [] : waysOn(target, deletion)),
+  ];
 }
 
 /** `revoada compose down`. */
 export async function down(invocation: Invocation): Promise<void> {
-  if (invocation.arguments.length > 0) return remove(invocation);
-  const graceSeconds = graceSecondsOf(invocation);
-  const skipsSnapshot = invocation.has("skip-snapshot");
-  const deletes = invocation.has("volumes");
-  const confirmDeletion = deletes ? (what: string) => askToDelete(invocation, what) : undefined;
-  const result = await withProject(invocation, async (target, local) => {
-    const name = namespaceOf(target.name);
-    if (!(await takeDown(target, { local, confirmDeletion, graceSeconds, skipsSnapshot })))
-      return `there is no project ${name} at ${target.client.origin}`;
-    return `${name} is down. Its data and settings are ${deletes ? "deleted" : "kept"}`;
+  const services = invocation.arguments;
+  const deletesVolumes = invocation.has("volumes");
+  if (services.length > 0 && invocation.has("purge"))
+    throw new CliValueError(
+      "--purge deletes the whole project, so it takes no service. For their volumes, use --volumes",
+    );
+  const given = { graceSeconds: graceSecondsOf(invocation), skipsSnapshot: invocation.has("skip-snapshot") };
+  const lines = await withProject(invocation, async (target, local) => {
+    // A copy cannot be started again, so nothing that it kept could be used.
+    const endsCopy = deletesVolumes && services.length === 0 && (await isCopyOfProject(target));
+    if (endsCopy || invocation.has("purge")) return purge(invocation, target, { ...given, local });
+    const heading = `this deletes from ${namespaceOf(target.name)} at ${target.client.origin}`;
+    const notes = deletesVolumes ? [keptForAWeek] : [];
+    const removal = await removeFromProject(target, {
+      ...given,
+      local,
+      services,
+      deletesVolumes,
+      confirm: (losses) => confirmLoss(invocation, { heading, losses, notes }, "Delete?"),
+    });
+    return removal.exists ? describe(target, removal, deletesVolumes) : [noProject(target)];
   });
-  invocation.io.stdout.write(`${result}\n`);
+  invocation.io.stdout.write(lines.map((line) => `${oneLine(line)}\n`).join(""));
 }

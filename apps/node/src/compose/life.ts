@@ -1,13 +1,11 @@
 import {
   type LifeOptions,
   type ProjectTarget,
-  removeServices,
   restartProject,
   startProject,
   stopProject,
 } from "@revoada/compose/deploy";
 import type { Invocation } from "../cli/command.ts";
-import { CliValueError } from "../errors.ts";
 import { graceSecondsOf, waitTimeoutOf } from "./life-flags.ts";
 import { withProject } from "./open-project.ts";
 
@@ -52,13 +50,4 @@ export function start(invocation: Invocation): Promise<void> {
 /** `revoada compose restart`. */
 export function restart(invocation: Invocation): Promise<void> {
   return perform(invocation, restartProject, "restarted");
-}
-
-/** `revoada compose down SERVICE`. */
-export async function remove(invocation: Invocation): Promise<void> {
-  if (invocation.has("volumes"))
-    throw new CliValueError("--volumes deletes the data of the whole project, so it takes no service");
-  const options = { ...optionsOf(invocation), skipsSnapshot: invocation.has("skip-snapshot") };
-  const names = await withProject(invocation, (target, local) => removeServices(target, { ...options, local }));
-  invocation.io.stdout.write(`removed ${names.join(", ")}. The data and settings are kept\n`);
 }

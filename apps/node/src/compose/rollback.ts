@@ -1,7 +1,13 @@
-import { planRollback, type RollbackOptions, type RollbackPlan } from "@revoada/compose/deploy";
-import { FabricError } from "@revoada/fabric";
+import {
+  lossOfClaim,
+  planRollback,
+  type ProjectTarget,
+  readHistory,
+  type RollbackOptions,
+  type RollbackPlan,
+} from "@revoada/compose/deploy";
 import type { Invocation } from "../cli/command.ts";
-import { confirm } from "../cli/losses.ts";
+import { confirmLoss } from "../cli/losses.ts";
 import { oneLine } from "../cli/output.ts";
 import { waitTimeoutOf } from "./life-flags.ts";
 import { note } from "./messages.ts";
@@ -25,11 +31,13 @@ function planText({ summary, changes }: RollbackPlan): string {
   return `${lines.join("\n")}\n`;
 }
 
-async function ask(invocation: Invocation, name: string, { to }: RollbackPlan): Promise<void> {
-  const { terminal, stderr } = invocation.io;
-  if (!invocation.has("yes") && (terminal === undefined || !stderr.isTerminal))
-    throw new FabricError("NODE_NOT_CONFIRMED", "nothing was changed. To roll back without a terminal, add --yes");
-  await confirm(invocation, `Roll ${name} back to point ${to}?`);
+async function ask(invocation: Invocation, target: ProjectTarget, { to }: RollbackPlan): Promise<void> {
+  const { claim } = await readHistory(target);
+  const losses = [
+    { what: "the present services and settings" },
+    ...(claim === undefined ? [] : [await lossOfClaim(target, claim)]),
+  ];
+  await confirmLoss(invocation, { heading: "this sets aside", losses }, `Roll ${target.name} back to point ${to}?`);
 }
 
 /** `revoada compose rollback`. */
@@ -42,7 +50,7 @@ export async function rollback(invocation: Invocation): Promise<void> {
     const plan = await planRollback(target, options);
     (isDry ? io.stdout : io.stderr).write(planText(plan));
     if (isDry) return note(io, "dry run: nothing was changed");
-    if (plan.isNew) await ask(invocation, target.name, plan);
+    if (plan.isNew) await ask(invocation, target, plan);
     const { isUp, ports, urls } = await plan.run().catch((error: unknown) => {
       if (!io.signal.aborted) throw error;
       note(io, "interrupted. The cluster finishes a rollback that has begun; to wait for it, repeat this command");

@@ -3,8 +3,8 @@ import { lacksKeys } from "@revoada/access";
 import { localCatalog } from "@revoada/catalog";
 import { planRecovery, type RecoveryPlan } from "@revoada/formation";
 import type { NodeId } from "@revoada/fabric";
-import { auditOffline, DataDirectory, markRolledBack, readNodeFile } from "@revoada/host";
-import { dataPaths, NotInitialisedError } from "@revoada/host/client";
+import { auditOffline, DataDirectory, markRolledBack, readLastBackups, readNodeFile } from "@revoada/host";
+import { dataPaths, type LastBackup, NotInitialisedError } from "@revoada/host/client";
 import { couldAgree, livingAmong } from "./living.ts";
 import { openStoppedNode } from "./stopped-node.ts";
 
@@ -23,6 +23,8 @@ export interface RecoveryReport {
   readonly height: number;
   /** True if the cluster has an encryption key, and this node does not. */
   readonly lacksKey: boolean;
+  /** The last whole backup that this node knows of. */
+  readonly backup: LastBackup;
 }
 
 /**
@@ -43,7 +45,7 @@ export async function recoverNode(
   // The plan has brought the copy of the state up to the end of the log.
   using catalog = localCatalog({ store: node.offline.scratch });
   const lacksKey = await lacksKeys(catalog, plan.node, join(directory, "encryption.key"));
-  const facts = { ...factsOf(plan, living), lacksKey };
+  const facts = { ...factsOf(plan, living), lacksKey, backup: (await readLastBackups(catalog)).whole };
   // Count this node too, since it could be started.
   const majorityLives = couldAgree(configuration, new Set([...living, plan.node]));
   if (majorityLives && !options.evenIfAMajorityLives) return { ...facts, outcome: "majority lives", done: false };
@@ -64,7 +66,10 @@ export async function recoverFromRollback(directory: string, options: { readonly
   await auditOffline(data.paths, "recover", "rolled-back");
 }
 
-function factsOf(plan: RecoveryPlan, living: readonly NodeId[]): Omit<RecoveryReport, "outcome" | "done" | "lacksKey"> {
+function factsOf(
+  plan: RecoveryPlan,
+  living: readonly NodeId[],
+): Omit<RecoveryReport, "outcome" | "done" | "lacksKey" | "backup"> {
   const { node, voters, lost, lastIndex, commitIndex, formation } = plan;
   return { node, voters, living, lost, lastIndex, commitIndex, height: formation.generation + 1 };
 }

@@ -40,6 +40,18 @@ export async function openStoppedNode(directory: string): Promise<StoppedNode> {
   }
 }
 
+/** Opens a copy of a store, which ends with `taken`. */
+export async function openScratch(store: string, taken: ReleaseStack): Promise<OfflineOptions["scratch"]> {
+  const copy = `${store}.${Date.now()}.tmp`;
+  taken.defer(() => rm(copy, { recursive: true, force: true }));
+  // A daemon that was killed leaves its locks, of which one is a socket that cannot be copied.
+  const isData = (path: string): boolean => !isLock.test(basename(path));
+  await cp(store, copy, { recursive: true, filter: isData });
+  const scratch = await fileStore({ directory: copy });
+  taken.defer(() => scratch.close());
+  return scratch;
+}
+
 async function takeNode(directory: string, taken: ReleaseStack): Promise<StoppedNode> {
   const data = taken.use(await DataDirectory.open(directory));
   const file = await data.readNode();
@@ -54,13 +66,7 @@ async function takeNode(directory: string, taken: ReleaseStack): Promise<Stopped
   const recovered = await log.open();
   if (recovered.storeId !== file.store)
     throw new OtherStoreError(join(directory, data.paths.walName), `store ${recovered.storeId}`, file.store);
-  const copy = `${data.paths.store}.${Math.floor(clock.wallMs())}.tmp`;
-  taken.defer(() => rm(copy, { recursive: true, force: true }));
-  // A daemon that was killed leaves its locks, of which one is a socket that cannot be copied.
-  const isData = (path: string): boolean => !isLock.test(basename(path));
-  await cp(data.paths.store, copy, { recursive: true, filter: isData });
-  const scratch = await fileStore({ directory: copy });
-  taken.defer(() => scratch.close());
+  const scratch = await openScratch(data.paths.store, taken);
   return {
     data,
     file,

@@ -1,9 +1,11 @@
 import type { BackupReport, RestoreOrder } from "@revoada/backup";
 import type { App } from "@revoada/fabric";
 import { CliValueError } from "../../errors.ts";
-import { callBackups, repositoryFlags } from "../backup-client.ts";
+import { repositoryFlags } from "../backup-client.ts";
 import { renderReport, showReport } from "../backup-report.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
+import { restoreAfterAsking } from "../confirmed-restore.ts";
+import { yesFlag } from "../losses.ts";
 import { checkApps, exitCodeAfter, renderOutcome, waitFlags, waitTimeoutOf } from "../restored-apps.ts";
 import { showCopy } from "../restored-copy.ts";
 import { pathFlag, pathOf } from "./backup-path.ts";
@@ -77,7 +79,8 @@ export const restoreCommand: CommandSpec = {
       repeatable: true,
       summary: "another class, such as local-path; without CLAIM, for all",
     },
-    { name: "replace", summary: "confirm that present resources or data are replaced" },
+    { name: "replace", summary: "replace present resources or data, after asking" },
+    yesFlag,
     { name: "allow-unsound", summary: "start pods also on files that were copied without a freeze" },
     { name: "allow-missing-images", summary: "go on although a node cannot get an image; its pods then wait" },
     { name: "dry-run", summary: "show what would go where" },
@@ -103,7 +106,7 @@ export const restoreCommand: CommandSpec = {
     const scope = scopeOf(invocation);
     const timeoutMs = waitTimeoutOf(invocation);
     const dryRun = invocation.has("dry-run");
-    const report = await callBackups(invocation, "restore", {
+    const report = await restoreAfterAsking(invocation, {
       ...scope,
       id,
       as: invocation.value("as"),

@@ -1,5 +1,6 @@
 /** The commands of `revoada compose` for a project's history. */
 import type { CommandSpec } from "../command.ts";
+import { yesFlag } from "../losses.ts";
 import { outputFlag } from "../output.ts";
 import { atFlag, formatFlag, leadingFlags, skipHostCheckFlag } from "./compose-flags.ts";
 import { otherFlags } from "./compose-refusals.ts";
@@ -35,7 +36,7 @@ export const composeHistoryCommands: readonly CommandSpec[] = [
       { name: "undo", summary: "go back to before the last rollback" },
       { name: "again", summary: "go to the point also if the last rollback went there" },
       { name: "dry-run", summary: "only print what would change" },
-      { name: "yes", short: "y", summary: "do not ask; needed without a terminal" },
+      yesFlag,
       {
         name: "wait-timeout",
         value: "DURATION",

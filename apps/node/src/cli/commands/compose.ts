@@ -1,7 +1,9 @@
 /** The commands are imported when they run, to keep the others fast. */
 import type { CommandSpec } from "../command.ts";
+import { yesFlag } from "../losses.ts";
 import { outputFlag } from "../output.ts";
 import { dataFlags } from "./compose-data.ts";
+import { composeDeletedCommands } from "./compose-deleted.ts";
 import {
   clusterFlags,
   fileFlag,
@@ -75,21 +77,29 @@ export const composeCommands: readonly CommandSpec[] = [
   {
     path: ["compose", "down"],
     summary: "stop and remove an app; keeps its data and settings",
-    details: ["With names, it removes only these services and those that depend on them."],
+    details: [
+      "With names, it removes only these services and those that depend on them.",
+      "As under Docker, --volumes keeps bind mounts such as ./data, and external volumes. What it deletes can be had back for a week.",
+    ],
     arguments: [services],
     leadingFlags,
     refusedFlags: otherFlagsOfDown,
     flags: [
-      { name: "volumes", short: "v", summary: "also delete the data and the settings, after asking" },
-      { name: "yes", short: "y", summary: "do not ask; needed without a terminal" },
+      { name: "volumes", short: "v", summary: "also delete their named and anonymous volumes, after asking" },
+      { name: "purge", summary: "delete all data and the settings for good, after asking" },
+      yesFlag,
       timeoutFlag,
       skipSnapshotFlag,
       implied("remove-orphans"),
       ...leadingFlags,
     ],
-    examples: [{ command: "revoada compose -p gitea down", meaning: "from any directory" }],
+    examples: [
+      { command: "revoada compose -p gitea down", meaning: "from any directory" },
+      { command: "revoada compose down --purge", meaning: "remove the project wholly, and free its room at once" },
+    ],
     run: async (invocation) => (await import("../../compose/down.ts")).down(invocation),
   },
+  ...composeDeletedCommands,
   ...composeListCommands,
   {
     path: ["compose", "logs"],

@@ -8,9 +8,11 @@ import { unlessMissing } from "@revoada/fabric/unstable/failures";
 import { CliFileError, type BlobLine, type ProviderLine, type Removal } from "@revoada/host/client";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { withContent, type ContentClient } from "../content-client.ts";
+import { askLastBackups } from "../last-backups.ts";
+import { confirmLoss, hasConsent, yesFlag } from "../losses.ts";
 import { counted, renderFacts, renderTable } from "../output.ts";
 import { ProgressBar } from "../progress.ts";
-import { clientFlags, show } from "./common.ts";
+import { clientFlags, show, withNode } from "./common.ts";
 
 const blobArgument = { name: "NAME|HASH", required: true } as const;
 
@@ -181,6 +183,19 @@ const unpin: CommandSpec = {
   }),
 };
 
+/** A file that keeps another name is not lost, and a blob without one is only this node's copy. */
+async function confirmRemoval(client: ContentClient, invocation: Invocation): Promise<void> {
+  const [blob = ""] = invocation.arguments;
+  const all = await client.call<BlobLine[]>("list", { all: false });
+  const { hash, names = [] } =
+    all.find((one) => one.names.includes(blob)) ?? all.find((one) => one.hash === blob.toLowerCase()) ?? {};
+  if (names.length === 0 || (blob !== hash && names.includes(blob) && names.length > 1)) return;
+  const { whole } = await withNode(invocation, (node) => askLastBackups(invocation, node));
+  const losses = [{ what: `the file ${names.join(", ")}`, backup: whole }];
+  const notes = typeof whole === "object" ? ["that backup lacks a file that was added later"] : [];
+  await confirmLoss(invocation, { heading: "this deletes", losses, notes }, "Delete?");
+}
+
 const remove: CommandSpec = {
   path: ["content", "rm"],
   summary: "remove a file from the cluster",
@@ -188,9 +203,10 @@ const remove: CommandSpec = {
     "A hash removes all of its names. Other nodes delete their copies when they need the space, or with content gc.",
   ],
   arguments: [blobArgument],
-  flags: clientFlags,
+  flags: [yesFlag, ...clientFlags],
   examples: [{ command: "revoada content rm model.bin", meaning: "with this node's pin and copy" }],
   run: withContent(async (client, invocation) => {
+    if (!hasConsent(invocation)) await confirmRemoval(client, invocation);
     const removal = await client.call<Removal>("remove", { blob: invocation.arguments[0] });
     show(invocation, removal, () => `removed ${removal.names.join(", ") || removal.hash}\n`);
   }),

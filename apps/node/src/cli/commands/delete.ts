@@ -3,14 +3,17 @@ import { formatResourceRef } from "@revoada/fabric/objects";
 import type { NodeClient } from "../../client.ts";
 import { CliUsageError } from "../../errors.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
+import { listUsedVolumes, lossesOfDeletion } from "../deletion-losses.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { firstKind } from "../kinds.ts";
+import { askLastBackups } from "../last-backups.ts";
+import { confirmLoss, yesFlag } from "../losses.ts";
 import { manifestFlags, readManifests, withNames } from "../manifests.ts";
 import { renderError } from "../output.ts";
 import { pluginsOf } from "../plugins.ts";
-import { atItsPlace, firstFound, type Target, targetsOf } from "../resource-access.ts";
+import { atItsPlace, firstFound, targetsOf } from "../resource-access.ts";
 import { facesByGroup } from "../review.ts";
-import { resourceReader } from "../stored-resources.ts";
+import { ignoreNotFound, resourceReader } from "../stored-resources.ts";
 import {
   clientFlags,
   defaultNamespace,
@@ -85,6 +88,30 @@ async function removeCopies(copies: Copies, remove: Delete, onDeleted: (deleted:
   if (missing.length === copies.length) throw missing[0];
 }
 
+/** Deletes one resource of the command line, or of a file, through `remove`. */
+type Step = (remove: Delete, onDeleted: (deleted: Deleted) => void) => Promise<void>;
+
+async function stepsOf(invocation: Invocation, node: NodeClient): Promise<readonly Step[]> {
+  if (invocation.has("file"))
+    return (await fromFiles(invocation, node)).map((copies) => removeCopies.bind(undefined, copies));
+  return targetsOf(invocation.arguments).map(
+    (target) => async (remove, onDeleted) => onDeleted(await atItsPlace(invocation, node, target, remove)),
+  );
+}
+
+/** Asks once, before the first deletion, if any would take data along. */
+async function confirmSteps(invocation: Invocation, node: NodeClient, steps: readonly Step[]): Promise<void> {
+  const { signal } = invocation.io;
+  const read = resourceReader(node.face, { signal });
+  const volumes = await listUsedVolumes(read);
+  if (volumes.length === 0) return;
+  const refs: ResourceRef[] = [];
+  const find: Delete = (ref) => node.face.get(ref, { signal });
+  for (const step of steps) await step(find, ({ ref }) => refs.push(ref)).catch(ignoreNotFound);
+  const losses = await lossesOfDeletion(read, refs, volumes, () => askLastBackups(invocation, node));
+  await confirmLoss(invocation, { heading: "this loses", losses }, "Delete?");
+}
+
 async function deleteAll(invocation: Invocation, node: NodeClient): Promise<number> {
   const ifRevision = numberFlag(invocation, "if-revision", { least: 0, most: Number.MAX_SAFE_INTEGER });
   const terms = {
@@ -95,14 +122,12 @@ async function deleteAll(invocation: Invocation, node: NodeClient): Promise<numb
   const remove: Delete = async (ref) => ({ ref, ...(await node.face.delete(ref, terms)) });
   const print = (deleted: Deleted): void =>
     show(invocation, deleted, () => `${formatResourceRef(deleted.ref)} deleted at revision ${deleted.revision}\n`);
-  const named = (target: Target) => async () => print(await atItsPlace(invocation, node, target, remove));
-  const steps = invocation.has("file")
-    ? (await fromFiles(invocation, node)).map((copies) => () => removeCopies(copies, remove, print))
-    : targetsOf(invocation.arguments).map(named);
+  const steps = await stepsOf(invocation, node);
+  await confirmSteps(invocation, node, steps);
   let exitCode: number = exitCodes.ok;
   for (const step of steps) {
     try {
-      await step();
+      await step(remove, print);
     } catch (error) {
       // A missing resource does not stop the deletion of the others.
       if (steps.length === 1 || !isFabricError(error, "FACE_RESOURCE_NOT_FOUND")) throw error;
@@ -117,11 +142,12 @@ async function deleteAll(invocation: Invocation, node: NodeClient): Promise<numb
 export const deleteCommand: CommandSpec = {
   path: ["delete"],
   summary: "delete resources, by name or by the files that they were applied from",
+  details: ["Asks first if a volume, or the data of a claim, would go with them."],
   arguments: [
     { ...kindArgument, required: false },
     { name: "NAME", required: false, repeatable: true },
   ],
-  flags: [...manifestFlags, namespaceFlag, revisionFlag, fenceFlag, ...clientFlags],
+  flags: [...manifestFlags, namespaceFlag, revisionFlag, fenceFlag, yesFlag, ...clientFlags],
   examples: [
     { command: "revoada delete deployment web -n shop", meaning: "exit code 4 if there is none" },
     { command: "revoada delete -f manifests/", meaning: "every resource of these files" },

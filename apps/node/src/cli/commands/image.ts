@@ -1,10 +1,13 @@
 import type { ImageInfo, ImportedImage } from "@revoada/content-p2p/cluster";
+import { FabricError } from "@revoada/fabric";
 import { formatBytes, formatSpan } from "@revoada/fabric/unstable/commands";
 import { dayMs } from "@revoada/fabric/util";
-import type { CommandSpec } from "../command.ts";
+import type { CommandSpec, Invocation } from "../command.ts";
 import { withContent } from "../content-client.ts";
+import { askLastBackups } from "../last-backups.ts";
+import { confirmLoss, hasConsent, yesFlag } from "../losses.ts";
 import { renderTable } from "../output.ts";
-import { clientFlags, durationFlag, show } from "./common.ts";
+import { clientFlags, durationFlag, show, withNode } from "./common.ts";
 
 const importImage: CommandSpec = {
   path: ["image", "import"],
@@ -47,17 +50,49 @@ const list: CommandSpec = {
   }),
 };
 
+async function confirmRemoval(
+  invocation: Invocation,
+  images: readonly Pick<ImageInfo, "name" | "pushedMs">[],
+): Promise<void> {
+  if (images.length === 0) return;
+  const { whole } = await withNode(invocation, (node) => askLastBackups(invocation, node));
+  const losses = images.map(({ name, pushedMs }) => ({
+    what: `the image ${name}`,
+    backup: typeof whole === "object" && whole.startedMs < pushedMs ? ("none" as const) : whole,
+  }));
+  await confirmLoss(invocation, { heading: "this deletes", losses }, "Delete?");
+}
+
+/** An image that keeps another tag is not lost. Only a digest can name a part that the list lacks, such as one platform. */
+async function lostByRemoval(
+  all: readonly ImageInfo[],
+  given: string,
+): Promise<readonly Pick<ImageInfo, "name" | "pushedMs">[]> {
+  const name = (await import("@revoada/workload/unstable/images")).fullImageName(given);
+  const [repository, digest] = name.split("@");
+  if (digest !== undefined) {
+    const named = all.filter((one) => one.digest === digest && one.name.replace(/[:@][^/]*$/, "") === repository);
+    return named.length > 0 ? named : [{ name, pushedMs: Date.now() }];
+  }
+  const image = all.find((one) => one.name === name);
+  if (image === undefined) throw new FabricError("CONTENT_NOT_FOUND", `there is no image ${name}`);
+  return all.some((one) => one !== image && one.digest === image.digest) ? [] : [image];
+}
+
 const remove: CommandSpec = {
   path: ["image", "rm"],
   summary: "remove an image from the cluster",
   details: ["Layers that no other image uses are deleted when a node needs the space, or with content gc."],
   arguments: [{ name: "IMAGE", required: true }],
-  flags: clientFlags,
+  flags: [yesFlag, ...clientFlags],
   examples: [
     { command: "revoada image rm revoada.internal/app:1", meaning: "one tag; a digest removes all of its tags" },
   ],
   run: withContent(async (client, invocation) => {
-    const removed = await client.call<string>("removeImage", { name: invocation.arguments[0] });
+    const [name = ""] = invocation.arguments;
+    if (!hasConsent(invocation))
+      await confirmRemoval(invocation, await lostByRemoval(await client.call<ImageInfo[]>("listImages"), name));
+    const removed = await client.call<string>("removeImage", { name });
     show(invocation, { removed }, () => `removed ${removed}\n`);
   }),
 };
@@ -70,13 +105,16 @@ const prune: CommandSpec = {
   ],
   flags: [
     { name: "older-than", value: "DURATION", summary: "only those pushed before (default: 24h)" },
+    yesFlag,
     ...clientFlags,
   ],
   examples: [{ command: "revoada image prune --older-than 7d", meaning: "keep the builds of the last week" }],
   run: withContent(async (client, invocation) => {
-    const removed = await client.call<string[]>("pruneImages", {
-      ageMs: durationFlag(invocation, "older-than") ?? dayMs,
-    });
+    const beforeMs = Date.now() - (durationFlag(invocation, "older-than") ?? dayMs);
+    const isDue = ({ name, pushedMs }: ImageInfo): boolean => name.includes("@") && pushedMs < beforeMs;
+    if (!hasConsent(invocation))
+      await confirmRemoval(invocation, (await client.call<ImageInfo[]>("listImages")).filter(isDue));
+    const removed = await client.call<string[]>("pruneImages", { ageMs: Date.now() - beforeMs });
     show(invocation, { removed }, () => removed.map((name) => `removed ${name}\n`).join("") || "nothing to remove\n");
   }),
 };

@@ -2,9 +2,10 @@ import { FabricError, type FormationCommand, isFabricError, shortId } from "@rev
 import { type LostVolume, type RemovalPlan, toPlain } from "@revoada/host/client";
 import type { NodeClient } from "../../client.ts";
 import { CliValueError } from "../../errors.ts";
-import type { CommandSpec, Invocation } from "../command.ts";
+import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
 import { orderSigned } from "../../operator/sign-off.ts";
-import { confirm, lossFlags, planText, restoreText, volumesText } from "../losses.ts";
+import { confirmLoss, type Destruction, hasConsent, renderDestruction, yesFlag } from "../losses.ts";
+import { lostByRemoval, lostWith, restoreText, unknownLoss } from "../node-losses.ts";
 import { afterChangeWaitMs, askRisks, renderRisks } from "../risk-report.ts";
 import { clientFlags, durationFlag, onNode, show, withNode } from "./common.ts";
 import { removalWarning } from "./credentials.ts";
@@ -13,6 +14,7 @@ import { keyFlag, signerOf } from "./operator-key.ts";
 const defaultTimeoutMs = 60_000;
 /** How much longer than the daemon the command waits. */
 const marginMs = 15_000;
+const lossFlags: readonly FlagSpec[] = [{ name: "dry-run", summary: "only say what would be lost" }, yesFlag];
 
 /** Undefined if the daemon cannot tell, which must not keep a node in its cluster. */
 async function askPlan<Plan>(
@@ -50,6 +52,17 @@ async function checkSeat(node: NodeClient, id: string, code: string): Promise<vo
   }
 }
 
+/** A refusal comes before the question. */
+function willAsk(invocation: Invocation, { losses }: Destruction): boolean {
+  return losses.length > 0 && !hasConsent(invocation);
+}
+
+async function checkRemoval(node: NodeClient, id: string): Promise<void> {
+  if (id === (await node.status()).id)
+    throw new FabricError("CLUSTER_REMOVE_REFUSED", "a node does not remove itself: it leaves, or another removes it");
+  await checkSeat(node, id, "CLUSTER_REMOVE_REFUSED");
+}
+
 /** `revoada leave`. */
 export const leaveCommand: CommandSpec = {
   path: ["leave"],
@@ -69,15 +82,16 @@ export const leaveCommand: CommandSpec = {
     const timeoutMs = durationFlag(invocation, "timeout");
     const plan = await askPlan<{ readonly volumes: readonly LostVolume[] }>(invocation, node, "node.planLeave", {});
     const volumes = plan?.volumes ?? [];
-    const losses = volumesText("this machine", volumes, true);
+    const lost = plan === undefined ? unknownLoss("this machine") : lostWith("this machine", volumes, true);
     // The node cannot ask once it has left.
     const nextLoss = await askRisks(node, { waitMs: afterChangeWaitMs, afterLeave: true }, invocation.io.signal);
     if (invocation.has("dry-run")) {
+      const losses = renderDestruction(lost) || "this machine has no local volumes\n";
       show(invocation, { volumes, nextLoss }, (paint) => losses + renderRisks(nextLoss, paint));
       return checkSeat(node, (await node.status()).id, "CLUSTER_LEAVE_REFUSED");
     }
-    if (volumes.length > 0) invocation.io.stderr.write(losses);
-    if (plan === undefined || volumes.length > 0) await confirm(invocation, "Leave anyway?");
+    if (willAsk(invocation, lost)) await checkSeat(node, (await node.status()).id, "CLUSTER_LEAVE_REFUSED");
+    await confirmLoss(invocation, lost, "Leave anyway?");
     const warning = await removalWarning(invocation, node);
     await node.leave(timeoutMs === undefined ? {} : { timeoutMs });
     show(
@@ -101,19 +115,14 @@ async function removeNode(
   const plan = await askPlan<RemovalPlan>(invocation, node, "node.planRemoval", { node: given, gone: isGone });
   const id = plan?.id ?? (await node.status()).members.find(({ name }) => name === given)?.id ?? given;
   const label = plan?.name ?? given;
-  const losses = plan === undefined ? "" : planText(`node ${label}`, plan, isGone);
+  const lost = plan === undefined ? unknownLoss(`node ${label}`) : lostByRemoval(`node ${label}`, plan, isGone);
   if (invocation.has("dry-run")) {
-    show(invocation, { ...plan }, () => losses || "no volume is lost\n");
-    if (id === (await node.status()).id)
-      throw new FabricError(
-        "CLUSTER_REMOVE_REFUSED",
-        "a node does not remove itself: it leaves, or another removes it",
-      );
-    return checkSeat(node, id, "CLUSTER_REMOVE_REFUSED");
+    show(invocation, { ...plan }, () => renderDestruction(lost) || "no volume is lost\n");
+    return checkRemoval(node, id);
   }
-  stderr.write(losses);
-  if (isGone) await confirm(invocation, "A machine that still runs can corrupt data. Is it switched off for good?");
-  else if (plan?.volumes.length !== 0) await confirm(invocation, "Remove it anyway?");
+  if (willAsk(invocation, lost)) await checkRemoval(node, id);
+  const ifGone = "A machine that still runs can corrupt data. Is it switched off for good?";
+  await confirmLoss(invocation, lost, isGone ? ifGone : "Remove it anyway?");
   const warning = await removalWarning(invocation, node, id);
   const order = async (): Promise<{ readonly removed: string; readonly mayStillRun?: boolean }> => {
     // A signed order is repeated after its approval, when the name is free already.

@@ -6,7 +6,7 @@ import { CliUsageError, CliValueError } from "../../errors.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { followRun, logLine } from "../follow-reboots.ts";
-import { confirm } from "../losses.ts";
+import { ask, canAsk } from "../losses.ts";
 import { type Cell, oneLine, type Paint, renderFacts } from "../output.ts";
 import { clientFlags, durationFlag, outputOf, show, withNode } from "./common.ts";
 
@@ -62,17 +62,17 @@ function renderReport({ run, window, required, deferred }: RebootReport, paint: 
 
 /** Asks a person at a terminal if something would be down. A script needs the flag. */
 async function consent(invocation: Invocation, order: object): Promise<boolean> {
-  const { terminal, stderr } = invocation.io;
+  const { io } = invocation;
   if (invocation.has("allow-downtime")) return true;
-  if (terminal === undefined || !stderr.isTerminal) return false;
+  if (!canAsk(io)) return false;
   const plan = await call<RebootPlan>(invocation, "start", { ...order, dryRun: true });
   if (
     plan.machines.some(({ obstacles }) => obstacles.length > 0) ||
     plan.machines.every(({ down }) => down.length === 0)
   )
     return false;
-  stderr.write(renderPlan(plan, (_style, text) => text));
-  await confirm(invocation, "Reboot anyway?");
+  io.stderr.write(renderPlan(plan, (_style, text) => text));
+  await ask(io, "Reboot anyway?");
   return true;
 }
 

@@ -1,5 +1,6 @@
 import type { ResetEntry, ResetReport } from "../../offline/reset.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
+import { confirmLoss, hasConsent, yesFlag } from "../losses.ts";
 import { clientFlags, stoppedDirectoryOf, durationFlag, show } from "./common.ts";
 
 const defaultGraceMs = 30_000;
@@ -9,13 +10,19 @@ async function reset(invocation: Invocation): Promise<void> {
   const graceMs = durationFlag(invocation, "grace-period") ?? defaultGraceMs;
   // Imported lazily to keep other commands fast.
   const { resetNode } = await import("../../offline/reset.ts");
-  const report = await resetNode(directory, {
+  const options = {
     dryRun: invocation.has("dry-run"),
     deleteVolumes: invocation.has("delete-volumes"),
     keepContent: invocation.has("keep-content"),
     force: invocation.has("force"),
     graceMs,
-  });
+  };
+  if (!options.dryRun && !hasConsent(invocation)) {
+    const { removed } = await resetNode(directory, { ...options, dryRun: true });
+    const losses = await (await import("../../offline/stopped-losses.ts")).lostByReset(directory, removed);
+    await confirmLoss(invocation, { heading: "this deletes", losses }, "Reset anyway?");
+  }
+  const report = await resetNode(directory, options);
   show(invocation, report, () => `${sentences(report, directory).join("\n")}\n`);
 }
 
@@ -50,7 +57,7 @@ export const resetCommand: CommandSpec = {
   details: [
     "Stops the programs that still run, and removes the node's key, the encryption keys, its log and copy of the resources. Volumes, the node's name,",
     "static manifests, snapshots and the audit log stay. The cluster is not told: let the node leave first, or remove it afterwards.",
-    "On the only node of a cluster, save a snapshot first: the resources exist nowhere else.",
+    "Asks first if it deletes volumes, or if no other voter answers: the resources may then exist nowhere else.",
     "It takes the directory of the machine's service only if --data-dir or $REVOADA_DATA_DIR names it.",
   ],
   flags: [
@@ -59,6 +66,7 @@ export const resetCommand: CommandSpec = {
     { name: "keep-content", summary: "keep images, files and the encryption keys, to restore a snapshot" },
     { name: "grace-period", value: "DURATION", summary: "how long programs may take to stop (default: 30s)" },
     { name: "force", summary: "go on if the container runtime or the supervisor does not answer" },
+    yesFlag,
     ...clientFlags,
   ],
   examples: [

@@ -1,5 +1,8 @@
-import { resolve } from "node:path";
+import { existsSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { ignore } from "@revoada/fabric/unstable/failures";
 import { messageOf } from "@revoada/fabric/util";
+import { connectNode } from "../../client.ts";
 import { loadConfig } from "../../config/config.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { serviceConfigFile } from "../../config/settings.ts";
@@ -8,6 +11,8 @@ import { configFileOf } from "../../service/installed-unit.ts";
 import { readIfPresent } from "../../service/system.ts";
 import { ownCommand } from "../../service/unit.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
+import { askLastBackups, unknownBackups } from "../last-backups.ts";
+import { confirmLoss, hasConsent, yesFlag } from "../losses.ts";
 import { durationFlag, sourcesOf } from "./common.ts";
 
 const defaultPatienceMs = 30_000;
@@ -125,12 +130,26 @@ export const serviceUpgradeCommand: CommandSpec = {
   },
 };
 
+async function confirmPurge(invocation: Invocation, directory: string): Promise<void> {
+  if (!existsSync(directory)) return;
+  await using node = await connectNode(directory, { signal: invocation.io.signal }).catch(
+    ignore("its daemon is stopped"),
+  );
+  const { whole } = node === undefined ? unknownBackups : await askLastBackups(invocation, node);
+  const what = `${directory}, with this machine's volumes, keys and copy of the cluster's resources`;
+  await confirmLoss(invocation, { heading: "this deletes", losses: [{ what, backup: whole }] }, "Delete it?");
+}
+
 /** `revoada service remove`. */
 export const serviceRemoveCommand: CommandSpec = {
   path: ["service", "remove"],
   summary: "stop the node and its pods, and remove the systemd service",
   details: ["The node stays a member of its cluster. To remove it permanently, run revoada leave first."],
-  flags: [...flags, { name: "purge", summary: "also delete the data directory, with the volumes in it" }],
+  flags: [
+    ...flags,
+    { name: "purge", summary: "also delete the data directory, with the volumes in it, after asking" },
+    yesFlag,
+  ],
   examples: [{ command: "revoada service remove --purge", meaning: "keeps only the configuration file" }],
   run: async (invocation) => {
     const { removeService, unitPath } = await import("../../service/install.ts");
@@ -141,6 +160,7 @@ export const serviceRemoveCommand: CommandSpec = {
       throw new ServiceError(`there is no ${path}. To delete the data of a stopped node, see revoada reset --help`);
     const config = await settingsOf(invocation, configOf(invocation, configFileOf(installed)));
     const purge = invocation.has("purge");
+    if (purge && !hasConsent(invocation)) await confirmPurge(invocation, join(hostOf(invocation).root, config.dataDir));
     const { unit } = await removeService(config, hostOf(invocation), { purge });
     invocation.io.stdout.write(`${unit} is removed; ${config.dataDir} is ${purge ? "deleted" : "left as it is"}\n`);
   },

@@ -1,12 +1,16 @@
 import { createReadStream } from "node:fs";
+import { access, constants } from "node:fs/promises";
 import { resolve } from "node:path";
 import { isFabricError } from "@revoada/fabric";
 import { writeDurably } from "@revoada/fabric/node";
 import { formatBytes, formatSpan } from "@revoada/fabric/unstable/commands";
 import { ignore } from "@revoada/fabric/unstable/failures";
 import { CliFileError, localSnapshots } from "@revoada/host/client";
+import type { NodeClient } from "../../client.ts";
 import { CliUsageError } from "../../errors.ts";
-import type { CommandSpec } from "../command.ts";
+import type { CommandSpec, Invocation } from "../command.ts";
+import { askLastBackups } from "../last-backups.ts";
+import { confirmLoss, yesFlag } from "../losses.ts";
 import { counted, oneLine, type Paint, renderTable } from "../output.ts";
 import { checkApps, exitCodeAfter, renderOutcome, waitFlags, waitTimeoutOf } from "../restored-apps.ts";
 import { renderGaps, snapshotGaps } from "../snapshot-gaps.ts";
@@ -67,6 +71,19 @@ export const snapshotListCommand: CommandSpec = {
   },
 };
 
+async function confirmRestore(invocation: Invocation, node: NodeClient, file: string): Promise<void> {
+  await access(resolve(invocation.io.workingDirectory, file), constants.R_OK).catch((error: unknown) => {
+    throw new CliFileError("read", file, error);
+  });
+  const { whole, volumes } = await askLastBackups(invocation, node);
+  const claims = volumes.flatMap(({ claim, backup }) =>
+    claim ? { what: `the claim ${claim.namespace}/${claim.name}, if the snapshot lacks it`, backup } : [],
+  );
+  const losses = [{ what: "all present resources of the cluster", backup: whole }, ...claims];
+  const notes = ["to keep the resources, first run: revoada snapshot save FILE"];
+  await confirmLoss(invocation, { heading: "this loses", losses, notes }, `Replace them with ${file}?`);
+}
+
 /** `revoada snapshot restore`. */
 export const snapshotRestoreCommand: CommandSpec = {
   path: ["snapshot", "restore"],
@@ -77,12 +94,13 @@ export const snapshotRestoreCommand: CommandSpec = {
     "Then waits for the apps, and exits with 1 if one has started and does not answer. The resources are back in any case.",
   ],
   arguments: [fileArgument],
-  flags: [...waitFlags, ...clientFlags],
+  flags: [yesFlag, ...waitFlags, ...clientFlags],
   examples: [{ command: "revoada snapshot restore backup.rvds", meaning: "as one new revision" }],
   run: onNode(async (invocation, node) => {
     const { io } = invocation;
     const [file = ""] = invocation.arguments;
     const timeoutMs = waitTimeoutOf(invocation);
+    await confirmRestore(invocation, node, file);
     const chunks = createReadStream(resolve(io.workingDirectory, file)) as AsyncIterable<Uint8Array>;
     const revision = await node.face.restore(named(chunks, file), { signal: io.signal }).catch((error: unknown) => {
       if (!isFabricError(error, "CATALOG_SNAPSHOT_INVALID")) throw error;

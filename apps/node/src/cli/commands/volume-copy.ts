@@ -1,7 +1,8 @@
 import { describePoint } from "@revoada/workload/unstable/history";
 import { CliValueError } from "../../errors.ts";
-import { callBackups } from "../backup-client.ts";
 import type { CommandSpec } from "../command.ts";
+import { restoreAfterAsking } from "../confirmed-restore.ts";
+import { yesFlag } from "../losses.ts";
 import { waitFlags, waitTimeoutOf } from "../restored-apps.ts";
 import { showCopy } from "../restored-copy.ts";
 import { parseClaim } from "./claim-argument.ts";
@@ -20,7 +21,8 @@ export const volumeCopyCommand: CommandSpec = {
   flags: [
     { name: "as", value: "NAME", summary: "the name of the copy" },
     ...pointFlags,
-    { name: "replace", summary: "delete an earlier copy of that name first" },
+    { name: "replace", summary: "delete an earlier copy of that name first, after asking" },
+    yesFlag,
     { name: "dry-run", summary: "show what the copy would have" },
     ...waitFlags,
     ...clientFlags,
@@ -32,7 +34,7 @@ export const volumeCopyCommand: CommandSpec = {
     const claim = parseClaim(invocation, invocation.arguments[0] ?? "");
     const timeoutMs = waitTimeoutOf(invocation);
     const point = await withNode(invocation, (node) => pointOf(invocation, node, claim));
-    const report = await callBackups(invocation, "restore", {
+    const report = await restoreAfterAsking(invocation, {
       id: String(point.number),
       historyOf: claim.name,
       namespace: claim.namespace,

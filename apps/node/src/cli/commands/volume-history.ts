@@ -18,7 +18,8 @@ import {
 } from "@revoada/workload/unstable/history";
 import type { NodeClient } from "../../client.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
-import { confirm } from "../losses.ts";
+import { askLastBackups, backupOfClaim } from "../last-backups.ts";
+import { confirmLoss, yesFlag } from "../losses.ts";
 import { oneLine, renderTable } from "../output.ts";
 import { checkApps, exitCodeAfter, renderOutcome, waitFlags, waitTimeoutOf } from "../restored-apps.ts";
 import { valueOf } from "../stored-resources.ts";
@@ -100,12 +101,12 @@ async function composeWarnings({ node, claim, name }: Session): Promise<readonly
   ];
 }
 
-async function ask(invocation: Invocation, isOfProject: boolean): Promise<void> {
-  const { terminal, stderr } = invocation.io;
-  if (!invocation.has("yes") && (terminal === undefined || !stderr.isTerminal))
-    throw new FabricError("NODE_NOT_CONFIRMED", "nothing was changed. To roll back without a terminal, add --yes");
+async function confirmRollback({ invocation, node, name }: Session, isOfProject: boolean): Promise<void> {
+  const losses = [
+    { what: `the present files of ${name}`, backup: backupOfClaim(await askLastBackups(invocation, node), name) },
+  ];
   const what = isOfProject ? " only the files? The services come back only with compose rollback. Go on" : "";
-  await confirm(invocation, `Stop its pods and roll back${what}?`);
+  await confirmLoss(invocation, { heading: "this sets aside", losses }, `Stop its pods and roll back${what}?`);
 }
 
 /** Resolves with undefined after a dry run. */
@@ -134,7 +135,7 @@ async function goBack(session: Session, history: History, point: HistoryPoint): 
     return undefined;
   }
   say(plan);
-  await ask(invocation, ofProject.length > 0);
+  await confirmRollback(session, ofProject.length > 0);
   for await (const step of steps(false)) {
     if (typeof step !== "string") return step as PastRollback;
     say(`${step}\n`);
@@ -176,7 +177,7 @@ const rollbackCommand: CommandSpec = {
     { name: "undo", summary: "bring back what the last rollback has set aside" },
     { name: "again", summary: "go back also if the last rollback went to the same point" },
     { name: "dry-run", summary: "check it, and only say what it would set aside" },
-    { name: "yes", summary: "do not ask; needed without a terminal" },
+    yesFlag,
     ...waitFlags,
     namespaceFlag,
     ...clientFlags,

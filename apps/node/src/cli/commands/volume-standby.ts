@@ -1,14 +1,23 @@
 /** The commands that only standby volumes have. */
 import type { PlainValue } from "@revoada/fabric";
+import type { NodeClient } from "../../client.ts";
 import { CliValueError } from "../../errors.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
+import { confirmLoss, hasConsent, yesFlag } from "../losses.ts";
+import { lostByConversion, lostByDiscard, lostByFailover } from "../standby-losses.ts";
 import { parseClaim } from "./claim-argument.ts";
 import { clientFlags, namespaceFlag, outputOf, show, withNode } from "./common.ts";
 
-/** Calls a method that yields lines, and prints them as they come. */
-function printLines(invocation: Invocation, method: string, parameters: PlainValue): Promise<void> {
+/** Calls a method that yields lines, and prints them as they come. `confirm` runs first, unless the command line has agreed. */
+function printLines(
+  invocation: Invocation,
+  method: string,
+  parameters: PlainValue,
+  confirm?: (node: NodeClient) => Promise<void>,
+): Promise<void> {
   const { stdout, signal } = invocation.io;
   return withNode(invocation, async (node) => {
+    if (!hasConsent(invocation)) await confirm?.(node);
     const messages: string[] = [];
     const lines: AsyncIterable<unknown> = node.control.stream(method, parameters, { signal });
     try {
@@ -43,10 +52,12 @@ const convertCommand: CommandSpec = {
   details: [
     "The pods of a local claim are down while its files are copied into a pool on the same node. If that fails, they",
     "start on the directory again. A claim that has standby copies only gets the parameters of the class.",
+    "It asks first if that deletes points of its history.",
   ],
   arguments: [{ name: "CLAIM", required: true }],
   flags: [
     { name: "class", value: "NAME", summary: "a StorageClass with the provisioner revoada.dev/standby" },
+    yesFlag,
     namespaceFlag,
     ...clientFlags,
   ],
@@ -57,7 +68,9 @@ const convertCommand: CommandSpec = {
     const className = invocation.value("class");
     if (!className) throw new CliValueError("name the StorageClass with --class NAME");
     const claim = parseClaim(invocation, invocation.arguments[0] ?? "");
-    return printLines(invocation, "volume.convert", { claim, class: className });
+    return printLines(invocation, "volume.convert", { claim, class: className }, async (node) =>
+      confirmLoss(invocation, await lostByConversion(invocation, node, claim, className), "Convert it anyway?"),
+    );
   },
 };
 
@@ -65,15 +78,17 @@ const failoverCommand: CommandSpec = {
   path: ["volume", "failover"],
   summary: "go on with the newest standby copy of a claim whose node is lost",
   details: [
-    "The writes after that copy are lost. If the node returns, it sets them aside. Without --accept-loss, the command",
-    "says how many seconds that would be, and changes nothing.",
+    "The writes after that copy are lost. If the node returns, it sets them aside. The command says how many",
+    "seconds that would be, and asks.",
   ],
   arguments: [{ name: "CLAIM", required: true }],
-  flags: [{ name: "accept-loss", summary: "confirm that the last writes are lost" }, namespaceFlag, ...clientFlags],
-  examples: [{ command: "revoada volume failover shop/db --accept-loss", meaning: "its pod starts on the standby" }],
+  flags: [yesFlag, { name: "accept-loss", summary: "the same as --yes" }, namespaceFlag, ...clientFlags],
+  examples: [{ command: "revoada volume failover shop/db", meaning: "its pod starts on the standby" }],
   run: (invocation) => {
     const claim = parseClaim(invocation, invocation.arguments[0] ?? "");
-    return printLines(invocation, "volume.failover", { claim, acceptLoss: invocation.has("accept-loss") });
+    return printLines(invocation, "volume.failover", { claim, acceptLoss: true }, async (node) =>
+      confirmLoss(invocation, await lostByFailover(invocation, node, claim), "Go on with that copy?"),
+    );
   },
 };
 
@@ -81,14 +96,27 @@ const discardCommand: CommandSpec = {
   path: ["volume", "discard"],
   summary: "delete the writes that failovers of a claim have set aside, or a pool that no volume uses",
   arguments: [{ name: "CLAIM", required: false }],
-  flags: [{ name: "pool", value: "ID", summary: "as revoada health names it" }, namespaceFlag, ...clientFlags],
+  flags: [{ name: "pool", value: "ID", summary: "as revoada health names it" }, yesFlag, namespaceFlag, ...clientFlags],
   examples: [{ command: "revoada volume discard shop/db", meaning: "the volume itself and its copies stay" }],
-  run: (invocation) => {
+  run: async (invocation) => {
     const [claim] = invocation.arguments;
     const pool = invocation.value("pool");
     if ((claim === undefined) === (pool === undefined)) throw new CliValueError("give either CLAIM or --pool ID");
-    const order = pool === undefined ? { claim: parseClaim(invocation, claim ?? "") } : { pool };
-    return printLines(invocation, "volume.discard", order);
+    if (pool !== undefined) {
+      const losses = [{ what: `the pool ${pool}, with its files and points`, backup: "unknown" } as const];
+      const confirm = () => confirmLoss(invocation, { heading: "this deletes", losses }, "Delete it?");
+      return printLines(invocation, "volume.discard", { pool }, confirm);
+    }
+    const name = parseClaim(invocation, claim ?? "");
+    if (hasConsent(invocation)) return printLines(invocation, "volume.discard", { claim: name });
+    const lost = await withNode(invocation, (node) => lostByDiscard(invocation, node, name));
+    // A node that was too slow for the list could still answer the order, and delete what nobody has seen.
+    if (lost?.losses.length === 0) {
+      const message = `no node that answers has writes to ${name.namespace}/${name.name} set aside`;
+      return show(invocation, { messages: [message] }, () => `${message}\n`);
+    }
+    if (lost !== undefined) await confirmLoss(invocation, lost, "Delete it?");
+    return printLines(invocation, "volume.discard", { claim: name });
   },
 };
 

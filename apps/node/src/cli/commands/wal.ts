@@ -14,6 +14,7 @@ import { auditOffline, markRolledBack, readNodeFile } from "@revoada/host";
 import { dataPaths, NotInitialisedError } from "@revoada/host/client";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
+import { confirmLoss, hasConsent, yesFlag } from "../losses.ts";
 import { clientFlags, givenDirectoryFlag, show, stoppedDirectoryOf } from "./common.ts";
 
 /** The log of a stopped node. */
@@ -94,23 +95,25 @@ const repairCommand: CommandSpec = {
   summary: "truncate the corrupt log of a cluster's only voter to its readable entries",
   details: [
     "All entries after the corruption are lost, including acknowledged writes. Refused if there are other voters:",
-    "start the node, and the leader refills it. Without --accept-data-loss nothing is changed.",
+    "start the node, and the leader refills it. It asks first.",
     "The files are copied to wal.before-repair-<time> first; delete that directory once you are sure.",
   ],
   flags: [
     ...clientFlags,
     { name: "dry-run", summary: "show what would be done, and change nothing" },
-    { name: "accept-data-loss", summary: "repair the log even though acknowledged writes may be lost" },
+    yesFlag,
+    { name: "accept-data-loss", summary: "the same as --yes" },
   ],
   examples: [
     { command: "revoada wal repair --dry-run", meaning: "what would be kept and what lost" },
-    { command: "revoada wal repair --accept-data-loss", meaning: "keep the readable entries" },
+    { command: "revoada wal repair", meaning: "keep the readable entries" },
   ],
   run: (invocation) =>
     withLog(invocation, async (log) => {
       const plan = await planWalRepair(log.disk);
       const judgement = judge(plan, log.id);
-      const does = judgement === "may be repaired" && invocation.has("accept-data-loss") && !invocation.has("dry-run");
+      const does = judgement === "may be repaired" && !invocation.has("dry-run");
+      if (does && !hasConsent(invocation)) await confirmRepair(invocation, log, plan);
       const aside = `wal.before-repair-${Math.floor(systemClock().wallMs())}`;
       // The copy of the log may need its room. The node writes it again.
       if (does) await log.disk.remove("ballast");
@@ -125,10 +128,15 @@ const repairCommand: CommandSpec = {
         () =>
           `${formatWalReport(plan.report)}\n${sentences(judgement, repair, does, givenDirectoryFlag(invocation)).join("\n")}\n`,
       );
-      if (judgement === "nothing to do" || does) return exitCodes.ok;
-      return judgement === "may be repaired" && invocation.has("dry-run") ? exitCodes.ok : exitCodes.failed;
+      return judgement === "nothing to do" || judgement === "may be repaired" ? exitCodes.ok : exitCodes.failed;
     }),
 };
+
+async function confirmRepair(invocation: Invocation, { directory }: StoppedLog, plan: WalRepair): Promise<void> {
+  const { whole } = await (await import("../../offline/stopped-losses.ts")).backupsInStore(directory);
+  const losses = [{ what: "the acknowledged writes behind the damage", backup: whole }];
+  await confirmLoss(invocation, { heading: "a repair loses", losses, notes: plan.groups.map(keptAndLost) }, "Repair?");
+}
 
 function judge(plan: WalRepair, id: NodeId): Judgement {
   if (plan.action === "none") return "nothing to do";
@@ -169,7 +177,7 @@ function keptAndLost({ keptIndex, lostUpTo }: WalRepair["groups"][number]): stri
 function undone(directoryFlag: string): readonly string[] {
   return [
     "clients were told that the lost writes had taken effect, and may act on that",
-    `nothing was changed; to continue without them: revoada wal repair --accept-data-loss${directoryFlag}`,
+    `nothing was changed; to continue without them: revoada wal repair${directoryFlag}`,
   ];
 }
 

@@ -1,0 +1,72 @@
+/** The data that goes with the resources that `revoada delete` removes. */
+import type { CatalogObject, ResourceReader, ResourceRef } from "@revoada/fabric";
+import type { LastBackups } from "@revoada/host/client";
+import type { KubernetesObject, PersistentVolume } from "@revoada/workload/objects";
+import type { Loss } from "./losses.ts";
+
+/** Ends a cycle of owners. */
+const maxOwnerDepth = 8;
+
+/** Any value can be stored under any kind. */
+type Stored<Type extends KubernetesObject> = Partial<Type>;
+
+/** The PersistentVolumes that a claim has used. */
+export async function listUsedVolumes(read: ResourceReader): Promise<readonly CatalogObject[]> {
+  const all = await read({ group: "", kind: "PersistentVolume" });
+  return all.filter(({ value }) => (value as Stored<PersistentVolume>).spec?.claimRef?.uid !== undefined);
+}
+
+function isAmong(deleted: readonly ResourceRef[], kind: string, name: string, namespace?: string): boolean {
+  const isInScope = (ref: ResourceRef): boolean => ref.namespace === undefined || ref.namespace === namespace;
+  return deleted.some((ref) => ref.kind === kind && ref.name === name && isInScope(ref));
+}
+
+/** Whether the garbage collector deletes an object once `deleted` are gone, as it does the claims of some StatefulSets. */
+async function losesOwners(
+  read: ResourceReader,
+  deleted: readonly ResourceRef[],
+  { ref: { namespace }, value }: CatalogObject,
+  depth = 0,
+): Promise<boolean> {
+  const owners = (value as Stored<KubernetesObject>).metadata?.ownerReferences ?? [];
+  // The claim of an ephemeral volume is meant to end with its pod.
+  if (depth === maxOwnerDepth || (depth === 0 && owners.some(({ kind }) => kind === "Pod"))) return false;
+  for (const { apiVersion, kind, name } of owners) {
+    if (isAmong(deleted, kind, name, namespace)) return true;
+    const group = apiVersion.includes("/") ? apiVersion.replace(/\/.*/, "") : "";
+    const [owner] = await read({ group, kind, ...(namespace !== undefined && { namespace }) }, name);
+    if (owner !== undefined && (await losesOwners(read, deleted, owner, depth + 1))) return true;
+  }
+  return false;
+}
+
+/** A claim whose volume is retained loses nothing. */
+export async function lossesOfDeletion(
+  read: ResourceReader,
+  deleted: readonly ResourceRef[],
+  volumes: readonly CatalogObject[],
+  lastBackups: () => Promise<LastBackups>,
+): Promise<readonly Loss[]> {
+  const claims = await read({ group: "", kind: "PersistentVolumeClaim" });
+  const lost: { readonly volume: string; readonly what: string }[] = [];
+  for (const { ref, value } of volumes) {
+    const { claimRef, persistentVolumeReclaimPolicy: policy } = (value as Stored<PersistentVolume>).spec ?? {};
+    const { namespace = "default", name = "" } = claimRef ?? {};
+    const claim = claims.find((one) => one.ref.name === name && (one.ref.namespace ?? "default") === namespace);
+    const losesClaim = async (stored: CatalogObject): Promise<boolean> =>
+      isAmong(deleted, "PersistentVolumeClaim", name, namespace) || losesOwners(read, deleted, stored);
+    if (isAmong(deleted, "PersistentVolume", ref.name))
+      lost.push({ volume: ref.name, what: `the volume ${ref.name} of ${namespace}/${name}` });
+    else if (policy === "Delete" && claim !== undefined && (await losesClaim(claim)))
+      lost.push({ volume: ref.name, what: `the data of ${namespace}/${name}` });
+    // Unlike with kubectl, the content of a namespace stays. The Kubernetes API takes no new object there.
+    else if (claim !== undefined && isAmong(deleted, "Namespace", namespace))
+      lost.push({ volume: ref.name, what: `the namespace of the claim ${namespace}/${name}, which stays behind` });
+  }
+  if (lost.length === 0) return [];
+  const backups = await lastBackups();
+  return lost.map(({ volume, what }) => ({
+    what,
+    backup: backups.volumes.find((one) => one.volume === volume)?.backup ?? "unknown",
+  }));
+}

@@ -1,0 +1,25 @@
+/** Asks the daemon which backup has the data that a command would destroy. */
+import { isFabricError } from "@revoada/fabric";
+import type { LastBackup, LastBackups } from "@revoada/host/client";
+import type { NodeClient } from "../client.ts";
+import type { Invocation } from "./command.ts";
+
+const timeoutMs = 15_000;
+
+export const unknownBackups: LastBackups = { whole: "unknown", volumes: [] };
+
+/** A daemon that cannot tell, such as one of an earlier release, does not keep the command from asking. */
+export async function askLastBackups({ io }: Invocation, { control }: NodeClient): Promise<LastBackups> {
+  try {
+    return (await control.call("removal.lastBackups", null, { signal: io.signal, timeoutMs })) as never;
+  } catch (error) {
+    if (!isFabricError(error)) throw error;
+    return unknownBackups;
+  }
+}
+
+/** `name` is `namespace/claim`. */
+export function backupOfClaim({ whole, volumes }: LastBackups, name: string): LastBackup {
+  const found = volumes.find(({ claim }) => claim !== undefined && `${claim.namespace}/${claim.name}` === name);
+  return found?.backup ?? (whole === "unknown" ? whole : "none");
+}
