@@ -77,7 +77,7 @@ async function rowsFor(megabytes: number, folder: string): Promise<string[][]> {
   const rows: string[][] = [];
   for (const [step, ours, plain] of [
     ["backup", "backup create", `backup ${claims}`],
-    ["restore", "backup restore latest --replace --no-wait", `restore latest --target ${folder}/restored`],
+    ["restore", "backup restore latest --replace --yes --no-wait", `restore latest --target ${folder}/restored`],
   ] as const) {
     const baseline = await sampled(restic(plain), []);
     rmSync(join(folder, "restored"), { recursive: true, force: true });

@@ -33,7 +33,7 @@ test.skipIf(!canRun)(
     onTestFinished(async () => {
       try {
         await machine.run("sh", "-c", `${signal("CONT")}; kill -KILL $(cat /run/revoada.pid)`);
-        await machine.run(...program, "reset", "--grace-period", "1s", "--data-dir", machine.dataDirectory);
+        await machine.run(...program, "reset", "--yes", "--grace-period", "1s", "--data-dir", machine.dataDirectory);
       } finally {
         await machine[Symbol.asyncDispose]();
         rmSync(machine.directory, { recursive: true, force: true });

@@ -124,7 +124,7 @@ test(
     await expect(node.reload()).rejects.toThrow("cannot be read again");
     await node.stop();
     const { to } = JSON.parse((await on("stopped", "key rotate -o json")).out);
-    await on("stopped", "reset");
+    await on("stopped", "reset --yes");
     const kept = join(
       "stopped",
       readdirSync(join(master.folder, "stopped")).find((name) => name.startsWith("audit"))!,
@@ -206,7 +206,7 @@ test("verify follows a key rotation and finds a change, and a reset keeps the lo
     code: 1,
     out: expect.stringContaining("record 2 was changed"),
   });
-  expect(await on("lone", "reset")).toMatchObject({ code: 0 });
+  expect(await on("lone", "reset --yes")).toMatchObject({ code: 0 });
   expect(readdirSync(join(master.folder, "lone")).filter((name) => name.startsWith("audit"))).toEqual([
     expect.stringContaining("before-reset"),
   ]);

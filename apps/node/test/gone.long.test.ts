@@ -93,6 +93,7 @@ test.each(["leave --data-dir attic", "node remove attic"])(
     const losses = /lost with .*:\n {2}shop\/cache: NO BACKUP\n.*\n.*volume move shop\/cache shop\/files --to/;
     expect(await master.run(`${line} --dry-run`)).toMatchObject({ code: 0, out: expect.stringMatching(losses) });
     expect(await master.run(line, typing("\n"))).toMatchObject({ code: 1, err: expect.stringMatching(losses) });
+    expect(await master.run(line)).toMatchObject({ code: 1, err: expect.stringContaining("add --yes") });
     expect(clusterOf(master).formation().nodes.size).toBe(2);
   },
 );
@@ -108,7 +109,7 @@ test.each([
 
 test("an id frees what a former machine of a member's name held, but not what the member holds", async () => {
   await expect.poll(async () => (await master.run("get node master")).code, patiently).toBe(0);
-  expect(await master.run(`node remove ${formerId.slice(0, 12)} --gone`)).toMatchObject({ code: 0 });
+  expect(await master.run(`node remove ${formerId.slice(0, 12)} --gone --yes`)).toMatchObject({ code: 0 });
   expect([await stateOf("inherited"), await stateOf("rotated")]).toEqual(["deleted", "attached"]);
 });
 
@@ -121,8 +122,15 @@ test("a silent node keeps its attachments and its patience through a removal, un
     then: [{ type: "put", key: patience, value: Buffer.from('{"pod":"unlimited"}') }],
     else: [],
   });
-  expect(await master.run("node remove attic")).toMatchObject({ code: 0, err: expect.stringContaining("shop/cache") });
+  expect(await master.run("node remove attic --yes")).toMatchObject({
+    code: 0,
+    err: expect.stringContaining("shop/cache"),
+  });
   expect(await held()).toEqual(["attached", "attached", true]);
+  expect(await master.run("node remove attic --gone")).toMatchObject({
+    code: 1,
+    err: expect.stringContaining("--yes"),
+  });
   const gone = await master.run("node remove attic --gone", typing("y\n"));
   expect(gone).toMatchObject({ code: 0, err: expect.stringContaining("detached from it: disk, share") });
   expect(await held()).toEqual(["deleted", "detaching", false]);

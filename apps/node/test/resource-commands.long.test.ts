@@ -200,7 +200,7 @@ describe("get", () => {
       onOutput: () => (++writes === 1 ? listed.resolve() : interrupt.abort()),
     });
     await listed.promise;
-    await own.run("snapshot restore kept.snapshot");
+    await own.run("snapshot restore --yes kept.snapshot");
     expect(await watching).toMatchObject({
       out: "configmap/kept\nconfigmap/kept\n",
       err: "the watch was reset (restored): changes were skipped, the current state follows\n",
@@ -310,10 +310,10 @@ test("a snapshot brings resources back, and a damaged one changes nothing", asyn
   expect(statSync(path).mode & 0o777).toBe(0o600);
   await run("delete configmap saved");
   writeFileSync(join(folder, "cut.snapshot"), readFileSync(path).subarray(0, -1));
-  expect((await run("snapshot restore saved.yaml")).err).toContain(": saved.yaml: this is not a snapshot\n");
-  expect((await run("snapshot restore cut.snapshot")).err).toMatch(/^error CATALOG_SNAPSHOT_INVALID: /);
+  expect((await run("snapshot restore --yes saved.yaml")).err).toContain(": saved.yaml: this is not a snapshot\n");
+  expect((await run("snapshot restore --yes cut.snapshot")).err).toMatch(/^error CATALOG_SNAPSHOT_INVALID: /);
   expect((await run("get configmap saved")).code).toBe(4);
-  expect((await run("snapshot restore absent.snapshot")).err).toContain("CLI_FILE_UNAVAILABLE");
-  expect((await run("snapshot restore all.snapshot")).code).toBe(0);
+  expect((await run("snapshot restore --yes absent.snapshot")).err).toContain("CLI_FILE_UNAVAILABLE");
+  expect((await run("snapshot restore --yes all.snapshot")).code).toBe(0);
   expect((await run("get configmap saved")).out).toMatch(/^ {2}a: b\n.*^ {2}name: saved\n/ms);
 });

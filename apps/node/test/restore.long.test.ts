@@ -139,7 +139,7 @@ describe.skipIf(!hasGnuTar)("a database on a worker", () => {
     expect(await run("volume move data -n shop --to garage")).toContain("from attic to garage");
     await startsOn("moved");
     const moved = await volume();
-    await run("snapshot restore earlier.rvds");
+    await run("snapshot restore --yes earlier.rvds");
     expect(await volume()).toEqual(moved);
     await startsOn("moved");
   });
@@ -147,7 +147,9 @@ describe.skipIf(!hasGnuTar)("a database on a worker", () => {
   test("gets its claim back, keeps the former data, and waits on files that were not frozen", async () => {
     expect(await backUp("first")).toContain("volume tools of Pod shop/db: the hostPath /usr");
     const former = await write("later");
-    const output = await restore("--claim shop/data --replace");
+    const unconfirmed = await master.run(`backup restore latest --claim shop/data --replace ${repository}`);
+    expect(unconfirmed.err).toMatch(/would restore backup[^]*the present data of shop\/data: [^]*NOT_CONFIRMED.*--yes/);
+    const output = await restore("--claim shop/data --replace --yes");
     expect(output).toContain(`stays in ${former.path} on garage`);
     expect(output).toMatch(/^the data is back from backup [^]*^shop\/db +waiting .*copied under a running program/m);
     await shows("describe pod db -n shop", /copied under a running program/);
@@ -161,7 +163,7 @@ describe.skipIf(!hasGnuTar)("a database on a worker", () => {
     const former = await write("later");
     await apply(inShop("Secret", "login", { stringData: { WORD: "changed" } }), inShop("ConfigMap", "later", {}));
     expect((await master.run(`backup restore latest -n shop ${repository}`)).err).toContain("confirm with --replace");
-    expect(await restore("-n shop --replace --allow-unsound")).toContain("left in place: ConfigMap shop/later");
+    expect(await restore("-n shop --replace --yes --allow-unsound")).toContain("left in place: ConfigMap shop/later");
     await startsOn("second");
     expect(rowsIn(former)).toBe("later");
   });
@@ -172,7 +174,7 @@ describe.skipIf(!hasGnuTar)("a database on a worker", () => {
     await apply(inShop("Pod", "slow", { spec: { terminationGracePeriodSeconds: 1, containers: [container] } }));
     await shows("logs slow -n shop", /ready/);
     const { uid } = JSON.parse(await run("get pod slow -n shop -o json")).metadata;
-    await restore("-n shop --replace --allow-unsound");
+    await restore("-n shop --replace --yes --allow-unsound");
     expect(await run("get pods -n shop -o json")).not.toContain(uid);
     await run("delete pod slow -n shop");
     await startsOn("again");
@@ -181,7 +183,7 @@ describe.skipIf(!hasGnuTar)("a database on a worker", () => {
   test("comes back after its namespace was deleted", async () => {
     await backUp("third");
     const { path } = await volume();
-    await run("delete -n shop Pod/db PersistentVolumeClaim/data Secret/login Ledger/large ConfigMap/later");
+    await run("delete -n shop Pod/db PersistentVolumeClaim/data Secret/login Ledger/large ConfigMap/later --yes");
     await run("delete namespace shop");
     await until("the deletion of the data", async () => !existsSync(path) || undefined);
     expect(JSON.parse(await restore("-n shop --allow-unsound -o json"))).toMatchObject({
@@ -195,8 +197,8 @@ describe.skipIf(!hasGnuTar)("a database on a worker", () => {
     await run("snapshot save unconfigured.rvds");
     await run(`backup configure ${repository} --schedule @yearly`);
     await run("snapshot save configured.rvds");
-    expect(await run("snapshot restore configured.rvds --no-wait")).not.toContain("backups were");
-    expect(await run("snapshot restore unconfigured.rvds --no-wait")).toMatch(
+    expect(await run("snapshot restore --yes configured.rvds --no-wait")).not.toContain("backups were");
+    expect(await run("snapshot restore --yes unconfigured.rvds --no-wait")).toMatch(
       /were "@yearly" to .*, and are now not configured/,
     );
   });

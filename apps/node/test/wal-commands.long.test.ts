@@ -101,7 +101,7 @@ describe("the log of a stopped node", () => {
     expect((await run("wal verify --nonsense")).code).toBe(2);
   });
 
-  test("is repaired only with --accept-data-loss, and a backup is kept", async () => {
+  test("is repaired only with consent, and a backup is kept", async () => {
     const { data, start, run } = await stoppedDesk();
     await damage(data);
     const before = files(data);
@@ -109,7 +109,7 @@ describe("the log of a stopped node", () => {
     const dry = await run("wal repair --dry-run --accept-data-loss");
     expect(dry).toMatchObject({ code: 0, out: expect.stringMatching(/entries up to \d+ can be kept/) });
     const refused = await run("wal repair");
-    expect(refused).toMatchObject({ code: 1, out: expect.stringContaining("--accept-data-loss") });
+    expect(refused).toMatchObject({ code: 1, err: expect.stringMatching(/behind the damage: NO BACKUP[^]*--yes/) });
     expect(files(data)).toEqual(before);
     const repaired = await run("wal repair --accept-data-loss -o json");
     expect(repaired.code).toBe(0);

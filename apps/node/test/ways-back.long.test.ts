@@ -153,13 +153,13 @@ test("watchers are told of each restore of a local snapshot that lacks the key s
   cpSync((await latest())!.path, file);
   await clients.work(node);
   for (let round = 0; round < 2; round += 1) {
-    await run(directory, "snapshot", "restore", file);
+    await run(directory, "snapshot", "restore", "--yes", file);
     await clients.expectTold(node);
   }
   await node.stop();
   for (let round = 0; round < 2; round += 1) {
     const next = await founded();
-    await run(next.directory, "snapshot", "restore", file);
+    await run(next.directory, "snapshot", "restore", "--yes", file);
     await clients.expectTold(next.node);
     await next.node.stop();
   }

@@ -204,8 +204,8 @@ test("a worker with full rights writes until it is restricted, and no restore un
   expect(await on("trusted", "apply -f map.yaml")).toMatchObject({ code: 0 });
   await master.run("snapshot save before.rvds");
   expect(await master.run("node restrict trusted")).toMatchObject({ code: 0, out: "node trusted is restricted\n" });
-  expect(await master.run("snapshot restore before.rvds")).toMatchObject({ code: 0 });
+  expect(await master.run("snapshot restore --yes before.rvds")).toMatchObject({ code: 0 });
   expect(await on("trusted", "apply -f map.yaml")).toMatchObject(refused);
-  expect(await on("trusted", "snapshot restore before.rvds")).toMatchObject(refused);
+  expect(await on("trusted", "snapshot restore --yes before.rvds")).toMatchObject(refused);
   expect((await master.run("status")).out).not.toContain("full rights");
 });

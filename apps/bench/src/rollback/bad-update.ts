@@ -143,7 +143,7 @@ async function play({ cluster, client }: Stage, { megabytes, isAtOnce }: Round):
   await cluster.restorePower();
   await requireUploads(client, later);
   // The next round starts from the good version.
-  const restore = cluster.backup(cluster.servers[0], "restore", "latest", "--namespace", "git", "--replace");
+  const restore = cluster.backup(cluster.servers[0], "restore", "latest", "--namespace", "git", "--replace", "--yes");
   const backMs = await timeUntil(cluster, isAtOnce ? cluster.compose("rollback", "--yes") : restore, "good");
   await requireUploads(client, isAtOnce ? earlier : backedUp);
   await cluster.discardFormerPools();

@@ -133,6 +133,6 @@ export class ProjectCluster extends AppCluster {
   async discardFormerPools(): Promise<void> {
     for (const server of this.healthy)
       for (const [command] of (await server.revoada("status")).matchAll(/volume discard --pool [\w-]+/g))
-        await server.revoada(...command.split(" "));
+        await server.revoada(...command.split(" "), "--yes");
   }
 }

@@ -144,7 +144,7 @@ interface Stage {
 function commandOf(cluster: ProjectCluster, { operation }: Kill, spared: Server | undefined): Command {
   if (operation === "rollback") return cluster.compose("rollback", "--yes");
   const master = cluster.servers.find((server) => server !== spared) ?? cluster.servers[0];
-  return cluster.backup(master, "restore", "latest", "--namespace", "shop", "--replace");
+  return cluster.backup(master, "restore", "latest", "--namespace", "shop", "--replace", "--yes");
 }
 
 async function play({ cluster, shop, earlier }: Stage, kill: Kill): Promise<string> {

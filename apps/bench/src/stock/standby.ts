@@ -87,7 +87,7 @@ export async function standby(guest: Guest): Promise<void> {
     throw error;
   }
   await guest.run(`systemctl stop node-b node-a
-    for name in a b; do revoada reset --data-dir ${home}/$name; done
+    for name in a b; do revoada reset --yes --data-dir ${home}/$name; done
     findmnt --raw --output TARGET | sed -n '\\|^${home}/|p' | tac | xargs --no-run-if-empty umount
     rm -r ${home}; systemctl reset-failed`);
 }

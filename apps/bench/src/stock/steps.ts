@@ -125,7 +125,7 @@ async function backup(guest: Guest): Promise<void> {
     revoada backup configure --repository /mnt/backups --password-file backup-password
     revoada backup create`);
   await inDatabase(guest, "echo damaged >/data/table");
-  await guest.run("revoada backup restore latest --claim data --namespace default --replace");
+  await guest.run("revoada backup restore latest --claim data --namespace default --replace --yes");
   await eventually(async () => assert.equal(await inDatabase(guest, "cat /data/table"), "saved"));
 }
 

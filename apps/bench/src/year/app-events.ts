@@ -111,7 +111,7 @@ export async function restore(stage: Stage): Promise<void> {
   const backup = year.backups.at(event.isOldest === true ? 0 : -1);
   const saved = backup?.apps.get(app.name);
   if (backup === undefined || saved === undefined) throw new Error("there is no backup");
-  const command = `revoada backup restore ${event.isOldest === true ? backup.id : "latest"} --namespace ${app.name} --replace`;
+  const command = `revoada backup restore ${event.isOldest === true ? backup.id : "latest"} --namespace ${app.name} --replace --yes`;
   const output = await app.goBack(saved, () => home.onMaster(command));
   if (/^restored/m.test(output)) await expectAnswer(stage, "restored");
   else if (hasHost(app.name)) find("the restore has succeeded without saying restored");

@@ -64,7 +64,7 @@ async function doChores(year: Year): Promise<number> {
   const { home } = year;
   const outputs = await Promise.all(home.members.map((guest) => guest.run("revoada status")));
   const commands = new Set(outputs.join("\n").match(/revoada volume discard (--pool )?[\w/-]+/g));
-  for (const command of commands) await home.onMaster(command);
+  for (const command of commands) await home.onMaster(`${command} --yes`);
   return commands.size;
 }
 

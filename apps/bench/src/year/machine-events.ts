@@ -153,7 +153,7 @@ export async function replaceRouter(stage: Stage): Promise<void> {
   };
   const command = await until(stage, "health to name the command", advice);
   act("the command that health names");
-  const output = await home.onMaster(command);
+  const output = await home.onMaster(`${command} --yes`);
   act("a new kubeconfig");
   await home.onMaster("revoada kubeconfig >/mnt/kubeconfig");
   act("change the DNS records");

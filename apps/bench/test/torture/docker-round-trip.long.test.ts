@@ -82,7 +82,7 @@ test.skipIf(obstacle !== undefined)("Gitea keeps every upload through each move"
   await sh("docker-compose down; sh ../out/to-docker.sh; docker-compose up -d");
   await stay("docker-compose", dockerAddress);
 
-  await expect(sh("docker-compose stop; revoada compose up")).rejects.toThrow("revoada compose down --volumes");
-  await sh("revoada compose down --volumes --yes; revoada compose up");
+  await expect(sh("docker-compose stop; revoada compose up")).rejects.toThrow("revoada compose down --purge");
+  await sh("revoada compose down --purge --yes; revoada compose up");
   await stay("revoada compose", node.address);
 });

@@ -37,7 +37,7 @@ test("an added file is found by name and hash prefix, survives gc, and is gone a
     pinned: false,
   });
   expect(await out("content providers model.bin")).toMatch(/default +complete\n$/);
-  expect(await out("content rm model.bin")).toBe("removed model.bin\n");
+  expect(await out("content rm model.bin --yes")).toBe("removed model.bin\n");
   expect(await out("content ls --all")).toBe("no content\n");
 });
 
@@ -46,7 +46,7 @@ test("standard input and output carry a blob, and gc spares its recently replace
     await node.run("content add - --name note", { stdin: [Buffer.from(text)] });
     expect(await node.run("content get note")).toEqual({ code: 0, out: text, err: "" });
   }
-  await node.run("content rm note");
+  await node.run("content rm note --yes");
   expect([await out("content gc"), await out("content gc --all")]).toEqual([
     "deleted 0 blobs, 0 B\n",
     "deleted 1 blob, 3 B\n",
@@ -60,13 +60,13 @@ test("get writes no chunk until standard output has taken the previous one", asy
     onOutput: () => steps.push("write"),
     flushed: () => nextTurn().then(() => void steps.push("taken")),
   });
-  await node.run("content rm model.bin");
+  await node.run("content rm model.bin --yes");
   expect(steps.join(" ")).toMatch(/^write taken( write taken)+$/);
 });
 
 test("a terminal gets a progress bar that is cleared at the end", async () => {
   const { err } = await node.run("content add model.bin", { isTerminal: true });
-  await node.run("content rm model.bin");
+  await node.run("content rm model.bin --yes");
   expect(err).toMatch(/\[=+ +\] 512.0 KiB \/ 1.4 MiB/);
   expect(err.endsWith("\r\u001b[K")).toBe(true);
 });

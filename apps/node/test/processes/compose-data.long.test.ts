@@ -35,7 +35,7 @@ describe.skipIf(obstacle !== undefined)("the data of a Compose project", { concu
     expect(await there("revoada compose up --dry-run")).toMatch(/volume .\/store +keep the data of .\/data/);
     expect(await there("revoada compose up")).toMatch(/cp .\/store\/rows web:\/data\/rows[^]*web: running, unchanged/);
     expect(await there("revoada compose exec -T web sh -c 'ls -A /data; cat /data/rows'")).toBe("rows\nlater\n");
-    expect(await there("revoada compose down -vy; revoada compose up", 2)).toContain("./store is an old copy");
+    expect(await there("revoada compose down --purge -y; revoada compose up", 2)).toContain("./store is an old copy");
   });
 
   test("in an image's VOLUME outlasts an update, a rename and a new mount, until it is renewed", async () => {
@@ -76,6 +76,7 @@ describe.skipIf(obstacle !== undefined)("the data of a Compose project", { concu
     await sh("revoada compose up --dry-run");
     await inside("web", "touch /store/rows");
     expect(await sh("revoada compose up", 2)).toContain("--abandon web/store");
+    expect(await sh("revoada compose down", 1)).toMatch(/the files in web:\/store.*NO BACKUP[^]*--yes/);
     await sh("revoada compose up --abandon web/store");
   });
 
@@ -93,6 +94,6 @@ describe.skipIf(obstacle !== undefined)("the data of a Compose project", { concu
     await sh(`k patch pvc data -p '{"spec": {"resources": {"requests": {"storage": "200Ti"}}}}'`);
     await sh("revoada compose up --size 48Mi");
     expect(await sizes()).toBe("48Mi 48Mi");
-    await sh("revoada compose down -vy");
+    await sh("revoada compose down --purge -y");
   });
 });

@@ -138,7 +138,7 @@ describe.skipIf(!canRun)("a project of the earlier release", { timeout: 300_000 
 
   test.skipIf(!hasPools)("comes back whole from the backup of that release", async () => {
     await notes.sh("revoada compose up; revoada backup verify latest");
-    await notes.sh("revoada backup restore latest --namespace notes --replace");
+    await notes.sh("revoada backup restore latest --namespace notes --replace --yes");
     expect(await readNotes()).toBe(backedUp);
   });
 });

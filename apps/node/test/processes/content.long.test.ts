@@ -82,7 +82,7 @@ test("an image, a file and a large resource outlive the node that took them, and
   );
   await last.until(({ consensus }) => consensus.quorum);
   await until("three copies of the file", async () => /copies +3/.test(await cli(last, "content", "stat", "payload")));
-  await cli(last, "snapshot", "restore", join(folder, "backup"));
+  await cli(last, "snapshot", "restore", "--yes", join(folder, "backup"));
   expect((await cli(last, "get", "ConfigMap", "large", "-o", "json")).includes(bulk), "lost write").toBe(true);
   // Blobs are still being copied, so a file can be renamed between the listing and the read.
   const files = await eventually(() => nodes.flatMap(contentFiles));
@@ -110,5 +110,5 @@ test("beyond loopback the registry uses the cluster's certificate and needs a to
   const pull = `ip netns exec ${lan.hosts[1]!.namespace} skopeo copy --src-cert-dir certs docker://10.98.0.1:5000/app:1 dir:pulled`;
   await expect(run(pull)).rejects.toThrow(/unauthorized|invalid username/);
   await run(`${pull} --src-creds me:${await cli(node, "image", "token", "--pull-only")}`);
-  expect(await cli(node, "image", "rm", "revoada.internal/app:1")).toBe("removed revoada.internal/app:1");
+  expect(await cli(node, "image", "rm", "--yes", "revoada.internal/app:1")).toBe("removed revoada.internal/app:1");
 });

@@ -83,9 +83,9 @@ describe.skipIf(obstacle !== undefined || !hasRestic)("with containerd and resti
 
     await sh("revoada compose -p shop-test exec -T db rm /data/page");
     expect(await sh(restore, 1)).toMatch(/earlier copy/);
-    expect(await sh(`${restore} --replace; revoada compose -p shop-test cp db:/data/page again; cat again`)).toMatch(
-      /\nold\n$/,
-    );
+    expect(
+      await sh(`${restore} --replace --yes; revoada compose -p shop-test cp db:/data/page again; cat again`),
+    ).toMatch(/\nold\n$/);
 
     await sh("revoada compose up; revoada compose -p shop-test down --volumes --yes");
     const remains = `ls ${machine.dataDirectory}/pods/volumes/claims; k get namespaces,persistentvolumes`;

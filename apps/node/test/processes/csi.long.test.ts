@@ -332,7 +332,7 @@ describe("a node with a mounted volume", options, () => {
   test("unmounts it at a reset, and deletes nothing in it", async () => {
     const image = driver.imageOf(await volumeOf("db"));
     await cluster.down("b");
-    await cluster.revoada("b", "reset", "--delete-volumes");
+    await cluster.revoada("b", "reset", "--delete-volumes", "--yes");
     expect(await mountsOf("b")).toBe("");
     expect(spawnSync("fsck.ext4", ["-fn", image]).status).toBe(0);
     expect(String(spawnSync("debugfs", ["-R", "cat /file", image]).stdout), "lost write").toBe("newer\n");
@@ -359,7 +359,7 @@ describe("a Nomad job with a claim", options, () => {
     await cluster.apply(claimOf("leaving"));
     await runJob("leaving");
     await jobHasLogged("leaving", "c", "c\n");
-    await cluster.revoada("c", "leave");
+    await cluster.revoada("c", "leave", "--yes");
     await jobHasLogged("leaving", "a", "c\na\n");
     await until("the mounts to go", async () => (await mountsOf("c")) === "");
     expect(driver.violations, "two holders").toEqual([]);

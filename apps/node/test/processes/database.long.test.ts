@@ -8,6 +8,7 @@ import { describe, expect, test } from "vitest";
 import { builtImages } from "../images/built-images.ts";
 import { programInGuest } from "../program.ts";
 import { DebianGuest, debianRoot, sandboxImageOfGuests } from "./debian-guest.ts";
+import { agreeing } from "./guide-page.ts";
 import { journalsOf } from "./journals.ts";
 import { sharesCluster } from "./shared-cluster.ts";
 
@@ -115,7 +116,7 @@ describe.skipIf(!canRun)("a database on three machines", () => {
     await home.powerOff();
     const advice = new RegExp(`needs you.*db waiting[^]*revoada node remove ${node} --gone`);
     await expect.poll(() => other.run(block("on another machine"))).toMatch(advice);
-    expect(await other.run(block("on that other machine").replace("NODE", node))).toMatch(
+    expect(await other.run(agreeing(block("on that other machine")).replace("NODE", node))).toMatch(
       /default\/data-db-0: last backup \w+ old[^]*was removed[^]*join another machine/,
     );
     const rows = () => onWorkstation(block("on the workstation, after the restore"));
@@ -129,7 +130,9 @@ describe.skipIf(!canRun)("a database on three machines", () => {
     expect(await home.run("journalctl -u revoada -o cat -n 20")).toContain("was removed while it was dead");
     expect(await home.run("ctr --namespace k8s.io tasks list --quiet")).toBe("");
     await other.run("revoada token create >/mnt/token");
-    await home.run(`revoada reset --data-dir /var/lib/revoada; ${joinLine.replace(/rvd1\S+/, "$$(cat /mnt/token)")}`);
+    await home.run(
+      `revoada reset --yes --data-dir /var/lib/revoada; ${joinLine.replace(/rvd1\S+/, "$$(cat /mnt/token)")}`,
+    );
     await expect.poll(() => other.run("revoada formation")).toContain("removed permanently");
     await expect.poll(() => other.run("revoada health; revoada incidents")).not.toMatch(/needs you|repairing/);
     expect(await onWorkstation(block("on the workstation, after the restore"))).toContain("(1 row)");

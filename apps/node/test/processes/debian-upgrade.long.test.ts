@@ -59,7 +59,7 @@ describe.skipIf(!canRun)("an upgrade from Debian 12 to 13", () => {
   });
 
   test("restores the backup of the earlier restic", async () => {
-    await type("revoada backup restore latest --namespace shop --replace");
+    await type("revoada backup restore latest --namespace shop --replace --yes");
     expect(await eventually(() => sql("table rows"))).toBe("1\n");
   });
 });

@@ -38,7 +38,7 @@ test("a snapshot holds no plaintext, and another cluster reads its Secrets once 
   await writeSecret(source);
   expect((await run(source, "encryption", "rotate")).out).toMatch(/encrypted +1/);
   await run(source, "snapshot", "save", join(folder, "backup"));
-  expect((await run(target, "snapshot", "restore", join(folder, "backup"))).code).toBe(0);
+  expect((await run(target, "snapshot", "restore", "--yes", join(folder, "backup"))).code).toBe(0);
   await expect(readSecret(target)).rejects.toMatchObject({ code: "ACCESS_SECRET_UNREADABLE" });
   writeFileSync(join(folder, "other.json"), "{}");
   expect((await run(target, "encryption", "import", join(folder, "other.json"))).err).toContain("not a key file");

@@ -16,8 +16,8 @@ test("a killed leader is replaced without a lost write, and learns of a restore 
   const folder = workspace();
   const nodes = await formedCluster(folder, 4);
   const first = await leaderAmong(nodes);
-  const snapshot = (verb: string, node: Daemon) =>
-    revoada("snapshot", verb, join(folder, "saved.snapshot"), "--data-dir", node.directory);
+  const snapshot = (verb: string, node: Daemon, ...flags: string[]) =>
+    revoada("snapshot", verb, join(folder, "saved.snapshot"), "--data-dir", node.directory, ...flags);
   await write(first, "before");
   expect(await snapshot("save", first)).toMatchObject({ code: 0 });
 
@@ -28,7 +28,7 @@ test("a killed leader is replaced without a lost write, and learns of a restore 
   await write(second, "after");
   await expectWritten(second, ["after", "before"]);
 
-  expect(await snapshot("restore", second)).toMatchObject({ code: 0 });
+  expect(await snapshot("restore", second, "--yes")).toMatchObject({ code: 0 });
   const returned = new Daemon(first.directory);
   await untilReady(returned);
   for (const node of [second, returned]) await expectWritten(node, ["before"]);

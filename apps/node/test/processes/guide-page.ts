@@ -50,3 +50,9 @@ export class GuidePage {
     return found;
   }
 }
+
+/** The reader answers the questions of a block at a terminal, which the tests lack. */
+export function agreeing(block: string): string {
+  const asking = /\brevoada (backup restore|compose down|node remove|recover|reset|volume (discard|failover))\b/g;
+  return block.replaceAll(asking, "$& --yes");
+}

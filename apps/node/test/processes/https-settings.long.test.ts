@@ -84,7 +84,7 @@ describe.skipIf(obstacle !== undefined)("the settings of automatic HTTPS", () =>
     await becomes({ state: "issued" });
     await revoada("snapshot", "save", snapshot);
     await revoada("https", "disable");
-    await revoada("snapshot", "restore", snapshot);
+    await revoada("snapshot", "restore", "--yes", snapshot);
     await revoada("delete", "secret", "web-tls", "-n", "default");
     await becomes({ state: "issued" });
     expect(pebble.log.match(/Issued certificate/g)).toHaveLength(2);

@@ -72,15 +72,15 @@ test.skipIf(process.getuid?.() !== 0)(
     writeFileSync(store, Buffer.alloc(statSync(store).size, 7));
     expect((await new Daemon(node.directory).ended()).err).toContain(`the latest snapshot is ${path}`);
 
-    const elsewhere = await run(await found(folder, "empty"), "snapshot", "restore", path);
+    const elsewhere = await run(await found(folder, "empty"), "snapshot", "restore", "--yes", path);
     for (const line of [/secret +\S*db +missing/, /file +notes +missing/, /volume +default\/data +missing/])
       expect(elsewhere).toMatch(line);
 
-    await run(node, "reset", "--keep-content");
+    await run(node, "reset", "--yes", "--keep-content");
     const again = await found(folder, "data");
     const keys = readdirSync(node.directory).find((name) => /^(?!audit).*before-reset/.test(name))!;
     await run(again, "encryption", "import", join(node.directory, keys));
-    expect(JSON.parse(await run(again, "snapshot", "restore", path, "-o", "json")).notHeld).toMatchObject([
+    expect(JSON.parse(await run(again, "snapshot", "restore", "--yes", path, "-o", "json")).notHeld).toMatchObject([
       { name: "notes", state: "present" },
       { name: "default/data", state: "present" },
     ]);

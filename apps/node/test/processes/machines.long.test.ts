@@ -6,7 +6,7 @@ import { whyNoStandbyVolumes } from "@revoada/standby";
 import { describe, expect, test } from "vitest";
 import type { DebianGuest } from "./debian-guest.ts";
 import { GuideMachines, homeWiring, type, whyNoGuideMachines } from "./guide-machines.ts";
-import { GuidePage } from "./guide-page.ts";
+import { agreeing, GuidePage } from "./guide-page.ts";
 import { sharesCluster } from "./shared-cluster.ts";
 import { eventually, until } from "./waiting.ts";
 
@@ -129,7 +129,7 @@ describe.skipIf(obstacle !== undefined)("the page about machines", () => {
     await machines.pullPlug(a);
     await expect.poll(() => b.run("revoada health").catch(String)).toContain("no quorum");
     await expect(type(b, "revoada recover --lost-majority")).rejects.toThrow("add --data-dir /var/lib/revoada");
-    await type(b, page.next("on the second machine"));
+    await type(b, agreeing(page.next("on the second machine")));
     await awaitApp();
     await expectServed();
     expect(await onWorkstation("kubectl get secret kept --output jsonpath={.data.word} | base64 -d")).toBe("intact");
@@ -140,7 +140,7 @@ describe.skipIf(obstacle !== undefined)("the page about machines", () => {
     startsWithoutCable = true;
     await machines.plugIn(a);
     startsWithoutCable = false;
-    await type(a, page.next("on the lost machine"));
+    await type(a, agreeing(page.next("on the lost machine")));
     await setCable(a, "up");
     joinToken = tokenIn(await type(b, page.inline("revoada token create")));
     await joinAs(a, "on the lost machine, with its cable");

@@ -14,6 +14,7 @@ import { join } from "node:path";
 import { Machine, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
 import { expect, test, vi } from "vitest";
 import { program } from "../program.ts";
+import { agreeing } from "./guide-page.ts";
 import { deadlineMs } from "./waiting.ts";
 
 vi.setConfig({ maxConcurrency: 3 });
@@ -218,6 +219,7 @@ spec:
     },
     before: `${solo}; revoada apply -f map.yaml
       revoada backup configure --repository "$PWD/backups" --password-file password; revoada backup create`,
+    edit: agreeing,
     output: /would restore namespace gitea[^]*the data of namespace gitea is back/,
   },
   "scheduling.md": {

@@ -56,7 +56,7 @@ export async function backUpAndRestore(cluster: DatabaseCluster, machine: Machin
   const backup = join(cluster.folder, "backup.rvds");
   await machine.run(`snapshot save ${backup}`);
   await cluster.run("create configmap later");
-  await machine.run(`snapshot restore ${backup}`);
+  await machine.run(`snapshot restore --yes ${backup}`);
   await cluster.run("get configmap later", 1);
   await cluster.expectDatabase("undisturbed");
 }

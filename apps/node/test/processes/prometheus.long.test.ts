@@ -148,7 +148,7 @@ describe.skipIf(isMissing)("Prometheus", () => {
       await using ending = cluster;
       // The cgroups of processes would outlast the machine.
       await ending.a.signalService("revoada", "KILL");
-      await ending.revoada("a", "reset", "--grace-period", "1s");
+      await ending.revoada("a", "reset", "--yes", "--grace-period", "1s");
     },
   });
 

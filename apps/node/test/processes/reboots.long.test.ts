@@ -226,7 +226,7 @@ test.skipIf(!hasNamespaces)("one machine reboots in its window, and never for a 
   await a.run("reboot cancel");
   await a.run("health");
 
-  await a.run(["snapshot", "restore", snapshot]);
+  await a.run(["snapshot", "restore", "--yes", snapshot]);
   const restored = { state: "cancelled", reason: "the cluster was restored" };
   await expect.poll(async () => (await a.report())?.run).toMatchObject(restored);
   expect(await a.report()).not.toHaveProperty("window");
@@ -258,5 +258,5 @@ test.skipIf(!hasNamespaces)("a voter that has died in its reboot can be removed 
   await a.run("reboot cancel");
   await command;
   await a.until(({ members }) => members.some(({ status }) => status === "dead"));
-  await a.run("node remove c --gone");
+  await a.run("node remove c --gone --yes");
 });

@@ -54,6 +54,6 @@ test("a singleton runs through a key rotation, and ends with a removal or a rese
 
   await master.stop();
   expect(isRunning(onMaster)).toBe(true);
-  expect((await revoada("reset", "--data-dir", master.directory)).code).toBe(0);
+  expect((await revoada("reset", "--yes", "--data-dir", master.directory)).code).toBe(0);
   expect(isRunning(onMaster)).toBe(false);
 });

@@ -95,7 +95,7 @@ async function start() {
   const discardFormerPools = async () => {
     for (const one of machines)
       for (const [discard] of (await one.run("status")).out.matchAll(/volume discard --pool [\w-]+/g))
-        await revoada(...discard.split(" "), "--data-dir", one.directory);
+        await revoada(...discard.split(" "), "--yes", "--data-dir", one.directory);
     return pools();
   };
   return { cluster, machines, starts, apply, expectStart, update, inPod, primary, discardFormerPools };
@@ -145,7 +145,7 @@ describe.skipIf(!canRun)("a restore", () => {
         });
         await untilAllActive(...machines);
         await expect.poll(() => inPod("cat /data/version"), { message: step }).toMatch(/^(earlier|later)$/);
-        await eventually(() => master.run("backup restore latest --namespace default --replace --no-wait"));
+        await eventually(() => master.run("backup restore latest --namespace default --replace --yes --no-wait"));
         await expectStart("earlier on earlier");
         expect(
           starts().filter((one) => !/^(\w+) on \1$/.test(one)),
@@ -170,7 +170,7 @@ describe.skipIf(!canRun)("a restore", () => {
       await restoreUntil(master, step, () => master.daemon.kill().then(() => master.up()), scope);
       await untilAllActive(...machines);
       await expect.poll(() => inPod("cat /data/version"), { message: step }).toMatch(/^(earlier|later)$/);
-      await eventually(() => master.run(`backup restore latest --replace --no-wait ${flags}`.trim()));
+      await eventually(() => master.run(`backup restore latest --replace --yes --no-wait ${flags}`.trim()));
       await expectStart(started);
       await expect.poll(discardFormerPools, { message: `pools that are left after a kill at ${step}` }).toHaveLength(2);
     }
@@ -180,7 +180,7 @@ describe.skipIf(!canRun)("a restore", () => {
   test("of a whole cluster takes another size and class, and uses no number of a point again", async () => {
     const { cluster, machines, apply, expectStart, update, discardFormerPools } = await start();
     const master = machines[0] as Machine;
-    const restore = (flags: string) => master.run(`backup restore latest --replace --no-wait ${flags}`);
+    const restore = (flags: string) => master.run(`backup restore latest --replace --yes --no-wait ${flags}`);
     const shown = () => cluster.kubectl("get", "pvc,pv", "--no-headers").then(({ out }) => out);
     await update();
     await master.run("volume snapshot data");
@@ -204,7 +204,7 @@ describe.skipIf(!canRun)("a restore", () => {
     const lost = await primary();
     const master = machines.find((one) => one !== lost) as Machine;
     await cluster.login(master);
-    const { out } = await master.run("backup restore latest --namespace default --replace --no-wait");
+    const { out } = await master.run("backup restore latest --namespace default --replace --yes --no-wait");
     await lost.daemon.kill();
     await lost.daemon.endPrograms();
     expect(out).not.toContain("warning");

@@ -26,13 +26,13 @@ describe.skipIf(obstacle !== undefined || !hasRestic)("with containerd and resti
       revoada backup create`);
     await publish("bad");
     expect(await version()).toBe("bad");
-    const prune = async () => /shop@(sha256:\w+)/.exec(await sh("revoada image prune --older-than 1s"))![1];
+    const prune = async () => /shop@(sha256:\w+)/.exec(await sh("revoada image prune --older-than 1s --yes"))![1];
     const digest = await eventually(prune);
     const ctr = "ctr --namespace k8s.io images";
     await sh(`${ctr} remove --sync $(${ctr} list | awk '$3 == "${digest}" { print $1 }')`);
     expect(await sh(`${ctr} list; revoada image ls -o json`)).not.toContain(digest);
 
-    const restore = "revoada backup restore latest --namespace shop --replace";
+    const restore = "revoada backup restore latest --namespace shop --replace --yes";
     expect(await sh(`${restore} --dry-run`)).toMatch(/the deleted image revoada.internal\/shop@\S+ comes back/);
     await sh(restore);
     expect(await version()).toBe("good");

@@ -141,9 +141,8 @@ describe.skipIf(!canRun)("a standby volume", () => {
     await expect.poll(async () => (await cluster.kubectl("describe", "pod", "db-0")).out).toContain(command);
     await expect.poll(async () => (await a.run("incidents --json")).out).toContain(command);
     const removal = (await a.run("node remove b --gone --dry-run")).out;
-    expect(removal).toContain(command);
-    expect(removal).not.toContain("are lost with");
-    expect((await a.run("volume failover data-db-0", 1)).err).toMatch(/lacks up to \d+ s of writes/);
+    expect(removal).toMatch(/^(?![^]*data-db-0: )[^]*revoada volume failover default\/data-db-0/);
+    expect((await a.run("volume failover data-db-0", 1)).err).toMatch(/lacks up to \d+ s of writes[^]*--yes/);
     // No pod is left that could tell the incident of the loss.
     await cluster.kubectl("scale", "statefulset/db", "--replicas=0");
     await expect.poll(async () => (await cluster.kubectl("get", "pods")).out).not.toContain("db-0");
@@ -161,7 +160,8 @@ describe.skipIf(!canRun)("a standby volume", () => {
     // The list leaves out what a node does not report within 3 s.
     const late = async () => readFileSync(`${(await line())?.setAside?.[0]?.path}/late`, "utf8");
     await expect.poll(late, { message: "lost write" }).toBe("only b has this\n");
-    expect((await a.run("volume discard data-db-0")).out).toMatch(/deleted .*set-aside-\d+ on node b/);
+    expect((await a.run("volume discard data-db-0", 1)).err).toContain("on node b: NO BACKUP");
+    expect((await a.run("volume discard data-db-0 --yes")).out).toMatch(/deleted .*set-aside-\d+ on node b/);
     await cluster.run("delete statefulset/db pvc/data-db-0");
     await expect.poll(() => [a, b, c].flatMap(poolsOn)).toEqual([]);
   });
@@ -189,20 +189,20 @@ describe.skipIf(!canRun)("a standby volume", () => {
     await a.run("backup restore latest --claim data-db-0 --namespace default", 1);
     for (const scope of ["--claim data-db-0 --namespace default ", "--namespace default ", ""]) {
       expect(await inPod("echo after the backup >>/data/notes")).toMatchObject({ code: 0 });
-      const { out } = await a.run(`backup restore latest ${scope}--replace`);
+      const { out } = await a.run(`backup restore latest ${scope}--replace --yes`);
       await expectNotes(`${saved} start c`);
       await expectCopy("c", "a");
       const discard = /volume discard --pool [\w-]+/.exec(out)?.[0] ?? out;
       await expect.poll(async () => (await a.run("status")).out).toContain(discard);
       expect(await health()).not.toContain("only copy of its data");
-      await a.run(discard);
+      await a.run(`${discard} --yes`);
       await expect.poll(() => [a, c].flatMap(poolsOn)).toHaveLength(2);
     }
 
     await a.run(`snapshot save ${folder}/before-move.rvds`);
     await a.run("volume move data-db-0 --to a");
     await expectNotes(`${saved} start c stop c start a`);
-    await a.run(`snapshot restore ${folder}/before-move.rvds`);
+    await a.run(`snapshot restore --yes ${folder}/before-move.rvds`);
     await expect
       .poll(async () => (await inPod("xargs </data/notes")).out, { message: "lost write" })
       .toContain("start a stop a start");
@@ -219,11 +219,11 @@ test.skipIf(!canRun)(
     await expectCopy("c", "a");
     await a.run(`snapshot save ${cluster.folder}/saved.rvds`);
     for (const machine of [c, b, a]) await machine.stop();
-    for (const machine of [a, c]) await machine.run("reset");
+    for (const machine of [a, c]) await machine.run("reset --yes");
     await a.up(...solo);
     await untilReady(a);
     await cluster.join(c, a);
-    await a.run(`snapshot restore ${cluster.folder}/saved.rvds`);
+    await a.run(`snapshot restore --yes ${cluster.folder}/saved.rvds`);
     await cluster.login(a);
     await expectNotes("start c stop c start c");
     await expectCopy("c", "a");

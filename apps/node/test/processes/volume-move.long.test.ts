@@ -155,5 +155,5 @@ test.skipIf(!canRunDatabase)("a volume stays in use through failed moves, then m
     await b.run(`volume move default/logs --to ${target.name}`);
     await expectRestartOn(target);
   }
-  expect((await w.run("leave")).err).toContain("revoada volume move default/data default/logs --to NODE");
+  expect((await w.run("leave --yes")).err).toContain("revoada volume move default/data default/logs --to NODE");
 });
