@@ -1,6 +1,8 @@
 /** `down --volumes`. */
 import type { ConfigMap, Pod } from "@revoada/workload/objects";
 import { recordName } from "../../names.ts";
+import { parseTexts } from "../../record.ts";
+import { isWithin } from "../../storage/mounts.ts";
 import type { ComposeProject } from "../../types.ts";
 import { awaitCopies } from "../data/await-copies.ts";
 import { fleetingLosses } from "../data/image-volumes.ts";
@@ -58,10 +60,15 @@ export async function lossesOf(
   volumes: readonly DeletedVolume[],
   label: string,
 ): Promise<readonly DataLoss[]> {
+  if (volumes.length === 0) return [];
+  const choices = parseTexts((await api.get<ConfigMap>("ConfigMap", recordName))?.data?.["backups"]);
+  const isLeftOut = (place: string): boolean =>
+    [...choices].some(([other, choice]) => choice === "exclude" && isWithin(place, other));
   const losses: DataLoss[] = [];
   for (const [claim, own] of Map.groupBy(volumes, ({ place }) => claimPathOf(place).claim)) {
     const backup = await lastBackupOf(api, claim);
-    losses.push(...own.map(({ volume }) => ({ what: `${label} ${volume}`, backup })));
+    for (const { volume, place } of own)
+      losses.push({ what: `${label} ${volume}`, backup: isLeftOut(place) ? "none" : backup });
   }
   return losses;
 }
