@@ -136,3 +136,7 @@ test("a silent node keeps its attachments and its patience through a removal, un
   expect(await held()).toEqual(["deleted", "detaching", false]);
   expect(await master.run("node remove attic --gone --yes", typing("n\n"))).toMatchObject({ code: 0 });
 });
+
+test("the reset of a worker loses nothing, and does not ask", async () => {
+  expect(await master.run("reset --data-dir attic")).toMatchObject({ code: 0, err: "" });
+});
