@@ -77,7 +77,7 @@ describe("revoada reset", () => {
     const made = await founded();
     mkdirSync(join(made.directory, volume), { recursive: true });
     writeFileSync(join(made.directory, volume, "rows"), "rows");
-    const reset = (...words: string[]) => revoada("reset", "--data-dir", made.directory, ...words);
+    const reset = (...words: string[]) => revoada("reset", "--yes", "--data-dir", made.directory, ...words);
     return { ...made, reset };
   }
 

@@ -19,7 +19,7 @@ async function restoreEarlier({ folder, run }: Desk, body: string): Promise<void
   await using earlier = await createNode({ directory, listen: "127.0.0.1:0", bootstrap: true, declaration });
   await earlier.cluster.apply({ format: "yaml", body });
   expect(await run(["snapshot", "save", "earlier.snapshot", "--data-dir", directory])).toMatchObject({ code: 0 });
-  expect(await run("snapshot restore earlier.snapshot")).toMatchObject({ code: 0 });
+  expect(await run("snapshot restore --yes earlier.snapshot")).toMatchObject({ code: 0 });
 }
 
 test("a new cluster enforces its first policy, without a warning", async () => {

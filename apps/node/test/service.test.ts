@@ -46,7 +46,10 @@ test("a purge deletes the data that systemd keeps for a dynamic user", async () 
   writeFileSync(join(root, "systemctl"), "#!/bin/sh\n", { mode: 0o755 });
   vi.stubEnv("PATH", root);
   onTestFinished(() => void vi.unstubAllEnvs());
-  expect(await runCli(["service", "remove", "--purge", "--root", root], commands, captureIo())).toBe(0);
+  const line = ["service", "remove", "--purge", "--root", root];
+  const io = captureIo();
+  expect([await runCli(line, commands, io), io.err()]).toEqual([1, expect.stringMatching(/volumes[^]*--yes/)]);
+  expect(await runCli([...line, "--yes"], commands, captureIo())).toBe(0);
   expect(readdirSync(join(root, "var/lib"), { recursive: true })).toEqual(["private"]);
 });
 

@@ -1,14 +1,17 @@
 /** What `files` and `fetch` of `revoada backup` and `revoada volume` share. */
-import { posix, resolve } from "node:path";
+import { lstat, stat } from "node:fs/promises";
+import { join, posix, resolve } from "node:path";
 import type { FileOrder } from "@revoada/backup";
 import { isFabricError } from "@revoada/fabric";
 import { formatBytes } from "@revoada/fabric/unstable/commands";
+import { ignore } from "@revoada/fabric/unstable/failures";
 import { CliFileError } from "@revoada/host/client";
 import type { FileLine } from "@revoada/pod-host/volumes";
 import { formatPointTime } from "@revoada/workload/unstable/history";
 import { CliValueError } from "../errors.ts";
 import type { ArgumentSpec, FlagSpec, Invocation } from "./command.ts";
 import { outputOf, show } from "./commands/common.ts";
+import { confirmLoss, yesFlag } from "./losses.ts";
 import { oneLine, renderTable } from "./output.ts";
 
 /** The files of one claim, as they were. */
@@ -30,7 +33,8 @@ export const fetchArguments: readonly ArgumentSpec[] = [
   { name: "DEST", required: true, completes: "file" },
 ];
 export const fetchFlags: readonly FlagSpec[] = [
-  { name: "replace", summary: "replace a file, or a whole directory, of the same name" },
+  { name: "replace", summary: "replace a file, or a whole directory, of the same name, after asking" },
+  yesFlag,
 ];
 export const fetchDetails: readonly string[] = [
   ...listDetails,
@@ -82,6 +86,16 @@ async function fetchToOutput(invocation: Invocation, archive: AsyncIterable<Uint
   await writeFetched(archive, { isTerminal: stdout.isTerminal, write });
 }
 
+async function confirmReplacement(invocation: Invocation, destination: string, name: string): Promise<void> {
+  const unlessUnusable = ignore("the fetch says what is wrong with the destination");
+  const isInto = (await stat(destination).catch(unlessUnusable))?.isDirectory() === true;
+  const path = isInto ? join(destination, name) : destination;
+  const present = await lstat(path).catch(unlessUnusable);
+  if (present === undefined) return;
+  const what = present.isDirectory() ? `the directory ${path}, with all that is in it` : `the file ${path}`;
+  await confirmLoss(invocation, { heading: "this replaces", losses: [{ what }] }, "Replace it?");
+}
+
 export async function fetchFiles(invocation: Invocation, files: OldFiles): Promise<void> {
   const { stderr, signal, workingDirectory } = invocation.io;
   const [, path = "", given = ""] = invocation.arguments;
@@ -90,6 +104,7 @@ export async function fetchFiles(invocation: Invocation, files: OldFiles): Promi
   if (given === "-") return fetchToOutput(invocation, archive);
   const { saveFetched } = await import("@revoada/pod-host/volumes");
   const name = posix.basename(posix.resolve("/", path)) || files.claim.name;
+  if (invocation.has("replace")) await confirmReplacement(invocation, resolve(workingDirectory, given), name);
   const destination = await saveFetched(archive, {
     // With a slash at its end it is meant as a directory, also if there is none.
     path: resolve(workingDirectory, given) + (given.endsWith("/") ? "/" : ""),

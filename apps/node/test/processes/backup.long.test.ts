@@ -152,7 +152,8 @@ test.skipIf(!canRun)(
     );
     const backups = await listed(a);
     expect(backups.map(({ state }) => state)).toEqual(["whole", "partial"]);
-    expect((await c.run(`backup delete ${backups[1]?.id}`)).out).toContain("deleted backup");
+    expect((await c.run(`backup delete ${backups[1]?.id}`, 1)).err).toMatch(/last whole one is then[^]*--yes/);
+    expect((await c.run(`backup delete ${backups[1]?.id} --yes`)).out).toContain("deleted backup");
     expect((await c.run("health", 1)).out).toContain("lacks volume default/data");
     const { admin } = await c.until(({ backup }) => backup?.isFailed === true);
     expect(await (await fetch(`http://${admin}/metrics`)).text()).toContain("revoada_backup_failed 1");
@@ -160,7 +161,7 @@ test.skipIf(!canRun)(
     await worker.up();
     await untilAllActive(a, b, c, worker);
     rmSync(join(volume, "odd"), { recursive: true });
-    await a.run("backup restore latest --claim data --replace");
+    await a.run("backup restore latest --claim data --replace --yes");
     expect(shell(describeOddFiles, await volumeOf(a)), "lost write").toBe(files);
     await untilTicks(await volumeOf(a));
 
@@ -204,27 +205,32 @@ test.skipIf(!canRun)("a restore changes nothing until it has read all, and can b
   const credentials = (await a.run("credential list -o json")).out;
 
   writeFileSync(join(site.folder, "password"), "wrong");
-  expect((await a.run(`backup restore latest --replace ${site.repository}`, 2)).err).toContain("BACKUP_WRONG_PASSWORD");
-  expect((await a.run("backup restore latest", 1)).err).toContain("--replace");
+  expect((await a.run(`backup restore latest --replace --yes ${site.repository}`, 2)).err).toContain(
+    "BACKUP_WRONG_PASSWORD",
+  );
+  expect((await a.run("backup restore latest", 1)).err).toContain("--replace --yes");
   const pack = join(site.folder, shell("ls -S repository/data/*/* | head -1", site.folder).trim());
   const intact = readFileSync(pack);
   writeFileSync(pack, Buffer.from(intact).fill(0, 2_000_000, 2_000_016));
-  for (const { err } of await Promise.all([a.run("backup verify", 1), a.run("backup restore latest --replace", 1)]))
+  for (const { err } of await Promise.all([
+    a.run("backup verify", 1),
+    a.run("backup restore latest --replace --yes", 1),
+  ]))
     expect(err).toContain("BACKUP_DAMAGED");
   expect(readdirSync(join(volume, ".."))).toHaveLength(1);
-  expect((await a.run("backup restore latest --replace --skip default/data")).out).toContain("it was skipped");
+  expect((await a.run("backup restore latest --replace --yes --skip default/data")).out).toContain("it was skipped");
   await untilTicks(volume);
   writeFileSync(pack, intact);
 
   await site.holding(
     "--extract",
-    () => a.run("backup restore latest --replace", 3),
+    () => a.run("backup restore latest --replace --yes", 3),
     () => a.daemon.kill(),
   );
   await a.up();
   await untilReady(a);
   expect(await volumeOf(a)).toBe(volume);
-  expect((await a.run("backup restore latest --replace")).out).toContain(`stays in ${volume}`);
+  expect((await a.run("backup restore latest --replace --yes")).out).toContain(`stays in ${volume}`);
   const restored = await volumeOf(a);
   expect(readFileSync(join(restored, "dump")).equals(readFileSync(join(volume, "source"))), "lost write").toBe(true);
   await untilTicks(restored);

@@ -103,7 +103,7 @@ describe.skipIf(obstacle !== undefined)("revoada compose", { concurrent: true },
     expect(await sh("revoada compose up")).toMatch(/app: exited with code 3[^]*\nshaky has started\n/);
   });
 
-  test("local data is imported once with its owners, and only down --volumes deletes it", async () => {
+  test("local data is imported once with its owners, and only down --purge deletes it", async () => {
     const { sh, write } = project("notes");
     const inside = (script: string) => sh(`revoada compose -p notes exec -T app sh -c '${script}'`);
     write({ app: server(":", { volumes: ["./data:/data", "./hello.sh:/hello.sh:ro"] }) });
@@ -120,12 +120,12 @@ describe.skipIf(obstacle !== undefined)("revoada compose", { concurrent: true },
       `999:33:700\n999:33:640\nold\n${sum}shipped\n`,
     );
 
-    expect(await sh("revoada compose down -v", 1)).toContain("--yes");
-    expect(await sh("echo n | script -qec 'revoada compose down -v' /dev/null", 1)).toContain("Delete all data");
+    expect(await sh("revoada compose down --purge", 1)).toContain("--yes");
+    expect(await sh("echo n | script -qec 'revoada compose down --purge' /dev/null", 1)).toContain("Delete all data");
     await sh("revoada compose down; k delete configmap revoada-compose");
     expect(await sh("revoada compose up")).toContain("./data is not imported");
     expect(await inside("cat /data/note || true"), "lost write").toBe("new\n");
-    await sh("revoada compose down -v --yes");
+    await sh("revoada compose down --purge --yes");
     expect(await sh("k get pvc -o name; cat data/note")).toBe("old\n");
   });
 

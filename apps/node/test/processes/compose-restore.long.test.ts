@@ -22,24 +22,24 @@ describe.skipIf(!canRun)("the restore of a Compose project", { timeout: 300_000 
     await sh(`revoada compose up; ${backUp}`);
     write({ migrate: job("exit 3", stored), web, worker: server("touch /store/later", stored) }, top);
     await sh("revoada compose up", 1);
-    const restore = "revoada backup restore latest --namespace migrated --replace";
+    const restore = "revoada backup restore latest --namespace migrated --replace --yes";
     expect(await sh(`${restore} --dry-run`)).toContain("removed: deployment/worker");
     await sh(`${restore}; ${inWeb("test ! -e /store/later")}`);
     expect(await sh("revoada compose ps")).not.toMatch(/worker|code 3/);
-    await sh("revoada compose down --volumes --yes");
+    await sh("revoada compose down --purge --yes");
   });
 
   test("says that no app runs after down, and names the backup from before a deletion", async () => {
     const { sh, write } = project("deleted");
     write({ web: server(":", stored) }, top);
     await sh(`revoada compose up; ${inWeb("echo kept >/store/row")}; revoada compose down; ${backUp}`);
-    const restore = (id: string) => `revoada backup restore ${id} --namespace deleted --replace`;
+    const restore = (id: string) => `revoada backup restore ${id} --namespace deleted --replace --yes`;
     expect(await sh(restore("latest"))).toMatch(/^the data of namespace deleted is back[^]*^no app runs there/m);
-    await sh("revoada compose down --volumes --yes; revoada backup create");
+    await sh("revoada compose down --purge --yes; revoada backup create");
     const refusal = await sh(restore("latest"), 4);
     const [, id] = /no program and no claim in namespace deleted; backup (\w+) has its data/.exec(refusal) ?? [];
     expect(await sh(`${restore(id ?? refusal)}; revoada compose up; ${inWeb("cat /store/row")}`)).toContain("kept");
-    await sh("revoada compose down --volumes --yes");
+    await sh("revoada compose down --purge --yes");
   });
 
   test("brings back the paths of the machine, also of a project that was down, and keeps what is left out", async () => {
@@ -80,7 +80,7 @@ describe.skipIf(!canRun)("the restore of a Compose project", { timeout: 300_000 
     write({ web: server(":", stored) }, { ...top, "x-revoada": { size: "32Mi", "max-loss": "1m" } });
     await sh(`revoada compose up; ${inWeb("head -c 320000000 /dev/zero >/store/big")}; ${backUp}`);
     const before = await pods();
-    const restore = "revoada backup restore latest --namespace sized --replace";
+    const restore = "revoada backup restore latest --namespace sized --replace --yes";
     expect(await sh("revoada backup verify")).toContain("It fits with --size sized/data=384Mi");
     for (const flags of ["--dry-run", ""]) {
       expect(await sh(`${restore} ${flags}`, 1)).toContain("It fits with --size sized/data=384Mi");

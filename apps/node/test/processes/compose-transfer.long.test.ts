@@ -50,7 +50,7 @@ describe.skipIf(obstacle !== undefined)("the data of a Compose project", { concu
     };
     await Promise.all([fill("unpacked", "../origin/out"), fill("archived", "../packed")]);
     expect(await sh("revoada compose up --from out", 2)).toContain("which an import never replaces");
-    await sh("revoada compose down -vy; revoada compose up --from out");
+    await sh("revoada compose down --purge -y; revoada compose up --from out");
     expect(await sh(inside("cat /cache/file /app.ini"))).toBe("cached\na\nb\n");
   });
 

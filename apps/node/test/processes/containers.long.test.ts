@@ -344,7 +344,7 @@ describe.skipIf(obstacle !== undefined)("three nodes with containerd", () => {
     await cluster.apply(pod("last", "c", { containers: [container(server)] }));
     await cluster.readyPods("last", 1);
     const range = (await cluster.list<Node>("Node")).find((node) => node.metadata.name === "c")?.spec?.podCIDR;
-    await cluster.revoada("c", "leave");
+    await cluster.revoada("c", "leave", "--yes");
     await eventually(async () => {
       expect((await cluster.footprint("c")).join("\n")).not.toMatch(leftovers);
       expect(readdirSync(join(cluster.c.dataDirectory, "pods"))).toEqual(["volumes"]);

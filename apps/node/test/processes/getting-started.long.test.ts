@@ -6,7 +6,7 @@ import { describe, expect, test } from "vitest";
 import type { DebianGuest } from "./debian-guest.ts";
 import { GiteaVisitor } from "./gitea-visitor.ts";
 import { GuideMachines, homeWiring, type } from "./guide-machines.ts";
-import { GuidePage } from "./guide-page.ts";
+import { agreeing, GuidePage } from "./guide-page.ts";
 import { Internet, storeVariables, whyNoInternet } from "./internet.ts";
 import { sharesCluster } from "./shared-cluster.ts";
 import { until } from "./waiting.ts";
@@ -178,7 +178,7 @@ describe.skipIf(obstacle !== undefined)("the guides", () => {
     await machines.c.run(`rm -r /mnt/backups; printf '${storeVariables}' >s3.env`);
     await type(machines.c, backups.next("on any machine, for S3"));
     const later = await visitor.write();
-    const output = await type(machines.a, restore.next("on any machine"));
+    const output = await type(machines.a, agreeing(restore.next("on any machine")));
     await visitor.read();
     expect(output).toMatch(/^restored namespace gitea [^]*^gitea +answering +https:/m);
     expect(await visitor.takeLost(), "lost write").toEqual([later]);
@@ -214,7 +214,7 @@ describe.skipIf(obstacle !== undefined)("the guides", () => {
     const lost = machines.members.find(({ isOff }) => isOff) as DebianGuest;
     await machines.plugIn(lost);
     await type(lost, deadMachine.next("on that machine"));
-    await type(lost, deadMachine.inline("revoada volume discard"));
+    await type(lost, agreeing(deadMachine.inline("revoada volume discard")));
     await expectServed(newVersion);
   });
 
@@ -225,8 +225,8 @@ describe.skipIf(obstacle !== undefined)("the guides", () => {
     await expectServed(newVersion);
   });
 
-  test("down --volumes deletes the data, and only the blocks that need a DNS provider or other machines are left", async () => {
-    await onWorkstation(compose.next("on the workstation"));
+  test("down --purge deletes the data, and only the blocks that need a DNS provider or other machines are left", async () => {
+    await onWorkstation(agreeing(compose.next("on the workstation")));
     await expect(visitor.read()).rejects.toThrow("curl: (");
     expect(await anyMachine().run("revoada volume ls")).not.toContain("gitea/");
     expect([https, compose, updates, backups, restore, deadMachine].flatMap(({ rest }) => rest)).toEqual([

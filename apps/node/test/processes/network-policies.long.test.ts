@@ -384,7 +384,7 @@ describe.skipIf(obstacle !== undefined)("NetworkPolicies on three nodes", () => 
   test("leave and reset remove the rules", async () => {
     await cluster.revoada("c", "leave");
     await cluster.down("b");
-    await cluster.revoada("b", "reset");
+    await cluster.revoada("b", "reset", "--yes");
     for (const name of ["b", "c"] as const) await eventually(async () => expect(await tablesOf(name)).toBe(""));
   });
 });

@@ -134,7 +134,7 @@ test.skipIf(!hasMailServer || !existsSync(previousMain))(
     await expectEnds();
     await expect.poll(health).not.toContain("cannot notify");
 
-    await must(survivor, "snapshot", "restore", snapshot);
+    await must(survivor, "snapshot", "restore", "--yes", snapshot);
     expect(await queued(survivor)).toEqual([0, 0, 0]);
     await must(survivor, "notify", "test");
     ends.push("test message");

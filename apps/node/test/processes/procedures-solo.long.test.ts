@@ -93,12 +93,12 @@ describe.skipIf(!canRunDatabase)("the database stays whole and the API reachable
     });
     await step("a new cluster from the snapshot", async () => {
       await a.stop();
-      await a.run("reset --keep-content");
+      await a.run("reset --keep-content --yes");
       await a.up(...solo);
       await untilReady(a);
       const keys = readdirSync(a.directory).find((file) => file.startsWith("encryption.key.before-reset")) ?? "";
       await a.run(`encryption import ${join(a.directory, keys)}`);
-      await a.run(`snapshot restore ${backup}`);
+      await a.run(`snapshot restore --yes ${backup}`);
       await cluster.login(a);
       await cluster.expectDatabase("restarted");
     });

@@ -67,11 +67,11 @@ describe.skipIf(!canRunDatabase)("the database stays whole and the API reachable
     });
     const ways = {
       leave: async () => {
-        await b.run("leave");
+        await b.run("leave --yes");
       },
       "node remove": async () => {
         await cluster.run(`delete node ${name}`, 1);
-        await a.run(`node remove ${name}`);
+        await a.run(`node remove ${name} --yes`);
       },
     };
     for (const [way, takeOut] of Object.entries(ways)) {
@@ -80,7 +80,7 @@ describe.skipIf(!canRunDatabase)("the database stays whole and the API reachable
         if (way === "leave") await b.daemon.ended();
         else await b.until(({ state }) => state === "removed");
         await b.stop();
-        await b.run("reset");
+        await b.run("reset --yes");
         await cluster.join(b, a);
         await cluster.expectDatabase("restarted");
         await untilAllActive(a, b, c, d);
@@ -130,7 +130,7 @@ describe.skipIf(!canRunDatabase)("the database stays whole and the API reachable
       await cluster.join(next, a, "--name", dead);
       await untilReady(a, b, next);
       expect(await c.refuses()).toBe(2);
-      await a.run(`node remove ${id}`);
+      await a.run(`node remove ${id} --yes`);
       expect((await cluster.run("get nodes -o name")).out.split("\n")).toHaveLength(3);
       await cluster.expectDatabase("undisturbed");
     });
@@ -141,7 +141,7 @@ describe.skipIf(!canRunDatabase)("the database stays whole and the API reachable
       await a.stop();
       await a.run("recover --lost-majority --accept-data-loss");
       await a.up();
-      for (const machine of [b, next]) await machine.run("reset");
+      for (const machine of [b, next]) await machine.run("reset --yes");
       await Promise.all([b, next].map((machine) => cluster.join(machine, a)));
       await untilReady(a, b, next);
       await cluster.expectDatabase("restarted");

@@ -40,7 +40,7 @@ function doubtAbout(history: History, mount: Mount, mounts: readonly Mount[]): s
   const keep = `--rename ${volume}=${volume}`;
   if (standsForOtherData(history, mount)) {
     if (mount.kind === "relative")
-      return `is not the directory that was imported. To keep the cluster's data, pass ${keep}; to use this one instead, --abandon ${volume}. If the app has run under Docker since, take all its data from there: first run revoada compose down --volumes`;
+      return `is not the directory that was imported. To keep the cluster's data, pass ${keep}; to use this one instead, --abandon ${volume}. If the app has run under Docker since, take all its data from there: first run revoada compose down --purge`;
     const names = `${recordedNameOf(name, record, volume)}, and is now ${dockerNameOf(history, volume)}`;
     return `had the name ${names}, which would be empty. To keep its data, pass ${keep}; to start empty, --abandon ${volume}`;
   }

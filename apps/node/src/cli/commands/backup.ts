@@ -6,6 +6,7 @@ import { showReport, timeText } from "../backup-report.ts";
 import type { CommandSpec, FlagSpec } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type Cell, type Paint, renderFacts, renderTable } from "../output.ts";
+import { backupDeleteCommand } from "./backup-delete.ts";
 import { backupFileCommands } from "./backup-files.ts";
 import { restoreCommand } from "./backup-restore.ts";
 import { clientFlags, durationFlag, numberFlag, show } from "./common.ts";
@@ -188,25 +189,7 @@ export const backupCommands: readonly CommandSpec[] = [
   },
   restoreCommand,
   ...backupFileCommands,
-  {
-    path: ["backup", "delete"],
-    summary: "delete backups and free their space",
-    arguments: [{ name: "BACKUP", required: true, repeatable: true }],
-    flags: [
-      { name: "force", summary: "also a volume's newest copy, the last whole backup, or another cluster's" },
-      ...flags,
-    ],
-    examples: [{ command: "revoada backup delete 3f9a61c2d0", meaning: "by its id in revoada backup list" }],
-    async run(invocation) {
-      const deleted = await callBackups(invocation, "delete", {
-        ids: invocation.arguments,
-        force: invocation.has("force"),
-      });
-      show(invocation, { deleted }, () =>
-        deleted.map(({ id, startedMs }) => `deleted backup ${id} of ${timeText(startedMs)}\n`).join(""),
-      );
-    },
-  },
+  backupDeleteCommand,
   {
     path: ["backup", "cancel"],
     summary: "end the running backup, restore, deletion or scheduled verification",

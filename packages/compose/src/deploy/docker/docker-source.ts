@@ -185,7 +185,7 @@ class DockerSource implements DataSource {
       if (await this.#isUsedSince(match, importedMs)) newer.push(match.volume);
     if (newer.length === 0) return;
     const finding = `Docker has used ${namesOf(newer)} since the cluster got its own data, which an import never replaces`;
-    const remedy = `To take Docker's, first delete the cluster's with: revoada compose down --volumes. To keep the cluster's, add: ${ignoringFlags(newer)}`;
+    const remedy = `To take Docker's, first delete the cluster's with: revoada compose down --purge. To keep the cluster's, add: ${ignoringFlags(newer)}`;
     if (!isRunning) throw refusal(`${finding}. ${remedy}`);
     warn(this.#caller, `${finding}. ${remedy}`);
   }
