@@ -1,16 +1,13 @@
 import { existsSync } from "node:fs";
-import { rm, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { ignore } from "@revoada/fabric/unstable/failures";
 import { run, succeeds } from "./command.ts";
 import { attemptFilter, staleAttempts } from "./core/attempts.ts";
 import { deleteTableScript, type Table, tableName, updateScript } from "./core/nft-table.ts";
 import { type Rules, staleFlows } from "./core/service-rules.ts";
+import { runScript } from "./nft-script.ts";
 
-/** Some shells read their commands byte by byte, and a script can have megabytes. */
-const longScriptLength = 64 * 1024;
-
-/** The copy of the tables of NetworkPolicies. It is written before them, and deleted after them. */
+/** The copy of the tables of NetworkPolicies. It is written before them, and deleted after them. On a full disk it is empty. */
 export const policyFileName = "policies.nft";
 
 /** True if a `PolicyFirewall` with this directory may have rules in the kernel. Saves loading it where there are none. */
@@ -36,7 +33,7 @@ export class Firewall implements AsyncDisposable {
     const script = updateScript(this.#table, table);
     if (script === "") return;
     this.#table = undefined;
-    await this.#execute(script);
+    await runScript(script, this.#scriptPath);
     this.#table = table;
     this.#targets = targets;
     this.#queueSweep();
@@ -54,7 +51,7 @@ export class Firewall implements AsyncDisposable {
   }
 
   async remove(): Promise<void> {
-    await this.#execute(deleteTableScript);
+    await runScript(deleteTableScript, this.#scriptPath);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -70,17 +67,5 @@ export class Firewall implements AsyncDisposable {
       const listing = await run(`conntrack -L ${attemptFilter}`).catch(ignore("conntrack is optional", ""));
       for (const filter of staleAttempts(listing, this.#targets)) await succeeds(`conntrack -D ${filter}`);
     });
-  }
-
-  /** A slow or full disk must not hold up a change of endpoints. So only a long script goes through a file, and only if it fits. */
-  async #execute(script: string): Promise<void> {
-    const isLong = script.length > longScriptLength;
-    const isInFile =
-      isLong && (await writeFile(this.#scriptPath, script).then(() => true, ignore("the script is piped", false)));
-    try {
-      await (isInFile ? run(["nft", "-f", this.#scriptPath]) : run("nft -f -", script));
-    } finally {
-      if (isLong) await rm(this.#scriptPath, { force: true }).catch(ignore("the next long script replaces it"));
-    }
   }
 }

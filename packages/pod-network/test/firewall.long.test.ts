@@ -21,3 +21,13 @@ test.skipIf(!canRun).each([
   });
   expect(stdout.match(/dnat to 10\.244\.1\.\d+/g), stderr).toEqual(Array(count).fill("dnat to 10.244.1.3"));
 });
+
+test.skipIf(!canRun)("NetworkPolicies change, and are repaired, while the disk is full (needs root and nft)", () => {
+  using directory = mkdtempDisposableSync(join(tmpdir(), "revoada-policies-"));
+  const node = [process.execPath, "--conditions=@revoada/source", join(import.meta.dirname, "saved-tables-client.ts")];
+  const { status, stderr } = spawnSync("unshare", [...namespaces, ...node, directory.path], {
+    encoding: "utf8",
+    timeout: 100_000,
+  });
+  expect(status, stderr).toBe(0);
+});
