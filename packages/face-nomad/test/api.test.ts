@@ -31,6 +31,11 @@ test.each([
   ["Vault", { Tasks: [task("", { Vault: {} })] }],
   ['driver "qemu"', { Tasks: [task("", { Driver: "qemu" })] }],
   ['option "privileged"', { Tasks: [task("", { Driver: "docker", Config: { privileged: true } })] }],
+  ...["hostname", "dns_servers", "extra_hosts"].map((name): [string, object] => [
+    `${name} "a\\nb" must not contain white space`,
+    { Tasks: [task("", { Driver: "docker", Config: { [name]: name === "hostname" ? "a\nb" : ["a\nb"] } })] },
+  ]),
+  ['dns option "a b" must not contain white space', { Networks: [{ DNS: { Options: ["a b"] } }] }],
   [
     'function "key" needs Consul',
     { Tasks: [task("", { Templates: [{ DestPath: "a", EmbeddedTmpl: '{{ key "a" }}' }] })] },

@@ -1,5 +1,6 @@
 /** A pod's host name, `/etc/hosts` and `resolv.conf`. */
 import { isIP } from "node:net";
+import { isResolverWord } from "@revoada/fabric/util";
 import type { PodSpec } from "@revoada/workload/objects";
 import { compact } from "../compact.ts";
 import type { Fields } from "../fields.ts";
@@ -46,15 +47,27 @@ function nameServersOf(project: Project, service: Service): readonly string[] {
   return servers.slice(0, 3);
 }
 
+/** The entries of a key that goes into `resolv.conf`. */
+function wordsOf(fields: Fields, key: "dns_search" | "dns_opt"): readonly string[] {
+  return fields.texts(key).filter((text) => {
+    if (!isResolverWord(text))
+      fields.refuse(
+        key,
+        `${JSON.stringify(text)} has white space, a control character, # or ;. Give each entry by itself`,
+      );
+    return isResolverWord(text);
+  });
+}
+
 export function resolverOf(project: Project, service: Service): Partial<PodSpec> {
   const { fields } = service;
   const nameservers = nameServersOf(project, service);
-  const searches = fields.texts("dns_search").filter((domain) => {
+  const searches = wordsOf(fields, "dns_search").filter((domain) => {
     const isValid = domain === "." || isDomain(domain.replace(/\.$/, ""));
     if (!isValid) fields.warn("dns_search", `"${domain}" has no effect: expected a domain in lower case`);
     return isValid;
   });
-  const options = fields.texts("dns_opt").map((option) => {
+  const options = wordsOf(fields, "dns_opt").map((option) => {
     const [name, value] = option.split(":");
     return compact({ name, value });
   });

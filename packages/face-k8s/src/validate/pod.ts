@@ -1,3 +1,4 @@
+import { isResolverWord } from "@revoada/fabric/util";
 import { duplicate, forbidden, invalid, required, unsupported, type FieldError } from "../api/field-error.ts";
 import { at, isMap, isNumeric, type KubeObject, listAt, textAt } from "../api/object.ts";
 import { checkLabelName, checkQualifiedName, checkSubdomainName, type NameCheck } from "../api/names.ts";
@@ -22,6 +23,16 @@ import { checkVolumes } from "./volumes.ts";
 
 const dnsPolicies = ["ClusterFirstWithHostNet", "ClusterFirst", "Default", "None"];
 
+/** Kubernetes takes any text, and writes it into `resolv.conf` as it is. */
+function resolverOptionErrors(path: string, option: unknown): FieldErrors {
+  if (textAt(option, "name") === "") return [required(path, "must not be empty")];
+  return ["name", "value"]
+    .filter((field) => !isResolverWord(textAt(option, field)))
+    .map((field) =>
+      invalid(`${path}.${field}`, at(option, field), "must not contain white space, control characters, '#' or ';'"),
+    );
+}
+
 function dnsErrors(path: string, spec: unknown): FieldErrors {
   const own = `${path}.dnsConfig`;
   const config = at(spec, "dnsConfig");
@@ -42,9 +53,7 @@ function dnsErrors(path: string, spec: unknown): FieldErrors {
         ? []
         : invalidEach(`${own}.searches[${index}]`, name, checkSubdomainName(name.replaceAll("_", "-")));
     }),
-    ...listAt(config, "options").flatMap((option, index) =>
-      textAt(option, "name") === "" ? [required(`${own}.options[${index}]`, "must not be empty")] : [],
-    ),
+    ...listAt(config, "options").flatMap((option, index) => resolverOptionErrors(`${own}.options[${index}]`, option)),
   ];
 }
 
@@ -93,6 +102,7 @@ const names: readonly (readonly [string, NameCheck])[] = [
   ["serviceAccountName", checkSubdomainName],
   ["nodeName", checkSubdomainName],
   ["hostname", checkLabelName],
+  ["hostnameOverride", checkSubdomainName],
   ["subdomain", checkLabelName],
   ["priorityClassName", checkSubdomainName],
   ["runtimeClassName", checkSubdomainName],

@@ -69,6 +69,18 @@ const specs: readonly (readonly [string, object, readonly string[]])[] = [
     ["spec.dnsConfig: Required value: must provide `dnsConfig` when `dnsPolicy` is None"],
   ],
   [
+    "a line break in an option of the resolver",
+    { dnsConfig: { options: [{ name: "ndots", value: "1\nnameserver" }] } },
+    [
+      "spec.dnsConfig.options[0].value: Invalid value: \"1\\nnameserver\": must not contain white space, control characters, '#' or ';'",
+    ],
+  ],
+  [
+    "a line break in the host name",
+    { hostnameOverride: "a\nb" },
+    [expect.stringMatching(/^spec.hostnameOverride: Invalid/)],
+  ],
+  [
     "an init container with the name of another",
     { initContainers: [container] },
     ['spec.initContainers[0].name: Duplicate value: "c"'],

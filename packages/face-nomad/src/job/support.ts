@@ -1,5 +1,5 @@
 // What Nomad can run and Revoada cannot is refused. Settings that have no effect cause a warning.
-import { messageOf } from "@revoada/fabric/util";
+import { isResolverWord, messageOf } from "@revoada/fabric/util";
 import { capabilityName, capabilityNames, harmlessCapability } from "@revoada/workload/pods";
 import { own } from "../decode.ts";
 import { errorList, fail, quote } from "../errors.ts";
@@ -12,6 +12,14 @@ import { networksOf, portsOf, runtimeOf, servicesOf } from "./spec.ts";
 import type { JobSpec, Task, TaskGroup } from "./types.ts";
 import { jobErrors } from "./validate.ts";
 
+/** These texts go into the `resolv.conf` or the hosts file of a container. */
+function* separatorRefusals(fields: Readonly<Record<string, readonly string[] | undefined>>): Generator<string> {
+  for (const [name, texts = []] of Object.entries(fields))
+    for (const text of texts)
+      if (!isResolverWord(text))
+        yield `${name} ${quote(text)} must not contain white space, control characters, "#" or ";"`;
+}
+
 function* driverRefusals(task: Task): Generator<string> {
   const options = own(driverOptions, task.Driver);
   if (options === undefined) return yield `driver ${quote(task.Driver)} is not supported: use raw_exec, exec or docker`;
@@ -19,7 +27,8 @@ function* driverRefusals(task: Task): Generator<string> {
     if (value !== false && !options.includes(option) && !ignoredOptions.includes(option))
       yield `option ${quote(option)} of driver ${task.Driver} is not supported`;
   try {
-    const { network_mode, mounts, cap_add } = driverConfig(task);
+    const { network_mode, mounts, cap_add, hostname, dns_servers, extra_hosts } = driverConfig(task);
+    yield* separatorRefusals({ hostname: [hostname], dns_servers, extra_hosts });
     const forbidden = cap_add.filter((name) => !defaultCapabilities.includes(capabilityName(name)));
     if (forbidden.length > 0) yield `driver does not allow the following capabilities: ${forbidden.join(", ")}`;
     if (!["", "bridge", "host"].includes(network_mode)) yield `network_mode ${quote(network_mode)} is not supported`;
@@ -78,6 +87,12 @@ function* groupRefusals(group: TaskGroup, namespace: string): Generator<string> 
     if (!["", "host", "bridge"].includes(Mode)) yield `network mode ${quote(Mode)} is not supported`;
     if ((DNS !== null || Hostname !== "") && !hasImages)
       yield "dns and hostname of a network are supported only for docker";
+    yield* separatorRefusals({
+      hostname: [Hostname],
+      "dns server": DNS?.Servers,
+      "dns search": DNS?.Searches,
+      "dns option": DNS?.Options,
+    });
   }
   for (const { HostNetwork } of portsOf(group))
     if (HostNetwork !== "default") yield `host_network ${quote(HostNetwork)} is not supported`;

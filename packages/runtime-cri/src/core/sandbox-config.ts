@@ -1,4 +1,5 @@
 import type { RunPod, SandboxDns } from "@revoada/fabric";
+import { isResolverWord } from "@revoada/fabric/util";
 import type { Message } from "./messages.ts";
 
 /** Tells this node's sandboxes from those of other clients of the runtime. */
@@ -26,6 +27,17 @@ export interface PodDns {
   readonly node: Resolver;
 }
 
+/**
+ * The fields that these texts may add to a line of `resolv.conf` or a hosts file. The faces refuse separators, but a pod may have been stored without
+ * them. Blanks then only part fields, and a text with any other separator is left out.
+ */
+function fieldsOf(texts: readonly string[]): readonly string[] {
+  return texts.flatMap((text) => {
+    const fields = text.split(/[ \t]/).filter((field) => field !== "");
+    return fields.every(isResolverWord) ? fields : [];
+  });
+}
+
 export function resolverOf({ namespace, sandbox }: RunPod, { clusterServers, node }: PodDns): Resolver {
   const none = { servers: [], searches: [], options: [] };
   const extra: SandboxDns = sandbox?.dns ?? { base: "cluster", ...none };
@@ -42,10 +54,14 @@ export function resolverOf({ namespace, sandbox }: RunPod, { clusterServers, nod
     node: inherited,
     none: isLikeDocker ? { ...inherited, servers: [] } : none,
   }[extra.base];
-  const options = new Map([...base.options, ...extra.options].map((option) => [option.split(":")[0], option]));
+  const options = new Map(
+    fieldsOf([...base.options, ...extra.options]).map((option) => [option.split(":")[0], option]),
+  );
   return {
-    servers: [...new Set([...base.servers, ...extra.servers])].slice(0, maxNameServers),
-    searches: [...new Set([...base.searches, ...extra.searches])].filter((domain) => !isLikeDocker || domain !== "."),
+    servers: [...new Set(fieldsOf([...base.servers, ...extra.servers]))].slice(0, maxNameServers),
+    searches: [...new Set(fieldsOf([...base.searches, ...extra.searches]))].filter(
+      (domain) => !isLikeDocker || domain !== ".",
+    ),
     options: [...options.values()],
   };
 }
@@ -53,7 +69,9 @@ export function resolverOf({ namespace, sandbox }: RunPod, { clusterServers, nod
 /** The pod's host names, the fully qualified one first. */
 function hostNames({ name, namespace, sandbox = {} }: RunPod): readonly string[] {
   const { hostname = name, subdomain = "" } = sandbox;
-  return subdomain === "" ? [hostname] : [`${hostname}.${subdomain}.${namespace}.svc.${clusterDomain}`, hostname];
+  const short = [hostname, name].find(isResolverWord) ?? "localhost";
+  const full = `${short}.${subdomain}.${namespace}.svc.${clusterDomain}`;
+  return subdomain === "" || !isResolverWord(full) ? [short] : [full, short];
 }
 
 /** The pod's `/etc/hosts`. A pod on the host's network starts from the node's file. */
@@ -63,7 +81,9 @@ export function hostsFile(pod: RunPod, address: string, nodeHosts: string): stri
     "::1\tlocalhost ip6-localhost ip6-loopback",
     [address, ...hostNames(pod)].join("\t"),
   ];
-  const aliases = (pod.sandbox?.hostAliases ?? []).map(({ ip, hostnames = [] }) => [ip, ...hostnames].join("\t"));
+  const aliases = (pod.sandbox?.hostAliases ?? [])
+    .filter(({ ip }) => isResolverWord(ip))
+    .map(({ ip, hostnames = [] }) => [ip, ...fieldsOf(hostnames)].join("\t"));
   const marker = `# Kubernetes-managed hosts file${pod.hostNetwork ? " (host network)" : ""}.`;
   return [marker, ...(pod.hostNetwork ? [nodeHosts] : own), ...aliases, ""].join("\n");
 }
