@@ -9,7 +9,7 @@ import { parseNftables } from "../src/doctor/firewall/nftables.ts";
 
 const addresses = [{ link: "eth0", address: "192.0.2.11", cidr: "192.0.2.11/24" }];
 const pods = "ip saddr 10.244.0.0/16 accept";
-const fixedPorts = "tcp dport { 6443, 7400, 10250 } accept; udp dport { 4789, 7400 } accept";
+const fixedPorts = "tcp dport { 6443, 7400, 10250 } accept; udp dport { 4789, 7398, 7400 } accept";
 const processPorts = "meta l4proto { tcp, udp } th dport 20000-29999 accept";
 
 function judge(firewalls: Parameters<typeof judgeFirewalls>[1], settings: Partial<NodeConfig> = {}) {
@@ -70,7 +70,7 @@ describe.skipIf(spawnSync("unshare", ["--net", "sh", "-c", "nft list ruleset && 
       [
         "a port for one protocol",
         `${pods}; ${processPorts}; tcp dport { 4789, 6443, 7400, 10250 } accept; udp dport 17400 accept`,
-        ["192.0.2.0/24 to 7400/udp, 4789/udp"],
+        ["192.0.2.0/24 to 7400/udp, 4789/udp, 7398/udp"],
       ],
       ["all but a port that it names", "tcp dport 6443 reject; accept", ["192.0.2.0/24 to 6443/tcp"]],
       [
@@ -85,7 +85,7 @@ describe.skipIf(spawnSync("unshare", ["--net", "sh", "-c", "nft list ruleset && 
 
     test("is followed through named sets and other chains", () => {
       const rest = (last: string) => `set open { type inet_service; flags interval; elements = { 6443-${last} }; }
-      chain zone { meta l4proto . th dport { udp . 4789 } accept; th dport @open accept; }`;
+      chain zone { meta l4proto . th dport { udp . 4789, udp . 7398 } accept; th dport @open accept; }`;
       const rules = "ct state vmap { invalid : drop, new : jump zone }";
       expect(judge(nft(wall(rules, rest("29999"))))).toEqual([]);
       expect(closed(judge(nft(wall(rules, rest("19999")))))[0]).toBe(

@@ -28,14 +28,16 @@ test("init keeps the owner's mode, and chooses none on a LAN or without containe
   expect((await founderAt("198.51.100.11:7400", { containers: "off" })).additions).not.toHaveProperty("podNetwork");
 });
 
-test("a missing wg stops init on a public address, and is named to a machine that has no mode yet", async () => {
+test("a missing wg stops init on a public address, and on any machine without a mode whose kernel could encrypt", async () => {
   const { config } = await founderAt("198.51.100.11:7400");
   const { podNetwork: _mode, ...bare } = config;
   const machine = { isRoot: true, isRunning: false, status: undefined, hasPool: false };
   const has = (name: string) => name !== "wg";
   const remedy = "apt install wireguard-tools";
-  expect(checkPrograms({ ...machine, config }, has)).toMatchObject([{ state: "failed", remedy }]);
-  expect(checkPrograms({ ...machine, config: bare }, has)).toMatchObject([
-    { state: "warning", detail: expect.stringContaining("the default on public addresses"), remedy },
-  ]);
+  const check = (own: typeof config, inKernel: boolean) =>
+    checkPrograms({ ...machine, config: own }, has, () => inKernel);
+  expect(check(config, false)).toMatchObject([{ state: "failed", remedy }]);
+  expect(check({ ...bare, containers: "auto" }, true)).toMatchObject([{ state: "failed", remedy }]);
+  expect(check({ ...bare, containers: "auto" }, false)).toMatchObject([{ state: "warning", remedy }]);
+  expect(check({ ...config, podNetwork: "auto" }, true)).toMatchObject([{ state: "warning", remedy }]);
 });

@@ -1,15 +1,22 @@
 import { agentStartedKey } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
-import { earlierNodesOf, modeFact, type ModeSource, shouldEncrypt } from "../src/pods/network-mode.ts";
+import { earlierNodesOf, modeFact, type ModeSource, shouldEncrypt as decide } from "../src/pods/network-mode.ts";
 
 const rented = "203.0.113.12";
 const atHome = "192.168.1.12";
+const shouldEncrypt = (address: string, members: readonly ModeSource[], canEncrypt = false) =>
+  decide(address, members, canEncrypt);
 
 function member(host: string, { setting = "default", mode = "", isLimited = false } = {}): ModeSource {
   return { addresses: [`${host}:7400`], facts: new Map([[modeFact, setting]]), mode: mode || undefined, isLimited };
 }
 
-test("a new cluster encrypts if it is on public addresses", () => {
+test("a new cluster encrypts if it can, but a node that can does not leave a cluster that does not", () => {
+  expect(shouldEncrypt(atHome, [member(atHome)], true)).toBe(true);
+  expect(shouldEncrypt(atHome, [member("192.168.1.11", { mode: "auto" }), member(atHome)], true)).toBe(false);
+});
+
+test("a new cluster without WireGuard must encrypt if it is on public addresses", () => {
   expect(shouldEncrypt(rented, [member(rented)])).toBe(true);
   expect(shouldEncrypt(rented, [member(rented), member("198.51.100.11"), member("c.example.org")])).toBe(true);
   expect(shouldEncrypt(atHome, [member(atHome)])).toBe(false);

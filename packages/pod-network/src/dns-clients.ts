@@ -1,13 +1,19 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { FabricError } from "@revoada/fabric";
-import { KeyedMutex } from "@revoada/fabric/util";
+import { KeyedMutex, setBounded } from "@revoada/fabric/util";
+import { addressAt, contains } from "./core/ipv4.ts";
 import { gatewayOf, type NetworkNode, readNodes } from "./core/nodes.ts";
+import { encloses, isEnclosed } from "./core/policies/enclosure.ts";
+import { policyOf, type StoredPolicy } from "./core/policies/policy.ts";
+import type { OutsideAccess } from "./dns-server.ts";
 import { type Attachment, PodIndex } from "./core/policies/pod-index.ts";
 import type { DnsClient } from "./core/scoped-names.ts";
 import type { NetworkObject } from "./core/services.ts";
 import { addLoopbackResolver } from "./loopback-resolver.ts";
 import { Attachments } from "./policies/attachments.ts";
+
+const maxVerdicts = 10_000;
 
 /** Options of {@link DnsClients}. */
 export interface DnsClientsOptions {
@@ -17,6 +23,10 @@ export interface DnsClientsOptions {
   readonly nodes: () => readonly NetworkObject[];
   /** The pods that get names of their own. Those of other nodes ask here while their daemon restarts. */
   readonly pods: () => readonly (DnsClient & Readonly<Record<"name" | "uid" | "node", string>>)[];
+  /** The NetworkPolicies in force, if any of those pods exist. Undefined while they are not known. */
+  readonly policies?: () => readonly StoredPolicy[] | undefined;
+  /** The addresses of the cluster's other pods. Undefined while they are not known. */
+  readonly otherAddresses?: () => Pick<ReadonlySet<string>, "has"> | undefined;
 }
 
 /** Tells the DNS server which pod asks, and lets this node's pods ask it at 127.0.0.11. */
@@ -28,6 +38,8 @@ export class DnsClients {
   readonly #served = new WeakSet<Attachment>();
   #attachments: readonly Attachment[] = [];
   #byAddress: ReadonlyMap<string, DnsClient> | undefined;
+  /** By the address of the client. */
+  readonly #access = new Map<string, OutsideAccess>();
 
   constructor(options: DnsClientsOptions) {
     this.#options = options;
@@ -40,9 +52,17 @@ export class DnsClients {
     return this.#byAddress.get(address);
   }
 
-  /** Call it when the pods or nodes have changed. */
+  /** Whether the queries from this address may be passed on to other name servers. */
+  outsideAccess(address: string): OutsideAccess {
+    const access = this.#access.get(address) ?? this.#judge(address);
+    setBounded(this.#access, address, access, maxVerdicts);
+    return access;
+  }
+
+  /** Call it when the pods, nodes or policies have changed. */
   invalidate(): void {
     this.#byAddress = undefined;
+    this.#access.clear();
   }
 
   /** Reads which pod has which address on this node. Call it before the containers of any new sandbox start: addresses are reused. */
@@ -79,6 +99,21 @@ export class DnsClients {
       await this.readBridge();
       if (this.#attachments.includes(attachment) && existsSync(namespacePath)) throw error;
     }
+  }
+
+  #judge(address: string): OutsideAccess {
+    const { node, nodes, policies = () => [], otherAddresses } = this.#options;
+    const inForce = policies()?.map(policyOf);
+    if (inForce?.some(encloses) === false) return "open";
+    const client = this.at(address);
+    if (client !== undefined)
+      return inForce === undefined ? "unknown" : isEnclosed(client, inForce) ? "closed" : "open";
+    // The first two addresses of a range are those of the machine.
+    const home = readNodes(nodes()).find(({ pods }) => contains(pods, address));
+    if (home === undefined || address === addressAt(home.pods, 0) || address === gatewayOf(home)) return "open";
+    // A pod may ask any node, also before its own has reported its address.
+    const others = otherAddresses?.();
+    return others !== undefined && (home.name === node.name || others.has(address)) ? "open" : "unknown";
   }
 
   #selfAmong(nodes: readonly NetworkNode[]): NetworkNode | undefined {

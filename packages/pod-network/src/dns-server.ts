@@ -44,6 +44,15 @@ type Result = { readonly code: number; readonly answers: readonly Answer[] };
 /** Finds the pod that has an address, if it gets names of its own. */
 export type DnsClientLookup = (address: string) => DnsClient | undefined;
 
+/** Whether a client's queries may leave the cluster. They do not while that is `unknown`, and the client asks again. */
+export type OutsideAccess = "open" | "closed" | "unknown";
+
+/** The answer in place of that of another server. A closed client is told that the name does not exist, so that it goes on with its search list. */
+const withheld: Readonly<Record<Exclude<OutsideAccess, "open">, Result>> = {
+  closed: { code: rcode.nameError, answers: [] },
+  unknown: { code: rcode.serverFailure, answers: [] },
+};
+
 /** The first domain of a pod's search list. */
 function domainOf({ namespace }: DnsClient): string {
   return `${namespace}.svc.${clusterDomain}`;
@@ -106,6 +115,7 @@ export class DnsServer implements AsyncDisposable {
   #zone: DnsZone | undefined;
   #scopedNames: ScopedNames | undefined;
   #clientAt: DnsClientLookup | undefined;
+  #outsideAccess: ((address: string) => OutsideAccess) | undefined;
   #serviceAddress: string | undefined;
   #upstreams: readonly SocketAddress[] = [];
   #routes = new DnsRoutes(noDnsRules);
@@ -159,6 +169,7 @@ export class DnsServer implements AsyncDisposable {
     upstreams: readonly SocketAddress[] = [],
     rules: DnsRules = noDnsRules,
     clientAt?: DnsClientLookup,
+    outsideAccess?: (address: string) => OutsideAccess,
   ): void {
     if (rules !== this.#routes.rules) {
       this.#routes = new DnsRoutes(rules);
@@ -168,6 +179,7 @@ export class DnsServer implements AsyncDisposable {
     this.#serviceAddress = dnsServiceAddress(services);
     this.#upstreams = upstreams;
     this.#clientAt = clientAt;
+    this.#outsideAccess = outsideAccess;
     this.#zone = undefined;
     this.#scopedNames = undefined;
   }
@@ -199,26 +211,30 @@ export class DnsServer implements AsyncDisposable {
     if (((query.flags ?? 0) & opcodeMask) !== 0) return fail(rcode.notImplemented);
     if (question === undefined || others.length > 0) return fail(rcode.formatError);
     const client = this.#clientAt?.(source);
-    const scoped = client && (await this.#resolveFor(client, question));
+    const access = this.#outsideAccess?.(source) ?? "open";
+    const scoped = client && (await this.#resolveFor(client, question, access));
     if (scoped !== undefined) return encodeReply(query, scoped, transport);
     if (this.#isLocal(question.name) || this.#routes.rewritten(question.name) !== undefined)
-      return encodeReply(query, await this.#resolve(question, 0), transport);
+      return encodeReply(query, await this.#resolve(question, access), transport);
+    if (access !== "open") return encodeReply(query, withheld[access], transport);
     return (await this.#forwarderOf(question.name).forward(message, transport)) ?? fail(rcode.serverFailure);
   }
 
   /** Undefined if the client gets the usual answer. */
-  async #resolveFor(client: DnsClient, question: Question): Promise<Result | undefined> {
+  async #resolveFor(client: DnsClient, question: Question, access: OutsideAccess): Promise<Result | undefined> {
     const own = this.#resolveScoped(question, client) ?? this.#resolvePeer(question);
     if (own !== undefined) return own;
-    return isClusterName(question.name) ? this.#resolvePlain(question, client) : this.#search(question, client);
+    return isClusterName(question.name)
+      ? this.#resolvePlain(question, client, access)
+      : this.#search(question, client, access);
   }
 
   /** Applies the cluster's search domains. The client asks for `db.shop` as it is, and musl tries nothing else. */
-  async #search({ name, type }: Question, client: DnsClient): Promise<Result | undefined> {
+  async #search({ name, type }: Question, client: DnsClient, access: OutsideAccess): Promise<Result | undefined> {
     for (const domain of [domainOf(client), `svc.${clusterDomain}`, clusterDomain]) {
       const full = { name: `${name}.${domain}`, type };
       if (!this.#lookup(full.name)?.length) continue;
-      const { code, answers } = this.#resolveScoped(full, client) ?? (await this.#resolve(full, 0));
+      const { code, answers } = this.#resolveScoped(full, client) ?? (await this.#resolve(full, access));
       if (answers.length === 0 && (code === rcode.nameError || !addressTypes.has(type))) continue;
       return { code, answers: answers.map((record) => (record.name === full.name ? { ...record, name } : record)) };
     }
@@ -229,12 +245,12 @@ export class DnsServer implements AsyncDisposable {
    * Under Docker, a name without a dot is asked for as it is before any search domain, whose wildcard would catch it. The client begins with
    * its namespace instead, so that query stands in for the plain one.
    */
-  async #resolvePlain({ name, type }: Question, client: DnsClient): Promise<Result | undefined> {
+  async #resolvePlain({ name, type }: Question, client: DnsClient, access: OutsideAccess): Promise<Result | undefined> {
     const [label = "", ...rest] = name.toLowerCase().split(".");
     if (!addressTypes.has(type) || rest.join(".") !== domainOf(client)) return undefined;
     if (this.#lookup(name) !== undefined || this.#routes.rewritten(name) !== undefined) return undefined;
     // Both types get the same verdict: musl moves on to the next domain if either is denied.
-    const both = Promise.all((["A", "AAAA"] as const).map((one) => this.#resolve({ name: label, type: one }, 0)));
+    const both = Promise.all((["A", "AAAA"] as const).map((one) => this.#resolve({ name: label, type: one }, access)));
     const records =
       (await waitAtMost(plainNameMs, both, { clock: systemClock() }))?.map(({ answers }) => answers) ?? [];
     if (records.flat().length === 0) return undefined;
@@ -269,11 +285,13 @@ export class DnsServer implements AsyncDisposable {
     return isClusterName(name) || this.#lookup(name) !== undefined;
   }
 
-  async #resolve({ name: asked, type }: Question, aliases: number): Promise<Result> {
+  async #resolve({ name: asked, type }: Question, access: OutsideAccess, aliases = 0): Promise<Result> {
     if (aliases > maxAliases) return { code: rcode.serverFailure, answers: [] };
     const name = this.#routes.rewritten(asked) ?? asked;
-    const { code, answers } = this.#isLocal(name)
-      ? await this.#resolveLocal({ name, type }, aliases)
+    const isLocal = this.#isLocal(name);
+    if (!isLocal && access !== "open") return withheld[access];
+    const { code, answers } = isLocal
+      ? await this.#resolveLocal({ name, type }, access, aliases)
       : await resolveUpstream({ name, type }, this.#forwarderOf(name, asked));
     // Resolvers drop the records of a name that they have not asked for.
     const restore = (record: Answer): Answer =>
@@ -281,14 +299,14 @@ export class DnsServer implements AsyncDisposable {
     return { code, answers: name === asked ? answers : answers.map(restore) };
   }
 
-  async #resolveLocal({ name, type }: Question, aliases: number): Promise<Result> {
+  async #resolveLocal({ name, type }: Question, access: OutsideAccess, aliases: number): Promise<Result> {
     if (type === "SOA" && name.toLowerCase() === clusterDomain) return { code: rcode.ok, answers: [authority] };
     const records = this.#lookup(name)?.map((record) => ({ ttl, ...record, name }));
     if (records === undefined) return { code: rcode.nameError, answers: [] };
     const [first] = records;
     // Stub resolvers do not follow an alias themselves.
     if (first?.type === "CNAME" && type !== "CNAME") {
-      const target = await this.#resolve({ name: first.data, type }, aliases + 1);
+      const target = await this.#resolve({ name: first.data, type }, access, aliases + 1);
       return { code: target.code, answers: [first, ...target.answers] };
     }
     return { code: rcode.ok, answers: rotated(records.filter((record) => record.type === type)) };

@@ -7,20 +7,28 @@ import { setImmediate } from "node:timers/promises";
 import { type DnsRules, InvalidValueError } from "@revoada/fabric";
 import { ignore, unlessMissing } from "@revoada/fabric/unstable/failures";
 import { findArrivals } from "./arrivals.ts";
-import { attachPods } from "./bridge-ports.ts";
-import { chooseWireGuard, forgetChoice, hasChosenWireGuard } from "./chosen-mode.ts";
+import { attachPods, podMtuBesideTunnel } from "./bridge-ports.ts";
 import { cniFileName, removeEmptyLeases, removeEmptyResults, writeCniConfig } from "./cni-config.ts";
 import { run } from "./command.ts";
 import { avoidingPodsOf, isCompatible, whyCutOff, withoutPodsOf } from "./core/cut-off.ts";
 import { hasUdpEndpoint, hostEndpointsOf } from "./core/host-endpoints.ts";
 import { type Cidr, formatCidr, isLoopback, isWithin, overlaps, parseCidr } from "./core/ipv4.ts";
 import { layoutOf, type NetworkLayout } from "./core/layout.ts";
-import { gatewayOf, type NetworkNode, readNodes, type RoutingMode } from "./core/nodes.ts";
+import {
+  gatewayOf,
+  hasTunnel,
+  isTunnelled,
+  type NetworkNode,
+  readNodes,
+  type RoutingMode,
+  untestedSuffix,
+} from "./core/nodes.ts";
 import { arrivalOf, type Arrivals, returnPorts } from "./core/own-addresses.ts";
 import { type HostPort, type PortRules, RuleCache } from "./core/port-rules.ts";
 import { dnsPort, dnsServiceAddress, type RuleInput, serviceRules, shadowedHostPorts } from "./core/service-rules.ts";
 import { wireGuardPort } from "./core/wireguard.ts";
-import { type DnsClientLookup, DnsServer } from "./dns-server.ts";
+import { type DnsClientLookup, DnsServer, type OutsideAccess } from "./dns-server.ts";
+import { Encryption } from "./encryption.ts";
 import { Firewall } from "./firewall.ts";
 import { removeFloatingAddresses } from "./floating-links.ts";
 import { droppingFirewall, whyTooOld } from "./host-checks.ts";
@@ -42,7 +50,6 @@ import { claimPodRange, nodeRangeBits } from "./pod-range.ts";
 import { PortGuard, type PortGuardOptions } from "./port-guard.ts";
 import { type DirectRoutes, readDirectRoutes, writeDirectRoutes } from "./route-trial.ts";
 import type { WireGuardOptions } from "./wireguard-keys.ts";
-import type { WireGuardLink } from "./wireguard-link.ts";
 
 /** Written before the first change to the host. Holds the path of the CNI configuration. */
 const receiptName = "installed";
@@ -59,10 +66,10 @@ export interface KernelNetworkOptions extends PortGuardOptions {
   /** Required by the mode `wireguard`, and by `shouldEncrypt`. */
   readonly wireGuard?: WireGuardOptions | undefined;
   /**
-   * Lets the mode `auto` become `wireguard`, and needs `wireGuard`. It is asked only by a node that has never had a pod network, with the modes of the
-   * Nodes by name. The answer holds until a start without this option.
+   * Lets the mode `auto` become `wireguard`, and needs `wireGuard`. A node that has never had a pod network asks it, with the modes of the Nodes by
+   * name. Any other encrypts its traffic with the nodes that can, and takes the mode once all do. The mode holds until a start without this option.
    */
-  readonly shouldEncrypt?: ((modes: ReadonlyMap<string, string>) => boolean) | undefined;
+  readonly shouldEncrypt?: ((modes: ReadonlyMap<string, string>, canEncrypt: boolean) => boolean) | undefined;
   /** Where the container runtime reads its CNI configuration; undefined on a node without one. */
   readonly cniDirectory: string | undefined;
 }
@@ -80,10 +87,14 @@ export interface KernelNetworkState extends NetworkState {
   readonly dnsRules?: DnsRules | undefined;
   /** Without it, no pod sees the scoped names of Services. */
   readonly dnsClientAt?: DnsClientLookup | undefined;
+  /** Without it, the queries of all clients are forwarded. */
+  readonly dnsOutsideAccess?: ((address: string) => OutsideAccess) | undefined;
   /** Live nodes whose pods do not answer probes from here. Services use those pods only if they have no others. */
   readonly avoidedNodes?: ReadonlySet<string> | undefined;
   /** Nodes of a release whose processes cannot rely on answering through the tunnel. Connections to them stay outside it. */
   readonly earlierNodes?: ReadonlySet<string> | undefined;
+  /** False while the cluster has no leader. */
+  readonly canWrite?: boolean | undefined;
   /** Forwarded like `hostPorts`, but not reported as used. */
   readonly probePorts?: readonly HostPort[] | undefined;
 }
@@ -112,6 +123,13 @@ export async function removeKernelNetwork(directory: string): Promise<void> {
   await rm(directory, { recursive: true, force: true });
 }
 
+/** DHCP may have given this node the last address of one that is off. The kernel refuses a route through it. */
+function othersOf(self: NetworkNode, nodes: readonly NetworkNode[]): readonly NetworkNode[] {
+  return nodes.filter(
+    ({ pods, address }) => !overlaps(pods, self.pods) && !isLoopback(address) && address !== self.address,
+  );
+}
+
 /**
  * A node's part of the pod network: its address range, bridge, routes, Service rules and DNS server.
  *
@@ -125,10 +143,13 @@ export class KernelNetwork implements AsyncDisposable {
   readonly #guard: PortGuard;
   readonly #docker: DockerRules;
   readonly #cache = new RuleCache();
-  /** That of the options, or the one that this node has chosen. */
-  #mode: RoutingMode | undefined;
-  #wireGuard: WireGuardLink | undefined;
+  readonly #encryption: Encryption;
+  /** True if the node had no pod network before this object. */
+  readonly #isNew: boolean;
+  #podMtuBesideTunnel: number | undefined;
   #unreachable: ReadonlyMap<string, string> = new Map();
+  #unencrypted: ReadonlyMap<string, string> = new Map();
+  #hasLivePeers = false;
   #underlay: Underlay | undefined;
   /** Undefined after a `recheck`: DHCP may have changed the address behind the NAT. */
   #arrivals: Arrivals | undefined;
@@ -155,6 +176,8 @@ export class KernelNetwork implements AsyncDisposable {
     this.#firewall = new Firewall(options.directory);
     this.#guard = new PortGuard(options);
     this.#docker = new DockerRules(options.logger);
+    this.#isNew = !existsSync(join(options.directory, receiptName));
+    this.#encryption = new Encryption(options, this.#isNew);
   }
 
   /** Defined once pods can start. The second name server is another node's, in case this one crashes. */
@@ -179,7 +202,22 @@ export class KernelNetwork implements AsyncDisposable {
 
   /** What encrypts pod traffic; undefined while there is no WireGuard link. */
   get encryption(): "kernel" | "wireguard-go" | undefined {
-    return this.#wireGuard?.implementation;
+    return this.#encryption.link?.implementation;
+  }
+
+  /** Why the node has no WireGuard link, although its pods reach those of the other nodes only through one. */
+  get missingEncryption(): string | undefined {
+    return this.#encryption.isRequired && this.#hasLivePeers ? this.#encryption.linkFault : undefined;
+  }
+
+  /** The live nodes to which this one sends pod traffic in clear although its settings name no mode, with the reason for each. */
+  get unencrypted(): ReadonlyMap<string, string> {
+    return this.#unencrypted;
+  }
+
+  /** True while the node waits for its first WireGuard handshakes. Only a `sync` notices them. */
+  get isTestingTunnel(): boolean {
+    return this.#encryption.isTesting;
   }
 
   /** The live nodes whose pods this one cannot reach for want of encryption, with the reason for each. */
@@ -204,42 +242,32 @@ export class KernelNetwork implements AsyncDisposable {
 
   /** Applies what has changed. On a node without a range, it claims one and expects another call with the updated Node. Calls must not overlap. */
   async sync(state: KernelNetworkState): Promise<void> {
-    const { node, objects, signal } = this.#options;
+    const { node, directory, cniDirectory } = this.#options;
     const range = this.#range;
     const underlay = (this.#underlay ??= await findUnderlay(node.address, range, this.#owner));
     const nodes = readNodes(state.nodes).filter(({ pods }) => isWithin(pods, range));
-    const mode = await this.#chooseMode(nodes);
-    const self = nodes.find(({ name }) => name === node.name);
-    const keys = (await this.#loadWireGuard())?.keys;
-    const signedKey = (pods: Cidr): string | undefined => keys?.signedKey({ ...node, pods });
-    if (
-      self?.mode !== mode ||
-      `${self.address}/${self.link.bits}` !== underlay.cidr ||
-      self.signedKey !== signedKey(self.pods)
-    )
-      return claimPodRange(objects, { node: node.name, range, mode, underlay: underlay.cidr, signedKey }, signal);
-
+    const self = await this.#announce(nodes, underlay, state);
+    if (self === undefined) return;
     const { peers, cutOff } = this.#choosePeers(self, nodes, state);
-    const mtu = podMtu(underlay, mode);
-    const { hosts, keys: hostEndpoints } = hostEndpointsOf(mode === "wireguard" ? state.services : [], peers, {
-      ...state,
-      range,
-    });
+    const tunnelled = peers.filter((peer) => isTunnelled(self, peer));
+    const inTunnel = tunnelled.length > 0 ? state.services : [];
+    const { hosts, keys: hostEndpoints } = hostEndpointsOf(inTunnel, tunnelled, { ...state, range });
     const arrivals = (this.#arrivals ??= await findArrivals([node.address, node.publicAddress ?? node.address]));
-    const hasUdp = mode === "wireguard" && hasUdpEndpoint(state.services, self);
-    const udpAddress = hasUdp ? arrivalOf(self.address, arrivals) : undefined;
     const topology: Topology = {
       owner: this.#owner,
       self,
       peers,
       hosts,
-      udpAddress,
+      udpAddress: hasUdpEndpoint(inTunnel, self) ? arrivalOf(self.address, arrivals) : undefined,
       range,
       device: underlay.device,
-      mtu,
+      mtu: hasTunnel(self)
+        ? (this.#podMtuBesideTunnel ??= await podMtuBesideTunnel(underlay))
+        : podMtu(underlay, this.#options.mode),
+      tunnelMtu: podMtu(underlay, "wireguard"),
     };
-    const hasChanged =
-      JSON.stringify(topology) !== this.#applied || (mode === "wireguard" && this.encryption === undefined);
+    const lacksLink = this.encryption === undefined && (self.mode === "wireguard" || tunnelled.length > 0);
+    const hasChanged = JSON.stringify(topology) !== this.#applied || lacksLink;
     if (hasChanged) await this.#install(topology);
     if (this.#dns?.host !== gatewayOf(self)) await this.#serveDns(self, state);
     const avoided = peers.filter(({ name }) => state.avoidedNodes?.has(name));
@@ -257,14 +285,17 @@ export class KernelNetwork implements AsyncDisposable {
     try {
       if (hasChanged) await this.#connect(topology);
     } finally {
+      // After the rules and routes, which must follow on a full disk too.
+      if (hasChanged && cniDirectory !== undefined)
+        await writeCniConfig(cniDirectory, topology, resolve(directory, "leases"));
       // A peer that is unreachable does not keep pods from starting. Without the tunnel they would reach none.
-      if (mode !== "wireguard" || this.encryption !== undefined || alive.length === 0)
+      if (self.mode !== "wireguard" || this.encryption !== undefined || alive.length === 0)
         this.#ready = {
           podRange: formatCidr(self.pods),
           nameServers: (standby === undefined ? [self] : [self, standby]).map(gatewayOf),
         };
     }
-    this.#layout = layoutOf(self, { peers, cutOff }, mtu);
+    this.#layout = layoutOf(self, { peers, cutOff }, hasTunnel(self) ? topology.tunnelMtu : topology.mtu);
     this.#applied = JSON.stringify(topology);
   }
 
@@ -273,11 +304,11 @@ export class KernelNetwork implements AsyncDisposable {
     this.#applied = "";
     this.#arrivals = undefined;
     await this.#firewall.verify();
-    await this.#wireGuard?.checkSessions();
+    await this.#encryption.recheck();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#wireGuard?.[Symbol.dispose]();
+    this.#encryption[Symbol.dispose]();
     const dnsStandby = this.#ready?.nameServers[1];
     this.#ready = undefined;
     // If this fails, pods fall back to their second name server after a timeout.
@@ -309,31 +340,38 @@ export class KernelNetwork implements AsyncDisposable {
     };
   }
 
-  async #firstMode(nodes: readonly NetworkNode[]): Promise<RoutingMode> {
-    const { mode, directory, shouldEncrypt } = this.#options;
-    if (mode !== "auto" || shouldEncrypt === undefined) await forgetChoice(directory);
-    else if (
-      !existsSync(join(directory, receiptName)) &&
-      shouldEncrypt(new Map(nodes.map((one) => [one.name, one.mode])))
+  /** Resolves with this node as its Node describes it, or with undefined if it has had to change that. */
+  async #announce(
+    nodes: readonly NetworkNode[],
+    underlay: Underlay,
+    { deadNodes, canWrite = true }: KernelNetworkState,
+  ): Promise<NetworkNode | undefined> {
+    const { node, objects, signal } = this.#options;
+    const self = nodes.find(({ name }) => name === node.name);
+    const others = self === undefined ? nodes : othersOf(self, nodes);
+    await this.#encryption.advance({ self, others, deadNodes, canWrite });
+    const mode = await this.#chooseMode();
+    const { link, isKeyTested } = this.#encryption;
+    const keyOf = (pods: Cidr): string | undefined => link?.keys.signedKey({ ...node, pods });
+    if (
+      self?.mode === mode &&
+      `${self.address}/${self.link.bits}` === underlay.cidr &&
+      self.signedKey === keyOf(self.pods) &&
+      (self.isKeyUntested === true) === (link !== undefined && !isKeyTested)
     )
-      await chooseWireGuard(directory);
-    return hasChosenWireGuard(directory) ? "wireguard" : mode;
+      return self;
+    const signedKey = (pods: Cidr): string | undefined => keyOf(pods)?.concat(isKeyTested ? "" : untestedSuffix);
+    const claim = { node: node.name, range: this.#range, mode, underlay: underlay.cidr, signedKey };
+    await claimPodRange(objects, claim, signal);
+    return undefined;
   }
 
-  async #chooseMode(nodes: readonly NetworkNode[]): Promise<RoutingMode> {
+  async #chooseMode(): Promise<RoutingMode> {
     const { directory } = this.#options;
-    const mode = (this.#mode ??= await this.#firstMode(nodes));
-    if (this.#directRoutes === undefined) {
-      const isNew = !existsSync(join(directory, receiptName));
-      this.#directRoutes = mode === "auto" ? await readDirectRoutes(directory, isNew) : "settled";
-    }
+    const mode = this.#encryption.isRequired ? "wireguard" : this.#options.mode;
+    this.#directRoutes =
+      mode === "auto" ? (this.#directRoutes ?? (await readDirectRoutes(directory, this.#isNew))) : "settled";
     return this.#directRoutes === "failed" ? "vxlan" : mode;
-  }
-
-  async #loadWireGuard(): Promise<WireGuardLink | undefined> {
-    const { wireGuard } = this.#options;
-    if (this.#mode !== "wireguard" || wireGuard === undefined) return undefined;
-    return (this.#wireGuard ??= new (await import("./wireguard-link.ts")).WireGuardLink(wireGuard));
   }
 
   #choosePeers(
@@ -341,30 +379,34 @@ export class KernelNetwork implements AsyncDisposable {
     nodes: readonly NetworkNode[],
     { deadNodes }: NetworkState,
   ): Record<"peers" | "cutOff", readonly NetworkNode[]> {
-    // DHCP may have given this node the last address of one that is off. The kernel refuses a route through it.
-    const others = nodes.filter(
-      ({ pods, address }) => !overlaps(pods, self.pods) && !isLoopback(address) && address !== self.address,
+    const { link } = this.#encryption;
+    const others = othersOf(self, nodes);
+    const verified = link?.keys.verified(others);
+    const peers = others.filter((other) =>
+      isTunnelled(self, other) ? verified?.includes(other) === true : isCompatible(self, other),
     );
-    const compatible = others.filter((other) => isCompatible(self, other));
-    const peers = this.#wireGuard?.keys.verified(compatible) ?? compatible;
     const cutOff = others.filter((other) => !peers.includes(other));
-    const silent = peers.filter(({ name }) => this.#wireGuard?.silentPeers.includes(name));
+    const silent = peers.filter((peer) => isTunnelled(self, peer) && link?.silentPeers.includes(peer.name) === true);
     const reasons = [
       ...cutOff.map((other) => [other.name, whyCutOff(self, other)] as const),
       ...silent.map(({ name }) => [name, `no WireGuard handshake on UDP port ${wireGuardPort}`] as const),
     ];
+    const alive = peers.filter(({ name }) => !deadNodes.has(name));
     this.#unreachable = new Map(reasons.filter(([name]) => !deadNodes.has(name)));
+    this.#unencrypted = this.#encryption.unencrypted(self, alive);
+    this.#hasLivePeers = alive.length > 0;
     return { peers, cutOff };
   }
 
   async #connect(topology: Topology): Promise<void> {
     this.#applied = "";
     try {
-      await this.#wireGuard?.sync(topology);
+      await this.#encryption.connect(topology);
     } finally {
       // Also without a link, so that no route of an unencrypted mode stays.
       await syncRoutes(topology);
     }
+    await this.#encryption.forgetStrandedFlows(topology);
   }
 
   async #applyRules(input: RuleInput & NetworkState): Promise<void> {
@@ -399,7 +441,6 @@ export class KernelNetwork implements AsyncDisposable {
     this.#firewallCheck ??= this.#checkHostFirewall(topology).finally(() => (this.#firewallCheck = undefined));
     // Later checks must not hold up the removal of an endpoint, for which its pod waits only a second.
     if (this.#ready === undefined) await this.#firewallCheck;
-    if (cniDirectory !== undefined) await writeCniConfig(cniDirectory, topology, resolve(directory, "leases"));
   }
 
   /** Never rejects. */
@@ -410,7 +451,7 @@ export class KernelNetwork implements AsyncDisposable {
 
   async #serveDns(
     self: NetworkNode,
-    { services, upstreams, dnsRules, dnsClientAt }: KernelNetworkState,
+    { services, upstreams, dnsRules, dnsClientAt, dnsOutsideAccess }: KernelNetworkState,
   ): Promise<void> {
     const host = gatewayOf(self);
     if (this.#dns?.host !== host) {
@@ -422,6 +463,7 @@ export class KernelNetwork implements AsyncDisposable {
       upstreams.map((one) => ({ host: one, port: 53 })),
       dnsRules,
       dnsClientAt,
+      dnsOutsideAccess,
     );
   }
 }

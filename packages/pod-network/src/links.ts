@@ -5,7 +5,7 @@ import { run, succeeds } from "./command.ts";
 import { tunnelBit } from "./core/host-endpoints.ts";
 import { addressAt, type Cidr, formatCidr, overlaps, parseCidr } from "./core/ipv4.ts";
 import { bridgeName, vxlanId, vxlanPort } from "./core/nft-table.ts";
-import { gatewayOf, isDirect, type NetworkNode, type RoutingMode } from "./core/nodes.ts";
+import { gatewayOf, hasTunnel, isDirect, isTunnelled, type NetworkNode, type RoutingMode } from "./core/nodes.ts";
 import { wireGuardName, wireGuardOverheadBytes } from "./core/wireguard.ts";
 
 const vxlanName = "revoada-vxlan";
@@ -134,7 +134,9 @@ export interface Topology {
   readonly udpAddress?: string | undefined;
   readonly range: Cidr;
   readonly device: string;
+  /** That of the bridge and its pods. */
   readonly mtu: number;
+  readonly tunnelMtu: number;
 }
 
 /** Creates or repairs the bridge. */
@@ -156,7 +158,7 @@ export async function syncBridge({ owner, self, mtu }: Topology): Promise<void> 
 async function syncVxlan({ self, peers, mtu }: Topology, links: readonly Link[]): Promise<void> {
   const remotes = new Map(
     peers
-      .filter((peer) => self.mode !== "wireguard" && !isDirect(self, peer))
+      .filter((peer) => !isTunnelled(self, peer) && !isDirect(self, peer))
       .map((peer) => [addressAt(peer.pods, 0), peer.address]),
   );
   if (remotes.size === 0)
@@ -191,20 +193,20 @@ async function removeTunnelRule(): Promise<void> {
 export async function syncRoutes(topology: Topology): Promise<void> {
   const { self, range, device, udpAddress } = topology;
   const links = await ipJson<Link>("address");
-  const encrypts = self.mode === "wireguard";
   const hasWireGuard = links.some(({ ifname }) => ifname === wireGuardName);
-  if (hasWireGuard && !encrypts) {
+  if (hasWireGuard && !hasTunnel(self)) {
     await removeTunnelRule();
     await run(`ip link delete ${wireGuardName}`);
   }
   await syncVxlan(topology, links);
-  const peers = encrypts && !hasWireGuard ? [] : topology.peers;
+  const peers = topology.peers.filter((peer) => hasWireGuard || !isTunnelled(self, peer));
+  const tunnelled = peers.filter((peer) => isTunnelled(self, peer));
   // Requests come from the peers' ends of the tunnel. A UDP socket on all addresses would answer from this end, and not from the address that was asked.
-  const ends = encrypts && udpAddress !== undefined ? peers.map(({ pods }) => addressAt(pods, 0)) : [];
+  const ends = udpAddress === undefined ? [] : tunnelled.map(({ pods }) => addressAt(pods, 0));
   const wanted = new Set([...[range, ...peers.map(({ pods }) => pods)].map(formatCidr), ...ends]);
   const existing = await ipJson<{ dst: string }>(`route show proto ${routeProtocol}`);
   const nextHop = (peer: NetworkNode): string => {
-    if (encrypts) return `dev ${wireGuardName}`;
+    if (isTunnelled(self, peer)) return `dev ${wireGuardName}`;
     if (!isDirect(self, peer)) return `via ${addressAt(peer.pods, 0)} dev ${vxlanName} onlink`;
     return device === "" ? `via ${peer.address}` : `via ${peer.address} dev ${device} onlink`;
   };

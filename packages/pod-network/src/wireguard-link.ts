@@ -47,6 +47,8 @@ export class WireGuardLink implements Disposable {
   #applied: { readonly config: string; readonly settings: string } | undefined;
   #peers: readonly NetworkNode[] = [];
   #withoutSession: readonly string[] = [];
+  /** The public keys of the peers that have a session. */
+  #sessions: ReadonlySet<string> = new Set();
   #watch: Socket | undefined;
 
   constructor(options: WireGuardOptions) {
@@ -55,7 +57,7 @@ export class WireGuardLink implements Disposable {
   }
 
   /** Creates or repairs the link. Like the VXLAN link, it has the first address of the node's pod range. */
-  async sync({ self, peers, hosts, mtu }: Topology): Promise<void> {
+  async sync({ self, peers, hosts, tunnelMtu }: Topology): Promise<void> {
     let link = await findLink(wireGuardName);
     if (link === undefined) {
       this.implementation = undefined;
@@ -67,7 +69,7 @@ export class WireGuardLink implements Disposable {
     await batch("ip", [
       `address replace ${cidr} dev ${wireGuardName}`,
       ...stale.map((one) => `address delete ${one} dev ${wireGuardName}`),
-      `link set ${wireGuardName} mtu ${mtu} up`,
+      `link set ${wireGuardName} mtu ${tunnelMtu} up`,
     ]);
     await this.#configure(wireGuardConfig(this.keys.privateKey, peers, hosts));
     if (hosts.length > 0) await routeMarked();
@@ -76,14 +78,23 @@ export class WireGuardLink implements Disposable {
     if (this.implementation === "wireguard-go") this.#watch ??= this.#watchProcess();
   }
 
-  async checkSessions(): Promise<void> {
+  async readSessions(): Promise<void> {
     const output = await run(`wg show ${wireGuardName} latest-handshakes`).catch(
       ignore("the peers are reported as silent", ""),
     );
-    const handshakes = new Map(output.split("\n").map((line) => line.split("\t") as [string, string]));
-    const names = this.#peers
-      .filter((peer) => Number(handshakes.get(publicKeyOf(peer)) ?? 0) < Date.now() / 1000 - sessionSeconds)
-      .map(({ name }) => name);
+    const handshakes = output.split("\n").map((line) => line.split("\t"));
+    const recent = handshakes.filter(([, seconds]) => Number(seconds) >= Date.now() / 1000 - sessionSeconds);
+    this.#sessions = new Set(recent.map(([key = ""]) => key));
+  }
+
+  /** As of the last `readSessions` or `checkSessions`. */
+  hasSession(peer: NetworkNode): boolean {
+    return this.#sessions.has(publicKeyOf(peer));
+  }
+
+  async checkSessions(): Promise<void> {
+    await this.readSessions();
+    const names = this.#peers.filter((peer) => !this.hasSession(peer)).map(({ name }) => name);
     this.silentPeers = names.filter((name) => this.#withoutSession.includes(name));
     this.#withoutSession = names;
   }

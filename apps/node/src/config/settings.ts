@@ -292,7 +292,7 @@ export const settings: Settings = {
   podNetwork: setting(
     "pod-network",
     choice("MODE", podNetworkModes, [false]),
-    "how pod traffic is routed between nodes (default: auto, but wireguard on a new node of a cluster that has it, or that is new and on public addresses)",
+    "how pod traffic is routed between nodes (default: wireguard wherever the machines have it, else auto)",
   ),
   podRange: setting(
     "pod-range",

@@ -10,6 +10,8 @@ import { failed, type Finding, ok, orOk } from "./finding.ts";
 import { type Subject, usesPodNetwork } from "./subject.ts";
 
 export const dnsPort = 10_053;
+const vxlanPort = 4789;
+const wireGuardPort = 7398;
 
 export interface Port {
   readonly host: string;
@@ -19,9 +21,17 @@ export interface Port {
   readonly flag: string;
 }
 
+/** Without a mode in its settings, a node uses VXLAN for the peers that cannot encrypt. */
+function tunnelPortsOf(config: NodeConfig): readonly number[] {
+  const { podNetwork } = config;
+  if (!usesPodNetwork(config) || podNetwork === "direct") return [];
+  if (podNetwork === undefined) return [vxlanPort, wireGuardPort];
+  return [podNetwork === "wireguard" ? wireGuardPort : vxlanPort];
+}
+
 /** The fixed ports that the settings name. */
 export function portsOf(config: NodeConfig): readonly Port[] {
-  const { faces = [], registry = [], podNetwork } = config;
+  const { faces = [], registry = [] } = config;
   const listen = config.listen ?? (config.interface === undefined ? defaultListen : listenAt("0.0.0.0", config));
   const searchesLink = config.interface !== undefined && config.libp2pListen === undefined;
   const at = (flag: string, address: unknown, protocol: Port["protocol"] = "tcp"): readonly Port[] => {
@@ -29,8 +39,6 @@ export function portsOf(config: NodeConfig): readonly Port[] {
     return parsed === undefined || parsed.port === 0 ? [] : [{ ...parsed, protocol, flag }];
   };
   const served = faces.filter(({ serve }) => serve !== false && serve !== "false");
-  const tunnelPort = podNetwork === "wireguard" ? 7398 : 4789;
-  const hasTunnel = usesPodNetwork(config) && podNetwork !== "direct";
   return [
     ...at("--listen", listen),
     ...at("--listen", listen, "udp"),
@@ -40,7 +48,7 @@ export function portsOf(config: NodeConfig): readonly Port[] {
     ...at("--metrics-listen", config.metricsListen),
     ...at("--libp2p-listen", config.libp2pListen),
     ...(searchesLink ? at("--interface", `${splitAddress(listen).host}:${searchPortOf(config)}`) : []),
-    ...(hasTunnel ? at("--pod-network", `0.0.0.0:${tunnelPort}`, "udp") : []),
+    ...tunnelPortsOf(config).flatMap((port) => at("--pod-network", `0.0.0.0:${port}`, "udp")),
   ];
 }
 

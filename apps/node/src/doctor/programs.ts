@@ -1,19 +1,18 @@
 import { hasProgram } from "../service/system.ts";
 import { failed, type Finding, ok, warning } from "./finding.ts";
 import { hasModule } from "./kernel.ts";
-import { httpsOf, publicPeerAddress, type Subject, usesPodNetwork } from "./subject.ts";
+import { httpsOf, type Subject, usesPodNetwork } from "./subject.ts";
 
 type Program = readonly [name: string, debianPackage: string, purpose: string, isRequired: boolean];
 
-function programsOf(subject: Subject): readonly Program[] {
+function programsOf(subject: Subject, inKernel: boolean | undefined): readonly Program[] {
   const { config, hasPool } = subject;
   const isVoteOnly = config.voteOnly === true;
   const needsNetwork = usesPodNetwork(config) || (hasPool && !isVoteOnly);
   const isEncrypted = config.podNetwork === "wireguard";
-  // Without a mode in its settings, a machine learns only after its join whether the cluster encrypts.
-  const mayEncrypt = config.podNetwork === undefined && needsNetwork && publicPeerAddress(config) !== undefined;
+  // Without a mode in its settings, a machine encrypts if it can. It learns only after its join whether it must.
+  const mayEncrypt = config.podNetwork === undefined && needsNetwork;
   // If it is unknown whether the kernel has WireGuard, a missing fallback is only a warning.
-  const inKernel = hasModule("wireguard");
   const fallback: Program = [
     "wireguard-go",
     "wireguard-go",
@@ -25,12 +24,7 @@ function programsOf(subject: Subject): readonly Program[] {
     ["nft", "nftables", "Services", needsNetwork],
     ["conntrack", "conntrack", "moving UDP flows and unanswered connections to a new pod", false],
     ["arping", "iputils-arping", "floating addresses", hasPool && config.addressInterface !== "none"],
-    [
-      "wg",
-      "wireguard-tools",
-      `an encrypted pod network${mayEncrypt ? ", the default on public addresses" : ""}`,
-      isEncrypted,
-    ],
+    ["wg", "wireguard-tools", "an encrypted pod network", isEncrypted || (mayEncrypt && inKernel === true)],
     ...((isEncrypted || mayEncrypt) && inKernel !== true ? [fallback] : []),
     ["mount.nfs", "nfs-common", "NFS volumes", false],
     ["tar", "tar", "moving volumes", false],
@@ -40,8 +34,12 @@ function programsOf(subject: Subject): readonly Program[] {
   return isVoteOnly ? programs.filter(([, , , isRequired]) => isRequired) : programs;
 }
 
-export function checkPrograms(subject: Subject, has: typeof hasProgram = hasProgram): readonly Finding[] {
-  const programs = programsOf(subject);
+export function checkPrograms(
+  subject: Subject,
+  has: typeof hasProgram = hasProgram,
+  inKernel: typeof hasModule = hasModule,
+): readonly Finding[] {
+  const programs = programsOf(subject, inKernel("wireguard"));
   if (programs.length === 0) return [];
   const missing = programs.filter(([name]) => !has(name));
   if (missing.length === 0) return [ok(programs.map(([name]) => name).join(", "))];

@@ -92,6 +92,20 @@ describe.skipIf(obstacle !== undefined || !hasNginx)("the names of Compose servi
     expect(await edge.sh(fetch("proxy", "status.shop:8000"))).toBe("shop status\n");
   });
 
+  test("a service that is only on internal networks finds its neighbours, and no server is asked for other names", async () => {
+    const vault = project("vault");
+    vault.write(
+      { db: server(":", { networks: ["back"] }), app: site("app", { networks: ["back", "default"] }) },
+      { networks: { back: { internal: true } } },
+    );
+    await vault.sh("revoada compose up");
+    expect(await vault.sh(fetch("db", "app:8000"))).toBe("app\n");
+    // The machine reaches no name server, so a forwarded query fails.
+    const lookUp = (how: string) => vault.sh(`revoada compose ${how} nslookup -type=a rows.example.com. 127.0.0.11`, 1);
+    expect(await lookUp("exec -T app")).not.toContain("NXDOMAIN");
+    for (const how of ["exec -T db", "run --rm -T db"]) expect(await lookUp(how), how).toContain("NXDOMAIN");
+  });
+
   test("a one-off container has the names of its service, whose own name leads to the running one", async () => {
     expect(await shop.sh("revoada compose run --rm -T web wget -qO- http://storefront:8000")).toMatch(/^shop$/m);
     expect(await shop.sh("revoada compose run --rm -T db wget -qO- http://db:8000")).toMatch(/^db$/m);

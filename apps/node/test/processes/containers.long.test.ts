@@ -1,5 +1,6 @@
 import { existsSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { whyNoWireGuard } from "@revoada/pod-network";
 import { testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
 import type { PersistentVolume } from "@revoada/workload/conventions";
 import type { Event, Node, Pod, Service } from "@revoada/workload/objects";
@@ -8,7 +9,7 @@ import { addresses, ContainerCluster, type NodeName, routerAddress } from "./con
 import { sharesCluster } from "./shared-cluster.ts";
 import { eventually } from "./waiting.ts";
 
-const obstacle = whyNoContainers();
+const obstacle = whyNoContainers() ?? (await whyNoWireGuard(addresses.a));
 if (obstacle !== undefined) process.stderr.write(`SKIPPED: a cluster with containers ${obstacle}\n`);
 
 /** Exits at once on SIGTERM and has no preStop hook. `/cgi-bin/peer` returns the client's address. */
@@ -54,7 +55,7 @@ const web = (version: string) => ({
 });
 
 const api = ["--face", "kubernetes?listen=0.0.0.0:6443"];
-const leftovers = /revoada[0 .]|vxlan|veth|table|10\.244|containerd|netns/;
+const leftovers = /revoada[0 .]|revoada-wg|veth|table|10\.244|containerd|netns/;
 const distinctLines = (text: string) => [...new Set(text.trim().split("\n"))].toSorted();
 const namesOf = (pods: readonly Pod[]) => pods.map((one) => one.metadata.name).toSorted();
 
@@ -96,13 +97,13 @@ describe.skipIf(obstacle !== undefined)("three nodes with containerd", () => {
     expect(await cluster.revoada("b", "status")).toMatch(/cri \(containerd .*services \(nftables, pods in 10\.244\./);
   });
 
-  test("pods reach each other without NAT, directly within a subnet and by VXLAN across subnets", async () => {
+  test("pods reach each other without NAT, and by default through WireGuard", async () => {
     const [solo] = await cluster.readyPods("solo", 1);
     expect(new Set(pods.map(({ spec }) => spec.nodeName)).size).toBe(3);
     for (const { spec, status } of pods) {
       const script = `wget -qO- ${status?.podIP}:8080/cgi-bin/peer; wget -qO- ${status?.podIP}:8080/large | wc -c`;
       expect(await cluster.exec("solo", script)).toBe(`${solo?.status?.podIP}\n300000\n`);
-      const link = { a: "revoada0", b: "eth0", c: "revoada-vxlan" }[spec.nodeName as NodeName];
+      const link = spec.nodeName === "a" ? "revoada0" : "revoada-wg";
       expect(await cluster.a.run("ip", "route", "get", `${status?.podIP}`)).toContain(`dev ${link}`);
     }
   });
@@ -349,7 +350,7 @@ describe.skipIf(obstacle !== undefined)("three nodes with containerd", () => {
       expect((await cluster.footprint("c")).join("\n")).not.toMatch(leftovers);
       expect(readdirSync(join(cluster.c.dataDirectory, "pods"))).toEqual(["volumes"]);
       expect((await cluster.list<Node>("Node")).map(({ spec }) => spec?.podCIDR)).not.toContain(range);
-      expect((await cluster.footprint("a")).join("\n")).not.toContain("vxlan");
+      expect((await cluster.footprint("a")).join("\n")).not.toContain(range);
     });
   });
 

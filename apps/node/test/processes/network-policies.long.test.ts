@@ -11,6 +11,8 @@ import { Probe } from "./policies/probe.ts";
 import { sharesCluster } from "./shared-cluster.ts";
 import { eventually } from "./waiting.ts";
 
+/** The weaker mode, in which the forged frames could arrive. */
+const unencrypted = ["--pod-network", "auto"];
 const missing = ["arping", "socat", "wg", "wireguard-go"].find((name) => spawnSync("which", [name]).status !== 0);
 const obstacle = whyNoContainers() ?? (missing && `needs ${missing}`);
 if (obstacle !== undefined) process.stderr.write(`SKIPPED: the test of NetworkPolicies ${obstacle}\n`);
@@ -100,7 +102,7 @@ function expectModel(): Promise<void> {
 /** `a` is the only voter, `b` has full rights, and `c` has joined with a worker token. */
 async function startCluster(): Promise<void> {
   await cluster.powerOn();
-  await cluster.up("a", "--bootstrap", "--strategy", "solo");
+  await cluster.up("a", "--bootstrap", "--strategy", "solo", ...unencrypted);
   await cluster.ready("a");
   for (const [name, role] of [
     ["b", "master"],
@@ -108,7 +110,7 @@ async function startCluster(): Promise<void> {
   ] as const) {
     const { token }: any = await cluster.ask("a", (node) => node.control.call("token.create", { role }));
     writeFileSync(join(cluster.directory, "token"), token);
-    await cluster.up(name, "--join", join(cluster.directory, "token"));
+    await cluster.up(name, "--join", join(cluster.directory, "token"), ...unencrypted);
   }
   await cluster.ready("a", "b", "c");
   outside = new Probe(cluster.router);
@@ -354,7 +356,7 @@ describe.skipIf(obstacle !== undefined)("NetworkPolicies on three nodes", () => 
     await cluster.down("a");
     await cluster.b.run("sh", "-ec", unfilter);
     await expectReach(client, [open, closed], []);
-    await cluster.up("b");
+    await cluster.up("b", ...unencrypted);
     await expectReach(client, [open], [closed]);
     for (const name of ["b", "c"] as const) await cluster[name].run("nft", "flush", "ruleset");
     await expectModel();

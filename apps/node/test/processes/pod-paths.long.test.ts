@@ -52,6 +52,8 @@ const denyAll = {
   spec: { podSelector: { matchLabels: { app: "isolated" } }, policyTypes: ["Ingress", "Egress"] },
 };
 
+/** The routes of machines without WireGuard, in which the switch sees the addresses of pods. */
+const unencrypted = ["--pod-network", "auto"];
 /** Rules of the switch between the machines. */
 const onSwitch = (rules: string) =>
   `table bridge fault { chain frames { type filter hook prerouting priority 0; ${rules}; }; }`;
@@ -90,7 +92,7 @@ describe.skipIf(obstacle !== undefined)("a cluster whose pod network has worked"
   sharesCluster({
     start: async () => {
       cluster = new ContainerCluster();
-      await cluster.start();
+      await cluster.start(...unencrypted);
       await cluster.revoada("a", "address", "set", "--pool", floating, "--api", "none");
       await cluster.apply(preferring("shop", "a"), balancer, denyAll, pod("isolated", "a"));
       await eventually(visit);
@@ -175,7 +177,7 @@ describe.skipIf(obstacle !== undefined)("a cluster whose pod network has worked"
     await eventually(async () => expect((await check(cluster)).unknown).toContain("pods a c"));
     expect((await check(cluster)).failing.filter((path) => path.startsWith("pods"))).toEqual([]);
     expect(await cluster.c.run("ip", "link")).not.toContain("revoada-probe");
-    await cluster.up("c");
+    await cluster.up("c", ...unencrypted);
     await cluster.b.run("ip", "link", "delete", "revoada-probe");
     await eventually(() => cluster.b.run("ip", "link", "show", "revoada-probe"));
     await eventually(async () => expect(await check(cluster)).toMatchObject({ failing: [], unknown: [] }));
@@ -194,9 +196,9 @@ describe.skipIf(obstacle !== undefined)("a new cluster on a network that carries
       cluster = new ContainerCluster();
       await cluster.powerOn();
       await cluster.router.run("nft", dropsPodAddresses);
-      await cluster.up("a", "--bootstrap", "--strategy", "solo");
+      await cluster.up("a", "--bootstrap", "--strategy", "solo", ...unencrypted);
       await cluster.ready("a");
-      await cluster.up("b", "--join", join(cluster.a.dataDirectory, "join-token"));
+      await cluster.up("b", "--join", join(cluster.a.dataDirectory, "join-token"), ...unencrypted);
       await cluster.ready("a", "b");
       await cluster.apply(pod("client", "a"), pod("server", "b"));
     },
@@ -204,12 +206,12 @@ describe.skipIf(obstacle !== undefined)("a new cluster on a network that carries
     stop: () => cluster[Symbol.asyncDispose](),
   });
 
-  test("its pods reach each other with the default settings, also after a restart", async () => {
+  test("its pods reach each other with no further setting, also after a restart", async () => {
     await eventually(reaches);
     await eventually(() => cluster.node("a").run("health"));
     for (const name of ["a", "b"] as const) {
       await cluster.down(name);
-      await cluster.up(name);
+      await cluster.up(name, ...unencrypted);
     }
     await cluster.ready("a", "b");
     await reaches();

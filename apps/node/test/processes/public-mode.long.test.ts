@@ -2,6 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
+import { conditionOf, type Node } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
 import { whyNodeNotReady } from "../../src/readiness.ts";
 import { ContainerCluster, type NodeName } from "./container-cluster.ts";
@@ -62,19 +63,28 @@ describe.skipIf(obstacle !== undefined)("revoada up on public addresses", () => 
     );
     await eventually(async () => expect(JSON.stringify(await cluster.list("Pod"))).toContain(cause));
     expect(whyNodeNotReady(await cluster.ask("b", (node) => node.status()))).toContain(cause);
+    const readiness = async () => {
+      const node = (await cluster.list<Node>("Node")).find((one) => one.metadata.name === "b");
+      return conditionOf(node?.status?.conditions, "Ready");
+    };
+    await eventually(async () =>
+      expect(await readiness()).toMatchObject({ status: "False", message: expect.stringContaining(cause) }),
+    );
     await cluster.b.run("umount", wg);
     await cluster.readyPods("web", 1);
     expect([await encrypts("a"), await encrypts("b")]).toEqual([true, true]);
   });
 
-  test("a cluster that does not encrypt keeps its mode without the setting, passes it on, and is warned", async () => {
+  test("a cluster whose owner turns encryption off is warned, and a new node reaches it", async () => {
     for (const name of ["a", "b"] as const) {
       await restart(name, "--pod-network", "auto");
       await eventually(async () => expect(await encrypts(name)).toBe(false));
-      await restart(name);
     }
     await up("c", ...joinFlags());
-    for (const name of names) expect(await encrypts(name), name).toBe(false);
+    await cluster.ready("c");
+    await eventually(async () =>
+      expect(await cluster.c.run("ip", "route")).toContain(`via ${addressOf("a")} dev eth0`),
+    );
     await eventually(async () =>
       expect(await cluster.revoada("a", "status")).toContain(
         "not encrypted on its way to the public addresses of a, b and c",

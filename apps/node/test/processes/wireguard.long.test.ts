@@ -101,7 +101,7 @@ describe.skipIf(obstacle !== undefined)("--pod-network wireguard", () => {
   sharesCluster({
     start: async () => {
       cluster = new ContainerCluster();
-      await cluster.start();
+      await cluster.start("--pod-network", "auto");
       await cluster.apply(...names.map(pod), service, hostPod, hostService);
       await cluster.readyPods("on-host", 1);
       pods = await cluster.readyPods("web", 3);
@@ -138,7 +138,8 @@ describe.skipIf(obstacle !== undefined)("--pod-network wireguard", () => {
     await eventually(async () => expect((await report("a"))?.error).toBeUndefined());
     expect(await cluster.revoada("a", "status")).toMatch(/encrypted by (wireguard-go|the kernel)/);
     expect(await sh("a", "ip link")).not.toContain("vxlan");
-    expect(await sh("a", `cat ${cluster.a.cniDirectory}/*`)).toContain('"mtu": 1440');
+    expect(await sh("a", `cat ${cluster.a.cniDirectory}/*`)).toContain('"mtu": 1450');
+    expect(await sh("a", "ip link show revoada-wg")).toContain("mtu 1440");
   });
 
   test.for(ways)("a capture does not show the answer of %s", async ([, ask]) => {

@@ -19,7 +19,7 @@ const firstListMs = 2_000;
 export interface NetworkMembersOptions
   extends
     TaskContext,
-    Omit<DnsClientsOptions, "pods">,
+    Omit<DnsClientsOptions, "pods" | "otherAddresses">,
     Pick<NodePoliciesOptions, "catalog" | "isWorker" | "localPods"> {}
 
 function isOnNetwork(labels: object = {}): boolean {
@@ -28,9 +28,10 @@ function isOnNetwork(labels: object = {}): boolean {
   );
 }
 
-function parseMember(text: string): PodIdentity | undefined {
+/** Keeps only the address of a pod that is on no network. */
+function parseMember(text: string): PodIdentity | string {
   const pod = JSON.parse(text) as PodIdentity;
-  return isOnNetwork(pod.labels) ? pod : undefined;
+  return isOnNetwork(pod.labels) ? pod : pod.address;
 }
 
 /** Follows the pods that are on a network of Compose, for cluster DNS. Abort the signal before disposing of it. */
@@ -39,13 +40,18 @@ export class NetworkMembers implements AsyncDisposable {
   readonly #options: NetworkMembersOptions;
   readonly #failures: TaskFailures;
   /** All pods of the cluster, while a Service has names for some of them. */
-  #watch: { readonly pods: Mirror<PodIdentity | undefined>; readonly stop: AbortController } | undefined;
+  #watch: { readonly pods: Mirror<PodIdentity | string>; readonly stop: AbortController } | undefined;
   #serving: Promise<void> | undefined;
 
   constructor(options: NetworkMembersOptions) {
     this.#options = options;
     this.#failures = new TaskFailures("failed to serve DNS at 127.0.0.11 in a pod", options);
-    this.clients = new DnsClients({ ...options, pods: () => this.#members() });
+    this.clients = new DnsClients({
+      ...options,
+      pods: () => this.#members(),
+      policies: () => (this.#watch === undefined && this.#members().length === 0 ? [] : options.policies?.()),
+      otherAddresses: () => this.#otherAddresses(),
+    });
   }
 
   /** Resolves once the DNS server can tell who asks. Running pods get 127.0.0.11 in the background, as those of an earlier release lack it. */
@@ -73,8 +79,15 @@ export class NetworkMembers implements AsyncDisposable {
   /** The agent knows its pods before the watch does. */
   #members(): readonly PodIdentity[] {
     const local = this.#options.localPods().filter((pod) => isOnNetwork(pod.metadata.labels) && !isPodFinished(pod));
-    const stored = this.#watch?.pods.items()?.filter((pod) => pod !== undefined) ?? [];
+    const stored = this.#watch?.pods.items()?.filter((pod) => typeof pod !== "string") ?? [];
     return [...local.map(identityOfPod), ...stored].filter(({ usesNodeAddress }) => !usesNodeAddress);
+  }
+
+  #otherAddresses(): Pick<ReadonlySet<string>, "has"> | undefined {
+    // Without the watch, the pods of other nodes cannot be told apart, and none of them has a name.
+    if (this.#watch === undefined) return { has: () => true };
+    const pods = this.#watch.pods.items();
+    return pods && { has: (address) => pods.includes(address) };
   }
 
   #localUids(): readonly string[] {

@@ -4,8 +4,8 @@ import { hostOf, isPublicIpv4, parseAddress } from "@revoada/fabric/util";
 import { agentStartedKey } from "@revoada/workload/objects";
 
 /**
- * The mode in a node's settings, or `default`. A forming cluster takes no writes, so its nodes start their networks at the same moment, and no Node has a
- * mode yet.
+ * The mode in a node's settings, the one that a founder has chosen, or `default`. A forming cluster takes no writes, so its nodes start their networks at
+ * the same moment, and no Node has a mode yet.
  */
 export const modeFact = "pod-network";
 
@@ -34,10 +34,10 @@ function modesOf(members: readonly ModeSource[]): readonly string[] {
     .filter((mode): mode is string => mode !== undefined && mode !== "default" && mode !== "off");
 }
 
-/** A node that is new to the pod network does as the cluster does. The first ones encrypt if the cluster is on public addresses. */
-export function shouldEncrypt(ownAddress: string, members: readonly ModeSource[]): boolean {
+/** A node that is new to the pod network does as the cluster does. The first ones encrypt if they can, and must on public addresses. */
+export function shouldEncrypt(ownAddress: string, members: readonly ModeSource[], canEncrypt: boolean): boolean {
   const trusted = members.filter(({ isLimited }) => !isLimited);
   // Workers count only where the masters run no pods.
   const modes = [modesOf(trusted), modesOf(members)].find(({ length }) => length > 0);
-  return modes?.includes("wireguard") ?? (isPublicIpv4(ownAddress) && !trusted.some(isLocal));
+  return modes?.includes("wireguard") ?? (canEncrypt || (isPublicIpv4(ownAddress) && !trusted.some(isLocal)));
 }

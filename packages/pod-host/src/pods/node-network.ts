@@ -22,6 +22,7 @@ import {
   serviceEnvironment,
   ServiceIndex,
   whyNoKernelNetwork,
+  whyNoWireGuard,
   type WireGuardOptions,
   withdrawNode,
 } from "@revoada/pod-network";
@@ -39,7 +40,7 @@ import type { RuntimeReport } from "../programs.ts";
 import { CustomDnsWatch } from "./custom-dns.ts";
 import { EndpointsWatch } from "./endpoints-watch.ts";
 import { NetworkMembers } from "./network-members.ts";
-import { earlierNodesOf, shouldEncrypt } from "./network-mode.ts";
+import { earlierNodesOf, modeFact, shouldEncrypt } from "./network-mode.ts";
 import type { PodNetworkOptions } from "./options.ts";
 import { publicAddressProblems } from "./public-address.ts";
 import { recheckMs, RepairSchedule } from "./repair-schedule.ts";
@@ -80,6 +81,22 @@ export interface NodeNetworkOptions
 function wantsKernel({ config: { mode = "auto" }, node, cniDirectory, addresses }: NodeNetworkOptions): boolean {
   if (mode !== "auto") return mode !== "off";
   return cniDirectory !== undefined || node.publicAddress !== undefined || addresses.needsForwarding === true;
+}
+
+/** The only member of a new cluster chooses for those that join while it forms. They would otherwise differ by what each has installed. */
+async function announceFirstMode({ config, node, nodes, directory, cluster }: NodeNetworkOptions): Promise<void> {
+  const [first, ...others] = nodes.list();
+  if (config.mode !== undefined || existsSync(directory) || first?.name !== node.name || others.length > 0) return;
+  const canEncrypt = (await whyNoWireGuard(node.address)) === undefined;
+  cluster.gossip().set(modeFact, shouldEncrypt(node.address, [], canEncrypt) ? "wireguard" : "auto");
+}
+
+/** Such as `b, c: the reason`, for each reason. */
+function byReason(nodes: ReadonlyMap<string, string> = new Map()): readonly string[] {
+  return Array.from(
+    Map.groupBy(nodes, ([, reason]) => reason),
+    ([reason, entries]) => `${entries.map(([name]) => name).join(", ")}: ${reason}`,
+  );
 }
 
 /** Where a member serves its peers and its faces. A node outside the pod network reports no other ports. */
@@ -149,11 +166,13 @@ export class NodeNetwork implements AsyncDisposable {
       range,
       whyNoRules: () => (this.#kernel === undefined ? "its node does not use the built-in pod network" : undefined),
       networkNodes: () => (this.#isReady() ? this.#informer.list({ kind: "Node" }) : undefined),
+      onPoliciesChange: () => this.#members.clients.invalidate(),
     });
     this.#members = new NetworkMembers({
       ...options,
       ...options.policies,
       nodes: () => this.#informer.list({ kind: "Node" }),
+      policies: () => this.policies.inForce(),
     });
     this.#unsubscribe = options.nodes.onChange(() => this.refresh());
     this.refresh();
@@ -161,6 +180,7 @@ export class NodeNetwork implements AsyncDisposable {
 
   static async start(options: NodeNetworkOptions): Promise<NodeNetwork> {
     const proxyReason = wantsKernel(options) ? await whyNoKernelNetwork(options.node.address) : "no container runtime";
+    if (proxyReason === undefined) await announceFirstMode(options);
     return new NodeNetwork(options, proxyReason);
   }
 
@@ -169,10 +189,8 @@ export class NodeNetwork implements AsyncDisposable {
   }
 
   report(): RuntimeReport {
-    const encryption = this.#kernel?.encryption;
-    const encrypted = encryption && `, encrypted by ${encryption === "kernel" ? "the kernel's WireGuard" : encryption}`;
     const kernel =
-      this.#kernel && `nftables, pods in ${this.#kernel.ready?.podRange ?? "no range yet"}${encrypted ?? ""}`;
+      this.#kernel && `nftables, pods in ${this.#kernel.ready?.podRange ?? "no range yet"}${this.#encryptionDetail()}`;
     const proxy = this.#proxy && `proxy for NodePorts only: ${this.#proxyReason}`;
     const state = this.#isReady() ? "running" : "starting";
     const error = this.#error ?? this.#encryptionProblem() ?? this.#hostProblem() ?? this.#customDns?.problem;
@@ -182,6 +200,12 @@ export class NodeNetwork implements AsyncDisposable {
       detail: kernel ?? proxy ?? "off",
       ...(error === undefined ? {} : { error }),
     };
+  }
+
+  /** Why containers that started here would reach no other node. */
+  whyNoContainers(): string | undefined {
+    const fault = this.#kernel?.missingEncryption;
+    return fault && `the pod network must be encrypted, and ${fault}`;
   }
 
   /** Visitors of such a port would get another app. */
@@ -304,20 +328,19 @@ export class NodeNetwork implements AsyncDisposable {
       mode,
       range: config.range ?? defaultPodRange,
       wireGuard: this.#wireGuardOptions(),
-      shouldEncrypt: config.mode === undefined ? (modes) => this.#shouldEncrypt(modes) : undefined,
+      shouldEncrypt:
+        config.mode === undefined ? (modes, canEncrypt) => this.#shouldEncrypt(modes, canEncrypt) : undefined,
     });
   }
 
-  #shouldEncrypt(modes: ReadonlyMap<string, string>): boolean {
-    const { node, nodes, logger } = this.#options;
+  #shouldEncrypt(modes: ReadonlyMap<string, string>, canEncrypt: boolean): boolean {
+    const { node, nodes } = this.#options;
     const members = nodes.list().map((member) => ({
       ...member,
       mode: modes.get(member.name),
       isLimited: nodes.formation().nodes.get(member.id)?.limitedTo !== undefined,
     }));
-    const encrypts = shouldEncrypt(node.address, members);
-    if (encrypts) logger.info("encrypting the pod network, because the cluster does or is new and on public addresses");
-    return encrypts;
+    return shouldEncrypt(node.address, members, canEncrypt);
   }
 
   #wireGuardOptions(): WireGuardOptions {
@@ -332,10 +355,15 @@ export class NodeNetwork implements AsyncDisposable {
   #encryptionProblem(): string | undefined {
     if (this.#proxy !== undefined && this.#options.config.mode === "wireguard")
       return `cannot use WireGuard: ${this.#proxyReason}`;
-    const problems = [...Map.groupBy(this.#kernel?.unreachable ?? [], ([, reason]) => reason)].map(
-      ([reason, nodes]) => `no pod traffic with ${nodes.map(([name]) => name).join(", ")}: ${reason}`,
-    );
+    const problems = byReason(this.#kernel?.unreachable).map((problem) => `no pod traffic with ${problem}`);
     return problems.join("; ") || undefined;
+  }
+
+  #encryptionDetail(): string {
+    const gaps = byReason(this.#kernel?.unencrypted).map((gap) => `, not encrypted to ${gap}`);
+    const encryption = this.#kernel?.encryption;
+    if (gaps.length > 0 || encryption === undefined) return gaps.join("");
+    return `, encrypted by ${encryption === "kernel" ? "the kernel's WireGuard" : encryption}`;
   }
 
   /** What keeps pods from reaching others, although the network is set up. */
@@ -382,7 +410,7 @@ export class NodeNetwork implements AsyncDisposable {
       await this.#sync();
       this.#error = undefined;
       this.#failures.clear();
-      return recheckMs;
+      return this.#kernel?.isTestingTunnel === true ? retryMs : recheckMs;
     } catch (error) {
       const { message } = error as Error;
       this.#failures.record(error);
@@ -429,6 +457,7 @@ export class NodeNetwork implements AsyncDisposable {
     const probePort = probePortOf(members.find(({ name }) => name === node.name) ?? { addresses: [] });
     await this.#kernel?.sync({
       ...state,
+      canWrite: nodes.leader() !== undefined,
       avoidedNodes: this.#prober?.avoidedNodes,
       earlierNodes: earlierNodesOf(members),
       probePorts: probe?.hostPorts(this.#options.addresses.held, probePort),
@@ -441,6 +470,7 @@ export class NodeNetwork implements AsyncDisposable {
       upstreams: upstreams ?? [],
       dnsRules: this.#customDns?.rules,
       dnsClientAt: (address) => this.#members.clients.at(address),
+      dnsOutsideAccess: (address) => this.#members.clients.outsideAccess(address),
     });
     this.#forwardedProbe = probe;
     if (this.#kernel !== undefined)

@@ -10,7 +10,7 @@ export interface ProcessOptions {
 export interface PodNetworkOptions {
   /**
    * `auto` changes the host's network only for a container runtime. `off` leaves it to another CNI plugin. All nodes must use `wireguard`, or none.
-   * Default: `auto`, but a new node uses `wireguard` if its cluster does, or is new and on public addresses.
+   * Default: `auto`, with WireGuard between the nodes that have it, and `wireguard` once all do.
    */
   readonly mode?: "auto" | "direct" | "vxlan" | "wireguard" | "off" | undefined;
   /** Must be the same on every node. Default: `10.244.0.0/16`. */

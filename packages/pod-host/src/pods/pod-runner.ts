@@ -276,7 +276,10 @@ export class PodRunner implements AsyncDisposable {
       (await directoryProblem(join(directory, "pods"))) ?? this.#fileSystems.problem([this.#volumeDirectory]);
     if (message !== undefined) return { message };
     return this.#runtimes.problem(
-      ({ runtime, directories = [] }) => this.#fileSystems.problem(directories) ?? this.#agent?.startFault?.(runtime),
+      ({ runtime, containers, directories = [] }) =>
+        this.#fileSystems.problem(directories) ??
+        (containers && this.#network?.whyNoContainers()) ??
+        this.#agent?.startFault?.(runtime),
     );
   }
 

@@ -21,6 +21,8 @@ export interface NodePoliciesOptions extends Omit<EnforcerOptions, "onChange"> {
   readonly mode: PolicyMode;
   /** A worker cannot read the pods of others, so its replica derives the view for it. */
   readonly isWorker: () => boolean;
+  /** Called when {@link NodePolicies.inForce} may have changed. */
+  readonly onPoliciesChange?: () => void;
 }
 
 /** The policies, namespaces and identities of pods, as this node may read them. */
@@ -62,14 +64,23 @@ export class NodePolicies implements AsyncDisposable {
         await sleep(Math.min(Math.max(clock.monotonicMs() - startedMs, pauseMs.min), pauseMs.max), options);
       return delayMs;
     });
-    this.#policies = new Mirror({ ...this.#options, range: policyViewRanges.policies, parse: JSON.parse });
-    mode.onChange = this.#options.onChange;
+    const onChange = (): void => {
+      options.onPoliciesChange?.();
+      this.#request();
+    };
+    this.#policies = new Mirror({ ...this.#options, range: policyViewRanges.policies, parse: JSON.parse, onChange });
+    mode.onChange = onChange;
     this.#request();
   }
 
   /** Reads the Nodes again. */
   refresh(): void {
     if (this.#enforcer !== undefined) this.#request();
+  }
+
+  /** Undefined while they are not known. */
+  inForce(): readonly StoredPolicy[] | undefined {
+    return this.#isRefused() ? [] : this.#wanted();
   }
 
   report(): Omit<NetworkPolicyReport, "mode"> {
@@ -118,6 +129,10 @@ export class NodePolicies implements AsyncDisposable {
     await this.#running;
   }
 
+  #wanted(): readonly StoredPolicy[] | undefined {
+    return { enforced: this.#policies.items(), paused: [], unknown: undefined }[this.#options.mode.current];
+  }
+
   #isRefused(): boolean {
     return this.#options.mode.isRefused || this.#policies.isRefused;
   }
@@ -149,8 +164,8 @@ export class NodePolicies implements AsyncDisposable {
 
   /** False while something is not known yet. The rules of the previous process stay until then. */
   async #pass(): Promise<boolean> {
-    const { mode, directory, clock } = this.#options;
-    const wanted = { enforced: this.#policies.items(), paused: [], unknown: undefined }[mode.current];
+    const { directory, clock } = this.#options;
+    const wanted = this.#wanted();
     if ((wanted?.length ?? 0) > 0 || hasPolicyRules(directory))
       this.#enforcer ??= new (await import("./enforcer.ts")).Enforcer(this.#options);
     if (wanted?.length === 0) {

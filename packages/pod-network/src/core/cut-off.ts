@@ -1,10 +1,10 @@
 import { contains } from "./ipv4.ts";
-import type { NetworkNode } from "./nodes.ts";
+import { isTunnelled, type NetworkNode } from "./nodes.ts";
 import type { Endpoint, Service } from "./services.ts";
 
-/** There are no routes between a node that encrypts and one that does not. */
+/** There are no routes between a node that must encrypt and one that cannot. */
 export function isCompatible(a: NetworkNode, b: NetworkNode): boolean {
-  return (a.mode === "wireguard") === (b.mode === "wireguard");
+  return isTunnelled(a, b) || (a.mode !== "wireguard" && b.mode !== "wireguard");
 }
 
 /** Why `self` has no route to the pods of `other`. */

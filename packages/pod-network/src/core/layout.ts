@@ -1,5 +1,5 @@
 import { type Cidr, contains, isAddress } from "./ipv4.ts";
-import { isDirect, type NetworkNode } from "./nodes.ts";
+import { isDirect, isTunnelled, type NetworkNode } from "./nodes.ts";
 
 /** How the pods of another node are reached. */
 export interface PeerRoute {
@@ -11,14 +11,14 @@ export interface PeerRoute {
 /** The routes that a node has installed. */
 export interface NetworkLayout {
   readonly pods: Cidr;
-  /** That of new pods. */
+  /** The size of the packets that every route carries. */
   readonly mtu: number;
   /** By the node's name, in the order of the pod ranges after this node's. */
   readonly peers: ReadonlyMap<string, PeerRoute>;
 }
 
 function routeTo(self: NetworkNode, peer: NetworkNode): PeerRoute["route"] {
-  if (self.mode === "wireguard") return "wireguard";
+  if (isTunnelled(self, peer)) return "wireguard";
   return isDirect(self, peer) ? "direct" : "vxlan";
 }
 

@@ -4,7 +4,7 @@ import { hostEndpointChains } from "./host-endpoints.ts";
 import { formatCidr, isAddress, isLoopback } from "./ipv4.ts";
 import type { Listener } from "./listener.ts";
 import { bridgeName, type Chain, setOf, type Table } from "./nft-table.ts";
-import { gatewayOf } from "./nodes.ts";
+import { gatewayOf, hasTunnel } from "./nodes.ts";
 import { arrivalOf, type ReturnPort } from "./own-addresses.ts";
 import { type HostPort, masqueradeBit, type PortContext, PortRules } from "./port-rules.ts";
 import type { Service } from "./services.ts";
@@ -27,7 +27,7 @@ export interface RuleInput extends PortContext {
   readonly reserved: readonly string[];
   /** Those of `reserved` that belong to other nodes, which may be behind the same NAT as this one. */
   readonly peerEndpoints?: readonly string[] | undefined;
-  /** Under `wireguard`, the keys of the endpoints at other nodes' addresses. */
+  /** On a node with a tunnel, the keys of the endpoints at other nodes' addresses. */
   readonly hostEndpoints?: readonly string[];
   readonly returnPorts?: readonly ReturnPort[];
   /** The host's programs on loopback, such as the APIs. No host port takes their place there. */
@@ -97,7 +97,7 @@ export function serviceRules(services: readonly PortRules[], input: RuleInput): 
     .set("loopback", { kind: "map", type: byAddress, elements: maps.loopback })
     .set("node-ports", { kind: "map", type: "inet_proto . inet_service : verdict", elements: maps["node-ports"] })
     .set("hairpins", { kind: "set", type: "ipv4_addr . ipv4_addr", elements: hairpins });
-  if (input.self.mode === "wireguard")
+  if (hasTunnel(input.self))
     table.sets.set("host-endpoints", setOf("ipv4_addr . inet_proto . inet_service", input.hostEndpoints ?? []));
   return { table, flows, targets };
 }
@@ -147,7 +147,7 @@ function isListenedOn(key: string, { loopbackListeners = [] }: RuleInput): boole
 function baseChains(input: RuleInput): Map<string, Chain> {
   const range = formatCidr(input.range);
   const chains = new Map<string, Chain>(
-    input.self.mode === "wireguard" ? [...wireGuardChains(input.self, input.range), ...hostEndpointChains()] : [],
+    hasTunnel(input.self) ? [...wireGuardChains(input.self, input.range), ...hostEndpointChains()] : [],
   );
   const gateway = gatewayOf(input.self);
   const dnsServer = `${input.dnsStandby ?? gateway}:${dnsPort}`;

@@ -34,7 +34,7 @@ export function wireGuardConfig(
   return ["[Interface]", `PrivateKey = ${privateKey}`, `ListenPort = ${wireGuardPort}`, ...sections, ""].join("\n");
 }
 
-/** Keeps pod addresses off the host's other links, whatever the routes say. Links are matched by name, because the tunnel may be missing. */
+/** The mode `wireguard` keeps pod addresses off the host's other links, whatever the routes say. Links are matched by name, because the tunnel may be missing. */
 export function wireGuardChains(self: NetworkNode, range: Cidr): readonly (readonly [string, Chain])[] {
   const dropPlaintext = (link: "iifname" | "oifname"): string[] => {
     const elsewhere = ["lo", bridgeName, wireGuardName].map((name) => `${link} != "${name}"`).join(" ");
@@ -42,8 +42,10 @@ export function wireGuardChains(self: NetworkNode, range: Cidr): readonly (reado
   };
   return Object.entries({
     // Before and after address translation, where traffic with the outside has no pod address.
-    "wireguard-in": { hook: "type filter hook prerouting priority -300", rules: dropPlaintext("iifname") },
-    "wireguard-out": { hook: "type filter hook postrouting priority 200", rules: dropPlaintext("oifname") },
+    ...(self.mode === "wireguard" && {
+      "wireguard-in": { hook: "type filter hook prerouting priority -300", rules: dropPlaintext("iifname") },
+      "wireguard-out": { hook: "type filter hook postrouting priority 200", rules: dropPlaintext("oifname") },
+    }),
     // Peers would drop the packets of a program that binds to the node's address.
     "wireguard-source": {
       hook: "type nat hook postrouting priority 101",

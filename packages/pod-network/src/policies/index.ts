@@ -4,11 +4,11 @@
  * @packageDocumentation
  */
 export type { PolicyPod } from "../core/policies/pod-index.ts";
+export type { StoredPolicy } from "../core/policies/policy.ts";
 export {
   type PolicyCoverage,
   PolicyFirewall,
   type PolicyFirewallOptions,
   type PolicyState,
   selectsPod,
-  type StoredPolicy,
 } from "./policy-firewall.ts";

@@ -8,7 +8,7 @@ import { readNodes } from "../core/nodes.ts";
 import { bridgeTable } from "../core/policies/bridge-table.ts";
 import { type FilterInput, FilterTable } from "../core/policies/filter-table.ts";
 import type { PolicyPod } from "../core/policies/pod-index.ts";
-import { matches, type Policy, readPolicy } from "../core/policies/policy.ts";
+import { matches, type Policy, policyOf, type StoredPolicy } from "../core/policies/policy.ts";
 import type { NetworkObject } from "../core/services.ts";
 import { Attachments } from "./attachments.ts";
 import { SavedTables } from "./saved-tables.ts";
@@ -16,13 +16,6 @@ import { SavedTables } from "./saved-tables.ts";
 const sliceMs = 10;
 /** How long the runtime may take from leasing an address to recording the result. */
 const attachMs = 10_000;
-
-/** A stored NetworkPolicy. Pass a new object for each change. */
-export interface StoredPolicy {
-  readonly namespace: string;
-  readonly name: string;
-  readonly spec?: unknown;
-}
 
 /** The input of {@link PolicyFirewall.sync}. */
 export interface PolicyState {
@@ -40,14 +33,6 @@ export interface PolicyCoverage {
   /** How many pods of this node are isolated in at least one direction. */
   readonly isolatedPods: number;
   readonly problems: readonly string[];
-}
-
-const parsed = new WeakMap<StoredPolicy, Policy>();
-
-function policyOf(stored: StoredPolicy): Policy {
-  const policy = parsed.get(stored) ?? readPolicy(stored);
-  parsed.set(stored, policy);
-  return policy;
 }
 
 /** True if the policy applies to the pod. */

@@ -124,11 +124,21 @@ function readDirections(spec: unknown): readonly string[] {
   return types.map((type) => type.toLowerCase());
 }
 
-export function readPolicy(stored: {
+/** A stored NetworkPolicy. Pass a new object for each change. */
+export interface StoredPolicy {
   readonly namespace: string;
   readonly name: string;
   readonly spec?: unknown;
-}): Policy {
+}
+
+const parsed = new WeakMap<StoredPolicy, Policy>();
+
+/** Like {@link readPolicy}, with the same result for the same object. */
+export function policyOf(stored: StoredPolicy): Policy {
+  return parsed.getOrInsertComputed(stored, readPolicy);
+}
+
+export function readPolicy(stored: StoredPolicy): Policy {
   const { namespace, name, spec } = stored;
   let isValid = true;
   const attempt = <T>(read: () => T): T | undefined => {
