@@ -210,7 +210,8 @@ describe.skipIf(whyNoContainers() !== undefined || !existsSync("/usr/bin/arping"
       .toContain(`${taken} is in use by the host 02:00:00:00:00:01`);
     expect(carriers(taken)).toEqual([]);
     await desk(`ip address delete ${taken}/32 dev hub; ip address add 192.0.2.2/24 dev hub`);
-    await expect.poll(() => get(taken)).toMatch(/^192/);
+    // A holder without the process passes the visitor on through the tunnel.
+    await expect.poll(() => get(taken)).toMatch(/^(192\.0\.2|10\.244)\./);
     // 28 is a timeout, for which curl has several messages.
     await expect(desk(`curl -sS -m 0.5 --interface 192.0.2.2 http://${taken}/`)).rejects.toThrow("curl: (28)");
     await ask((node) => node.face.delete({ kind: "Service", namespace: "default", name: "late" }));
