@@ -46,7 +46,7 @@ export const leftToFullRun: readonly string[] = [
   ...daemons("compose-commands", "content", "home", "https", "https-settings", "ingress", "kubelet-port"),
   ...daemons("compose-deleting", "compose-hosts", "https-renewal"),
   ...daemons("changing-addresses", "pod-paths", "public-addresses"),
-  ...daemons("public-mode", "rented-gate", "rented-servers"),
+  ...daemons("encrypting", "public-mode", "rented-gate", "rented-servers"),
   ...daemons(
     "all-cuts",
     "network-policies",

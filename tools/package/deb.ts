@@ -27,6 +27,8 @@ const recommends = [
   "nftables",
   "restic",
   "systemd-timesyncd | time-daemon",
+  // A kernel package that has the module provides the second.
+  "wireguard-go | wireguard-modules",
   "wireguard-tools",
 ];
 const suggests = ["bash-completion", "lego", "nfs-common"];

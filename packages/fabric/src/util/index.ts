@@ -30,6 +30,7 @@ export { refuseUnknown, refuseUnknownToLayer, requireBooleans, requireOneOf } fr
 export { ReleaseStack } from "./release-stack.ts";
 export { RepeatedLines, type RepeatedLinesOptions } from "./repeated-lines.ts";
 export { ReplicaPool, type ReplicaPoolOptions, type ReplicaReply, type ReplicaRequest } from "./replica-pool.ts";
+export { isResolverWord } from "./resolver-word.ts";
 export { keepWatching, retry, retryDelayMs, type TaskContext } from "./retry.ts";
 export { SerialMap } from "./serial-map.ts";
 export { Settlement } from "./settlement.ts";
