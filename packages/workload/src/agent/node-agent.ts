@@ -25,6 +25,7 @@ import { systemClock } from "@revoada/fabric/node";
 import { updateObject } from "@revoada/fabric/objects";
 import { KeyedMutex, unlessAborted } from "@revoada/fabric/util";
 import { dockerOptionsHandler, umaskHandler } from "../contract/docker-options.ts";
+import { guardsHandler } from "../contract/guards.ts";
 import { endingsHandler } from "../contract/endings.ts";
 import { historyPointHandler } from "../contract/history-viewer.ts";
 import { isSingletonPod, isStaticUid } from "../contract/pod-marks.ts";
@@ -415,7 +416,7 @@ class RunningAgent implements NodeAgent {
   async #writeNode(): Promise<Revision | undefined> {
     const { node, runtimes, objects, nodeInfo } = this.#options;
     const handlers = runtimes.flatMap(({ manifest: { name, dockerOptions } }) =>
-      dockerOptions === true ? [name, dockerOptionsHandler, endingsHandler, umaskHandler] : [name],
+      dockerOptions === true ? [name, dockerOptionsHandler, endingsHandler, umaskHandler, guardsHandler] : [name],
     );
     const { publicAddress = "none" } = node;
     const registration: NodeRegistration = {

@@ -15,7 +15,7 @@ export const forwardsElsewhereAnnotation = "revoada.dev/forward-without-local-po
 /** Set by nodes that forward Services in the kernel. */
 const networkAnnotation = "revoada.dev/pod-network";
 /** Their address, with the prefix length of its link. Behind NAT that is 32. */
-const underlayAnnotation = "revoada.dev/underlay";
+export const underlayAnnotation = "revoada.dev/underlay";
 const exclusionLabel = "node.kubernetes.io/exclude-from-external-load-balancers";
 
 export function internalAddressOf({ status }: Node): string | undefined {
