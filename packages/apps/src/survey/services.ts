@@ -69,6 +69,10 @@ export class Services {
       }
   }
 
+  annotationOf(namespace: string, name: string, key: string): string {
+    return textAt(this.#cache.get({ ...serviceKind, namespace, name })?.value, "metadata", "annotations", key);
+  }
+
   /** Without `wanted`, for any port. */
   backendOf(namespace: string, name: string, wanted?: number | string): Backend {
     const broken = (message: string, parts: readonly Part[] = []): Backend => ({

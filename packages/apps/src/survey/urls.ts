@@ -2,6 +2,7 @@
 import type { AppFault, CatalogObject } from "@revoada/fabric";
 import { at, type Cache, numberAt, type Route, routesOf, textAt } from "@revoada/workload/unstable/programs";
 import { checkAnnotation, isPlainPath } from "../visit/annotation.ts";
+import { guardIn } from "../visit/guard.ts";
 import type { Target } from "../visit/visit.ts";
 import { addressesOf, type Backend, type Services } from "./services.ts";
 
@@ -114,6 +115,10 @@ export class Urls {
         isTls,
         needsCertificate: needsCertificate(route),
         program: backend.parts[0]?.label ?? service,
+        guard: guardIn(
+          (name) => annotationOf(ingress, name),
+          (name) => this.#services.annotationOf(namespace, service, name),
+        ),
       },
       backend,
       fault: this.#controllerFault(ingress),

@@ -4,5 +4,6 @@
  * @packageDocumentation
  */
 export { checkAnnotation, isPlainPath } from "./annotation.ts";
+export { type Guard, guardIn } from "./guard.ts";
 export { type Answer, answerOf, type Failure, type Reply, type Request, send } from "./request.ts";
 export { type Outcome, type Target, visit, type Ways } from "./visit.ts";

@@ -1,5 +1,6 @@
 /** Asks a proxy for a URL. If that fails, walks inwards to the first broken link. */
 import type { AppFault } from "@revoada/fabric";
+import type { Guard } from "./guard.ts";
 import type { Answer, Failure, Reply, Request } from "./request.ts";
 
 const answerMs = 10_000;
@@ -19,6 +20,7 @@ export interface Target {
   readonly needsCertificate: boolean;
   /** What messages call the program behind the proxy. */
   readonly program: string;
+  readonly guard?: Guard | undefined;
 }
 
 /** How a visit reaches the proxy and the program. */
@@ -78,6 +80,8 @@ async function explain(reply: Reply, request: Request, target: Target, ways: Way
   if (fault !== undefined) return fault;
   const symptom = isAnswer(reply) ? `answers ${reply.status}` : `does not answer within ${answerMs / 1000} s`;
   const isOfGateway = !isAnswer(reply) || [502, 503, 504].includes(reply.status);
+  if (!isOfGateway && target.guard !== undefined && isAnswer(own))
+    return { link: "service", message: `the guard of ${program} ${symptom}` };
   if (!isOfGateway) return { link: "pod", message: `${program} ${symptom}` };
   return own === undefined
     ? { link: "pod", message: `the proxy ${symptom} for ${program}` }
@@ -95,6 +99,20 @@ async function judgeNotFound(answer: Answer, request: Request, target: Target, w
     return { type: "unknown", why: `its 404 may be the proxy's, and ${target.program} could not be asked` };
   const message = `the proxy has no route to ${target.host}${target.path}, and answers 404`;
   return { type: "fails", fault: { link: "proxy", message }, answer };
+}
+
+/** A guard answers so whether or not the program runs, so the program is asked too. */
+async function judgeRefusal(answer: Answer, target: Target, ways: Ways): Promise<Outcome> {
+  const own = await ways.askProgram();
+  // A program that expects TLS closes the connection too.
+  if (own === undefined || (!isAnswer(own) && own.failure === "closed"))
+    return {
+      type: "unknown",
+      why: `its ${answer.status} may be its guard's, and ${target.program} could not be asked`,
+      answer,
+    };
+  const fault = programFault(own, target);
+  return fault === undefined ? { type: "answers", answer } : { type: "fails", fault, answer };
 }
 
 function unconnected(failure: Failure, { address, port }: Request): AppFault | undefined {
@@ -119,6 +137,14 @@ export async function visit(target: Target, ways: Ways): Promise<Outcome> {
   const message = isTls ? certificateFault(reply, target, ways.nowMs) : undefined;
   if (message !== undefined) return { type: "fails", fault: { link: "certificate", message }, answer: reply };
   if (reply.status >= 500) return { type: "fails", fault: await explain(reply, request, target, ways), answer: reply };
+  if (target.guard === "login" && reply.status < 300)
+    return {
+      type: "fails",
+      fault: { link: "proxy", message: `the proxy does not ask for the password of ${host}` },
+      answer: reply,
+    };
+  if (target.guard !== undefined && [302, 303, 307, 401, 403].includes(reply.status))
+    return judgeRefusal(reply, target, ways);
   // Some APIs answer / so. Other apps do to every visitor, because they do not know the host's name or the proxy.
   if (reply.status === 400 || reply.status === 421)
     return {
