@@ -7,6 +7,7 @@ export { ComposeRefusedError } from "./errors.ts";
 export { shippingLimits } from "./limits.ts";
 export { namespaceOf, projectLabel, publishedName, recordName, serviceLabel, serviceLabelValue } from "./names.ts";
 export type {
+  AccessFacts,
   ClaimConversion,
   ClaimedVolume,
   ClientAddressPlan,

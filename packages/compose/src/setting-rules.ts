@@ -1,14 +1,15 @@
 /** The settings that exist, and their values. */
 import { isIP, isIPv4 } from "node:net";
 import { hint, parseQuantity, readDuration } from "@revoada/fabric/util";
+import { loginFault, networksFault } from "./access/values.ts";
 import { isDomain } from "./names.ts";
 
 export type Scope = "project" | "services" | "volumes";
 
-interface Rule {
-  readonly expected: string;
-  readonly accepts: (value: string) => boolean;
-}
+/** A function returns what is wrong with a value. */
+type Rule =
+  | { readonly expected: string; readonly accepts: (value: string) => boolean }
+  | ((value: string) => string | undefined);
 
 export const isPort = (port: number): boolean => Number.isInteger(port) && port >= 1 && port <= 65_535;
 export const secondsOf = (duration: string): number => Math.floor(Number(readDuration(duration)) / 1e9);
@@ -29,12 +30,15 @@ const ofClaim: Readonly<Record<string, Rule>> = {
   "max-loss": { expected: "a duration from 30s, such as 1m", accepts: (value) => secondsOf(value) >= 30 },
   "storage-class": name,
 };
+const ofVisitors: Readonly<Record<string, Rule>> = { login: loginFault, allow: networksFault };
 
 const rules: Readonly<Record<Scope, Readonly<Record<string, Rule>>>> = {
   project: {
     ...ofClaim,
+    ...ofVisitors,
     address: { expected: "an IPv4 address", accepts: isIPv4 },
     history: oneOf("true", "false"),
+    "host-labels": oneOf("true", "false"),
     "keep-client-address": oneOf("true", "false"),
     "loopback-ports": oneOf("true", "false"),
     "ingress-namespace": name,
@@ -42,6 +46,9 @@ const rules: Readonly<Record<Scope, Readonly<Record<string, Rule>>>> = {
     node: name,
   },
   services: {
+    ...ofVisitors,
+    public: oneOf("true", "false"),
+    "public-ports": oneOf("true", "false"),
     host: { expected: "a host such as git.example.org", accepts: (value) => value.split(",").every(isHost) },
     check: {
       expected: "a path such as /healthz, or off",
@@ -70,5 +77,7 @@ export function settingFault(scope: Scope, key: string, value: string): string |
   const known = Object.keys(rules[scope]);
   const rule = known.includes(key) ? rules[scope][key] : undefined;
   if (rule === undefined) return `unknown setting "${key}"${hint(key, known) || `; there are ${known.join(", ")}`}`;
-  return value === "none" || rule.accepts(value) ? undefined : `expected ${rule.expected}, got "${value}"`;
+  if (value === "none") return undefined;
+  if (typeof rule === "function") return rule(value);
+  return rule.accepts(value) ? undefined : `expected ${rule.expected}, got "${value}"`;
 }

@@ -111,12 +111,13 @@ function* flagEntries(project: Project, flags: Flags): Generator<Entry> {
   }
 }
 
-/** Returns the settings, and brings `kept` up to date with the flags. */
+/** Returns the settings, and brings `kept` up to date with the flags. Those of `ofLabels` keep the value `none`, which overrides a label. */
 export function resolveSettings(
   project: Project,
   flags: Flags,
   kept: Map<string, string>,
   volumes: readonly string[],
+  { ofLabels, inactive }: { readonly ofLabels: readonly string[]; readonly inactive: readonly string[] | undefined },
 ): Settings {
   const { report } = project;
   const names = { project: [""], services: [...project.services.keys()], volumes };
@@ -129,8 +130,9 @@ export function resolveSettings(
       else report.refuse(origin, fault);
       if (names[scope].includes(name) || (value === "none" && kept.has(pathOf(entry)))) continue;
       const message = `"${name}" is not among the project's ${scope}${hint(name, names[scope])}`;
-      // The file may speak of a profile that is off.
-      if (origin.startsWith("--")) report.refuse(origin, message);
+      // The file may speak of a profile that is off. A misspelt name must not leave a service without its guard.
+      if (origin.startsWith("--") || (["login", "allow"].includes(key) && !inactive?.includes(name)))
+        report.refuse(origin, message);
       else report.warn(origin, `has no effect: ${message}`);
     }
     return values;
@@ -139,12 +141,14 @@ export function resolveSettings(
   for (const [path, value] of checked(flagEntries(project, flags))) kept.set(path, value);
   for (const [path, value] of kept) {
     const written = ofFile.get(path) ?? "none";
-    if (value === written) kept.delete(path);
+    if (value === written && (ofFile.has(path) || !ofLabels.includes(path))) kept.delete(path);
     else if (written !== "none")
       report.warn(
         extension,
         `${path} is ${value}, as a flag has set it; pass ${written} once to follow the file again`,
       );
   }
-  return new Map([...new Map([...ofFile, ...kept])].filter(([, value]) => value !== "none"));
+  return new Map(
+    [...new Map([...ofFile, ...kept])].filter(([path, value]) => value !== "none" || ofLabels.includes(path)),
+  );
 }

@@ -1,9 +1,12 @@
 import type { KubernetesObject } from "@revoada/workload/objects";
+import { planAccess } from "./access/access.ts";
+import { labelledHostPaths } from "./access/label-hosts.ts";
+import { readTraefikLabels } from "./access/traefik-labels.ts";
 import type { Context } from "./context.ts";
-import { ingressesOf, routesOf } from "./network/ingress.ts";
+import { ingressesOf } from "./network/ingress.ts";
 import { policyOf } from "./network/policies.ts";
 import { planPorts, withPortPlan } from "./network/port-plan.ts";
-import { loadBalancerOf, publicationsOf } from "./network/published.ts";
+import { loadBalancerOf } from "./network/published.ts";
 import { namingServicesOf } from "./network/service-names.ts";
 import { stableAddressesOf } from "./network/stable-addresses.ts";
 import { fileObjectsOf } from "./pod/file-objects.ts";
@@ -80,17 +83,22 @@ export function translate(input: ComposeProject, options: TranslateOptions = {})
   const history = { ...project, options, record, abandoned: new Map<string, string>() };
   const mounts = followEdits(history, readMounts(project));
   const volumes = mounts.filter(isLasting).map(({ volume }) => volume);
-  const settings = resolveSettings(project, options.flags ?? {}, record.flags, [
-    ...volumes,
-    ...namesForImages(history),
-  ]);
+  const traefik = readTraefikLabels(project);
+  const known = { ofLabels: labelledHostPaths(traefik), inactive: options.inactive };
+  const settings = resolveSettings(
+    project,
+    options.flags ?? {},
+    record.flags,
+    [...volumes, ...namesForImages(history)],
+    known,
+  );
   const context: Context = { ...history, settings };
 
   const earlierPlaces = new Map([...history.abandoned, ...record.places]);
   const storage = planStorage(context, mounts);
   const imports = withoutUntouchedVolumes(context, storage, earlierPlaces);
-  const routes = routesOf(context);
-  const publications = publicationsOf(context, routes);
+  const access = planAccess(context, traefik);
+  const { routes, publications } = access;
   const portPlan = planPorts(context, storage, publications);
   const { clientAddress } = portPlan;
   const owners = [...project.services.values()].filter((service) => podOwnerOf(project, service) === service);
@@ -100,11 +108,12 @@ export function translate(input: ComposeProject, options: TranslateOptions = {})
     { apiVersion: "v1", kind: "Namespace", metadata: { name: namespace, labels: labelsOf(project) } },
     ...storage.objects,
     recordObject(project, record),
+    ...access.objects,
     ...owners.flatMap((owner) => policyOf(context, owner, publications, routes) ?? []),
     ...namingServicesOf(project, named),
     ...named.flatMap((owner) => stableAddressesOf(project, owner)),
-    ...loadBalancerOf(context, publications, clientAddress !== undefined),
-    ...ingressesOf(context, routes),
+    ...loadBalancerOf(context, publications, clientAddress !== undefined, access.record.portNetworks),
+    ...ingressesOf(context, routes, access.record),
     ...workloadsOf(context, owners, storage).map((object) => asStored(withPortPlan(object, portPlan))),
   ]);
   const services = Array.from(project.services.values(), (service) => describe(context, service));

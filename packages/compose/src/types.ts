@@ -46,6 +46,12 @@ export interface Flags {
   readonly host?: readonly string[] | undefined;
   /** `SERVICE=PATH` or `SERVICE=off`: what the checks of its hosts ask for. */
   readonly check?: readonly string[] | undefined;
+  /** `[SERVICE=]USER:HASH`, with a hash as htpasswd writes it. Here and in `allow`, `none` removes the flag and consents to the loss of that guard. */
+  readonly login?: readonly string[] | undefined;
+  /** `[SERVICE=]NETWORK,…`: who may visit, such as `lan` or `100.64.0.0/10`. */
+  readonly allow?: readonly string[] | undefined;
+  /** Services that anybody may visit, whatever their labels or the project's settings say. */
+  readonly public?: readonly string[] | undefined;
   readonly size?: string | undefined;
   readonly maxLoss?: string | undefined;
   /** `true` keeps a history of the data on a single machine. `maxLoss` includes one. */
@@ -85,6 +91,18 @@ export interface DeployedService {
   readonly places: ReadonlyMap<string, string>;
 }
 
+/** What the cluster knows of who may visit. */
+export interface AccessFacts {
+  /** The ConfigMaps `revoada-access` of all namespaces that the caller may read. */
+  readonly records: readonly KubernetesObject[];
+  /** The project's Ingresses and Services. */
+  readonly live: readonly KubernetesObject[];
+  /** The networks that `lan` stands for. Absent if the caller may not list the nodes. */
+  readonly lan?: readonly string[] | undefined;
+  /** The name of Traefik's IngressClass. Default: `traefik`. */
+  readonly ingressClass?: string | undefined;
+}
+
 /** What the cluster has now. */
 export interface ClusterFacts {
   /** The ConfigMap {@link recordName} of the project's namespace, if it exists. */
@@ -97,6 +115,8 @@ export interface ClusterFacts {
   readonly services?: readonly DeployedService[] | undefined;
   /** For each of {@link Needs.paths}. Without it, a renamed directory is refused instead of followed. */
   readonly directories?: ReadonlyMap<string, LocalDirectory> | undefined;
+  /** Without it, the flags `login`, `allow` and `public` of earlier runs are not known. */
+  readonly access?: AccessFacts | undefined;
 }
 
 /** The inputs of {@link translate} besides the project. */
@@ -226,6 +246,8 @@ export interface ClientAddressPlan {
   readonly isPromised: boolean;
   /** Whether a claim or a setting keeps their pods on one machine through updates. */
   readonly isTied: boolean;
+  /** True if a port is for mail, so that the project must not run without. */
+  readonly isRequired?: boolean;
 }
 
 /** The result of {@link translate}. */

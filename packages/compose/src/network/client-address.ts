@@ -5,7 +5,7 @@
 import type { Context } from "../context.ts";
 import type { Service } from "../project.ts";
 import type { Storage } from "../storage/storage.ts";
-import type { ClientAddressPlan } from "../types.ts";
+import type { ClientAddressPlan, PublishedPort } from "../types.ts";
 import { areTogether, isTied } from "./together.ts";
 
 const setting = "keep-client-address";
@@ -23,8 +23,19 @@ export const obstacles: Readonly<Record<"shared" | "no-pool" | "public", string>
   public: `visitors may come in at another machine than the one that runs the services. Put them on one with a public address with --node NODE, then set x-revoada.${setting}: true`,
 };
 
+/** A mail server relays for private addresses, and bans by address. */
+const mailPorts = new Set([25, 110, 143, 465, 587, 993, 995]);
+
+export function isForMail({ protocol, published, target }: Omit<PublishedPort, "service">): boolean {
+  return protocol === "TCP" && (mailPorts.has(published) || mailPorts.has(target));
+}
+
 export function unseenClients(why: string): string {
-  return `see a private address instead of each client's, which a mail server would trust: ${why}`;
+  return `see a private address instead of each client's: ${why}`;
+}
+
+export function unseenByMail(why: string): string {
+  return `those for mail would see a private address instead of each client's, which a mail server trusts: ${why}`;
 }
 
 function whyUnwanted(state: string | undefined): string | undefined {
@@ -38,21 +49,31 @@ export function planClientAddress(
   context: Context,
   storage: Storage,
   owners: readonly Service[],
+  isRequired: boolean,
 ): ClientAddressPlan | undefined {
   const { settings, record, report } = context;
   const state = record.network.get(clientAddressKey);
   const asked = settings.get(setting);
+  if (asked === "false" && isRequired)
+    return report.refuse("ports", unseenByMail(`remove x-revoada.${setting}: false`));
   if (asked === "false" && state === "kept") record.network.set(clientAddressKey, "wanted");
   if (asked === "false" || owners.length === 0) return undefined;
   const isPromised = asked === "true" || state === "kept";
   const unwanted = isPromised ? undefined : whyUnwanted(state);
+  if (unwanted !== undefined && isRequired)
+    return report.refuse("ports", unseenByMail(unwanted.replace(", or to false to end this warning", "")));
   if (unwanted !== undefined) return report.warn("ports", unseenClients(unwanted));
   if (!areTogether(context, storage, owners)) {
     const names = owners.map(({ name }) => name).join(", ");
     const why = `${names} may run on different machines. Put them on one with --node NODE`;
+    if (isRequired) return report.refuse("ports", unseenByMail(why));
     if (!isPromised) return report.warn("ports", unseenClients(why));
     return report.refuse("ports", `would not see clients' addresses: ${why}, or set x-revoada.${setting}: false`);
   }
   record.network.set(clientAddressKey, "kept");
-  return { isPromised, isTied: owners.some((owner) => isTied(context, storage, owner)) };
+  return {
+    isPromised,
+    isTied: owners.some((owner) => isTied(context, storage, owner)),
+    ...(isRequired && { isRequired }),
+  };
 }

@@ -1,14 +1,18 @@
 import type { KubernetesObject } from "@revoada/workload/objects";
+import { type AccessRecord, openEntry, traefikClass, withGuard } from "@revoada/workload/unstable/guards";
+import type { TraefikLabels } from "../access/traefik-labels.ts";
 import type { Context } from "../context.ts";
-import { certificateName } from "../names.ts";
+import { certificateName, serviceLabelValue } from "../names.ts";
 import { labelsOf, metadataOf, podOwnerOf, type Service } from "../project.ts";
-import { portsOf } from "./ports.ts";
+import { type Port, portsOf } from "./ports.ts";
 
 export interface Route {
   readonly service: Service;
   readonly host: string;
   /** The container's port, which speaks plain HTTP. */
   readonly port: number;
+  /** True if only a label names the host. */
+  readonly isOfLabel?: boolean;
 }
 
 /** SSH, mail, DNS, TLS and databases. */
@@ -16,34 +20,52 @@ const otherProtocols = new Set([
   22, 25, 53, 110, 143, 443, 465, 587, 853, 993, 995, 2222, 3306, 5432, 6379, 8443, 9443,
 ]);
 
-function httpPortOf(service: Service, host: string, asked: number | undefined): number | undefined {
-  const { fields, name } = service;
-  const ports = portsOf(service).filter(({ protocol }) => protocol === "TCP");
-  const exposed = fields
+export const speaksOtherProtocol = (port: number): boolean => otherProtocols.has(port);
+
+const tcpPortsOf = (service: Service): readonly Port[] => portsOf(service).filter(({ protocol }) => protocol === "TCP");
+
+function knownPortsOf(service: Service): readonly number[] {
+  const exposed = service.fields
     .texts("expose")
     .flatMap((text) => (/^\d+(\/tcp)?$/.test(text) ? Number.parseInt(text, 10) : []));
-  const known = [...new Set([...ports.map(({ target }) => target), ...exposed])];
+  return [...new Set([...tcpPortsOf(service).map(({ target }) => target), ...exposed])];
+}
+
+/** Undefined unless `ports` and `expose` leave one choice. */
+export function defaultHttpPort(service: Service): number | undefined {
+  const known = knownPortsOf(service);
+  const candidates = known.includes(80) ? [80] : known.filter((port) => !speaksOtherProtocol(port));
+  return candidates.length === 1 ? candidates[0] : undefined;
+}
+
+function httpPortOf(service: Service, host: string, asked: number | undefined): number | undefined {
+  const { fields, name } = service;
+  const known = knownPortsOf(service);
   if (asked !== undefined) {
-    const meant = known.includes(asked) ? undefined : ports.find(({ first }) => first === asked);
+    const meant = known.includes(asked) ? undefined : tcpPortsOf(service).find(({ first }) => first === asked);
     meant?.fields.warn("", `${host} leads to port ${asked} of the container; did you mean ${meant.target}?`);
     return asked;
   }
-  const candidates = known.includes(80) ? [80] : known.filter((port) => !otherProtocols.has(port));
-  if (candidates.length === 1) return candidates[0];
   const found = known.length === 0 ? "names no TCP port" : `has the ports ${known.join(", ")}`;
-  return fields.refuse("", `${found}; say which speaks plain HTTP with --host ${name}:PORT=${host}`);
+  return (
+    defaultHttpPort(service) ??
+    fields.refuse("", `${found}; say which speaks plain HTTP with --host ${name}:PORT=${host}`)
+  );
 }
 
-export function routesOf({ services, settings, report }: Context): readonly Route[] {
+/** Those of the setting `host`.  */
+export function routesOf({ services, settings, report }: Context, { routers }: TraefikLabels): readonly Route[] {
   const routes = new Map<string, Route>();
   for (const service of services.values()) {
     const hosts = settings.get(`services.${service.name}.host`)?.toLowerCase();
-    for (const key of ["tls-secret", "check"])
-      if (hosts === undefined && settings.has(`services.${service.name}.${key}`))
-        service.fields.warn(`x-revoada.${key}`, "has no effect without a host");
-    for (const text of new Set(hosts?.split(","))) {
+    const labelled = new Set(
+      routers.flatMap((one) => (one.owner === service && one.speaksHttp ? (one.port ?? []) : [])),
+    );
+    // Earlier releases did not read the labels, and their choice stays.
+    const [ofLabel] = labelled.size === 1 && defaultHttpPort(service) === undefined ? labelled : [];
+    for (const text of new Set(hosts === "none" ? [] : hosts?.split(","))) {
       const [host = "", asked] = text.split(":");
-      const port = httpPortOf(service, host, asked === undefined ? undefined : Number(asked));
+      const port = httpPortOf(service, host, asked === undefined ? ofLabel : Number(asked));
       const other = routes.get(host)?.service.name;
       if (other !== undefined)
         report.refuse("host", `both ${other} and ${service.name} have ${host}; remove one with --host SERVICE=none`);
@@ -53,7 +75,13 @@ export function routesOf({ services, settings, report }: Context): readonly Rout
   return [...routes.values()];
 }
 
-function objectsOf(context: Context, service: Service, routes: readonly Route[]): readonly KubernetesObject[] {
+function objectsOf(
+  context: Context,
+  service: Service,
+  routes: readonly Route[],
+  access: AccessRecord,
+): readonly KubernetesObject[] {
+  const { guard, annotations: ofOwner } = access.services[serviceLabelValue(service.name)] ?? openEntry;
   const name = `revoada-http-${service.objectName}`;
   const ports = [...new Set(routes.map(({ port }) => port))];
   const backend = {
@@ -71,6 +99,7 @@ function objectsOf(context: Context, service: Service, routes: readonly Route[])
     // Plain HTTP is then redirected.
     "traefik.ingress.kubernetes.io/router.entrypoints": "websecure",
     ...(ownSecret === undefined && { "kubernetes.io/tls-acme": "true" }),
+    ...ofOwner,
     ...(check !== undefined && { "apps.revoada.dev/check": check }),
   };
   const ingress = {
@@ -78,6 +107,8 @@ function objectsOf(context: Context, service: Service, routes: readonly Route[])
     kind: "Ingress",
     metadata: { ...metadataOf(context, service.objectName, service), annotations },
     spec: {
+      // Another controller would ignore the guard.
+      ...(guard.length > 0 && { ingressClassName: context.options.cluster?.access?.ingressClass ?? traefikClass }),
       // One certificate for each host, so that a host that fails does not hold up the others.
       tls: routes.map(({ host }) => ({ hosts: [host], secretName: ownSecret ?? certificateName(host) })),
       rules: routes.map(({ host, port }) => ({
@@ -86,10 +117,18 @@ function objectsOf(context: Context, service: Service, routes: readonly Route[])
       })),
     },
   };
-  return [backend, ingress];
+  return [withGuard(backend, guard), ingress];
 }
 
-export function ingressesOf(context: Context, routes: readonly Route[]): readonly KubernetesObject[] {
+export function ingressesOf(
+  context: Context,
+  routes: readonly Route[],
+  access: AccessRecord,
+): readonly KubernetesObject[] {
   const byService = Map.groupBy(routes, ({ service }) => service);
-  return [...byService].flatMap(([service, own]) => objectsOf(context, service, own));
+  for (const service of context.services.values())
+    for (const key of ["tls-secret", "check"])
+      if (!byService.has(service) && context.settings.has(`services.${service.name}.${key}`))
+        service.fields.warn(`x-revoada.${key}`, "has no effect without a host");
+  return [...byService].flatMap(([service, own]) => objectsOf(context, service, own, access));
 }

@@ -4,7 +4,7 @@ import type { Context } from "../context.ts";
 import { startsFirst } from "../project.ts";
 import type { Storage } from "../storage/storage.ts";
 import type { ClientAddressPlan } from "../types.ts";
-import { clientAddressKey, planClientAddress } from "./client-address.ts";
+import { clientAddressKey, isForMail, planClientAddress } from "./client-address.ts";
 import { type LoopbackPorts, loopbackPortsKey, planLoopbackPorts, withLoopbackPorts } from "./loopback-ports.ts";
 import type { Publication } from "./published.ts";
 import { canGather, gathered, ownersOf } from "./together.ts";
@@ -25,7 +25,7 @@ export function planPorts(context: Context, storage: Storage, publications: read
     context,
     publications.map(({ service }) => service),
   );
-  const clientAddress = planClientAddress(context, storage, publishers);
+  const clientAddress = planClientAddress(context, storage, publishers, publications.some(isForMail));
   const loopback = planLoopbackPorts(context, storage);
   // The address has to stay where it is while two pods of one service overlap.
   const hasSeveralPods = publishers.length > 1 || publishers.some(startsFirst);

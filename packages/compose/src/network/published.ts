@@ -32,8 +32,14 @@ function isPublished(context: Context, port: Port, routes: readonly Route[]): bo
   return own.length === 0;
 }
 
-export function publicationsOf(context: Context, routes: readonly Route[]): readonly Publication[] {
-  const ports = [...context.services.values()].flatMap(portsOf).filter((port) => isPublished(context, port, routes));
+export function publicationsOf(
+  context: Context,
+  routes: readonly Route[],
+  isAllowed: (port: Port) => boolean,
+): readonly Publication[] {
+  const ports = [...context.services.values()]
+    .flatMap(portsOf)
+    .filter((port) => isPublished(context, port, routes) && isAllowed(port));
   if (ports.length > maxPorts) {
     context.report.refuse(
       "ports",
@@ -59,6 +65,7 @@ export function loadBalancerOf(
   context: Context,
   ports: readonly Publication[],
   seesClients: boolean,
+  loadBalancerSourceRanges: readonly string[],
 ): readonly KubernetesService[] {
   const { settings, report } = context;
   const [service, ...others] = new Set(ports.map((port) => port.service));
@@ -76,7 +83,7 @@ export function loadBalancerOf(
     selector: labelsOf(context, others.length === 0 ? service : undefined),
     externalTrafficPolicy: seesClients ? "Local" : "Cluster",
     allocateLoadBalancerNodePorts: false,
-    ...compact({ loadBalancerIP: settings.get("address") }),
+    ...compact({ loadBalancerIP: settings.get("address"), loadBalancerSourceRanges }),
     ports: ports.map((port) => {
       const { protocol, published } = port;
       return { name: `${protocol.toLowerCase()}-${published}`, protocol, port: published, targetPort: portName(port) };

@@ -61,6 +61,11 @@ function readNames(project: Project): readonly Name[] {
   return names;
 }
 
+/** The service in whose pod the one with this name or alias runs. */
+export function serviceNamed(project: Project, name: string): Service | undefined {
+  return readNames(project).find((one) => one.name === name)?.owner;
+}
+
 /** For pods outside the project's networks, to which a name means one service: the first that has it. */
 function aliasesOf(owner: Service, names: readonly Name[]): readonly string[] {
   const holders = [...Map.groupBy(names, ({ name }) => name)];

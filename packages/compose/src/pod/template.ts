@@ -24,8 +24,10 @@ function isAnnotationKey(key: string): boolean {
 function* annotationsOf({ fields, name }: Service): Generator<readonly [string, string]> {
   for (const section of ["labels", "annotations"]) {
     for (const [key, value] of fields.pairs(section)) {
-      if (/^(traefik\.|caddy)/.test(key))
-        fields.warn(section, `those for a proxy have no effect: use --host ${name}=HOST`);
+      const isForProxy = /^(traefik\.|caddy)/.test(key);
+      // Those give hosts and guards.
+      if (isForProxy && section === "labels") continue;
+      if (isForProxy) fields.warn(section, `those for a proxy have no effect: use --host ${name}=HOST`);
       else if (isAnnotationKey(key)) yield [key, value];
       else fields.warn(section, `${key} is left out: an annotation cannot have this name`);
     }

@@ -4,6 +4,7 @@ import { FabricError } from "@revoada/fabric";
 import { certificatesOf, type CertificateStatus } from "@revoada/https";
 import { type Condition, conditionOf, type KubernetesObject, type Node } from "@revoada/workload/objects";
 import { publishedName } from "../../names.ts";
+import { isForMail } from "../../network/client-address.ts";
 import type { Translation } from "../../types.ts";
 import { note, warn } from "../caller.ts";
 import { keyOf, type ProjectApi } from "../project-api.ts";
@@ -31,6 +32,7 @@ export interface Exposed extends KubernetesObject {
       readonly targetPort?: number | string;
     }[];
     readonly externalTrafficPolicy?: string;
+    readonly loadBalancerSourceRanges?: readonly string[];
     readonly rules?: readonly Rule[];
   };
   readonly status?: {
@@ -56,17 +58,22 @@ export function seesClients(service: Exposed | undefined): boolean {
   return service?.spec?.externalTrafficPolicy === "Local";
 }
 
-function withRemedy(why: string, nodes: readonly Node[]): string {
+function withRemedy(why: string, nodes: readonly Node[], { ports }: Pick<Translation, "ports">): string {
+  const mayHide = !ports.some(isForMail);
   if (why.includes("externalTrafficPolicy"))
-    return `${why}. For that, pass --node with such a machine, or set x-revoada.keep-client-address: false`;
+    return `${why}. For that, pass --node with such a machine${mayHide ? ", or set x-revoada.keep-client-address: false" : ""}`;
   // These name the machines that visitors need, or the setting that they lack.
   if (why.includes("visitors")) return why;
   const sharing = ". To share that one, set x-revoada.keep-client-address: false";
-  return `${why}. ${adviceFor(nodes).taken}${why.includes("already follows") ? sharing : ""}`;
+  return `${why}. ${adviceFor(nodes).taken}${mayHide && why.includes("already follows") ? sharing : ""}`;
 }
 
 /** A dry run assigns no address, so this writes changed ports, and takes them back if they get none. Rejects with `COMPOSE_REFUSED`. */
-export async function publishPorts(api: ProjectApi, { objects }: Translation, nodes: readonly Node[]): Promise<void> {
+export async function publishPorts(
+  api: ProjectApi,
+  { objects, ports }: Translation,
+  nodes: readonly Node[],
+): Promise<void> {
   const wanted: Exposed | undefined = objects.find((object) => keyOf(object) === `Service ${publishedName}`);
   if (wanted === undefined) return;
   const read = () => api.get<Exposed>("Service", publishedName);
@@ -83,11 +90,11 @@ export async function publishPorts(api: ProjectApi, { objects }: Translation, no
   else {
     // Only our own fields: a later apply would remove any others, such as the cluster IP.
     const own = Object.entries(before.spec).filter(
-      ([name]) => name === "loadBalancerIP" || name in (wanted.spec ?? {}),
+      ([name]) => ["loadBalancerIP", "loadBalancerSourceRanges"].includes(name) || name in (wanted.spec ?? {}),
     );
     await api.apply({ ...wanted, spec: Object.fromEntries(own) });
   }
-  throw refusal(`the published ports get no address: ${withRemedy(why, nodes)}`);
+  throw refusal(`the published ports get no address: ${withRemedy(why, nodes, { ports })}`);
 }
 
 /** The address of the published ports, if there are any. Rejects with `COMPOSE_NO_ADDRESS`. */
@@ -106,7 +113,7 @@ export async function awaitAddress(
     const why = whyUnserved(service) ?? "no load balancer has assigned one";
     throw new FabricError(
       "COMPOSE_NO_ADDRESS",
-      `the services run, but their ports have no address: ${withRemedy(why, nodes)}`,
+      `the services run, but their ports have no address: ${withRemedy(why, nodes, { ports })}`,
     );
   }
   const advice = adviceFor(nodes, addressesOf(service));

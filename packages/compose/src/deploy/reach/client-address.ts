@@ -3,11 +3,12 @@ import { isFabricError } from "@revoada/fabric";
 import { apiAddressReason, entrancesOf } from "@revoada/workload/conventions";
 import { type Condition, conditionOf, type Event, type KubernetesObject, type Node } from "@revoada/workload/objects";
 import { publishedName } from "../../names.ts";
-import { clientAddressKey, obstacles, unseenClients } from "../../network/client-address.ts";
+import { clientAddressKey, obstacles, unseenByMail, unseenClients } from "../../network/client-address.ts";
 import { withNetworkEntry } from "../../record.ts";
 import type { Translation } from "../../types.ts";
 import { warn } from "../caller.ts";
 import { keyOf, type ProjectApi, unlessForbidden } from "../project-api.ts";
+import { refusal } from "../refusal.ts";
 import { isRecordObject } from "../removal.ts";
 import { membersOf, readRunning } from "../workloads.ts";
 import { addressesOf, type Exposed, publishPorts, seesClients } from "./addresses.ts";
@@ -49,25 +50,37 @@ function mustNotFollow(
   return hasInnerMachines(nodes) || (addressesOf(service).length > 1 && clientAddress?.isTied !== true);
 }
 
-/** As {@link publishPorts}. Ports that have never seen their clients do without them rather than without a good address. */
+function obstacleOf(live: Exposed | undefined, nodes: readonly Node[]): keyof typeof obstacles {
+  if (floatingOf(live) !== undefined) return "shared";
+  return needsDnsRecords(nodes, addressesOf(live)) ? "public" : "no-pool";
+}
+
+/** As {@link publishPorts}. Ports that have never seen their clients do without them rather than without a good address, unless one is for mail. */
 export async function publish(api: ProjectApi, translation: Translation, nodes: readonly Node[]): Promise<void> {
   if (translation.clientAddress?.isPromised !== false) return publishPorts(api, translation, nodes);
   const plain = { ...translation, objects: translation.objects.map(masqueraded) };
+  const { isRequired = false } = translation.clientAddress;
   const before = await readPublished(api);
   const mayTakeApis = nodes.length === 1 && translation.urls.length === 0;
   if (before !== undefined) {
     // If it already sees them, an `up` has failed after this step.
     const staysPlain = mustNotFollow(before, translation, mayTakeApis && seesClients(before), nodes);
+    if (staysPlain && isRequired) throw refusal(`ports: ${unseenByMail(obstacles[obstacleOf(before, nodes)])}`);
     return publishPorts(api, staysPlain ? plain : translation, nodes);
   }
   try {
     await publishPorts(api, translation, nodes);
   } catch (error) {
     // The ports may still fit on an address that follows other pods. If not, this is refused too.
-    if (!isFabricError(error, "COMPOSE_REFUSED")) throw error;
+    if (!isFabricError(error, "COMPOSE_REFUSED") || isRequired) throw error;
     return publishPorts(api, plain, nodes);
   }
-  if (!mustNotFollow(await readPublished(api), translation, mayTakeApis, nodes)) return;
+  const live = await readPublished(api);
+  if (live === undefined || !mustNotFollow(live, translation, mayTakeApis, nodes)) return;
+  if (isRequired) {
+    await api.delete(live);
+    throw refusal(`ports: ${unseenByMail(obstacles[obstacleOf(live, nodes)])}`);
+  }
   for (const service of plain.objects.filter(isPublished)) await api.apply(service);
 }
 
@@ -89,8 +102,7 @@ export async function asPublished(
   // This command leaves out the services that have ports, so nothing is promised yet.
   if (live === undefined) return withState(translation, "wanted");
   if (seesClients(live)) return translation;
-  const withoutPool = needsDnsRecords(nodes, addressesOf(live)) ? "public" : "no-pool";
-  const obstacle = floatingOf(live) === undefined ? withoutPool : "shared";
+  const obstacle = obstacleOf(live, nodes);
   warn(api.caller, `ports: ${unseenClients(obstacles[obstacle])}`);
   return withState({ ...translation, objects: translation.objects.map(masqueraded) }, obstacle);
 }

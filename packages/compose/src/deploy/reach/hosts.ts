@@ -1,5 +1,5 @@
 /** Whether a project's hosts answer. Without a health check a pod is ready before its program listens, and the ingress controller follows later still. */
-import { type Answer, answerOf, checkAnnotation, isPlainPath } from "@revoada/apps/unstable/visit";
+import { type Answer, answerOf, checkAnnotation, guardIn, isPlainPath } from "@revoada/apps/unstable/visit";
 import { FabricError, isFabricError } from "@revoada/fabric";
 import { Progress } from "../caller.ts";
 import type { ProjectApi } from "../project-api.ts";
@@ -93,7 +93,12 @@ async function visit(
   }
   const needsCertificate = gaps.https === undefined || !asksForCertificate(ingress);
   const { program, path = "/" } = route;
-  const target = { port: httpsPort, host: route.host.replace("*", "any"), path, program, needsCertificate, own };
+  const backend = await api.get("Service", route.service);
+  const guard = guardIn(
+    (name) => ingress.metadata.annotations?.[name],
+    (name) => backend?.metadata.annotations?.[name],
+  );
+  const target = { guard, port: httpsPort, host: route.host.replace("*", "any"), path, program, needsCertificate, own };
   const visits = await Promise.all(addresses.map((address) => visitHost({ ...target, address }, api.caller.signal)));
   const unanswered = visits.filter((one) => one.type !== "answers");
   // Without a floating address each master has its own, and one may be down.

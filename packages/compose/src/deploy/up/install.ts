@@ -7,6 +7,7 @@ import { markedAsImport } from "../data/unfinished-import.ts";
 import { type FollowedUpdate, updateFollowed } from "../followed/update.ts";
 import { writeRecord } from "../identity/leave-marks.ts";
 import type { ProjectApi } from "../project-api.ts";
+import { installAccess, pruneAccess } from "../reach/access-objects.ts";
 import { checkHosts, moveHosts } from "../reach/host-owners.ts";
 import { awaitStopped, isRecordObject, stopServices } from "../removal.ts";
 import { stateOfService } from "../service-state.ts";
@@ -37,6 +38,7 @@ export async function install(
     }
     return result;
   });
+  await installAccess(api, translation, found.access);
   // A renamed service must not run twice on its data. A completed Job stays for now if old pods need it to restart.
   const isNeeded = (one: Running): boolean =>
     isJob(one.workload) && stateOfService(one).phase === "ready" && found.running.some((by) => dependsOn(by, one));
@@ -48,6 +50,7 @@ export async function install(
   await awaitStopped(api, await ownerlessPods(api));
   for (const object of objects)
     if (object.kind !== "PersistentVolumeClaim" && !isRecordObject(object)) await api.apply(object);
+  await pruneAccess(api, found.access);
   await moveHosts(api, moves);
   return update;
 }

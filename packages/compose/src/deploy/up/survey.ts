@@ -17,6 +17,8 @@ import type { ComposeProgram } from "../local/compose-program.ts";
 import type { LocalData } from "../local/local-data.ts";
 import { translateProject, withScheduledJobs } from "../local/translation.ts";
 import { keyOf, type ProjectApi, unlessForbidden } from "../project-api.ts";
+import { isAccessObject, planAccessObjects, type PlannedAccess, readAccess } from "../reach/access-objects.ts";
+import { checkGuards } from "../reach/guards.ts";
 import { checkLoopbackPorts } from "../reach/loopback-ports.ts";
 import { readRunning, type Running } from "../workloads.ts";
 import { checkLocalData, checkOwnDirectory, inactiveServices } from "./data-identity.ts";
@@ -36,8 +38,9 @@ import { belongsTo, checkOrphans, withoutUntouched } from "./untouched.ts";
 
 /** What the checks have found. */
 export interface Survey extends Selection {
-  /** Without the objects of `untouched`. */
+  /** Without the objects of `untouched`, and those of `access`. */
   readonly translation: Translation;
+  readonly access: PlannedAccess;
   /** With only the services of the enabled profiles. */
   readonly given: ComposeProject;
   readonly claims: readonly KubernetesObject[];
@@ -65,6 +68,14 @@ export function obsoleteOf({ translation, untouched, running }: Survey): readonl
   return running.filter(({ workload }) => !wanted.has(keyOf(workload)) && !belongsTo(untouched, workload));
 }
 
+function checkAgainstNodes(api: ProjectApi, translation: Translation, nodes: readonly Node[]): void {
+  checkNodes(api, translation, nodes);
+  checkRestartPolicies(translation, nodes);
+  checkStableAddresses(translation, nodes);
+  checkNewerKeys(translation, nodes);
+  warnOfOlderNames(api.caller, nodes);
+}
+
 /** Reads and checks, and changes nothing. */
 export async function survey(
   api: ProjectApi,
@@ -86,7 +97,9 @@ export async function survey(
   const { project, untouched } = selection;
   const inactive = await inactiveServices(program, project, record);
   const directories = await localDirectoriesOf(record, project);
+  const foundAccess = await readAccess(api, nodes);
   const facts = {
+    access: foundAccess,
     record,
     claims,
     directories,
@@ -99,12 +112,12 @@ export async function survey(
   const whole = withScheduledJobs(await translateProject(api.caller, program, project, inputs));
   const selected = await withoutUntouched(api, whole, untouched, running);
   const followed = await inspectFollowed(api.caller, selected, running);
-  const translation = withVersions(selected, followed);
-  if (nodes !== undefined) checkNodes(api, translation, nodes);
-  if (nodes !== undefined) checkRestartPolicies(translation, nodes);
-  if (nodes !== undefined) checkStableAddresses(translation, nodes);
-  if (nodes !== undefined) checkNewerKeys(translation, nodes);
-  if (nodes !== undefined) warnOfOlderNames(api.caller, nodes);
+  const translation = withVersions(
+    { ...selected, objects: selected.objects.filter((one) => !isAccessObject(one)) },
+    followed,
+  );
+  if (nodes !== undefined) checkAgainstNodes(api, translation, nodes);
+  await checkGuards(api, translation, nodes, foundAccess.classes);
   checkOrphans(translation, untouched, running);
   if (!removesOrphans && !options.adopts && !flags?.rename) checkSameApp(translation, running);
   await checkLocalData(api, project, translation, { ...facts, wasRolledBack }, options);
@@ -121,6 +134,7 @@ export async function survey(
     given,
     claims,
     translation,
+    access: await planAccessObjects(api, selected, foundAccess),
     hasNamespace,
     running,
     nodes: nodes ?? [],

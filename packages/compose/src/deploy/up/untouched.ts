@@ -39,7 +39,11 @@ function mergedPorts(
   const all = [...newPorts, ...keptPorts];
   const position = ({ name }: ServicePort): number => wanted.spec?.ports?.findIndex((one) => one.name === name) ?? 0;
   const ports = all.toSorted((one, other) => position(one) - position(other));
-  return { ...wanted, spec: { ...wanted.spec, selector: Object.fromEntries(selector), ports } };
+  // The ports that stay keep their allow list.
+  const ranges =
+    wanted.spec?.loadBalancerSourceRanges ?? (keptPorts.length > 0 ? live?.spec?.loadBalancerSourceRanges : undefined);
+  const spec = { ...wanted.spec, selector: Object.fromEntries(selector), ports };
+  return { ...wanted, spec: { ...spec, ...(ranges && { loadBalancerSourceRanges: ranges }) } };
 }
 
 /** What is left to write for the other services. */

@@ -1,0 +1,80 @@
+/** Finds the guards that are not in Traefik's HTTP routers. None of them is translated. */
+import type { Project, Service } from "../project.ts";
+import type { ForeignGuard } from "./steps.ts";
+import { labelsIn } from "./traefik-labels.ts";
+
+/** Caddy has many ways to turn a visitor away, and plugins add more. So every directive counts but these. */
+const harmlessOfCaddy = /^(reverse_proxy|tls|encode|header|request_header|request_body|log|email|acme_dns|acme_ca)$/;
+/** What the labels of other proxies and tunnels begin with. */
+const proxies =
+  /^(traefik|swag|com\.github\.(jwilder|nginx-proxy)|nginx|npm|bunkerweb|easyhaproxy|haproxy|com\.df|pangolin|proxy|godoxy|dockflare|cloudflare|tsdproxy|reproxy|zoraxy|pomerium)[._]/i;
+const ofAddresses = /(white|allow|black|deny|access)[-_]?list|(remote|client)[-_]?ip|network[-_]access|geo|cidr/i;
+const ofLogins =
+  /auth(?!or[s.]|or$)|oidc|sso\b|passw|users|access|middleware|plugin|verify[-_]client|tls\.options|\.remote$/i;
+/** These mean a guard under any prefix, but dashboards and monitors use them for the login that they send. */
+const ofAnyProxy =
+  /^(?!(homepage|kuma|glance|wud|diun)\.).*((basic|forward)[-_.]?auth|htpasswd|(white|allow)[-_]?list)/i;
+
+function guardIn(label: string, text: string = label): ForeignGuard {
+  return { what: `the label ${label}`, kind: ofAddresses.test(text) ? "allow" : "login" };
+}
+
+function caddyGuard(label: string, value: string): ForeignGuard | readonly [] {
+  const [, directive] = label.split(".").map((part) => part.replaceAll(/^\d+_|_\d+$/g, ""));
+  // A path in the site's address, or a matcher of the proxy, has kept visitors from the other paths.
+  const isPartial = directive === undefined ? /[^:/]\/[^/\s,]/.test(value) : /^(\/(?!\*\s)|@)/.test(value);
+  if (directive === undefined) return isPartial ? guardIn(label) : [];
+  if (directive === "redir" && !value.startsWith("@")) return [];
+  const isGuard = label.includes("client_auth") || (directive === "reverse_proxy" && isPartial);
+  return isGuard || !harmlessOfCaddy.test(directive) ? guardIn(label, `${label} ${value}`) : [];
+}
+
+function caddyGuards(labels: readonly (readonly [string, string])[]): readonly ForeignGuard[] {
+  const own = labels.filter(([label]) => /^caddy(_\d+)?(\.|$)/i.test(label));
+  const guards = own.flatMap(([label, value]) => caddyGuard(label.toLowerCase(), value));
+  // These only carry out what a matcher of addresses has found.
+  const isConsequence = ({ what }: ForeignGuard): boolean =>
+    /\.(\d+_)?(respond|abort|error|reverse_proxy)(_\d+)?$/.test(what);
+  const isByAddress = guards.some(({ kind }) => kind === "allow");
+  return isByAddress ? guards.filter((one) => one.kind === "allow" || !isConsequence(one)) : guards;
+}
+
+/** nginx-proxy reads variables, and files of its own container. */
+function nginxProxyGuards(project: Project, { fields }: Service): readonly ForeignGuard[] {
+  const variables = new Map(fields.pairs("environment"));
+  if (!variables.has("VIRTUAL_HOST") && !variables.has("VIRTUAL_HOST_MULTIPORTS")) return [];
+  const hasLogins = (service: Service): boolean =>
+    service.fields.list("volumes").some((mount) => mount.text("target")?.startsWith("/etc/nginx/htpasswd"));
+  const proxy = project.services.values().find(hasLogins);
+  const guards: ForeignGuard[] = [];
+  if (variables.get("NETWORK_ACCESS") === "internal") guards.push({ what: "NETWORK_ACCESS=internal", kind: "allow" });
+  if ((variables.get("VIRTUAL_PATH") ?? "/") !== "/") guards.push({ what: "VIRTUAL_PATH", kind: "login" });
+  if (proxy !== undefined) guards.push({ what: `the htpasswd files of ${proxy.name}`, kind: "login" });
+  return guards;
+}
+
+/** Those that a Traefik in the project puts in front of all its routers. */
+export function entryPointMiddlewares({ services }: Project): readonly string[] {
+  const settings = [...services.values()].flatMap(({ fields }) => [
+    ...fields.texts("command"),
+    ...fields.pairs("environment").map((pair) => pair.join("=")),
+  ]);
+  return settings.flatMap(
+    (text) => /^(?:--|traefik_)entrypoints[._].+[._]http[._]middlewares=(.+)/i.exec(text)?.[1] ?? [],
+  );
+}
+
+export function otherGuardsOf(project: Project, service: Service): readonly ForeignGuard[] {
+  const labels = labelsIn(project, service);
+  const isGuard = ([label, value]: readonly [string, string]): boolean => {
+    if (/^(caddy|traefik\.http\.)/i.test(label) || /^(false|no|off|none|bypass|)$/i.test(value)) return false;
+    // The owner chooses the name of a router.
+    const words = label.replace(/^(traefik\.(tcp|udp)\.\w+)\.[^.]+/i, "$1");
+    return ofAnyProxy.test(words) || (proxies.test(words) && (ofAddresses.test(words) || ofLogins.test(words)));
+  };
+  return [
+    ...caddyGuards(labels),
+    ...labels.filter(isGuard).map(([label]) => guardIn(label)),
+    ...nginxProxyGuards(project, service),
+  ];
+}
