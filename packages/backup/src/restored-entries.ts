@@ -1,4 +1,5 @@
 /** Rewrites a snapshot while it is restored, so that one commit switches resources, credentials and volumes together. */
+import { randomUUID } from "node:crypto";
 import type { FileHandle } from "node:fs/promises";
 import type { Catalog, RestoredEntry, RestoreOptions } from "@revoada/fabric";
 import { findResourceRef, privateKey, resourceRange } from "@revoada/fabric/objects";
@@ -6,15 +7,17 @@ import { compareBytes, mapAsync, toHex } from "@revoada/fabric/util";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import { type Adaptation, adaptedKinds } from "./core/adaptation.ts";
 import { projectRecordName } from "./core/compose-project.ts";
-import { kindOfRef, selectorOf } from "./core/kinds.ts";
+import { kindOf, kindOfRef, selectorOf } from "./core/kinds.ts";
 import { relocatedKinds } from "./core/relocation.ts";
 import type { BackupState } from "./core/types.ts";
+import { accessKinds, concernsAccess, keptAccess } from "./kept-access.ts";
 import { chunksOf } from "./scratch.ts";
 import { scanSnapshot } from "./snapshot-scan.ts";
 import { backupOwner, decodeState, stateKey } from "./store.ts";
 import { entryOf, objectIn, readEntries } from "./stored-entries.ts";
 
-const changedKinds = new Set([...adaptedKinds, ...relocatedKinds]);
+const changedKinds = new Set([...adaptedKinds, ...relocatedKinds, "networking.k8s.io/Ingress"]);
+const ofAccess = new Set(accessKinds);
 const backupStateKey = privateKey(backupOwner, stateKey);
 export const contentRange: Readonly<Record<"start" | "end", Uint8Array>> = {
   start: privateKey("content", Uint8Array.of()),
@@ -24,6 +27,8 @@ export const contentRange: Readonly<Record<"start" | "end", Uint8Array>> = {
 /** What must be known of all of a snapshot before its first entry is rewritten. */
 export interface Survey {
   readonly saved: readonly KubernetesObject[];
+  /** What says who could visit its Compose projects. */
+  readonly access: readonly KubernetesObject[];
   /** The keys that record its images and files. */
   readonly contentKeys: ReadonlySet<string>;
   readonly backupState: BackupState;
@@ -55,18 +60,21 @@ export async function survey(
 ): Promise<Survey> {
   const wanted = new Set(kinds);
   const saved: KubernetesObject[] = [];
+  const access: KubernetesObject[] = [];
   const contentKeys = new Set<string>();
   let stateEntry: { readonly value: Uint8Array } | undefined;
   const visit = (entry: RestoredEntry): void => {
     const object = objectAmong(wanted, entry);
     if (object !== undefined) saved.push(object);
+    const published = object ?? objectAmong(ofAccess, entry);
+    if (published !== undefined && ofAccess.has(kindOf(published)) && concernsAccess(published)) access.push(published);
     if (isWithin(contentRange, entry.key)) contentKeys.add(contentKeyOf(entry.key));
     if (compareBytes(entry.key, backupStateKey) === 0) stateEntry = { value: Buffer.from(entry.value) };
   };
   const copied = mapAsync(chunks, (chunk) => file.appendFile(chunk).then(() => chunk));
   await scanSnapshot(catalog, copied, visit, signal);
   const backupState = decodeState(stateEntry);
-  return { saved, contentKeys, backupState, chunks: mapAsync(chunksOf(file), (chunk) => Buffer.from(chunk)) };
+  return { saved, access, contentKeys, backupState, chunks: mapAsync(chunksOf(file), (chunk) => Buffer.from(chunk)) };
 }
 
 /** The cluster's objects that an adaptation needs. One with a lease would lose it in the restore, and never end. */
@@ -96,14 +104,19 @@ export async function restoreTransform(
   { kept, keptEntries, change, drops }: Rewriting,
 ): Promise<NonNullable<RestoreOptions["transform"]>> {
   const byKey = (one: RestoredEntry, other: RestoredEntry): number => compareBytes(one.key, other.key);
-  const own = [...kept.map((one) => entryOf(one)), ...keptEntries, ...(await laterContent(catalog, surveyed))].toSorted(
-    byKey,
-  );
+  const access = await keptAccess(catalog, surveyed.access, randomUUID);
+  const own = [
+    ...kept.map((one) => entryOf(one)),
+    ...keptEntries,
+    ...access.entries,
+    ...(await laterContent(catalog, surveyed)),
+  ].toSorted(byKey);
   const restored = (entry: RestoredEntry): readonly RestoredEntry[] => {
     // Of all ConfigMaps, only the record of a Compose project can change.
     const isRecord = findResourceRef(entry.key)?.name === projectRecordName;
     const before = isRecord ? objectIn(entry) : objectAmong(changedKinds, entry);
-    const after = before && change(before);
+    const changed = before && change(before);
+    const after = changed && access.change(changed);
     if (after === before) return [entry];
     return after === undefined ? [] : [entryOf(after, entry)];
   };

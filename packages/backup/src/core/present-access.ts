@@ -1,0 +1,169 @@
+/** Who may visit a Compose project does not go back in time with it. Saved Ingresses and Services get the guards that the project has now. */
+import type { ConfigMap, Deployment, KubernetesObject, Service } from "@revoada/workload/objects";
+import {
+  type AccessEntry,
+  accessObject,
+  type AccessRecord,
+  composeServiceOf,
+  emptyAccess,
+  guardLabel,
+  type GuardStep,
+  hasAccess,
+  isAccessRecord,
+  isUsualWebPort,
+  openEntry,
+  parseAccess,
+  predecessorsOf,
+  type ProjectIngress,
+  restricts,
+  routingOf,
+  stepPrefix,
+  traefikClass,
+  withGuard,
+  withLiveAccess,
+} from "@revoada/workload/unstable/guards";
+import { publishedName } from "./copy/identity.ts";
+
+type Objects = readonly KubernetesObject[];
+
+export interface PresentAccess {
+  /** The record to store. Undefined if the project has nothing to keep now. */
+  readonly record: ConfigMap | undefined;
+  /** A saved object as it is restored; undefined if it is not. It returns any other than an Ingress or a Service as it is. */
+  readonly change: (object: KubernetesObject) => KubernetesObject | undefined;
+}
+
+const closedStep: GuardStep = { name: `${stepPrefix}0`, type: "closed", options: {} };
+const isDecided = (entry: AccessEntry): boolean => entry.guard.length > 0 || entry.isOpened === true;
+
+function recordIn(objects: Objects, namespace: string | undefined): AccessRecord {
+  const own = objects.filter(({ metadata }) => metadata.namespace === namespace);
+  const stored = own.find(isAccessRecord);
+  return withLiveAccess((stored && parseAccess(stored)) ?? emptyAccess, own);
+}
+
+/** The hosts that other projects guard. One of them may be this project under its new name. */
+function guardedElsewhere(present: Objects, namespace: string): readonly string[] {
+  const others = new Set(
+    present.flatMap((one) => (one.kind === "Ingress" || isAccessRecord(one) ? one.metadata.namespace : [])),
+  );
+  others.delete(namespace);
+  const entries = [...others].flatMap((other) => Object.values(recordIn(present, other).services));
+  return entries.flatMap(({ guard, hosts }) => (guard.length > 0 ? hosts : []));
+}
+
+/** The record with an entry under the name of each saved service that is to be guarded. The present has the last word, where it has one. */
+function recordFor(
+  saved: Objects,
+  then: AccessRecord,
+  now: AccessRecord,
+  foreignHosts: readonly string[],
+): AccessRecord {
+  const names = [...new Set(saved.flatMap((object) => composeServiceOf(object) ?? []))];
+  const services = new Map(Object.entries(now.services));
+  for (const name of names) {
+    const ingresses = saved.filter((one) => one.kind === "Ingress" && composeServiceOf(one) === name);
+    const hosts = ingresses.flatMap((ingress) => routingOf(ingress).hosts);
+    const candidates = predecessorsOf(now, { name, hosts }, names).map((key) => ({
+      key,
+      entry: now.services[key] ?? openEntry,
+    }));
+    const source =
+      candidates.find(({ entry }) => entry.guard.length > 0) ?? candidates.find(({ entry }) => isDecided(entry));
+    const annotations = (source ?? candidates.find(({ entry }) => restricts(entry)))?.entry.annotations ?? {};
+    // Its passwords are in the other namespace.
+    const closed = { ...openEntry, guard: hosts.some((host) => foreignHosts.includes(host)) ? [closedStep] : [] };
+    const ofProject = { ...now.project, flags: {} };
+    const entry = source?.entry ?? [ofProject, then.services[name] ?? openEntry, closed].find(isDecided) ?? openEntry;
+    if (hosts.length === 0 && (source !== undefined || !isDecided(entry))) continue;
+    if (source !== undefined && !names.includes(source.key)) services.delete(source.key);
+    services.set(name, { ...entry, hosts, annotations: { ...then.services[name]?.annotations, ...annotations } });
+  }
+  // A project that was made anew since knows nothing of the saved settings.
+  const isFresh = ![now.project, ...Object.values(now.services)].some(isDecided) && now.portNetworks.length === 0;
+  return {
+    ...(isFresh ? then : now),
+    directory: now.directory || then.directory,
+    services: Object.fromEntries(services),
+  };
+}
+
+/** The names of the containers' ports at which visitors would get past a guard. */
+function hiddenPorts({ services }: AccessRecord, saved: Objects): readonly string[] {
+  const routed = saved.flatMap((one) => (one.kind === "Ingress" ? routingOf(one).ports : []));
+  const known = [...routed, ...Object.values(services).flatMap((entry) => entry.hiddenPorts ?? [])];
+  const workloads = saved.filter((one): one is Deployment => one.kind === "Deployment");
+  const present = saved.map(composeServiceOf);
+  // A service that had only its ports then may have another name now.
+  const isRenamed = Object.entries(services).some(([name, entry]) => entry.hiddenPorts && !present.includes(name));
+  return workloads.flatMap((workload) => {
+    const { containers } = workload.spec.template.spec;
+    // The other services of its pod have no workload, and their containers have their names.
+    const entries = [composeServiceOf(workload) ?? "", ...containers.map(({ name }) => name)].flatMap(
+      (name) => services[name] ?? [],
+    );
+    if (entries.length === 0 ? !isRenamed : entries.every((entry) => entry.hiddenPorts === undefined)) return [];
+    return containers
+      .flatMap(({ ports = [] }) => ports)
+      .flatMap(({ name = "", containerPort: port }) => (isUsualWebPort(port) || known.includes(port) ? name : []));
+  });
+}
+
+function publishedAs(service: Service, hidden: readonly string[], networks: readonly string[]): Service | undefined {
+  const all = service.spec?.ports ?? [];
+  const ports = all.filter(({ targetPort }) => !hidden.includes(String(targetPort)));
+  if (ports.length === all.length && networks.length === 0) return service;
+  const spec = { ...service.spec, ports, ...(networks.length > 0 && { loadBalancerSourceRanges: networks }) };
+  return ports.length === 0 ? undefined : { ...service, spec };
+}
+
+/** Both lists may have objects of other namespaces. */
+interface Times {
+  readonly saved: Objects;
+  readonly present: Objects;
+  readonly newUid: () => string;
+}
+
+export function presentAccess(namespace: string, { saved: all, present, newUid }: Times): PresentAccess {
+  const isOwn = ({ metadata }: KubernetesObject): boolean => metadata.namespace === namespace;
+  const saved = all.filter(isOwn);
+  const now = recordIn(present, namespace);
+  const record = recordFor(saved, recordIn(saved, namespace), now, guardedElsewhere(present, namespace));
+  const isClosed = Object.values(record.services).some(({ guard }) => guard.includes(closedStep));
+  if (!hasAccess(now) && !isClosed) return { record: undefined, change: (object) => object };
+  const backends = saved.flatMap((one) => (one.kind === "Ingress" ? routingOf(one).backends : []));
+  const pinned = present.find(
+    (one) => one.kind === "Ingress" && isOwn(one) && now.services[composeServiceOf(one) ?? ""]?.guard[0],
+  );
+  const ingressClassName = (pinned as ProjectIngress | undefined)?.spec?.ingressClassName ?? traefikClass;
+  const change: PresentAccess["change"] = (object) => {
+    const { kind, metadata, spec } = object as ProjectIngress;
+    if (!isOwn(object)) return object;
+    if (kind === "Service" && metadata.name === publishedName)
+      return publishedAs(object, hiddenPorts(record, saved), record.portNetworks);
+    const entry = record.services[composeServiceOf(object) ?? ""] ?? openEntry;
+    if (kind === "Service" && backends.includes(metadata.name) && isDecided(entry))
+      return withGuard(object, entry.guard);
+    if (kind !== "Ingress" || !restricts(entry)) return object;
+    const annotations = { ...metadata.annotations, ...entry.annotations };
+    return {
+      ...object,
+      metadata: { ...metadata, annotations },
+      spec: { ...spec, ...(entry.guard.length > 0 && { ingressClassName }) },
+    };
+  };
+  const stored = [...present, ...saved].find((one) => isAccessRecord(one) && isOwn(one));
+  const next = accessObject(namespace, record);
+  return { record: { ...next, metadata: stored?.metadata ?? { ...next.metadata, uid: newUid() } }, change };
+}
+
+/** The saved objects with the present guards, and with the record in place of a saved one. */
+export function withPresentAccess(namespace: string, times: Times): Objects {
+  const { record, change } = presentAccess(namespace, times);
+  // Masters make the middlewares anew, for the addresses that the nodes have now.
+  const saved = times.saved.filter(
+    ({ kind, metadata }) => kind !== "Middleware" || !(guardLabel in (metadata.labels ?? {})),
+  );
+  if (record === undefined) return saved;
+  return [...saved.filter((one) => !isAccessRecord(one)).flatMap((one) => change(one) ?? []), record];
+}

@@ -1,0 +1,61 @@
+/** What a restore of the whole cluster keeps of who may visit its Compose projects. */
+import type { Catalog, RestoredEntry } from "@revoada/fabric";
+import { resourceRange } from "@revoada/fabric/objects";
+import { accessLabel, isAccessRecord } from "@revoada/workload/unstable/guards";
+import type { KubernetesObject } from "@revoada/workload/objects";
+import { selectorOf } from "./core/kinds.ts";
+import { presentAccess } from "./core/present-access.ts";
+import { entryOf, objectIn, readEntries } from "./stored-entries.ts";
+
+type Objects = readonly KubernetesObject[];
+
+/** The kinds of a snapshot that {@link keptAccess} needs. */
+export const accessKinds: readonly string[] = [
+  "Namespace",
+  "ConfigMap",
+  "Service",
+  "apps/Deployment",
+  "networking.k8s.io/Ingress",
+];
+
+const isOfAccess = ({ metadata }: KubernetesObject): boolean => accessLabel in (metadata.labels ?? {});
+
+/** Whether an object of those kinds matters. */
+export function concernsAccess(object: KubernetesObject): boolean {
+  const isOfProject = "compose.revoada.dev/project" in (object.metadata.labels ?? {});
+  return object.kind === "Namespace" || (object.kind === "ConfigMap" ? isAccessRecord(object) : isOfProject);
+}
+
+async function read(catalog: Catalog, kind: string, namespace?: string): Promise<Objects> {
+  const entries = await readEntries(catalog, resourceRange({ ...selectorOf(kind), ...(namespace && { namespace }) }));
+  return entries.flatMap((entry) => (entry.lease === undefined ? (objectIn(entry) ?? []) : []));
+}
+
+/** A project that the snapshot lacks keeps its namespace, or the next `up` would not know its guards. */
+export async function keptAccess(
+  catalog: Catalog,
+  saved: Objects,
+  newUid: () => string,
+): Promise<{
+  readonly entries: readonly RestoredEntry[];
+  change(object: KubernetesObject): KubernetesObject | undefined;
+}> {
+  const present: KubernetesObject[] = [];
+  for (const kind of accessKinds) present.push(...(await read(catalog, kind)).filter(concernsAccess));
+  const namespaces = new Set([...saved, ...present].flatMap(({ metadata }) => metadata.namespace ?? []));
+  const plans = new Map(Array.from(namespaces, (name) => [name, presentAccess(name, { saved, present, newUid })]));
+  const kept: KubernetesObject[] = [];
+  for (const [name, { record }] of plans) {
+    if (record === undefined) continue;
+    const isIt = ({ kind, metadata }: KubernetesObject): boolean => kind === "Namespace" && metadata.name === name;
+    const needed = [
+      ...(await read(catalog, "Secret", name)),
+      ...(await read(catalog, "networking.k8s.io/NetworkPolicy", name)),
+    ];
+    kept.push(record, ...needed.filter(isOfAccess), ...(saved.some(isIt) ? [] : present.filter(isIt)));
+  }
+  return {
+    entries: kept.map((object) => entryOf(object)),
+    change: (object) => (plans.get(object.metadata.namespace ?? "")?.change ?? ((same) => same))(object),
+  };
+}
