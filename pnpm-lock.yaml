@@ -87,6 +87,9 @@ catalogs:
     ajv:
       specifier: 8.21.0
       version: 8.21.0
+    bcryptjs:
+      specifier: 3.0.3
+      version: 3.0.3
     cbor-x:
       specifier: 1.6.12
       version: 1.6.12
@@ -426,6 +429,9 @@ importers:
       '@revoada/workload':
         specifier: workspace:^
         version: link:../../packages/workload
+      bcryptjs:
+        specifier: 'catalog:'
+        version: 3.0.3
       pino:
         specifier: 'catalog:'
         version: 10.4.0
@@ -3279,6 +3285,10 @@ packages:
   bare-url@2.7.0:
     resolution: {integrity: sha512-48b3W9LRAceBrmsMr5IbSyC1MedLDfhOUOmpnBhCBNCPskfFf+2Ruo0uGn17BxfLTjBavg4bfAOZKRXWRAF1gg==}
 
+  bcryptjs@3.0.3:
+    resolution: {integrity: sha512-GlF5wPWnSa/X5LKM1o0wz0suXIINz1iHRLvTS+sLyi7XPbe5ycmYI3DlZqVGZZtDgl4DmasFg7gOB3JYbphV5g==}
+    hasBin: true
+
   bignumber.js@9.3.1:
     resolution: {integrity: sha512-Ko0uX15oIUS7wJ3Rb30Fs6SkVbLmPBAKdlm7q9+ak9bbIeFf0MwuBsQV6z7+X768/cHsfg+WlysDWJcmthjsjQ==}
 
@@ -5928,6 +5938,8 @@ snapshots:
     dependencies:
       bare-buffer: 3.7.5
       bare-path: 3.1.3
+
+  bcryptjs@3.0.3: {}
 
   bignumber.js@9.3.1: {}
 

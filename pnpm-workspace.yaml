@@ -30,6 +30,7 @@ catalog:
   "@types/node": 26.6.13
   "@types/ws": 8.18.2
   ajv: 8.21.0
+  bcryptjs: 3.0.3
   cbor-x: 1.6.12
   cborg: 7.0.1
   crc: 4.3.2

@@ -31,6 +31,7 @@ import type { NodeConfig } from "../config/node-config.ts";
 import { readTextFile } from "../config/text-file.ts";
 import { ConfigInvalidError } from "../errors.ts";
 import { contains } from "../setup/host-address.ts";
+import { traefikGuards } from "../manifests/traefik-guards.ts";
 import { traefikWatch } from "../manifests/traefik-watch.ts";
 import { declare } from "./declare.ts";
 import { rebootOptionsOf } from "./reboot-options.ts";
@@ -132,6 +133,7 @@ export function servicesOf(config: NodeConfig): readonly NodeService[] {
     appChecks(),
     appHistories(),
     traefikWatch(),
+    traefikGuards(),
     notifications(),
     reboots(rebootOptionsOf(config)),
   ];

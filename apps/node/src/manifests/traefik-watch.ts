@@ -7,7 +7,7 @@ type Host = Pick<ServiceHost, "node" | "nodes" | "objects" | "clock" | "logger" 
 
 const progressMs = 3_600_000;
 
-function hasReplica({ node, nodes }: Host): boolean {
+export function hasReplica({ node, nodes }: Host): boolean {
   const record = nodes.formation().nodes.get(node.id);
   return record !== undefined && record.limitedTo === undefined && record.replica !== "none";
 }

@@ -25,6 +25,150 @@ metadata: { name: traefik }
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: traefik }
 subjects: [{ kind: ServiceAccount, name: traefik, namespace: traefik }]
 ---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata: { name: traefik-guards }
+rules:
+  - { apiGroups: [""], resources: [configmaps], verbs: [get, list, watch] }
+  - { apiGroups: [traefik.io], resources: ["*"], verbs: [get, list, watch] }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata: { name: traefik-guards }
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: traefik-guards }
+subjects: [{ kind: ServiceAccount, name: traefik, namespace: traefik }]
+---
+# Masters make a Middleware for each login and allow list of a Compose project. Traefik reads none unless all these kinds exist.
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: { name: ingressroutes.traefik.io }
+spec:
+  group: traefik.io
+  scope: Namespaced
+  names: { kind: IngressRoute, plural: ingressroutes }
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      schema: { openAPIV3Schema: { type: object, x-kubernetes-preserve-unknown-fields: true } }
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: { name: ingressroutetcps.traefik.io }
+spec:
+  group: traefik.io
+  scope: Namespaced
+  names: { kind: IngressRouteTCP, plural: ingressroutetcps }
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      schema: { openAPIV3Schema: { type: object, x-kubernetes-preserve-unknown-fields: true } }
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: { name: ingressrouteudps.traefik.io }
+spec:
+  group: traefik.io
+  scope: Namespaced
+  names: { kind: IngressRouteUDP, plural: ingressrouteudps }
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      schema: { openAPIV3Schema: { type: object, x-kubernetes-preserve-unknown-fields: true } }
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: { name: middlewares.traefik.io }
+spec:
+  group: traefik.io
+  scope: Namespaced
+  names: { kind: Middleware, plural: middlewares }
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      schema: { openAPIV3Schema: { type: object, x-kubernetes-preserve-unknown-fields: true } }
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: { name: middlewaretcps.traefik.io }
+spec:
+  group: traefik.io
+  scope: Namespaced
+  names: { kind: MiddlewareTCP, plural: middlewaretcps }
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      schema: { openAPIV3Schema: { type: object, x-kubernetes-preserve-unknown-fields: true } }
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: { name: serverstransports.traefik.io }
+spec:
+  group: traefik.io
+  scope: Namespaced
+  names: { kind: ServersTransport, plural: serverstransports }
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      schema: { openAPIV3Schema: { type: object, x-kubernetes-preserve-unknown-fields: true } }
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: { name: serverstransporttcps.traefik.io }
+spec:
+  group: traefik.io
+  scope: Namespaced
+  names: { kind: ServersTransportTCP, plural: serverstransporttcps }
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      schema: { openAPIV3Schema: { type: object, x-kubernetes-preserve-unknown-fields: true } }
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: { name: tlsoptions.traefik.io }
+spec:
+  group: traefik.io
+  scope: Namespaced
+  names: { kind: TLSOption, plural: tlsoptions }
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      schema: { openAPIV3Schema: { type: object, x-kubernetes-preserve-unknown-fields: true } }
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: { name: tlsstores.traefik.io }
+spec:
+  group: traefik.io
+  scope: Namespaced
+  names: { kind: TLSStore, plural: tlsstores }
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      schema: { openAPIV3Schema: { type: object, x-kubernetes-preserve-unknown-fields: true } }
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: { name: traefikservices.traefik.io }
+spec:
+  group: traefik.io
+  scope: Namespaced
+  names: { kind: TraefikService, plural: traefikservices }
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      schema: { openAPIV3Schema: { type: object, x-kubernetes-preserve-unknown-fields: true } }
+---
 apiVersion: networking.k8s.io/v1
 kind: IngressClass
 metadata:
@@ -110,6 +254,7 @@ spec:
             - --providers.kubernetesingress.allowemptyservices=true
             - --providers.kubernetesingress.ingressendpoint.publishedservice=traefik/traefik
             - --providers.kubernetesingress.strictprefixmatching=true
+            - --providers.kubernetescrd=true
             - --serverstransport.forwardingtimeouts.dialtimeout=3s
           # By default, client-go watches a dead API server for 45 s, and Traefik keeps using the pods that died with it.
           env:

@@ -66,6 +66,28 @@ export function implied(name: string, short?: string): FlagSpec {
   return { name, ...(short !== undefined && { short }), summary: "as in Compose; always on" };
 }
 
+/** Who may visit. A project keeps these too, also through `down --volumes`, a rollback and a restore. */
+export const accessFlags: readonly FlagSpec[] = [
+  {
+    name: "login",
+    value: "[SERVICE=]USER",
+    summary: "demand a password of visitors, which is asked for or read from stdin; repeatable",
+    repeatable: true,
+  },
+  {
+    name: "allow",
+    value: "[SERVICE=]NETWORKS",
+    summary: "admit only these, such as lan,100.64.0.0/10; repeatable",
+    repeatable: true,
+  },
+  {
+    name: "public",
+    value: "SERVICE",
+    summary: "admit anybody, whatever its labels or the project's settings say; repeatable",
+    repeatable: true,
+  },
+];
+
 /** The settings that a project keeps. */
 export const settingFlags: readonly FlagSpec[] = [
   {

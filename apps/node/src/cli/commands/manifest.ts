@@ -17,7 +17,8 @@ export const manifestCommand: CommandSpec = {
   flags: [
     {
       name: "update",
-      summary: "give the installed Traefik this release's version, and keep all its settings; run it on a master",
+      summary:
+        "give the installed Traefik this release's version and what logins need, and keep all its settings; run it on a master",
     },
     dataDirectoryFlag,
   ],
