@@ -52,6 +52,13 @@ function guardedElsewhere(present: Objects, namespace: string): readonly string[
   return entries.flatMap(({ guard, hosts }) => (guard.length > 0 ? hosts : []));
 }
 
+/** A saved entry, with the project's present steps in place of its own of those types. */
+function under({ guard, hiddenPorts }: AccessEntry, saved: AccessEntry): AccessEntry {
+  if (guard.length === 0 || saved.flags["public"] !== undefined) return saved;
+  const others = saved.guard.filter(({ type }) => !guard.some((step) => step.type === type));
+  return { ...(hiddenPorts && { hiddenPorts }), ...saved, isOpened: false, guard: [...guard, ...others] };
+}
+
 /** The record with an entry under the name of each saved service that is to be guarded. The present has the last word, where it has one. */
 function recordFor(
   saved: Objects,
@@ -59,25 +66,29 @@ function recordFor(
   now: AccessRecord,
   foreignHosts: readonly string[],
 ): AccessRecord {
-  const names = [...new Set(saved.flatMap((object) => composeServiceOf(object) ?? []))];
+  const running = saved.flatMap((object) => composeServiceOf(object) ?? []);
+  // A project that was down has only its record.
+  const names = [...new Set([...running, ...Object.keys(then.services)])];
   const services = new Map(Object.entries(now.services));
   for (const name of names) {
-    const ingresses = saved.filter((one) => one.kind === "Ingress" && composeServiceOf(one) === name);
-    const hosts = ingresses.flatMap((ingress) => routingOf(ingress).hosts);
+    const before = then.services[name] ?? openEntry;
+    const { hosts } = before;
     const candidates = predecessorsOf(now, { name, hosts }, names).map((key) => ({
       key,
       entry: now.services[key] ?? openEntry,
     }));
+    // Only its own entry can open a service.
     const source =
-      candidates.find(({ entry }) => entry.guard.length > 0) ?? candidates.find(({ entry }) => isDecided(entry));
+      candidates.find(({ entry }) => entry.guard.length > 0) ??
+      candidates.find(({ key, entry }) => key === name && entry.isOpened);
     const annotations = (source ?? candidates.find(({ entry }) => restricts(entry)))?.entry.annotations ?? {};
     // Its passwords are in the other namespace.
     const closed = { ...openEntry, guard: hosts.some((host) => foreignHosts.includes(host)) ? [closedStep] : [] };
-    const ofProject = { ...now.project, flags: {} };
-    const entry = source?.entry ?? [ofProject, then.services[name] ?? openEntry, closed].find(isDecided) ?? openEntry;
-    if (hosts.length === 0 && (source !== undefined || !isDecided(entry))) continue;
+    const entry = source?.entry ?? [under(now.project, before), closed].find(isDecided) ?? openEntry;
+    const isPresent = source !== undefined && (hosts.length === 0 || !running.includes(name));
+    if (isPresent || (hosts.length === 0 && !isDecided(entry))) continue;
     if (source !== undefined && !names.includes(source.key)) services.delete(source.key);
-    services.set(name, { ...entry, hosts, annotations: { ...then.services[name]?.annotations, ...annotations } });
+    services.set(name, { ...entry, hosts, annotations: { ...before.annotations, ...annotations } });
   }
   // A project that was made anew since knows nothing of the saved settings.
   const isFresh = ![now.project, ...Object.values(now.services)].some(isDecided) && now.portNetworks.length === 0;
@@ -89,7 +100,7 @@ function recordFor(
 }
 
 /** The names of the containers' ports at which visitors would get past a guard. */
-function hiddenPorts({ services }: AccessRecord, saved: Objects): readonly string[] {
+function bypassingPorts({ services }: AccessRecord, saved: Objects): readonly string[] {
   const routed = saved.flatMap((one) => (one.kind === "Ingress" ? routingOf(one).ports : []));
   const known = [...routed, ...Object.values(services).flatMap((entry) => entry.hiddenPorts ?? [])];
   const workloads = saved.filter((one): one is Deployment => one.kind === "Deployment");
@@ -140,7 +151,7 @@ export function presentAccess(namespace: string, { saved: all, present, newUid }
     const { kind, metadata, spec } = object as ProjectIngress;
     if (!isOwn(object)) return object;
     if (kind === "Service" && metadata.name === publishedName)
-      return publishedAs(object, hiddenPorts(record, saved), record.portNetworks);
+      return publishedAs(object, bypassingPorts(record, saved), record.portNetworks);
     const entry = record.services[composeServiceOf(object) ?? ""] ?? openEntry;
     if (kind === "Service" && backends.includes(metadata.name) && isDecided(entry))
       return withGuard(object, entry.guard);

@@ -1,0 +1,99 @@
+import type { KubernetesObject, Service } from "@revoada/workload/objects";
+import {
+  type AccessEntry,
+  accessObject,
+  emptyAccess,
+  guardOf,
+  type GuardStep,
+  openEntry,
+  parseAccess,
+  withGuard,
+} from "@revoada/workload/unstable/guards";
+import { expect, test } from "vitest";
+import { withPresentAccess } from "../src/core/present-access.ts";
+
+const login = (name: string): GuardStep[] => [
+  { name: `revoada-guard-${name}`, type: "login", options: { secret: name } },
+];
+
+/** What `compose up` writes for a service with a host and two published ports. */
+function app(
+  service: string,
+  host: string,
+  guard: readonly GuardStep[] = [],
+  namespace = "shop",
+): readonly KubernetesObject[] {
+  const labels = { "compose.revoada.dev/project": namespace, "compose.revoada.dev/service": service };
+  const object = (kind: string, name: string, spec: object) => ({
+    apiVersion: "v1",
+    kind,
+    metadata: { name, namespace, labels },
+    spec,
+  });
+  const ports = [3000, 22].map((number) => ({ name: `t${number}`, containerPort: number }));
+  const paths = [{ backend: { service: { name: `http-${service}`, port: { number: 3000 } } } }];
+  return [
+    withGuard(object("Service", `http-${service}`, {}), guard),
+    object("Service", "revoada-published", { ports: ports.map(({ name }) => ({ targetPort: name })) }),
+    object("Ingress", service, { rules: [{ host, http: { paths } }] }),
+    object("Deployment", service, { template: { spec: { containers: [{ name: service, ports }] } } }),
+  ];
+}
+
+const recordOf = (name: string, entry: Partial<AccessEntry>, more: object = {}) =>
+  accessObject("shop", { ...emptyAccess, services: { [name]: { ...openEntry, ...entry } }, ...more });
+const restored = (saved: readonly KubernetesObject[], present: readonly KubernetesObject[]) =>
+  withPresentAccess("shop", { saved, present, newUid: () => "uid" });
+const guardAfter = (saved: readonly KubernetesObject[], present: readonly KubernetesObject[]) =>
+  restored(saved, present).flatMap(guardOf);
+
+test.each([
+  ["the same names", "web", "a.example.org"],
+  ["another name", "app", "a.example.org"],
+  ["another name and host", "app", "b.example.org"],
+])("a service that has %s now gets its present guard and annotations, whatever it had", (_, name, host) => {
+  const present = [recordOf(name, { hosts: [host], guard: login("2"), annotations: { note: "mine" } })];
+  for (const before of [[], login("1")]) {
+    const objects = restored(app("web", "a.example.org", before), present);
+    expect(objects.flatMap(guardOf)).toEqual(login("2"));
+    expect(objects.find(({ kind }) => kind === "Ingress")).toMatchObject({
+      metadata: { annotations: { note: "mine" } },
+      spec: { ingressClassName: "traefik" },
+    });
+  }
+});
+
+test("a service that has left since gets the guard of the project", () => {
+  const present = [accessObject("shop", { ...emptyAccess, project: { ...openEntry, guard: login("2") } })];
+  expect(guardAfter(app("web", "a.example.org"), present)).toEqual(login("2"));
+});
+
+test("a saved guard stays, unless the owner has opened the service since", () => {
+  const saved = app("web", "a.example.org", login("1"));
+  expect(restored(saved, [])).toEqual(saved);
+  expect(guardAfter(saved, [recordOf("web", { annotations: { note: "mine" } })])).toEqual(login("1"));
+  expect(guardAfter(saved, [recordOf("web", { isOpened: true })])).toEqual([]);
+  expect(guardAfter(saved, [recordOf("blog", { hosts: ["a.example.org"], isOpened: true })])).toEqual(login("1"));
+});
+
+test("the record of a project that was down comes back, also over one that was made anew", () => {
+  const saved = [recordOf("web", { hosts: ["a.example.org"], guard: login("1") })];
+  const records = restored(saved, [recordOf("web", { annotations: { note: "mine" } })]).map(parseAccess);
+  expect(records).toMatchObject([{ services: { web: { guard: login("1"), annotations: { note: "mine" } } } }]);
+});
+
+test("a host that another project guards now comes back closed", () => {
+  const present = app("web", "a.example.org", login("2"), "store");
+  expect(guardAfter(app("web", "a.example.org"), present)).toMatchObject([{ type: "closed" }]);
+});
+
+test("the published ports keep their allow list, and none leads past the guard", () => {
+  const present = [recordOf("web", { guard: login("2"), hiddenPorts: [] }, { portNetworks: ["10.0.0.0/8"] })];
+  const published = restored(app("web", "a.example.org"), present).find(
+    (one) => one.metadata.name === "revoada-published",
+  );
+  expect((published as Service).spec).toEqual({
+    ports: [{ targetPort: "t22" }],
+    loadBalancerSourceRanges: ["10.0.0.0/8"],
+  });
+});
