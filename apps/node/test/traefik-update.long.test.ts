@@ -2,9 +2,11 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { healthChecksKey } from "@revoada/fabric";
 import type { HostedNode } from "@revoada/host";
+import { withGuard } from "@revoada/workload/unstable/guards";
 import { expect, test } from "vitest";
 import { bundledTag } from "../src/manifests/traefik.ts";
 import { desk } from "./desk.ts";
+import { manifestWithoutGuards } from "./processes/traefik-image.ts";
 
 test("health names an older Traefik, and its command updates the image and keeps the owner's edits", async () => {
   const at = await desk();
@@ -35,4 +37,35 @@ test("health names an older Traefik, and its command updates the image and keeps
   await expect.poll(health).not.toContain("Traefik");
   expect((await update()).out).toContain("unchanged");
   expect(await at.run("list pods -n traefik")).toMatchObject({ code: 0 });
+});
+
+test("an update gives an earlier Traefik what guards need, and the middlewares follow their Services", async () => {
+  const at = await desk();
+  const apply = async (text: string) => {
+    writeFileSync(join(at.folder, "objects.yaml"), text);
+    expect(await at.run("apply -f objects.yaml")).toMatchObject({ code: 0 });
+  };
+  const guard = [{ name: "revoada-guard-1", type: "allow", options: { sourceRange: ["10.0.0.0/30"] } }] as const;
+  const service = {
+    apiVersion: "v1",
+    kind: "Service",
+    metadata: { name: "web", namespace: "default" },
+    spec: { clusterIP: "None" },
+  };
+  const middlewares = async () => {
+    const { items } = await at.node.face.list({ group: "traefik.io", kind: "Middleware" }, { format: "json" });
+    return items.map(({ body }) => JSON.parse(Buffer.from(body).toString()).spec);
+  };
+  await apply(manifestWithoutGuards((await at.run("manifest traefik")).out));
+  await apply(JSON.stringify(withGuard(service, guard)));
+  expect((await at.run("manifest traefik --update")).out).toContain("for logins and allow lists");
+  expect((await at.run("get daemonset traefik -n traefik -o json")).out).toContain("--providers.kubernetescrd");
+  expect((await at.run("manifest traefik --update")).out).toContain("unchanged");
+  await expect.poll(middlewares).toEqual([{ ipAllowList: { sourceRange: ["10.0.0.0/30"] } }]);
+
+  const status = { addresses: [{ type: "InternalIP", address: "10.0.0.3" }] };
+  await apply(JSON.stringify({ apiVersion: "v1", kind: "Node", metadata: { name: "later" }, status }));
+  await expect.poll(middlewares).toEqual([{ ipAllowList: { sourceRange: ["10.0.0.0/31", "10.0.0.2/32"] } }]);
+  await apply(JSON.stringify(service));
+  await expect.poll(middlewares).toEqual([]);
 });

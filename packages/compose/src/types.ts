@@ -1,4 +1,4 @@
-import type { KubernetesObject } from "@revoada/workload/objects";
+import type { KubernetesObject, Node } from "@revoada/workload/objects";
 
 /** A project, as Compose has resolved it. */
 export interface ComposeProject {
@@ -97,8 +97,8 @@ export interface AccessFacts {
   readonly records: readonly KubernetesObject[];
   /** The project's Ingresses and Services. */
   readonly live: readonly KubernetesObject[];
-  /** The networks that `lan` stands for. Absent if the caller may not list the nodes. */
-  readonly lan?: readonly string[] | undefined;
+  /** They tell what `lan` stands for. Absent if the caller may not list them. */
+  readonly nodes?: readonly Node[] | undefined;
   /** The name of Traefik's IngressClass. Default: `traefik`. */
   readonly ingressClass?: string | undefined;
 }

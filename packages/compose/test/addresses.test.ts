@@ -30,38 +30,48 @@ test("each replica gets a stable address, up to a limit, and a service in anothe
 });
 
 describe("clients' addresses", () => {
-  const mail = { ports: [port("25", 25)] };
+  const git = { ports: [port("2222", 22)] };
   const web = { ports: [port("8080", 80)] };
-  const spread = { mail, web: { ...web, scale: 2 } };
+  const spread = { git, web: { ...web, scale: 2 } };
 
   test.each([
-    ["one service", { mail }, {}],
-    ["its replicas", { mail: { ...mail, scale: 3 } }, {}],
-    ["services beside the claim", { mail: { ...mail, ...data }, web }, { top }],
+    ["one service", { git }, {}],
+    ["its replicas", { git: { ...git, scale: 3 } }, {}],
+    ["services beside the claim", { git: { ...git, ...data }, web }, { top }],
     ["services on a named machine", spread, { flags: { node: ["attic"] } }],
   ])("reach %s of a new project, without a change of the pods", (_, services, options) => {
     const result = convert(services, options);
     expect(policyOf(result)).toBe("Local");
     expect(warningsOf(result)).not.toContain("client");
-    expect(isGathered(result, "mail")).toBe(false);
+    expect(isGathered(result, "git")).toBe(false);
   });
 
   test("reach services without data, which are drawn to one machine", () => {
-    const result = convert({ mail, web, worker: {} });
+    const result = convert({ git, web, worker: {} });
     expect(policyOf(result)).toBe("Local");
-    expect(["mail", "web", "worker"].map((name) => isGathered(result, name))).toEqual([true, true, false]);
+    expect(["git", "web", "worker"].map((name) => isGathered(result, name))).toEqual([true, true, false]);
   });
 
   test("do not reach services that may part, until an edit joins them", () => {
     const result = convert(spread);
     expect(policyOf(result)).toBe("Cluster");
-    expect(warningsOf(result)).toMatch(/private address.*mail, web may run on different machines/);
-    expect(policyOf(convert({ mail }, { cluster: after(result) }))).toBe("Local");
+    expect(warningsOf(result)).toMatch(/private address.*git, web may run on different machines/);
+    expect(policyOf(convert({ git }, { cluster: after(result) }))).toBe("Local");
     expect(refusals(spread, withSettings({ "keep-client-address": true }))).toContain("different machines");
   });
 
+  test.each([25, 465, 587, 993])("must reach the mail port %i, whatever the settings say", (number) => {
+    const mail = { ports: [port("2525", number)] };
+    expect(policyOf(convert({ mail }))).toBe("Local");
+    expect(refusals({ mail, web: spread.web })).toMatch(/for mail .* different machines/);
+    expect(refusals({ mail }, withSettings({ "keep-client-address": false }))).toContain("for mail");
+    const cluster = afterEarlierRelease(convert({ mail }));
+    expect(refusals({ mail }, { cluster })).toMatch(/for mail .* earlier release/);
+    expect(policyOf(convert({ mail }, { cluster, ...withSettings({ "keep-client-address": true }) }))).toBe("Local");
+  });
+
   test("are not lost by an edit, unless the setting gives them up", () => {
-    const cluster = after(convert({ mail }));
+    const cluster = after(convert({ git }));
     expect(refusals(spread, { cluster })).toContain("keep-client-address: false");
     const off = convert(spread, { cluster, ...withSettings({ "keep-client-address": false }) });
     expect([policyOf(off), warningsOf(off)]).toEqual(["Cluster", ""]);
@@ -69,13 +79,13 @@ describe("clients' addresses", () => {
   });
 
   test("reach a project of an earlier release only once it asks", () => {
-    const next = convert({ mail, web }, { cluster: afterEarlierRelease(convert({ mail, web })) });
-    const later = convert({ mail, web }, { cluster: after(next) });
+    const next = convert({ git, web }, { cluster: afterEarlierRelease(convert({ git, web })) });
+    const later = convert({ git, web }, { cluster: after(next) });
     for (const result of [next, later]) {
-      expect([policyOf(result), isGathered(result, "mail")]).toEqual(["Cluster", false]);
+      expect([policyOf(result), isGathered(result, "git")]).toEqual(["Cluster", false]);
       expect(warningsOf(result)).toContain("an earlier release made this project");
     }
-    const asked = convert({ mail, web }, { cluster: after(later), ...withSettings({ "keep-client-address": true }) });
+    const asked = convert({ git, web }, { cluster: after(later), ...withSettings({ "keep-client-address": true }) });
     expect(policyOf(asked)).toBe("Local");
   });
 });

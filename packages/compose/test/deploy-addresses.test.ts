@@ -43,10 +43,10 @@ function clusterThat(assign: Assign) {
 }
 
 const nodes = (length: number) => Array.from({ length }, () => ({}) as Node);
-const mail = { ports: [port("25", 25)] };
-const stateless = () => convert({ mail });
-const withData = () => convert({ mail: { ...mail, volumes: [volume("rows")] } }, { top: { volumes: { rows: {} } } });
-const withHost = () => convert({ mail }, { flags: { host: ["mail:80=example.org"] } });
+const git = { ports: [port("2222", 22)] };
+const stateless = () => convert({ git });
+const withData = () => convert({ git: { ...git, volumes: [volume("rows")] } }, { top: { volumes: { rows: {} } } });
+const withHost = () => convert({ git }, { flags: { host: ["git:80=example.org"] } });
 
 test.each<[string, Assign, () => Translation, number]>([
   ["an address of its own", () => floating("AddressAssigned"), stateless, 3],
@@ -75,9 +75,19 @@ test.each<[string, Assign, () => Translation, number, string]>([
   const applied = await asPublished(api, translation);
   expect(seesClients(find(applied, "Service", publishedName))).toBe(false);
   expect(JSON.stringify(caller.events)).toContain(why);
-  const next = convert({ mail }, { cluster: after(applied) });
+  const next = convert({ git }, { cluster: after(applied) });
   expect(seesClients(find(next, "Service", publishedName))).toBe(false);
   expect(warningsOf(next)).toContain(why);
+});
+
+test.each<[string, Assign, number, string]>([
+  ["Traefik's address", besideTraefik, 1, "get no address"],
+  ["the APIs' address on three machines", () => floating(apiAddressReason), 3, "for this project alone"],
+  ["neither data nor a pool", () => at("192.0.2.11", "192.0.2.12"), 2, "without a floating address"],
+])("with %s, a mail port is refused, and is not left open", async (_, assign, count, why) => {
+  const { api, cluster } = clusterThat(assign);
+  await expect(publish(api, convert({ mail: { ports: [port("25", 25)] } }), nodes(count))).rejects.toThrow(why);
+  expect(cluster.live).toBeUndefined();
 });
 
 test("the repeat of a first up that failed keeps the clients' addresses on a single machine", async () => {
@@ -96,7 +106,7 @@ test("without a pool, up says that a failover changes the address of ports that 
 
 test("ports that have seen their clients are refused an address on which they would not", async () => {
   const { api, cluster } = clusterThat(besideTraefik);
-  const again = convert({ mail }, { cluster: after(stateless()) });
+  const again = convert({ git }, { cluster: after(stateless()) });
   await expect(publish(api, again, nodes(1))).rejects.toThrow("keep-client-address: false");
   expect(cluster.live).toBeUndefined();
 });
@@ -105,7 +115,7 @@ test("an up that leaves out the services with ports promises nothing about their
   const whole = stateless();
   const objects = whole.objects.filter(({ metadata }) => metadata.name !== publishedName);
   const applied = await asPublished(clusterThat(besideTraefik).api, { ...whole, objects });
-  expect(convert({ mail }, { cluster: after(applied) }).clientAddress?.isPromised).toBe(false);
+  expect(convert({ git }, { cluster: after(applied) }).clientAddress?.isPromised).toBe(false);
 });
 
 test("a port on loopback that another project has on the same machine is refused", async () => {
@@ -200,7 +210,7 @@ test.each<[string, readonly Node[], readonly string[], () => Translation]>([
     expect(cluster.live?.spec?.externalTrafficPolicy).toBe("Cluster");
     const applied = await asPublished(api, translation, machines);
     await awaitAddress(api, translation, machines);
-    const said = JSON.stringify(caller.events) + warningsOf(convert({ mail }, { cluster: after(applied) }));
+    const said = JSON.stringify(caller.events) + warningsOf(convert({ git }, { cluster: after(applied) }));
     expect(said).toContain("DNS record");
     expect(said).not.toContain("pool");
   },

@@ -23,3 +23,9 @@ export function buildTraefikImage(archive: string, manifest: string): void {
     },
   });
 }
+
+/** The manifest as it was up to release 0.6.0. */
+export function manifestWithoutGuards(manifest: string): string {
+  const documents = manifest.split("---\n").filter((text) => !/CustomResourceDefinition|traefik-guards/.test(text));
+  return documents.join("---\n").replace(/^.*--providers\.kubernetescrd.*\n/m, "");
+}

@@ -27,7 +27,8 @@ export interface Past {
 }
 
 /** Nothing that opens a service is taken from another. */
-function inherited({ flags: { public: _, ...flags }, guard, annotations }: AccessEntry): AccessEntry {
+function inherited({ flags: all, guard, annotations }: AccessEntry): AccessEntry {
+  const { public: _public, ...flags } = all;
   return { hosts: [], flags, guard, annotations };
 }
 

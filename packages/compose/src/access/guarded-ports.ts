@@ -1,5 +1,5 @@
 /** Keeps published ports from leading around a guard. */
-import { isUsualWebPort, lanWord } from "@revoada/workload/unstable/guards";
+import { admittedNetworks, isUsualWebPort, lanWord } from "@revoada/workload/unstable/guards";
 import type { Context } from "../context.ts";
 import { speaksOtherProtocol } from "../network/ingress.ts";
 import type { Port } from "../network/ports.ts";
@@ -79,13 +79,14 @@ export function portNetworksOf(
       "ports",
       `those of ${limited.service.name} and ${other.service.name} share one address, and so one allow list. Give both services the same, or ${toOpen(limited.service)}`,
     );
-  const lan = options.cluster?.access?.lan;
+  const nodes = options.cluster?.access?.nodes;
   const networks = listOf(allowOf(limited));
-  if (networks.includes(lanWord) && lan === undefined)
+  if (networks.includes(lanWord) && nodes === undefined) {
     report.refuse("allow", `for published ports, ${lanWord} needs the list of nodes. Name the networks instead`);
-  const ranges = networks.flatMap((one) => (one === lanWord ? (lan ?? []) : one)).filter((one) => !one.includes(":"));
-  if (ranges.length === 0 && !networks.includes(lanWord))
-    report.refuse("allow", "published ports have IPv4 only, and the list has no such network");
-  // An empty list would admit everybody.
-  return ranges.length === 0 ? ["0.0.0.0/32"] : ranges.map((one) => (one.includes("/") ? one : `${one}/32`));
+    return [];
+  }
+  const ranges = admittedNetworks(networks, nodes ?? [], []).filter((one) => !one.includes(":"));
+  if (ranges.length === 0)
+    report.refuse("allow", `published ports have IPv4 only, and ${networks.join()} has no such address`);
+  return ranges;
 }

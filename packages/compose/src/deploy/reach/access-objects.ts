@@ -31,7 +31,8 @@ export interface FoundAccess extends AccessFacts {
 }
 
 /** What {@link installAccess} writes. */
-export interface PlannedAccess extends Pick<AccessFacts, "lan"> {
+export interface PlannedAccess {
+  readonly lan?: readonly string[];
   /** The record comes last. */
   readonly objects: readonly KubernetesObject[];
 }
@@ -57,7 +58,7 @@ export async function readAccess(api: ProjectApi, nodes: readonly Node[] | undef
     records,
     live,
     classes,
-    lan: nodes && lanOf(nodes),
+    nodes,
     ingressClass: chosenClass(classes ?? [])?.metadata.name,
   };
 }
@@ -88,7 +89,7 @@ export async function planAccessObjects(
   const needed = new Set(secretsOf(objects.flatMap(guardOf)));
   const lacking = needed.difference(new Set(own.map(({ metadata }) => metadata.name)));
   const copies = await Promise.all(Array.from(lacking, (name) => earlierLogin(api, name, found)));
-  return { objects: [...copies.flat(), ...own], lan: found.lan };
+  return { objects: [...copies.flat(), ...own], lan: lanOf(found.nodes ?? []) };
 }
 
 /** Call it before the Services and Ingresses are written. What leads past a new guard goes now, because a rollout may fail before the rest is removed. */
