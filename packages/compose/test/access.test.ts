@@ -52,6 +52,12 @@ describe("who may visit", () => {
     );
   });
 
+  test("gives the project's record a version that earlier releases refuse", () => {
+    expect(find(convert({ web }, { flags: guards }), "ConfigMap", "revoada-compose")).toMatchObject({
+      data: { version: "3" },
+    });
+  });
+
   test("is not recorded for a project that says nothing", () => {
     expect(allOf(convert({ web }), "ConfigMap")).toHaveLength(1);
   });

@@ -58,7 +58,7 @@ function specOf({ type, options }: GuardStep, nodes: readonly Node[], floating: 
 }
 
 /** The middlewares that these Services name, without the metadata that the API would add. */
-export function middlewaresFor(services: readonly Service[], nodes: readonly Node[]): readonly Middleware[] {
+function middlewaresFor(services: readonly Service[], nodes: readonly Node[]): readonly Middleware[] {
   const floating = services
     .flatMap((service) => listAt(service, "status", "loadBalancer", "ingress"))
     .map((one) => textAt(one, "ip"));

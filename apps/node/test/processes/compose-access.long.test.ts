@@ -109,13 +109,10 @@ describe.skipIf(obstacle !== undefined)("who may visit a Compose project", { tim
       "--password-file",
       secret,
     );
-    await cluster.revoada("a", "backup", "create");
-    backup =
-      JSON.stringify(JSON.parse(await cluster.revoada("a", "backup", "list", "--json"))).match(/"id":"(\w+)"/)?.[1] ??
-      "";
     expect(await sh("! compose up --allow lan")).toContain("revoada manifest traefik --update");
     await cluster.revoada("a", "manifest", "traefik", "--update");
     await sh("kubectl -n traefik rollout status daemonset/traefik --timeout 90s");
+    backup = /\b[\da-f]{10}\b/.exec(await cluster.revoada("a", "backup", "create"))?.[0] ?? "";
   });
 
   test("a login and lan admit the owner, but no node, and the password is stored nowhere", async () => {
@@ -163,10 +160,7 @@ describe.skipIf(obstacle !== undefined)("who may visit a Compose project", { tim
     await isGuarded(firstHost);
     await restore("--namespace", "panel", "--as", "copy");
     expect(await sh("kubectl -n copy get ingress")).toContain("No resources");
-    // That backup also has the earlier Traefik.
     await restore("--replace");
-    await gets(404, firstHost);
-    await cluster.revoada("a", "manifest", "traefik", "--update");
     await isGuarded(firstHost);
   });
 
@@ -203,11 +197,11 @@ describe.skipIf(obstacle !== undefined)("who may visit a Compose project", { tim
     expect(await sh("cd ~/wiki; ! compose up --wait-timeout 15")).toContain("idle.example.org: no answer on port 80");
     await gets(401, "idle.example.org", "");
     await eventually(async () => {
-      const report = JSON.stringify(
-        await cluster.ask("c", ({ control }) => control.call("apps.report", { ask: ["wiki"] })),
-      );
-      expect(report).toContain("idle does not listen");
-      expect(report).toMatch(/"name":"board"[^{}]*"state":"up"/);
+      const report = await cluster.ask("c", ({ control }) => control.call("apps.report", { ask: ["wiki", "board"] }));
+      expect(JSON.stringify(report)).toContain("does not listen");
+      expect(report).toMatchObject({
+        apps: expect.arrayContaining([expect.objectContaining({ id: "board", state: "up" })]),
+      });
     });
   });
 

@@ -97,7 +97,9 @@ async function judgeNotFound(answer: Answer, request: Request, target: Target, w
   // A proxy that rewrites the path may turn a page of the program into its 404, so only the proxy's own page is proof.
   if (own === undefined || !isAnswer(unrouted))
     return { type: "unknown", why: `its 404 may be the proxy's, and ${target.program} could not be asked` };
-  const message = `the proxy has no route to ${target.host}${target.path}, and answers 404`;
+  const remedy =
+    target.guard && ". If it is an earlier Traefik, which lacks the guard, run: revoada manifest traefik --update";
+  const message = `the proxy has no route to ${target.host}${target.path}, and answers 404${remedy ?? ""}`;
   return { type: "fails", fault: { link: "proxy", message }, answer };
 }
 
@@ -109,7 +111,6 @@ async function judgeRefusal(answer: Answer, target: Target, ways: Ways): Promise
     return {
       type: "unknown",
       why: `its ${answer.status} may be its guard's, and ${target.program} could not be asked`,
-      answer,
     };
   const fault = programFault(own, target);
   return fault === undefined ? { type: "answers", answer } : { type: "fails", fault, answer };

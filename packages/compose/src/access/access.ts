@@ -176,6 +176,9 @@ export function planAccess(context: Context, traefik: TraefikLabels): Access {
     services: entriesOf(surroundings, all),
     portNetworks: portNetworksOf(context, publications, rules),
   };
+  const isGuarded = [record.project, ...Object.values(record.services)].some(({ guard }) => guard.length > 0);
+  if (isGuarded) context.record.network.set("guarded", "true");
+  else context.record.network.delete("guarded");
   const isStored = options.cluster?.access?.records.some(({ metadata }) => metadata.namespace === namespace) === true;
   const own = isStored || hasAccess(record) ? [accessObject(namespace, record)] : [];
   return { routes, publications, record, objects: [...objects.named(namesUsedBy(record)), ...own] };
