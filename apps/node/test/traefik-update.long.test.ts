@@ -4,6 +4,7 @@ import { healthChecksKey } from "@revoada/fabric";
 import type { HostedNode } from "@revoada/host";
 import { withGuard } from "@revoada/workload/unstable/guards";
 import { expect, test } from "vitest";
+import { connectNode } from "../src/client.ts";
 import { bundledTag } from "../src/manifests/traefik.ts";
 import { desk } from "./desk.ts";
 import { manifestWithoutGuards } from "./processes/traefik-image.ts";
@@ -52,8 +53,9 @@ test("an update gives an earlier Traefik what guards need, and the middlewares f
     metadata: { name: "web", namespace: "default" },
     spec: { clusterIP: "None" },
   };
+  await using node = await connectNode(join(at.folder, "data"));
   const middlewares = async () => {
-    const { items } = await at.node.face.list({ group: "traefik.io", kind: "Middleware" }, { format: "json" });
+    const { items } = await node.face.list({ group: "traefik.io", kind: "Middleware" }, { format: "json" });
     return items.map(({ body }) => JSON.parse(Buffer.from(body).toString()).spec);
   };
   await apply(manifestWithoutGuards((await at.run("manifest traefik")).out));
