@@ -44,7 +44,7 @@ export const leftToFullRun: readonly string[] = [
   ...inPackage("runtime-cri", "containerd"),
   ...inPackage("workload", "damaged-objects", "large-plans", "pod-summaries", "scheduler-state"),
   ...daemons("compose-commands", "content", "home", "https", "https-settings", "ingress", "kubelet-port"),
-  ...daemons("compose-deleting", "compose-hosts", "https-renewal"),
+  ...daemons("compose-access", "compose-deleting", "compose-hosts", "https-renewal"),
   ...daemons("changing-addresses", "pod-paths", "public-addresses"),
   ...daemons("encrypting", "public-mode", "rented-gate", "rented-servers"),
   ...daemons(

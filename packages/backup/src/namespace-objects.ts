@@ -72,7 +72,7 @@ export async function readPresent(
   const found = new Map<string, CatalogObject>();
   const selectors: ResourceSelector[] = [
     { namespace },
-    ...["PersistentVolume", "Service", poolKind, serviceRangeKind].map(selectorOf),
+    ...["PersistentVolume", "Service", "networking.k8s.io/Ingress", poolKind, serviceRangeKind].map(selectorOf),
   ];
   for (const selector of selectors) {
     for (let from: ObjectListOptions | undefined = {}; from !== undefined;) {

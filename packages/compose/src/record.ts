@@ -35,7 +35,7 @@ export interface ProjectRecord {
   needsVersion2: boolean;
 }
 
-const versions = ["1", "2"];
+const versions = ["1", "2", "3"];
 
 export function parseTexts(json = "{}"): Map<string, string> {
   const value: unknown = JSON.parse(json);
@@ -53,7 +53,7 @@ export function parseRecord(stored: ConfigMap | undefined, onFault?: (fault: str
   const data = stored?.data ?? {};
   const { version = "none" } = data;
   if (stored !== undefined && !versions.includes(version))
-    onFault?.(`has version ${version}, and this release reads ${versions.join(" and ")}`);
+    onFault?.(`has version ${version}, and this release reads ${versions.join(", ")}`);
   const read = (key: string): Map<string, string> => {
     try {
       return parseTexts(data[key]);
@@ -76,7 +76,7 @@ export function parseRecord(stored: ConfigMap | undefined, onFault?: (fault: str
     imageVolumes: read("imageVolumes"),
     retired: read("retired"),
     backups: read("backups"),
-    needsVersion2: version === "2",
+    needsVersion2: version === "2" || version === "3",
   };
 }
 
@@ -86,7 +86,9 @@ export function readRecord({ report }: Project, stored: ConfigMap | undefined): 
 
 export function recordData({ needsVersion2, ...maps }: ProjectRecord): Readonly<Record<string, string>> {
   const texts = Object.entries(maps).map(([key, map]) => [key, write(map)]);
-  return { version: needsVersion2 ? "2" : "1", ...Object.fromEntries(texts) };
+  // The `up` of a release that reads only version 2 would publish the project without its guards.
+  const version = maps.network.has("guarded") ? "3" : needsVersion2 ? "2" : "1";
+  return { version, ...Object.fromEntries(texts) };
 }
 
 export function recordObject(project: Project, record: ProjectRecord): ConfigMap {

@@ -45,7 +45,7 @@ test("the record of version 1 is read, and none of a later release", () => {
     places: '{"media":"claim data/volumes/media"}',
   };
   expect(convert(app, holding(data)).urls).toEqual(["https://a.org"]);
-  expect(refusals(app, holding({ ...data, version: "3" }))).toContain("has version 3");
+  expect(refusals(app, holding({ ...data, version: "9" }))).toContain("has version 9");
   expect(refusals(app, holding({ ...data, places: "[" }))).toContain("places is damaged");
 });
 

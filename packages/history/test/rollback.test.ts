@@ -9,6 +9,7 @@ import {
   type Pod,
   type Service,
 } from "@revoada/workload/objects";
+import { guardOf, withGuard } from "@revoada/workload/unstable/guards";
 import { expect, test } from "vitest";
 import { claim } from "./fake-pool.ts";
 import { ingress, job, namespace, own, record, secret, service } from "./project.ts";
@@ -216,6 +217,30 @@ test("a host that another project has taken stays there", async () => {
     "b.example.org now belongs to the namespace other, and stays there",
   ]);
   expect(await world.list("Ingress")).toMatchObject([{ spec: (ingress("a.example.org") as Service).spec }]);
+});
+
+test("a guard and an owner's annotation stay, also at a point from before them", async () => {
+  const ofWeb = (object: KubernetesObject, annotations = {}): KubernetesObject => {
+    const labels = { ...object.metadata.labels, "compose.revoada.dev/service": "web" };
+    return { ...object, metadata: { ...object.metadata, labels, annotations } };
+  };
+  const backend = ofWeb(own("v1", "Service", "http", { spec: { clusterIP: "None" } }));
+  const paths = [{ pathType: "Prefix", path: "/", backend: { service: { name: "http", port: { number: 80 } } } }];
+  const route = own("networking.k8s.io/v1", "Ingress", "web", {
+    spec: { rules: [{ host: "a.example.org", http: { paths } }] },
+  });
+  const guard = [{ name: "revoada-guard-1", type: "allow", options: { sourceRange: ["lan"] } }] as const;
+  const world = await World.start(record());
+  await world.take();
+  await world.apply(backend, ofWeb(route));
+  await world.take();
+  await world.apply(withGuard(backend, guard), ofWeb(route, { note: "mine" }));
+  // The first point has no Ingress, so only the record has them then.
+  for (const point of [1, 2]) await world.rollBack(point);
+  expect(guardOf((await world.get("Service", "http")) ?? backend)).toEqual(guard);
+  expect(await world.list("Ingress")).toMatchObject([
+    { metadata: { annotations: { note: "mine" } }, spec: { ingressClassName: "traefik" } },
+  ]);
 });
 
 test("data outside the claim is named", async () => {

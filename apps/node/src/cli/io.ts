@@ -33,6 +33,8 @@ export interface CliIo {
   readonly closeStdin: () => void;
   /** Absent if stdin or stdout is not a terminal. */
   readonly terminal?: CliTerminal;
+  /** Present if stdin is a terminal, wherever stdout goes. */
+  readonly keyboard?: Pick<CliTerminal, "setRaw">;
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly workingDirectory: string;
   /** Aborts when the user interrupts. */
@@ -101,6 +103,7 @@ export function processIo(signal: AbortSignal): CliIo {
     },
     closeStdin: () => process.stdin.destroy(),
     ...(isatty(0) && isatty(1) ? { terminal: processTerminal } : {}),
+    ...(isatty(0) ? { keyboard: processTerminal } : {}),
     environment: process.env,
     workingDirectory: process.cwd(),
     signal,

@@ -7,14 +7,15 @@ import { flagsOf } from "./flags.ts";
 import { selectionOf, waitTimeoutOf } from "./life-flags.ts";
 import { note } from "./messages.ts";
 import { findProgram, nameOf, withTarget } from "./open-project.ts";
+import { withAccessFlags } from "./passwords.ts";
 
-function optionsOf(invocation: Invocation): DeployOptions {
+async function optionsOf(invocation: Invocation): Promise<DeployOptions> {
   if (invocation.value("pull") === "never")
     throw new CliValueError(
       "--pull never: nodes also pull at a failover. Give the services pull_policy: never instead",
     );
   return {
-    flags: flagsOf(invocation),
+    flags: await withAccessFlags(invocation, flagsOf(invocation)),
     from: invocation.value("from"),
     pull: invocation.value("pull") === "always" ? "always" : "missing",
     ...selectionOf(invocation),
@@ -46,7 +47,7 @@ async function deploy(invocation: Invocation, name: string, plan: DeploymentPlan
 
 /** `revoada compose up`. */
 export async function up(invocation: Invocation): Promise<void> {
-  const options = optionsOf(invocation);
+  const options = await optionsOf(invocation);
   const program = await findProgram(invocation);
   const project = await program.project();
   const name = nameOf(project);

@@ -23,6 +23,7 @@ import { describesMachines } from "./machines.ts";
 import { guardedClaim, type NamespaceView, type Restored, restoredClaim } from "./namespace-claims.ts";
 import { restoredService } from "./namespace-services.ts";
 import { podSpecOf, programKinds } from "./omitted.ts";
+import { withPresentAccess } from "./present-access.ts";
 import { relocated } from "./relocation.ts";
 
 const definitionKind = "apiextensions.k8s.io/CustomResourceDefinition";
@@ -191,7 +192,7 @@ function endings(
 
 /** Throws `BACKUP_REFUSED`. */
 export function planNamespace(namespace: string, given: NamespaceView): NamespacePlan {
-  const view = { ...given, saved: given.saved.map(undeleted) };
+  const view = { ...given, saved: withPresentAccess(namespace, given).map(undeleted) };
   const belongs = (one: KubernetesObject): boolean =>
     (kindOf(one) === "Namespace" ? one.metadata.name : one.metadata.namespace) === namespace && !isDerived(one);
   const present = new Map(view.present.map((one) => [idOf(one), one]));

@@ -5,6 +5,7 @@ import { pulledName, recordName } from "../names.ts";
 import { note, Progress } from "./caller.ts";
 import { importMarkName } from "./data/unfinished-import.ts";
 import { keyOf, type ProjectApi } from "./project-api.ts";
+import { keepAnnotations } from "./reach/access-objects.ts";
 import { recordRestored } from "./up/pull-record.ts";
 import { dependenciesOf, isJob, type Running, serviceOf, type Workload } from "./workloads.ts";
 
@@ -106,6 +107,8 @@ export async function prune(
 ): Promise<void> {
   const kept = new Set([...wanted.map(keyOf), `ConfigMap ${importMarkName}`, `ConfigMap ${pulledName}`]);
   const objects = await api.listOwn(...replaceableKinds);
+  // An `up` has recorded them already.
+  if (wanted.length === 0) await keepAnnotations(api, objects);
   // Another up may have written a workload meanwhile, which could not restart without its Secrets.
   const templates = (await api.listOwn<Workload>("Deployment")).map(({ spec }) => JSON.stringify(spec.template));
   const isUsed = ({ kind, metadata }: KubernetesObject): boolean =>

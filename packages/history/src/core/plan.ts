@@ -1,5 +1,12 @@
 /** What a rollback writes. */
-import { idOf, inPlaceOf, laterPrograms, reowned, restoredService } from "@revoada/backup/unstable/namespace-plan";
+import {
+  idOf,
+  inPlaceOf,
+  laterPrograms,
+  presentAccess,
+  reowned,
+  restoredService,
+} from "@revoada/backup/unstable/namespace-plan";
 import { withJobSelector } from "@revoada/workload/admission";
 import {
   controllerOf,
@@ -148,7 +155,15 @@ export function planRollback(situation: Situation): Plan {
   const present: ById = new Map(situation.present.map((one) => [idOf(one), one]));
   for (const object of situation.saved.objects) check(object, present);
   const warnings: string[] = [];
-  const project = restoredObjects(situation, present, warnings);
+  const { saved, newUid } = situation;
+  const namespace = situation.present[0]?.metadata.namespace ?? "";
+  const access = presentAccess(namespace, {
+    saved: saved.objects,
+    present: [...situation.present, ...situation.cluster],
+    newUid,
+  });
+  const objects = saved.objects.flatMap((one) => access.change(one) ?? []);
+  const project = restoredObjects({ ...situation, saved: { ...saved, objects } }, present, warnings);
   const ids = new Set(project.map(idOf));
   const uids = new Set(project.map(({ metadata }) => metadata.uid));
   const { stopped, notes } = stoppedOthers(situation);
@@ -162,7 +177,12 @@ export function planRollback(situation: Situation): Plan {
   });
   return {
     project,
-    written: [...project.filter((one) => !isUnchanged(one, present.get(idOf(one)))), ...stopped],
+    written: [
+      ...[...project, ...(access.record ? [access.record] : [])].filter(
+        (one) => !isUnchanged(one, present.get(idOf(one))),
+      ),
+      ...stopped,
+    ],
     deleted: [...replaced.filter((one) => !ids.has(idOf(one))), ...pods],
     warnings: [...warnings, ...notes],
   };

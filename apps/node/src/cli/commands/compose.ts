@@ -12,6 +12,7 @@ import {
   longFileFlag,
   projectFlags,
   services,
+  accessFlags,
   settingFlags,
   skipHostCheckFlag,
   skipSnapshotFlag,
@@ -32,7 +33,7 @@ export const composeCommands: readonly CommandSpec[] = [
     details: [
       "Checks the project and pulls its images before it stops anything. Restarts only what has changed, and deletes no data.",
       "If the project keeps a history, it takes a point before its first change, for revoada compose rollback.",
-      "The settings from --host to --volume are kept for a later up. The value none removes one.",
+      "The settings from --login to --volume are kept for a later up. The value none removes one.",
       "It starts services that are stopped or have ended. With names, it leaves all but these and their dependencies alone.",
     ],
     arguments: [services],
@@ -40,6 +41,7 @@ export const composeCommands: readonly CommandSpec[] = [
     refusedCommands: otherCommands,
     refusedFlags: otherFlagsOfUp,
     flags: [
+      ...accessFlags,
       ...settingFlags,
       ...dataFlags,
       { name: "from", value: "DIR", summary: "take the data of new volumes from this export", completes: "directory" },
@@ -131,7 +133,7 @@ export const composeCommands: readonly CommandSpec[] = [
     details: ["The output has the project's secrets, and none of the settings that an earlier up has kept."],
     leadingFlags,
     refusedFlags: otherFlags,
-    flags: [...settingFlags, outputFlag, fileFlag, ...projectFlags],
+    flags: [...accessFlags, ...settingFlags, outputFlag, fileFlag, ...projectFlags],
     examples: [{ command: "revoada compose convert --host web=git.example.org", meaning: "as YAML" }],
     run: async (invocation) => (await import("../../compose/convert.ts")).convert(invocation),
   },
