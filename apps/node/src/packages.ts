@@ -1,6 +1,7 @@
 import { createRequire, isBuiltin } from "node:module";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
+import { shellWord } from "@revoada/fabric/util";
 import { sharePackages } from "./shared-packages.ts";
 
 const packageName = /^(?:@[a-z0-9~-][a-z0-9._~-]*\/)?[a-z0-9~-][a-z0-9._~-]*$/;
@@ -34,7 +35,7 @@ export async function importPackage(path: string): Promise<Readonly<Record<strin
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
     // Node keeps the place of a syntax error in a module to itself, and prints it only if nothing catches the error.
-    throw new SyntaxError(`${error.message} (for the file and line, run: node ${path})`, { cause: error });
+    throw new SyntaxError(`${error.message} (for the file and line, run: node ${shellWord(path)})`, { cause: error });
   }
 }
 

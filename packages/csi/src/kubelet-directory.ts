@@ -6,7 +6,7 @@ import type { VolumeRequest } from "@revoada/fabric";
 import { writeDurably } from "@revoada/fabric/node";
 import { isWithin, mountsBelow, removeTree, runTool, unmountBelow } from "@revoada/fabric/runtime";
 import { ignore, unlessMissing } from "@revoada/fabric/unstable/failures";
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf, shellWord } from "@revoada/fabric/util";
 import type { CsiContext } from "./context.ts";
 import { CsiError } from "./core/errors.ts";
 import { readRecords } from "./records.ts";
@@ -101,7 +101,7 @@ export async function shareRoot({ root, directory }: CsiContext): Promise<void> 
     if (table.some(({ path }) => isWithin(path, real)))
       throw new CsiError(
         "CSI_DIRECTORY_UNUSABLE",
-        `${root} has mounts, but is not shared: run mount --make-rshared ${holder?.path}`,
+        `${root} has mounts, but is not shared: run mount --make-rshared ${shellWord(holder?.path ?? root)}`,
       );
     await writeFile(join(directory, bindFile), real);
     await runTool(["mount", "--bind", real, real]);

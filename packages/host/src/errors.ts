@@ -1,9 +1,10 @@
 import { dirname } from "node:path";
 import { FabricError, shortId, type NodeId } from "@revoada/fabric";
+import { shellWord } from "@revoada/fabric/util";
 
 /** `revoada reset` needs a stopped daemon, and never chooses the directory of the service by itself. */
 export function stopAndReset(directory: string): string {
-  return `stop the node (as a service: systemctl stop revoada), run revoada reset --data-dir ${directory}`;
+  return `stop the node (as a service: systemctl stop revoada), run revoada reset --data-dir ${shellWord(directory)}`;
 }
 
 /** A file that the command line names cannot be read or written. */

@@ -9,7 +9,7 @@ import {
   type ReadOptions,
 } from "@revoada/fabric";
 import { ignore } from "@revoada/fabric/unstable/failures";
-import { mapAsync, sleepAligned, waitAtMost } from "@revoada/fabric/util";
+import { mapAsync, shellWord, sleepAligned, waitAtMost } from "@revoada/fabric/util";
 import { type ClusterMember, nameKey, NameLostError, takeoverAfterMs } from "@revoada/formation";
 import type { DataDirectory } from "./data-directory/data-directory.ts";
 import { NameChangedError, NodeFailedError, stopAndReset } from "./errors.ts";
@@ -49,7 +49,7 @@ export async function chooseName(
 
 /** Stops a voter that was removed in its seat. */
 export function removedWhileDead(name: string, directory: string): FabricError {
-  const message = `this node was removed while it was dead: run revoada reset --data-dir ${directory}, which keeps the volumes, and join with --name ${name}`;
+  const message = `this node was removed while it was dead: run revoada reset --data-dir ${shellWord(directory)}, which keeps the volumes, and join with --name ${name}`;
   return new NodeFailedError("CLUSTER_NAME_LOST", message);
 }
 

@@ -1,9 +1,8 @@
 import { exportProject, type ExportResult } from "@revoada/compose/deploy";
+import { shellWord } from "@revoada/fabric/util";
 import type { Invocation } from "../cli/command.ts";
 import { counted, oneLine } from "../cli/output.ts";
 import { withProject } from "./open-project.ts";
-
-const quoted = (path: string): string => (/^[\w@%+=:,./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`);
 
 function linesOf(result: ExportResult): readonly string[] {
   const { directory, script, manifest, hasArchives, hasRestarted, stopped } = result;
@@ -18,8 +17,8 @@ function linesOf(result: ExportResult): readonly string[] {
     ...(stopped.length > 0
       ? [`Still stopped: ${stopped.join(", ")}. To start them here, run: revoada compose start`]
       : []),
-    `To run it under Docker, in the project's directory: sudo sh ${quoted(script)} && docker compose up -d`,
-    `To run it in another cluster, in the project's directory: revoada compose up --from ${quoted(directory)}`,
+    `To run it under Docker, in the project's directory: sudo sh ${shellWord(script)} && docker compose up -d`,
+    `To run it in another cluster, in the project's directory: revoada compose up --from ${shellWord(directory)}`,
   ];
 }
 

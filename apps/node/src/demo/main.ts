@@ -7,6 +7,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { parseArgs } from "node:util";
 import { isFabricError } from "@revoada/fabric";
+import { shellWord } from "@revoada/fabric/util";
 import { bundleInto } from "./bundle.ts";
 import { demonstrate, type Demonstration } from "./demonstration.ts";
 import { Fleet } from "./fleet.ts";
@@ -56,13 +57,13 @@ async function whatNext(
     "",
     "The cluster is up until you press Ctrl-C. In another terminal, try:",
     `  alias revoada="${process.execPath} ${entry}"`,
-    `  kubectl --kubeconfig ${kubeconfig} get pods --all-namespaces --output wide`,
-    `  revoada status --data-dir ${directory} --watch`,
-    `  revoada incidents --data-dir ${watched.directory}`,
-    `  revoada ui --data-dir ${watched.directory}`,
-    `  revoada list --data-dir ${directory}`,
-    `  revoada formation --data-dir ${directory}`,
-    `  revoada chain verify ${chainFile} --cluster ${cluster}`,
+    `  kubectl --kubeconfig ${shellWord(kubeconfig)} get pods --all-namespaces --output wide`,
+    `  revoada status --data-dir ${shellWord(directory)} --watch`,
+    `  revoada incidents --data-dir ${shellWord(watched.directory)}`,
+    `  revoada ui --data-dir ${shellWord(watched.directory)}`,
+    `  revoada list --data-dir ${shellWord(directory)}`,
+    `  revoada formation --data-dir ${shellWord(directory)}`,
+    `  revoada chain verify ${shellWord(chainFile)} --cluster ${cluster}`,
     `  kill -9 ${fleet.founder.pid}        # and watch the formation close the gap`,
     "",
   ].join("\n");

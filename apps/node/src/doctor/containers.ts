@@ -1,4 +1,4 @@
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf, shellWord } from "@revoada/fabric/util";
 import { foreignCniConfigs } from "@revoada/pod-network";
 import type { RuntimeInfo } from "@revoada/runtime-cri";
 import type { NodeConfig } from "../config/node-config.ts";
@@ -69,7 +69,7 @@ async function checkRivals(
   info: Pick<RuntimeInfo, "hasForeignPods" | "cniConfigDirectory">,
 ): Promise<readonly Finding[]> {
   if ((config.containers ?? "auto") !== "auto") return [];
-  const remedy = `remove it, or use the runtime anyway with --containers ${runtimeSocket(config)}`;
+  const remedy = `remove it, or use the runtime anyway with --containers ${shellWord(runtimeSocket(config))}`;
   if (info.hasForeignPods) return [failed("another orchestrator has pods in the runtime", remedy)];
   const directory = config.cniConfigDir ?? info.cniConfigDirectory;
   const names = usesPodNetwork(config) ? await foreignCniConfigs(directory) : [];

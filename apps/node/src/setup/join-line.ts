@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
+import { shellWord } from "@revoada/fabric/util";
 import type { FaceSetting } from "../config/face-setting.ts";
 import type { NodeConfig } from "../config/node-config.ts";
 import { settings } from "../config/settings.ts";
@@ -24,10 +25,6 @@ const sharedSettings = [
   "incidentKeep",
 ] as const;
 
-function quote(word: string): string {
-  return /^[\w@:./,=+-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`;
-}
-
 /** An address of this machine is of no use to another one. */
 function faceText({ package: name, ...face }: FaceSetting): string {
   const query = Object.entries(face).map(([key, value]) => {
@@ -49,5 +46,5 @@ export function joinLine(token: string, config: NodeConfig, pool: readonly strin
   if (config.registryMirrors?.length === 0) flags.push("--registry-mirror", "none");
   // Other links have other names on other machines.
   if (config.addressInterface === "lo") flags.push("--address-interface", "lo");
-  return ["revoada", "join", token, ...pool.flatMap((range) => ["--pool", range]), ...flags].map(quote).join(" ");
+  return ["revoada", "join", token, ...pool.flatMap((range) => ["--pool", range]), ...flags].map(shellWord).join(" ");
 }

@@ -1,4 +1,5 @@
 import { FabricError, isFabricError } from "@revoada/fabric";
+import { shellWord } from "@revoada/fabric/util";
 import type { NodeStatus } from "@revoada/host/client";
 import { systemctl, unitName } from "../service/install.ts";
 import { connectService, whileServiceWorks } from "./service-start.ts";
@@ -29,7 +30,7 @@ export function rejoinSteps(directory: string, token: string, status: NodeStatus
  */
 export function asRemoval(error: unknown, directory: string): FabricError | undefined {
   if (!isFabricError(error) || !error.message.includes("this node was removed")) return undefined;
-  const reset = `systemctl stop revoada && revoada reset --data-dir ${directory}`;
+  const reset = `systemctl stop revoada && revoada reset --data-dir ${shellWord(directory)}`;
   const message = `this node was removed from the cluster. It can join again after a reset, which keeps its volumes and its name. Run: ${reset}`;
   return new FabricError(error.code, message, { cause: error });
 }

@@ -3,6 +3,7 @@
  * place is a link to the present version.
  */
 import { posix } from "node:path";
+import { shellWord } from "@revoada/fabric/util";
 import type { Context } from "../context.ts";
 import { objectName } from "../names.ts";
 import type { FollowedPath, LocalPath } from "../types.ts";
@@ -59,9 +60,12 @@ export function follow(
   const isAbsent = !hasContent(local);
   if (isAbsent && record.places.get(volume) !== placeText(place)) report.refuse(subject, `${source} has no files`);
   else if (isAbsent)
-    report.warn(subject, `has no files here, so the cluster keeps its copy. To delete that, pass --abandon ${volume}`);
+    report.warn(
+      subject,
+      `has no files here, so the cluster keeps its copy. To delete that, pass --abandon ${shellWord(volume)}`,
+    );
   if (uses.some(({ isReadOnly }) => !isReadOnly))
-    report.warn(subject, `is read-only. If the app writes to it, pass --volume ${volume}:content=import`);
+    report.warn(subject, `is read-only. If the app writes to it, pass --volume ${shellWord(volume)}:content=import`);
   record.places.set(volume, placeText(place) ?? "");
   const { claim, subPath } = place;
   const mountPoints = mountPointsIn(context, uses, mounts);

@@ -1,4 +1,5 @@
 /** Each `VOLUME` of an image that the file does not mount is an anonymous volume. Only a pull tells which there are. */
+import { shellWord } from "@revoada/fabric/util";
 import type { Context } from "../context.ts";
 import { membersOf, podOwnerOf, replicasOf, type Service } from "../project.ts";
 import { freePlace } from "./claim-paths.ts";
@@ -92,7 +93,7 @@ export function placeUnknownVolumes(context: Context, besideData: ReadonlySet<Se
     } else if (record.places.has(volume) && !record.imageVolumes.has(service.name))
       service.fields.warn(
         "",
-        `no longer runs beside the claim ${mainClaim}, where any VOLUME of its image stays. To end this warning, pass --abandon ${volume}`,
+        `no longer runs beside the claim ${mainClaim}, where any VOLUME of its image stays. To end this warning, pass --abandon ${shellWord(volume)}`,
       );
   }
   return paths;

@@ -1,5 +1,6 @@
 /** Refuses the edits after which a service could find an empty volume, or old files, where its data was. */
 import { posix } from "node:path";
+import { shellWord } from "@revoada/fabric/util";
 import type { Context } from "../context.ts";
 import { replicasOf } from "../project.ts";
 import { volumeKey } from "../settings.ts";
@@ -37,23 +38,23 @@ function swappedWith(history: History, mount: Mount, mounts: readonly Mount[]): 
 function doubtAbout(history: History, mount: Mount, mounts: readonly Mount[]): string | undefined {
   const { record, options, name } = history;
   const { volume } = mount;
-  const keep = `--rename ${volume}=${volume}`;
+  const keep = `--rename ${shellWord(volume)}=${shellWord(volume)}`;
   if (standsForOtherData(history, mount)) {
     if (mount.kind === "relative")
-      return `is not the directory that was imported. To keep the cluster's data, pass ${keep}; to use this one instead, --abandon ${volume}. If the app has run under Docker since, take all its data from there: first run revoada compose down --purge`;
+      return `is not the directory that was imported. To keep the cluster's data, pass ${keep}; to use this one instead, --abandon ${shellWord(volume)}. If the app has run under Docker since, take all its data from there: first run revoada compose down --purge`;
     const names = `${recordedNameOf(name, record, volume)}, and is now ${dockerNameOf(history, volume)}`;
-    return `had the name ${names}, which would be empty. To keep its data, pass ${keep}; to start empty, --abandon ${volume}`;
+    return `had the name ${names}, which would be empty. To keep its data, pass ${keep}; to start empty, --abandon ${shellWord(volume)}`;
   }
   const directory = directoryOf(history, mount);
   const isNewPart = directory?.type === "part" && directory.isRearranged && !record.places.has(volume);
   if (isNewPart && !options.flags?.abandon?.map(volumeKey).includes(volume)) {
-    const [whole] = [...record.places].find(([, place]) => isWithin(directory.place, place)) ?? [];
-    return `lies in ${whole}, where files have been moved since the import. If it now holds all of those, pass --rename ${whole}=${volume}; if the cluster has it too, ${keep}; to import it, --abandon ${volume}`;
+    const [whole = volume] = [...record.places].find(([, place]) => isWithin(directory.place, place)) ?? [];
+    return `lies in ${whole}, where files have been moved since the import. If it now holds all of those, pass --rename ${shellWord(whole)}=${shellWord(volume)}; if the cluster has it too, ${keep}; to import it, --abandon ${shellWord(volume)}`;
   }
   const other = swappedWith(history, mount, mounts);
   return (
     other &&
-    `has changed places with ${other}. If the directories were swapped too, pass --rename ${other}=${volume}; if not, ${keep}`
+    `has changed places with ${other}. If the directories were swapped too, pass --rename ${shellWord(other)}=${shellWord(volume)}; if not, ${keep}`
   );
 }
 
@@ -96,7 +97,7 @@ export function placeParents(context: Context, mounts: readonly Mount[]): void {
       report.refuse(
         `volume ${volume}`,
         isWhole
-          ? `contains ${names}, whose data is in the cluster, so its other files cannot be imported. To go on without them, pass --volume ${volume}:content=empty. Add them later with: revoada compose cp`
+          ? `contains ${names}, whose data is in the cluster, so its other files cannot be imported. To go on without them, pass --volume ${shellWord(volume)}:content=empty. Add them later with: revoada compose cp`
           : `contains ${names}, whose data is elsewhere in the cluster. Mount its parts one by one`,
       );
   }
@@ -139,9 +140,11 @@ function refuseGoneVolumes(context: Context, mounts: readonly PlacedMount[], add
     // An up of other services may have recorded the new volume already.
     const successors = mounts.filter((mount) => mount.place !== undefined && active.includes(siteOf(mount)));
     const heir = [...added, ...successors].find((mount) => mayReplace(context, volume, place, mount));
-    const abandon = `--abandon ${volume}`;
+    const abandon = `--abandon ${shellWord(volume)}`;
     if (heir !== undefined) {
-      const keep = place.startsWith("node ") ? "undo the change" : `pass --rename ${volume}=${heir.volume}`;
+      const keep = place.startsWith("node ")
+        ? "undo the change"
+        : `pass --rename ${shellWord(volume)}=${shellWord(heir.volume)}`;
       report.refuse(
         `volume ${volume}`,
         `is no longer mounted, and its data in ${place} would not follow to the new volume ${heir.volume}. To keep it, ${keep}; to leave it there, pass ${abandon}`,
@@ -170,7 +173,7 @@ export function refuseLostData(context: Context, mounts: readonly PlacedMount[])
     if (!isVacated && mounts.some(({ volume }) => volume === earlier))
       report.refuse(
         mount.origin,
-        `had ${earlier} at ${mount.target}, and would lose that data to the new volume ${mount.volume}. To move it, pass --rename ${earlier}=${mount.volume}; to start anew, --fresh`,
+        `had ${earlier} at ${mount.target}, and would lose that data to the new volume ${mount.volume}. To move it, pass --rename ${shellWord(earlier)}=${shellWord(mount.volume)}; to start anew, --fresh`,
       );
   }
 }

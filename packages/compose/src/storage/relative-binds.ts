@@ -1,5 +1,6 @@
 /** Decides whether a relative bind mount is data, which lives in the cluster, or files that each `up` ships. */
 import { posix } from "node:path";
+import { shellWord } from "@revoada/fabric/util";
 import type { Context } from "../context.ts";
 import type { DataImport, FollowedPath, LocalPath } from "../types.ts";
 import { chosenPlace, isProvided, mainPlace } from "./data-places.ts";
@@ -134,7 +135,7 @@ export class RelativeBinds {
   #ship({ volume }: Mount, local: LocalPath): Place {
     const { report } = this.#context;
     const subject = `volume ${volume}`;
-    const asData = `--volume ${volume}:content=import`;
+    const asData = `--volume ${shellWord(volume)}:content=import`;
     const obstacle = whyNotShipped(local);
     if (obstacle !== undefined)
       report.refuse(subject, `cannot be shipped: ${obstacle}. To copy it once, pass ${asData}`);
@@ -145,7 +146,7 @@ export class RelativeBinds {
   #import(source: string, { volume, service }: Mount, local: LocalPath, place: Place): void {
     const { report } = this.#context;
     const subject = `volume ${volume}`;
-    const flag = `--volume ${volume}:content`;
+    const flag = `--volume ${shellWord(volume)}:content`;
     const isOwn = place.type === "claim" && place.subPath !== "";
     const wanted = isOwn && { volume, source, claim: place.claim, subPath: place.subPath, service: service.name };
     if (this.#context.record.places.get(volume) === placeText(place)) {

@@ -1,4 +1,5 @@
 /** A renamed service keeps its anonymous volumes and its settings. Where a rename is only likely, the user decides. */
+import { shellWord } from "@revoada/fabric/util";
 import type { Service } from "../project.ts";
 import {
   askedRenames,
@@ -87,10 +88,12 @@ function refuseDoubtful(history: History, renames: ReadonlyMap<string, string>):
     const belongings = belongingsOf(history, old);
     const heir = belongings === "" ? undefined : candidates.find((service) => mayContinue(history, old, service));
     if (heir === undefined) continue;
-    const otherwise = services.has(old) ? `--rename ${old}=${old}` : `--abandon ${old}`;
+    const otherwise = services.has(old)
+      ? `--rename ${shellWord(old)}=${shellWord(old)}`
+      : `--abandon ${shellWord(old)}`;
     report.refuse(
       `service ${old}`,
-      `has ${belongings}, and may now be called ${heir.name}. If so, pass --rename ${old}=${heir.name}; if not, ${otherwise}`,
+      `has ${belongings}, and may now be called ${heir.name}. If so, pass --rename ${shellWord(old)}=${shellWord(heir.name)}; if not, ${otherwise}`,
     );
   }
 }

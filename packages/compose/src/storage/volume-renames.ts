@@ -1,5 +1,6 @@
 /** Finds the data of volumes that have another name than at the last `up`, and renames them in the record. */
 import { posix } from "node:path";
+import { shellWord } from "@revoada/fabric/util";
 import { volumeKey } from "../settings.ts";
 import type { LocalDirectory } from "../types.ts";
 import {
@@ -117,7 +118,7 @@ function asked(history: History, mounts: readonly Mount[], isRepeated: boolean):
   );
   for (const [from, to] of renames)
     if (from !== to && !renames.has(to) && isClaimedData(record.places.get(to)))
-      report.refuse("--rename", `${to} has data of its own. To leave that behind, add --abandon ${to}`);
+      report.refuse("--rename", `${to} has data of its own. To leave that behind, add --abandon ${shellWord(to)}`);
   return renames;
 }
 

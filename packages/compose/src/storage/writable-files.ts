@@ -3,6 +3,7 @@
  * claim. Each local version has a path of its own, so an edit restarts its services and overwrites nothing.
  */
 import { createHash } from "node:crypto";
+import { shellWord } from "@revoada/fabric/util";
 import type { Context } from "../context.ts";
 import { objectName } from "../names.ts";
 import type { Service } from "../project.ts";
@@ -56,7 +57,7 @@ export function copyWritableFiles(
     } else
       report.warn(
         `volume ${volume}`,
-        `is shipped read-only. If the app writes to it or changes its owner, pass --volume ${volume}:content=import`,
+        `is shipped read-only. If the app writes to it or changes its owner, pass --volume ${shellWord(volume)}:content=import`,
       );
   }
   const moved = mounts.map((mount): PlacedMount => {

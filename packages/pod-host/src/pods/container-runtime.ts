@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, readlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { PodRuntimeError } from "@revoada/fabric";
-import { isLoopback, whenAborted } from "@revoada/fabric/util";
+import { isLoopback, shellWord, whenAborted } from "@revoada/fabric/util";
 import type { CriRuntime, RuntimeInfo } from "@revoada/runtime-cri";
 import { registryKey } from "../keys.ts";
 import { admitRegistry } from "./crio-registry.ts";
@@ -85,7 +85,7 @@ async function findRuntime(
     if (mayAdopt) return inspect(previous);
     throw new PodRuntimeError(
       "RUNTIME_UNAVAILABLE",
-      `this node has run containers: pass --containers ${previous} to keep them, or --containers off to remove them`,
+      `this node has run containers: pass --containers ${shellWord(previous)} to keep them, or --containers off to remove them`,
     );
   }
   if (!mayAdopt) return undefined;
@@ -95,7 +95,7 @@ async function findRuntime(
       const found = await inspect(socket);
       const conflict = await whyInUse(found.info, settings);
       if (conflict === undefined) return found;
-      reasons.push(`${found.info.name} ${conflict}; --containers ${socket} uses it anyway`);
+      reasons.push(`${found.info.name} ${conflict}; --containers ${shellWord(socket)} uses it anyway`);
     } catch (error) {
       reasons.push((error as Error).message);
     }

@@ -4,6 +4,7 @@ import { basename, dirname, join, resolve } from "node:path";
 import type { CatalogObject, ObjectCatalog, Random } from "@revoada/fabric";
 import { syncDirectory, writeDurably } from "@revoada/fabric/node";
 import { removeTree } from "@revoada/fabric/runtime";
+import { shellWord } from "@revoada/fabric/util";
 import { keepWatching, storedFault, type TaskContext, usableObject, uuidOf } from "@revoada/workload/controller";
 import {
   holdAnnotation,
@@ -99,7 +100,7 @@ export async function claimDirectory(
     const isOwn = dirname(resolve(path)) === resolve(directory);
     if ((isOwn || ref.name === localVolumeName(claim)) && !existsSync(path))
       return refuse(
-        `has lost its directory on node ${node}. To start empty, run mkdir -p -m 777 ${path} there. ${toRestore(claim.metadata)}`,
+        `has lost its directory on node ${node}. To start empty, run mkdir -p -m 777 ${shellWord(path)} there. ${toRestore(claim.metadata)}`,
       );
     const absence = isOwn ? undefined : await whyDiskMissing(volume, path, join(dirname(directory), "disks"));
     if (absence !== undefined) return refuse(`has no data on node ${node}: ${absence}`);

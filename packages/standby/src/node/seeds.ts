@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { removeTree } from "@revoada/fabric/runtime";
+import { shellWord } from "@revoada/fabric/util";
 import { programsKey } from "@revoada/pod-host";
 import { allStored, volumeDirectory, type VolumeNode, whyDiskMissing } from "@revoada/pod-host/volumes";
 import { usableObject } from "@revoada/workload/controller";
@@ -18,7 +19,7 @@ export function localSeeds(host: VolumeNode): Seeds {
     async check(directory, claim) {
       const mark = join(directory, unsoundMark);
       if (existsSync(mark))
-        refuse(`it was copied under a running program. Keep only its sound files, then run: rm ${mark}`);
+        refuse(`it was copied under a running program. Keep only its sound files, then run: rm ${shellWord(mark)}`);
       const volume = isProvisioned(directory)
         ? undefined
         : (await volumes()).find((one) => placeOfVolume(one) === directory);

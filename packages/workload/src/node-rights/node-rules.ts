@@ -1,4 +1,5 @@
 import { BlockList, isIPv4 } from "node:net";
+import { shellWord } from "@revoada/fabric/util";
 import { providerPrefix } from "../contract/registered-node.ts";
 import { publicAddressAnnotation } from "../contract/visitor-addresses.ts";
 import { isSame } from "../helpers/canonical.ts";
@@ -41,7 +42,7 @@ export async function nodeRule({ ref, before, after }: ObjectChange<Node>, conte
   const added = Object.entries(after.metadata.labels ?? {}).filter(([key]) => metadata.labels?.[key] === undefined);
   for (const [key, value] of added)
     if (!(await isTopologyLabel(key, context)))
-      return `a node changes neither its labels nor its taints; an operator can run kubectl label node ${name} ${key}=${value}`;
+      return `a node changes neither its labels nor its taints; an operator can run kubectl label node ${name} ${shellWord(`${key}=${value}`)}`;
   const labels = { ...metadata.labels, ...Object.fromEntries(added) };
   if (!isSame(operatorsPart({ ...former, metadata: { ...metadata, labels } }), operatorsPart(after)))
     return "a node changes neither its labels nor its taints";

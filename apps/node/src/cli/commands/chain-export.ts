@@ -1,4 +1,5 @@
 import { exportForm, exportFromJson, exportToJson } from "@revoada/attest-blake3";
+import { shellWord } from "@revoada/fabric/util";
 import { dataDirectoryFlag } from "../../config/settings.ts";
 import { CliUsageError, CliValueError } from "../../errors.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
@@ -54,7 +55,7 @@ async function exportChain(invocation: Invocation): Promise<void> {
     await write(invocation, file, encoded(bytes, format));
     const { cluster } = await node.identity();
     const rest = (from ?? 1) > 1 ? "--from CHECKPOINT, or --trust KEY" : `--cluster ${cluster}`;
-    invocation.io.stdout.write(`verify with: revoada chain verify ${file} ${rest}\n`);
+    invocation.io.stdout.write(`verify with: revoada chain verify ${shellWord(file)} ${rest}\n`);
   });
 }
 

@@ -1,5 +1,6 @@
 import { checkpointOf, ed25519Verifier, joinChain, proveNode, verifyProofWith } from "@revoada/attest-blake3";
 import { parseClusterId, parseNodeId, type ClusterId, type NodeId } from "@revoada/fabric";
+import { shellWord } from "@revoada/fabric/util";
 import { dataDirectoryFlag } from "../../config/settings.ts";
 import { CliUsageError, CliValueError } from "../../errors.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
@@ -86,8 +87,10 @@ async function prove(invocation: Invocation): Promise<number> {
   }
   const file = invocation.value("output") ?? `${node.slice(0, 12)}-${atMs}.proof`;
   await writeOutput(invocation, file, proof);
-  const rest = from === undefined ? `--cluster ${clusterId}` : `--from ${invocation.value("from") ?? ""}`;
-  stdout.write(`${proof.length} bytes written to ${file}\nverify with: revoada chain verify ${file} ${rest}\n`);
+  const rest = from === undefined ? `--cluster ${clusterId}` : `--from ${shellWord(invocation.value("from") ?? "")}`;
+  stdout.write(
+    `${proof.length} bytes written to ${file}\nverify with: revoada chain verify ${shellWord(file)} ${rest}\n`,
+  );
   if (verdict.untilMs === undefined)
     stderr.write("nothing later is sealed: the proof reaches up to the last sealed shift, not to the time asked for\n");
   if (verdict.borderline) stderr.write(`${borderlineNote}\n`);
@@ -136,7 +139,7 @@ export const chainCheckpointCommand: CommandSpec = {
     const bytes = checkpointOf(chain, clusterId, ed25519Verifier());
     await writeOutput(invocation, file, bytes);
     invocation.io.stdout.write(
-      `${bytes.length} bytes written to ${file}\nverify what follows with: revoada chain verify CHAIN --from ${file}\n`,
+      `${bytes.length} bytes written to ${file}\nverify what follows with: revoada chain verify CHAIN --from ${shellWord(file)}\n`,
     );
   },
 };

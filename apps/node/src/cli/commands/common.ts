@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { FabricError, isFabricError, parseFence, parseLeaseId, type Fence, type LeaseId } from "@revoada/fabric";
 import { ignore } from "@revoada/fabric/unstable/failures";
+import { shellWord } from "@revoada/fabric/util";
 import { toPlain } from "@revoada/host/client";
 import { connectNode, type NodeClient } from "../../client.ts";
 import { type ConfigSources, dataDirectoryOf, namedDirectoryOf } from "../../config/config.ts";
@@ -52,13 +53,13 @@ export function stoppedDirectoryOf(invocation: Invocation, ofService: string = s
   if (dataDirectoryOf(sourcesOf(invocation), ofService) === directory) return directory;
   throw new FabricError(
     "NODE_NOT_INITIALISED",
-    `this command takes the data of this machine's service only if you name it: run systemctl stop revoada, then repeat the command and add --data-dir ${ofService}`,
+    `this command takes the data of this machine's service only if you name it: run systemctl stop revoada, then repeat the command and add --data-dir ${shellWord(ofService)}`,
   );
 }
 
 /** What a command that is advised needs in order to find the same directory. Empty, or with a space before it. */
 export function givenDirectoryFlag(invocation: Invocation): string {
-  return invocation.has("data-dir") ? ` --data-dir ${directoryOf(invocation)}` : "";
+  return invocation.has("data-dir") ? ` --data-dir ${shellWord(directoryOf(invocation))}` : "";
 }
 
 /** Connects to the daemon of {@link daemonDirectoryOf}. A machine without any node, such as a workstation, is told so. */

@@ -1,5 +1,6 @@
 /** Where the first data of a volume can come from, besides the project's directory. */
 import { posix } from "node:path";
+import { shellWord } from "@revoada/fabric/util";
 import type { ClaimedVolume, DataImport, Translation } from "../../types.ts";
 
 /** Docker, or an export. */
@@ -36,5 +37,5 @@ function settingName({ kind, service, volume }: ClaimedVolume): string {
 
 /** The flags that make `up` ignore what Docker or an export has for these volumes. */
 export function ignoringFlags(volumes: readonly ClaimedVolume[]): string {
-  return [...new Set(volumes.map((one) => `--volume ${settingName(one)}:content=empty`))].join(" ");
+  return [...new Set(volumes.map((one) => `--volume ${shellWord(settingName(one))}:content=empty`))].join(" ");
 }

@@ -1,5 +1,6 @@
 /** What the local paths of a project's bind mounts are to it. */
 import { dirname, join, posix, relative, resolve } from "node:path";
+import { shellWord } from "@revoada/fabric/util";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import { parseRecord } from "../../record.ts";
 import { volumeKey } from "../../settings.ts";
@@ -70,7 +71,7 @@ export async function warnOfLocalEdits(
     const change = await firstChangeSince(await realPathOf(path), mark.importedMs);
     if (change === undefined) continue;
     const file = volumeKey(`./${join(volume, change)}`);
-    const command = `revoada compose cp ${file} ${posix.join(sites.get(volume) ?? "", change)}`;
+    const command = `revoada compose cp ${shellWord(file)} ${shellWord(posix.join(sites.get(volume) ?? "", change))}`;
     const remedy = (await hasFiles(resolve(directory, file)))
       ? "Send files with: revoada compose cp"
       : `To replace the app's file with it, run: ${command}`;

@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { access, constants, lstat, readdir, realpath } from "node:fs/promises";
 import { FabricError } from "@revoada/fabric";
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf, shellWord } from "@revoada/fabric/util";
 import type { DataImport } from "../../types.ts";
 import type { Caller } from "../caller.ts";
 import { refusal } from "../refusal.ts";
@@ -55,7 +55,8 @@ export async function inspectData(caller: Caller, wanted: DataImport): Promise<L
     return { ...wanted, source, ...(await measure(source, caller.signal)) };
   } catch (error) {
     caller.signal.throwIfAborted();
-    const without = wanted.origin === undefined ? `. To start without it, add: --volume ${volume}:content=empty` : "";
+    const without =
+      wanted.origin === undefined ? `. To start without it, add: --volume ${shellWord(volume)}:content=empty` : "";
     const remedy = `Run this as a user who can, such as with sudo -E${without}`;
     throw refusal(`cannot read the data in ${wanted.origin ?? volume}: ${messageOf(error)}. ${remedy}`);
   }
