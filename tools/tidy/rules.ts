@@ -191,7 +191,7 @@ export const coreIsPure: Rule = (source) => {
 
 const errorCode = /^[A-Z][A-Z0-9]*(_[A-Z0-9]+)+$/;
 /** Codes and names that others have given: Node's, OpenSSL's, Linux'. */
-const foreignCode = /^(CAP|ERR|TLS|CERT|DEPTH|UNABLE|SELF_SIGNED|SIG|HPE|NET)_/;
+const foreignCode = /^(CAP|ERR|TLS|CERT|DEPTH|UNABLE|SELF_SIGNED|SIG|HPE|NET|SYS|SCMP|NVIDIA)_/;
 /** Error codes of the OCI distribution API, and statuses of gRPC health checks. */
 const protocolCode = /^((BLOB|DIGEST|MANIFEST|NAME|SIZE)_\w*(UNKNOWN|INVALID)|NOT_SERVING|SERVICE_UNKNOWN)$/;
 /** Environment variables and keys of os-release. */

@@ -17,11 +17,13 @@ import { type ContainerItem, type Message, type SandboxItem, sandboxReady } from
 import { hostsFile, ownerLabel, type PodDns, sandboxConfig } from "./core/sandbox-config.ts";
 import { ignoreNotFound } from "./cri/client.ts";
 import { HeldStreams, releaseHeldStreams } from "./docker/held-streams.ts";
+import { setMountOwners } from "./docker/mount-options.ts";
 import { DockerSetup, notesOf } from "./docker/setup.ts";
 import { amendStoredSpec } from "./docker/stored-spec.ts";
 import { ImageVolumes, type PulledMount } from "./image-volumes.ts";
 import type { Images } from "./images.ts";
 import { followNameServers } from "./name-servers.ts";
+import { lendTar } from "./node-tar.ts";
 import { PodLogs, type PodLogsContext, unpublishLogs } from "./pod-logs.ts";
 import { stageMounts, unstageMounts } from "./staged-mounts.ts";
 import { runsInUserNamespace } from "./user-namespace.ts";
@@ -160,9 +162,11 @@ export class Sandbox {
         const resolved = await this.#docker.apply(spec, image, options.signal);
         notes = notesOf(resolved);
         const views = await this.#imageVolumes.stage(isContainerd ? pulled : []);
-        const mounts = await stageMounts(this.#stage, [...resolved.mounts, ...views], options.signal);
+        const tools = await lendTar(spec, join(this.#directory, `${spec.name}.tar`));
+        const mounts = await stageMounts(this.#stage, [...resolved.mounts, ...views, ...tools], options.signal);
+        await setMountOwners(resolved, mounts);
         const id = await this.#create(spec, containerConfig(this.pod, { ...resolved, mounts }, image, files, setting));
-        await amendStoredSpec(client, id, resolved);
+        if (isContainerd) await amendStoredSpec(client, id, resolved);
         options.onEvent?.("Created", `Created container: ${spec.name}`);
         if (spec.exclusive) await watchdog.guard(id, session, this.pod.id);
         await this.#startContainer(id, spec);

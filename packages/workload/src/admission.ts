@@ -34,6 +34,7 @@ export {
   type ResourceQuota,
   withLaterCharges,
 } from "./core/admission/quota.ts";
+export { unknownFieldsError } from "./core/admission/manifest-fields.ts";
 export type { RuntimeChoice } from "./core/admission/runtime-class.ts";
 export { withServerFields } from "./core/controllers/adoption.ts";
 export { type EvictionVerdict, judgeEviction } from "./core/controllers/disruption-budget.ts";

@@ -7,7 +7,9 @@
  * @packageDocumentation
  */
 export { capabilityName, capabilityNames, harmlessCapability } from "./core/agent/capabilities.ts";
-export { startDependenciesOf } from "./core/agent/docker-options.ts";
+export { confinementHandler, confinementOptions, nodeTarAnnotation, nodeTarPath } from "./contract/docker-options.ts";
+export { deviceRulePattern, deviceRuleRefusal } from "./core/agent/docker-confinement.ts";
+export { seccompProfileProblem, startDependenciesOf } from "./core/agent/docker-options.ts";
 export { isolationAnnotation, type UnenforcedField, unenforcedFields } from "./core/agent/isolation.ts";
 export { scratchDirectoryOf, userDirectories, type UserPlaces } from "./core/agent/user-directories.ts";
 export { referencedSources } from "./core/agent/volume-files.ts";

@@ -80,6 +80,8 @@ export interface RunContainer {
   /** Names of the Container Device Interface, which the runtime resolves. */
   readonly cdiDevices?: readonly string[];
   readonly docker?: RunDockerOptions;
+  /** A directory in which the container gets the node's GNU tar, if there is one. */
+  readonly tarDirectory?: string;
   /** Requested features that the seam cannot express. The runtime refuses to start the container. */
   readonly unsupported?: readonly string[];
 }
@@ -134,6 +136,46 @@ export interface RunDockerOptions {
   readonly umask?: number;
   /** Keeps all output for one call of `attach`, even if that comes after the exit. The input ends with that client's. */
   readonly awaitsAttach?: boolean;
+  /** The most processes and threads that it may have. */
+  readonly pidsLimit?: number;
+  /** The processors that it may use, such as `0-2,5`. */
+  readonly cpuset?: string;
+  /** From 1 to 100: its share of busy processors, as a multiple of that of a container which reserves none. */
+  readonly cpuWeight?: number;
+  /** Its memory and swap together. -1 is unlimited. */
+  readonly memorySwapBytes?: number;
+  /** Lowers the score by which the kernel chooses what to kill, but not below 3. */
+  readonly oomScoreDiscount?: number;
+  /** By the path of a block device: bytes or operations for each second. */
+  readonly ioLimits?: Readonly<
+    Record<string, Readonly<Partial<Record<"readBps" | "writeBps" | "readIops" | "writeIops", number>>>>
+  >;
+  /** Further devices that it may open, such as `c 189:* rw`. */
+  readonly deviceRules?: readonly string[];
+  /** The JSON of a profile in Docker's format. */
+  readonly seccomp?: string;
+  /** As `allowPrivilegeEscalation: false`, which Kubernetes refuses for a privileged container. */
+  readonly noNewPrivileges?: boolean;
+  readonly cgroupNamespace?: "host" | "private";
+  /** Names that the hosts file of its pod gives the node's address. */
+  readonly hostGateway?: readonly string[];
+  /** By mount path. */
+  readonly mounts?: Readonly<
+    Record<
+      string,
+      {
+        /** Of `noexec`, `nosuid`, `nodev`, `bind` (without the mounts below it), `rro` (those are read-only too) and `rshared`. */
+        readonly flags?: readonly string[];
+        readonly uid?: number;
+        readonly gid?: number;
+        readonly mode?: number;
+        /** For a device: any of `r`, `w` and `m`. */
+        readonly permissions?: string;
+        /** A missing `hostPath` is not created. */
+        readonly mustExist?: boolean;
+      }
+    >
+  >;
 }
 
 /** What `docker exec` can set for a command. Needs `PodRuntimeManifest.dockerOptions`. */

@@ -148,8 +148,12 @@ export function containerConfig(
     image: { image: pulled.id },
     imageSubPath: subPath,
   }));
+  const { processes } = spec.limits;
   // A container that has lost one of its processes to the OOM killer would otherwise run on, broken.
-  const unified = setting.hasUnifiedMemory === true ? { "memory.oom.group": "1" } : {};
+  const unified =
+    setting.hasUnifiedMemory === true
+      ? { "memory.oom.group": "1", ...(processes !== undefined && { "pids.max": String(processes) }) }
+      : {};
   return {
     metadata: { name, attempt: run },
     image: { image: image.id, userSpecifiedImage: spec.image },

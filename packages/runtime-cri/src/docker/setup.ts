@@ -8,9 +8,13 @@ import type { Image } from "../core/messages.ts";
 import type { CriClient } from "../cri/client.ts";
 import type { ImageVolumes } from "../image-volumes.ts";
 import { runHelper } from "../run-helper.ts";
+import { addHostGateway } from "./host-gateway.ts";
 import { resolveUser } from "./image-user.ts";
+import { withMountOptions } from "./mount-options.ts";
 
 const fillTimeoutMs = 3_600_000;
+/** The least that a pod without a guarantee can have in Kubernetes. */
+const leastOomScore = 3;
 
 /** The volumes to fill from the image that is mounted at `root`. The anonymous ones may not exist yet. */
 export interface FillTask {
@@ -22,6 +26,8 @@ export interface FillTask {
 interface SetupContext {
   readonly client: CriClient;
   readonly isContainerd: boolean;
+  readonly hasUnifiedMemory: boolean;
+  readonly hostAddress: string;
   readonly imageVolumes: ImageVolumes;
   /** Deleted with the pod. */
   readonly directory: string;
@@ -30,6 +36,12 @@ interface SetupContext {
 /** What {@link DockerSetup.apply} has found worth saying. */
 export function notesOf({ container }: RunSpec): readonly string[] {
   return (JSON.parse(container?.annotations?.[findingsAnnotation] ?? "{}") as Partial<RunStatus>).notes ?? [];
+}
+
+function discounted({ limits }: RunSpec, { oomScoreDiscount }: RunDockerOptions): RunSpec["limits"] {
+  const { oomScoreAdjust = 1000 } = limits;
+  if (oomScoreDiscount === undefined || oomScoreAdjust < leastOomScore) return limits;
+  return { ...limits, oomScoreAdjust: Math.max(leastOomScore, oomScoreAdjust - oomScoreDiscount) };
 }
 
 /** Turns the `RunDockerOptions` of a pod's containers into what CRI can express. */
@@ -44,8 +56,12 @@ export class DockerSetup {
   async apply(spec: RunSpec, image: Image, signal: AbortSignal | undefined): Promise<RunSpec> {
     const { client, isContainerd, imageVolumes, directory } = this.#context;
     const options = spec.container?.docker;
+    if (spec.limits.processes !== undefined && !isContainerd && !this.#context.hasUnifiedMemory)
+      throw new PodRuntimeError("RUNTIME_UNSUPPORTED", "a limit of processes needs containerd or cgroup v2");
     if (options === undefined) return spec;
     if (!isContainerd) throw new PodRuntimeError("RUNTIME_UNSUPPORTED", "Docker's options need containerd");
+    if (options.hostGateway)
+      await addHostGateway(join(directory, "hosts"), this.#context.hostAddress, options.hostGateway);
     const { volumes, healthCheck } = parseImageConfig(await client.readBlob(image.id));
     const anonymous = await this.#anonymousMounts(spec, volumes, options);
     const named = spec.mounts.filter(({ path }) => options.fill?.some((one) => resolve("/", one) === path));
@@ -66,12 +82,13 @@ export class DockerSetup {
       ...(healthCheck && { healthCheck }),
     };
     const annotations = { ...spec.container?.annotations, [findingsAnnotation]: JSON.stringify(findings) };
-    return {
+    return withMountOptions({
       ...spec,
+      limits: discounted(spec, options),
       ...(user && { user: { ...spec.user, ...user } }),
       mounts: [...spec.mounts, ...anonymous],
       container: { ...spec.container, annotations },
-    };
+    });
   }
 
   /** containerd would give each run an empty directory for these, even below another mount. */

@@ -177,6 +177,11 @@ const ownCases: Record<string, (fixture: Fixture) => Promise<void>> = {
       assert.match(text, expected);
   },
 
+  async "a limit of processes is enforced"(fixture) {
+    const script = "for n in 1 2 3 4 5 6 7 8; do sleep 5 & done 2>&1";
+    assert.match(await fixture.output(script, { limits: { processes: 7 } }), /can't fork/);
+  },
+
   async "a container gets its host name, resolver, limits and read-only mounts"(fixture) {
     await fixture.reopen({
       dns: () => ({ clusterServers: ["10.88.0.1"], node: { servers: [], searches: [], options: [] } }),

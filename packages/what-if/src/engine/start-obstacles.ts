@@ -141,7 +141,7 @@ function isExcused({ index }: World, pod: Pod, dependency: StartDependency): boo
 function missingDependency(world: World, pod: Pod): Obstacle | undefined {
   const { namespace = "default" } = pod.metadata;
   const missing = startDependenciesOf(pod).dependencies.find(
-    (one) => !isExcused(world, pod, one) && !isMet(world, namespace, one),
+    (one) => one.optional !== true && !isExcused(world, pod, one) && !isMet(world, namespace, one),
   );
   return (
     missing && {

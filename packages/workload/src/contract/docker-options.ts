@@ -1,4 +1,5 @@
 /** Annotations for what containers get under Docker, and Kubernetes has no field for. */
+import type { RunDockerOptions } from "@revoada/fabric";
 
 /** On a pod: a JSON map of {@link DockerOptions} by container. */
 export const dockerOptionsAnnotation: string = "revoada.dev/docker-options";
@@ -6,6 +7,28 @@ export const dockerOptionsAnnotation: string = "revoada.dev/docker-options";
 export const dockerOptionsHandler: string = "docker-options";
 /** Likewise for a Node that knows `DockerOptions.umask`. */
 export const umaskHandler: string = "docker-umask";
+/** Likewise for one that knows {@link confinementOptions} and `StartDependency.optional`. */
+export const confinementHandler: string = "docker-confinement";
+/** The {@link DockerOptions} that need {@link confinementHandler}. Earlier nodes refuse to start a container that has one. */
+export const confinementOptions = [
+  "pidsLimit",
+  "cpuset",
+  "cpuWeight",
+  "memorySwapBytes",
+  "oomScoreDiscount",
+  "ioLimits",
+  "deviceRules",
+  "seccomp",
+  "noNewPrivileges",
+  "cgroupNamespace",
+  "hostGateway",
+  "mounts",
+  "startsAfterHealthy",
+] as const;
+/** `"true"` on a pod: its containers get the node's GNU tar as {@link nodeTarPath}. It is a script for `/bin/sh`. Earlier nodes ignore this. */
+export const nodeTarAnnotation: string = "revoada.dev/node-tar";
+/** Where the containers of a pod with {@link nodeTarAnnotation} have that program. */
+export const nodeTarPath: string = "/.revoada/tar/tar";
 /** On a pod: a JSON map of {@link HealthTimings} by container. Its health check takes the other timings from the image's, instead of the probe. */
 export const healthTimingsAnnotation: string = "revoada.dev/health-timings";
 /** The condition of a pod whose message has, in that form, the timings that the images of its unready containers declare. */
@@ -32,7 +55,12 @@ export const dnsAliasesAnnotation: string = "revoada.dev/dns-aliases";
 export const addressOfAnnotation: string = "revoada.dev/address-of";
 
 /** The settings of one container. */
-export interface DockerOptions {
+export interface DockerOptions extends Pick<
+  RunDockerOptions,
+  Exclude<(typeof confinementOptions)[number], "startsAfterHealthy">
+> {
+  /** Containers of the same pod that must be ready before each start. */
+  readonly startsAfterHealthy?: readonly string[];
   /** `USER` or `USER:GROUP`, each a number or a name in the image. */
   readonly user?: string;
   /** Mount paths whose volumes, if empty, get the image's files at that path. */
@@ -82,4 +110,6 @@ export interface StartDependency {
   /** A Service of the pod's namespace; for `completed`, a Job. */
   readonly name: string;
   readonly condition: "started" | "healthy" | "completed";
+  /** The pod also starts once that Job has failed, or after two minutes without that Service. */
+  readonly optional?: boolean;
 }

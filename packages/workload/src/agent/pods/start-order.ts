@@ -16,12 +16,15 @@ import type { PodWorker } from "./pod-worker.ts";
 const minPollMs = 100;
 const maxPollMs = 2_000;
 const checkTimeoutMs = 10_000;
+/** How long an optional Service is waited for. */
+const patienceMs = 120_000;
 
 /** Checks what a pod starts after. */
 export class StartOrder {
   readonly #worker: PodWorker;
   readonly #onChange: () => void;
   #isPolling = false;
+  #firstCheckMs: number | undefined;
 
   constructor(worker: PodWorker, onChange: () => void) {
     this.#worker = worker;
@@ -60,7 +63,9 @@ export class StartOrder {
   }
 
   async #check(dependencies: readonly StartDependency[]): Promise<string | undefined> {
-    const { objects } = this.#worker.dependencies;
+    const { objects, clock } = this.#worker.dependencies;
+    this.#firstCheckMs ??= clock.monotonicMs();
+    const hasWaited = clock.monotonicMs() - this.#firstCheckMs >= patienceMs;
     const { namespace = "default" } = this.#worker.pod.metadata;
     const { items } = await objects.list({ group: "discovery.k8s.io", kind: "EndpointSlice", namespace });
     const slices = items.map((item) => objectOf<EndpointSlice>(item));
@@ -70,6 +75,8 @@ export class StartOrder {
         condition === "completed"
           ? await this.#checkJob(namespace, name)
           : this.#checkService(slices, name, condition === "healthy");
+      const isInVain = condition === "completed" ? obstacle?.endsWith(failedDependencyMark) : hasWaited;
+      if (dependency.optional === true && isInVain === true) continue;
       if (obstacle !== undefined && !(await this.#isExcused(dependency))) return obstacle;
     }
     return undefined;

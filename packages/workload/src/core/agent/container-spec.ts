@@ -1,4 +1,5 @@
 import type { RegistryCredential, RunContainer, RunSandbox, SandboxDns } from "@revoada/fabric";
+import { nodeTarAnnotation, nodeTarPath } from "../../contract/docker-options.ts";
 import type { Container } from "../../types/container.ts";
 import type { Secret } from "../../types/core.ts";
 import type { Pod, PodSpec } from "../../types/pod.ts";
@@ -57,7 +58,7 @@ export function credentialsOf(secret: Secret | undefined): readonly RegistryCred
 }
 
 /** The settings of a container that runs an image. Its security context overrides the pod's. */
-export function containerOf({ spec }: Pod, container: Container, { secrets }: PodSources): RunContainer {
+export function containerOf({ metadata, spec }: Pod, container: Container, { secrets }: PodSources): RunContainer {
   const { imagePullPolicy = "IfNotPresent", terminationMessagePath = "/dev/termination-log" } = container;
   return {
     pullPolicy: imagePullPolicy,
@@ -72,6 +73,7 @@ export function containerOf({ spec }: Pod, container: Container, { secrets }: Po
         mountPropagation,
       ]),
     ),
+    ...(metadata.annotations?.[nodeTarAnnotation] === "true" && { tarDirectory: nodeTarPath.replace(/\/tar$/, "") }),
     unsupported: spec.hostUsers === false ? ["user namespaces (hostUsers: false)"] : [],
   };
 }

@@ -16,6 +16,7 @@ import {
   atMost,
   type Findings,
   listOf,
+  mapOf,
   oneOf,
   record,
   scalar,
@@ -23,6 +24,7 @@ import {
   text,
   withoutNulls,
 } from "../engine/shape.ts";
+import { confinementRefusals, deviceRulePattern } from "./docker-confinement.ts";
 import { isUnresolved, type Unresolved } from "./fields.ts";
 import type { ProbedContainer } from "./probe.ts";
 
@@ -52,6 +54,55 @@ export const flag: Shape = scalar("true or false", (value) => typeof value === "
 export const userShape: Shape = matching("USER or USER:GROUP", /^[^:]*(:[^:]*)?$/);
 const probeFields = ["periodSeconds", "timeoutSeconds", "failureThreshold"];
 const timingsShape = keyedBy([...probeFields, "startPeriodSeconds", "startIntervalSeconds"], between(1, 2 ** 31 - 1));
+const id = between(0, 2 ** 31 - 1);
+const rate = between(1, Number.MAX_SAFE_INTEGER);
+const mountShape = closed(
+  {},
+  {
+    flags: listOf(oneOf("noexec", "nosuid", "nodev", "bind", "rro", "rshared")),
+    uid: id,
+    gid: id,
+    mode: between(0, 0o1777),
+    permissions: matching("any of r, w and m", /^[rwm]{1,3}$/),
+    mustExist: flag,
+  },
+);
+const seccompAction = matching(
+  "an action such as SCMP_ACT_ERRNO, other than SCMP_ACT_NOTIFY",
+  /^SCMP_ACT_(KILL(_PROCESS|_THREAD)?|TRAP|ERRNO|TRACE|ALLOW|LOG)$/,
+);
+const seccompFilter = record(
+  {},
+  { caps: listOf(text), arches: listOf(text), minKernel: matching("a version", /^\d+\.\d+$/) },
+);
+const unsigned = between(0, 2 ** 64);
+const seccompArgument = record(
+  { index: between(0, 5), op: matching("an operator such as SCMP_CMP_EQ", /^SCMP_CMP_(NE|LT|LE|EQ|GE|GT|MASKED_EQ)$/) },
+  { value: unsigned, valueTwo: unsigned },
+);
+const seccompRule = record(
+  { action: seccompAction },
+  {
+    name: text,
+    names: listOf(text),
+    errnoRet: id,
+    args: listOf(seccompArgument),
+    includes: seccompFilter,
+    excludes: seccompFilter,
+  },
+);
+/** As under Docker, other fields are comments. A listener would be a socket of the node. */
+const seccompShape = record(
+  { defaultAction: seccompAction },
+  {
+    defaultErrnoRet: id,
+    architectures: listOf(text),
+    archMap: listOf(record({ architecture: text }, { subArchitectures: listOf(text) })),
+    flags: listOf(text),
+    listenerPath: matching("none", /^$/),
+    syscalls: listOf(seccompRule),
+  },
+);
 const optionsShape = closed(
   {},
   {
@@ -62,13 +113,29 @@ const optionsShape = closed(
     anonymousVolumes: closed({ name: text, subPath: matching("a directory", /./) }),
     imageHealthCheck: keyedBy(probeFields, positive),
     umask: between(0, 0o777),
+    pidsLimit: rate,
+    cpuset: matching("processors such as 0-2,5", /^\d+(-\d+)?(,\d+(-\d+)?)*$/),
+    cpuWeight: between(1, 100),
+    memorySwapBytes: limit,
+    oomScoreDiscount: between(0, 2000),
+    ioLimits: mapOf(keyedBy(["readBps", "writeBps", "readIops", "writeIops"], rate)),
+    deviceRules: listOf(matching("a rule such as c 189:* rw", deviceRulePattern)),
+    seccomp: text,
+    noNewPrivileges: flag,
+    cgroupNamespace: oneOf("host", "private"),
+    hostGateway: listOf(matching("a host name", /^[\w.-]{1,253}$/)),
+    mounts: mapOf(mountShape),
+    startsAfterHealthy: listOf(text),
     ulimits: keyedBy([...ulimitNames, ...priorityLimits], closed({ soft: limit, hard: limit })),
   },
 );
-const dependencyShape = closed({
-  name: matching("the name of a Service or Job", /^[a-z0-9][a-z0-9.-]*$/),
-  condition: oneOf("started", "healthy", "completed"),
-});
+const dependencyShape = closed(
+  {
+    name: matching("the name of a Service or Job", /^[a-z0-9][a-z0-9.-]*$/),
+    condition: oneOf("started", "healthy", "completed"),
+  },
+  { optional: flag },
+);
 
 export function parse<Value>(
   key: string,
@@ -84,8 +151,20 @@ export function parse<Value>(
   return fault === undefined ? { value: value as Value } : { problem: `${source} ${fault}` };
 }
 
+/** Why a text is no seccomp profile in Docker's format. */
+export function seccompProfileProblem(json: string): string | undefined {
+  const parsed = parse("profile", json, seccompShape, "the seccomp");
+  return isUnresolved(parsed) ? parsed.problem : undefined;
+}
+
 function refusalOf({ spec }: Pod, container: Container, options: DockerOptions): string | undefined {
-  const { fill = [], anonymousVolumes, ulimits = {} } = options;
+  const { fill = [], anonymousVolumes, ulimits = {}, seccomp } = options;
+  const [refusal = seccomp === undefined ? undefined : seccompProfileProblem(seccomp)] = confinementRefusals(
+    spec,
+    container,
+    options,
+  );
+  if (refusal !== undefined) return refusal;
   const isWritable = (name: string | undefined): boolean => {
     const { persistentVolumeClaim, nfs, emptyDir, ephemeral } = spec.volumes?.find((one) => one.name === name) ?? {};
     const source = persistentVolumeClaim ?? nfs ?? emptyDir ?? ephemeral;
@@ -116,6 +195,25 @@ export function dockerOptionsOf(pod: Pod, container: Container): DockerOptions |
   const options = parsed.value[container.name];
   const refusal = options && refusalOf(pod, container, options);
   return refusal === undefined ? options : { problem: `the annotation ${dockerOptionsAnnotation}: ${refusal}` };
+}
+
+function usableOptionsOf(pod: Pod, container: Container): DockerOptions {
+  const options = dockerOptionsOf(pod, container);
+  return options === undefined || isUnresolved(options) ? {} : options;
+}
+
+/** The containers of its pod that must be ready before this one starts. */
+export function awaitedContainersOf(pod: Pod, container: Container): readonly string[] {
+  const { startsAfterHealthy = [] } = usableOptionsOf(pod, container);
+  return startsAfterHealthy.filter((name) => pod.spec.containers.some((one) => one.name === name));
+}
+
+/** True for a volume whose missing `hostPath` must not be created: its disk may not be mounted. */
+export function mustExist(pod: Pod, volume: string): boolean {
+  return containersOf(pod).some((container) => {
+    const { mounts } = usableOptionsOf(pod, container);
+    return container.volumeMounts?.some(({ name, mountPath }) => name === volume && mounts?.[mountPath]?.mustExist);
+  });
 }
 
 /** Turns mounts into devices. Only a whole `hostPath` qualifies, which Pod Security controls: a pod could create any device in another volume. */

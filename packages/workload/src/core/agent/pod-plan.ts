@@ -27,6 +27,9 @@ export interface ContainerProgress {
   readonly obstacle?: { readonly reason: string; readonly message: string };
 }
 
+/** A probe does not wake its pod. */
+const readinessPollMs = 500;
+
 /** The state before the first run. */
 export const noProgress: ContainerProgress = { isStarted: false, isReady: false, notBeforeMs: 0 };
 
@@ -82,12 +85,16 @@ export function planPod(
   progress: (container: string) => ContainerProgress,
   monotonicMs: number,
   isBeforeBoot: (run: RunStatus) => boolean = () => false,
+  awaited: (container: Container) => readonly string[] = () => [],
 ): PodPlan {
   const start: string[] = [];
   let wakeAtMs = Number.POSITIVE_INFINITY;
-  const offer = ({ name }: Container): void => {
+  const offer = (container: Container): void => {
+    const { name } = container;
     const { notBeforeMs } = progress(name);
-    if (notBeforeMs <= monotonicMs) start.push(name);
+    if (awaited(container).some((other) => !progress(other).isReady))
+      wakeAtMs = Math.min(wakeAtMs, monotonicMs + readinessPollMs);
+    else if (notBeforeMs <= monotonicMs) start.push(name);
     else wakeAtMs = Math.min(wakeAtMs, notBeforeMs);
   };
   // Sidecars do not keep a pod alive, and are not started again once it is over.

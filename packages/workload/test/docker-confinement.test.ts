@@ -1,0 +1,40 @@
+import { dockerOptionsAnnotation } from "@revoada/workload/conventions";
+import type { Container, Pod } from "@revoada/workload/objects";
+import { expect, test } from "vitest";
+import { dockerOptionsOf } from "../src/core/agent/docker-options.ts";
+
+function read(options: object, more: Partial<Container> = {}, volume: object = { emptyDir: {} }): unknown {
+  const container = { name: "main", volumeMounts: [{ name: "a", mountPath: "/a" }], ...more };
+  const metadata = { name: "web", annotations: { [dockerOptionsAnnotation]: JSON.stringify({ main: options }) } };
+  const pod: Pod = {
+    apiVersion: "v1",
+    kind: "Pod",
+    metadata,
+    spec: { containers: [container], volumes: [{ name: "a", ...volume }] },
+  };
+  return dockerOptionsOf(pod, container);
+}
+
+const usb = { hostPath: { path: "/dev/bus/usb" } };
+
+test.each([
+  [
+    { seccomp: '{"defaultAction":"SCMP_ACT_ALLOW"}' },
+    { securityContext: { seccompProfile: { type: "Unconfined" } } },
+    undefined,
+  ],
+  [{ deviceRules: ["c 189:* rw"] }, {}, usb],
+  [{ deviceRules: ["b 8:* r"] }, {}, { hostPath: { path: "/dev" } }],
+  [{ cgroupNamespace: "host" }, { securityContext: { privileged: true } }, undefined],
+  [{ mounts: { "/a": { flags: ["rshared"] } } }, { securityContext: { capabilities: { add: ["SYS_ADMIN"] } } }, usb],
+])("%j needs a field that Pod Security controls", (options, container, volume) => {
+  expect(read(options)).toEqual({ problem: expect.stringContaining("needs") });
+  expect(read(options, container, volume)).toEqual(options);
+});
+
+test("only a pod's own volume gets an owner", () => {
+  const options = { mounts: { "/a": { uid: 5 } } };
+  const part = { volumeMounts: [{ name: "a", mountPath: "/a", subPath: "b" }] };
+  expect(read(options)).toEqual(options);
+  for (const found of [read(options, {}, usb), read(options, part)]) expect(found).toHaveProperty("problem");
+});
