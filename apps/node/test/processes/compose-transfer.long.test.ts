@@ -54,6 +54,24 @@ describe.skipIf(obstacle !== undefined)("the data of a Compose project", { concu
     expect(await sh(inside("cat /cache/file /app.ini"))).toBe("cached\na\nb\n");
   });
 
+  test("extended attributes, ACLs and capabilities pass an import, cp and an export, with BusyBox's tar in the image", async () => {
+    const { sh, write } = project("attributes");
+    const dump = (path: string) =>
+      sh(`cd ${path}; getfattr -d -m '^(user|system|security.cap)' -e hex . sub sub/rows "it's odd"`);
+    write({ app: server(":", { volumes: ["./data:/data", "rows:/rows"] }) }, { volumes: { rows: {} } });
+    await sh(`${makeTree("data")}; setfattr -n user.note -v 0x000aff data data/sub/rows; setfattr -n user.empty data/twin
+      setfacl -m u:7:r data/twin; setfacl -d -m g:8:rx data/sub; setcap cap_net_raw+ep data/it*; tar --xattrs -czf seed.tar -C data .
+      revoada compose up --volume rows:from=seed.tar
+      revoada compose cp data app:/rows/copy; revoada compose cp data/it* 'app:/rows/a&b'
+      revoada compose cp -a app:/data back; revoada compose export out`);
+    const expected = await dump("data");
+    expect(expected).toMatch(/posix_acl_default[^]*posix_acl_access[^]*security\.capability/);
+    for (const path of ["out/binds/data", "out/volumes/rows", "out/volumes/rows/copy", "back"])
+      expect(await dump(path), path).toBe(expected);
+    expect(await sh("getcap out/volumes/rows/a?b")).toContain("a&b cap_net_raw=ep");
+    expect(await sh("revoada compose cp data app:/tmp", 1)).toContain("file capabilities would be lost");
+  });
+
   test("an export is of one instant, and leaves nothing but a running app after a full disk or an interrupt", async () => {
     const { sh, start, write } = project("busy");
     const count =

@@ -69,8 +69,3 @@ export async function runScript(api: ProjectApi, call: PodScript): Promise<strin
   const [output] = await Promise.all([text(outputOf(stream, call.failure)), call.input && feed(stream, call.input)]);
   return output;
 }
-
-/** Quotes a text for `sh`. */
-export function shellWord(word: string): string {
-  return `'${word.replaceAll("'", String.raw`'\''`)}'`;
-}

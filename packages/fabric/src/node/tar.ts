@@ -13,6 +13,8 @@ export type WholeTarEntry = (TarEntry | { readonly type: "directory" } | { reado
   readonly uid: number;
   readonly gid: number;
   readonly modifiedSeconds: number;
+  /** Its extended attributes, by names in Latin-1. An ACL that is given as text is `acl.access` or `acl.default`. */
+  readonly attributes?: ReadonlyMap<string, Uint8Array>;
 };
 
 const blockBytes = 512;
@@ -28,6 +30,27 @@ function textOf(bytes: Buffer, at: number, length: number): string {
 /** GNU tar writes in base 256 what does not fit in octal. */
 function numberOf(block: Buffer, at: number, length: number): number {
   return block[at] === 0x80 ? block.readUIntBE(at + length - 6, 6) : Number.parseInt(textOf(block, at, length), 8);
+}
+
+/** The keys and values of a pax header. Each record begins with its length, because a value can have any bytes. */
+function* paxRecords(bytes: Buffer): Generator<readonly [string, Buffer]> {
+  let at = 0;
+  while (at < bytes.length) {
+    const record = bytes.subarray(at, at + (Number.parseInt(bytes.toString("latin1", at, at + 12), 10) || 0));
+    const equals = record.indexOf("=");
+    if (equals < 0) return;
+    yield [record.toString("latin1", record.indexOf(" ") + 1, equals), record.subarray(equals + 1, -1)];
+    at += record.length;
+  }
+}
+
+function readPax(bytes: Buffer, fields: Map<string, string>, attributes: Map<string, Uint8Array>): void {
+  for (const [key, value] of paxRecords(bytes)) {
+    const name = /^SCHILY\.(?:xattr\.|(?=acl\.))(.+)$/s.exec(key)?.[1];
+    // GNU tar escapes these two in a name.
+    if (name !== undefined) attributes.set(name.replaceAll("%3D", "=").replaceAll("%25", "%"), value);
+    else if (/^(path|linkpath|size|uid|gid)$/.test(key)) fields.set(key, value.toString());
+  }
 }
 
 /** Parses a ustar or GNU header. `extended` holds the fields of a preceding pax or GNU long-name entry. */
@@ -80,19 +103,21 @@ export async function* readWholeTar(
   invalid: (reason: string) => Error,
 ): AsyncGenerator<WholeTarEntry> {
   const extended = new Map<string, string>();
+  let attributes = new Map<string, Uint8Array>();
   let headers = 0;
   while ((await reader.peek(blockBytes)).some(Boolean)) {
-    const { type, link, size, ...facts } = parseHeader(await reader.read(blockBytes), extended, invalid);
+    const { type, link, size, ...header } = parseHeader(await reader.read(blockBytes), extended, invalid);
+    const facts = { ...header, ...(attributes.size > 0 && { attributes }) };
     // Entries in memory are read without any I/O that would let other work run.
     if (++headers % 16 === 0) await setImmediate();
     if (!"xLK".includes(type)) extended.clear();
+    if (!"LK".includes(type)) attributes = new Map();
     if (type === "0") yield { type: "file", ...facts, body: reader.stream(size) };
     else if (size > maxMetadataBytes) throw invalid(`${facts.path} has the unsupported type ${type}`);
     else {
-      const text = (await reader.read(size)).toString();
-      if (type === "x")
-        for (const [, key = "", value = ""] of text.matchAll(/^\d+ (path|linkpath|size|uid|gid)=(.*)$/gm))
-          extended.set(key, value);
+      const bytes = await reader.read(size);
+      const text = bytes.toString();
+      if (type === "x") readPax(bytes, extended, attributes);
       if (type === "L" || type === "K") extended.set(type === "L" ? "path" : "linkpath", text.replace(/\0.*/s, ""));
       if (type === "1" || type === "2") yield { type: type === "1" ? "link" : "symlink", ...facts, target: link };
       if ("3456".includes(type)) yield { type: type === "5" ? "directory" : "special", ...facts };

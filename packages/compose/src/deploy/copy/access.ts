@@ -5,6 +5,7 @@ import { unlessCode } from "@revoada/fabric/unstable/failures";
 import type { Pod } from "@revoada/workload/objects";
 import { recordName } from "../../names.ts";
 import type { ComposeProject } from "../../types.ts";
+import { findGnuTar } from "../attributes.ts";
 import { dockerExecWords } from "../exec.ts";
 import { removeHelper } from "../helper-pods.ts";
 import type { ComposeProgram } from "../local/compose-program.ts";
@@ -56,11 +57,19 @@ async function inContainer(
 }
 
 /** A helper is safer for a container that is about to crash again, or in which root lacks its usual rights. */
-async function inRunning(api: ProjectApi, service: Mounter, pod: Pod, path: string): Promise<Access | undefined> {
+async function inRunning(
+  api: ProjectApi,
+  service: Mounter,
+  pod: Pod,
+  path: string,
+  keepsAttributes: boolean,
+): Promise<Access | undefined> {
   const isOnVolume = sourceAt(service, path) === "volume";
   const isUnfit = recentCrash([pod], Date.now()) ?? service.container.securityContext?.capabilities?.drop;
   if (isOnVolume && isUnfit !== undefined) return undefined;
   const asRoot = await inContainer(api, pod, path, dockerExecWords({ user: "0:0" }));
+  // A helper gets the node's.
+  if (asRoot && isOnVolume && keepsAttributes && (await findGnuTar(api, asRoot.shell)) === undefined) return undefined;
   // A node of an earlier release has only the container's own user.
   return asRoot ?? (isOnVolume ? undefined : inContainer(api, pod, path, []));
 }
@@ -95,7 +104,7 @@ async function fromFiles(api: ProjectApi, { service, readProject }: ServicePath)
 }
 
 /** Rejects with `COMPOSE_REFUSED` for a path that only a container has which does not run, or has no `tar`. */
-export async function openPath(api: ProjectApi, wanted: ServicePath): Promise<Access> {
+export async function openPath(api: ProjectApi, wanted: ServicePath, keepsAttributes = false): Promise<Access> {
   const { service: name, index } = wanted;
   const path = posix.resolve("/", wanted.path);
   const members = await readMembers(api, [name]);
@@ -109,7 +118,8 @@ export async function openPath(api: ProjectApi, wanted: ServicePath): Promise<Ac
   const pod = running[(index ?? 1) - 1];
   if (pod === undefined) return inHelper(api, service, path, `${name} is not running`);
   return (
-    (await inRunning(api, service, pod, path)) ?? inHelper(api, service, path, `the image of ${name} lacks sh or tar`)
+    (await inRunning(api, service, pod, path, keepsAttributes)) ??
+    inHelper(api, service, path, `the image of ${name} lacks sh or tar`)
   );
 }
 

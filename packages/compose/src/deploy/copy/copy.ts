@@ -5,8 +5,9 @@ import { join, posix, resolve } from "node:path";
 import { isFabricError } from "@revoada/fabric";
 import { unlessMissing } from "@revoada/fabric/unstable/failures";
 import { messageOf } from "@revoada/fabric/util";
+import { checkedArchive, findGnuTar, prepareSending } from "../attributes.ts";
 import { withProgress } from "../caller.ts";
-import { archiveOf } from "../local/tar.ts";
+import { archiveOf, hasAttributes } from "../local/tar.ts";
 import { runScript, streamScript } from "../pod-script.ts";
 import { apiOf, type ProjectApi, type ProjectTarget } from "../project-api.ts";
 import { refusal } from "../refusal.ts";
@@ -31,12 +32,14 @@ const scripts = {
   file: `all=$5; [ -e "$1" ] || all=new; umask 077; cat >"$1"
     [ -z "$all" ] || { chown "$2" "$1" 2>/dev/null || [ "$all" = new ] || chown "$2" "$1"; chmod "$3" "$1"; }
     touch -c -d "@$4" "$1" 2>/dev/null || :`,
+  /** Takes the file's directory, and an expression of `sed` that gives the archive's only entry its name. */
+  fileWithAttributes: 'tar -xpf - -C "$2" --overwrite --transform "$3"; cat >/dev/null',
   link: 'rm -f "$1"; ln -s -- "$2" "$1"',
 };
 
 /** One side of a copy is a path of a service, and the other a local path or a tar archive. */
 export interface CopyOptions extends ServicePath {
-  /** Keeps the source's owner and mode also for a local copy, and for a single file that replaces another. */
+  /** Keeps the source's owner, mode and attributes also for a local copy, and for a single file that replaces another. */
   readonly isArchive?: boolean | undefined;
   /** Copies what the source leads to, if it is a link. */
   readonly followsLink?: boolean | undefined;
@@ -81,7 +84,8 @@ async function sendPath(api: ProjectApi, options: CopyOptions, source: string): 
   if (kind === "file" && namesDirectory(source)) throw copyFailure(`${source} is no directory`);
   // The container empties its file before the first byte arrives.
   if (stats.isFile()) await checkAccess(local, constants.R_OK);
-  await using access = await openPath(api, options);
+  const isAttributed = await hasAttributes(caller, local, false);
+  await using access = await openPath(api, options, isAttributed);
   const destination = await inspect(api, access, true);
   const name = nameInDestination({ path: source, kind }, { path: options.path, kind: destination.kind });
   const target = posix.join(destination.path, name);
@@ -92,7 +96,16 @@ async function sendPath(api: ProjectApi, options: CopyOptions, source: string): 
   if (stats.isSymbolicLink()) return await run(scripts.link, [await readlink(local)]);
   if (stats.isDirectory()) {
     const script = name === "" && destination.kind === "directory" ? scripts.contents : scripts.directory;
-    return await run(script, [], archiveOf(caller, `${local}/.`, copyFailure));
+    const sending = await prepareSending(api, access.shell, `${local}/.`);
+    return await run(sending.unpacking + script, [], archiveOf(caller, `${local}/.`, copyFailure, sending));
+  }
+  const isWhole = async () =>
+    options.isArchive === true || (await inspect(api, { ...access, path: target }, false)).kind === "missing";
+  if (isAttributed && (await isWhole())) {
+    const sending = await prepareSending(api, access.shell, local);
+    const renaming = `s|.*|${posix.basename(target).replaceAll(/[\\&|]/g, "\\$&")}|`;
+    const archive = archiveOf(caller, local, copyFailure, sending);
+    return await run(sending.unpacking + scripts.fileWithAttributes, [posix.dirname(target), renaming], archive);
   }
   const { uid, gid, mode, mtimeMs } = stats;
   const facts = [`${uid}:${gid}`, (mode & 0o7777).toString(8), `${Math.floor(mtimeMs / 1000)}`];
@@ -100,10 +113,12 @@ async function sendPath(api: ProjectApi, options: CopyOptions, source: string): 
 }
 
 async function sendArchive(api: ProjectApi, options: CopyOptions, input: AsyncIterable<Uint8Array>): Promise<void> {
-  await using access = await openPath(api, options);
+  await using access = await openPath(api, options, true);
   const { kind, path } = await inspect(api, access, true);
   if (kind !== "directory") throw copyFailure(`an archive needs a directory, and there is none at ${options.path}`);
-  await runScript(api, { ...access.shell, script: scripts.contents, words: [path], input });
+  const tar = await findGnuTar(api, access.shell);
+  const script = (tar?.unpacking ?? "") + scripts.contents;
+  await runScript(api, { ...access.shell, script, words: [path], input: checkedArchive(input, tar, copyFailure) });
 }
 
 /** Copies a local path, or unpacks a tar archive, into a service. Rejects with `COMPOSE_COPY_FAILED` or `COMPOSE_REFUSED`. */
@@ -140,15 +155,17 @@ export async function copyFromService(
 ): Promise<void> {
   const api = apiOf(target);
   const follows = options.followsLink === true || namesDirectory(options.path);
+  const keepsAttributes = options.isArchive === true || typeof destination !== "string";
   await using access = await (options.at === undefined
-    ? openPath(api, options)
+    ? openPath(api, options, keepsAttributes)
     : openPathAt(api, options, options.at, follows));
   const { kind, path } = await inspect(api, access, follows);
   if (kind === "missing") throw copyFailure(`${options.service} has no ${options.path}`);
   if (kind === "file" && namesDirectory(options.path)) throw copyFailure(`${options.path} is no directory`);
   const top = namesContents(options.path) ? "." : posix.basename(path) || ".";
   const words = [top === "." ? path : posix.dirname(path), top.startsWith("-") ? `./${top}` : top];
-  const archive = streamScript(api, { ...access.shell, script: scripts.pack, words });
+  const tar = keepsAttributes ? await findGnuTar(api, access.shell) : undefined;
+  const archive = streamScript(api, { ...access.shell, script: (tar?.packing ?? "") + scripts.pack, words });
   if (typeof destination !== "string") {
     for await (const bytes of archive) await destination(bytes);
     return await access.confirm?.();

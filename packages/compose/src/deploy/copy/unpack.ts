@@ -1,9 +1,11 @@
 /** Unpacks what a container has sent. That is not trusted: no name and no link leads out of the target. */
 import { chmod, lchown, link, lstat, lutimes, mkdir, symlink, unlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { runProgram } from "@revoada/fabric/unstable/commands";
 import { unlessMissing } from "@revoada/fabric/unstable/failures";
 import { ByteReader, readWholeTar, type WholeTarEntry } from "@revoada/fabric/node";
 import { type Caller, warn } from "../caller.ts";
+import { isKeptAttribute } from "../local/tar.ts";
 import { copyFailure } from "./rules.ts";
 
 /** Where an archive goes. */
@@ -11,11 +13,40 @@ export interface UnpackOptions {
   /** The name of the archive's only top entry, which becomes `target`. It can be `.`. */
   readonly top: string;
   readonly target: string;
-  /** Also keeps the bits that let a program run as its owner. */
+  /** Also keeps the bits that let a program run as its owner, and extended attributes. */
   readonly keepsOwners: boolean;
 }
 
+const attributesTimeoutMs = 3_600_000;
+
+/** As `getfattr --dump` prints a path or a name. */
+function escaped(bytes: Buffer): string {
+  return bytes
+    .toString("latin1")
+    .replaceAll(/[^\w./-]/g, (one) => `\\${one.charCodeAt(0).toString(8).padStart(3, "0")}`);
+}
+
+/** Node.js has no call for it. */
+async function setAttributes(caller: Caller, byPath: ReadonlyMap<string, readonly string[]>): Promise<void> {
+  if (byPath.size === 0) return;
+  const input = Array.from(
+    byPath,
+    ([path, lines]) => `# file: ${escaped(Buffer.from(path))}\n${lines.join("")}\n`,
+  ).join("");
+  const result = await runProgram(["setfattr", "--no-dereference", "--restore=-"], caller, {
+    timeoutMs: attributesTimeoutMs,
+    input,
+  });
+  if (result === undefined)
+    throw copyFailure(
+      "the files have extended attributes, which need setfattr. Install the package attr, or leave out -a",
+    );
+  if (!result.isSuccess) throw copyFailure(result.stderr);
+}
+
 class Unpacker {
+  /** By path, the lines for `setfattr`. */
+  readonly attributes = new Map<string, readonly string[]>();
   readonly #options: UnpackOptions;
   /** Nothing replaces a directory, so a path through these has no link. */
   readonly #directories = new Set<string>();
@@ -40,6 +71,7 @@ class Unpacker {
     }
     if (present !== undefined) await unlink(path);
     this.#files.delete(path);
+    this.attributes.delete(path);
     if (entry.type === "file") await writeFile(path, entry.body, { flag: "wx", mode: 0o600 });
     else if (entry.type === "symlink") await symlink(entry.target, path);
     else await link(this.#fileAt(entry.target), path);
@@ -52,11 +84,20 @@ class Unpacker {
     for (const [path, entry] of this.#newDirectories.toReversed()) await this.#describe(path, entry);
   }
 
-  async #describe(path: string, { type, mode, uid, gid, modifiedSeconds }: WholeTarEntry): Promise<void> {
+  async #describe(path: string, { type, mode, uid, gid, modifiedSeconds, attributes }: WholeTarEntry): Promise<void> {
     const { keepsOwners } = this.#options;
     if (keepsOwners) await lchown(path, uid, gid);
     if (type !== "symlink") await chmod(path, mode & (keepsOwners ? 0o7777 : 0o1777));
     await lutimes(path, modifiedSeconds, modifiedSeconds);
+    const kept = [...(attributes ?? [])].filter(([name]) => keepsOwners && type !== "symlink" && isKeptAttribute(name));
+    const lines = kept.map(
+      ([name, value]) => `${escaped(Buffer.from(name, "latin1"))}=0x${Buffer.from(value).toString("hex")}\n`,
+    );
+    if (lines.length > 0)
+      this.attributes.set(
+        path,
+        lines.map((line) => line.replace(/=0x\n$/, '=""\n')),
+      );
   }
 
   #fileAt(name: string): string {
@@ -91,6 +132,7 @@ export async function unpack(
     // Only its end says whether the container's tar has succeeded.
     for await (const _padding of reader.stream());
     await unpacker.finish();
+    await setAttributes(caller, unpacker.attributes);
   } finally {
     reader.close();
   }

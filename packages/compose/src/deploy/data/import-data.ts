@@ -3,11 +3,13 @@ import { createReadStream } from "node:fs";
 import { basename, posix } from "node:path";
 import { formatBytes } from "@revoada/fabric/unstable/commands";
 import { ignore } from "@revoada/fabric/unstable/failures";
+import { shellWord } from "@revoada/fabric/util";
 import type { Pod } from "@revoada/workload/objects";
+import { checkedArchive, findGnuTar, prepareSending } from "../attributes.ts";
 import { note, warn, withProgress } from "../caller.ts";
 import { importFailure, type LocalData, measure } from "../local/local-data.ts";
 import { archiveOf } from "../local/tar.ts";
-import { type PodScript, runScript, shellWord } from "../pod-script.ts";
+import { type PodScript, runScript } from "../pod-script.ts";
 import type { ProjectApi } from "../project-api.ts";
 import type { Workload } from "../workloads.ts";
 import { awaitCopies } from "./await-copies.ts";
@@ -44,26 +46,35 @@ function* chownCommands({ links }: LocalData): Generator<Buffer> {
     }
 }
 
-function inputOf({ caller }: ProjectApi, data: LocalData, name: keyof typeof scripts): PodScript["input"] {
-  const { volume, source, bytes } = data;
-  if (name === "ownLinks") return chownCommands(data);
-  if (name === "unpackGiven") return withProgress(caller, volume, bytes, createReadStream(source));
-  if (name !== "unpack") return undefined;
-  return withProgress(
-    caller,
-    volume,
-    bytes,
-    archiveOf(caller, source, (why) => importFailure(data, why)),
-  );
-}
-
-function run(api: ProjectApi, { data, pod, id }: Transfer, name: keyof typeof scripts): Promise<string> {
+function run(
+  api: ProjectApi,
+  { data, pod, id }: Transfer,
+  name: keyof typeof scripts,
+  input?: PodScript["input"],
+  prelude = "",
+): Promise<string> {
   const { claim, source } = data;
   const failure = (why: string) => importFailure(data, why);
   const staging = pathInPod(claim, `.revoada-import/${pod.metadata.name}-${id}`);
   const words = [pathInPod(claim, data.subPath), staging, posix.join(staging, data.archiveEntry ?? basename(source))];
-  const input = inputOf(api, data, name);
-  return runScript(api, { pod, script: scripts[name], words, input, failure });
+  return runScript(api, { pod, script: prelude + scripts[name], words, input, failure });
+}
+
+async function unpack(api: ProjectApi, transfer: Transfer): Promise<void> {
+  const { caller } = api;
+  const { data, pod } = transfer;
+  const { volume, source, bytes } = data;
+  const failure = (why: string) => importFailure(data, why);
+  if (data.archiveEntry === undefined) {
+    const sending = await prepareSending(api, { pod, failure }, source);
+    const archive = withProgress(caller, volume, bytes, archiveOf(caller, source, failure, sending));
+    await run(api, transfer, "unpack", archive, sending.unpacking);
+  } else {
+    const tar = await findGnuTar(api, { pod, failure });
+    const archive = checkedArchive(withProgress(caller, volume, bytes, createReadStream(source)), tar, failure);
+    await run(api, transfer, "unpackGiven", archive, tar?.unpacking);
+  }
+  if (data.links.length > 0) await run(api, transfer, "ownLinks", chownCommands(data));
 }
 
 /** A local edit must not hide what the app has written to the earlier copy. */
@@ -73,7 +84,7 @@ async function checkReplaced(api: ProjectApi, transfer: Transfer): Promise<void>
   const { subPath, digests } = data.replaces;
   const output = await run(api, { ...transfer, data: { ...data, subPath } }, "digest");
   if (output === "" || digests.some((digest) => output.includes(digest))) return;
-  const remedy = `Read that with revoada compose exec ${data.service} cat, merge it into yours, and pass --abandon ${data.volume}`;
+  const remedy = `Read that with revoada compose exec ${data.service} cat, merge it into yours, and pass --abandon ${shellWord(data.volume)}`;
   throw importFailure(data, `both the local file and the app's copy have changed. ${remedy}`);
 }
 
@@ -81,15 +92,14 @@ async function stage(api: ProjectApi, transfers: readonly Transfer[]): Promise<r
   const staged: Transfer[] = [];
   for (const transfer of transfers) await run(api, transfer, "clear");
   for (const transfer of transfers) {
-    const { volume, bytes, isCopy, origin, archiveEntry } = transfer.data;
+    const { volume, bytes, isCopy, origin } = transfer.data;
     await checkReplaced(api, transfer);
     if ((await run(api, transfer, "inspect")) !== "") {
       if (!isCopy) warn(api.caller, `${volume} is not imported: the cluster has data for it, which may be newer`);
       continue;
     }
     note(api.caller, `${volume}: importing ${formatBytes(bytes)}${origin === undefined ? "" : ` from ${origin}`}`);
-    await run(api, transfer, archiveEntry === undefined ? "unpack" : "unpackGiven");
-    if (transfer.data.links.length > 0) await run(api, transfer, "ownLinks");
+    await unpack(api, transfer);
     staged.push(transfer);
   }
   for (const { data } of staged) {

@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { access, constants } from "node:fs/promises";
 import { resolve } from "node:path";
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf, shellWord } from "@revoada/fabric/util";
 import { isWithin } from "../../storage/mounts.ts";
 import type { ClaimedVolume, ComposeProject, DataImport, Translation } from "../../types.ts";
 import { type Caller, warn } from "../caller.ts";
@@ -112,7 +112,9 @@ class DockerSource implements DataSource {
     if (!failure.isAbsent) throw refusal(`${doubt}. Run this as a user who can, such as with sudo -E. ${without}`);
     if (host !== defaultHost) return warn(this.#caller, doubt);
     const left = awaiting.filter(({ dockerName = "" }) => existsSync(usualDirectoryOf(dockerName)));
-    const flags = left.map(({ volume, dockerName = "" }) => `--volume ${volume}:from=${usualDirectoryOf(dockerName)}`);
+    const flags = left.map(
+      ({ volume, dockerName = "" }) => `--volume ${shellWord(volume)}:from=${shellWord(usualDirectoryOf(dockerName))}`,
+    );
     if (left.length > 0)
       throw refusal(`Docker has ${namesOf(left)}, and does not run. Start it, or add: ${flags.join(" ")}. ${without}`);
   }
@@ -145,10 +147,10 @@ class DockerSource implements DataSource {
       (isMounted ? "it has a driver or options" : await access(path, constants.R_OK).then(() => undefined, messageOf));
     if (why === undefined) return;
     const asRoot = why.startsWith("EACCES") ? "Run this with sudo -E, or pack" : "Pack";
-    const pack = `docker run --rm -v ${name}:/volume:ro busybox tar -cf - -C /volume . >${name}.tar`;
+    const pack = `docker run --rm -v ${name}:/volume:ro debian tar --xattrs -cf - -C /volume . >${name}.tar`;
     const flag =
       volume.kind === "image" ? `add ${volume.volume.replace(/^[^/]*/, "")} to the service's volumes, and add` : "add";
-    const remedy = `${asRoot} it with: ${pack}, and ${flag}: --volume ${volume.volume}:from=${name}.tar`;
+    const remedy = `${asRoot} it with: ${pack}, and ${flag}: --volume ${shellWord(volume.volume)}:from=${shellWord(name)}.tar`;
     throw refusal(
       `cannot read Docker's volume ${name}: ${why}. ${remedy}. To start without it, add: ${ignoringFlags([volume])}`,
     );

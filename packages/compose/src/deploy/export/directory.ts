@@ -7,7 +7,7 @@ import { runProgram } from "@revoada/fabric/unstable/commands";
 import { ignore, unlessCode } from "@revoada/fabric/unstable/failures";
 import { messageOf } from "@revoada/fabric/util";
 import type { Caller } from "../caller.ts";
-import { requireTar, unpackWithOwners } from "../local/tar.ts";
+import { hasGnuTar, unpackWithOwners } from "../local/tar.ts";
 import type { Failure } from "../pod-script.ts";
 import { refusal } from "../refusal.ts";
 import { pathOf } from "./contents.ts";
@@ -41,7 +41,7 @@ export class ExportDirectory implements AsyncDisposable {
     this.#work = join(this.path, "incomplete");
   }
 
-  /** False if it gets archives, because files would lose their owners. */
+  /** False if it gets archives, because files would lose their owners or attributes. */
   get isUnpacked(): boolean {
     return this.#isUnpacked;
   }
@@ -56,11 +56,10 @@ export class ExportDirectory implements AsyncDisposable {
       if (names.length > 0) throw new Error("it is not empty");
       await mkdir(this.#work, 0o700);
       this.#written.push(this.#work);
-      this.#isUnpacked = await canKeepOwners(this.#work);
+      this.#isUnpacked = (await canKeepOwners(this.#work)) && (await hasGnuTar(this.#caller));
     } catch (error) {
       throw refusal(`cannot export to ${this.path}: ${messageOf(error)}`);
     }
-    if (this.#isUnpacked) await requireTar(this.#caller, "the data");
   }
 
   /** Takes an archive whose only top entry is `entry`. */

@@ -6,7 +6,8 @@ import type { KubernetesObject, PersistentVolumeClaim, Pod } from "@revoada/work
 import { recordName } from "../../names.ts";
 import { parseRecord } from "../../record.ts";
 import type { ComposeProject } from "../../types.ts";
-import { note, withProgress } from "../caller.ts";
+import { findGnuTar } from "../attributes.ts";
+import { note, warn, withProgress } from "../caller.ts";
 import { ClaimPods, pathInPod } from "../data/claim-pod.ts";
 import { fleetingVolumesOf } from "../data/image-volumes.ts";
 import { pullsOf } from "../data/transfer-notes.ts";
@@ -86,7 +87,11 @@ async function copyVolumes(
     // No service has mounted it yet.
     if ((await runScript(api, { ...call, script: '[ ! -e "$1/$2" ] || echo yes' })) === "") continue;
     note(api.caller, `${volume}: exporting`);
-    const archive = streamScript(api, { ...call, script: 'exec tar -cf - -C "$1" "./$2"' });
+    const tar = await findGnuTar(api, call);
+    // An export is also the way out of a cluster that cannot be upgraded.
+    if (tar === undefined)
+      warn(api.caller, `${volume}: any extended attributes and ACLs are left out, until its node has this release`);
+    const archive = streamScript(api, { ...call, script: `${tar?.packing ?? ""}tar -cf - -C "$1" "./$2"` });
     exported.push(await directory.add(volume, entry, withProgress(api.caller, volume, 0, archive), call.failure));
   }
   return exported;

@@ -1,5 +1,5 @@
 /** The script in an export that gives its data to Docker. It needs no Revoada. */
-import { shellWord } from "../pod-script.ts";
+import { shellWord } from "@revoada/fabric/util";
 import { kindOf } from "./contents.ts";
 import type { ExportManifest } from "./manifest.ts";
 
@@ -16,6 +16,8 @@ compose="docker compose"
 $compose version >/dev/null 2>&1 || compose=docker-compose
 of_project=label=com.docker.compose.project=$project
 skipped=
+attributes=
+! tar --version 2>/dev/null | grep -q GNU || attributes=yes
 
 fail() { echo "error: $1" >&2; exit 1; }
 skip() { skipped=yes; echo "$1: not restored, because $2. Its data is in $here/$3" >&2; }
@@ -27,8 +29,11 @@ put() {
   case $here/ in "$target"/*) fail "move this export out of $target" ;; esac
   rm -rf "$target.restoring"
   mkdir -m 700 "$target.restoring"
-  if [ -n "$2" ]; then tar --numeric-owner -xpf "$here/$1" -C "$target.restoring"; new=$2
-  else cp -a "$here/$1" "$target.restoring/new"; new=new; fi
+  new=$2
+  if [ -z "$2" ]; then cp -a "$here/$1" "$target.restoring/new"; new=new
+  elif [ -n "$attributes" ]; then tar --numeric-owner --xattrs --xattrs-include='*' -xpf "$here/$1" -C "$target.restoring"
+  elif grep -qa ' SCHILY[.]xattr[.]' "$here/$1"; then fail "$1 has extended attributes, which only GNU tar keeps"
+  else tar --numeric-owner -xpf "$here/$1" -C "$target.restoring"; fi
   if [ -e "$target" ]; then rmdir "$target" 2>/dev/null || { mv "$target" "$target.$suffix"; echo "kept $target.$suffix"; }; fi
   mv "$target.restoring/$new" "$target"
   rmdir "$target.restoring"

@@ -6,12 +6,14 @@
 import { randomBytes } from "node:crypto";
 import { basename, posix } from "node:path";
 import { formatBytes } from "@revoada/fabric/unstable/commands";
+import { shellWord } from "@revoada/fabric/util";
 import type { Pod } from "@revoada/workload/objects";
+import { prepareSending } from "../attributes.ts";
 import { note, warn, withProgress } from "../caller.ts";
 import { pathInPod } from "../data/claim-pod.ts";
 import { importFailure } from "../local/local-data.ts";
 import { archiveOf } from "../local/tar.ts";
-import { type PodScript, runScript, shellWord } from "../pod-script.ts";
+import { type PodScript, runScript } from "../pod-script.ts";
 import type { ProjectApi } from "../project-api.ts";
 import { compareFrozen, listFrozen } from "./frozen-copy.ts";
 import { areUnchanged, bytesOf, type Entry, type LocalTree } from "./local-tree.ts";
@@ -105,14 +107,11 @@ export class ClaimCopy {
     const sent = tree.entries.filter((entry) => !base.same.has(entry));
     const bytes = bytesOf(sent);
     note(caller, `${volume}: sending ${formatBytes(bytes)} of ${formatBytes(tree.bytes)}`);
-    const archive = archiveOf(
-      caller,
-      tree.root,
-      failure,
-      sent.map(({ path }) => Buffer.from(path, "latin1")),
-    );
+    const { unpacking, withAttributes } = await prepareSending(this.#api, { pod: this.#pod, failure }, tree.root);
+    const only = sent.map(({ path }) => Buffer.from(path, "latin1"));
+    const archive = archiveOf(caller, tree.root, failure, { only, withAttributes });
     await this.#run(
-      scripts.unpack,
+      unpacking + scripts.unpack,
       [this.#directory, basename(tree.root)],
       withProgress(caller, volume, bytes, archive),
     );
@@ -155,7 +154,7 @@ export class ClaimCopy {
       const { same, written, hasMore } = compareFrozen(await this.#run(`shift; ${listFrozen}`, [root]), root, tree);
       this.#keepsImport = hasMore;
       if (written === undefined) return { root, same };
-      const remedy = `To keep that, pass --volume ${volume}:content=import. To follow the local files, pass --abandon ${volume}`;
+      const remedy = `To keep that, pass --volume ${shellWord(volume)}:content=import. To follow the local files, pass --abandon ${shellWord(volume)}`;
       throw importFailure(
         this.path,
         `it is read-only now, but ${written} was written in the cluster's copy. ${remedy}`,
