@@ -38,6 +38,11 @@ export class Fields {
     return this.#values.get(key) !== undefined;
   }
 
+  /** The value, without counting the key as read. */
+  peek(key: string): unknown {
+    return this.#values.get(key);
+  }
+
   take(key: string): unknown {
     this.#read.add(key);
     return this.#values.get(key);

@@ -21,7 +21,7 @@ const cronJobOf = (job: object) => find(withJobs({ dump: job }), "CronJob", "dum
 
 test("a scheduled job is a CronJob on the project's networks and data, without a name, that waits only for services", () => {
   const waits = { web: { condition: "service_started" }, seed: { condition: "service_completed_successfully" } };
-  const dump = { ...at("0 3 * * *"), volumes: [volume("store")], depends_on: waits, pids_limit: 9 };
+  const dump = { ...at("0 3 * * *"), volumes: [volume("store")], depends_on: waits, cpu_count: 9 };
   const result = withJobs({ dump, seed: { ...manual, environment: { A: "1" } } });
   const { metadata, spec } = find(result, "CronJob", "dump") as CronJob;
   expect(metadata.annotations?.[skipsOverlapsAnnotation]).toBe("true");
@@ -38,7 +38,7 @@ test("a scheduled job is a CronJob on the project's networks and data, without a
   });
   expect([...allOf(result, "Job"), ...allOf(result, "Secret")]).toEqual([]);
   expect(allOf(result, "Service").map((one) => one.metadata.name)).toEqual(["web", "revoada-ip1-web"]);
-  expect(warningsOf(result)).toContain("jobs.dump.pids_limit: has no effect");
+  expect(warningsOf(result)).toContain("jobs.dump.cpu_count: has no effect");
 });
 
 test("the settings of a schedule reach the CronJob", () => {

@@ -81,14 +81,14 @@ test("all problems are refused at once, each by its key or flag", () => {
 
 test("keys without an effect are named at every level", () => {
   const web = {
-    logging: { driver: "syslog" },
+    logging: { options: { "max-size": "1m" } },
     networks: { lan: { ipv4_address: "192.0.2.2" } },
     deploy: { placement: {} },
   };
   const { warnings } = convert({ web }, { top: { networks: { lan: { ipam: { driver: "default" } } } } });
   expect(warnings.map(({ path }) => path).toSorted()).toEqual([
     "networks.lan.ipam",
-    "services.web.logging",
+    "services.web.logging.options",
     "services.web.networks.lan.ipv4_address",
   ]);
 });

@@ -5,11 +5,14 @@ import type { Context } from "../context.ts";
 import type { Fields } from "../fields.ts";
 import { shippingLimits } from "../limits.ts";
 import { digest } from "../names.ts";
-import type { Service } from "../project.ts";
+import { podOwnerOf, type Service } from "../project.ts";
 import { mainClaim, type PlacedMount } from "../storage/place.ts";
 import type { Storage } from "../storage/storage.ts";
+import { confinementOf } from "./confinement.ts";
+import { limitsOf } from "./limits.ts";
+import { mountOptionsOf } from "./mount-options.ts";
 import type { PodParts } from "./pod-parts.ts";
-import { resourcesOf, ulimitsOf } from "./resources.ts";
+import { gpuVariablesOf, resourcesOf, ulimitsOf } from "./resources.ts";
 import { containerSecurity, namedUserOf } from "./security.ts";
 import { claimVolume, volumeMountsOf } from "./volume-mounts.ts";
 
@@ -46,7 +49,7 @@ function commandOf(fields: Fields): Partial<Container> {
 }
 
 function environmentOf(fields: Fields, parts: PodParts): Partial<Container> {
-  const variables = fields.pairs("environment");
+  const variables = [...new Map([...gpuVariablesOf(fields), ...fields.pairs("environment")])];
   if (variables.length === 0) return {};
   if (Buffer.byteLength(variables.flat().join("")) > shippingLimits.fileBytes)
     fields.refuse("environment", `is larger than ${shippingLimits.fileBytes / 1024} KiB`);
@@ -143,7 +146,24 @@ export function containerOf(
   };
 }
 
-export function dockerOptionsOf(service: Service, storage: Storage, parts: PodParts): DockerOptions {
+/** The names of `extra_hosts` that lead to whichever machine runs the service. */
+function hostGatewayOf(fields: Fields): readonly string[] {
+  return fields
+    .texts("extra_hosts")
+    .flatMap((entry) => /^([^=:]+)[=:]host-gateway$/.exec(entry.toLowerCase())?.[1] ?? [])
+    .toSorted();
+}
+
+/** The containers of its own pod whose health a service waits for. */
+function healthyNeighboursOf(context: Context, service: Service): readonly string[] {
+  return [...service.fields.named("depends_on")].flatMap(([name, wait]) => {
+    const other = context.services.get(name);
+    const isNeighbour = other !== undefined && podOwnerOf(context, other) === podOwnerOf(context, service);
+    return isNeighbour && wait.text("condition") === "service_healthy" ? other.objectName : [];
+  });
+}
+
+export function dockerOptionsOf(context: Context, service: Service, storage: Storage, parts: PodParts): DockerOptions {
   const { fields } = service;
   const { ofImage } = healthCheckOf(fields);
   const mounts = storage.mounts.filter((mount) => mount.service === service);
@@ -156,7 +176,12 @@ export function dockerOptionsOf(service: Service, storage: Storage, parts: PodPa
       ulimits: ulimitsOf(fields),
       umask: umaskOf(fields),
       devices: mounts.flatMap(({ isDevice, target }) => (isDevice ? target : [])),
+      mounts: mountOptionsOf(context, service, mounts),
+      hostGateway: podOwnerOf(context, service) === service ? hostGatewayOf(fields) : [],
+      startsAfterHealthy: healthyNeighboursOf(context, service),
     }),
+    ...limitsOf(context, service),
+    ...confinementOf(context, service, mounts),
     ...(ofImage && { imageHealthCheck: ofImage }),
   };
 }

@@ -56,19 +56,32 @@ function contentOf(context: Context, { use, definition }: FileObject, isNeeded: 
   const variable = definition.text("environment");
   const text = definition.text("content") ?? (variable === undefined ? "" : context.options.variables?.[variable]);
   if (isNeeded && text === undefined) definition.refuse("environment", `the variable ${variable} is not set`);
-  const uid = use.number("uid") ?? 0;
-  const gid = use.number("gid") ?? 0;
-  if (uid !== 0 || gid !== 0)
-    use.warn(uid === 0 ? "gid" : "uid", "the file belongs to root, and all users of the container can read it");
-  return { type: "file", mode: modeOf(use) ?? 0o444, uid, gid, content: encodeUtf8(text ?? "") };
+  return { type: "file", mode: modeOf(use) ?? 0o444, uid: 0, gid: 0, content: encodeUtf8(text ?? "") };
 }
 
-function externalMount(
-  { section, source, use, definition }: FileObject,
-  parts: PodParts,
-  mountPath: string,
-  cause: string,
-): VolumeMount {
+function targetOf({ section, source, use }: FileObject): string {
+  return posix.resolve(section === "secrets" ? "/run/secrets" : "/", use.text("target") ?? source);
+}
+
+interface Owner {
+  readonly uid: number;
+  readonly gid: number;
+}
+
+/** Undefined for root, and for a local file, which has its own. */
+function ownerOf({ use, definition }: FileObject): Owner | undefined {
+  if (definition.has("file")) return undefined;
+  const owner = { uid: use.number("uid") ?? 0, gid: use.number("gid") ?? 0 };
+  return owner.uid === 0 && owner.gid === 0 ? undefined : owner;
+}
+
+/** By mount path, the owners that the node is to give. */
+export function fileObjectOwners(project: Project, service: Service): Readonly<Record<string, Owner | undefined>> {
+  return Object.fromEntries(fileObjectsOf(project, service).map((object) => [targetOf(object), ownerOf(object)]));
+}
+
+function externalMount(object: FileObject, parts: PodParts, mountPath: string, cause: string): VolumeMount {
+  const { section, source, use, definition } = object;
   const key = definition.text("name") ?? source;
   const reference = { name: objectName(key, 63), items: [{ key, path: shippedRoot, mode: modeOf(use) ?? 0o444 }] };
   const kind = section === "secrets" ? "Secret" : "ConfigMap";
@@ -76,10 +89,9 @@ function externalMount(
     "",
     `${cause}, so it needs the ${kind} ${reference.name} with the key ${key} in the project's namespace`,
   );
-  for (const owner of ["uid", "gid"]) if (use.number(owner)) use.warn(owner, "has no effect: the file belongs to root");
   const sources = [section === "secrets" ? { secret: reference } : { configMap: reference }];
   return {
-    name: parts.addVolume("files", { projected: { sources } }),
+    name: parts.addFiles(sources, ownerOf(object)),
     mountPath,
     subPath: shippedRoot,
     readOnly: true,
@@ -88,8 +100,8 @@ function externalMount(
 
 export function fileObjectMounts(context: Context, service: Service, parts: PodParts): readonly VolumeMount[] {
   return fileObjectsOf(context, service).map((object) => {
-    const { section, source, use, definition } = object;
-    const mountPath = posix.resolve(section === "secrets" ? "/run/secrets" : "/", use.text("target") ?? source);
+    const { definition } = object;
+    const mountPath = targetOf(object);
     if (definition.flag("external") === true) return externalMount(object, parts, mountPath, "is external");
     const variable = definition.text("environment");
     const { cluster, variables = {}, untouched = [] } = context.options;
@@ -101,6 +113,6 @@ export function fileObjectMounts(context: Context, service: Service, parts: PodP
     const local = contentOf(context, object, isNeeded);
     const obstacle = whyNotShipped(local);
     if (isNeeded && obstacle !== undefined) definition.refuse("", `cannot be shipped: ${obstacle}`);
-    return parts.ship(shippedFiles(local), mountPath);
+    return parts.ship(shippedFiles(local), mountPath, ownerOf(object));
   });
 }

@@ -68,16 +68,29 @@ function dependencyOf(context: Context, service: Service, name: string, fields: 
   if (other === undefined) return isRequired ? fields.refuse("", "there is no such service") : undefined;
   // `run` starts the jobs that a job depends on. As under Docker, a schedule does not.
   if (replicasOf(other) === 0 || other.isJob) return undefined;
-  if (!isRequired) return fields.warn("required", `is false, so ${service.name} does not wait for ${name}`);
   const owner = podOwnerOf(context, service);
-  if (owner !== service) return fields.warn("", `has no effect: ${service.name} starts in the pod of ${owner.name}`);
-  const { objectName } = podOwnerOf(context, other);
-  if (isOneShot(context, other)) return { name: objectName, condition: "completed" };
+  // The node starts the containers of a pod together, unless they have `startsAfterHealthy`.
+  if (podOwnerOf(context, other) === owner) return undefined;
+  if (owner !== service && waitsForPod(context, other, owner))
+    return fields.refuse("", `${service.name} starts in the pod of ${owner.name}, for which ${name} waits`);
+  const dependency = { name: podOwnerOf(context, other).objectName, ...(!isRequired && { optional: true }) };
+  if (isOneShot(context, other)) return { ...dependency, condition: "completed" };
   if (condition === completed) return fields.refuse("condition", `${name} never completes, as one-shot is false`);
-  if (condition === "service_started") return { name: objectName, condition: "started" };
+  if (condition === "service_started") return { ...dependency, condition: "started" };
   const { probe, ofImage } = healthCheckOf(other.fields);
-  if (!probe && !ofImage) return fields.refuse("condition", `the health check of ${name} is disabled`);
-  return { name: objectName, condition: "healthy" };
+  if (probe || ofImage) return { ...dependency, condition: "healthy" };
+  return isRequired ? fields.refuse("condition", `the health check of ${name} is disabled`) : undefined;
+}
+
+/** Whether the pod of `service` starts after that of `owner`, also by way of others. */
+function waitsForPod(context: Context, service: Service, owner: Service): boolean {
+  const owners = new Set([podOwnerOf(context, service)]);
+  for (const one of owners)
+    for (const name of membersOf(context, one).flatMap(({ fields }) => fields.child("depends_on").keys())) {
+      const other = context.services.get(name);
+      if (other !== undefined) owners.add(podOwnerOf(context, other));
+    }
+  return owners.has(owner);
 }
 
 export function dependenciesOf(context: Context, service: Service): readonly StartDependency[] {

@@ -56,7 +56,13 @@ export class PodParts {
     return name;
   }
 
-  ship(files: readonly ShippedFile[], mountPath: string): VolumeMount {
+  /** Returns the name of a projected volume. Files that get another `owner` need a volume of their own. */
+  addFiles(sources: NonNullable<NonNullable<Volume["projected"]>["sources"]>, owner?: object): string {
+    const source = { projected: { sources } };
+    return this.addVolume("files", source, owner === undefined ? source : [source, owner]);
+  }
+
+  ship(files: readonly ShippedFile[], mountPath: string, owner?: object): VolumeMount {
     if (files.length === 0) return { name: this.addVolume("empty", { emptyDir: {} }), mountPath, readOnly: true };
     const sorted = files.toSorted((one, other) => (one.path < other.path ? -1 : 1));
     const sources = inBatches(sorted).map((batch) => {
@@ -66,7 +72,7 @@ export class PodParts {
       });
       return { secret: { name: this.addSecret("files", values), items } };
     });
-    const name = this.addVolume("files", { projected: { sources } });
+    const name = this.addFiles(sources, owner);
     return { name, mountPath, subPath: shippedRoot, readOnly: true };
   }
 }

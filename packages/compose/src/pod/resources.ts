@@ -13,13 +13,24 @@ const firstSet = (...values: readonly (number | undefined)[]): number => values.
 function gpuCount(request: Fields): number {
   const driver = request.text("driver") ?? "nvidia";
   if (driver !== "nvidia") request.refuse("driver", `${driver} is not supported: use devices`);
-  if (request.texts("capabilities").some((capability) => capability !== "gpu"))
-    request.warn("capabilities", "has no effect: set the variable NVIDIA_DRIVER_CAPABILITIES");
-  const ids = request.texts("device_ids");
-  if (ids.length > 0) request.warn("device_ids", "the device plugin chooses which GPUs");
-  const count = firstSet(request.number("count", -1), ids.length, 1);
+  // `gpuVariablesOf` passes them on.
+  request.take("capabilities");
+  if (request.texts("device_ids").length > 0)
+    request.refuse("device_ids", "is not supported: the device plugin chooses which GPUs, so use count");
+  const count = firstSet(request.number("count", -1), 1);
   request.warn("", `asks for ${count} of nvidia.com/gpu, which needs NVIDIA's device plugin`);
   return count;
+}
+
+function gpuRequestsOf(fields: Fields): readonly Fields[] {
+  return [...fields.list("gpus"), ...fields.child("deploy").child("resources").child("reservations").list("devices")];
+}
+
+/** Docker tells NVIDIA's runtime through a variable which parts of the driver a container gets. */
+export function gpuVariablesOf(fields: Fields): readonly (readonly [string, string])[] {
+  const asked = gpuRequestsOf(fields).flatMap((request) => request.texts("capabilities"));
+  const parts = [...new Set(asked)].filter((name) => !["gpu", "nvidia"].includes(name));
+  return parts.length === 0 ? [] : [["NVIDIA_DRIVER_CAPABILITIES", parts.join(",")]];
 }
 
 export function resourcesOf(fields: Fields): ResourceRequirements {
@@ -39,7 +50,7 @@ export function resourcesOf(fields: Fields): ResourceRequirements {
   set("cpu", "m", 1000 * cpus, 1000 * firstSet(least.number("cpus")));
   const memoryBytes = firstSet(most.number("memory"), fields.number("mem_limit", -1));
   set("memory", "", memoryBytes, firstSet(least.number("memory"), fields.number("mem_reservation")));
-  const gpus = [...fields.list("gpus"), ...least.list("devices")].reduce((sum, one) => sum + gpuCount(one), 0);
+  const gpus = gpuRequestsOf(fields).reduce((sum, one) => sum + gpuCount(one), 0);
   set("nvidia.com/gpu", "", gpus, gpus);
   return compact({ limits, requests });
 }

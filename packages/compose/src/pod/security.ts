@@ -20,20 +20,28 @@ function userParts(fields: Fields): readonly string[] {
   return group ? [user || "0", group] : [user || "0"];
 }
 
-function securityOption(fields: Fields, option: string): SecurityContext | undefined {
-  const [, name, value = "true"] = /^([^:=]*)(?:[:=](.*))?$/s.exec(option) ?? [];
-  if (name === "no-new-privileges") {
-    if (value === "false") return undefined;
-    if (fields.flag("privileged") !== true) return { allowPrivilegeEscalation: false };
-    return fields.warn("security_opt", `${name} has no effect beside privileged`);
-  }
-  if (name === "seccomp" && value === "unconfined") return { seccompProfile: { type: "Unconfined" } };
-  if (name === "seccomp") return fields.warn("security_opt", `the default seccomp profile applies instead of ${value}`);
-  if (name === "label" && value === "disable") return { seLinuxOptions: { type: "spc_t" } };
-  if (name !== "apparmor") return fields.warn("security_opt", `${option} has no effect`);
-  if (value === "docker-default") return undefined;
-  if (value === "unconfined") return { appArmorProfile: { type: "Unconfined" } };
-  return { appArmorProfile: { type: "Localhost", localhostProfile: value } };
+/** The names and values of `security_opt`. */
+export function securityOptionsOf(fields: Fields): readonly (readonly [name: string, value: string])[] {
+  return fields.texts("security_opt").map((option) => {
+    const [, name = "", value = "true"] = /^([^:=]*)(?:[:=](.*))?$/s.exec(option) ?? [];
+    return [name, value];
+  });
+}
+
+/** Adds one option to `context`. What a pod cannot express is left to `confinementOf`. */
+function withOption(fields: Fields, context: SecurityContext, name: string, value: string): SecurityContext {
+  const [, part, label = ""] = /^(user|role|type|level):(.+)$/.exec(value) ?? [];
+  if (name === "no-new-privileges")
+    return value === "false" || context.privileged ? context : { ...context, allowPrivilegeEscalation: false };
+  // The node replaces it with a profile of the project.
+  if (name === "seccomp")
+    return { ...context, seccompProfile: { type: value === "builtin" ? "RuntimeDefault" : "Unconfined" } };
+  if (name === "label" && value === "disable") return { ...context, seLinuxOptions: { type: "spc_t" } };
+  if (name === "label" && part) return { ...context, seLinuxOptions: { ...context.seLinuxOptions, [part]: label } };
+  if (name !== "apparmor") return fields.refuse("security_opt", `${name}=${value} is not supported`) ?? context;
+  if (value === "docker-default") return context;
+  if (value === "unconfined") return { ...context, appArmorProfile: { type: "Unconfined" } };
+  return { ...context, appArmorProfile: { type: "Localhost", localhostProfile: value } };
 }
 
 export function containerSecurity(fields: Fields): SecurityContext {
@@ -49,8 +57,7 @@ export function containerSecurity(fields: Fields): SecurityContext {
     readOnlyRootFilesystem: fields.flag("read_only"),
     capabilities: compact({ add: capabilities("cap_add"), drop: capabilities("cap_drop") }),
   });
-  for (const option of fields.texts("security_opt")) Object.assign(context, securityOption(fields, option));
-  return context;
+  return securityOptionsOf(fields).reduce((all, [name, value]) => withOption(fields, all, name, value), context);
 }
 
 function groupsOf({ fields }: Service): readonly number[] {

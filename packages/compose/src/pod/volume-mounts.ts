@@ -6,6 +6,7 @@ import type { Service } from "../project.ts";
 import { isWithin, localPathOf } from "../storage/mounts.ts";
 import type { PlacedMount } from "../storage/place.ts";
 import { fileObjectMounts, shippedFiles } from "./file-objects.ts";
+import { driverOptionsOf } from "./mount-options.ts";
 import type { PodParts, ShippedFile } from "./pod-parts.ts";
 
 export const claimVolume = (parts: PodParts, claimName: string): string =>
@@ -14,7 +15,15 @@ export const claimVolume = (parts: PodParts, claimName: string): string =>
 const hostVolume = (parts: PodParts, path: string, type: string | undefined): string =>
   parts.addVolume("host", { hostPath: { path, ...compact({ type }) } });
 
-function volumeOf({ kind, volume, place, service, target, sizeBytes }: PlacedMount, parts: PodParts): string {
+/** The `size` of a volume whose driver is tmpfs. */
+function driverSizeOf(context: Context, mount: PlacedMount): number | undefined {
+  const [, digits, unit = ""] =
+    /(?:^|,)size=(\d+)([kmg]?)(?:,|$)/.exec(driverOptionsOf(context, mount).toLowerCase()) ?? [];
+  return digits === undefined ? undefined : Number(digits) * 1024 ** ["", "k", "m", "g"].indexOf(unit);
+}
+
+function volumeOf(context: Context, mount: PlacedMount, parts: PodParts): string {
+  const { kind, volume, place, service, target, sizeBytes = driverSizeOf(context, mount) } = mount;
   if (place?.type === "claim") return claimVolume(parts, place.claim);
   if (place?.type === "nfs") return parts.addVolume("nfs", { nfs: { server: place.server, path: place.path } });
   // Docker creates the directory of a bind mount, but not the device of a named volume.
@@ -27,12 +36,11 @@ function volumeOf({ kind, volume, place, service, target, sizeBytes }: PlacedMou
   return parts.addVolume("temporary", { emptyDir }, [service.name, target]);
 }
 
-function propagationOf({ report }: Context, { propagation, service, origin }: PlacedMount): string | undefined {
+function propagationOf({ propagation, service }: PlacedMount): string | undefined {
   if (propagation === undefined || propagation.endsWith("private")) return undefined;
   if (propagation.endsWith("slave")) return "HostToContainer";
-  if (service.fields.flag("privileged") === true) return "Bidirectional";
-  report.warn(origin, `the propagation ${propagation} acts as rslave without privileged: true`);
-  return "HostToContainer";
+  // Kubernetes shares only the mounts of a privileged container. `mountOptionsOf` asks the node for the others.
+  return service.fields.flag("privileged") === true ? "Bidirectional" : "HostToContainer";
 }
 
 /** The runtime cannot create a mount point in a read-only directory, so it is shipped too. */
@@ -64,18 +72,16 @@ export function volumeMountsOf(
     isFileByTarget.set(target, local?.type === "file" || (local?.type === "unread" && local.isFile === true));
   }
   const ofVolumes = mounts.map((mount): VolumeMount => {
-    const { place, target, kind, origin } = mount;
+    const { place, target } = mount;
     if (place?.type === "shipped")
       return parts.ship(withMountPoints(shippedFiles(place.local), target, isFileByTarget), target);
-    if (mount.mustExist && kind !== "relative")
-      context.report.warn(`${origin}.bind.create_host_path`, "has no effect: the node creates a missing directory");
     const subPath = posix.join(place && "subPath" in place ? place.subPath : "", mount.subPath ?? "");
     const options = compact({
       subPath: subPath === "." ? undefined : subPath,
       readOnly: mount.isReadOnly || undefined,
-      mountPropagation: propagationOf(context, mount),
+      mountPropagation: propagationOf(mount),
     });
-    return { name: volumeOf(mount, parts), mountPath: target, ...options };
+    return { name: volumeOf(context, mount, parts), mountPath: target, ...options };
   });
   // As under Compose, a volume wins over a config or secret at its path. Parents are mounted first.
   const byPath = new Map([...ofFiles, ...ofVolumes].map((mount) => [mount.mountPath, mount]));

@@ -1,5 +1,6 @@
 /** The place of a volume's data, by its settings and its definition. */
 import { posix } from "node:path";
+import { shellWord } from "@revoada/fabric/util";
 import type { Context } from "../context.ts";
 import type { Fields } from "../fields.ts";
 import { objectName, projectLabel } from "../names.ts";
@@ -34,34 +35,32 @@ function subPathOf(context: Context, { kind, volume }: Mount): string {
 
 function usersClaim({ options: { cluster }, report, namespace }: Context, volume: string, claim: string): Place {
   const path = `volume ${volume}`;
-  const remedy = `create it, or start empty with --volume ${volume}:claim=${mainClaim}`;
+  const remedy = `create it, or start empty with --volume ${shellWord(volume)}:claim=${mainClaim}`;
   const existing = cluster?.claims.find(({ metadata }) => metadata.name === claim);
   if (cluster === undefined) report.warn(path, `needs the claim ${namespace}/${claim}: ${remedy}`);
   else if (existing === undefined) report.refuse(path, `the claim ${namespace}/${claim} does not exist: ${remedy}`);
   else if (existing.metadata.labels?.[projectLabel] === namespace)
-    report.refuse(path, `the claim ${claim} holds other volumes; name yours with --volume ${volume}:claim=NAME`);
+    report.refuse(
+      path,
+      `the claim ${claim} holds other volumes; name yours with --volume ${shellWord(volume)}:claim=NAME`,
+    );
   return { type: "claim", claim, subPath: "" };
 }
 
 function driverPlace(context: Context, volume: string): Place | undefined {
   const fields = definitionOf(context, volume);
-  const remedy = `make a claim for it, and pass --volume ${volume}:claim=NAME`;
+  const remedy = `make a claim for it, and pass --volume ${shellWord(volume)}:claim=NAME`;
   const driver = fields.text("driver") ?? "local";
   const pairs = fields.pairs("driver_opts");
   if (driver !== "local") return fields.refuse("driver", `${driver} is not supported: ${remedy}`);
   if (pairs.length === 0) return undefined;
   const { type = "none", o: list = "", device = "", ...unknown } = Object.fromEntries(pairs);
   const options = list.split(",");
-  // Only their names, because a value may be a password.
-  const names = [...options.map((option) => option.replace(/=.*/, "")), ...Object.keys(unknown)];
-  const ignored = names.filter((name) => !["", "rw", "bind", "rbind", "addr"].includes(name));
-  if (ignored.length > 0) fields.warn("driver_opts", `these options have no effect: ${ignored.join(", ")}`);
+  for (const name of Object.keys(unknown)) fields.refuse("driver_opts", `${name} is not supported`);
   if (options.includes("ro")) fields.refuse("driver_opts", "the option ro is not supported: put :ro on the mounts");
-  if (type === "tmpfs") {
-    fields.warn("driver_opts", "each service gets a tmpfs of its own");
-    return { type: "memory" };
-  }
-  if (names.includes("bind") || names.includes("rbind")) return { type: "host", path: localPathOf(context, device) };
+  if (type === "tmpfs") return { type: "memory" };
+  if (options.includes("bind") || options.includes("rbind"))
+    return { type: "host", path: localPathOf(context, device) };
   const [, host, path] = /^(?:([^/]*):)?(\/.*)$/.exec(device) ?? [];
   const server = options.find((option) => option.startsWith("addr="))?.slice("addr=".length) ?? host;
   if (type.startsWith("nfs") && server && path) return { type: "nfs", server, path, subPath: "" };
