@@ -76,3 +76,10 @@ test("the service comes and goes with a rule for needrestart, and an edited rule
   expect(await service("remove")).toBe(0);
   expect(existsSync(rule)).toBe(false);
 });
+
+test("a path cannot add a line or a specifier to the unit, and only a command doubles its $", () => {
+  expect(() => renderUnit({ ...options, config: "/etc/a\nUser=root" })).toThrow("has a line break");
+  const lines = renderUnit({ ...options, dataDirectory: "/var/lib/%h$a" }).split("\n");
+  expect(lines).toEqual(expect.arrayContaining(["RequiresMountsFor=/var/lib/%%h$a", "StateDirectory=%%h$a"]));
+  expect(lines.find((line) => line.startsWith("ExecReload="))).toMatch(/ --data-dir \/var\/lib\/%%h\$\$a$/);
+});

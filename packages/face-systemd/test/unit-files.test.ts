@@ -187,3 +187,11 @@ test("boot units that name each other share a pod, and a broken one gets none", 
   ]);
   expect(warnings).toContain("d.service: the unit cannot be started (bad-setting)");
 });
+
+test("neither a unit's name nor a final backslash changes the lines of its file for the host", () => {
+  const name = String.raw`a@b\x0aUser\x3droot.service`;
+  const text = "[Unit]\nDescription=a\\ \n[Service]\nExecStart=/bin/echo %f\n";
+  const [unit = ""] = Object.values(renderForHost(name, readDefinition(name, [{ path: name, text }]), "1"));
+  expect(unit).toContain("Description=a\\ \nBindsTo=");
+  expect(unit).toContain("ExecStart=/bin/echo /b User=root\n");
+});

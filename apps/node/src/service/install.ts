@@ -99,8 +99,8 @@ export async function installService(
 ): Promise<{ readonly unit: string; readonly isStarted: boolean; readonly isRoot: boolean }> {
   const { isRoot } = checkService(config, configFile, host);
   const path = unitPath(host.root);
-  mkdirSync(dirname(path), { recursive: true });
   const text = renderUnit({ command: host.command, config: configFile, dataDirectory: config.dataDir, isRoot });
+  mkdirSync(dirname(path), { recursive: true });
   await writeUnit(path, text);
   await exemptFromNeedrestart(host.root).catch((error: unknown) => {
     throw new ServiceError(`cannot write ${needrestartRulePath(host.root)}: ${messageOf(error)}`, error);

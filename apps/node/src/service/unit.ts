@@ -1,4 +1,5 @@
 import { fileURLToPath } from "node:url";
+import { ServiceError } from "../errors.ts";
 import { packagedCommand } from "./packaged-command.ts";
 
 /** Options of the systemd unit. */
@@ -13,16 +14,21 @@ export interface UnitOptions {
 
 const stateRoot = "/var/lib/";
 
-/** Quotes a word as systemd.service(5) reads it; `%` and `$` begin specifiers and variables there. */
+/** Quotes a word of a command as systemd.service(5) reads it; `$` begins a variable there. */
 function quote(word: string): string {
-  const escaped = word.replaceAll("%", "%%").replaceAll("$", "$$$$");
+  return quotePath(word.replaceAll("$", "$$$$"));
+}
+
+/** Quotes a word as systemd.syntax(7) reads it; `%` begins a specifier there. */
+function quotePath(word: string): string {
+  const escaped = word.replaceAll("%", "%%");
   return /^[\w@:./+,=%$-]+$/.test(escaped) ? escaped : `"${escaped.replaceAll("\\", "\\\\").replaceAll('"', '\\"')}"`;
 }
 
-/** Where systemd makes and owns the data directory: below `/var/lib` only. */
+/** Where systemd makes and owns the data directory: below `/var/lib` only. After a colon, it would expect the name of a link. */
 export function stateDirectoryOf(dataDirectory: string): string | undefined {
   const name = dataDirectory.startsWith(stateRoot) ? dataDirectory.slice(stateRoot.length).replace(/\/+$/, "") : "";
-  return name === "" || name.includes("..") ? undefined : name;
+  return name === "" || /\.\.|:/.test(name) ? undefined : name;
 }
 
 /** The command that starts this installation. From source, it has this process's Node options. */
@@ -44,6 +50,11 @@ export function readsConfig(unit: string, config: string): boolean {
 
 /** The unit `revoada.service`. For root it has no sandboxing: that would hide the node's mounts from the container runtime. */
 export function renderUnit({ command, config, dataDirectory, isRoot }: UnitOptions): string {
+  const unfit = [...command, config, dataDirectory].find((word) => /\p{Cc}/u.test(word));
+  if (unfit !== undefined)
+    throw new ServiceError(
+      `a unit cannot name ${JSON.stringify(unfit)}, which has a line break or another control character`,
+    );
   const program = command.map(quote).join(" ");
   const state = stateDirectoryOf(dataDirectory);
   const lines = [
@@ -52,7 +63,7 @@ export function renderUnit({ command, config, dataDirectory, isRoot }: UnitOptio
     "Wants=network-online.target",
     "After=network-online.target time-sync.target",
     ...(isRoot ? ["After=containerd.service crio.service"] : ["After=dbus.service"]),
-    `RequiresMountsFor=${quote(dataDirectory)}`,
+    `RequiresMountsFor=${quotePath(dataDirectory)}`,
     "# The node's address may come late.",
     "StartLimitIntervalSec=0",
     "",
@@ -60,7 +71,7 @@ export function renderUnit({ command, config, dataDirectory, isRoot }: UnitOptio
     `ExecStart=${program} up --config ${quote(config)}`,
     `ExecReload=${program} reload --data-dir ${quote(dataDirectory)}`,
     ...(isRoot ? [] : ["User=revoada", "DynamicUser=yes", "CacheDirectory=revoada"]),
-    ...(state === undefined ? [] : [`StateDirectory=${quote(state)}`, "StateDirectoryMode=0700"]),
+    ...(state === undefined ? [] : [`StateDirectory=${quotePath(state)}`, "StateDirectoryMode=0700"]),
     "UMask=0077",
     "LimitNOFILE=1048576",
     "# Pods keep running in their own cgroups while the node restarts.",

@@ -8,6 +8,8 @@ import { stemOf } from "./unit-name.ts";
 /** The prefix keeps a unit of the cluster from replacing one of the host. */
 const hostName = (name: string): string => `revoada-${name}`;
 const guardName = (name: string): string => `revoada_guard-${stemOf(name)}.service`;
+/** `%f` and `%P` unescape a unit's name, which can give a line break. A final backslash would continue the line. */
+const oneLine = (value: string): string => value.replaceAll(/[\r\n\0]/g, " ").replace(/\\$/, "\\ ");
 
 /**
  * The unit files with which a host's systemd runs a service, by file name.
@@ -27,7 +29,7 @@ export function renderForHost(
   const lines = (section: string, keys: RegExp): string[] =>
     assignments
       .filter((one) => one.section === section && keys.test(one.key))
-      .map(({ key, value }) => `${key}=${keepName(value)}`);
+      .map(({ key, value }) => `${key}=${oneLine(keepName(value))}`);
   const service = [
     "[Unit]",
     ...lines("Unit", /^(Description|Documentation|StartLimit(?!Action))/),
