@@ -25,7 +25,7 @@ export interface ApplyManifestsOptions {
   readonly namespace?: string | undefined;
   /** Faces besides the built-in ones that check and complete their objects. */
   readonly faces?: readonly FacePlugin[];
-  /** Called with each warning that the command would print, such as one about an unknown field. */
+  /** Called with each warning that the command would print, such as one about a deprecated version. */
   readonly onWarning?: (warning: string) => void;
   readonly signal?: AbortSignal;
 }

@@ -1,4 +1,4 @@
-import { writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { connectNode } from "../src/client.ts";
@@ -63,11 +63,69 @@ describe("apply", () => {
       "{apiVersion: nomad.revoada.dev/v1, kind: Job, metadata: {name: j, namespace: default}, spec: {ID: j}}",
       "task groups",
     ],
+    ["a kind in lower case", deployment({ type: "apps/v1, kind: deployment" }), "did you mean apps/v1 Deployment?"],
+    ["a misspelled kind", deployment({ type: "apps/v1, kind: Deploymnet" }), "did you mean apps/v1 Deployment?"],
+    [
+      "a removed group",
+      deployment({ type: "extensions/v1beta1, kind: Deployment" }),
+      "did you mean apps/v1 Deployment?",
+    ],
+    ["an unknown field", deployment({ spec: "replicas: 0, replcas: 2" }), 'unknown field "spec.replcas"'],
+    [
+      "an unknown field of a custom resource",
+      `${definition}{apiVersion: example.com/v1, kind: Lamp, metadata: {name: l}, wats: 1}`,
+      'unknown field "wats"',
+    ],
+    ...[
+      "supervisor.revoada.dev/v1, kind: Program",
+      "systemd.revoada.dev/v1, kind: UnitFile",
+      "nomad.revoada.dev/v1, kind: Job",
+    ].map(
+      (type) =>
+        [
+          `an unknown field in ${type}`,
+          `{apiVersion: ${type}, metadata: {name: p}, sepc: {}}`,
+          'unknown field "sepc"',
+        ] as const,
+    ),
+    [
+      "a seccomp profile for a process",
+      deployment({ command: "[sleep], securityContext: {seccompProfile: {type: RuntimeDefault}}" }),
+      "not enforced for processes",
+    ],
   ] as const)("refuses %s, and stores nothing", async ([, text, reason]) => {
     const { code, err } = await apply(`{kind: Rack, name: beside}\n---\n${text}`);
     expect([code, err]).toEqual([2, expect.stringMatching(/^error FORMAT_INVALID: a\.yaml: /)]);
     expect(err).toContain(reason);
     expect((await run("get Rack beside")).code).toBe(4);
+  });
+
+  const service = "[Service]\nExecStart=/bin/true\n";
+  test.for([
+    [
+      "a.json",
+      '{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a"}, "date": {}}',
+      'unknown field "date"',
+    ],
+    ["a.hcl", 'apiVersion = "v1"\nkind = "ConfigMap"\nmetadata = { name = "a" }\ndate = {}', 'unknown field "date"'],
+    ["a.conf", "[program:a]\ncommand=x\nusr=nobody", "unknown option usr"],
+    ["a.conf", "[progam:a]\ncommand=x", "unknown section [progam:a]"],
+    ["a.conf", "[program:a]\ncommand=x\nstdout_syslog=true", "stdout_syslog is not supported"],
+    ["a.service", `${service}Usr=nobody`, "Unknown key 'Usr' in section [Service]"],
+    ["a.service", `${service}MemoryMax=much`, "Failed to parse MemoryMax=much"],
+    ["a.service", `${service}SystemCallFilter=@basic-io`, "cannot enforce SystemCallFilter="],
+  ] as const)("refuses what it would drop of %s: %j", async ([name, text, reason]) => {
+    expect(await apply(text, name)).toMatchObject({ code: 2, out: "", err: expect.stringContaining(reason) });
+  });
+
+  test("takes a unit with a sandbox once a drop-in hands it to the host, and one with only harmless settings", async () => {
+    mkdirSync(join(folder, "boxed.service.d"));
+    await apply("[X-Revoada]\nManager=host", "boxed.service.d/host.conf");
+    expect(await apply(`${service}PrivateDevices=yes`, "boxed.service")).toMatchObject({ code: 0, err: "" });
+    expect(await apply(`${service}SyslogLevel=info`, "plain.service")).toMatchObject({
+      code: 0,
+      err: expect.stringContaining("SyslogLevel="),
+    });
   });
 
   test("stores an invalid resource with --allow-invalid, and warns", async () => {
@@ -86,19 +144,11 @@ describe("apply", () => {
   const baseline =
     "{apiVersion: v1, kind: Namespace, metadata: {name: safe, labels: {pod-security.kubernetes.io/enforce: baseline}}}";
   test.for([
-    ["a kind in lower case", deployment({ type: "apps/v1, kind: deployment" }), "did you mean apps/v1 Deployment?"],
-    ["a misspelled kind", deployment({ type: "apps/v1, kind: Deploymnet" }), "did you mean apps/v1 Deployment?"],
-    [
-      "a removed group",
-      deployment({ type: "extensions/v1beta1, kind: Deployment" }),
-      "did you mean apps/v1 Deployment?",
-    ],
     [
       "a removed version",
       cronJob("@midnight", "v1beta1"),
       "batch/v1beta1 is not served, so this is read as batch/v1 CronJob",
     ],
-    ["an unknown field", deployment({ spec: "replicas: 0, replcas: 2" }), 'unknown field "spec.replcas"'],
     [
       "a kind without effect",
       "{apiVersion: resource.k8s.io/v1, kind: DeviceClass, metadata: {name: p}, spec: {}}",

@@ -11,7 +11,7 @@ import {
   type ResourceReader,
   type ResourceReview,
 } from "@revoada/fabric";
-import { namingsOf, objectsOfFile, type Program, reviewProgram, warningsOf } from "./files.ts";
+import { namingsOf, objectsOfFile, type Program, reviewProgram, unknownPartsOfFile, warningsOf } from "./files.ts";
 import { apiGroup } from "./objects.ts";
 
 export { kinds } from "./files.ts";
@@ -20,7 +20,8 @@ const selector = { group: apiGroup, kind: "Program" };
 
 export function read({ source, path, text, environment }: FaceFile): FaceFileContent {
   const objects = objectsOfFile(path, text, environment);
-  return { objects, warnings: objects.flatMap(warningsOf).map((warning) => `${source}: ${warning}`) };
+  const dropped = [...unknownPartsOfFile(path, text, environment), ...objects.flatMap(warningsOf)];
+  return { objects, errors: dropped.map((error) => `${source}: ${error}`) };
 }
 
 /** Checks a Program that was written by hand. The others were checked when they were read. */

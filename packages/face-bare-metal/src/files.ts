@@ -8,7 +8,8 @@
  */
 import { basename } from "node:path";
 import type { CatalogObject, ListedKind as FaceKind, ObjectValue, ResourceRef, ResourceReview } from "@revoada/fabric";
-import { type Environment, groupsOfConfig } from "./config/config-file.ts";
+import { unknownFieldsError } from "@revoada/workload/admission";
+import { type Environment, groupsOfConfig, unknownPartsOfConfig } from "./config/config-file.ts";
 import { groupNames, groupsOfProcfile } from "./config/procfile.ts";
 import { warningsOfGroup } from "./config/warnings.ts";
 import { apiGroup, fullName, type Process, type Program, programOf, storedGroup } from "./objects.ts";
@@ -20,8 +21,16 @@ export type { ProcessGroup, Program } from "./objects.ts";
 
 /** One Program for each process group of the file. `env` has the values of `%(ENV_X)s`. Throws `FORMAT_INVALID`. */
 export function objectsOfFile(path: string, text: string, env: Environment = {}): Program[] {
-  const isProcfile = /^Procfile(?:\.|$)/i.test(basename(path));
-  return (isProcfile ? groupsOfProcfile(path, text) : groupsOfConfig(path, text, env)).map(programOf);
+  return (isProcfile(path) ? groupsOfProcfile(path, text) : groupsOfConfig(path, text, env)).map(programOf);
+}
+
+function isProcfile(path: string): boolean {
+  return /^Procfile(?:\.|$)/i.test(basename(path));
+}
+
+/** Describes what a file has, and its Programs lack. */
+export function unknownPartsOfFile(path: string, text: string, env: Environment = {}): string[] {
+  return isProcfile(path) ? [] : unknownPartsOfConfig(path, text, env);
 }
 
 /** The Program of a Procfile under each name that it can take, shortest first. */
@@ -34,10 +43,12 @@ export function warningsOf(program: Program): string[] {
   return warningsOfGroup(program.spec);
 }
 
-/** Why the controller will refuse a Program that was written by hand, or else its warnings. */
+/** Why the controller will refuse a Program that was written by hand, or what in it would have no effect. */
 export function reviewProgram(ref: ResourceRef, value: ObjectValue): ResourceReview {
   const group = storedGroup({ ref, value } as CatalogObject);
-  return typeof group === "string" ? { error: group, warnings: [] } : { warnings: warningsOfGroup(group) };
+  const fault = typeof group === "string" ? group : warningsOfGroup(group).join("; ");
+  const error = unknownFieldsError(value, ["name", "priority", "processes"]) ?? fault;
+  return { ...(error !== "" && { error }), warnings: [] };
 }
 
 /** How `revoada get` lists a kind. */

@@ -66,7 +66,7 @@ test("options without effect are reported", () => {
   );
   expect(programs.flatMap(warningsOf)).toEqual([
     "a: stdout_logfile=syslog is not supported",
-    "a: unknown option auto_start is ignored",
+    "a: unknown option auto_start",
   ]);
 });
 

@@ -107,7 +107,9 @@ async function review(
   const { kind, isExact } = kindOf({ ref, value }, kinds) ?? {};
   if (kind === undefined) {
     const meant = nearMiss(ref, kinds);
-    return meant && { warnings: [`nothing acts on ${apiVersion} ${ref.kind}; did you mean ${nameOf(meant)}?`] };
+    return (
+      meant && { error: `nothing acts on ${apiVersion} ${ref.kind}; did you mean ${nameOf(meant)}?`, warnings: [] }
+    );
   }
   const result = await reviewObject(kind, value as KubeObject, await namespaceOf(ref.namespace));
   const version = isExact ? [] : [`${apiVersion} is not served, so this is read as ${nameOf(kind)}`];

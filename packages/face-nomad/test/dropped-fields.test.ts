@@ -11,6 +11,11 @@ test.for([
   [{ Secrets: [{ Name: "a", Provider: "vault", Path: "a" }] }, 'secret "a": provider "vault" is not supported'],
   [{ Secrets: [{ Name: "a", Provider: "nomad", Path: "a", Config: { namespace: "b" } }] }, "own namespace"],
   [{ Actions: [{ Name: "a" }] }, "command cannot be empty"],
+  [{ LogConfig: { Disabled: true } }, "logs cannot be disabled"],
+  [{ Identity: { Env: true } }, "tasks get no token"],
+  [{ Resources: { SecretsMB: 5 } }, "field Job.TaskGroups.Tasks.Resources.SecretsMB is not supported"],
+  [{ Driver: "exec", Config: { command: "a", cap_drop: ["chwon"] } }, 'unknown capability "chwon"'],
+  [{ Driver: "docker", Config: { image: "a", logging: [{ type: "syslog" }] } }, 'logging to "syslog"'],
 ] as const)("a task with %j is refused", async ([fields, message]) => {
   await expect((await cluster("")).run(withTask(fields))).rejects.toThrow(message);
 });

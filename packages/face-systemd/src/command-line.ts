@@ -1,19 +1,55 @@
 /** Units, as commands read, list and review them. */
-import type { FaceFile, FaceFileContent, ObjectValue, ResourceDocument, ResourceReview } from "@revoada/fabric";
-import { isUnitFile, objectsOfFile, warningsOfFile } from "./files.ts";
+import type {
+  FaceFile,
+  FaceFileContent,
+  FaceKinds,
+  FaceKindsContext,
+  ObjectValue,
+  ResourceDocument,
+  ResourceReview,
+} from "@revoada/fabric";
+import { unknownFieldsError } from "@revoada/workload/admission";
+import { isUnitFile, kinds, objectsOfFile, reviewFile } from "./files.ts";
+import { group } from "./names.ts";
+import type { SourceFile } from "./unit-file/definition.ts";
 
-export { kinds } from "./files.ts";
+const kind = "UnitFile";
 
 export function read({ path, text }: FaceFile): FaceFileContent {
-  return { objects: objectsOfFile(path, text), warnings: warningsOfFile(path, text) };
+  return { objects: objectsOfFile(path, text) };
 }
 
-/** Checks a UnitFile that was written by hand. The others were checked when they were read. */
-export function review({ ref, value }: ResourceDocument, isConverted: boolean): ResourceReview | undefined {
-  if (ref.kind !== "UnitFile") return undefined;
-  const { path, text, link } = ((value as ObjectValue)["spec"] ?? {}) as ObjectValue;
-  if (isConverted || typeof link === "string") return { warnings: [] };
-  if (typeof path === "string" && typeof text === "string" && /^(etc|run|lib)\//.test(path) && isUnitFile(path))
-    return { warnings: warningsOfFile(path, text) };
-  return { error: "expected spec.text, and a spec.path such as lib/web.service", warnings: [] };
+const specOf = (value: unknown): ObjectValue => ((value as ObjectValue | undefined)?.["spec"] ?? {}) as ObjectValue;
+
+function fileOf(value: unknown): SourceFile | undefined {
+  const { path, text } = specOf(value);
+  const isFile =
+    typeof path === "string" && typeof text === "string" && /^(etc|run|lib)\//.test(path) && isUnitFile(path);
+  return isFile ? { path, text } : undefined;
+}
+
+/** The files that the cluster will have. */
+async function allFiles({ documents, read: readStored }: FaceKindsContext): Promise<readonly SourceFile[]> {
+  const objects = [...(await readStored({ group, kind })), ...documents.filter(({ ref }) => ref.kind === kind)];
+  const files = objects.flatMap(({ value }) => fileOf(value) ?? []);
+  return [...new Map(files.map((file) => [file.path, file])).values()];
+}
+
+export function faceKinds(context: FaceKindsContext): FaceKinds {
+  let files: Promise<readonly SourceFile[]> | undefined;
+  const review = async ({ ref, value }: ResourceDocument): Promise<ResourceReview | undefined> => {
+    if (ref.kind !== kind) return undefined;
+    const unknown = unknownFieldsError(value, ["path", "text", "link"]);
+    if (unknown !== undefined) return { error: unknown, warnings: [] };
+    if (typeof specOf(value)["link"] === "string") return { warnings: [] };
+    const file = fileOf(value);
+    if (file === undefined)
+      return { error: "expected spec.text, and a spec.path such as lib/web.service", warnings: [] };
+    files ??= allFiles(context);
+    return reviewFile(
+      file,
+      (await files).filter(({ path }) => path !== file.path),
+    );
+  };
+  return { kinds, review };
 }

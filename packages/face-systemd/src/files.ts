@@ -6,10 +6,11 @@
  * @internal
  * @packageDocumentation
  */
-import { InvalidValueError, type ListedKind as FaceKind } from "@revoada/fabric";
+import { InvalidValueError, type ListedKind as FaceKind, type ResourceReview } from "@revoada/fabric";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import { fileObject, group, maxFileBytes } from "./names.ts";
-import { privilegesOf, readDefinition } from "./unit-file/definition.ts";
+import { privilegesOf, readDefinition, type SourceFile } from "./unit-file/definition.ts";
+import { droppedSettings, droppedSettingsError } from "./unit-file/dropped-settings.ts";
 import { rootWarnings } from "./unit-file/sandbox.ts";
 import { isTemplate, isUnitName, withInstance } from "./unit-file/unit-name.ts";
 
@@ -21,11 +22,15 @@ export function isUnitFile(path: string): boolean {
   return pathPattern.test(path);
 }
 
-/** The path within a unit directory, and the name of a unit to which the file applies. */
-function locate(path: string): { relative: string; unit: string } {
+function partsOf(path: string): { relative: string; unit: string } {
   const relative = pathPattern.exec(path)?.[1] ?? "";
   const owner = relative.replace(/\.d\/.*/s, "");
-  const unit = owner.includes(".") ? owner : `any.${owner}`;
+  return { relative, unit: owner.includes(".") ? owner : `any.${owner}` };
+}
+
+/** The path within a unit directory, and the name of a unit to which the file applies. */
+function locate(path: string): { relative: string; unit: string } {
+  const { relative, unit } = partsOf(path);
   if (isUnitName(unit)) return { relative, unit: isTemplate(unit) ? withInstance(unit, "i") : unit };
   throw new InvalidValueError("unit file", path, "a name such as web.service, made of letters, digits and :_.-@\\");
 }
@@ -50,6 +55,31 @@ export function warningsOfFile(path: string, text: string): string[] {
   if (error !== undefined) all.add(error).add(`${path}: the unit cannot be started (${loadState})`);
   if (loadState === "masked") all.add(`${path}: the file is empty, which masks the unit`);
   return [...all];
+}
+
+/** Refuses a file with a line that would be ignored, or a setting that is not enforced. `others` may hand its unit to the host, or turn a setting off. */
+export function reviewFile(file: SourceFile, others: readonly SourceFile[]): ResourceReview {
+  const { path, text } = file;
+  const { unit } = locate(path);
+  const alone = readDefinition(unit, [file]);
+  const rank = (one: SourceFile): string => partsOf(one.path).relative;
+  const ofUnit = [file, ...others.filter((one) => partsOf(one.path).unit === partsOf(path).unit)];
+  const whole = readDefinition(
+    unit,
+    ofUnit.toSorted((one, other) => (rank(one) < rank(other) ? -1 : 1)),
+  );
+  const notEnforced = alone.notEnforced.filter((entry) => whole.notEnforced.includes(entry));
+  const unenforced = droppedSettingsError({ notEnforced });
+  const remedy = unit.endsWith(".service") ? ", or set Manager=host under [X-Revoada]" : "";
+  const errors = [
+    ...alone.warnings.map((warning) => warning.replace(/[,.] ignoring(?: line)?/i, "").replace(/\.$/, "")),
+    ...(unenforced === undefined ? [] : [`${unenforced}. Remove them${remedy}`]),
+  ];
+  if (errors.length > 0) return { error: errors.join("; "), warnings: [] };
+  const isSettled = droppedSettings(alone).length > 0;
+  return {
+    warnings: warningsOfFile(path, text).filter((warning) => !isSettled || !warning.includes(": not enforced: ")),
+  };
 }
 
 /** How `revoada get` lists a kind. */

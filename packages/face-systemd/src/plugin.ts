@@ -33,7 +33,7 @@ export function facePlugin(settings: ServedFaceSettings): FacePlugin {
       pattern: /\.(?:service|timer|target|socket|path|d\/[^/]+\.conf)$/,
       load: async () => ({ podsOfFiles: (await import("./boot.ts")).podsOfUnitFiles }),
     },
-    kinds: { group, load: () => import("./command-line.ts") },
+    kinds: { group, load: async (context) => (await import("./command-line.ts")).faceKinds(context) },
     files: [
       {
         name: "systemd",

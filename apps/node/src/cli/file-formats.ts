@@ -10,7 +10,7 @@ import {
   type ResourceFormat,
 } from "@revoada/fabric";
 import { ignore } from "@revoada/fabric/unstable/failures";
-import { stringifyJson } from "@revoada/fabric/util";
+import { shellWord, stringifyJson } from "@revoada/fabric/util";
 import { decodeText, defaultFormats, FormatInvalidError, isEmptyBody, maxDocumentBytes } from "@revoada/format";
 import { withLineFeeds } from "../config/text-file.ts";
 import { CliValueError } from "../errors.ts";
@@ -33,6 +33,8 @@ export interface Manifest extends FileResources {
   readonly format: ResourceFormat;
   /** True for a face's own file format, whose objects have only a name and a `spec`. */
   readonly isConverted?: boolean;
+  /** What its documents lack of the file. */
+  readonly errors?: readonly string[];
   /** The text of a YAML file. */
   readonly yaml?: string;
   /** Set if the names of the resources are not final. */
@@ -87,7 +89,7 @@ export class FileFormats {
       if (isComposeFile(file))
         throw new FormatInvalidError(
           file.source,
-          `this is a Compose file. Use: revoada compose up -f ${file.source === "stdin" ? "-" : file.source}`,
+          `this is a Compose file. Use: revoada compose up -f ${file.source === "stdin" ? "-" : shellWord(file.source)}`,
         );
       throw isFabricError(error) || !(error instanceof Error)
         ? error
@@ -136,7 +138,11 @@ export class FileFormats {
     const { source, path, bytes } = file;
     const reader = this.#readers.get(format) ?? (await format.load());
     this.#readers.set(format, reader);
-    const { warnings = [], ...content } = await reader.read({
+    const {
+      warnings = [],
+      errors = [],
+      ...content
+    } = await reader.read({
       source,
       path,
       text: withLineFeeds(format.isLossy ? lossyText(file) : decodeText(bytes, source)),
@@ -149,7 +155,7 @@ export class FileFormats {
     const documents = isConverted
       ? json.decode(Buffer.from(stringifyJson(content.objects)), source)
       : content.documents;
-    return { source, format: "json", documents, isConverted, warnings, chooseNames: reader.chooseNames };
+    return { source, format: "json", documents, isConverted, warnings, errors, chooseNames: reader.chooseNames };
   }
 }
 

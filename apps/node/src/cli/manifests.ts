@@ -54,11 +54,15 @@ export async function readManifests(invocation: Invocation): Promise<readonly Ma
   for (const source of invocation.values("file"))
     for await (const file of filesOf(invocation, formats, source)) manifests.push(await formats.decode(file));
   const count = manifests.reduce((sum, { documents }) => sum + documents.length, 0);
-  if (count === 0)
+  if (count === 0 && !manifests.some(isRelevant))
     throw new CliUsageError("CLI_NOTHING_TO_APPLY", `${invocation.values("file").join(", ")}: there is no resource`);
   if (count > maxDocuments)
     throw new CliUsageError("CLI_NOTHING_TO_APPLY", `${count} resources, the limit is ${maxDocuments}`);
-  return withoutRepeated(manifests).filter(({ documents }) => documents.length > 0);
+  return withoutRepeated(manifests).filter(isRelevant);
+}
+
+function isRelevant({ documents, errors = [] }: Manifest): boolean {
+  return documents.length + errors.length > 0;
 }
 
 /** Lets the formats whose files do not name their resources choose the names. */
@@ -70,7 +74,7 @@ export async function withNames(manifests: readonly Manifest[], read: ResourceRe
     const chosen = await chooseNames?.(files, others, read);
     for (const [index, file] of files.entries()) named.set(file, { ...file, ...chosen?.[index] });
   }
-  return manifests.flatMap((file) => named.get(file) ?? []).filter(({ documents }) => documents.length > 0);
+  return manifests.flatMap((file) => named.get(file) ?? []).filter(isRelevant);
 }
 
 async function* filesOf(invocation: Invocation, formats: FileFormats, given: string): AsyncGenerator<InputFile> {

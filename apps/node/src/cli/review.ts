@@ -48,6 +48,7 @@ function ambiguityWarnings({ source, yaml }: Manifest, own: ReadonlySet<string>)
 export async function reviewManifests(facesOf: FacesOf, manifests: readonly Manifest[]): Promise<Findings> {
   const findings: Findings = { errors: [], warnings: [] };
   for (const manifest of manifests) {
+    findings.errors.push(...(manifest.errors ?? []));
     const own = new Set<string>();
     for (const document of manifest.documents) {
       const name = formatResourceRef(document.ref);

@@ -39,10 +39,11 @@ export interface FaceFile {
  * What a file holds. `objects` have `apiVersion`, `kind`, `metadata.name` and `spec`, and replace only the `spec` of a stored object.
  * `documents` are whole manifests. Warnings begin with the file's name.
  */
-export type FaceFileContent = { readonly warnings?: readonly string[] } & (
-  | { readonly objects: readonly object[] }
-  | { readonly documents: readonly ResourceDocument[] }
-);
+export type FaceFileContent = {
+  readonly warnings?: readonly string[];
+  /** What the objects lack of the file. `apply` refuses it then, and `delete` still takes it. */
+  readonly errors?: readonly string[];
+} & ({ readonly objects: readonly object[] } | { readonly documents: readonly ResourceDocument[] });
 
 /** The resources of one file. */
 export interface FileResources {

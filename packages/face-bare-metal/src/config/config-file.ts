@@ -18,6 +18,14 @@ export function groupsOfConfig(path: string, text: string, env: Environment): Pr
   return new ConfigReader(path, text, env).groups();
 }
 
+/** Describes the sections, and the options of groups, that neither supervisord nor this face knows. */
+export function unknownPartsOfConfig(path: string, text: string, env: Environment): string[] {
+  return [...new ConfigReader(path, text, env).unknownParts()];
+}
+
+const knownSections =
+  /^(?:DEFAULT|supervisord|supervisorctl|include|(?:unix|inet)_http_server|(?:program|group|eventlistener|fcgi-program|rpcinterface|ctlplugin):.*)$/;
+
 /** `numprocs`, groups, `[DEFAULT]` and `[include]` each repeat options. This bounds what one configuration expands to. */
 const maxExpandedLength = 16 * 1024 * 1024;
 /** What a process or a file counts beyond its text. */
@@ -57,6 +65,14 @@ class ConfigReader {
       });
     }
     return [...groups.values()].sort((a, b) => a.priority - b.priority || (a.name < b.name ? -1 : 1));
+  }
+
+  *unknownParts(): Generator<string> {
+    for (const { header, options } of this.#sections.values()) {
+      if (!knownSections.test(header)) yield `unknown section [${header}]`;
+      for (const key of header.startsWith("group:") ? Object.keys(options) : [])
+        if (key !== "programs" && key !== "priority") yield `[${header}]: unknown option ${key}`;
+    }
   }
 
   /** A repeated section adds to the earlier one. */

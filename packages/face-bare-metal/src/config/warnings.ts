@@ -16,7 +16,7 @@ export function warningsOfGroup({ name, processes }: ProcessGroup): string[] {
 }
 
 function warningOf(key: string, value: string): string | undefined {
-  if (!knownOptions.has(key) && !logOption.test(key)) return `unknown option ${key} is ignored`;
+  if (!knownOptions.has(key) && !logOption.test(key)) return `unknown option ${key}`;
   if (key.endsWith("_logfile") && /^syslog$/i.test(value)) return `${key}=syslog is not supported`;
   if (/_syslog$|_capture_maxbytes$|^result_handler$/.test(key) && !/^(?:0|false|no|off)$/i.test(value))
     return `${key} is not supported`;

@@ -1,7 +1,8 @@
-/** The fields of a pod that this cluster does not honour. Writing one returns a warning, or an error if it would confine the pod. */
+/** The fields of a pod that this cluster does not honour. Writing one is refused, unless nobody could miss its effect: that is a warning. */
 import { type Pod, runtimeOfPod } from "@revoada/workload/objects";
+import { unenforcedFields } from "@revoada/workload/pods";
 import { forbidden } from "../api/field-error.ts";
-import { at, isMap, listAt, mapAt, typed } from "../api/object.ts";
+import { at, isMap, type KubeObject, listAt, mapAt, typed } from "../api/object.ts";
 import type { FieldErrors } from "./checks.ts";
 
 /** A path, in which `*` stands for each item of a list, and the values that matter. Without any, each value that is not empty does. */
@@ -27,15 +28,20 @@ const fileOwners = [
 ];
 
 const ignored: readonly Field[] = [
+  ["securityContext.seLinuxChangePolicy"],
+  ["securityContext.windowsOptions"],
+  ...inContainers([["securityContext.windowsOptions"], ["volumeMounts.*.recursiveReadOnly", "IfPossible"]]),
+];
+
+/** Earlier releases stored these with a warning. */
+const dropped: readonly Field[] = [
   ["evictionResponders"],
   ["resources"],
   ["resourceClaims"],
   ["schedulingGroup"],
   ["os.name", "windows"],
   ["tolerations.*.operator", "Lt", "Gt"],
-  ["securityContext.seLinuxChangePolicy"],
   ["securityContext.supplementalGroupsPolicy", "Strict"],
-  ["securityContext.windowsOptions"],
   ["volumes.*.projected.sources.*.clusterTrustBundle"],
   ["volumes.*.projected.sources.*.podCertificate"],
   ["volumes.*.emptyDir.mode"],
@@ -50,8 +56,7 @@ const ignored: readonly Field[] = [
     ["resources.claims"],
     ["env.*.valueFrom.fileKeyRef"],
     ["restartPolicyRules.*.action", "RestartAllContainers"],
-    ["securityContext.windowsOptions"],
-    ["volumeMounts.*.recursiveReadOnly", "Enabled", "IfPossible"],
+    ["volumeMounts.*.recursiveReadOnly", "Enabled"],
   ]),
 ];
 
@@ -68,17 +73,17 @@ const refused: readonly Field[] = [
 ];
 
 /** A process shares the network and the name of its node. */
-const ignoredByProcesses: readonly Field[] = [
+const droppedByProcesses: readonly Field[] = [
   ["dnsConfig"],
   ["hostAliases"],
   ["setHostnameAsFQDN", true],
-  ...inContainers([
-    ["ports.*.hostIP"],
-    ["tty", true],
-    ["stdinOnce", true],
-    ["volumeMounts.*.mountPropagation", "HostToContainer", "Bidirectional"],
-  ]),
+  ...inContainers([["ports.*.hostIP"], ["volumeMounts.*.mountPropagation", "HostToContainer", "Bidirectional"]]),
 ];
+
+const ignoredByProcesses: readonly Field[] = inContainers([
+  ["tty", true],
+  ["stdinOnce", true],
+]);
 
 const refusedByContainers: readonly Field[] = [["hostUsers", false]];
 
@@ -106,6 +111,35 @@ function findFields(path: string, spec: unknown, fields: readonly Field[]): read
 /** Refuses the fields of a pod spec that ask for a confinement that no node provides. */
 export function unsupportedFieldErrors(path: string, spec: unknown): FieldErrors {
   return findFields(path, spec, refused).map((field) => forbidden(field, "is not supported on this cluster"));
+}
+
+const appArmorPrefix = "container.apparmor.security.beta.kubernetes.io/";
+
+function droppedAnnotationErrors(path: string, annotations: Readonly<Record<string, unknown>>): FieldErrors {
+  return Object.entries(annotations).flatMap(([key, value]) => {
+    if (/^kubernetes\.io\/(in|e)gress-bandwidth$/.test(key))
+      return forbidden(`${path}[${key}]`, "is not supported on this cluster");
+    const isProfile = key.startsWith(appArmorPrefix) && String(value).startsWith("localhost/");
+    return isProfile ? forbidden(`${path}[${key}]`, "is not supported: use securityContext.appArmorProfile") : [];
+  });
+}
+
+/** Refuses what limits, protects or changes a pod, and would have no effect. `place` is the path of the pod or template in `object`. */
+export function droppedFieldErrors(object: KubeObject, ...place: readonly string[]): FieldErrors {
+  const path = [...place, "spec"].join(".");
+  const given = at(object, ...place, "spec");
+  if (listAt(given, "containers").length === 0) return [];
+  const { spec } = typed<Pod>({ metadata: {}, spec: mapAt(given) });
+  const ofProcesses = runtimeOfPod({ spec }) === "process" ? droppedByProcesses : [];
+  // `Default` asks for nothing that a process lacks.
+  const unenforced = unenforcedFields(spec).filter((one) => !one.dependsOnNode && !one.path.endsWith(".procMount"));
+  const annotations = [...place, "metadata", "annotations"];
+  return [
+    ...findFields(path, spec, dropped).map((field) => forbidden(field, "is not supported on this cluster")),
+    ...findFields(path, spec, ofProcesses).map((field) => forbidden(field, "is not supported for processes")),
+    ...unenforced.map((field) => forbidden(`${path}.${field.path}`, field.problem)),
+    ...droppedAnnotationErrors(annotations.join("."), mapAt(object, ...annotations)),
+  ];
 }
 
 /** No node offers huge pages, so a pod that asks for some stays pending. */
@@ -141,10 +175,10 @@ export function ineffectiveFieldWarnings(path: string, spec: unknown, getsClaims
     ),
   );
   return [
-    ...[...find(ignored), ...ownership, ...hugePages, ...sctp].map(
+    ...[...find([...dropped, ...ignored]), ...ownership, ...hugePages, ...sctp].map(
       (field) => `${field}: has no effect on this cluster`,
     ),
-    ...find(isProcess ? ignoredByProcesses : []).map(
+    ...find(isProcess ? [...droppedByProcesses, ...ignoredByProcesses] : []).map(
       (field) => `${field}: has no effect on a pod that runs as processes`,
     ),
     ...[...volumes, ...hugePageLimits(path, spec), ...find(isProcess ? [] : refusedByContainers)].map(

@@ -27,6 +27,7 @@ import { customDnsWarnings } from "./custom-dns.ts";
 import { addressTypeErrors, endpointsErrors, endpointSliceErrors } from "./endpoints.ts";
 import { eventErrors, eventUpdateErrors, newEventErrors } from "./events.ts";
 import { type FieldErrors, isEmptyEnum, unchanged } from "./checks.ts";
+import { droppedFieldErrors } from "./ineffective-fields.ts";
 import { cronJobErrors, jobErrors, jobUpdateErrors } from "./jobs.ts";
 import { disruptionBudgetErrors, leaseErrors, limitRangeErrors, quotaErrors, quotaUpdateErrors } from "./limits.ts";
 import { ingressClassErrors, ingressErrors, ingressWarnings, networkPolicyErrors } from "./network.ts";
@@ -99,6 +100,10 @@ function allOf(...checks: readonly CheckChange[]): CheckChange {
   return (next, previous) => checks.flatMap((check) => check(next, previous));
 }
 
+const ofTemplate: Rules = {
+  newErrors: (object) => droppedFieldErrors(object, "spec", "template"),
+  warnings: templateWarnings,
+};
 const immutableSelector = immutable("spec", "selector");
 const role: Rules = { checkName: checkPathSegment, errors: roleErrors };
 const roleBinding: Rules = {
@@ -123,13 +128,14 @@ const core: Readonly<Record<string, Rules>> = {
   PersistentVolumeClaim: { errors: claimErrors, updateErrors: claimUpdateErrors },
   Pod: {
     errors: podErrors,
+    newErrors: (pod) => droppedFieldErrors(pod),
     updateErrors: podUpdateErrors,
     annotationUpdateErrors: pinChangeErrors,
     subresourceErrors: { ephemeralcontainers: ephemeralUpdateErrors, resize: resizeUpdateErrors },
     warnings: podWarnings,
   },
   PodTemplate: { errors: (object) => templateErrors("template", object["template"]) },
-  ReplicationController: { errors: replicationControllerErrors, warnings: templateWarnings },
+  ReplicationController: { errors: replicationControllerErrors, ...ofTemplate },
   ResourceQuota: { errors: quotaErrors, updateErrors: quotaUpdateErrors },
   Secret: { errors: secretErrors, updateErrors: secretUpdateErrors },
   Service: {
@@ -149,18 +155,22 @@ const others: Readonly<Record<string, Rules>> = {
   "admissionregistration.k8s.io/ValidatingAdmissionPolicyBinding": { errors: policyBindingErrors },
   "admissionregistration.k8s.io/ValidatingWebhookConfiguration": { errors: webhookConfigurationErrors },
   "apiextensions.k8s.io/CustomResourceDefinition": { errors: definitionErrors, updateErrors: definitionUpdateErrors },
-  "apps/DaemonSet": { errors: daemonSetErrors, updateErrors: immutableSelector, warnings: templateWarnings },
-  "apps/Deployment": { errors: deploymentErrors, updateErrors: immutableSelector, warnings: templateWarnings },
-  "apps/ReplicaSet": { errors: replicaSetErrors, updateErrors: immutableSelector, warnings: templateWarnings },
+  "apps/DaemonSet": { errors: daemonSetErrors, updateErrors: immutableSelector, ...ofTemplate },
+  "apps/Deployment": { errors: deploymentErrors, updateErrors: immutableSelector, ...ofTemplate },
+  "apps/ReplicaSet": { errors: replicaSetErrors, updateErrors: immutableSelector, ...ofTemplate },
   "apps/StatefulSet": {
     checkName: checkLabelName,
     errors: statefulSetErrors,
     updateErrors: statefulSetUpdateErrors,
-    warnings: templateWarnings,
+    ...ofTemplate,
   },
   "autoscaling/HorizontalPodAutoscaler": { errors: autoscalerErrors },
-  "batch/CronJob": { errors: cronJobErrors, warnings: cronJobWarnings },
-  "batch/Job": { errors: jobErrors, updateErrors: jobUpdateErrors, warnings: templateWarnings },
+  "batch/CronJob": {
+    errors: cronJobErrors,
+    newErrors: (object) => droppedFieldErrors(object, "spec", "jobTemplate", "spec", "template"),
+    warnings: cronJobWarnings,
+  },
+  "batch/Job": { errors: jobErrors, updateErrors: jobUpdateErrors, ...ofTemplate },
   "certificates.k8s.io/CertificateSigningRequest": {
     checkName: checkPathSegment,
     errors: signingRequestErrors,

@@ -30,6 +30,8 @@ function podSecurityWarnings(kind: Kind, object: KubeObject, namespace: KubeObje
 
 function check(kind: Kind, given: KubeObject, namespace: KubeObject | undefined): Review {
   const { object, unknown } = shapeObject(kind, { ...given, apiVersion: apiVersionOf(kind) });
+  if (unknown.length > 0)
+    return { error: unknown.map((path) => `unknown field ${JSON.stringify(path)}`).join(", "), warnings: [] };
   // An object with a uid was exported from a cluster, and may be the pod of a face.
   const isNew = object.metadata.uid === undefined;
   const next = completed(kind, copy({ ...object, metadata: { uid: sampleUid, ...object.metadata } }));
@@ -37,7 +39,8 @@ function check(kind: Kind, given: KubeObject, namespace: KubeObject | undefined)
   const strict = objectErrors(kind, next);
   // A review does not see the stored object, which may have the same empty enums.
   const emptyEnums = strict.filter(isEmptyEnum);
-  const own = emptyEnums.length === 0 ? strict : objectErrors(kind, next, next);
+  const others = strict.filter((error) => !isEmptyEnum(error));
+  const own = emptyEnums.length === 0 || others.length > 0 ? others : objectErrors(kind, next, next);
   const found = [...own, ...schemaErrors(kind, next, undefined)];
   // The catalog holds more data than Kubernetes' limit, and pods can read it.
   const tooLarge = found.filter(({ fault, path }) => fault === "too-long" && (path === "[]" || path === "data"));
@@ -47,7 +50,6 @@ function check(kind: Kind, given: KubeObject, namespace: KubeObject | undefined)
   const [error] = pod === undefined || !isNew ? [] : userPodRefusals(pod);
   const warnings = [
     ...(kind.warning === undefined ? [] : [kind.warning]),
-    ...unknown.map((path) => `unknown field ${JSON.stringify(path)}`),
     ...tooLarge.map(({ text }) => `the Kubernetes API would refuse the data: ${text}`),
     ...emptyEnums.map(({ path, text }) => `the Kubernetes API would refuse ${path}: ${text}`),
     ...warningsOf(kind, next),

@@ -70,7 +70,7 @@ test("a pod that asks for a confinement that no node provides is refused", () =>
   ]);
 });
 
-test("a pod is warned of owners, modes and protocols that have no effect, but not of the defaults", () => {
+test("owners, modes and protocols that would have no effect are refused, unless they were stored", () => {
   const probe = (protocol: string) => ({ httpGet: { port: 80, protocol } });
   const containers = [{ name: "a", image: "a", livenessProbe: probe("HTTP1"), readinessProbe: probe("HTTP2") }];
   const volumes = [
@@ -78,8 +78,11 @@ test("a pod is warned of owners, modes and protocols that have no effect, but no
     { name: "b", secret: { secretName: "b", defaultUser: 1000 } },
   ];
   const pod = { spec: { podNetwork: "Default", containers, volumes } };
-  expect(faultsOf("Pod", pod)).toEqual([]);
-  expect(pathsOf(warningsFor("Pod", pod))).toEqual([
+  const template = { ...pod, metadata: { labels: { a: "b" } } };
+  const spec = { selector: { matchLabels: { a: "b" } }, template };
+  expect(faultsOf("Deployment", { spec })).toHaveLength(3);
+  expect(faultsOfChange("Deployment", { spec }, { spec: { ...spec, replicas: 2 } })).toEqual([]);
+  expect(pathsOf(faultsOf("Pod", pod))).toEqual([
     "spec.volumes[0].emptyDir.mode",
     "spec.volumes[1].secret.defaultUser",
     "spec.containers[0].readinessProbe.httpGet.protocol",

@@ -1,6 +1,7 @@
 // What the controller will say to a manifest, for `revoada apply`.
 import type { CatalogObject, ResourceReview, ResourceSelector } from "@revoada/fabric";
 import { systemRandom } from "@revoada/fabric/node";
+import { unknownFieldsError } from "@revoada/workload/admission";
 import { ApiError } from "../errors.ts";
 import { objectName } from "../names.ts";
 import { obstaclesOf, specOfManifest } from "../scheduler/jobs.ts";
@@ -48,6 +49,8 @@ const oneLine = (text: string): string => text.trim().replaceAll(/\s*\n\s*/g, " 
 
 /** Why a Job is invalid, or else the warnings of `nomad job run`, and what in the cluster keeps it from running for now. */
 export async function reviewJob(manifest: object, read: ObjectReader): Promise<ResourceReview> {
+  const unknown = unknownFieldsError(manifest);
+  if (unknown !== undefined) return { error: unknown, warnings: [] };
   let spec: JobSpec;
   try {
     spec = specOfManifest(manifest as JobManifest);

@@ -4,6 +4,7 @@ import type { QueuedJob, Request } from "../core/requests.ts";
 import { checkUnitName } from "../core/unit-table.ts";
 
 import { readDefinition } from "../unit-file/definition.ts";
+import { droppedSettingsError } from "../unit-file/dropped-settings.ts";
 import { splitName, supportedTypes } from "../unit-file/unit-name.ts";
 import type { Client } from "./cluster-view.ts";
 import { jobPath, unitPath } from "./paths.ts";
@@ -12,6 +13,11 @@ import { controlGroupOf } from "./unit-properties.ts";
 
 async function queue({ view, jobs }: Client, request: Request): Promise<readonly QueuedJob[]> {
   return view.request(request, ([first]) => first && jobs.add(first.id));
+}
+
+function refuseDropped(name: string, text: string): void {
+  const error = droppedSettingsError(readDefinition(name, [{ path: name, text }]));
+  if (error !== undefined) throw busError("NotSupported", `Unit ${name} is refused: ${error}.`);
 }
 
 async function setProperties(
@@ -29,6 +35,7 @@ async function setProperties(
     const path = `${isRuntime ? "run" : "etc"}/${unit.name}.d/50-${/^\w+(?==)/m.exec(text)?.[0]}.conf`;
     if (readDefinition(name, [{ path, text }]).warnings.length > 0)
       throw busError("InvalidArgs", `Value specified in ${property[0]} is out of range`);
+    if (unit.settings.Manager === "cluster") refuseDropped(name, text);
     return { path, entry: { text } };
   });
   await view.changeFiles(changes);
@@ -45,7 +52,9 @@ export async function startTransient(
     const { type } = splitName(name);
     if (type === "target" || !supportedTypes.includes(type))
       throw busError("InvalidArgs", `Unit type ${type} does not support transient units.`);
-    return { name, text: renderProperties(name, properties) };
+    const text = renderProperties(name, properties);
+    refuseDropped(name, text);
+    return { name, text };
   });
   const addsReference = given[0]?.[1].some(([key, [, value]]) => key === "AddRef" && value === true) === true;
   client.hasReferences ||= addsReference;
