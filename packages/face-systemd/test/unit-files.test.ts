@@ -4,6 +4,7 @@ import { podsOfUnitFiles } from "@revoada/face-systemd/boot";
 import { isUnitFile, objectsOfFile, warningsOfFile } from "@revoada/face-systemd/files";
 import { describe, expect, test } from "vitest";
 import { renderProperties } from "../src/api/transient.ts";
+import { startTransient } from "../src/api/unit-methods.ts";
 import { formatCalendar, nextElapseMs, parseCalendar } from "../src/unit-file/calendar.ts";
 import { readDefinition } from "../src/unit-file/definition.ts";
 import { expandArguments, parseEnvironmentFile } from "../src/unit-file/environment.ts";
@@ -194,4 +195,9 @@ test("neither a unit's name nor a final backslash changes the lines of its file 
   const [unit = ""] = Object.values(renderForHost(name, readDefinition(name, [{ path: name, text }]), "1"));
   expect(unit).toContain("Description=a\\ \nBindsTo=");
   expect(unit).toContain("ExecStart=/bin/echo /b User=root\n");
+});
+
+test("a transient unit with a setting that is not enforced is refused before the cluster is asked", async () => {
+  const started = startTransient(undefined as never, "fail", [["a.service", [["PrivateNetwork", ["b", true]]]]]);
+  await expect(started).rejects.toThrow("the cluster cannot enforce PrivateNetwork=");
 });

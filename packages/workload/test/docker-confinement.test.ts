@@ -1,18 +1,22 @@
 import { dockerOptionsAnnotation } from "@revoada/workload/conventions";
 import type { Container, Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
-import { dockerOptionsOf } from "../src/core/agent/docker-options.ts";
+import { dockerOptionsOf, mustExist } from "../src/core/agent/docker-options.ts";
 
-function read(options: object, more: Partial<Container> = {}, volume: object = { emptyDir: {} }): unknown {
+function podWith(options: object, more: Partial<Container> = {}, volume: object = { emptyDir: {} }): Pod {
   const container = { name: "main", volumeMounts: [{ name: "a", mountPath: "/a" }], ...more };
   const metadata = { name: "web", annotations: { [dockerOptionsAnnotation]: JSON.stringify({ main: options }) } };
-  const pod: Pod = {
+  return {
     apiVersion: "v1",
     kind: "Pod",
     metadata,
     spec: { containers: [container], volumes: [{ name: "a", ...volume }] },
   };
-  return dockerOptionsOf(pod, container);
+}
+
+function read(...parts: Parameters<typeof podWith>): unknown {
+  const pod = podWith(...parts);
+  return dockerOptionsOf(pod, pod.spec.containers[0] as Container);
 }
 
 const usb = { hostPath: { path: "/dev/bus/usb" } };
@@ -37,4 +41,9 @@ test("only a pod's own volume gets an owner", () => {
   const part = { volumeMounts: [{ name: "a", mountPath: "/a", subPath: "b" }] };
   expect(read(options)).toEqual(options);
   for (const found of [read(options, {}, usb), read(options, part)]) expect(found).toHaveProperty("problem");
+});
+
+test("a hostPath is created unless its mount says that it must exist", () => {
+  expect(mustExist(podWith({ mounts: { "/a": { mustExist: true } } }, {}, usb), "a")).toBe(true);
+  expect(mustExist(podWith({}, {}, usb), "a")).toBe(false);
 });

@@ -160,6 +160,7 @@ test("a pod names each dependency that it waits for, and distrusts stale endpoin
     { name: "db", condition: "healthy" },
     { name: "cache", condition: "started" },
     { name: "setup", condition: "completed" },
+    { name: "search", condition: "healthy", optional: true },
   ];
   const spec = { containers: [{ name: "main", command: ["serve"] }] };
 
@@ -174,5 +175,7 @@ test("a pod names each dependency that it waits for, and distrusts stale endpoin
   await fixture.create("cache", spec, { uid: "cache" });
   await expectState("waiting for the Job setup, which has failed");
   await endJob("Complete");
+  // It never comes, and is optional.
+  await clock.advanceAsync(120_000);
   await expectState("running");
 });

@@ -152,6 +152,7 @@ export class FileFormats {
     });
     const isConverted = "objects" in content;
     const json = defaultFormats().get("json");
+    if (isConverted && content.objects.length === 0) return { source, format: "json", documents: [], errors };
     const documents = isConverted
       ? json.decode(Buffer.from(stringifyJson(content.objects)), source)
       : content.documents;
