@@ -3,12 +3,14 @@ import { planAccess } from "./access/access.ts";
 import { labelledHostPaths } from "./access/label-hosts.ts";
 import { readTraefikLabels } from "./access/traefik-labels.ts";
 import type { Context } from "./context.ts";
+import { refuseDroppedSettings } from "./dropped-settings.ts";
 import { ingressesOf } from "./network/ingress.ts";
 import { policyOf } from "./network/policies.ts";
 import { planPorts, withPortPlan } from "./network/port-plan.ts";
 import { loadBalancerOf } from "./network/published.ts";
 import { namingServicesOf } from "./network/service-names.ts";
 import { stableAddressesOf } from "./network/stable-addresses.ts";
+import { seccompPathOf } from "./pod/confinement.ts";
 import { fileObjectsOf } from "./pod/file-objects.ts";
 import { isOneShot } from "./pod/lifetime.ts";
 import { asStored } from "./pod/schedule.ts";
@@ -31,10 +33,11 @@ export function needsOf(input: ComposeProject): Needs {
   const binds = readMounts(project).filter(({ kind }) => kind === "relative");
   const objects = [...project.services.values()].flatMap((service) => fileObjectsOf(project, service));
   const valuesOf = (key: string): readonly string[] => objects.flatMap(({ definition }) => definition.texts(key));
+  const profiles = [...project.services.values()].flatMap((service) => seccompPathOf(project, service) ?? []);
   return {
     name: project.name,
     namespace: project.namespace,
-    paths: [...new Set([...binds.map(({ volume }) => localPathOf(project, volume)), ...valuesOf("file")])],
+    paths: [...new Set([...binds.map(({ volume }) => localPathOf(project, volume)), ...valuesOf("file"), ...profiles])],
     variables: [...new Set(valuesOf("environment"))],
   };
 }
@@ -122,6 +125,7 @@ export function translate(input: ComposeProject, options: TranslateOptions = {})
   });
   const urls = routes.map(({ host }) => `https://${host}`);
 
+  refuseDroppedSettings(context, storage);
   skipUnusedDefinitions(context);
   reportUnreadKeys(root, report);
   const { conversions, followed } = storage;

@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { FabricError, isFabricError, shortId } from "@revoada/fabric";
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf, shellWord } from "@revoada/fabric/util";
 import { parseJoinToken } from "@revoada/host";
 import { dataPaths } from "@revoada/host/client";
 import { afterChangeWaitMs, askRisks, renderRisks } from "../cli/risk-report.ts";
@@ -96,7 +96,8 @@ async function finish(config: NodeConfig, { say, signal, pool, token }: SetupOpt
   const { id, cluster, members, condition, awaits } = await awaitService(config.dataDir, waiting);
   const name = members.find((member) => member.id === id)?.name ?? shortId(id);
   say(`\n${name} runs in cluster ${shortId(cluster)}: ${awaits ?? condition}`);
-  if (config.dataDir !== serviceDataDirectory) say(`other commands find it with --data-dir ${config.dataDir}`);
+  if (config.dataDir !== serviceDataDirectory)
+    say(`other commands find it with --data-dir ${shellWord(config.dataDir)}`);
   const unused = unusedAddressNote(config);
   if (unused !== undefined) say(unused);
   const ask = <T>(what: string, call: (node: NodeClient) => Promise<T>): Promise<T> =>

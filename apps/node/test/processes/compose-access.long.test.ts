@@ -156,11 +156,11 @@ describe.skipIf(obstacle !== undefined)("who may visit a Compose project", { tim
   test("they outlast down --volumes, and restores of a backup from before they were set", async () => {
     const restore = (...flags: string[]) => cluster.revoada("a", "backup", "restore", backup, ...flags);
     await sh("compose down --volumes --yes");
-    await restore("--namespace", "panel", "--replace");
+    await restore("--namespace", "panel", "--replace", "--yes");
     await isGuarded(firstHost);
     await restore("--namespace", "panel", "--as", "copy");
     expect(await sh("kubectl -n copy get ingress")).toContain("No resources");
-    await restore("--replace");
+    await restore("--replace", "--yes");
     await isGuarded(firstHost);
   });
 

@@ -90,6 +90,50 @@ describe.skipIf(obstacle !== undefined)("revoada compose", { concurrent: true },
     );
   });
 
+  test("a service has its limits, seccomp profile, device permissions and mount options", async () => {
+    const { sh, write } = project("confined");
+    const inside = (script: string, code = 0) => sh(`revoada compose exec -T web sh -c '${script}'`, code);
+    const rule = { names: ["mkdir", "mkdirat"], action: "SCMP_ACT_ERRNO", errnoRet: 31 };
+    const web = server(":", {
+      pids_limit: 20,
+      cpuset: "0",
+      mem_limit: "64m",
+      memswap_limit: "96m",
+      oom_score_adj: -300,
+      cpu_shares: 4096,
+      cgroup: "private",
+      extra_hosts: ["gateway:host-gateway"],
+      security_opt: ["seccomp:./filter.json"],
+      devices: ["/dev/loop-control:/dev/control:r"],
+      tmpfs: ["/scratch:noexec,mode=750,uid=5"],
+      secrets: [{ source: "key", uid: "6", mode: 0o400 }],
+    });
+    const vpn = server("sleep 3; touch /dev/shm/up", { healthcheck: { test: "test -e /dev/shm/up", interval: "1s" } });
+    const client = server("ls /dev/shm >/tmp/found", {
+      network_mode: "service:vpn",
+      depends_on: { vpn: { condition: "service_healthy" } },
+    });
+    write({ web, vpn, client }, { secrets: { key: { environment: "HOME" } } });
+    await sh(
+      `echo '${JSON.stringify({ defaultAction: "SCMP_ACT_ALLOW", syscalls: [rule] })}' >filter.json; revoada compose up`,
+    );
+    expect(await inside("mkdir /tmp/a", 1)).toContain("Too many links");
+    expect(await inside("true </dev/control && echo readable; true >/dev/control", 1)).toMatch(
+      /readable\n.*not permitted/,
+    );
+    expect(await inside("stat -c %u:%a /scratch /run/secrets/key")).toBe("5:750\n6:400\n");
+    expect(await inside("cp /bin/busybox /scratch; /scratch/busybox true", 126)).toContain("Permission denied");
+    expect(await inside("nproc; cat /proc/1/oom_score_adj")).toMatch(/^1\n(699|700)\n$/);
+    expect(await inside("grep gateway /etc/hosts")).toMatch(/^192\.0\.2\.11\tgateway /);
+    const files = "cpu.weight memory.swap.max cpu/cpu.shares memory/memory.memsw.limit_in_bytes";
+    expect(["4\n33554432\n", "8\n100663296\n"]).toContain(
+      await inside(`cd /sys/fs/cgroup; cat ${files} 2>/dev/null; :`),
+    );
+    expect(await inside("for n in $(seq 30); do sleep 2 & done", 2)).toContain("can't fork");
+    expect(await sh("k exec deploy/vpn -c client -- cat /tmp/found")).toBe("up\n");
+    expect(await sh("revoada compose run --rm -T web mkdir /tmp/a", 1)).toContain("Too many links");
+  });
+
   test("up waits for the start period of an image, also under a test of the file", async () => {
     const { sh, write } = project("slow");
     const image = "revoada.internal/slow:1";

@@ -9,7 +9,9 @@ import { type Project, replicasOf, type Service, usesHostNetwork } from "../proj
 
 function hostnameOf(service: Service): Partial<PodSpec> | undefined {
   const { fields } = service;
-  const written = fields.text("hostname");
+  const domain = fields.text("domainname");
+  // A pod has no domain name of its own.
+  const written = domain ? `${fields.text("hostname") || service.objectName}.${domain}` : fields.text("hostname");
   if (usesHostNetwork(service))
     return written ? fields.warn("hostname", "has no effect in the host's network") : undefined;
   if (!written) return replicasOf(service) > 1 ? undefined : { hostname: service.objectName };
@@ -23,9 +25,9 @@ function hostAliasesOf(fields: Fields): PodSpec["hostAliases"] {
   const namesByAddress = new Map<string, readonly string[]>();
   for (const entry of fields.texts("extra_hosts").toSorted()) {
     const [, name = "", ip = ""] = /^([^=:]+)[=:]\[?([^\]]*)\]?$/.exec(entry.toLowerCase()) ?? [];
-    if (ip === "host-gateway")
-      fields.warn("extra_hosts", `${entry} has no effect, as pods move; give a machine's address`);
-    else if (isIP(ip) === 0 || !isDomain(name)) fields.refuse("extra_hosts", `expected HOST=ADDRESS, got "${entry}"`);
+    // `hostGatewayOf` leaves that address to the node.
+    if (ip === "host-gateway" && isDomain(name)) continue;
+    if (isIP(ip) === 0 || !isDomain(name)) fields.refuse("extra_hosts", `expected HOST=ADDRESS, got "${entry}"`);
     else namesByAddress.set(ip, [...(namesByAddress.get(ip) ?? []), name]);
   }
   return Array.from(namesByAddress, ([ip, hostnames]) => ({ ip, hostnames }));

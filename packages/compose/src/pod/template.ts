@@ -66,7 +66,7 @@ export function templateOf(context: Context, owner: Service, storage: Storage, p
     const mounts = storage.mounts.filter((mount) => mount.service === service);
     const ports = containerPortsOf(context, service);
     containers.push({ ...containerOf(context, service, mounts, parts), ...compact({ ports }) });
-    dockerOptions[service.objectName] = dockerOptionsOf(service, storage, parts);
+    dockerOptions[service.objectName] = dockerOptionsOf(context, service, storage, parts);
   }
   const dependencies = members.flatMap((service) => dependenciesOf(context, service));
   const annotations = {

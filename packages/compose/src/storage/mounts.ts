@@ -105,7 +105,6 @@ function tmpfsMount(service: Service, text: string): Mount {
   for (const option of options) {
     const [, digits, unit = ""] = /^size=(\d+)([kmg]?)$/.exec(option.toLowerCase()) ?? [];
     if (digits !== undefined) sizeBytes = Number(digits) * 1024 ** ["", "k", "m", "g"].indexOf(unit);
-    else if (!["", "ro", "rw", "exec"].includes(option)) fields.warn("tmpfs", `the option ${option} has no effect`);
   }
   const target = posix.resolve("/", path);
   const isReadOnly = options.includes("ro");
@@ -131,8 +130,8 @@ function* deviceMounts(service: Service): Generator<Mount> {
   for (const fields of service.fields.list("devices")) {
     const volume = fields.text("source") ?? "";
     const target = posix.resolve("/", fields.text("target") ?? volume);
-    if (!(fields.text("permissions") ?? "rw").includes("rw"))
-      fields.warn("permissions", "has no effect: the device can be read and written");
+    if (/^[rwm]{1,3}$/.test(fields.text("target") ?? ""))
+      fields.refuse("", `Compose takes the permissions for a path. Write ${volume}:${volume}:${fields.text("target")}`);
     if (!volume.startsWith("/")) fields.refuse("", `the CDI name ${volume} is not supported: use gpus, or a path`);
     yield { kind: "system", volume, service, origin: fields.path, target, isReadOnly: false, isDevice: true };
   }

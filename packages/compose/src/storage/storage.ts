@@ -1,4 +1,5 @@
 /** Gives each volume a place, and refuses a change that would leave its data behind. */
+import { shellWord } from "@revoada/fabric/util";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import type { Context } from "../context.ts";
 import type { Service } from "../project.ts";
@@ -32,7 +33,7 @@ export interface Storage {
 function remedyFor(volume: string, place: string): string {
   const [, claim, share] = /^(?:claim ([^/]+)|nfs (.+))$/.exec(place) ?? [];
   const setting = claim ? `claim=${claim}` : share && `nfs=${share}`;
-  return setting ? `To keep it, pass --volume ${volume}:${setting}` : "Undo the change";
+  return setting ? `To keep it, pass --volume ${shellWord(volume)}:${setting}` : "Undo the change";
 }
 
 function recordPlaces(context: Context, { mounts, nodes }: Storage): void {
@@ -54,7 +55,7 @@ function recordPlaces(context: Context, { mounts, nodes }: Storage): void {
     if (before !== undefined && before !== "shipped" && before !== now)
       report.refuse(
         `volume ${volume}`,
-        `its data is in ${before}, and would not follow to its new place (${now ?? place.type}). ${remedyFor(volume, before)}, or pass --abandon ${volume} to leave the data there`,
+        `its data is in ${before}, and would not follow to its new place (${now ?? place.type}). ${remedyFor(volume, before)}, or pass --abandon ${shellWord(volume)} to leave the data there`,
       );
     else if (now !== undefined) record.places.set(volume, now);
   }

@@ -34,6 +34,7 @@ export { isResolverWord } from "./resolver-word.ts";
 export { keepWatching, retry, retryDelayMs, type TaskContext } from "./retry.ts";
 export { SerialMap } from "./serial-map.ts";
 export { Settlement } from "./settlement.ts";
+export { shellWord } from "./shell-word.ts";
 export { hint, suggest } from "./suggest.ts";
 export { setBounded } from "./set-bounded.ts";
 export { toPlain } from "./to-plain.ts";

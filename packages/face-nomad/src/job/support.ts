@@ -1,7 +1,7 @@
-// What Nomad can run and Revoada cannot is refused. Settings that have no effect cause a warning.
+// What Nomad can run and Revoada cannot is refused. Settings whose effect nobody could miss cause a warning.
 import { isResolverWord, messageOf } from "@revoada/fabric/util";
 import { capabilityName, capabilityNames, harmlessCapability } from "@revoada/workload/pods";
-import { own } from "../decode.ts";
+import { isFields, own } from "../decode.ts";
 import { errorList, fail, quote } from "../errors.ts";
 import { region } from "../names.ts";
 import { checkTemplate } from "../template/render.ts";
@@ -108,23 +108,47 @@ function* refusals(job: JobSpec): Generator<string> {
   for (const path of job.droppedFields ?? []) if (!isOptionalField(path)) yield `field ${path} is not supported`;
 }
 
-/** Why a job is invalid or, if it is valid, why it cannot run here. */
-export function jobProblems(job: JobSpec): readonly string[] {
+function* droppedTaskSettings(task: Task): Generator<string> {
+  const { LogConfig, Identity, Config } = task;
+  for (const name of driverConfig(task).cap_drop)
+    if (!["ALL", ...capabilityNames].includes(capabilityName(name)))
+      yield `cap_drop: unknown capability ${quote(name)}`;
+  if (LogConfig.Disabled) yield "logs cannot be disabled";
+  if (Identity?.Env === true || Identity?.File === true)
+    yield "the identity block is not supported: tasks get no token";
+  for (const logging of [Config["logging"]].flat().filter(isFields)) {
+    const type = logging["type"] ?? logging["driver"] ?? "json-file";
+    if (type !== "json-file" && type !== "local") yield `logging to ${JSON.stringify(type)} is not supported`;
+  }
+}
+
+/** Earlier releases registered these with a warning. */
+function* droppedSettings(job: JobSpec): Generator<string> {
+  for (const group of job.TaskGroups)
+    for (const task of group.Tasks)
+      yield* droppedTaskSettings(task).map(
+        (reason) => `group ${quote(group.Name)}: task ${quote(task.Name)}: ${reason}`,
+      );
+  for (const path of job.droppedFields ?? [])
+    if (/\.(PropagationMode|Chown|SecretsMB)$/i.test(path)) yield `field ${path} is not supported`;
+}
+
+/** Why a job is invalid or, if it is valid, why it cannot run here. One that `isRegistered` keeps the settings that it runs without. */
+export function jobProblems(job: JobSpec, isRegistered = false): readonly string[] {
   const errors = [...jobErrors(job)];
-  return errors.length > 0 ? errors : [...refusals(job)];
+  if (errors.length > 0) return errors;
+  const reasons = [...refusals(job)];
+  return reasons.length > 0 || isRegistered ? reasons : [...droppedSettings(job)];
 }
 
 /** Throws unless the job can be registered. */
-export function checkJob(job: JobSpec): void {
-  const problems = jobProblems(job);
+export function checkJob(job: JobSpec, isRegistered = false): void {
+  const problems = jobProblems(job, isRegistered);
   if (problems.length > 0) fail(500, errorList(problems));
 }
 
 function* isolationWarnings(task: Task): Generator<string> {
-  const { cap_add, cap_drop } = driverConfig(task);
-  for (const name of cap_drop)
-    if (!["ALL", ...capabilityNames].includes(capabilityName(name)))
-      yield `cap_drop: unknown capability ${quote(name)}`;
+  const { cap_add } = driverConfig(task);
   if (task.Driver !== "exec") return;
   yield "driver exec has no chroot and no PID or IPC namespace: the task sees the node's files and processes";
   const powerful = cap_add.filter((name) => capabilityName(name) !== harmlessCapability);
@@ -132,12 +156,11 @@ function* isolationWarnings(task: Task): Generator<string> {
 }
 
 function* taskWarnings(task: Task): Generator<string> {
-  const { Config, LogConfig, Identity, Resources } = task;
+  const { Config, LogConfig, Resources } = task;
   yield* isolationWarnings(task);
   for (const option of ignoredOptions) if (option in Config) yield `option ${quote(option)} has no effect`;
-  if (LogConfig.Disabled || LogConfig.MaxFiles !== 10 || LogConfig.MaxFileSizeMB !== 10)
+  if (LogConfig.MaxFiles !== 10 || LogConfig.MaxFileSizeMB !== 10)
     yield "the logs block has no effect: the node rotates all logs alike";
-  if (Identity?.Env === true || Identity?.File === true) yield "the identity block has no effect: tasks get no token";
   if (Resources.Cores > 0) yield "cores are reserved but not pinned";
 }
 

@@ -24,7 +24,7 @@ import {
 import { systemClock } from "@revoada/fabric/node";
 import { updateObject } from "@revoada/fabric/objects";
 import { KeyedMutex, unlessAborted } from "@revoada/fabric/util";
-import { dockerOptionsHandler, umaskHandler } from "../contract/docker-options.ts";
+import { confinementHandler, dockerOptionsHandler, umaskHandler } from "../contract/docker-options.ts";
 import { guardsHandler } from "../contract/guards.ts";
 import { endingsHandler } from "../contract/endings.ts";
 import { historyPointHandler } from "../contract/history-viewer.ts";
@@ -416,7 +416,9 @@ class RunningAgent implements NodeAgent {
   async #writeNode(): Promise<Revision | undefined> {
     const { node, runtimes, objects, nodeInfo } = this.#options;
     const handlers = runtimes.flatMap(({ manifest: { name, dockerOptions } }) =>
-      dockerOptions === true ? [name, dockerOptionsHandler, endingsHandler, umaskHandler, guardsHandler] : [name],
+      dockerOptions === true
+        ? [name, dockerOptionsHandler, endingsHandler, umaskHandler, guardsHandler, confinementHandler]
+        : [name],
     );
     const { publicAddress = "none" } = node;
     const registration: NodeRegistration = {

@@ -2,8 +2,10 @@
 import { posix } from "node:path";
 import { unlessCode } from "@revoada/fabric/unstable/failures";
 import type { Pod } from "@revoada/workload/objects";
+import { nodeTarAnnotation } from "@revoada/workload/pods";
 import { stateOfPod } from "@revoada/workload/unstable/programs";
 import { recordName } from "../../names.ts";
+import { isTrusted } from "../attributes.ts";
 import { helperPod, removeHelper, startHelper, usersOf, volumesOf } from "../helper-pods.ts";
 import { type Failure, runScript } from "../pod-script.ts";
 import type { ProjectApi } from "../project-api.ts";
@@ -39,7 +41,11 @@ function claimPod(purpose: string, workload: Workload, image: string): Pod {
     image,
     imagePullPolicy: "IfNotPresent",
     command: ["sleep", String(lifetimeSeconds)],
-    securityContext: { runAsUser: 0, runAsGroup: 0 },
+    securityContext: {
+      runAsUser: 0,
+      runAsGroup: 0,
+      ...(isTrusted(workload.spec.template.spec) && { capabilities: { add: ["SYS_ADMIN"] } }),
+    },
     volumeMounts: volumes.map(({ name, persistentVolumeClaim: claim }) => ({
       name,
       mountPath: `${mountPath}/${claim?.claimName}`,
@@ -73,7 +79,8 @@ export async function startClaimPod(
   const fallback = users.slice(0, 1).map((user) => claimPod(purpose, user, fallbackImage));
   const owners = await ownersOf(api);
   for (const candidate of [...own, ...fallback].map(adapt)) {
-    const pod = { ...candidate, metadata: { ...candidate.metadata, ...owners } };
+    const annotations = { ...candidate.metadata.annotations, [nodeTarAnnotation]: "true" };
+    const pod = { ...candidate, metadata: { ...candidate.metadata, ...owners, annotations } };
     let isFit = false;
     try {
       isFit = await hasTools(api, pod, failure);

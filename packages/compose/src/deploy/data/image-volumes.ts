@@ -1,5 +1,6 @@
 /** Learns the `VOLUME`s of images from pods, and keeps an update from deleting what a pod holds in one. */
 import { ignore } from "@revoada/fabric/unstable/failures";
+import { shellWord } from "@revoada/fabric/util";
 import { isPodFinished, type KubernetesObject, type Pod } from "@revoada/workload/objects";
 import { repositoryOf } from "../../names.ts";
 import { parseRecord, recordData } from "../../record.ts";
@@ -86,8 +87,9 @@ export function succeededBy(obsolete: readonly Running[], created: readonly Work
 export async function checkFleetingData(api: ProjectApi, replaced: readonly Running[], flags?: Flags): Promise<void> {
   if (flags?.renewAnonymous) return;
   for await (const { service, path } of fleetingData(api, replaced, flags?.abandon)) {
-    const save = `To keep them, run: revoada compose cp ${service}:${path} ./${service}-data, and mount that directory there`;
-    const go = flags === undefined ? `run: revoada compose down ${service}` : `pass --abandon ${service + path}`;
+    const save = `To keep them, run: revoada compose cp ${service}:${shellWord(path)} ./${service}-data, and mount that directory there`;
+    const go =
+      flags === undefined ? `run: revoada compose down ${service}` : `pass --abandon ${shellWord(service + path)}`;
     throw refusal(
       `${service} has files in ${path}, a VOLUME of its image, which would be lost with its pod. ${save}. Then, or to do without them, ${go}`,
     );

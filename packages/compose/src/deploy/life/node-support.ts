@@ -1,10 +1,12 @@
 /** Nodes of earlier releases restart every service, wait for ever for one that is stopped, and know no stable addresses. */
 import { endingsHandler, restartAnnotation, umaskHandler } from "@revoada/workload/conventions";
 import type { Node } from "@revoada/workload/objects";
+import { confinementHandler } from "@revoada/workload/pods";
 import { isScheduled } from "../../pod/schedule.ts";
 import type { Translation } from "../../types.ts";
 import { type ProjectApi, unlessForbidden } from "../project-api.ts";
 import { refusal } from "../refusal.ts";
+import { needsConfinement } from "../up/confinement-support.ts";
 import { containerNodes } from "../up/preflight.ts";
 import { containersIn, dependenciesOf, dockerOptionsIn, isWorkload, type Running, serviceOf } from "../workloads.ts";
 
@@ -36,6 +38,9 @@ export function checkNewerKeys({ objects }: Translation, nodes: readonly Node[])
     .filter(isWorkload)
     .find((one) => containersIn(one).some(({ name }) => dockerOptionsIn(one, name).umask !== undefined));
   if (masked !== undefined) refuseOutdated(nodes, `${serviceOf(masked)} could not start with its umask`, umaskHandler);
+  const confined = objects.filter(isWorkload).find(needsConfinement);
+  if (confined !== undefined)
+    refuseOutdated(nodes, `${serviceOf(confined)} could not start with all of its settings`, confinementHandler);
   const job = objects.find(isScheduled);
   if (job !== undefined) refuseOutdated(nodes, `${serviceOf(job)} would not keep to its schedule`, umaskHandler);
 }

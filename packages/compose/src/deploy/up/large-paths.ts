@@ -1,7 +1,7 @@
 /** Backups have a path of a machine above 10 GB only if its owner wants that, so `up` has them choose. */
 import { FabricError, isFabricError } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
-import { waitAtMost } from "@revoada/fabric/util";
+import { shellWord, waitAtMost } from "@revoada/fabric/util";
 import { machinePathsOf } from "@revoada/workload/conventions";
 import type { KubernetesObject, Pod, Volume } from "@revoada/workload/objects";
 import { parseRecord } from "../../record.ts";
@@ -9,7 +9,7 @@ import { isWithin } from "../../storage/mounts.ts";
 import { warn } from "../caller.ts";
 import { startClaimPod } from "../data/claim-pod.ts";
 import { removeHelper } from "../helper-pods.ts";
-import { shellWord, streamScript } from "../pod-script.ts";
+import { streamScript } from "../pod-script.ts";
 import type { ProjectApi } from "../project-api.ts";
 import { refusal } from "../refusal.ts";
 import { withTemplate, type Workload } from "../workloads.ts";

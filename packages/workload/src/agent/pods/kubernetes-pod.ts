@@ -8,7 +8,12 @@ import { isStaticUid } from "../../contract/pod-marks.ts";
 import { containerOf } from "../../core/agent/container-spec.ts";
 import { withDevices } from "../../core/agent/device-request.ts";
 import { getsServiceVariables } from "../../core/agent/compose-pods.ts";
-import { dockerOptionsOf, startDependenciesOf, withHostDevices } from "../../core/agent/docker-options.ts";
+import {
+  awaitedContainersOf,
+  dockerOptionsOf,
+  startDependenciesOf,
+  withHostDevices,
+} from "../../core/agent/docker-options.ts";
 import { environmentOf, type PodSources } from "../../core/agent/environment.ts";
 import { isUnresolved, type PodFacts, type Unresolved } from "../../core/agent/fields.ts";
 import { isolationNotes, seLinuxNotes } from "../../core/agent/isolation-notes.ts";
@@ -496,7 +501,8 @@ export class KubernetesPod extends PodWorker {
     const progress = (name: string): ContainerProgress => this.#container(name).state.progress;
     const { spec } = this.pod;
     const isOver = spec.containers.some(({ name }) => hasEnded(this.pod, progress(name), isBeforeBoot, backOff));
-    return planPod(isOver ? { ...spec, restartPolicy: "Never" } : spec, progress, nowMs, isBeforeBoot);
+    const awaited = (container: Container): readonly string[] => awaitedContainersOf(this.pod, container);
+    return planPod(isOver ? { ...spec, restartPolicy: "Never" } : spec, progress, nowMs, isBeforeBoot, awaited);
   }
 
   #container(name: string): ContainerWorker {

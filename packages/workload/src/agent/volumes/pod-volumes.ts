@@ -9,6 +9,7 @@ import { messageOf } from "@revoada/fabric/util";
 import { askedPointOf } from "../../contract/history-viewer.ts";
 import { isProvisioned, mountOptionsOf, type PersistentVolume } from "../../contract/local-volume.ts";
 import type { PodSources } from "../../core/agent/environment.ts";
+import { mustExist } from "../../core/agent/docker-options.ts";
 import { isUnresolved, type PodFacts, type Unresolved } from "../../core/agent/fields.ts";
 import { belongsInMemory, memoryVolumeBytes, soleUserOf } from "../../core/agent/memory-volumes.ts";
 import { type VolumeFile, volumeFiles } from "../../core/agent/volume-files.ts";
@@ -256,7 +257,8 @@ export class PodVolumes {
 
   async #sourceOf(volume: Volume, facts: PodFacts, sources: PodSources): Promise<string | Unresolved> {
     const group = facts.pod.spec.securityContext?.fsGroup;
-    if (volume.hostPath !== undefined) return hostPathSource(volume.hostPath, this.#isIsolated);
+    if (volume.hostPath !== undefined)
+      return hostPathSource(volume.hostPath, this.#isIsolated && !mustExist(facts.pod, volume.name));
     const directory = join(this.#directory, volume.name);
     if (volume.emptyDir !== undefined) {
       await openDirectory(directory, group);
