@@ -1,5 +1,12 @@
 /** Has nodes pull images, and waits for them. */
-import { type Clock, FabricError, type ObjectCatalog, type ObjectWrite, type Random } from "@revoada/fabric";
+import {
+  type Clock,
+  type ClusterNodes,
+  FabricError,
+  type ObjectCatalog,
+  type ObjectWrite,
+  type Random,
+} from "@revoada/fabric";
 import { ignore } from "@revoada/fabric/unstable/failures";
 import { sleep } from "@revoada/fabric/util";
 import { type ImageHold, imageHoldKind } from "../contract/image-hold.ts";
@@ -24,6 +31,8 @@ export interface ImageHost {
   readonly objects: Pick<ObjectCatalog, "get" | "write">;
   readonly clock: Clock;
   readonly random: Random;
+  /** With it, no pull waits for a node that is lost. */
+  readonly nodes?: Pick<ClusterNodes, "list">;
 }
 
 /** The pulls of one restore or rollback. */
@@ -52,7 +61,7 @@ interface Pull {
   readonly need: ImageNeed;
   readonly requests: readonly ImageRequest[];
   nodes: readonly string[];
-  outcome?: { readonly failure?: string; readonly warning?: string };
+  outcome?: { readonly failure?: string; readonly warning?: string; readonly isNodeLost?: boolean };
 }
 
 function copiesOfSecrets({ needs, secrets = [] }: FetchOrder, hold: ImageHold): ReadonlyMap<string, Secret> {
@@ -107,6 +116,12 @@ function advance(pull: Pull, node: Node): ImageRequest | undefined {
   return undefined;
 }
 
+/** Moves a pull on to its next node, or fails it. */
+function leaveLostNode(pull: Pull, node: string, what: string): void {
+  if (pull.nodes.length > 1) pull.nodes = pull.nodes.slice(1);
+  else pull.outcome = { failure: `node ${node} was lost while it got ${what}`, isNodeLost: true };
+}
+
 function requestsByNode(pulls: readonly Pull[]): Readonly<Record<string, readonly ImageRequest[]>> {
   const asked = pulls.filter(({ nodes, outcome }) => nodes.length > 0 && outcome?.failure === undefined);
   const distinct = (some: readonly Pull[]): readonly ImageRequest[] => [
@@ -127,7 +142,7 @@ function requestsByNode(pulls: readonly Pull[]): Readonly<Record<string, readonl
 
 /** Resolves once each pull has an outcome, or the first has failed and that settles it. */
 async function settle(
-  { objects, clock }: ImageHost,
+  { objects, clock, nodes: members }: ImageHost,
   order: FetchOrder,
   hold: ImageHold,
   pulls: readonly Pull[],
@@ -147,11 +162,13 @@ async function settle(
       const node = stored ? objectOf<Node>(stored) : ({ apiVersion: "v1", kind: "Node", metadata: { name } } as Node);
       const relayed = new Set(imageRequestsOf(node).map(requestKey));
       const unrelayed = new Set(asked?.[name]?.map(requestKey)).difference(relayed);
+      const isLost = members?.list().some((one) => one.name === name && one.isAlive) === false;
       for (const pull of open) {
         const request = advance(pull, node);
         if (request === undefined) continue;
         const what = `the image ${describeImage(request)} for ${pull.need.program}`;
-        if (unrelayed.has(requestKey(request)) && clock.monotonicMs() - askedMs > relayMs)
+        if (isLost) leaveLostNode(pull, name, what);
+        else if (unrelayed.has(requestKey(request)) && clock.monotonicMs() - askedMs > relayMs)
           pull.outcome = {
             failure: `the controllers have not asked node ${name} for ${what}; upgrade all masters first`,
           };
@@ -181,7 +198,7 @@ async function settle(
 
 /**
  * Resolves once a node of each need has its images. A node that has them, or gets them from its peers, asks no registry. Rejects with
- * `RUNTIME_IMAGE_NOT_FOUND`, whose message names the node, the image and the cause.
+ * `RUNTIME_IMAGE_NOT_FOUND`, whose message names the node, the image and the cause. It is retryable if the node was lost.
  */
 export async function fetchImages(host: ImageHost, order: FetchOrder): Promise<FetchedImages> {
   const { objects, clock, random } = host;
@@ -202,8 +219,9 @@ export async function fetchImages(host: ImageHost, order: FetchOrder): Promise<F
   try {
     await write([first, ...copies.values()].map((one) => ({ type: "put", ref: refOf(one), value: valueOf(one) })));
     await settle(host, order, first, pulls);
-    const failure = pulls.find(({ outcome }) => outcome?.failure)?.outcome?.failure;
-    if (failure !== undefined && !order.allowsMissing) throw new FabricError("RUNTIME_IMAGE_NOT_FOUND", failure);
+    const { failure, isNodeLost = false } = pulls.find(({ outcome }) => outcome?.failure)?.outcome ?? {};
+    if (failure !== undefined && !order.allowsMissing)
+      throw new FabricError("RUNTIME_IMAGE_NOT_FOUND", failure, { retryable: isNodeLost });
   } catch (error) {
     await remove([hold]);
     throw error;
