@@ -25,6 +25,7 @@ import { hasSubresource, type Kind, resourceName } from "../kinds/kind.ts";
 import type { Freshness, Store } from "../store/store.ts";
 import { checkDepth, parseText } from "../write/body.ts";
 import { serverSideApply, strategicMerge } from "../write/kind-schemas.ts";
+import { fenceOf } from "../write/project-fence.ts";
 import type { ObjectReader } from "../write/read-object.ts";
 import type { WriteTarget } from "../write/target.ts";
 import type { Writer, Written } from "../write/writer.ts";
@@ -77,6 +78,7 @@ export function targetOf({ exchange, info, kind }: ResourceCall): WriteTarget {
     user: exchange.user,
     budget: exchange.budget,
     signal: exchange.signal,
+    fence: fenceOf(exchange.query),
     warn: (text) => exchange.warn(text),
     annotate: (key, value) => exchange.annotate(key, value),
   };

@@ -10,6 +10,7 @@ import { serveTokenRequest } from "./service-account-tokens.ts";
 import { methodNotAllowed } from "../api/status.ts";
 import { type KubeObject, textAt } from "../api/object.ts";
 import { flag } from "../api/request-info.ts";
+import { fenceStream } from "../write/project-fence.ts";
 
 type Route = (call: ResourceCall) => Promise<void>;
 
@@ -77,8 +78,10 @@ export function resourceRoutes(options: {
     const route = routes[subresource];
     if (route === undefined) throw methodNotAllowed();
     const object = connectOptions(call);
-    if (object !== undefined)
+    if (object !== undefined) {
       await parts.admission.review({ target: targetOf(call), operation: "CONNECT", object, isDryRun: false });
+      await fenceStream(parts.store, call.exchange);
+    }
     return route(call);
   };
 }

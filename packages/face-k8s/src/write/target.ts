@@ -2,6 +2,7 @@ import type { User } from "@revoada/workload/rbac";
 import type { Json } from "../api/object.ts";
 import type { Kind } from "../kinds/kind.ts";
 import type { Payer } from "./metered.ts";
+import type { ProjectFence } from "./project-fence.ts";
 
 /** The target and user of a write. */
 export interface WriteTarget extends Payer {
@@ -17,6 +18,8 @@ export interface WriteTarget extends Payer {
   readonly annotate?: (key: string, value: string) => void;
   /** The fields of the request's options, for admission. */
   readonly options?: Json;
+  /** The operation on a Compose project that must still have its lease at the commit. */
+  readonly fence?: ProjectFence | undefined;
   /** True if the name was made of `generateName`. */
   readonly isNameGenerated?: boolean;
   /** True if a controller needs this write to bring a webhook back or to report its outage. The webhook then cannot refuse it by being down. */
