@@ -1,7 +1,7 @@
 /** Carries out a project's requests, one at a time. The journal, and not a status, says which one has begun. */
 import { FabricError, isFabricError } from "@revoada/fabric";
 import { isDefect } from "@revoada/fabric/unstable/failures";
-import { FieldReader, isRecord, messageOf, sleepOrThrow } from "@revoada/fabric/util";
+import { FieldReader, isRecord, messageOf, sleep } from "@revoada/fabric/util";
 import { refOf, timeOf } from "@revoada/workload/objects";
 import {
   historyGroup,
@@ -13,6 +13,7 @@ import { refuse } from "./core/refusal.ts";
 import { type RevisionAt, syncPoints, takePoint } from "./points.ts";
 import { type Job, readSource, type Source } from "./project.ts";
 import { listStored, validObjects } from "./reader.ts";
+import { operationIdOf, RequestLease, takeLeaseFor } from "./request-lease.ts";
 import { rollBack } from "./rollback.ts";
 import { hasEnded, StatusWriter } from "./status-writer.ts";
 import type { Journal } from "./store.ts";
@@ -65,23 +66,30 @@ async function undoPointOf(job: Job, { request }: Journal): Promise<number | und
   return source.history.lastRollback?.undo;
 }
 
-async function attempt(job: Job, request: HistoryRequest, journal: Journal, status: StatusWriter) {
+/** A request that has begun. */
+interface Begun {
+  readonly request: HistoryRequest;
+  readonly journal: Journal;
+  readonly status: StatusWriter;
+  readonly lease: RequestLease;
+}
+
+async function attempt(whole: Job, { request, journal, status, lease }: Begun) {
+  const job = { ...whole, host: { ...whole.host, signal: lease.signal } };
   const order = parseOrder(request.spec);
+  await lease.confirm();
   if (Math.abs(job.host.clock.wallMs() - journal.beganMs) > resumeMs) throw expired("it was interrupted for too long");
   const source = await requireSource(job);
   if (order.action === "take") return takePoint(job, source, { reason: order.reason, note: order.note });
   const report = (progress: Partial<HistoryRequestStatus>): void => status.report(progress);
   const { user } = request.spec;
-  return rollBack(job, source, { id: journal.request, to: order.to, isDryRun: order.dryRun === true, user, report });
+  const { to, dryRun: isDryRun = false } = order;
+  return rollBack(job, source, { id: journal.request, to, isDryRun, user, report, fence: lease.fence });
 }
 
 /** Rejects only if the outcome is not known, as without a quorum. */
-async function outcomeOf(
-  job: Job,
-  request: HistoryRequest,
-  journal: Journal,
-  status: StatusWriter,
-): Promise<HistoryRequestStatus> {
+async function outcomeOf(job: Job, begun: Begun): Promise<HistoryRequestStatus> {
+  const { request, journal, status, lease } = begun;
   const { clock, logger, signal } = job.host;
   let deadlineMs: number | undefined;
   let failure: unknown;
@@ -94,32 +102,40 @@ async function outcomeOf(
       const mayPass = isFabricError(failure) && (failure.retryable || failure.code === "RAFT_OUTCOME_UNKNOWN");
       const code = isFabricError(failure) ? failure.code : undefined;
       // An `up` waits for its point, and must not hang on a primary that is away.
-      const isRetried = mayPass && request.spec.action === "rollback" && !code?.startsWith("RUNTIME_");
+      const isRetried = mayPass && request.spec.action === "rollback";
       if (!isRetried || clock.monotonicMs() > deadlineMs) return { phase: "Failed", code, message: messageOf(failure) };
       status.report({ message: `trying again: ${messageOf(failure)}` });
-      await sleepOrThrow(retryPauseMs, job.host);
+      await sleep(retryPauseMs, { clock, signal: lease.signal });
     }
     try {
-      return { phase: "Succeeded", point: await attempt(job, request, journal, status) };
+      return { phase: "Succeeded", point: await attempt(job, begun) };
     } catch (error) {
       signal.throwIfAborted();
       if (isDefect(error)) logger.error("a request to a history has failed", { namespace: job.namespace, error });
-      failure = error;
+      failure = lease.signal.aborted ? lease.signal.reason : error;
     }
   }
 }
 
-async function cleanUp(job: Job): Promise<void> {
+async function cleanUp(job: Job, operationId?: string): Promise<void> {
   const journal = await job.store.get("journal");
-  if (journal !== undefined && (await undoPointOf(job, journal)) === undefined) await unstage(job, journal.staged);
+  if (journal === undefined || (await undoPointOf(job, journal)) !== undefined) return;
+  await unstage(job, journal.staged, operationId);
+}
+
+/** A lease that the leader holds is free again before the request shows its end. */
+async function settle(job: Job, begun: Omit<Begun, "lease">): Promise<HistoryRequestStatus> {
+  await using lease = new RequestLease(job, begun.request);
+  const outcome = await outcomeOf(job, { ...begun, lease });
+  await cleanUp(job, operationIdOf(begun.request));
+  return outcome;
 }
 
 async function carryOut(job: Job, request: HistoryRequest, journal: Journal, revisionAt: RevisionAt): Promise<void> {
   const { host, namespace, store } = job;
   const status = new StatusWriter(host, request);
   status.report({});
-  const outcome = await outcomeOf(job, request, journal, status);
-  await cleanUp(job);
+  const outcome = await settle(job, { request, journal, status });
   // A client reads the history once its request has ended.
   await syncPoints(job, revisionAt, false);
   await status.finish(outcome);
@@ -152,6 +168,7 @@ export async function reconcile(job: Job, revisionAt: RevisionAt): Promise<numbe
   if (next !== undefined) {
     const { uid } = next.metadata;
     if (uid !== undefined && next.status === undefined && ageMsOf(job, next) <= beginMs) {
+      await takeLeaseFor(job, next);
       await store.set("journal", { request: uid, beganMs: host.clock.wallMs(), staged: [] });
     } else {
       const { code, message } = expired(`the cluster has not begun it within ${beginMs / 1000} s`);

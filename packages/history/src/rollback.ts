@@ -9,6 +9,7 @@ import { nodeOfClaim } from "@revoada/workload/conventions";
 import type { ConfigMap, KubernetesObject } from "@revoada/workload/objects";
 import type { HistoryPoint, HistoryRequestStatus, Requester } from "@revoada/workload/unstable/history";
 import { describePulls, fetchImages, type ImageNeed, imageNeeds } from "@revoada/workload/unstable/images";
+import { type Condition, fencedObjects } from "@revoada/workload/unstable/operations";
 import { admit } from "./admission.ts";
 import { type Capture, captureOf } from "./core/capture.ts";
 import { isPod, type Objects } from "./core/kinds.ts";
@@ -18,7 +19,7 @@ import { refuse } from "./core/refusal.ts";
 import { changesOf, warningsOf } from "./core/report.ts";
 import { type HistoryHost, serviceName } from "./host.ts";
 import { manifestsOf, nextOwnPoint, obstacleOf, save, withOwnPoint } from "./points.ts";
-import { ProjectHold } from "./project-hold.ts";
+import { PodHold } from "./pod-hold.ts";
 import { type Job, readState, type Source, type State } from "./project.ts";
 import { listObjects, readObject } from "./reader.ts";
 import { whyTooLarge } from "./store.ts";
@@ -35,6 +36,8 @@ export interface RollbackOrder {
   readonly isDryRun: boolean;
   readonly user: Requester | undefined;
   readonly report: (progress: Partial<HistoryRequestStatus>) => void;
+  /** Returns the project's lease, which each write expects. Rejects once the rollback is displaced or given up. */
+  readonly fence: () => Promise<Condition>;
 }
 
 /** An earlier release would start pods during the rollback, and could not finish it. */
@@ -87,11 +90,11 @@ class Switch {
   readonly #source: Source;
   readonly #saved: Capture;
   readonly #order: RollbackOrder;
-  readonly #hold: ProjectHold;
+  readonly #hold: PodHold;
   /** The pods as they ran. Their digests are not yet on their replacements when they have just stopped. */
   #formerPods: Objects = [];
 
-  constructor(job: Job, source: Source, saved: Capture, order: RollbackOrder, hold: ProjectHold) {
+  constructor(job: Job, source: Source, saved: Capture, order: RollbackOrder, hold: PodHold) {
     this.#job = job;
     this.#source = source;
     this.#saved = saved;
@@ -145,7 +148,10 @@ class Switch {
     await save(job, this.#source, undo, { ...state, objects: [...own, ...this.#formerPods] });
     const planned = await plan(job, this.#source, this.#saved, state);
     const { expect, writes } = transactionOf(planned, state, job.host.clock.wallMs());
-    return { expect: [...expect, held], writes: [...writes, { type: "delete", ref: held.ref }] };
+    return {
+      expect: [...expect, held, await this.#order.fence()],
+      writes: [...writes, { type: "delete", ref: held.ref }],
+    };
   }
 }
 
@@ -181,7 +187,8 @@ export async function rollBack(job: Job, source: Source, order: RollbackOrder): 
     signal: host.signal,
   });
   report({ warnings: [...warnings, ...images.warnings] });
-  await stage(job, secrets.map(admitted));
-  await using hold = new ProjectHold(host, namespace);
+  const fenced = { ...host, objects: fencedObjects(host.objects, order.fence) };
+  await stage({ ...job, host: fenced }, secrets.map(admitted));
+  await using hold = new PodHold(fenced, namespace);
   return await new Switch(job, source, saved, order, hold).run();
 }

@@ -1,9 +1,10 @@
 /** Turns a plan into one transaction. Only new Secrets are written ahead of it: nothing uses them until it commits. */
 import { codec } from "@revoada/backup/unstable/namespace-plan";
-import type { CatalogOperation, Compare, ObjectWrite, ResourceRef } from "@revoada/fabric";
+import type { CatalogOperation, Compare, ObjectWrite, ResourceRef, Revision } from "@revoada/fabric";
 import { formatResourceRef, resourceKey } from "@revoada/fabric/objects";
 import type { Transaction } from "@revoada/standby/unstable/history";
 import { afterDeletion, type KubernetesObject, refOf, valueOf } from "@revoada/workload/objects";
+import { catalogLeases, type Condition, operationOf, projectLeaseRef } from "@revoada/workload/unstable/operations";
 import { isPart } from "./core/capture.ts";
 import { isProgram, type Objects } from "./core/kinds.ts";
 import type { Plan } from "./core/plan.ts";
@@ -13,6 +14,8 @@ import { type Job, readState, type State } from "./project.ts";
 /** Within the catalog's limits, with room for the volume's record. */
 const maxOperations = 1_000;
 const maxBytes = 3.5 * 2 ** 20;
+/** A renewal of the lease fails an attempt. */
+const maxRemovals = 5;
 
 const put = (object: KubernetesObject): ObjectWrite => ({ type: "put", ref: refOf(object), value: valueOf(object) });
 
@@ -79,13 +82,26 @@ export async function stage({ host, store }: Job, secrets: Objects): Promise<voi
     );
 }
 
-/** Deletes those of these Secrets that no program uses. Their names come from their content, so an `up` may have taken one over. */
-export async function unstage(job: Job, names: readonly string[]): Promise<void> {
-  if (names.length === 0) return;
+/**
+ * Deletes those of these Secrets that no program uses. Their names come from their content, so an `up` may have taken one over. If another
+ * operation has the project, it may be about to use one, and they stay until the next `up` or `down`.
+ */
+export async function unstage(job: Job, names: readonly string[], operationId: string | undefined): Promise<void> {
+  const { host, namespace } = job;
+  for (let attempt = 0; names.length > 0 && attempt < maxRemovals; attempt += 1) {
+    const lease = await catalogLeases(host, namespace).read(host.signal);
+    if (lease !== undefined && operationOf(lease).id !== operationId) return;
+    const revision = Number(lease?.metadata.resourceVersion ?? 0) as Revision;
+    if (await removeUnused(job, names, { ref: projectLeaseRef(namespace), revision })) return;
+  }
+}
+
+async function removeUnused(job: Job, names: readonly string[], condition: Condition): Promise<boolean> {
   const { host, namespace } = job;
   const programs = JSON.stringify((await readState(job)).objects.filter(isProgram));
   const unused = names.filter((name) => !programs.includes(`"${name}"`));
   const refs = unused.map((name): ResourceRef => ({ kind: "Secret", namespace, name }));
-  if (refs.length > 0)
-    await host.objects.write({ writes: refs.map((ref) => ({ type: "delete", ref })) }, { signal: host.signal });
+  if (refs.length === 0) return true;
+  const writes = refs.map((ref): ObjectWrite => ({ type: "delete", ref }));
+  return (await host.objects.write({ expect: [condition], writes }, { signal: host.signal })).succeeded;
 }

@@ -22,6 +22,8 @@ export class FakeAgent {
   readonly stops: string[] = [];
   /** What all tags name now. */
   build = 1;
+  /** Answers no request for images. */
+  isDeaf = false;
   readonly lostBuilds = new Set<number>();
   readonly #objects: ObjectCatalog;
   readonly #clock: Clock;
@@ -86,6 +88,7 @@ export class FakeAgent {
   }
 
   async #answer({ ref }: CatalogObject): Promise<void> {
+    if (this.isDeaf) return;
     await updateObject(this.#objects, ref, (stored) => {
       const node = objectOf<Node>(stored as CatalogObject);
       const { annotations = {} } = node.metadata;

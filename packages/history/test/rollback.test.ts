@@ -10,6 +10,8 @@ import {
   type Service,
 } from "@revoada/workload/objects";
 import { guardOf, withGuard } from "@revoada/workload/unstable/guards";
+import type { HistoryRequest } from "@revoada/workload/unstable/history";
+import { leaseOf } from "@revoada/workload/unstable/operations";
 import { expect, test } from "vitest";
 import { claim } from "./fake-pool.ts";
 import { ingress, job, namespace, own, record, secret, service } from "./project.ts";
@@ -114,6 +116,41 @@ test("without a next leader, the app runs wholly before or wholly after, and a l
   }
   expect(seen.size).toBe(2);
 });
+
+test.for([true, false])(
+  "a rollback that is displaced just before its commit does not commit (claim: %s)",
+  async (hasClaim) => {
+    const world = await afterBadUpdate(hasClaim);
+    const times = { sinceMs: world.clock.wallMs(), renewedMs: world.clock.wallMs() };
+    const successor = leaseOf(namespace, { id: "later", what: "compose up", who: "anna@laptop", ...times });
+    world.beforeWrite = async ({ then }) => {
+      if (then.some(({ key }) => Buffer.from(key).includes("Deployment"))) await world.apply(successor);
+    };
+    const status = await world.rollBack(1);
+    expect(status).toMatchObject({ code: "HISTORY_EXPIRED", message: expect.stringContaining("anna@laptop") });
+    // The successor may need the Secret that the rollback has brought back.
+    expect((await stateOf(world)).replace("one, two", "two"), "two holders").toBe(wholeBefore);
+  },
+);
+
+test.for(["lost", "deleted"])(
+  "a rollback that waits for an image ends once its node or its request is %s",
+  async (fate) => {
+    const world = await afterBadUpdate();
+    world.agent.isDeaf = true;
+    const request = await world.submit({ action: "rollback", to: 1 });
+    await world.settle();
+    expect(await world.names("Lease")).toEqual(["revoada-compose"]);
+    if (fate === "lost") world.member.isAlive = false;
+    else await world.objects.write({ writes: [{ type: "delete", ref: request }] });
+    await world.settle(500);
+    const { status } = (await world.get<HistoryRequest>("HistoryRequest", request.name)) ?? {};
+    if (fate === "lost") return expect(status?.message).toContain("node attic was lost while it got the image");
+    world.agent.isDeaf = false;
+    await world.settle(60_000);
+    expect([await stateOf(world), await world.names("Lease")]).toEqual([wholeBefore, []]);
+  },
+);
 
 test("a database stops after its clients, and no pod runs at the commit", async () => {
   const world = await afterBadUpdate();

@@ -56,6 +56,8 @@ export class World {
   writes = 0;
   /** The leader dies just after it has sent the write with this number. */
   diesAt = Infinity;
+  /** Called when the leader has sent a transaction, before the catalog gets it. */
+  beforeWrite: ((transaction: Parameters<PrivateCatalog["txn"]>[0]) => Promise<void>) | undefined;
 
   readonly #nodes = {
     list: () => [this.member],
@@ -111,6 +113,7 @@ export class World {
     const whileAlive = <Result>(call: () => Promise<Result>) => (signal.aborted ? never : call());
     const txn: PrivateCatalog["txn"] = (transaction) =>
       whileAlive(async () => {
+        await this.beforeWrite?.(transaction);
         const result = await this.#txn(transaction);
         this.writes += 1;
         if (this.writes === this.diesAt) this.kill();

@@ -35,7 +35,7 @@ function firstToStop(running: readonly Running[]): readonly Running[] {
   return leaves.length > 0 ? leaves : running;
 }
 
-export class ProjectHold implements AsyncDisposable {
+export class PodHold implements AsyncDisposable {
   readonly #host: HistoryHost;
   readonly #namespace: string;
   readonly #ended = new AbortController();
