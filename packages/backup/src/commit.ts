@@ -15,6 +15,7 @@ import type { Job } from "./job.ts";
 import type { Lock } from "./lock.ts";
 import { type SavedNamespace, writePlan } from "./namespace-objects.ts";
 import { listObjects, listVolumes } from "./objects.ts";
+import type { ProjectLeases } from "./project-leases.ts";
 import { sweptOnFailure } from "./staging.ts";
 
 const maxAttempts = 16;
@@ -27,6 +28,7 @@ interface Commit {
   /** The names of the claims whose data goes back. */
   readonly claims: readonly string[];
   readonly saved: Pick<SavedNamespace, "entries">;
+  readonly leases: Pick<ProjectLeases, "conditions">;
   /** Called for each attempt, so one also completes the work of an earlier one. */
   readonly plan: () => Promise<{ readonly plan: NamespacePlan; readonly present: ReadonlyMap<string, CatalogObject> }>;
 }
@@ -54,20 +56,27 @@ async function endOthers(host: BackupHost, commit: Commit, plan: NamespacePlan, 
   return ending;
 }
 
-/** Not cancelled halfway. Returns the pods that have yet to stop. */
+/** Sends no transaction once the restore is displaced or given up. Returns the pods that have yet to stop. */
 async function write(host: BackupHost, commit: Commit, { fence }: Lock): Promise<readonly Pod[]> {
+  let hasSent = false;
+  const conditions: ProjectLeases["conditions"] = async () => {
+    const expected = await commit.leases.conditions();
+    hasSent = true;
+    return expected;
+  };
   for (let attempt = 1; ; attempt += 1) {
     try {
       const { plan, present } = await commit.plan();
       // Otherwise this restore's own hold keeps moves away.
       if (host.volumes?.hold === undefined) requireUnheld(present);
-      const revision = await writePlan(host, plan, { saved: commit.saved, present, fence });
+      const revision = await writePlan(host, plan, { saved: commit.saved, present, fence, conditions });
       if (revision === undefined)
         throw new FabricError("CATALOG_CONFLICT", "its claims or pods keep changing", { retryable: true });
       return await endOthers(host, commit, plan, revision).catch(ignore("their controllers end them too", []));
     } catch (error) {
       const mayPass = isFabricError(error) && (error.retryable || error.code === "RAFT_OUTCOME_UNKNOWN");
       if (mayPass && attempt < maxAttempts) continue;
+      if (!hasSent && isFabricError(error, "COMPOSE_TAKEN_OVER", "BACKUP_CANCELLED")) throw error;
       const state = `the restore in namespace ${commit.namespace} may not have been committed`;
       throw new BackupError("BACKUP_FAILED", `${state}: ${messageOf(error)}; repeat the command with --replace`);
     }

@@ -6,6 +6,7 @@ import type { Call, Request } from "./calls.ts";
 import { BackupError } from "./errors.ts";
 import type { BackupHost } from "./host.ts";
 import { type Holder, type Lock, type Purpose, readHolder, takeLock } from "./lock.ts";
+import type { TakeLock } from "./project-leases.ts";
 import { updateState } from "./store.ts";
 
 const stopMs = 20_000;
@@ -41,14 +42,15 @@ export class ExclusiveWork {
   async run<T>(
     purpose: Purpose,
     call: Call,
-    work: (call: Call, take: () => Promise<Lock>) => Promise<T>,
+    work: (call: Call, take: TakeLock) => Promise<T>,
     isUrgent = false,
   ): Promise<T> {
     const end = new AbortController();
     const ended = Promise.withResolvers<void>();
     const taken = new ReleaseStack();
     taken.defer(ended.resolve);
-    const take = async (): Promise<Lock> => {
+    const take: TakeLock = async (cancel) => {
+      if (cancel !== undefined) whenAborted(cancel, () => end.abort(cancel.reason));
       const lock = taken.use(await (isUrgent ? this.#preempt(call) : takeLock(this.#host, purpose)));
       whenAborted(lock.signal, () => end.abort(lock.signal.reason));
       this.#running.set(lock.lease, { end, ended: ended.promise });

@@ -87,8 +87,14 @@ export interface BackupVolumes extends Pick<NodeAgent, "whileFrozen"> {
   ): AsyncIterable<Uint8Array>;
   /** Fills an empty directory, and sets its own owner and mode. `reserveBytes` is for another disk than that of the volumes. */
   unpack(chunks: ByteSource, directory: string, signal: AbortSignal, reserveBytes?: number): Promise<void>;
-  /** Holds a claim while `copy` has {@link BackupVolumes.fill} run on `node`. Then stops its pods and gives it the new directory. The former one stays. */
-  replace(claim: ClaimName, node: string, copy: (hold: string) => Promise<string>, signal: AbortSignal): Promise<void>;
+  /** Holds a claim while `copy` has {@link BackupVolumes.fill} run on `node`. Then stops its pods and gives it the new directory. The former one stays. Its writes go through `objects`. */
+  replace(
+    claim: ClaimName,
+    node: string,
+    copy: (hold: string) => Promise<string>,
+    signal: AbortSignal,
+    objects?: ObjectCatalog,
+  ): Promise<void>;
   /** Keeps new pods off claims until the disposal, or until this node dies. Rejects with `VOLUME_BUSY` if one is held already. */
   readonly hold?: ((claims: readonly ClaimName[], signal: AbortSignal) => Promise<AsyncDisposable>) | undefined;
   /** Makes a directory for a held claim, lets `write` fill it, and returns it. It is deleted unless the claim gets it. */

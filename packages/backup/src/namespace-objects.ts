@@ -14,6 +14,7 @@ import { findResourceRef, formatResourceRef, objectCatalog, resourceKey, updateO
 import { toHex } from "@revoada/fabric/util";
 import { storedFault, usableObject } from "@revoada/workload/controller";
 import { type KubernetesObject, objectOf, refOf, refTo, valueOf } from "@revoada/workload/objects";
+import type { Condition } from "@revoada/workload/unstable/operations";
 import { kindOfRef, selectorOf } from "./core/kinds.ts";
 import { resourcesPart } from "./core/manifest.ts";
 import { idOf, type NamespacePlan, needsOf, relatedKinds, withOwners } from "./core/namespace-plan.ts";
@@ -156,15 +157,19 @@ export function batchesOf(plan: NamespacePlan, present: Present): readonly (read
   return [batch, ...batches];
 }
 
-/** Returns the last revision, or undefined if a claim, a volume, the namespace or what is stopped has changed since `present` was read. */
+interface Writing {
+  readonly saved: Pick<SavedNamespace, "entries">;
+  readonly present: Present;
+  readonly fence: Fence;
+  /** Called just before each transaction, for what else it expects. */
+  readonly conditions: () => Promise<readonly Condition[]>;
+}
+
+/** Returns the last revision, or undefined if a claim, a volume, the namespace, what is stopped or a condition has changed since it was read. */
 export async function writePlan(
   { catalog, objects }: BackupHost,
   plan: NamespacePlan,
-  {
-    saved,
-    present,
-    fence,
-  }: { readonly saved: Pick<SavedNamespace, "entries">; readonly present: Present; readonly fence: Fence },
+  { saved, present, fence, conditions }: Writing,
 ): Promise<number | undefined> {
   const presentUids = new Set(
     [...present.values()].flatMap((one) => (storedFault(one) ? [] : usableObject(one).metadata.uid)),
@@ -183,12 +188,12 @@ export async function writePlan(
       if (isEarly) early.push(object);
       return { type: "put", ...entryOf(isEarly ? withOwners(object, []) : object, saved.entries.get(idOf(object))) };
     });
-    const compare = batch
+    const guarded = batch
       .filter(({ isGuarded }) => isGuarded)
-      .map(({ ref }) => {
-        const value = present.get(formatResourceRef(ref))?.revision ?? 0;
-        return { key: resourceKey(ref), target: "modRevision", is: "=", value } as const;
-      });
+      .map(({ ref }) => ({ ref, revision: present.get(formatResourceRef(ref))?.revision ?? 0 }));
+    const compare = [...guarded, ...(await conditions())].map(
+      ({ ref, revision: value }) => ({ key: resourceKey(ref), target: "modRevision", is: "=", value }) as const,
+    );
     const result = await catalog.txn({ compare, then, else: [], fence });
     if (!result.succeeded) return undefined;
     revision = result.revision;

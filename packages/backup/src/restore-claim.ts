@@ -10,11 +10,11 @@ import type { BackupReport, RestoreOrder } from "./core/types.ts";
 import { BackupError } from "./errors.ts";
 import type { Job } from "./job.ts";
 import { keepLeftOut } from "./left-out.ts";
-import type { Lock } from "./lock.ts";
 import { readPresent, validObjects } from "./namespace-objects.ts";
 import { listVolumes, volumesOf } from "./objects.ts";
 import { openBackup } from "./opened-backup.ts";
 import { checkedDirectory, chooseNodes, nodeFor, silentNodeNotes } from "./placement.ts";
+import { ProjectLeases, type TakeLock } from "./project-leases.ts";
 import { checkClaimImages } from "./restore-images.ts";
 import { markIfUnsound, replicate, stage, type Staging, sweep, sweptOnFailure, waitingNotes } from "./staging.ts";
 import { chooseStorages, listClasses, planTargets } from "./targets.ts";
@@ -24,6 +24,7 @@ async function replaceDirectory(
   { job, backup, order }: Staging,
   volume: VolumeEntry,
   places: Map<string, Place>,
+  leases: ProjectLeases,
 ): Promise<readonly string[]> {
   const [namespace = "", name = ""] = volume.name.split("/");
   const claim = { namespace, name };
@@ -37,7 +38,7 @@ async function replaceDirectory(
     job.begin("stopping its pods");
     return place.path;
   };
-  await volumesOf(job.host).replace(claim, node, copy, job.signal);
+  await volumesOf(job.host).replace(claim, node, copy, job.signal, leases.objectsOf(namespace));
   return [];
 }
 
@@ -46,6 +47,7 @@ async function replaceVolume(
   staging: Staging,
   volume: VolumeEntry,
   places: Map<string, Place>,
+  leases: ProjectLeases,
 ): Promise<readonly string[]> {
   const { job, lock } = staging;
   const { host } = job;
@@ -64,17 +66,13 @@ async function replaceVolume(
     };
     return { present, plan: planClaim(volume.name, places.get(volume.name) as Place, view) };
   };
-  const ofPods = await commitPlan(job, lock, { namespace, claims: [name], saved, plan });
+  const ofPods = await commitPlan(job, lock, { namespace, claims: [name], saved, plan, leases });
   await sweep(job, lock);
   return [...notes, ...ofPods];
 }
 
 /** Replaces the data of one claim. Its pods run on the old data until all of the new is on disk. */
-export async function restoreClaim(
-  job: Job,
-  order: RestoreOrder,
-  takeLock: () => Promise<Lock>,
-): Promise<BackupReport> {
+export async function restoreClaim(job: Job, order: RestoreOrder, takeLock: TakeLock): Promise<BackupReport> {
   const { host } = job;
   if (order.skip?.length) throw new BackupError("BACKUP_REFUSED", "give either --claim or --skip");
   if (order.allowMissingImages)
@@ -98,6 +96,7 @@ export async function restoreClaim(
       "BACKUP_NOT_FOUND",
       `this cluster has no claim ${volume.name}; create it, or restore all of --namespace ${namespace}`,
     );
+  await using leases = await ProjectLeases.open(job, order);
   const former = (await listVolumes(host)).filter((one) => one.name === volume.name && one.path !== undefined);
   const home = nodeOfClaim(objectOf(stored)) ?? former[0]?.node;
   const node = nodeFor(host, volume, home, await chooseNodes(host, manifest, order), order) ?? "";
@@ -117,18 +116,16 @@ export async function restoreClaim(
     ]);
   const warnings = requireReplace(order, home !== undefined, `the present data of ${volume.name}`);
   const storages = await chooseStorages(host, volumes, { saved: [], replacesAll: false }, order);
-  if (order.dryRun === true) return report([...(await planTargets(job, volumes, storages, order)).notes, ...warnings]);
+  if (order.dryRun === true)
+    return report([...(await planTargets(job, volumes, storages, order)).notes, ...leases.warnings, ...warnings]);
   // First: a running backup takes room for its local copies.
-  const lock = await takeLock();
+  const lock = await leases.take(takeLock);
   await sweep(job, lock);
   const targets = await planTargets(job, volumes, storages, order);
   const { size, isClassChanged, parameters, formerPool } = storages.get(volume.name) ?? {};
   const staysDirectory = !isClassChanged && (size ?? parameters ?? formerPool) === undefined;
-  const notes = await (staysDirectory ? replaceDirectory : replaceVolume)(
-    { job, lock, backup, targets, order },
-    placed,
-    places,
-  );
+  const replace = staysDirectory ? replaceDirectory : replaceVolume;
+  const notes = await replace({ job, lock, backup, targets, order }, placed, places, leases);
   host.logger.info("restored a claim", { id: summary.id, claim: volume.name, node });
   return report([...targets.notes, ...notes]);
 }

@@ -19,11 +19,11 @@ import type { BackupReport, BackupState, RestoreOrder } from "./core/types.ts";
 import { BackupError } from "./errors.ts";
 import type { BackupHost } from "./host.ts";
 import type { Job } from "./job.ts";
-import type { Lock } from "./lock.ts";
 import { listObjects, listVolumes } from "./objects.ts";
 import { openBackup, type OpenedBackup } from "./opened-backup.ts";
 import { PathRestore } from "./paths/restore.ts";
 import { chooseNodes } from "./placement.ts";
+import { ProjectLeases, type TakeLock } from "./project-leases.ts";
 import { stageContent } from "./restore-content.ts";
 import { prepareImages, previewImages } from "./restore-images.ts";
 import { isWithin, presentObjects, restoreTransform, type Survey, survey } from "./restored-entries.ts";
@@ -168,14 +168,15 @@ async function stageVolumes(
 export async function restoreCluster(
   job: Job,
   order: RestoreOrder,
-  takeLock: () => Promise<Lock>,
+  takeLock: TakeLock,
 ): Promise<BackupReport> {
   const { host, signal } = job;
   const backup = await openBackup(job, order.id);
   const manifest = withoutVolumes(backup.manifest, order.skip);
+  await using leases = await ProjectLeases.open(job, order);
   const nodes = await chooseNodes(host, manifest, order);
   const paths = await PathRestore.plan(job, backup, order, nodes);
-  const warnings = await requireConsent(host, backup, order);
+  const warnings = [...leases.warnings, ...(await requireConsent(host, backup, order))];
   // Earlier releases list some volumes of pods here, without a PersistentVolume, and do not know of others.
   const volumes = manifest.volumes
     .filter(({ volume }) => volume !== "")
@@ -206,7 +207,7 @@ export async function restoreCluster(
     ]);
   }
 
-  const lock = await takeLock();
+  const lock = await leases.take(takeLock);
   await sweep(job, lock);
   const targets = await planTargets(job, volumes, storages, order);
   await using images = await prepareImages(job, lock, programs, order);
@@ -220,10 +221,11 @@ export async function restoreCluster(
     await requireConsent(host, backup, order);
     notes.push(await saveResources(job));
     await lock.confirm();
+    await leases.conditions();
     await paths.swap(lock);
   });
 
-  // The commit is not cancelled, which would leave its outcome open.
+  // The commit is not cancelled, which would leave its outcome open. It deletes all leases, and so ends each operation that has begun meanwhile.
   job.begin("replacing the resources");
   notes.push(...(await commit({ ...job, signal: lock.signal }, plan, places)));
   host.logger.info("restored a backup", { id: backup.summary.id });

@@ -15,6 +15,7 @@ import type { Job } from "./job.ts";
 import type { Lock } from "./lock.ts";
 import { listObjects } from "./objects.ts";
 import { openPoint } from "./opened-point.ts";
+import type { TakeLock } from "./project-leases.ts";
 import { type NamespaceOrder, type OpenedNamespace, openNamespace, restoreOpened } from "./restore-namespace.ts";
 
 const deletionMs = 180_000;
@@ -127,7 +128,7 @@ function commandsFor({ forwards, isProject }: Copy, name: string): NonNullable<B
   return { namespace: name, look: [list, ...forwards], remove };
 }
 
-export async function restoreCopy(job: Job, order: CopyOrder, takeLock: () => Promise<Lock>): Promise<BackupReport> {
+export async function restoreCopy(job: Job, order: CopyOrder, takeLock: TakeLock): Promise<BackupReport> {
   const { host } = job;
   const { as: name, namespace, historyOf, dryRun = false, replace = false } = order;
   checkOrder(order);

@@ -188,6 +188,8 @@ export async function prepareImages(
     signal: job.signal,
   }).catch((error: unknown) => {
     if (!isFabricError(error, "RUNTIME_IMAGE_NOT_FOUND")) throw error;
+    if (error.retryable)
+      throw new BackupError("BACKUP_FAILED", `${error.message}. Nothing was changed; repeat the command`);
     const remedy = "Nothing was changed. With --allow-missing-images, the restore goes on and the pods wait for it";
     throw new BackupError("BACKUP_REFUSED", `${error.message}. ${remedy}`);
   });

@@ -5,6 +5,7 @@ import { type KubernetesObject, type Pod, workerAnnotation } from "@revoada/work
 import { imagesOfWorkloads, withRestoredImages, type WorkloadImages } from "@revoada/workload/unstable/images";
 import { commitPlan, requireUnheld } from "./commit.ts";
 import { requireReplace } from "./consent.ts";
+import { isProjectRecord } from "./core/compose-project.ts";
 import { kindOf, nameOf, ofKind, someOf } from "./core/kinds.ts";
 import { reportOf, totalBytes, type VolumeEntry, volumePart, withoutVolumes } from "./core/manifest.ts";
 import { isLeftBy } from "./core/namespace-claims.ts";
@@ -16,12 +17,12 @@ import type { BackupReport, RestoreOrder } from "./core/types.ts";
 import { BackupError } from "./errors.ts";
 import type { BackupHost } from "./host.ts";
 import type { Job } from "./job.ts";
-import type { Lock } from "./lock.ts";
 import { batchesOf, readPresent, readSaved, type SavedNamespace, validObjects } from "./namespace-objects.ts";
 import { listObjects, listVolumes } from "./objects.ts";
 import { openBackup, type OpenedBackup } from "./opened-backup.ts";
 import { PathRestore } from "./paths/restore.ts";
 import { chooseNodes, nodeFor, silentNodeNotes } from "./placement.ts";
+import { ProjectLeases, type TakeLock } from "./project-leases.ts";
 import { prepareImages, previewImages } from "./restore-images.ts";
 import { replicate, saveResources, stage, type Staging, sweep, sweptOnFailure, waitingNotes } from "./staging.ts";
 import { chooseStorages, planTargets } from "./targets.ts";
@@ -173,17 +174,19 @@ export async function restoreOpened(
   job: Job,
   order: Order,
   opened: OpenedNamespace,
-  takeLock: () => Promise<Lock>,
+  takeLock: TakeLock,
 ): Promise<BackupReport> {
   const { host } = job;
   const source = await openSource(job, order, opened);
   const { volumes } = source;
+  await using leases = await ProjectLeases.open(job, order, source.inside.some(isProjectRecord));
   const storages = await chooseStorages(host, volumes, { saved: source.saved.objects, replacesAll: false }, order);
   const intended = volumes
     .filter(({ name }) => storages.has(name))
     .map(({ name, node = "" }) => [name, { node, path: "", storage: storages.get(name) }] as const);
   const preview = await compare(host, source, new Map(intended));
-  requireUnheld(preview.present);
+  // The holds of an operation end with it.
+  if (leases.warnings.length === 0) requireUnheld(preview.present);
   const warnings = requireConsent(preview.plan, order);
   const programs = { ...source, objects: source.inside, replaces: preview.plan.replaces };
   if (order.dryRun === true) {
@@ -193,11 +196,12 @@ export async function restoreOpened(
       ...preview.notes,
       ...notes,
       ...waitingNotes(volumes, new Map(), order),
+      ...leases.warnings,
       ...warnings,
     ]);
   }
 
-  const lock = await takeLock();
+  const lock = await leases.take(takeLock);
   await sweep(job, lock);
   const targets = await planTargets(job, volumes, storages, order);
   await using images = await prepareImages(job, lock, programs, order);
@@ -214,8 +218,12 @@ export async function restoreOpened(
 
   const { namespace } = order;
   const claims = restoredClaims(namespace, { places });
-  const plan = () => source.paths.swap(lock).then(() => compare(host, source, places));
-  notes.push(...(await commitPlan(job, lock, { namespace, claims, saved: source.saved, plan })));
+  const plan = async () => {
+    await leases.conditions();
+    await source.paths.swap(lock);
+    return compare(host, source, places);
+  };
+  notes.push(...(await commitPlan(job, lock, { namespace, claims, saved: source.saved, plan, leases })));
   await source.paths.restartHolders(lock);
   host.logger.info("restored a namespace", { id: source.backup.summary.id, namespace: order.namespace });
   await sweep(job, lock);

@@ -2,15 +2,15 @@ import { isPathName } from "./core/data-names.ts";
 import type { BackupReport, RestoreOrder } from "./core/types.ts";
 import { BackupError } from "./errors.ts";
 import type { Job } from "./job.ts";
-import type { Lock } from "./lock.ts";
 import { restorePath } from "./paths/restore.ts";
+import type { TakeLock } from "./project-leases.ts";
 import { restoreClaim } from "./restore-claim.ts";
 import { restoreCluster } from "./restore-cluster.ts";
 import { restoreCopy } from "./restore-copy.ts";
 import { openNamespace, restoreOpened } from "./restore-namespace.ts";
 
 /** Taking the lock cancels a running backup, so a dry run or an unconfirmed restore does not. */
-export async function restore(job: Job, order: RestoreOrder, takeLock: () => Promise<Lock>): Promise<BackupReport> {
+export async function restore(job: Job, order: RestoreOrder, takeLock: TakeLock): Promise<BackupReport> {
   const { claim, namespace, as } = order;
   if (as !== undefined && (namespace === undefined || claim !== undefined))
     throw new BackupError("BACKUP_REFUSED", "only a whole namespace can be restored under another name");

@@ -1,8 +1,9 @@
 import { type Catalog, FabricError, silentLogger } from "@revoada/fabric";
-import { memoryCatalog, virtualClock } from "@revoada/fabric/memory";
+import { memoryCatalog, seededRandom, virtualClock } from "@revoada/fabric/memory";
 import { objectCatalog } from "@revoada/fabric/objects";
 import { localVolume } from "@revoada/workload/conventions";
 import { type KubernetesObject, refOf, valueOf } from "@revoada/workload/objects";
+import { holdProject } from "@revoada/workload/unstable/operations";
 import { expect, test } from "vitest";
 import { commitPlan } from "../src/commit.ts";
 import { planNamespace } from "../src/core/namespace-plan.ts";
@@ -10,6 +11,7 @@ import type { BackupHost } from "../src/host.ts";
 import type { Job } from "../src/job.ts";
 import type { Lock } from "../src/lock.ts";
 import { readPresent, validObjects } from "../src/namespace-objects.ts";
+import { ProjectLeases } from "../src/project-leases.ts";
 import { codec } from "../src/stored-entries.ts";
 import { signal } from "./fake-host.ts";
 import { object } from "./objects.ts";
@@ -34,6 +36,12 @@ const laterJob = object("batch/Job", "shop/migrate", {
 });
 const laterPod = object("Pod", "shop/shell", { spec: { ...spec, nodeName: "a" } });
 
+interface Faults {
+  /** Called when the restore has sent one, before the catalog gets it. */
+  readonly beforeTransaction?: () => unknown;
+  readonly interrupt?: AbortSignal;
+}
+
 /** A cluster with the later version. `restore` is killed once it has written this many transactions. */
 async function cluster() {
   const catalog = memoryCatalog();
@@ -41,10 +49,15 @@ async function cluster() {
   const put = (one: KubernetesObject) =>
     objects.write({ writes: [{ type: "put", ref: refOf(one), value: valueOf(one) }] });
   for (const one of [claim, volume, settings("2"), laterJob, laterPod, ...unchanged]) await put(one);
-  const restore = (transactions: number): Promise<unknown> => {
+  const tools = { objects, clock: virtualClock(), random: seededRandom(1) };
+  const restore = async (
+    transactions: number,
+    { beforeTransaction, interrupt = signal }: Faults = {},
+  ): Promise<unknown> => {
     let left = transactions;
     const txn: Catalog["txn"] = async (request) => {
       left -= 1;
+      await beforeTransaction?.();
       const result = left < 0 ? undefined : await catalog.txn(request);
       if (result === undefined || left === 0) throw new FabricError("RAFT_STOPPED", "killed");
       return result;
@@ -52,7 +65,7 @@ async function cluster() {
     const mortal = new Proxy(catalog, {
       get: (target, key) => (key === "txn" ? txn : Reflect.get(target, key).bind(target)),
     });
-    const parts = { catalog: mortal, objects, clock: virtualClock(), logger: silentLogger, nodes: { list: () => [] } };
+    const parts = { ...tools, catalog: mortal, logger: silentLogger, nodes: { list: () => [] } };
     const host = parts as unknown as BackupHost;
     const plan = async () => {
       const present = await readPresent(host, "shop", saved);
@@ -60,8 +73,10 @@ async function cluster() {
       const view = { saved: saved.objects, present: validObjects(present, saved), places, nodes: new Map() };
       return { present, plan: planNamespace("shop", { ...view, newUid: () => "new", wallMs: 0 }) };
     };
-    const job = { host, signal, begin: () => undefined } as unknown as Job;
-    return commitPlan(job, {} as Lock, { namespace: "shop", claims: ["data"], saved, plan });
+    const job = { host, signal: interrupt, begin: () => undefined } as unknown as Job;
+    await using leases = await ProjectLeases.open(job, { id: "latest", namespace: "shop" }, true);
+    const lock = await leases.take(async () => ({}) as Lock);
+    return await commitPlan(job, lock, { namespace: "shop", claims: ["data"], saved, plan, leases });
   };
   /** For each thing that a restore changes, whether it has. */
   const changes = async (): Promise<boolean[]> => {
@@ -75,7 +90,8 @@ async function cluster() {
       marks.map(async ([one, mark]) => JSON.stringify((await objects.get(refOf(one)))?.value).includes(mark)),
     );
   };
-  return { restore, changes };
+  const takeOver = () => holdProject(tools, "shop", { what: "compose up", who: "anna" }, { takesOver: true, signal });
+  return { restore, changes, takeOver };
 }
 
 test.for([
@@ -92,3 +108,19 @@ test.for([
     expect(new Set(await changes())).toEqual(new Set([true]));
   },
 );
+
+test("a restore that is displaced while its last transaction is on its way does not commit", async () => {
+  const { restore, changes, takeOver } = await cluster();
+  let sent = 0;
+  const beforeTransaction = () => (sent += 1) === 2 && takeOver();
+  await expect(restore(Infinity, { beforeTransaction })).rejects.toThrow("compose up (started by anna");
+  expect(await changes(), "two holders").not.toContain(true);
+});
+
+test("a restore that is interrupted sends no further transaction", async () => {
+  const { restore, changes } = await cluster();
+  const interrupt = new AbortController();
+  const faults = { beforeTransaction: () => interrupt.abort(new Error("interrupted")), interrupt: interrupt.signal };
+  await expect(restore(Infinity, faults)).rejects.toThrow("interrupted");
+  expect(await changes()).not.toContain(true);
+});

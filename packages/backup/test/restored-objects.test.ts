@@ -181,7 +181,7 @@ describe("the restore of a namespace", () => {
     const plan = restore([...maps, object("apps/Deployment", "shop/web")], []);
     const catalog = memoryCatalog();
     const objects = objectCatalog(catalog, codec);
-    const options = { saved: { entries: new Map() }, present: new Map() };
+    const options = { saved: { entries: new Map() }, present: new Map(), conditions: async () => [] };
     await writePlan({ catalog, objects } as never, plan as never, options as never);
     const owner = await objects.get({ group: "apps", kind: "Deployment", namespace: "shop", name: "web" });
     const { items } = await objects.list({ kind: "ConfigMap" });

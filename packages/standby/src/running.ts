@@ -178,8 +178,9 @@ export class RunningStandby implements StandbyAccess {
     const fields = new FieldReader(parameters, "convert");
     const claim = fields.read("claim", parseClaimName);
     const className = fields.string("class", { maxLength: 253 });
+    const takesOver = fields.boolean("takeOver", false);
     fields.finish();
-    yield* convert(this.#command(signal), claim, className);
+    yield* convert(this.#command(signal), claim, className, takesOver);
   }
 
   async *discard(parameters: PlainValue, signal: AbortSignal): AsyncGenerator<string, void> {

@@ -1,6 +1,7 @@
 /** How the objects of a whole backup or snapshot are combined with those of the cluster. */
 import { readAddressPool } from "@revoada/workload/conventions";
 import type { KubernetesObject, Service } from "@revoada/workload/objects";
+import { isProjectLease } from "@revoada/workload/unstable/operations";
 import { kindOf, nameOf, ofKind } from "./kinds.ts";
 import { describesMachines, holderOf, keptMachines, machineKinds } from "./machines.ts";
 import {
@@ -61,7 +62,8 @@ export function adapt({ saved, present, successorOf, isOnLink }: Surroundings): 
   const staying = new Map([...ofKind<Service>(present, "Service")].filter(([name]) => services.has(name)));
   const endangered = new Set(endangeredVolumes(saved, present).map(nameOf));
   const change: Adaptation["change"] = (object) => {
-    if (describesMachines(object)) return undefined;
+    // A command that still runs must not find its lease again.
+    if (describesMachines(object) || isProjectLease(object)) return undefined;
     switch (kindOf(object)) {
       case poolKind:
         return undefined;

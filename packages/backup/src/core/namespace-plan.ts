@@ -13,6 +13,7 @@ import {
   workerAnnotation,
 } from "@revoada/workload/objects";
 import { historyGroup } from "@revoada/workload/unstable/history";
+import { isProjectLease } from "@revoada/workload/unstable/operations";
 import { BackupError } from "../errors.ts";
 import { isProjectRecord, withClaimSettings } from "./compose-project.ts";
 import { isLaterRun, mustEnd, removedPod, restartedPod } from "./ending-pods.ts";
@@ -55,7 +56,7 @@ export const idOf = (object: KubernetesObject): string => formatResourceRef(refO
 export function isDerived(object: KubernetesObject): boolean {
   const kind = kindOf(object);
   const { name, annotations } = object.metadata;
-  if (describesMachines(object) || controllerOf(object)?.kind === "Pod") return true;
+  if (describesMachines(object) || isProjectLease(object) || controllerOf(object)?.kind === "Pod") return true;
   // A restored request would be carried out again.
   if ([historyGroup, volumeHoldKind.group].includes(selectorOf(kind).group)) return true;
   if (kind === "discovery.k8s.io/EndpointSlice") return controllerOf(object) !== undefined;

@@ -132,6 +132,7 @@ export function parseRestoreOrder(value: unknown): RestoreOrder {
     historyOf: fields.optional("historyOf", text),
     allowUnsound: fields.boolean("allowUnsound", false) || undefined,
     allowMissingImages: fields.boolean("allowMissingImages", false) || undefined,
+    takeOver: fields.boolean("takeOver", false) || undefined,
     sizes: fields.optional("sizes", parseSizes),
     classes: fields.optional("classes", texts),
     skip: fields.optional("skip", textList),

@@ -29,8 +29,12 @@ export function backupVolumes(context: VolumeNode): BackupVolumes | undefined {
     directory: volumeDirectory(context, "claims"),
     stagedMarks: stagedMarks(volumeDirectory(context, "claims")),
     reserveBytes,
-    async replace(claim, target, copy, signal) {
-      await using hold = await holdClaims(context, [claim], { reason: "being restored", target, signal });
+    async replace(claim, target, copy, signal, objects = context.objects) {
+      await using hold = await holdClaims({ ...context, objects }, [claim], {
+        reason: "being restored",
+        target,
+        signal,
+      });
       const path = await copy(hold.id);
       const { volume } = await readClaim(context, claim);
       const standbyId = volume && standbyIdOf(volume.object);

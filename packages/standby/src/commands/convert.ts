@@ -14,12 +14,14 @@ import {
   withStandbyParameters,
 } from "@revoada/workload/conventions";
 import { objectOf, type PersistentVolume, type PersistentVolumeClaim, valueOf } from "@revoada/workload/objects";
+import { fencedObjects } from "@revoada/workload/unstable/operations";
 import { type Change, commit } from "../controller/context.ts";
 import { asDeleted, newRecord, type VolumeRecord } from "../core/record.ts";
 import { recordOf, recordRef, recordValue } from "../records.ts";
 import { parametersOf, refuse, requireSupport, settingsFor, sizeOf } from "../requests.ts";
 import { type CommandContext, pollMs, requireRecord } from "./context.ts";
 import { untilFilled } from "./filling.ts";
+import { holdProjectOf, untilDisplaced } from "./project-lease.ts";
 
 const measureMs = 120_000;
 const firstCopyMs = 30_000;
@@ -103,8 +105,9 @@ function undo(context: CommandContext, { id, claim }: VolumeRecord, former: Pers
   });
 }
 
+/** Only the undo does without the project's lease, which `context` needs for its writes. */
 async function* fill(
-  context: CommandContext,
+  { context, unfenced }: { readonly context: CommandContext; readonly unfenced: CommandContext },
   record: VolumeRecord,
   former: PersistentVolume,
   storageClass: StorageClass,
@@ -130,7 +133,7 @@ async function* fill(
   try {
     await untilFilled(context, record);
   } catch (error) {
-    if (await undo(context, record, former))
+    if (await undo(unfenced, record, former))
       throw new VolumeError("VOLUME_COPY_FAILED", `${messageOf(error)}; ${claimText(claim)} keeps its local volume`);
   }
 }
@@ -149,11 +152,12 @@ async function* awaitFirstCopy(context: CommandContext, { id, claim }: VolumeRec
 
 /** Yields lines for the operator. */
 export async function* convert(
-  context: CommandContext,
+  unfenced: CommandContext,
   name: ClaimName,
   className: string,
+  takesOver = false,
 ): AsyncGenerator<string, void> {
-  const stored = await context.objects.get({ group: "storage.k8s.io", kind: "StorageClass", name: className });
+  const stored = await unfenced.objects.get({ group: "storage.k8s.io", kind: "StorageClass", name: className });
   const storageClass = stored && objectOf<StorageClass>(stored);
   if (storageClass === undefined)
     refuse(`there is no storageclass ${className}; docs/standby-volumes.md shows how to create one`);
@@ -161,13 +165,16 @@ export async function* convert(
     refuse(
       `there is no storageclass ${className} with the provisioner ${standbyProvisioner}; only a backup and a restore make a volume local again`,
     );
+  await using held = await holdProjectOf(unfenced, name, "volume convert", takesOver);
+  const objects = held === undefined ? unfenced.objects : fencedObjects(unfenced.objects, held.fence);
+  const context = { ...untilDisplaced(unfenced, held), objects };
   const { claim, volume } = await readClaim(context, name);
   if (volume === undefined) refuse(`claim ${claimText(name)} has no data yet: create it again with this class`);
   settingsFor(claim.object, storageClass);
   if (standbyIdOf(volume.object) === undefined) {
     const record = await plan(context, name, { claim: claim.object, volume: volume.object, storageClass });
-    yield* fill(context, record, volume.object, storageClass);
-    if (record.settings.copies > 0) yield* awaitFirstCopy(context, record);
+    yield* fill({ context, unfenced }, record, volume.object, storageClass);
+    if (record.settings.copies > 0) yield* awaitFirstCopy(unfenced, record);
   } else {
     await rebind(context, name, async (now) => {
       if (standbyIdOf(now) === undefined) refuse(`claim ${claimText(name)} has a local volume again`);

@@ -6,6 +6,7 @@ import type { History, HistoryPoint, PastRollback } from "@revoada/workload/unst
 import { amount } from "../core/parsers.ts";
 import type { CommandContext } from "./context.ts";
 import { listPoints, takePoint } from "./points.ts";
+import { checkTurn, holdProjectOf, untilDisplaced } from "./project-lease.ts";
 import { checkRollback } from "./rollback-check.ts";
 import { rollbackSteps } from "./rollback.ts";
 
@@ -26,7 +27,7 @@ export function answerSnapshot(context: CommandContext, parameters: PlainValue):
   return takePoint(context, claim, { reason: "manual", note });
 }
 
-/** Yields lines for the operator, and then the rollback. A dry run yields nothing. */
+/** Yields lines for the operator, and then the rollback. A dry run yields only the operation that it would end. */
 export async function* streamRollback(
   context: CommandContext,
   parameters: PlainValue,
@@ -35,8 +36,15 @@ export async function* streamRollback(
   const claim = fields.read("claim", parseClaimName);
   const order = { to: fields.read("to", amount), id: fields.string("id", limits) };
   const isDryRun = fields.boolean("dryRun", false);
+  const takesOver = fields.boolean("takeOver", false);
   fields.finish();
-  if (isDryRun) return checkRollback(context, claim, order.to);
-  const { atMs, to, undo } = yield* rollbackSteps(context, claim, order);
+  if (isDryRun) {
+    const ending = await checkTurn(context, claim, takesOver);
+    await checkRollback(context, claim, order.to);
+    return yield* ending === undefined ? [] : [ending];
+  }
+  await using held = await holdProjectOf(context, claim, "volume rollback", takesOver);
+  const fenced = held && { alongside: async () => ({ expect: [await held.fence()], writes: [] }) };
+  const { atMs, to, undo } = yield* rollbackSteps(untilDisplaced(context, held), claim, { ...order, ...fenced });
   yield { atMs, to, undo };
 }
