@@ -6,14 +6,18 @@ import { checkUnfinishedImport } from "../src/deploy/data/unfinished-import.ts";
 import { apiOf } from "../src/deploy/project-api.ts";
 import { serviceLabel } from "../src/names.ts";
 import { callerWith } from "./callers.ts";
+import { FakeLeases } from "./fake-leases.ts";
 
 /** A project in a cluster that has these answers, by the last part of the path, and takes no write. */
 function targetWith(answers: Readonly<Record<string, object>>) {
   const unexpected = () => Promise.reject(new Error("not expected"));
+  const leases = new FakeLeases();
   const client: ClusterClient = {
     origin: "https://cluster.invalid",
-    call: async (path, { method }) =>
-      method ? unexpected() : ((answers[path.split("/").at(-1) ?? ""] ?? { items: [] }) as never),
+    async call(path, call) {
+      if (path.includes("/leases")) return leases.call(path, call);
+      return call.method ? unexpected() : ((answers[path.split("/").at(-1) ?? ""] ?? { items: [] }) as never);
+    },
     open: unexpected,
     exec: unexpected,
   };
@@ -21,7 +25,7 @@ function targetWith(answers: Readonly<Record<string, object>>) {
 }
 
 async function lackingRecord(path: string): Promise<never> {
-  if (path.endsWith("/revoada-compose")) throw new FabricError("FACE_RESOURCE_NOT_FOUND", "not found");
+  if (/\/(revoada-compose|leases)$/.test(path)) throw new FabricError("FACE_RESOURCE_NOT_FOUND", "not found");
   return { items: [] } as never;
 }
 

@@ -4,15 +4,17 @@ import type { ApiCall, ClusterClient, DeployOptions, ProjectTarget } from "@revo
 import { FabricError } from "@revoada/fabric";
 import type { ConfigMap, Deployment, KubernetesObject } from "@revoada/workload/objects";
 import type { AppPoint, HistoryRequest, HistoryRequestStatus, PastRollback } from "@revoada/workload/unstable/history";
-import { guardAgainstRollback } from "../src/deploy/history/rollback-guard.ts";
+import { withHistory } from "../src/deploy/history/project-history.ts";
 import { WayBack } from "../src/deploy/history/way-back.ts";
 import { fingerprintOf, withOrigin } from "../src/deploy/identity/origin.ts";
+import { operate } from "../src/deploy/lease/operate.ts";
 import { apiOf } from "../src/deploy/project-api.ts";
 import { isRecordObject } from "../src/deploy/removal.ts";
 import { plan, supportingObjects } from "../src/deploy/up/plan.ts";
 import type { Survey } from "../src/deploy/up/survey.ts";
 import { containersIn, isWorkload, readRunning } from "../src/deploy/workloads.ts";
 import { callerWith } from "./callers.ts";
+import { FakeLeases } from "./fake-leases.ts";
 import { convert, type Services, volume } from "./projects.ts";
 
 interface Up extends DeployOptions {
@@ -34,6 +36,7 @@ export class HistoryCluster implements ClusterClient {
   readonly objects = new Map<string, KubernetesObject>();
   readonly points: AppPoint[] = [];
   readonly #saved = new Map<number, readonly (readonly [string, KubernetesObject])[]>();
+  readonly #leases = new FakeLeases();
   lastRollback: PastRollback | undefined;
   absence: string | undefined;
   /** The error of each call that concerns the history. */
@@ -57,8 +60,10 @@ export class HistoryCluster implements ClusterClient {
     return Object.fromEntries(workloads.flatMap(containersIn).map(({ name, image = "" }) => [name, image]));
   }
 
-  async call<T>(path: string, { method, body, query }: ApiCall): Promise<T> {
+  async call<T>(path: string, call: ApiCall): Promise<T> {
+    const { method, body, query } = call;
     if (this.denial !== undefined && path.includes("history")) throw new FabricError(this.denial, "denied");
+    if (path.includes("/leases")) return this.#leases.call(path, call);
     const object = body as ConfigMap;
     if (method === "DELETE") this.objects.delete(path);
     if (method === "POST") this.carryOut(body as HistoryRequest);
@@ -78,9 +83,13 @@ export class HistoryCluster implements ClusterClient {
   }
 
   /** The steps of `up` that concern the history. Each service has a volume. */
-  async up(given: Services, { prepare, rollout, flags, ...options }: Up = {}): Promise<void> {
-    const guarded = await guardAgainstRollback(apiOf(this.target));
-    const { api } = guarded;
+  up(given: Services, options: Up = {}): Promise<void> {
+    return operate(this.target, "compose up", (leased) => this.#up(leased, given, options));
+  }
+
+  async #up(leased: ProjectTarget, given: Services, { prepare, rollout, flags, ...options }: Up): Promise<void> {
+    const api = apiOf(leased);
+    const history = await withHistory(api);
     const found = await this.#survey(given, flags);
     const steps = await plan(
       api,
@@ -88,7 +97,7 @@ export class HistoryCluster implements ClusterClient {
       found.running,
       options.recreate === "always" ? Object.keys(given) : [],
     );
-    const wayBack = new WayBack(guarded, found, options);
+    const wayBack = new WayBack(history, found, options);
     await wayBack.around(async () => {
       await wayBack.beforeChange(steps);
       await prepare?.();

@@ -12,7 +12,6 @@ import type { ConfigMap, Node, StorageClass } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
 import { placesOf } from "../src/deploy/copy/at-point.ts";
 import { unconverted } from "../src/deploy/data/claims.ts";
-import { submit } from "../src/deploy/history/requests.ts";
 import { apiOf } from "../src/deploy/project-api.ts";
 import { checkNodes } from "../src/deploy/up/preflight.ts";
 import { World } from "./data-world.ts";
@@ -188,18 +187,10 @@ describe("up", () => {
       await expect(command(cluster.target)).rejects.toThrow("has no history: its claim data is local");
   });
 
-  test("and down are refused while a rollback runs", async () => {
-    const cluster = await running();
-    cluster.verdict = { phase: "Running" };
-    await submit(apiOf(cluster.target), { action: "rollback", to: 7 });
-    await expect(cluster.up(version(2))).rejects.toThrow("a rollback to point 7 is under way");
-    await expect(takeDown(cluster.target)).rejects.toThrow("a rollback to point 7 is under way");
-  });
-
   test("that a rollback overtakes writes no more, and reports no success", async () => {
     const cluster = await running();
     const overtaken = cluster.up(version(2), { rollout: () => imagesAfterRollback(cluster) });
-    await expect(overtaken).rejects.toMatchObject({ code: "FACE_CONFLICT" });
+    await expect(overtaken).rejects.toMatchObject({ code: "COMPOSE_TAKEN_OVER" });
     expect(cluster.images).toEqual({ web: "app:1" });
   });
 
@@ -285,18 +276,15 @@ describe("rollback", () => {
     await expect(imagesAfterRollback(cluster)).rejects.toThrow(/removed since.*--again/);
   });
 
-  test("attaches to the request of a killed command, and refuses another point meanwhile", async () => {
+  test("takes the result of one that has ended during its question, and refuses after one to another point", async () => {
     const cluster = await running();
     for (const tag of [2, 3]) await cluster.up(version(tag));
-    cluster.verdict = { phase: "Running", message: "stopping the services" };
-    const request = await submit(apiOf(cluster.target), { action: "rollback", to: 2 });
-    await expect(planRollback(cluster.target, { to: "1" })).rejects.toThrow("to point 2 is under way");
-    const plan = await planRollback(cluster.target, { timeoutMs: 0 });
-    await expect(plan.run()).rejects.toThrow(/It goes on.*--to 2/);
-    cluster.verdict = undefined;
-    cluster.carryOut(request);
-    await plan.run();
-    expect([plan.isNew, cluster.requests.length, cluster.images]).toEqual([false, 1, { web: "app:2" }]);
+    const same = await planRollback(cluster.target);
+    const other = await planRollback(cluster.target, { to: "1" });
+    await imagesAfterRollback(cluster);
+    await same.run();
+    await expect(other.run()).rejects.toThrow("another rollback was done meanwhile");
+    expect([cluster.requests.length, cluster.images]).toEqual([1, { web: "app:2" }]);
   });
 
   test("does not pass over the point of the last update if that cannot come back", async () => {

@@ -59,6 +59,7 @@ export async function withTarget<T>(
       ...callerOf(invocation.io, invocation.has("quiet") || invocation.has("quiet-pull")),
       mayStoreLogin: (registry: string) => mayStoreLogin(invocation, registry, name),
     },
+    takesOver: invocation.has("take-over"),
   };
   return await work(target).catch((error: unknown) => explainRefusal(invocation, error));
 }

@@ -1,4 +1,10 @@
-import { type DeploymentPlan, type DeployOptions, planDeployment } from "@revoada/compose/deploy";
+import {
+  type DeploymentPlan,
+  type DeployOptions,
+  type DeployOutcome,
+  deployProject,
+  planDeployment,
+} from "@revoada/compose/deploy";
 import type { Invocation } from "../cli/command.ts";
 import { show } from "../cli/commands/common.ts";
 import { renderTable } from "../cli/output.ts";
@@ -33,9 +39,9 @@ function showPlan(invocation: Invocation, { changes }: DeploymentPlan): void {
   note(invocation.io, "dry run: nothing was changed, and no image was pulled");
 }
 
-async function deploy(invocation: Invocation, name: string, plan: DeploymentPlan): Promise<void> {
+async function deploy(invocation: Invocation, name: string, deploying: Promise<DeployOutcome>): Promise<void> {
   const { io } = invocation;
-  const { isUp, ports, urls, failure } = await plan.deploy().catch((error: unknown) => {
+  const { isUp, ports, urls, failure } = await deploying.catch((error: unknown) => {
     if (!io.signal.aborted) throw error;
     note(io, "interrupted. What has started keeps running; to finish, repeat this command");
     throw io.signal.reason;
@@ -53,8 +59,7 @@ export async function up(invocation: Invocation): Promise<void> {
   const name = nameOf(project);
   await withTarget(invocation, name, async (target) => {
     note(invocation.io, `project ${name} at ${target.client.origin}`);
-    const plan = await planDeployment(target, program, project, options);
-    if (invocation.has("dry-run")) showPlan(invocation, plan);
-    else await deploy(invocation, name, plan);
+    if (invocation.has("dry-run")) showPlan(invocation, await planDeployment(target, program, project, options));
+    else await deploy(invocation, name, deployProject(target, program, project, options));
   });
 }

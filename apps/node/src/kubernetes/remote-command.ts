@@ -45,10 +45,11 @@ function encode({ channel, bytes }: Parameters<CommandStream["send"]>[0]): Buffe
 
 export async function openCommand(
   server: Server,
-  { container, command, stdin, tty }: RemoteCommand,
+  { container, command, stdin, tty, query: more = {} }: RemoteCommand,
   signal: AbortSignal,
 ): Promise<CommandStream> {
   const query = new URLSearchParams({ container, stdin: `${stdin}`, stdout: "true", stderr: `${!tty}`, tty: `${tty}` });
+  for (const [name, value] of Object.entries(more)) query.set(name, value);
   for (const word of command ?? []) query.append("command", word);
   const { url, ...connection } = server.targetOf(query);
   const options = { ...connection, handshakeTimeout: answerTimeoutMs, perMessageDeflate: false };

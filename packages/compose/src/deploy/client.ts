@@ -20,6 +20,8 @@ export interface RemoteCommand {
   readonly command?: readonly string[];
   readonly stdin: boolean;
   readonly tty: boolean;
+  /** Further parameters of the request. */
+  readonly query?: Readonly<Record<string, string>>;
 }
 
 /** The frames of a command. Empty input closes it. The last frame is `exit`, with `{"code": N}` or `{"error": TEXT}`. */

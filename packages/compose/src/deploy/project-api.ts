@@ -52,6 +52,8 @@ export interface ProjectTarget {
   /** The project's name in Compose. */
   readonly name: string;
   readonly caller: Caller;
+  /** Lets an operation end the one that works on the project. Otherwise it rejects with `COMPOSE_BUSY`. */
+  readonly takesOver?: boolean | undefined;
 }
 
 export function apiOf({ client, name, caller }: ProjectTarget): ProjectApi {

@@ -4,6 +4,7 @@ import { parseRecord } from "../record.ts";
 import type { ComposeProject } from "../types.ts";
 import { note, warn } from "./caller.ts";
 import { checkDirectory } from "./identity/own-directory.ts";
+import { operate } from "./lease/operate.ts";
 import type { ComposeProgram } from "./local/compose-program.ts";
 import { configOf } from "./local/config.ts";
 import { translateProject, withScheduledJobs } from "./local/translation.ts";
@@ -111,8 +112,10 @@ export async function pullProject(
   project: ComposeProject,
   options: PullOptions = {},
 ): Promise<void> {
-  const api = apiOf(target);
   if (!program.isNamed) await checkDirectory(target, project);
-  const found = await read(api, program, project, options);
-  await withNamespace(api, found, () => pullAll(api, found, options));
+  await operate(target, "compose pull", async (leased) => {
+    const api = apiOf(leased);
+    const found = await read(api, program, project, options);
+    await withNamespace(api, found, () => pullAll(api, found, options));
+  });
 }

@@ -1,5 +1,6 @@
 import type { CommandSpec } from "../command.ts";
 import { leadingFlags } from "./compose-flags.ts";
+import { takeOverFlag } from "./take-over-flag.ts";
 
 /** `revoada compose export`. */
 export const composeExportCommand: CommandSpec = {
@@ -11,7 +12,7 @@ export const composeExportCommand: CommandSpec = {
   ],
   arguments: [{ name: "DIR", required: true, completes: "directory" }],
   leadingFlags,
-  flags: leadingFlags,
+  flags: [takeOverFlag, ...leadingFlags],
   examples: [{ command: "revoada compose -p gitea export /mnt/gitea", meaning: "from any directory" }],
   run: async (invocation) => (await import("../../compose/export.ts")).exportData(invocation),
 };

@@ -2,6 +2,7 @@
 import type { CommandSpec, FlagSpec } from "../command.ts";
 import { implied, leadingFlags, services } from "./compose-flags.ts";
 import { otherFlags } from "./compose-refusals.ts";
+import { takeOverFlag } from "./take-over-flag.ts";
 
 export const timeoutFlag: FlagSpec = {
   name: "timeout",
@@ -35,7 +36,7 @@ export const composeLifeCommands: readonly CommandSpec[] = [
     arguments: [services],
     leadingFlags,
     refusedFlags: otherFlags,
-    flags: [timeoutFlag, ...leadingFlags],
+    flags: [timeoutFlag, takeOverFlag, ...leadingFlags],
     examples: [{ command: "revoada compose stop -t 60 db", meaning: "with a minute to finish" }],
     run: async (invocation) => (await import("../../compose/life.ts")).stop(invocation),
   },
@@ -45,7 +46,12 @@ export const composeLifeCommands: readonly CommandSpec[] = [
     arguments: [services],
     leadingFlags,
     refusedFlags: otherFlags,
-    flags: [{ name: "no-deps", summary: "do not start their dependencies" }, ...waitFlags, ...leadingFlags],
+    flags: [
+      { name: "no-deps", summary: "do not start their dependencies" },
+      ...waitFlags,
+      takeOverFlag,
+      ...leadingFlags,
+    ],
     examples: [{ command: "revoada compose -p gitea start", meaning: "from any directory" }],
     run: async (invocation) => (await import("../../compose/life.ts")).start(invocation),
   },
@@ -59,6 +65,7 @@ export const composeLifeCommands: readonly CommandSpec[] = [
       timeoutFlag,
       { name: "no-deps", summary: "not the dependants that have restart: true" },
       ...waitFlags,
+      takeOverFlag,
       ...leadingFlags,
     ],
     examples: [{ command: "revoada compose restart web", meaning: "one service" }],

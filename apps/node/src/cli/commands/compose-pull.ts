@@ -2,6 +2,7 @@ import type { CommandSpec } from "../command.ts";
 import { leadingFlags, services } from "./compose-flags.ts";
 import { storeLoginFlag } from "./compose-login-flag.ts";
 import { otherFlags } from "./compose-refusals.ts";
+import { takeOverFlag } from "./take-over-flag.ts";
 
 export const composePullCommand: CommandSpec = {
   path: ["compose", "pull"],
@@ -21,6 +22,7 @@ export const composePullCommand: CommandSpec = {
     },
     storeLoginFlag,
     { name: "quiet", short: "q", summary: "print no progress" },
+    takeOverFlag,
     ...leadingFlags,
   ],
   examples: [{ command: "revoada compose pull && revoada compose up -d", meaning: "update to the newest images" }],

@@ -4,6 +4,7 @@ import { dataFlags } from "./compose-data.ts";
 import { atFlag, implied, leadingFlags, settingFlags } from "./compose-flags.ts";
 import { storeLoginFlag } from "./compose-login-flag.ts";
 import { otherFlagsOfCopy, otherFlagsOfExec, otherFlagsOfRun } from "./compose-refusals.ts";
+import { takeOverFlag } from "./take-over-flag.ts";
 
 const processFlags: readonly FlagSpec[] = [
   { name: "detach", short: "d", summary: "run in the background" },
@@ -81,6 +82,7 @@ export const composeRunCommands: readonly CommandSpec[] = [
       ...settingFlags.map((flag) => (flag.name === "volume" ? { ...flag, short: "v" } : flag)),
       ...dataFlags.filter(({ name }) => name !== "renew-anon-volumes"),
       // After run, Compose's -p publishes a port.
+      takeOverFlag,
       ...leadingFlags.map(({ short, ...flag }) => (short === undefined || short === "p" ? flag : { ...flag, short })),
     ],
     examples: [
@@ -110,6 +112,7 @@ export const composeRunCommands: readonly CommandSpec[] = [
       { name: "archive", short: "a", summary: "keep owners and modes in all cases" },
       { name: "follow-link", short: "L", summary: "if the source is a link, copy what it leads to" },
       { name: "index", value: "NUMBER", summary: "which of several replicas (default: to all, from the first)" },
+      takeOverFlag,
       ...leadingFlags,
     ],
     examples: [

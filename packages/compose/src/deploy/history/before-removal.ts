@@ -1,28 +1,28 @@
 /** The points of `down`, which are all that still has the services and their digests afterwards. */
 import { recordName } from "../../names.ts";
 import { type Running, serviceOf } from "../workloads.ts";
-import type { Guarded } from "./rollback-guard.ts";
+import type { WithHistory } from "./project-history.ts";
 import { takePoint } from "./take-point.ts";
 import { noteUnfinished, settleUpdate } from "./unfinished.ts";
 
 /** People also take an app down because an update has broken it. So this point becomes the default only by a later update. */
-export async function pointBeforeDown(guarded: Guarded, running: readonly Running[]): Promise<void> {
+export async function pointBeforeDown(project: WithHistory, running: readonly Running[]): Promise<void> {
   if (running.length === 0) return;
-  await settleUpdate(guarded, await guarded.api.get("ConfigMap", recordName), running);
-  await takePoint(guarded, { reason: "interim", note: "down" });
+  await settleUpdate(project, await project.api.get("ConfigMap", recordName), running);
+  await takePoint(project, { reason: "interim", note: "down" });
 }
 
 /** The project lacks these services until an `up` has brought them back or confirmed their removal. */
 export async function pointBeforeRemoval(
-  guarded: Guarded,
+  project: WithHistory,
   removed: readonly Running[],
   running: readonly Running[],
 ): Promise<void> {
-  const record = await guarded.api.get("ConfigMap", recordName);
+  const record = await project.api.get("ConfigMap", recordName);
   if (record === undefined || removed.length === 0) return;
   const services = removed.map(({ workload }) => serviceOf(workload));
-  const unfinished = await settleUpdate(guarded, record, running);
+  const unfinished = await settleUpdate(project, record, running);
   const note = services.map((service) => `${service}: down`).join(", ");
-  const point = await takePoint(guarded, { reason: unfinished === undefined ? "update" : "interim", note });
-  if (point !== undefined) await noteUnfinished(guarded.api, [...(unfinished ?? []), ...services]);
+  const point = await takePoint(project, { reason: unfinished === undefined ? "update" : "interim", note });
+  if (point !== undefined) await noteUnfinished(project.api, [...(unfinished ?? []), ...services]);
 }

@@ -27,6 +27,9 @@ export type Found =
       readonly lack: { readonly type: "older" | "forbidden" | "data"; readonly why: string };
     };
 
+/** A project's history as an operation has found it, and the API through which it changes the project. */
+export type WithHistory = Found & { readonly api: ProjectApi };
+
 export const olderCluster: NonNullable<Found["lack"]> = {
   type: "older",
   why: "the cluster's release keeps no history of apps. Upgrade Revoada on all its machines",
@@ -58,6 +61,10 @@ export async function findHistory(api: ProjectApi): Promise<Found> {
     if (isFabricError(error, "KUBERNETES_FORBIDDEN")) return { lack: { type: "forbidden", why: error.message } };
     throw error;
   }
+}
+
+export async function withHistory(api: ProjectApi): Promise<WithHistory> {
+  return { ...(await findHistory(api)), api };
 }
 
 export async function requireHistory(api: ProjectApi): Promise<ProjectHistory> {

@@ -1,4 +1,4 @@
-/** Asks the cluster to take a point or to roll back. It does the work itself, so a request outlives its command. */
+/** Asks the cluster to take a point or to roll back. It does the work itself, for as long as the operation that asks has its lease. */
 import { randomBytes } from "node:crypto";
 import { FabricError, isFabricError } from "@revoada/fabric";
 import { ignore } from "@revoada/fabric/unstable/failures";
@@ -8,31 +8,33 @@ import {
   type HistoryRequest,
   type HistoryRequestStatus,
 } from "@revoada/workload/unstable/history";
+import { operationAnnotation } from "@revoada/workload/unstable/operations";
 import { Progress } from "../caller.ts";
+import { LeasedClient } from "../lease/leased-client.ts";
 import type { ProjectApi } from "../project-api.ts";
 
 const kind = "HistoryRequest";
 
-export type RollbackRequest = HistoryRequest & { readonly spec: { readonly action: "rollback" } };
-
-function isRollback(request: HistoryRequest): request is RollbackRequest {
-  return request.spec.action === "rollback" && request.spec.dryRun !== true;
+function isRollback({ spec }: HistoryRequest): boolean {
+  return spec.action === "rollback" && spec.dryRun !== true;
 }
 
 function hasEnded({ status }: HistoryRequest): boolean {
   return status?.phase === "Succeeded" || status?.phase === "Failed";
 }
 
-/** The rollback that is under way, or about to begin. */
-export async function runningRollback(api: ProjectApi): Promise<RollbackRequest | undefined> {
-  return (await api.list<HistoryRequest>(kind)).filter(isRollback).find((request) => !hasEnded(request));
+/** Tells whether a rollback has yet to end. Each later request waits for it. */
+export async function hasOpenRollback(api: ProjectApi): Promise<boolean> {
+  return (await api.list<HistoryRequest>(kind)).some((request) => isRollback(request) && !hasEnded(request));
 }
 
-export async function submit(api: ProjectApi, spec: HistoryOrder): Promise<HistoryRequest> {
-  const metadata = { name: `${spec.action}-${randomBytes(5).toString("hex")}` };
-  const request = { apiVersion: `${historyGroup}/v1`, kind, metadata, spec };
-  await api.create(request);
-  return request;
+/** Makes a request, which is then to be created. */
+export function requestOf({ client }: ProjectApi, spec: HistoryOrder): HistoryRequest {
+  const metadata = {
+    name: `${spec.action}-${randomBytes(5).toString("hex")}`,
+    ...(client instanceof LeasedClient && { annotations: { [operationAnnotation]: client.id } }),
+  };
+  return { apiVersion: `${historyGroup}/v1`, kind, metadata, spec };
 }
 
 /** Resolves with the status of a request that has succeeded. Rejects with the code of its failure, or with `COMPOSE_TIMEOUT`. */
@@ -62,8 +64,9 @@ export async function follow(
 
 /** For a request that is of no use once its command has ended. */
 export async function ask(api: ProjectApi, order: HistoryOrder, timeoutMs: number): Promise<HistoryRequestStatus> {
-  const request = await submit(api, order);
+  const request = requestOf(api, order);
   try {
+    await api.create(request);
     return await follow(api, request, timeoutMs);
   } finally {
     await api.uninterrupted().delete(request).catch(ignore("the cluster deletes it later"));

@@ -7,13 +7,17 @@ import {
   describePoint,
   describeRepeat,
   describeSetAside,
+  type HistoryRequest,
   markedPoint,
   type PastRollback,
   type RollbackChoice,
   type RollbackWish,
   undoFlags,
 } from "@revoada/workload/unstable/history";
+import { describeOperation, runningOperation } from "@revoada/workload/unstable/operations";
 import { note, warn, warningOnce } from "../caller.ts";
+import { apiLeases } from "../lease/api-leases.ts";
+import { type LeasedTarget, operate } from "../lease/operate.ts";
 import { apiOf, type ProjectApi, type ProjectTarget } from "../project-api.ts";
 import type { DeployOutcome } from "../reach/outcome.ts";
 import { refusal } from "../refusal.ts";
@@ -21,10 +25,12 @@ import type { Change } from "../up/changes.ts";
 import { defaultTimeoutMs } from "../up/rollout.ts";
 import { awaitApp } from "./await-app.ts";
 import { hasServices, type ProjectHistory, requireHistory } from "./project-history.ts";
-import { ask, follow, type RollbackRequest, runningRollback, submit } from "./requests.ts";
+import { ask, follow, hasOpenRollback, requestOf } from "./requests.ts";
 import { hasUnsavedChange } from "./unsaved-change.ts";
 
+const what = "compose rollback";
 const dryRunMs = 120_000;
+const giveUpMs = 5_000;
 
 /** The flags of `revoada compose rollback`. */
 export interface RollbackOptions {
@@ -44,14 +50,14 @@ export interface RollbackOptions {
 export interface RollbackPlan {
   /** The number of the point. */
   readonly to: number;
-  /** False if an earlier command has begun or done it, so that {@link run} only waits. */
+  /** False if an earlier command has done it, so that {@link run} only waits. */
   readonly isNew: boolean;
   /** Of a rollback that was done: what differs from its point now and stays so, as after an edit with kubectl. Such as `service web`. */
   readonly changedSince?: readonly string[] | undefined;
-  /** Sentences for people: the point, and the writes that are set aside. */
+  /** Sentences for people: the point, the writes that are set aside, and the operation that it ends. */
   readonly summary: readonly string[];
   readonly changes: readonly Change[];
-  /** Resolves once the app answers. The cluster finishes the rollback also if this ends early. */
+  /** Resolves once the app answers. A new rollback takes the project over, and is given up if this ends before its commit. */
   run(): Promise<DeployOutcome>;
 }
 
@@ -91,24 +97,56 @@ async function finish(
   });
 }
 
-async function attach(api: ProjectApi, request: RollbackRequest, options: RollbackOptions): Promise<DeployOutcome> {
-  const { timeoutMs = defaultTimeoutMs } = options;
-  const { to } = request.spec;
-  const { point: undo = 0, warnings = [] } = await follow(api, request, timeoutMs).catch((error: unknown) => {
-    if (!isFabricError(error, "COMPOSE_TIMEOUT")) throw error;
-    const message = `${error.message}. It goes on. To wait longer, run: revoada compose rollback --to ${to}`;
-    throw new FabricError(error.code, message, { retryable: true, cause: error });
-  });
-  for (const warning of warnings) warn(api.caller, warning);
-  return finish(api, { to, undo }, options);
+/** Ends a rollback whose command gives up, and says what has become of it. No commit can follow the release of the lease. */
+async function giveUp(leased: LeasedTarget, request: HistoryRequest): Promise<string> {
+  const isReleased = await leased.client.release();
+  const api = apiOf(leased).withSignal(AbortSignal.timeout(giveUpMs));
+  const outcome = await follow(api, request, giveUpMs).then(
+    ({ point }) => `The rollback was done before that, and point ${point} undoes it`,
+    (error: unknown) => (isFabricError(error, "HISTORY_EXPIRED", "HISTORY_REFUSED") ? "Nothing was rolled back" : ""),
+  );
+  if (outcome !== "") return outcome;
+  // A leader of an earlier release does not know of the lease, but then does not begin.
+  await api.withSignal(AbortSignal.timeout(giveUpMs)).delete(request).catch(ignore("the cluster deletes it later"));
+  const end = isReleased ? "The rollback is given up" : "The rollback ends within seconds";
+  return `${end}. To see whether it was done, run: revoada compose history`;
 }
 
-/** An age leads to a later point with each minute, so it is also taken from the time of the request. */
-function isRepeatOf(running: RollbackRequest, history: ProjectHistory, wish: RollbackWish): boolean {
-  const { point, done } = choose(history, wish);
-  if ((point?.number ?? done?.to) === running.spec.to) return true;
-  const askedMs = Date.parse(running.metadata.creationTimestamp ?? "");
-  return wish.to !== undefined && chooseRollback(history, wish, askedMs).point?.number === running.spec.to;
+/** Resolves with the point that undoes it. */
+async function carryOut(leased: LeasedTarget, to: number, timeoutMs = defaultTimeoutMs): Promise<number> {
+  const api = apiOf(leased);
+  const request = requestOf(api, { action: "rollback", to });
+  try {
+    await api.create(request);
+    const { point = 0, warnings = [] } = await follow(api, request, timeoutMs);
+    for (const warning of warnings) warn(api.caller, warning);
+    return point;
+  } catch (error) {
+    if (api.caller.signal.aborted) note(api.caller, await giveUp(leased, request));
+    if (api.caller.signal.aborted || !isFabricError(error, "COMPOSE_TIMEOUT")) throw error;
+    const message = `${error.message}. ${await giveUp(leased, request)}`;
+    throw new FabricError(error.code, message, { retryable: true, cause: error });
+  }
+}
+
+/** A person may have taken long to answer, and the operation that was displaced may have ended first. */
+async function run(
+  leased: LeasedTarget,
+  { lastRollback: known }: ProjectHistory,
+  point: AppPoint,
+  options: RollbackOptions,
+): Promise<DeployOutcome> {
+  const api = apiOf(leased);
+  // A request ends after the history shows its commit. That of a displaced rollback ends at once.
+  await api.waitFor("the end of an earlier rollback", dryRunMs, async () => !(await hasOpenRollback(api)));
+  const { points, lastRollback } = await requireHistory(api);
+  if (lastRollback !== undefined && lastRollback.undo !== known?.undo) {
+    if (lastRollback.to === point.number && !lastRollback.isFilesOnly) return finish(api, lastRollback, options);
+    throw refusal("another rollback was done meanwhile. Repeat this command");
+  }
+  if (!points.some(({ number, atMs }) => number === point.number && atMs === point.atMs))
+    throw refusal(`point ${point.number} has left the history meanwhile, as after a restore. Repeat this command`);
+  return finish(api, { to: point.number, undo: await carryOut(leased, point.number, options.timeoutMs) }, options);
 }
 
 function summaryOf(history: ProjectHistory, point: AppPoint, { to, undo }: RollbackOptions): readonly string[] {
@@ -140,45 +178,38 @@ async function changesSince(
 }
 
 /** Changes nothing. Rejects with `COMPOSE_NO_HISTORY`, `HISTORY_NO_POINT` or `COMPOSE_REFUSED`, or with the cluster's refusal. */
-export async function planRollback(target: ProjectTarget, options: RollbackOptions = {}): Promise<RollbackPlan> {
-  const api = apiOf({ ...target, caller: warningOnce(target.caller) });
+export async function planRollback(given: ProjectTarget, options: RollbackOptions = {}): Promise<RollbackPlan> {
+  const target = { ...given, caller: warningOnce(given.caller) };
+  const api = apiOf(target);
   // The request first, because it ends after its commit.
   await requireHistory(api);
-  const running = await runningRollback(api);
+  const isBehindRollback = await hasOpenRollback(api);
   const history = await requireHistory(api);
-  const wish = { ...options, hasChanged: await hasUnsavedChange(api, history) };
-  if (running !== undefined) {
-    const { to } = running.spec;
-    if (!isRepeatOf(running, history, wish))
-      throw refusal(`a rollback to point ${to} is under way. To wait for it, run: revoada compose rollback --to ${to}`);
-    const summary = [`The rollback to point ${to} is already under way`];
-    return { to, isNew: false, summary, changes: [], run: () => attach(api, running, options) };
-  }
-  const { point, done } = choose(history, wish);
+  const { point, done } = choose(history, { ...options, hasChanged: await hasUnsavedChange(api, history) });
   if (done !== undefined) {
-    const found = await changesSince(api, history, done);
+    const found = isBehindRollback ? undefined : await changesSince(api, history, done);
     const changedSince = found ?? [];
     const summary = [describeRepeat(done, Date.now())];
     if (found === undefined) summary.push("Whether other tools have changed the project since could not be checked");
     if (changedSince.length > 0)
       summary.push(`These have been changed since, and stay so without --again: ${changedSince.join(", ")}`);
-    return { to: done.to, isNew: false, changedSince, summary, changes: [], run: () => finish(api, done, options) };
+    const wait = (): Promise<DeployOutcome> => operate(target, what, (leased) => finish(apiOf(leased), done, options));
+    return { to: done.to, isNew: false, changedSince, summary, changes: [], run: wait };
   }
   if (point.obstacle !== undefined) throw refusal(`point ${point.number} cannot be brought back: ${point.obstacle}`);
-  const spec = { action: "rollback", to: point.number } as const;
-  const { changes = [], warnings = [] } = await ask(api, { ...spec, dryRun: true }, dryRunMs);
+  const dryRun = { action: "rollback", to: point.number, dryRun: true } as const;
+  const { changes = [], warnings = [] } = isBehindRollback ? {} : await ask(api, dryRun, dryRunMs);
   for (const warning of warnings) warn(api.caller, warning);
+  const running = await runningOperation(apiLeases(api.client, api.namespace), api.caller.signal);
   return {
     to: point.number,
     isNew: true,
-    summary: summaryOf(history, point, options),
+    summary: [
+      ...summaryOf(history, point, options),
+      ...(running === undefined ? [] : [`This ends ${describeOperation(running)}`]),
+      ...(isBehindRollback ? ["What changes cannot be listed before that has ended"] : []),
+    ],
     changes,
-    async run() {
-      // A person may have taken long to answer.
-      const isStale = (await requireHistory(api)).lastRollback?.undo !== history.lastRollback?.undo;
-      if (isStale || (await runningRollback(api)) !== undefined)
-        throw refusal("another rollback has begun meanwhile. Repeat this command");
-      return attach(api, { ...(await submit(api, spec)), spec }, options);
-    },
+    run: () => operate({ ...target, takesOver: true }, what, (leased) => run(leased, history, point, options)),
   };
 }

@@ -7,9 +7,8 @@ import { note, warn } from "../caller.ts";
 import { isLocal } from "../data/claims.ts";
 import type { ProjectApi } from "../project-api.ts";
 import { refusal } from "../refusal.ts";
-import { findHistory, type Found, olderCluster } from "./project-history.ts";
+import { findHistory, type Found, olderCluster, type WithHistory } from "./project-history.ts";
 import { ask } from "./requests.ts";
-import type { Guarded } from "./rollback-guard.ts";
 
 /** Outlasts an election, and the wait for the standbys. */
 const takeMs = 120_000;
@@ -23,7 +22,7 @@ export interface Occasion {
 }
 
 /** Another class may be one of NFS or of a CSI driver, whose user expects no history. */
-async function warnIfExpected({ api }: Guarded, { type, why }: NonNullable<Found["lack"]>): Promise<undefined> {
+async function warnIfExpected({ api }: WithHistory, { type, why }: NonNullable<Found["lack"]>): Promise<undefined> {
   const claims = await api.listOwn<PersistentVolumeClaim>("PersistentVolumeClaim");
   const isExpected = claims.some((claim) => keepsHistory(claim) || (type === "forbidden" && !isLocal(claim)));
   if (isExpected) warn(api.caller, `no point is taken, so a rollback cannot undo this change: ${why}`);
@@ -47,13 +46,12 @@ async function lackBehind(api: ProjectApi, { code, message }: FabricError): Prom
 }
 
 /** Resolves with the point's number, or with nothing if the caller gets no history. Rejects with `COMPOSE_REFUSED`. */
-export async function takePoint(guarded: Guarded, { reason, note: text }: Occasion): Promise<number | undefined> {
-  const { api, lack } = guarded;
+export async function takePoint(project: WithHistory, { reason, note: text }: Occasion): Promise<number | undefined> {
+  const { api, lack } = project;
   if (lack !== undefined && !(lack.type === "data" && (await mustHaveHistory(api))))
-    return warnIfExpected(guarded, lack);
-  await guarded.check();
+    return warnIfExpected(project, lack);
   const short = text.length > maxNoteLength ? `${text.slice(0, maxNoteLength - 1)}…` : text;
-  const timeoutMs = guarded.lack === undefined && guarded.isUnseen ? unseenMs : takeMs;
+  const timeoutMs = project.lack === undefined && project.isUnseen ? unseenMs : takeMs;
   try {
     const { point } = await ask(api, { action: "take", reason, note: short }, timeoutMs);
     note(api.caller, `history: took point ${point}`);
@@ -61,7 +59,7 @@ export async function takePoint(guarded: Guarded, { reason, note: text }: Occasi
   } catch (error) {
     if (api.caller.signal.aborted || !isFabricError(error)) throw error;
     const found = await lackBehind(api, error);
-    if (found !== undefined) return warnIfExpected(guarded, found);
+    if (found !== undefined) return warnIfExpected(project, found);
     throw refusal(`cannot take a point to go back to: ${error.message}. To go on without one, add --skip-snapshot`);
   }
 }

@@ -4,8 +4,7 @@ import { recordName } from "../../names.ts";
 import type { ProjectApi } from "../project-api.ts";
 import { stateOfService } from "../service-state.ts";
 import { isStopped, type Running, serviceOf } from "../workloads.ts";
-import type { ProjectHistory } from "./project-history.ts";
-import type { Guarded } from "./rollback-guard.ts";
+import type { ProjectHistory, WithHistory } from "./project-history.ts";
 
 /** An app may also be broken while its services are ready, so attempts that follow each other this closely count as one update. */
 const attemptsMs = 3_600_000;
@@ -37,7 +36,7 @@ function isInUse(record: ConfigMap, { points }: ProjectHistory, running: readonl
  * writes since that update. Resolves with the services of one that remains unfinished.
  */
 export async function settleUpdate(
-  { api, history }: Guarded,
+  { api, history }: WithHistory,
   record: ConfigMap | undefined,
   running: readonly Running[],
 ): Promise<readonly string[] | undefined> {

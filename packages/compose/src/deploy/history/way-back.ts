@@ -8,8 +8,7 @@ import type { Step } from "../up/plan.ts";
 import type { Survey } from "../up/survey.ts";
 import { serviceOf } from "../workloads.ts";
 import { occasionOf } from "./occasion.ts";
-import { backupsAdvice, findHistory } from "./project-history.ts";
-import type { Guarded } from "./rollback-guard.ts";
+import { backupsAdvice, findHistory, type WithHistory } from "./project-history.ts";
 import { type Occasion, takePoint } from "./take-point.ts";
 import { noteUnfinished, settleUpdate } from "./unfinished.ts";
 import { noteUnsavedChange } from "./unsaved-change.ts";
@@ -19,7 +18,7 @@ const changedBy = (steps: readonly Step[]): readonly string[] =>
 
 /** One `up`'s part in the history of its project. */
 export class WayBack {
-  readonly #guarded: Guarded;
+  readonly #project: WithHistory;
   readonly #found: Survey;
   readonly #options: DeployOptions;
   /** What earlier commands have left unfinished. */
@@ -29,19 +28,19 @@ export class WayBack {
   #isChanging = false;
   #point: number | undefined;
 
-  constructor(guarded: Guarded, found: Survey, options: DeployOptions) {
-    this.#guarded = guarded;
+  constructor(project: WithHistory, found: Survey, options: DeployOptions) {
+    this.#project = project;
     this.#found = found;
     this.#options = options;
   }
 
   /** After the pulls, and before the first change. Rejects with `COMPOSE_REFUSED`. */
   async beforeChange(steps: readonly Step[]): Promise<void> {
-    const { api, history } = this.#guarded;
+    const { api, history } = this.#project;
     if (this.#found.record === undefined) return;
     this.#occasion = await occasionOf(api, this.#found, steps, this.#earlier !== undefined, history);
     if (this.#occasion === undefined) return;
-    if (this.#options.skipsSnapshot !== true) this.#point = await takePoint(this.#guarded, this.#occasion);
+    if (this.#options.skipsSnapshot !== true) this.#point = await takePoint(this.#project, this.#occasion);
     if (this.#point === undefined) await noteUnsavedChange(api, history);
   }
 
@@ -60,30 +59,27 @@ export class WayBack {
 
   /** Runs the whole deployment. */
   async around<T>(deploy: () => Promise<T>): Promise<T> {
-    const { api, check } = this.#guarded;
-    this.#earlier = await settleUpdate(this.#guarded, this.#found.record, this.#found.running);
+    const { api } = this.#project;
+    this.#earlier = await settleUpdate(this.#project, this.#found.record, this.#found.running);
     this.#unfinished = this.#earlier;
     const outcome = await deploy().catch((error: unknown) => this.#fail(error));
-    // What has answered may be the services of a rollback.
-    await check();
     if (this.#unfinished?.every((service) => !this.#found.untouched.includes(service)))
       await noteUnfinished(api, undefined);
     return outcome;
   }
 
   async #noteBegun(steps: readonly Step[]): Promise<void> {
-    if (this.#guarded.history === undefined) return;
+    if (this.#project.history === undefined) return;
     this.#unfinished = [...(this.#unfinished ?? []), ...changedBy(steps)];
-    await noteUnfinished(this.#guarded.api, this.#unfinished);
+    await noteUnfinished(this.#project.api, this.#unfinished);
   }
 
   async #fail(cause: unknown): Promise<never> {
-    const { api, check } = this.#guarded;
+    const { api } = this.#project;
     const { signal } = api.caller;
-    if (!signal.aborted && isFabricError(cause, "COMPOSE_SERVICE_FAILED", "COMPOSE_TIMEOUT")) await check();
-    if (isFabricError(cause, "COMPOSE_REFUSED") && this.#isChanging && this.#guarded.history !== undefined)
+    if (isFabricError(cause, "COMPOSE_REFUSED") && this.#isChanging && this.#project.history !== undefined)
       await noteUnfinished(api, this.#earlier).catch(ignore("the refusal matters more"));
-    if (isFabricError(cause, "COMPOSE_REFUSED", "FACE_CONFLICT")) throw cause;
+    if (isFabricError(cause, "COMPOSE_REFUSED", "COMPOSE_BUSY", "COMPOSE_TAKEN_OVER", "FACE_CONFLICT")) throw cause;
     const advice = await this.#advice();
     if (advice !== undefined && signal.aborted) note(api.caller, advice);
     if (advice === undefined || signal.aborted || !isFabricError(cause)) throw cause;
@@ -93,7 +89,7 @@ export class WayBack {
   }
 
   async #advice(): Promise<string | undefined> {
-    const { api, history } = this.#guarded;
+    const { api, history } = this.#project;
     const own = this.#point;
     if (!this.#isChanging && this.#earlier === undefined) return undefined;
     if (history === undefined) return this.#found.claims.length > 0 ? backupsAdvice : undefined;

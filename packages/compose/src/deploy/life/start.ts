@@ -1,6 +1,7 @@
 import { followsAnnotation } from "../../names.ts";
 import { note } from "../caller.ts";
 import { checkFleetingData } from "../data/image-volumes.ts";
+import { operate } from "../lease/operate.ts";
 import { apiOf, type ProjectApi, type ProjectTarget } from "../project-api.ts";
 import { restartsWithAnnotation, type Step } from "../up/plan.ts";
 import { rollOut } from "../up/rollout.ts";
@@ -46,11 +47,14 @@ async function run(
  * Resolves once they run or have succeeded. Rejects with `COMPOSE_REFUSED`, `COMPOSE_SERVICE_FAILED` or `COMPOSE_TIMEOUT`.
  */
 export function startProject(target: ProjectTarget, options: LifeOptions = {}): Promise<void> {
-  return run(apiOf(target), options, (other, by) => dependsOn(by, other), startStep);
+  return operate(target, "compose start", (leased) =>
+    run(apiOf(leased), options, (other, by) => dependsOn(by, other), startStep),
+  );
 }
 
 /** As {@link startProject}, but it also replaces running containers, and takes along the services that restart with these. */
 export function restartProject(target: ProjectTarget, options: LifeOptions = {}): Promise<void> {
   const isDrawn = (other: Running, by: Running): boolean => follows(other, by) && isEnabled(other, options);
-  return run(apiOf(target), options, isDrawn, (live) => restartStep(live, options.graceSeconds));
+  const stepOf = (live: Running): Step => restartStep(live, options.graceSeconds);
+  return operate(target, "compose restart", (leased) => run(apiOf(leased), options, isDrawn, stepOf));
 }

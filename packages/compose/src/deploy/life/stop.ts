@@ -4,10 +4,10 @@ import { note } from "../caller.ts";
 import { checkFleetingData } from "../data/image-volumes.ts";
 import type { DownOptions } from "../down.ts";
 import { pointBeforeRemoval } from "../history/before-removal.ts";
-import { findHistory } from "../history/project-history.ts";
-import { guardAgainstRollback } from "../history/rollback-guard.ts";
+import { findHistory, withHistory } from "../history/project-history.ts";
 import { noteUnsavedChange } from "../history/unsaved-change.ts";
-import { apiOf, keyOf, type ProjectTarget } from "../project-api.ts";
+import { operate } from "../lease/operate.ts";
+import { apiOf, keyOf, type ProjectApi, type ProjectTarget } from "../project-api.ts";
 import { refusal } from "../refusal.ts";
 import { endInOrder, prune, stopServices } from "../removal.ts";
 import { hasCompleted } from "../service-state.ts";
@@ -29,9 +29,7 @@ function withPodsToEnd(running: Running): Running {
   return isJob(running.workload) ? { ...running, pods: running.pods.filter((pod) => !isPodFinished(pod)) } : running;
 }
 
-/** Stops services, each before its dependencies. They keep their data, addresses and settings, and stay stopped until they are started. */
-export async function stopProject(target: ProjectTarget, options: LifeOptions = {}): Promise<void> {
-  const api = apiOf(target);
+async function stop(api: ProjectApi, options: LifeOptions): Promise<void> {
   const { services = [], local, graceSeconds } = options;
   const all = await readServices(api, options);
   if (all.length === 0) {
@@ -54,13 +52,16 @@ export async function stopProject(target: ProjectTarget, options: LifeOptions = 
   await endInOrder(api, chosen.map(withPodsToEnd), { verb: "stopping", write: stopWorkload, graceSeconds });
 }
 
-/** Removes the named services and, as Compose does, those that depend on them. Their data stays. Resolves with their names. */
-export async function removeServices(
-  target: ProjectTarget,
+/** Stops services, each before its dependencies. They keep their data, addresses and settings, and stay stopped until they are started. */
+export function stopProject(target: ProjectTarget, options: LifeOptions = {}): Promise<void> {
+  return operate(target, "compose stop", (leased) => stop(apiOf(leased), options));
+}
+
+async function remove(
+  api: ProjectApi,
   options: LifeOptions & Pick<DownOptions, "skipsSnapshot">,
 ): Promise<readonly string[]> {
-  const guarded = await guardAgainstRollback(apiOf(target));
-  const { api } = guarded;
+  const project = await withHistory(api);
   const { services = [], graceSeconds, skipsSnapshot = false } = options;
   const all = await readProject(api, options);
   const named = all.filter((one) => hasAny(one, services));
@@ -71,8 +72,8 @@ export async function removeServices(
   );
   const chosen = closureOf(named, all, dependsOn);
   const names = chosen.flatMap(namesOf);
-  if (skipsSnapshot) await noteUnsavedChange(api, guarded.history);
-  else await pointBeforeRemoval(guarded, chosen, all);
+  if (skipsSnapshot) await noteUnsavedChange(api, project.history);
+  else await pointBeforeRemoval(project, chosen, all);
   await stopServices(api, chosen, graceSeconds);
   const last = api.uninterrupted();
   const published = await publishedBy(
@@ -84,4 +85,12 @@ export async function removeServices(
     keyOf(object) === `Service ${publishedName}` ? published !== undefined : !belongsTo(names, object),
   );
   return names;
+}
+
+/** Removes the named services and, as Compose does, those that depend on them. Their data stays. Resolves with their names. */
+export function removeServices(
+  target: ProjectTarget,
+  options: LifeOptions & Pick<DownOptions, "skipsSnapshot">,
+): Promise<readonly string[]> {
+  return operate(target, "compose down", (leased) => remove(apiOf(leased), options));
 }

@@ -10,6 +10,7 @@ import { note, warn, warningOnce } from "../caller.ts";
 import type { CommandStream } from "../client.ts";
 import { awaitCopies } from "../data/await-copies.ts";
 import { startHelper } from "../helper-pods.ts";
+import { operate } from "../lease/operate.ts";
 import type { ComposeProgram } from "../local/compose-program.ts";
 import { apiOf, type ProjectApi, type ProjectTarget } from "../project-api.ts";
 import { refusal } from "../refusal.ts";
@@ -102,16 +103,34 @@ async function remove(api: ProjectApi, name: string): Promise<void> {
   );
 }
 
-async function runIn(api: ProjectApi, surroundings: Surroundings, options: RunOptions): Promise<RunResult> {
+/** Sets up the surroundings, and starts the container. `onStart` gets its name, for its removal after a failure. */
+async function launch(
+  api: ProjectApi,
+  surroundings: Surroundings,
+  options: RunOptions,
+  onStart: (name: string) => void,
+): Promise<Pod> {
   const usual = `${surroundings.source.container.name}-run-${randomBytes(4).toString("hex")}`;
   const name = options.name === undefined ? usual : objectName(options.name, 63);
   await removeEndedOneOffs(api).catch(ignore("the next run or down removes them"));
   await check(api, surroundings.source, name, options);
   const objects = oneOffObjects(await surroundings.setUp(), name, options);
-  const pod = await start(api, name, objects).catch(async (error: unknown) => {
-    await remove(api, name);
+  onStart(name);
+  return start(api, name, objects);
+}
+
+/** `api` needs no lease, so the container is removed also if its `launching` was displaced. */
+async function runIn(
+  api: ProjectApi,
+  options: RunOptions,
+  launching: (onStart: (name: string) => void) => Promise<Pod>,
+): Promise<RunResult> {
+  let begun: string | undefined;
+  const pod = await launching((name) => void (begun = name)).catch(async (error: unknown) => {
+    if (begun !== undefined) await remove(api, begun);
     throw error;
   });
+  const { name } = pod.metadata;
   if (options.attach === undefined) return { name };
   const exitCode = await follow(api, pod, options).catch(async (error: unknown) => {
     if (!api.caller.signal.aborted) throw error;
@@ -140,7 +159,7 @@ async function tailOf(stream: CommandStream): Promise<string> {
 
 /** Runs a job that another depends on, and shows its output only if it fails. */
 async function runDependency(
-  api: ProjectApi,
+  { api, leased }: { readonly api: ProjectApi; readonly leased: ProjectApi },
   job: Surroundings,
   options: RunOptions,
   mustComplete: boolean,
@@ -149,14 +168,17 @@ async function runDependency(
   note(api.caller, `${service}: running`);
   let tail = "";
   const attach = async (stream: CommandStream): Promise<void> => void (tail = await tailOf(stream));
-  const { exitCode = 0 } = await runIn(api, job, { ...options, removes: true, ...(mustComplete && { attach }) });
+  const own = { ...options, removes: true, ...(mustComplete && { attach }) };
+  const untilDisplaced = api.withSignal(leased.caller.signal);
+  const { exitCode = 0 } = await runIn(untilDisplaced, own, (onStart) => launch(leased, job, own, onStart));
   if (exitCode === 0) return;
   for (const line of tail.split("\n").filter(Boolean)) note(api.caller, `${service} | ${line}`);
   throw failure(`the job ${service} exited with code ${exitCode}. To run without dependencies, add --no-deps`);
 }
 
 /**
- * Runs one new container of a service, at most once, whether or not the app is up. An interrupt stops and removes it.
+ * Runs one new container of a service, at most once, whether or not the app is up. An interrupt stops and removes it. It holds the
+ * project's lease until the container has started.
  *
  * Rejects with `COMPOSE_SERVICE_FAILED` if it cannot start or its end is not known, and as a deployment does.
  */
@@ -166,20 +188,26 @@ export async function runOneOff(
   project: ComposeProject,
   options: RunOptions,
 ): Promise<RunResult> {
-  const api = apiOf({ ...target, caller: warningOnce(target.caller) });
+  const quiet = { ...target, caller: warningOnce(target.caller) };
+  const api = apiOf(quiet);
   const { adopts, flags, pull } = options;
   const started = new Set<string>();
-  const afterJobs = async (own: RunOptions): Promise<Surroundings> => {
-    const surroundings = await surroundingsOf(api, program, project, own.service, own);
+  const afterJobs = async (leased: ProjectApi, own: RunOptions): Promise<Surroundings> => {
+    const surroundings = await surroundingsOf(leased, program, project, own.service, own);
     if (own.noDeps || surroundings.jobs.length === 0) return surroundings;
     for (const { name, mustComplete } of surroundings.jobs) {
       if (started.has(name)) continue;
       started.add(name);
       const ofJob = { service: name, adopts, flags, pull };
-      await runDependency(api, await afterJobs(ofJob), ofJob, mustComplete);
+      await runDependency({ api, leased }, await afterJobs(leased, ofJob), ofJob, mustComplete);
     }
     // They may have imported data and started services.
-    return surroundingsOf(api, program, project, own.service, own);
+    return surroundingsOf(leased, program, project, own.service, own);
   };
-  return runIn(api, await afterJobs(options), options);
+  return runIn(api, options, (onStart) =>
+    operate(quiet, "compose run", async (held) => {
+      const leased = apiOf(held);
+      return launch(leased, await afterJobs(leased, options), options, onStart);
+    }),
+  );
 }

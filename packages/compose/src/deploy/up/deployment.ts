@@ -4,8 +4,9 @@ import { awaitCopies } from "../data/await-copies.ts";
 import { unconverted } from "../data/claims.ts";
 import { checkFleetingData, type ImageVolumes } from "../data/image-volumes.ts";
 import { droppedCopies, restartOutdated, tidyFollowed } from "../followed/update.ts";
-import { guardAgainstRollback } from "../history/rollback-guard.ts";
+import { withHistory } from "../history/project-history.ts";
 import { WayBack } from "../history/way-back.ts";
+import { operate } from "../lease/operate.ts";
 import { startStep, withoutStarts } from "../life/steps.ts";
 import type { ComposeProgram } from "../local/compose-program.ts";
 import { apiOf, type ProjectApi, type ProjectTarget } from "../project-api.ts";
@@ -29,10 +30,7 @@ import { belongsTo } from "./untouched.ts";
 export interface DeploymentPlan {
   /** Pulls can add restarts, for tags that have moved, and volumes that only the images declare. */
   readonly changes: readonly Change[];
-  /**
-   * Pulls the images, imports the data, starts the services in their order, and waits until the app answers. Rejects with a code
-   * `COMPOSE_*`. It takes a point of the history first, and never goes back by itself. A new plan goes on from where this one has stopped.
-   */
+  /** Calls {@link deployProject}, which compares again, since another operation may have changed the project. */
   deploy(): Promise<DeployOutcome>;
 }
 
@@ -83,10 +81,10 @@ async function planWith(
   options: DeployOptions,
   known: ImageVolumes,
 ): Promise<DeploymentPlan> {
-  const guarded = await guardAgainstRollback(apiOf(target));
-  const { api } = guarded;
+  const api = apiOf(target);
+  const history = await withHistory(api);
   const found = await survey(api, program, project, options, known);
-  const wayBack = new WayBack(guarded, found, options);
+  const wayBack = new WayBack(history, found, options);
   const { translation, running } = found;
   const moves = await checkHosts(api, translation);
   const gaps = await gapsOfHosts(api, translation);
@@ -119,12 +117,29 @@ async function planWith(
   };
 }
 
+/**
+ * Pulls the images, imports the data, starts the services in their order, and waits until the app answers. Rejects with a code
+ * `COMPOSE_*`. It takes a point of the history first, and never goes back by itself. The next call goes on from where this one has stopped.
+ */
+export function deployProject(
+  target: ProjectTarget,
+  program: ComposeProgram,
+  project: ComposeProject,
+  options: DeployOptions = {},
+): Promise<DeployOutcome> {
+  return operate({ ...target, caller: warningOnce(target.caller) }, "compose up", async (leased) =>
+    (await planWith(leased, program, project, options, new Map())).deploy(),
+  );
+}
+
 /** Compares `project`, which `program` has read, with the cluster. Changes nothing. Rejects with `COMPOSE_REFUSED`. */
-export function planDeployment(
+export async function planDeployment(
   target: ProjectTarget,
   program: ComposeProgram,
   project: ComposeProject,
   options: DeployOptions = {},
 ): Promise<DeploymentPlan> {
-  return planWith({ ...target, caller: warningOnce(target.caller) }, program, project, options, new Map());
+  const own = { ...target, caller: warningOnce(target.caller) };
+  const { changes } = await planWith(own, program, project, options, new Map());
+  return { changes, deploy: () => deployProject(own, program, project, options) };
 }

@@ -1,0 +1,37 @@
+/** The operations that hold the project's lease from their first read to their end. Each also rejects as {@link operate} does. */
+import { unlessAborted } from "@revoada/fabric/util";
+import { copyIntoService as copyInto } from "../copy/copy.ts";
+import { takeDown as down } from "../down.ts";
+import { exportProject as exportData } from "../export/export.ts";
+import type { ProjectTarget } from "../project-api.ts";
+import { operate } from "./operate.ts";
+
+function leased<Rest extends readonly unknown[], T>(
+  what: string,
+  operation: (target: ProjectTarget, ...rest: Rest) => Promise<T>,
+): (target: ProjectTarget, ...rest: Rest) => Promise<T> {
+  return (target, ...rest) => operate(target, what, (own) => operation(own, ...rest));
+}
+
+/** Waits for the first bytes. They may come through a pipe from a `run`, which needs the lease before it prints anything. */
+async function onceBegun(input: AsyncIterable<Uint8Array>): Promise<AsyncIterable<Uint8Array>> {
+  const rest = input[Symbol.asyncIterator]();
+  const first = await rest.next();
+  return (async function* () {
+    if (first.done === true) return;
+    yield first.value;
+    yield* { [Symbol.asyncIterator]: () => rest };
+  })();
+}
+
+/** Stops and removes a project's services. Resolves with false if the cluster has nothing of it. */
+export const takeDown: typeof down = leased("compose down", down);
+
+/** Stops the services that run on the data, copies it, and starts them again, also after a failure. */
+export const exportProject: typeof exportData = leased("compose export", exportData);
+
+/** Copies a local path, or unpacks a tar archive, into a service. */
+export const copyIntoService: typeof copyInto = async (target, source, options) => {
+  const begun = typeof source === "string" ? source : await unlessAborted(onceBegun(source), target.caller.signal);
+  return operate(target, "compose cp", (own) => copyInto(own, begun, options));
+};
