@@ -38,12 +38,13 @@ export class ProjectLeases implements AsyncDisposable {
   /**
    * Finds the projects of an order, and takes nothing. Rejects with `COMPOSE_BUSY`.
    *
-   * The restore of a claim brings back no services, so it would leave an update half done. Only the others take over unasked.
+   * The restore of a claim brings back no services, so it would leave an update half done. For the others, consent to replace is consent to take over.
    */
   static async open(job: Job, order: RestoreOrder, isSavedProject = false): Promise<ProjectLeases> {
     const { host, signal } = job;
     const only = order.namespace ?? order.claim?.split("/")[0];
-    const takesOver = order.claim === undefined || order.takeOver === true;
+    const { claim, replace, dryRun, takeOver } = order;
+    const takesOver = takeOver === true || (claim === undefined && (replace === true || dryRun === true));
     const candidates = only ?? (await listObjects(host, "Namespace")).map(({ metadata }) => metadata.name);
     const namespaces: string[] = [];
     const warnings: string[] = [];
@@ -56,7 +57,7 @@ export class ProjectLeases implements AsyncDisposable {
       if (running !== undefined) warnings.push(`warning: this ends ${describeOperation(running)} of ${namespace}`);
     }
     // Also a restore that is refused for another reason names them. A dry run has them in its notes.
-    if (order.dryRun !== true) for (const warning of warnings) job.warn(warning);
+    if (dryRun !== true) for (const warning of warnings) job.warn(warning);
     return new ProjectLeases(job, namespaces, takesOver, warnings);
   }
 

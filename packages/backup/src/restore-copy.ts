@@ -5,6 +5,7 @@ import { sleepOrThrow } from "@revoada/fabric/util";
 import { uuidOf } from "@revoada/workload/controller";
 import { copyLabel, policyModeKey, workloadKeys } from "@revoada/workload/conventions";
 import { type Namespace, type Node, objectOf, timestamp, valueOf } from "@revoada/workload/objects";
+import { isProjectLease } from "@revoada/workload/unstable/operations";
 import { type Copy, copyOf } from "./core/copy/copy.ts";
 import { pinNote } from "./core/images.ts";
 import { volumePart, withoutVolumes } from "./core/manifest.ts";
@@ -55,9 +56,9 @@ async function earlierCopy({ objects }: BackupHost, name: string): Promise<Names
   const stored = await objects.get(namespaceRef(name));
   const namespace = stored && objectOf<Namespace>(stored);
   if (namespace?.metadata.labels?.[copyLabel] !== undefined) return namespace;
-  // Objects can be stored without their namespace.
-  const { items } = await objects.list({ namespace: name }, { limit: 1, count: false });
-  if (stored === undefined && items.length === 0) return undefined;
+  // Objects can be stored without their namespace. A restore whose node has died leaves its lease.
+  const { items } = await objects.list({ namespace: name }, { limit: 2, count: false });
+  if (stored === undefined && items.every((one) => isProjectLease(objectOf(one)))) return undefined;
   throw refusal(`the namespace ${name} exists, and is no copy. Choose another name`);
 }
 

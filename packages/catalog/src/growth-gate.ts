@@ -130,10 +130,11 @@ function putBytes(operations: CatalogTransaction["then"]): number {
   return bytes;
 }
 
-/** A request, such as the `UnitRequest` that stops a unit, is deleted once it is answered. */
+/** A request, such as the `UnitRequest` that stops a unit, is deleted once it is answered. So is the `Lease` under which a project is stopped. */
 function createsLastingKey(change: Change): boolean {
   if (change.type === "delete" || change.version > 1 || change.lease !== undefined) return false;
-  return findResourceRef(change.key)?.kind.endsWith("Request") !== true;
+  const { kind = "" } = findResourceRef(change.key) ?? {};
+  return !kind.endsWith("Request") && kind !== "Lease";
 }
 
 function writerOf(transaction: CatalogTransaction): Writer {

@@ -62,13 +62,13 @@ describe("on full disks", () => {
     expect(await write(put("key", large))).toBe("done");
   });
 
-  test("jobs and units can be stopped, though that adds keys", async () => {
+  test("jobs, units and Compose projects can be stopped, though that adds keys", async () => {
     const { room, write } = setUp();
     await write(put("job", large));
     room.level = "full";
     expect(await write(put("job", large), put("version", large))).toBe("done");
-    const key = resourceKey({ kind: "UnitRequest", name: "one" });
-    expect(await write({ type: "put", key, value: text("stop") })).toBe("done");
+    for (const kind of ["UnitRequest", "Lease"])
+      expect(await write({ type: "put", key: resourceKey({ kind, name: "one" }), value: text("stop") })).toBe("done");
   });
 
   test("deleted values are freed, however young", async () => {

@@ -1,6 +1,6 @@
 /** Ties a request to the lease of its project, so that one that was displaced or given up can no longer commit. */
 import { FabricError, type Revision } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore, unlessCode } from "@revoada/fabric/unstable/failures";
 import { sleep, sleepOrThrow } from "@revoada/fabric/util";
 import { objectOf, refOf } from "@revoada/workload/objects";
 import type { HistoryRequest } from "@revoada/workload/unstable/history";
@@ -15,6 +15,7 @@ import {
   operationOf,
   type ProjectLease,
   projectLeaseRef,
+  runningOperation,
   takeLease,
 } from "@revoada/workload/unstable/operations";
 import type { Job } from "./project.ts";
@@ -35,12 +36,26 @@ export function operationIdOf(request: HistoryRequest): string | undefined {
   return isUnattended(request) ? request.metadata.uid : commandOf(request);
 }
 
-/** Takes the project over for an unattended rollback. It is called only before that begins, so a displaced one does not return. */
-export async function takeLeaseFor({ host, namespace }: Job, request: HistoryRequest): Promise<void> {
-  if (!isUnattended(request)) return;
+/**
+ * Takes the lease for an unattended rollback. Resolves with the reason if another operation has it: nobody was asked about ending that.
+ * It is called only before the rollback begins, so a displaced one does not return.
+ */
+export async function takeLeaseFor(
+  { host, namespace }: Job,
+  request: HistoryRequest,
+): Promise<FabricError | undefined> {
+  if (!isUnattended(request)) return undefined;
   const { name, uid = "" } = request.metadata;
   const own = { id: uid, what: `the HistoryRequest ${name}`, who: request.spec.user?.name ?? "an operator" };
-  await takeLease(catalogLeases(host, namespace), own, { takesOver: true, signal: host.signal });
+  const { signal } = host;
+  const leases = catalogLeases(host, namespace);
+  if ((await takeLease(leases, own, { signal }).catch(unlessCode("COMPOSE_BUSY"))) !== undefined) return undefined;
+  const running = await runningOperation(leases, signal);
+  const other = running === undefined ? "another command" : describeOperation(running);
+  return new FabricError(
+    "COMPOSE_BUSY",
+    `${other} is working on the project. To end it, run: revoada compose rollback`,
+  );
 }
 
 /** Watches the lease under which one request runs. The disposal releases one that the leader holds, unless the next leader needs it. */

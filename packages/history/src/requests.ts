@@ -151,6 +151,17 @@ async function listRequests({ host, namespace }: Job): Promise<readonly HistoryR
   return validObjects(stored.toSorted((one, other) => one.createRevision - other.createRevision));
 }
 
+async function begin(job: Job, request: HistoryRequest): Promise<void> {
+  const { host, store } = job;
+  const { uid = "" } = request.metadata;
+  const isDue = uid !== "" && request.status === undefined && ageMsOf(job, request) <= beginMs;
+  const refusal = isDue
+    ? await takeLeaseFor(job, request)
+    : expired(`the cluster has not begun it within ${beginMs / 1000} s`);
+  if (refusal === undefined) await store.set("journal", { request: uid, beganMs: host.clock.wallMs(), staged: [] });
+  else await new StatusWriter(host, request).finish({ phase: "Failed", code: refusal.code, message: refusal.message });
+}
+
 /** Does the next thing that is due in a namespace. Resolves with the delay until another is, if any. */
 export async function reconcile(job: Job, revisionAt: RevisionAt): Promise<number | undefined> {
   const { host, store } = job;
@@ -166,14 +177,7 @@ export async function reconcile(job: Job, revisionAt: RevisionAt): Promise<numbe
   await syncPoints(job, revisionAt, true);
   const [next] = open;
   if (next !== undefined) {
-    const { uid } = next.metadata;
-    if (uid !== undefined && next.status === undefined && ageMsOf(job, next) <= beginMs) {
-      await takeLeaseFor(job, next);
-      await store.set("journal", { request: uid, beganMs: host.clock.wallMs(), staged: [] });
-    } else {
-      const { code, message } = expired(`the cluster has not begun it within ${beginMs / 1000} s`);
-      await new StatusWriter(host, next).finish({ phase: "Failed", code, message });
-    }
+    await begin(job, next);
     return 0;
   }
   const due = requests.filter((one) => ageMsOf(job, one) >= keptMs);

@@ -11,7 +11,7 @@ import {
 } from "@revoada/workload/objects";
 import { guardOf, withGuard } from "@revoada/workload/unstable/guards";
 import type { HistoryRequest } from "@revoada/workload/unstable/history";
-import { leaseOf } from "@revoada/workload/unstable/operations";
+import { holdProject, leaseOf } from "@revoada/workload/unstable/operations";
 import { expect, test } from "vitest";
 import { claim } from "./fake-pool.ts";
 import { ingress, job, namespace, own, record, secret, service } from "./project.ts";
@@ -151,6 +151,18 @@ test.for(["lost", "deleted"])(
     expect([await stateOf(world), await world.names("Lease")]).toEqual([wholeBefore, []]);
   },
 );
+
+test("a request without a lease names the command that has one, and does not end it", async () => {
+  const world = await afterBadUpdate();
+  const { signal } = new AbortController();
+  await using up = await holdProject(world, namespace, { what: "compose up", who: "anna" }, { signal });
+  const status = await world.rollBack(1);
+  expect(status).toMatchObject({
+    code: "COMPOSE_BUSY",
+    message: expect.stringContaining("compose up (started by anna"),
+  });
+  expect([up.signal.aborted, await stateOf(world)]).toEqual([false, wholeBefore]);
+});
 
 test("a database stops after its clients, and no pod runs at the commit", async () => {
   const world = await afterBadUpdate();

@@ -10,7 +10,7 @@ const unexpected = (): never => {
 function script(hasInput: boolean): AgentStream {
   const ended = Promise.withResolvers<void>();
   return {
-    send: async ({ bytes }) => void (bytes.length === 0 && ended.resolve()),
+    send: async ({ bytes }) => (bytes.length === 0 ? ended.resolve() : undefined),
     async *receive(): AsyncGenerator<AgentFrame> {
       yield { channel: "stdout", bytes: Buffer.from("directory\n/tmp") };
       if (hasInput) await ended.promise;

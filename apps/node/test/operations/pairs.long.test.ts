@@ -3,7 +3,7 @@ import type { ClusterClient } from "@revoada/compose/deploy";
 import { KeyedMutex } from "@revoada/fabric/util";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { temporaryDirectory } from "../helpers.ts";
-import { call, Gate, type Operation, operations, Project, type Stage, startStage } from "./stage.ts";
+import { Gate, type Operation, operations, Project, request, type Stage, startStage } from "./stage.ts";
 
 vi.setConfig({ testTimeout: 240_000, hookTimeout: 120_000, maxConcurrency: 24 });
 
@@ -121,7 +121,7 @@ describe("the operations of a project", { concurrent: true }, () => {
       expect(written, "two holders").toEqual(expect.arrayContaining([...(await project.fingerprint())]));
       expect(await project.state(), "two holders").toBe(outcomeOf(second, found));
     });
-    await call(stage.admin, `/api/v1/namespaces/${project.name}`, { method: "DELETE" });
+    await request(stage.admin, `/api/v1/namespaces/${project.name}`, { method: "DELETE" });
   });
 
   test.for([
@@ -148,7 +148,7 @@ describe("the operations of a project", { concurrent: true }, () => {
       await project.run("down", { said });
       expect(said.join()).not.toMatch(/waiting for compose|took over/);
       const path = `/apis/history.revoada.dev/v1/namespaces/${project.name}/apphistories/${project.name}`;
-      const { status } = await call<{ status: { lastRollback?: unknown } }>(stage.admin, path);
+      const { status } = await request<{ status: { lastRollback?: unknown } }>(stage.admin, path);
       expect([status.lastRollback, await project.state()]).toEqual([undefined, ""]);
     },
   );
@@ -204,9 +204,9 @@ describe("the operations of a project", { concurrent: true }, () => {
     const { anna } = stage;
     const leases = "/apis/coordination.k8s.io/v1/namespaces/stream/leases";
     const body = { metadata: { name: "revoada-compose" }, spec: { holderIdentity: "mine" } };
-    await call(anna, leases, { method: "POST", body });
+    await request(anna, leases, { method: "POST", body });
     const pods = `/api/v1/namespaces/${project.name}/pods`;
-    const { items } = await call<{ items: { metadata: { name: string } }[] }>(anna, pods);
+    const { items } = await request<{ items: { metadata: { name: string } }[] }>(anna, pods);
     const exec = (composeOperation: string) =>
       anna.exec(
         `${pods}/${items[0]?.metadata.name}`,
@@ -216,7 +216,7 @@ describe("the operations of a project", { concurrent: true }, () => {
     await expect(exec("stream")).rejects.toThrow("expected NAMESPACE/ID");
     await expect(exec("stream/other")).rejects.toMatchObject({ code: "FACE_CONFLICT" });
     using stream = await exec("stream/mine");
-    await call(anna, `${leases}/revoada-compose`, { method: "DELETE" });
+    await request(anna, `${leases}/revoada-compose`, { method: "DELETE" });
     const frames = await Array.fromAsync(stream.receive()).catch(() => []);
     expect(frames.map(({ channel }) => channel)).not.toContain("exit");
   });

@@ -114,7 +114,7 @@ export interface Stage extends AsyncDisposable {
   readonly pullGates: Map<string, Gate>;
 }
 
-export function call<T>(client: ClusterClient, path: string, more: Omit<ApiCall, "signal"> = {}): Promise<T> {
+export function request<T>(client: ClusterClient, path: string, more: Omit<ApiCall, "signal"> = {}): Promise<T> {
   return client.call<T>(path, { ...more, signal: new AbortController().signal });
 }
 
@@ -157,11 +157,11 @@ export class Project {
   async create(version = 1): Promise<void> {
     const { admin } = this.#stage;
     const { name } = this;
-    await call(admin, "/api/v1/namespaces", { method: "POST", body: { metadata: { name } } });
+    await request(admin, "/api/v1/namespaces", { method: "POST", body: { metadata: { name } } });
     const apiGroup = "rbac.authorization.k8s.io";
     const roleRef = { apiGroup, kind: "ClusterRole", name: "edit" };
     const body = { metadata: { name }, roleRef, subjects: [{ apiGroup, kind: "User", name: "anna" }] };
-    await call(admin, `/apis/${apiGroup}/v1/namespaces/${name}/rolebindings`, { method: "POST", body });
+    await request(admin, `/apis/${apiGroup}/v1/namespaces/${name}/rolebindings`, { method: "POST", body });
     await this.run("up", { version, client: admin });
   }
 
@@ -178,7 +178,7 @@ export class Project {
         environment: { USER: "anna" },
         workingDirectory: this.#directory,
         signal,
-        report: (event) => void ("text" in event && said.push(event.text)),
+        report: (event) => void said.push("text" in event ? event.text : ""),
       },
     };
     const { program, project } = this.#files(version);
@@ -228,7 +228,7 @@ export class Project {
   }
 
   async #list<T extends KubernetesObject>(group: string, plural: string): Promise<readonly T[]> {
-    return (await call<{ items: T[] }>(this.#stage.admin, `${group}/namespaces/${this.name}/${plural}`)).items;
+    return (await request<{ items: T[] }>(this.#stage.admin, `${group}/namespaces/${this.name}/${plural}`)).items;
   }
 
   #files(version: number): { readonly program: ComposeProgram; readonly project: ComposeProject } {

@@ -198,7 +198,7 @@ export interface RestoreOrder extends BackupOrder {
   readonly classes?: Readonly<Record<string, string>> | undefined;
   /** Allows replacing a claim's data, or the resources of a namespace or a cluster that is in use. */
   readonly replace?: boolean | undefined;
-  /** With `claim`: ends the operation that works on its Compose project. Other restores always do. */
+  /** Ends the operations that work on the Compose projects that it restores. Without `claim`, so does `replace`. */
   readonly takeOver?: boolean | undefined;
   readonly dryRun?: boolean | undefined;
 }

@@ -129,6 +129,8 @@ export async function holdProject(
       turn.signal.throwIfAborted();
       return { ref: projectLeaseRef(namespace), revision: revisionOf(present) };
     },
-    [Symbol.asyncDispose]: async () => void (await held.release()),
+    async [Symbol.asyncDispose]() {
+      await held.release();
+    },
   };
 }

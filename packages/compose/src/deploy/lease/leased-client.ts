@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import type { IncomingMessage } from "node:http";
-import { hostname } from "node:os";
+import { hostname, userInfo } from "node:os";
 import { FabricError, isFabricError } from "@revoada/fabric";
 import { ignore, unlessCode } from "@revoada/fabric/unstable/failures";
 import { whenAborted } from "@revoada/fabric/util";
@@ -12,12 +12,22 @@ import {
   takeLease,
   type Turn,
 } from "@revoada/workload/unstable/operations";
+import type { Caller } from "../caller.ts";
 import type { ApiCall, ClusterClient, CommandStream, RemoteCommand } from "../client.ts";
 import type { ProjectApi } from "../project-api.ts";
 import { apiLeases } from "./api-leases.ts";
 
 /** The objects with random names that an operation makes for its own use. */
 const helperName = /^(revoada-[a-z]+|take|rollback)-[\da-f]{10}$/;
+
+function loginOf({ environment: { SUDO_USER, USER } }: Caller): string {
+  try {
+    return SUDO_USER || USER || userInfo().username;
+  } catch {
+    // The user of a container may have no name.
+    return String(process.getuid?.());
+  }
+}
 
 /** A client whose writes and commands take effect only while its operation has the project's lease. The API checks that in each commit. */
 export class LeasedClient implements ClusterClient {
@@ -52,8 +62,7 @@ export class LeasedClient implements ClusterClient {
    * A project without a namespace has no place for a lease. It is then taken before the first write into the new namespace.
    */
   async take(): Promise<Operation | undefined> {
-    const { USER, LOGNAME, SUDO_USER } = this.#api.caller.environment;
-    const who = `${SUDO_USER || USER || LOGNAME || `uid ${process.getuid?.()}`}@${hostname()}`;
+    const who = `${loginOf(this.#api.caller)}@${hostname()}`;
     const taken = await takeLease(this.#store, { id: this.id, what: this.#what, who }, this.#turn).catch(
       unlessCode("FACE_RESOURCE_NOT_FOUND"),
     );
@@ -75,7 +84,8 @@ export class LeasedClient implements ClusterClient {
     const isCleanup = method === "DELETE" && this.#helpers.has(path);
     if (method === undefined || query?.["dryRun"] !== undefined || isCleanup) return client.call(path, call);
     const isNamespace = path === this.#api.pathOf("Namespace", namespace);
-    if (this.#held === undefined && !isNamespace) this.#lateTaking ??= this.#takeLate();
+    const createsNamespace = isNamespace && method !== "DELETE";
+    if (this.#held === undefined && !createsNamespace) this.#lateTaking ??= this.#takeLate();
     await this.#lateTaking;
     this.#noteHelper(path, call);
     const answer = await this.#fenced(signal, (fence) =>
