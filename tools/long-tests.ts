@@ -58,6 +58,7 @@ export const leftToFullRun: readonly string[] = [
     "workloads",
   ),
   ...daemons("compose-history", "compose-transfer"),
+  "apps/node/test/operations/pairs.long.test.ts",
   ...daemons("new-router"),
   ...daemons("debian-upgrade", "system-docker"),
   ...daemons("architectures", "beside-docker", "compose-upgrade", "peer-images"),

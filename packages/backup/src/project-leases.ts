@@ -36,13 +36,18 @@ export class ProjectLeases implements AsyncDisposable {
   }
 
   /**
-   * Finds the projects of an order, and takes nothing. Rejects with `COMPOSE_BUSY`.
+   * Finds the projects of an order, or those `among` some namespaces, and takes nothing. Rejects with `COMPOSE_BUSY`.
    *
    * The restore of a claim brings back no services, so it would leave an update half done. For the others, consent to replace is consent to take over.
    */
-  static async open(job: Job, order: RestoreOrder, isSavedProject = false): Promise<ProjectLeases> {
+  static async open(
+    job: Job,
+    order: RestoreOrder,
+    isSavedProject = false,
+    among?: readonly string[],
+  ): Promise<ProjectLeases> {
     const { host, signal } = job;
-    const only = order.namespace ?? order.claim?.split("/")[0];
+    const only = among ?? order.namespace ?? order.claim?.split("/")[0];
     const { claim, replace, dryRun, takeOver } = order;
     const takesOver = takeOver === true || (claim === undefined && (replace === true || dryRun === true));
     const candidates = only ?? (await listObjects(host, "Namespace")).map(({ metadata }) => metadata.name);

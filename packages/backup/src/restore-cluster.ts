@@ -165,11 +165,7 @@ async function stageVolumes(
   }
 }
 
-export async function restoreCluster(
-  job: Job,
-  order: RestoreOrder,
-  takeLock: TakeLock,
-): Promise<BackupReport> {
+export async function restoreCluster(job: Job, order: RestoreOrder, takeLock: TakeLock): Promise<BackupReport> {
   const { host, signal } = job;
   const backup = await openBackup(job, order.id);
   const manifest = withoutVolumes(backup.manifest, order.skip);

@@ -53,7 +53,7 @@ export async function rollback(invocation: Invocation): Promise<void> {
     if (plan.isNew) await ask(invocation, target, plan);
     const { isUp, ports, urls } = await plan.run().catch((error: unknown) => {
       if (!io.signal.aborted) throw error;
-      note(io, "interrupted. The cluster finishes a rollback that has begun; to wait for it, repeat this command");
+      note(io, "interrupted. To finish, repeat this command");
       throw io.signal.reason;
     });
     const { to, changedSince = [] } = plan;

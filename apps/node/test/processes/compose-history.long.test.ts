@@ -85,7 +85,7 @@ describe.skipIf(obstacle !== undefined || lacksPools)("the history of a Compose 
     const killed = start(`exec env ${anna} rollback --yes & echo $! >pid; wait`);
     await eventually(() => expect(killed.output).toContain("rollback: "));
     await sh("kill -9 $(cat pid)");
-    expect(await sh(`${anna} rollback`)).toMatch(/already (under way|done)[^]*is back as of/);
+    expect(await sh(`${anna} rollback --yes`)).toMatch(/(took over from|already done)[^]*is back as of/);
     expect(await sh(`${anna} ps -a --services; ${anna} exec -T web cat /data/schema`)).toBe("web\nold\n");
     expect(await sh(`${anna} -p shop history`, 1)).toContain("KUBERNETES_FORBIDDEN");
 
@@ -93,6 +93,38 @@ describe.skipIf(obstacle !== undefined || lacksPools)("the history of a Compose 
     expect(await sh(`${anna} up`)).toContain("is imported again");
     expect(await sh(`${anna} exec -T web cat /data/schema /more/file`)).toBe("new\nlocal\n");
     await sh(`${anna} down -vy`);
+  });
+
+  test("lets the commands for its claim name an up that waits, and end it only when they are told to", async () => {
+    const { sh, start, write } = project("stuck");
+    const version = (check: string): void => {
+      const db = server(":", {
+        volumes: ["rows:/data"],
+        healthcheck: { test: check, interval: "1s", start_period: "5m" },
+      });
+      const waits = { db: { condition: "service_healthy" } };
+      write(
+        { db, web: server(`${check} || echo ruined >/data/note`, { volumes: ["rows:/data"], depends_on: waits }) },
+        top,
+      );
+    };
+    version("true");
+    await sh("revoada compose up --history --size 32Mi; revoada compose exec -T web sh -c 'echo kept >/data/note'");
+    version("test -e /data/healthy");
+    const up = start("revoada compose up");
+    await eventually(() => expect(up.output).toContain("waiting for db"));
+    const rollback = "revoada volume rollback stuck/data --yes --no-wait";
+    for (const command of [
+      rollback,
+      "revoada volume convert stuck/data --class compose-history",
+      "revoada compose stop",
+    ])
+      expect(await sh(command, 6)).toMatch(/compose up \(started by \S+@\S+ at .*--take-over/);
+    expect(await sh(`${rollback} --take-over`)).toContain("this ends compose up");
+    expect([await up.code, up.output]).toEqual([6, expect.stringContaining("has taken over the project stuck")]);
+    await sh("revoada compose rollback --yes");
+    expect(await sh("revoada compose exec -T web cat /data/note; k get leases -o name")).toBe("kept\n");
+    await sh("revoada compose down -vy");
   });
 
   test("shows a file as it was, also while the app is down, and never the live one instead", async () => {

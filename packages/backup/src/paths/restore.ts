@@ -18,6 +18,7 @@ import type { Job } from "../job.ts";
 import type { Lock } from "../lock.ts";
 import { listObjects } from "../objects.ts";
 import { openBackup, type OpenedBackup } from "../opened-backup.ts";
+import { ProjectLeases, type TakeLock } from "../project-leases.ts";
 import { chooseNodes } from "../placement.ts";
 import { sweep, sweptOnFailure } from "../staging.ts";
 import { readBackupState } from "../store.ts";
@@ -171,7 +172,7 @@ export class PathRestore {
 }
 
 /** Replaces the files of the one path that `order.claim` names, and restarts the pods that have it. */
-export async function restorePath(job: Job, given: RestoreOrder, takeLock: () => Promise<Lock>): Promise<BackupReport> {
+export async function restorePath(job: Job, given: RestoreOrder, takeLock: TakeLock): Promise<BackupReport> {
   const { host } = job;
   const claim = normalName(given.claim ?? "");
   const order = { ...given, claim };
@@ -185,11 +186,14 @@ export async function restorePath(job: Job, given: RestoreOrder, takeLock: () =>
   if (nodes.get(node) !== node && order.nodes?.[node] === undefined)
     throw refusal(`node ${node} is down or gone. To put ${claim} on another, give --node ${node}=NODE`);
   const paths = await PathRestore.plan(job, backup, order, nodes);
+  const writers = [...new Set(paths.entries.flatMap(({ namespaces }) => namespaces))];
+  await using leases = await ProjectLeases.open(job, order, false, writers);
   if (order.dryRun !== true) {
-    const lock = await takeLock();
+    const lock = await leases.take(takeLock);
     await sweep(job, lock);
     await sweptOnFailure(job, lock, async () => {
       await paths.stage();
+      await leases.conditions();
       await paths.swap(lock);
     });
     await paths.restartHolders(lock);
@@ -198,5 +202,5 @@ export async function restorePath(job: Job, given: RestoreOrder, takeLock: () =>
   }
   const only = { ...manifest, paths: paths.entries, volumes: [], blobs: [], lostBlobs: [], omitted: [] };
   const bytes = totalBytes(paths.entries.map(volumePart));
-  return reportOf({ ...summary, bytes }, only, [...backup.notes, ...paths.notes]);
+  return reportOf({ ...summary, bytes }, only, [...leases.warnings, ...backup.notes, ...paths.notes]);
 }

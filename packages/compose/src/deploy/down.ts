@@ -5,7 +5,7 @@ import { listSweepers } from "./deleted/deletions.ts";
 import { isHelper, removeOldHelpers } from "./helper-pods.ts";
 import { isCopy } from "./identity/copies.ts";
 import { pointBeforeDown } from "./history/before-removal.ts";
-import { guardAgainstRollback } from "./history/rollback-guard.ts";
+import { withHistory } from "./history/project-history.ts";
 import { noteUnsavedChange } from "./history/unsaved-change.ts";
 import { checkDirectory } from "./identity/own-directory.ts";
 import { loginLabel } from "./local/logins.ts";
@@ -74,7 +74,7 @@ export async function takeDown(
   target: ProjectTarget,
   { local, confirmDeletion, graceSeconds, skipsSnapshot = false }: DownOptions = {},
 ): Promise<boolean> {
-  const guarded = await guardAgainstRollback(apiOf(target));
+  const guarded = await withHistory(apiOf(target));
   const { api } = guarded;
   if (local !== undefined && confirmDeletion !== undefined) await checkDirectory(target, local, { deletesData: true });
   const claims = await api.listOwn("PersistentVolumeClaim");

@@ -2,7 +2,7 @@
 import { controllerOf, durationMs, type KubernetesObject, type Pod } from "@revoada/workload/objects";
 import { stateIfLost } from "@revoada/workload/unstable/programs";
 import { pulledName, recordName } from "../names.ts";
-import { note, Progress } from "./caller.ts";
+import { note, Progress, warn } from "./caller.ts";
 import { importMarkName } from "./data/unfinished-import.ts";
 import { keyOf, type ProjectApi } from "./project-api.ts";
 import { keepAnnotations } from "./reach/access-objects.ts";
@@ -17,6 +17,7 @@ export function isRecordObject(object: KubernetesObject): boolean {
   return keyOf(object) === `ConfigMap ${recordName}`;
 }
 
+/** Waits until the pods are gone. One that stays on a lost node ends when that returns, and gets a warning instead. */
 export async function awaitStopped(api: ProjectApi, pods: readonly Pod[], graceSeconds?: number): Promise<void> {
   const progress = new Progress(api.caller);
   for (const pod of pods) {
@@ -25,8 +26,10 @@ export async function awaitStopped(api: ProjectApi, pods: readonly Pod[], graceS
     const isGone = async (): Promise<boolean> => {
       const present = await api.get<Pod>("Pod", pod.metadata.name);
       const lost = present && stateIfLost(present);
-      if (lost !== undefined) progress.show(serviceOf(pod), lost.text);
-      return present === undefined;
+      const stays = lost?.phase === "blocked";
+      if (stays) warn(api.caller, `${serviceOf(pod)} stops once node ${nodeName} is back: ${lost.text}`);
+      else if (lost !== undefined) progress.show(serviceOf(pod), lost.text);
+      return present === undefined || stays;
     };
     await api.waitFor(what, stopMs + durationMs(graceSeconds ?? terminationGracePeriodSeconds), isGone);
   }

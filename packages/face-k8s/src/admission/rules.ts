@@ -17,6 +17,7 @@ import { claimExpansionRule } from "./claim-expansion.ts";
 import { defaultClassRule, limitRangeRule, podDefaultsRule } from "./pods.ts";
 import { podSecurityRule, securityLevelRule } from "./pod-security.ts";
 import { AdmissionPolicies } from "./policies.ts";
+import { projectLeaseRule } from "./project-leases.ts";
 import { roleGrantRule } from "./role-grants.ts";
 import { historyRequestRule } from "./history-requests.ts";
 import { signingRequestRule } from "./signing-requests.ts";
@@ -137,6 +138,7 @@ export function clusterAdmission(
     roleGrantRule(authorizer),
     signingRequestRule(authorizer),
     historyRequestRule(),
+    projectLeaseRule(() => cluster.store.clock.wallMs()),
     ...dynamicPlugins(cluster, { random, logger }),
     // Again, for containers that were injected above.
     podDefaultsRule(cluster),

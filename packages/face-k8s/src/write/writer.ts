@@ -21,6 +21,7 @@ import { changeErrors, objectErrors, warningsOf } from "../validate/rules.ts";
 import { ConflictRetries, type IsCurrent, maxAttempts } from "./conflict-retries.ts";
 import { completed, normalized, sameButTimes, schemaErrors, track, withDefaults } from "./kind-schemas.ts";
 import { attemptOf, metered } from "./metered.ts";
+import { fencedWrite } from "./project-fence.ts";
 import { randomName, randomUid } from "./random-names.ts";
 import { type Commit, commitWithShared } from "./shared-state.ts";
 import { isStatus, restrictToSubresource } from "./subresources.ts";
@@ -348,7 +349,7 @@ export class Writer {
 
   /** Commits an object together with its companions, quota charges and node ports. */
   async #commit(target: WriteTarget, write: StoreWrite, previous?: KubeObject): Promise<Revision | undefined> {
-    const { kind, signal } = target;
+    const { kind } = target;
     const stored =
       kind.custom && write.object
         ? { ...write, object: await this.#store.convert(kind, write.object, kind.custom.storageVersion) }
@@ -364,9 +365,9 @@ export class Writer {
       previous === undefined
         ? commitWithShared(
             (freshness) => this.#admission.preconditions(target, freshness),
-            (preconditions) => this.#store.write(writes, signal, preconditions),
+            (preconditions) => fencedWrite(this.#store, target, writes, preconditions),
           )
-        : this.#store.write(writes, signal);
+        : fencedWrite(this.#store, target, writes);
     return this.#quotas.charge(target, write.object, previous, (quotas) =>
       this.#nodePorts.reserve(target, write.object, previous, (ports) =>
         commit([stored, ...companions, ...quotas, ...ports]),

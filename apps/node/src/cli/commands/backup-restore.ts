@@ -10,6 +10,7 @@ import { checkApps, exitCodeAfter, renderOutcome, waitFlags, waitTimeoutOf } fro
 import { showCopy } from "../restored-copy.ts";
 import { pathFlag, pathOf } from "./backup-path.ts";
 import { clientFlags, defaultNamespace, namespaceFlag, show } from "./common.ts";
+import { takeOverFlag, takeOverOf } from "./take-over-flag.ts";
 
 type Scope = Pick<RestoreOrder, "claim" | "namespace">;
 
@@ -84,6 +85,7 @@ export const restoreCommand: CommandSpec = {
     { name: "allow-unsound", summary: "start pods also on files that were copied without a freeze" },
     { name: "allow-missing-images", summary: "go on although a node cannot get an image; its pods then wait" },
     { name: "dry-run", summary: "show what would go where" },
+    takeOverFlag,
     ...waitFlags,
     ...repositoryFlags,
     ...clientFlags,
@@ -118,6 +120,7 @@ export const restoreCommand: CommandSpec = {
       replace: invocation.has("replace"),
       allowMissingImages: invocation.has("allow-missing-images") || undefined,
       allowUnsound: invocation.has("allow-unsound") || undefined,
+      ...takeOverOf(invocation),
     });
     if (report.copy !== undefined) return showCopy(invocation, report, timeoutMs);
     const isPart = (scope.claim ?? scope.namespace) !== undefined;

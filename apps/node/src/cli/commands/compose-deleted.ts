@@ -3,12 +3,13 @@ import type { CommandSpec } from "../command.ts";
 import { yesFlag } from "../losses.ts";
 import { leadingFlags } from "./compose-flags.ts";
 import { otherFlags } from "./compose-refusals.ts";
+import { takeOverFlag } from "./take-over-flag.ts";
 
 const common = {
   arguments: [{ name: "ID", required: false }],
   leadingFlags,
   refusedFlags: otherFlags,
-  flags: [yesFlag, ...leadingFlags],
+  flags: [yesFlag, takeOverFlag, ...leadingFlags],
 };
 
 export const composeDeletedCommands: readonly CommandSpec[] = [

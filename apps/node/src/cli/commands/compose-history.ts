@@ -4,6 +4,7 @@ import { yesFlag } from "../losses.ts";
 import { outputFlag } from "../output.ts";
 import { atFlag, formatFlag, leadingFlags, skipHostCheckFlag } from "./compose-flags.ts";
 import { otherFlags } from "./compose-refusals.ts";
+import { takeOverFlag } from "./take-over-flag.ts";
 
 const { "--dry-run": _dryRun, ...otherFlagsOfRollback } = otherFlags;
 
@@ -23,7 +24,7 @@ export const composeHistoryCommands: readonly CommandSpec[] = [
     summary: "bring back the files, images, services and settings of one point",
     details: [
       "Says what changes and which writes it sets aside, asks, and waits until the app answers. It can be undone.",
-      "The cluster finishes a rollback also if this command dies. Repeated, the command only waits.",
+      "It ends a command that is working on the project. If it is interrupted, repeat it: it goes back only once.",
     ],
     leadingFlags,
     refusedFlags: otherFlagsOfRollback,
@@ -43,6 +44,7 @@ export const composeHistoryCommands: readonly CommandSpec[] = [
         summary: "how long the rollback may take, then the services to start, and then to answer (default: 10m)",
       },
       skipHostCheckFlag,
+      takeOverFlag,
       ...leadingFlags,
     ],
     examples: [

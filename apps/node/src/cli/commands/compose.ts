@@ -24,6 +24,7 @@ import { composeListCommands } from "./compose-lists.ts";
 import { composePullCommand } from "./compose-pull.ts";
 import { otherCommands, otherFlags, otherFlagsOfDown, otherFlagsOfUp } from "./compose-refusals.ts";
 import { composeRunCommands } from "./compose-run.ts";
+import { takeOverFlag } from "./take-over-flag.ts";
 
 /** `revoada compose`. */
 export const composeCommands: readonly CommandSpec[] = [
@@ -65,6 +66,7 @@ export const composeCommands: readonly CommandSpec[] = [
       skipSnapshotFlag,
       implied("detach", "d"),
       implied("wait"),
+      takeOverFlag,
       ...leadingFlags,
     ],
     examples: [
@@ -93,6 +95,7 @@ export const composeCommands: readonly CommandSpec[] = [
       timeoutFlag,
       skipSnapshotFlag,
       implied("remove-orphans"),
+      takeOverFlag,
       ...leadingFlags,
     ],
     examples: [

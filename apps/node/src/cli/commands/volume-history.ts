@@ -25,6 +25,7 @@ import { checkApps, exitCodeAfter, renderOutcome, waitFlags, waitTimeoutOf } fro
 import { valueOf } from "../stored-resources.ts";
 import { parseClaim } from "./claim-argument.ts";
 import { clientFlags, namespaceFlag, outputOf, show, withNode } from "./common.ts";
+import { takeOverFlag, takeOverOf } from "./take-over-flag.ts";
 
 /** Beyond the wait for the standbys. */
 const snapshotTimeoutMs = 180_000;
@@ -120,15 +121,15 @@ async function goBack(session: Session, history: History, point: HistoryPoint): 
     id: `${filesRollbackPrefix}${history.lastRollback?.undo ?? 0}-${point.number}`,
   };
   const steps = (dryRun: boolean): AsyncIterable<unknown> =>
-    node.control.stream("volume.rollback", { ...order, dryRun }, { signal });
+    node.control.stream("volume.rollback", { ...order, ...takeOverOf(invocation), dryRun }, { signal });
   // A program that asks for JSON reads errors as JSON too.
   const say = (text: string): void => {
     if (outputOf(invocation) === undefined || stderr.isTerminal) stderr.write(text);
   };
-  for await (const _ of steps(true)) break;
+  const ending = (await Array.fromAsync(steps(true))).map(String);
   const setAside = describeSetAside(history, point, Date.now());
   const ofProject = await composeWarnings(session);
-  const warnings = [...(history.warnings ?? []), ...ofProject];
+  const warnings = [...(history.warnings ?? []), ...ofProject, ...ending];
   const plan = `${name} would go back to ${describePoint(point)}.\n${setAside}.\n${warningLines(warnings)}`;
   if (invocation.has("dry-run")) {
     show(invocation, { claim: name, point, setAside, warnings }, () => plan);
@@ -179,6 +180,7 @@ const rollbackCommand: CommandSpec = {
     { name: "dry-run", summary: "check it, and only say what it would set aside" },
     yesFlag,
     ...waitFlags,
+    takeOverFlag,
     namespaceFlag,
     ...clientFlags,
   ],

@@ -7,6 +7,7 @@ import { confirmLoss, hasConsent, yesFlag } from "../losses.ts";
 import { lostByConversion, lostByDiscard, lostByFailover } from "../standby-losses.ts";
 import { parseClaim } from "./claim-argument.ts";
 import { clientFlags, namespaceFlag, outputOf, show, withNode } from "./common.ts";
+import { takeOverFlag, takeOverOf } from "./take-over-flag.ts";
 
 /** Calls a method that yields lines, and prints them as they come. `confirm` runs first, unless the command line has agreed. */
 function printLines(
@@ -58,6 +59,7 @@ const convertCommand: CommandSpec = {
   flags: [
     { name: "class", value: "NAME", summary: "a StorageClass with the provisioner revoada.dev/standby" },
     yesFlag,
+    takeOverFlag,
     namespaceFlag,
     ...clientFlags,
   ],
@@ -68,8 +70,12 @@ const convertCommand: CommandSpec = {
     const className = invocation.value("class");
     if (!className) throw new CliValueError("name the StorageClass with --class NAME");
     const claim = parseClaim(invocation, invocation.arguments[0] ?? "");
-    return printLines(invocation, "volume.convert", { claim, class: className }, async (node) =>
-      confirmLoss(invocation, await lostByConversion(invocation, node, claim, className), "Convert it anyway?"),
+    return printLines(
+      invocation,
+      "volume.convert",
+      { claim, class: className, ...takeOverOf(invocation) },
+      async (node) =>
+        confirmLoss(invocation, await lostByConversion(invocation, node, claim, className), "Convert it anyway?"),
     );
   },
 };

@@ -8,10 +8,11 @@ import type { ComposeProject } from "../../types.ts";
 import { findGnuTar } from "../attributes.ts";
 import { dockerExecWords } from "../exec.ts";
 import { removeHelper } from "../helper-pods.ts";
+import { operate } from "../lease/operate.ts";
 import type { ComposeProgram } from "../local/compose-program.ts";
 import { readMembers } from "../members.ts";
 import { type PodScript, runScript } from "../pod-script.ts";
-import type { ProjectApi } from "../project-api.ts";
+import { apiOf, type ProjectApi } from "../project-api.ts";
 import { refusal } from "../refusal.ts";
 import { surroundingsOf } from "../run/surroundings.ts";
 import { isRunning, podsOf, recentCrash } from "../service-state.ts";
@@ -100,7 +101,9 @@ async function fromFiles(api: ProjectApi, { service, readProject }: ServicePath)
     if (!isFabricError(error, "COMPOSE_INVALID")) throw error;
     throw refusal(`the cluster has no service ${service} now, so its files are needed: ${error.message}`);
   });
-  return (await surroundingsOf(api, program, project, service, { noDeps: true })).setUp();
+  return operate({ client: api.client, name: api.namespace, caller: api.caller }, "compose cp", async (leased) =>
+    (await surroundingsOf(apiOf(leased), program, project, service, { noDeps: true })).setUp(),
+  );
 }
 
 /** Rejects with `COMPOSE_REFUSED` for a path that only a container has which does not run, or has no `tar`. */

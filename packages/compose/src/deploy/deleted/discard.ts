@@ -2,7 +2,6 @@
 import type { PersistentVolumeClaim } from "@revoada/workload/objects";
 import { recordName } from "../../names.ts";
 import { awaitCopies } from "../data/await-copies.ts";
-import { guardAgainstRollback } from "../history/rollback-guard.ts";
 import { type ConfirmLosses, type DataLoss, lastBackupOf } from "../losses.ts";
 import { apiOf, type ProjectTarget } from "../project-api.ts";
 import { readRunning } from "../workloads.ts";
@@ -21,7 +20,7 @@ export async function discardDeleted(
   target: ProjectTarget,
   { id, confirm }: DiscardOptions,
 ): Promise<readonly string[]> {
-  const { api } = await guardAgainstRollback(apiOf(target));
+  const api = apiOf(target);
   const parts = await listParts(api);
   const record = await api.get("ConfigMap", recordName);
   if (record === undefined || (id !== undefined && !parts.some((part) => part.id === id)))

@@ -7,7 +7,6 @@ import type { ComposeProject } from "../../types.ts";
 import { awaitCopies } from "../data/await-copies.ts";
 import { fleetingLosses } from "../data/image-volumes.ts";
 import { type DownOptions, takeDown } from "../down.ts";
-import { guardAgainstRollback } from "../history/rollback-guard.ts";
 import { checkDirectory } from "../identity/own-directory.ts";
 import { closureOf, hasAny } from "../life/choice.ts";
 import { removeServices } from "../life/stop.ts";
@@ -84,7 +83,7 @@ function externalIn(local: ComposeProject | undefined, volume: string): boolean 
  */
 export async function removeFromProject(target: ProjectTarget, options: RemovalOptions): Promise<Removal> {
   const { services: named = [], deletesVolumes = false, confirm, ...down } = options;
-  const { api } = await guardAgainstRollback(apiOf(target));
+  const api = apiOf(target);
   const { local } = down;
   const isWhole = named.length === 0;
   if (deletesVolumes && local !== undefined) await checkDirectory(target, local, { deletesData: true });

@@ -4,7 +4,6 @@ import { recordName } from "../../names.ts";
 import { splitSite } from "../../storage/history.ts";
 import { awaitCopies } from "../data/await-copies.ts";
 import { fleetingLosses } from "../data/image-volumes.ts";
-import { guardAgainstRollback } from "../history/rollback-guard.ts";
 import { hasAny } from "../life/choice.ts";
 import { removeServices } from "../life/stop.ts";
 import type { ConfirmLosses } from "../losses.ts";
@@ -51,7 +50,7 @@ export async function undeleteVolumes(
   target: ProjectTarget,
   { id: given, confirm }: UndeleteOptions,
 ): Promise<Undeletion> {
-  const { api } = await guardAgainstRollback(apiOf(target));
+  const api = apiOf(target);
   const parts = await findParts(api, given);
   const id = parts[0]?.id ?? "";
   const stored = await api.get<ConfigMap>("ConfigMap", recordName);

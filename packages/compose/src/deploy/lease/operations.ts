@@ -1,6 +1,9 @@
 /** The operations that hold the project's lease from their first read to their end. Each also rejects as {@link operate} does. */
 import { unlessAborted } from "@revoada/fabric/util";
 import { copyIntoService as copyInto } from "../copy/copy.ts";
+import { discardDeleted as discard } from "../deleted/discard.ts";
+import { removeFromProject as remove } from "../deleted/remove.ts";
+import { undeleteVolumes as undelete } from "../deleted/undelete.ts";
 import { takeDown as down } from "../down.ts";
 import { exportProject as exportData } from "../export/export.ts";
 import type { ProjectTarget } from "../project-api.ts";
@@ -26,6 +29,15 @@ async function onceBegun(input: AsyncIterable<Uint8Array>): Promise<AsyncIterabl
 
 /** Stops and removes a project's services. Resolves with false if the cluster has nothing of it. */
 export const takeDown: typeof down = leased("compose down", down);
+
+/** Removes a project's services, or some of them, once `confirm` has accepted what that loses. Bind mounts, external volumes and all settings stay. */
+export const removeFromProject: typeof remove = leased("compose down", remove);
+
+/** Gives volumes the files that they had before a deletion. The services that mount them are down afterwards, until the next `up`. */
+export const undeleteVolumes: typeof undelete = leased("compose undelete", undelete);
+
+/** Removes the files of deleted volumes for good, while the services run. Resolves with the ids of their deletions. */
+export const discardDeleted: typeof discard = leased("compose discard", discard);
 
 /** Stops the services that run on the data, copies it, and starts them again, also after a failure. */
 export const exportProject: typeof exportData = leased("compose export", exportData);

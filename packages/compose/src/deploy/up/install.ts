@@ -1,3 +1,4 @@
+import { FabricError } from "@revoada/fabric";
 import { controllerOf, type Pod } from "@revoada/workload/objects";
 import { handingOver } from "../data/hand-over.ts";
 import { type ImageVolumes, withImageVolumes } from "../data/image-volumes.ts";
@@ -11,7 +12,7 @@ import { installAccess, pruneAccess } from "../reach/access-objects.ts";
 import { checkHosts, moveHosts } from "../reach/host-owners.ts";
 import { awaitStopped, isRecordObject, stopServices } from "../removal.ts";
 import { stateOfService } from "../service-state.ts";
-import { dependsOn, isJob, type Running, serviceOf } from "../workloads.ts";
+import { claimsOf, dependsOn, isJob, type Running, serviceOf } from "../workloads.ts";
 import { type Step, supportingObjects } from "./plan.ts";
 import { obsoleteOf, type Survey } from "./survey.ts";
 import { belongsTo } from "./untouched.ts";
@@ -47,12 +48,22 @@ export async function install(
     api,
     [...obsoleteOf(found), ...handingOver(touched, workloads)].filter((one) => !isNeeded(one)),
   );
-  await awaitStopped(api, await ownerlessPods(api));
+  await awaitRemoved(api);
   for (const object of objects)
     if (object.kind !== "PersistentVolumeClaim" && !isRecordObject(object)) await api.apply(object);
   await pruneAccess(api, found.access);
   await moveHosts(api, moves);
   return update;
+}
+
+/** One on a lost node would share its data with its successor when that node returns. */
+async function awaitRemoved(api: ProjectApi): Promise<void> {
+  const pods = await ownerlessPods(api);
+  await awaitStopped(api, pods);
+  const left = pods.length === 0 ? undefined : (await ownerlessPods(api)).find(({ spec }) => claimsOf(spec).length > 0);
+  if (left === undefined) return;
+  const message = `${serviceOf(left)} may still use its data on node ${left.spec.nodeName}; see revoada status`;
+  throw new FabricError("COMPOSE_SERVICE_FAILED", message);
 }
 
 /** The pods whose workloads an interrupted command has deleted. */
