@@ -34,7 +34,7 @@ export function claimPathOf(place: string): { readonly claim: string; readonly s
   return { claim, subPath };
 }
 
-export function describeVolume({ places, names, mounts }: ProjectRecord, volume: string): DeletedVolume {
+function describeVolume({ places, names, mounts }: ProjectRecord, volume: string): DeletedVolume {
   const sites = [...mounts].flatMap(([site, mounted]) => (mounted === volume ? site : []));
   return { volume, place: places.get(volume) ?? "", name: names.get(volume), sites };
 }

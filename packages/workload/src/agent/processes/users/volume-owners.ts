@@ -8,7 +8,7 @@ import type { IdRange } from "../../../core/agent/user-policy.ts";
 const changeTimeoutMs = 6 * 3_600_000;
 
 /** The whole volume. Unlike a `subPath`, no program can replace it with a link. */
-export const rootOf = ({ source, within }: RunMount): string => within ?? source;
+const rootOf = ({ source, within }: RunMount): string => within ?? source;
 
 /**
  * Returns the owner of one file that belongs to a user of `ranges`. It looks only near the top: a program owns the directories above its files, and
