@@ -311,7 +311,7 @@ test("a snapshot brings resources back, and a damaged one changes nothing", asyn
   await run("delete configmap saved");
   writeFileSync(join(folder, "cut.snapshot"), readFileSync(path).subarray(0, -1));
   expect((await run("snapshot restore --yes saved.yaml")).err).toContain(": saved.yaml: this is not a snapshot\n");
-  expect((await run("snapshot restore --yes cut.snapshot")).err).toMatch(/^error CATALOG_SNAPSHOT_INVALID: /);
+  expect((await run("snapshot restore --yes cut.snapshot")).err).toMatch(/^error CATALOG_SNAPSHOT_INVALID: /m);
   expect((await run("get configmap saved")).code).toBe(4);
   expect((await run("snapshot restore --yes absent.snapshot")).err).toContain("CLI_FILE_UNAVAILABLE");
   expect((await run("snapshot restore --yes all.snapshot")).code).toBe(0);

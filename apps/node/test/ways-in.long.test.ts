@@ -152,12 +152,9 @@ describe("on a node that does not serve Kubernetes", () => {
   test("a client applies as the command does", async () => {
     await command(dataDir, "apply", "-f", fileOf([secret("word", "one")]));
     const { uid } = (await stored("secret", "word")).metadata;
-    const warnings: string[] = [];
-    await applyManifests(node, bodyOf({ ...secret("word", "two"), colour: "red" }), {
-      onWarning: (warning) => warnings.push(warning),
-    });
+    await expect(applyManifests(node, bodyOf({ ...secret("word", "two"), colour: "red" }))).rejects.toThrow("colour");
+    await applyManifests(node, bodyOf(secret("word", "two")));
     expect(await stored("secret", "word")).toMatchObject({ metadata: { uid }, data: { text: btoa("two") } });
-    expect(warnings).toEqual([expect.stringContaining("colour")]);
     await expect(applyManifests(node, bodyOf({ ...secret("word", "two"), type: 7 }))).rejects.toMatchObject({
       code: "FORMAT_INVALID",
     });

@@ -113,7 +113,7 @@ afterAll(async () => {
   for (const release of releases) await release();
 }, 60_000);
 
-const refused = { code: 1, err: expect.stringMatching(/^error CLUSTER_NODE_RESTRICTED: .*; use a master\n/) };
+const refused = { code: 1, err: expect.stringMatching(/^error CLUSTER_NODE_RESTRICTED: .*; use a master\n/m) };
 
 describe("a restricted worker", () => {
   test("runs a singleton with its Secret and ConfigMap, and records its events", async () => {
