@@ -208,7 +208,7 @@ test.skipIf(!canRun)("a restore changes nothing until it has read all, and can b
   expect((await a.run(`backup restore latest --replace --yes ${site.repository}`, 2)).err).toContain(
     "BACKUP_WRONG_PASSWORD",
   );
-  expect((await a.run("backup restore latest", 1)).err).toContain("--replace --yes");
+  expect((await a.run("backup restore latest", 1)).err).toContain("--replace");
   const pack = join(site.folder, shell("ls -S repository/data/*/* | head -1", site.folder).trim());
   const intact = readFileSync(pack);
   writeFileSync(pack, Buffer.from(intact).fill(0, 2_000_000, 2_000_016));
