@@ -28,7 +28,7 @@ interface Commit {
   /** The names of the claims whose data goes back. */
   readonly claims: readonly string[];
   readonly saved: Pick<SavedNamespace, "entries">;
-  readonly leases: Pick<ProjectLeases, "conditions">;
+  readonly leases: Pick<ProjectLeases, "conditions" | "isFinishing">;
   /** Called for each attempt, so one also completes the work of an earlier one. */
   readonly plan: () => Promise<{ readonly plan: NamespacePlan; readonly present: ReadonlyMap<string, CatalogObject> }>;
 }
@@ -76,7 +76,8 @@ async function write(host: BackupHost, commit: Commit, { fence }: Lock): Promise
     } catch (error) {
       const mayPass = isFabricError(error) && (error.retryable || error.code === "RAFT_OUTCOME_UNKNOWN");
       if (mayPass && attempt < maxAttempts) continue;
-      if (!hasSent && isFabricError(error, "COMPOSE_TAKEN_OVER", "BACKUP_CANCELLED")) throw error;
+      const isUntouched = !hasSent && !commit.leases.isFinishing;
+      if (isUntouched && isFabricError(error, "COMPOSE_TAKEN_OVER", "BACKUP_CANCELLED")) throw error;
       const state = `the restore in namespace ${commit.namespace} may not have been committed`;
       throw new BackupError("BACKUP_FAILED", `${state}: ${messageOf(error)}; repeat the command with --replace`);
     }

@@ -1,5 +1,6 @@
 /** A restore is one of the operations of each Compose project that it writes to, and holds their leases from its consent to its end. */
 import type { ObjectCatalog } from "@revoada/fabric";
+import { whenAborted } from "@revoada/fabric/util";
 import {
   awaitTurn,
   catalogLeases,
@@ -27,12 +28,25 @@ export class ProjectLeases implements AsyncDisposable {
   readonly #namespaces: readonly string[];
   readonly #takesOver: boolean;
   readonly #held = new Map<string, HeldProject>();
+  readonly #givenUp = new AbortController();
+  #isFinishing = false;
 
   private constructor(job: Job, namespaces: readonly string[], takesOver: boolean, warnings: readonly string[]) {
     this.warnings = warnings;
     this.#job = job;
     this.#namespaces = namespaces;
     this.#takesOver = takesOver;
+    whenAborted(job.signal, () => this.#isFinishing || this.#givenUp.abort(job.signal.reason));
+  }
+
+  /** True once {@link finishRegardless} was called. */
+  get isFinishing(): boolean {
+    return this.#isFinishing;
+  }
+
+  /** Call it before a change that only the commit makes whole. An interrupt then no longer ends the restore, though a takeover does. */
+  finishRegardless(): void {
+    this.#isFinishing = true;
   }
 
   /**
@@ -72,7 +86,8 @@ export class ProjectLeases implements AsyncDisposable {
     const displaced = new AbortController();
     const lock = await takeLock(displaced.signal);
     const own = { what: "backup restore", who: `an operator on node ${job.host.nodeName}` };
-    const turn = { takesOver: this.#takesOver, signal: job.signal, onNote: (text: string) => job.warn(text) };
+    const { signal } = this.#givenUp;
+    const turn = { takesOver: this.#takesOver, signal, onNote: (text: string) => job.warn(text) };
     for (const namespace of this.#namespaces) {
       const held = await holdProject(job.host, namespace, own, turn);
       this.#held.set(namespace, held);
@@ -84,7 +99,7 @@ export class ProjectLeases implements AsyncDisposable {
   /** Returns what a commit must expect. Rejects once the restore is displaced or given up. */
   async conditions(): Promise<readonly Condition[]> {
     const conditions = await Promise.all(Array.from(this.#held.values(), ({ fence }) => fence()));
-    this.#job.signal.throwIfAborted();
+    this.#givenUp.signal.throwIfAborted();
     return conditions;
   }
 
