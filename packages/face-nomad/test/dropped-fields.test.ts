@@ -33,3 +33,16 @@ test("a job that was read from the API, and fields without a value, lose nothing
   const empty = withTask({ Schedule: null, Secrets: [], Actions: null, Later: { Size: 0 } });
   expect(canonicalize(empty)).toStrictEqual(canonicalize(withTask({})));
 });
+
+test("a job that an earlier release registered can be updated and reverted, but gains no setting without effect", async () => {
+  const nomad = await cluster("a", withTask({}));
+  for (const stored of [...(await nomad.objects("NomadJob")), ...(await nomad.objects("NomadJobVersion"))])
+    await nomad.store(JSON.parse(JSON.stringify(stored).replace('"Disabled":false', '"Disabled":true')));
+  const silent = { LogConfig: { Disabled: true } };
+  await nomad.run(withTask({ ...silent, Env: { A: "1" } }));
+  await expect(nomad.run(withTask({ ...silent, Identity: { Env: true } }))).rejects.toThrow("no token");
+  await nomad.run(withTask({}));
+  await expect(nomad.run(withTask(silent))).rejects.toThrow("logs cannot be disabled");
+  await nomad.put("job/web/revert", { JobID: "web", JobVersion: 0 });
+  expect(await nomad.get("job/web")).toMatchObject({ Version: 3, TaskGroups: [{ Tasks: [silent] }] });
+});

@@ -291,7 +291,7 @@ async function revert(request: Request): Promise<object> {
       fail(500, `Current job has version ${current.Version}; enforcing version ${prior}`);
     checkRegistrationEnabled(request, tx);
     authorizeSubmission(request, target);
-    admit(tx, target);
+    admit(tx, target, target);
     const registration = register(tx, specOf(target));
     if (target.Stable) markStable(tx, registration.job, true);
     return registration;

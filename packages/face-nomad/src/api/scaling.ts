@@ -66,7 +66,7 @@ function setCount(tx: Transaction, job: Job, group: TaskGroup, Count: number): R
   if (tx.by("deployments", "job", jobKey(job)).some(isActive))
     fail(400, "job scaling blocked due to active deployment");
   const spec = { ...specOf(job), TaskGroups: job.TaskGroups.map((one) => (one === group ? { ...one, Count } : one)) };
-  checkJob(spec, true);
+  checkJob(spec, job);
   return register(tx, spec, "job-scaling");
 }
 

@@ -133,17 +133,21 @@ function* droppedSettings(job: JobSpec): Generator<string> {
     if (/\.(PropagationMode|Chown|SecretsMB)$/i.test(path)) yield `field ${path} is not supported`;
 }
 
-/** Why a job is invalid or, if it is valid, why it cannot run here. One that `isRegistered` keeps the settings that it runs without. */
-export function jobProblems(job: JobSpec, isRegistered = false): readonly string[] {
+/** Why a job is invalid or, if it is valid, why it cannot run here. It may keep the settings that a `registered` version runs without. */
+export function jobProblems(job: JobSpec, registered?: JobSpec): readonly string[] {
   const errors = [...jobErrors(job)];
   if (errors.length > 0) return errors;
   const reasons = [...refusals(job)];
-  return reasons.length > 0 || isRegistered ? reasons : [...droppedSettings(job)];
+  if (reasons.length > 0) return reasons;
+  const dropped = [...droppedSettings(job)];
+  if (dropped.length === 0 || registered === undefined) return dropped;
+  const kept = new Set(droppedSettings(registered));
+  return dropped.filter((reason) => !kept.has(reason));
 }
 
 /** Throws unless the job can be registered. */
-export function checkJob(job: JobSpec, isRegistered = false): void {
-  const problems = jobProblems(job, isRegistered);
+export function checkJob(job: JobSpec, registered?: JobSpec): void {
+  const problems = jobProblems(job, registered);
   if (problems.length > 0) fail(500, errorList(problems));
 }
 

@@ -100,10 +100,11 @@ function checkUpdate(current: JobSpec | undefined, spec: JobSpec): void {
   }
 }
 
-/** Throws unless a job that a user submitted is valid, supported and fits the state of the cluster. */
-export function admit(tx: Transaction, spec: JobSpec): void {
+/** Throws unless a job that a user submitted is valid, supported and fits the state of the cluster. `version` is the stored one that it repeats. */
+export function admit(tx: Transaction, spec: JobSpec, version?: Job): void {
   const refuse = (message: string): never => fail(500, errorList([message]));
-  checkJob(spec);
+  const current = tx.get("jobs", jobKey(spec));
+  checkJob(spec, version ?? current);
   const namespace =
     tx.pin("namespaces", spec.Namespace) ??
     refuse(`job ${quote(spec.ID)} is in nonexistent namespace ${quote(spec.Namespace)}`);
@@ -113,7 +114,7 @@ export function admit(tx: Transaction, spec: JobSpec): void {
   for (const { Driver } of spec.TaskGroups.flatMap((group) => group.Tasks))
     if (disabled.includes(Driver) || (enabled.length > 0 && !enabled.includes(Driver)))
       refuse(`used task driver ${quote(Driver)} is not allowed in namespace ${quote(spec.Namespace)}`);
-  checkUpdate(tx.get("jobs", jobKey(spec)), spec);
+  checkUpdate(current, spec);
 }
 
 /** What in the cluster keeps a valid job from being registered or placed. It may change, so validation only warns of it. */
