@@ -168,7 +168,6 @@ describe("up", () => {
 
   test.each([
     ["FACE_RESOURCE_NOT_FOUND", "true", true],
-    ["KUBERNETES_FORBIDDEN", "true", true],
     ["FACE_RESOURCE_NOT_FOUND", "none", false],
     ["KUBERNETES_FORBIDDEN", "none", false],
   ])("works if the history answers %s, and with the setting %s warns: %s", async (denial, history, warns) => {
@@ -176,6 +175,16 @@ describe("up", () => {
     cluster.denial = denial;
     await cluster.up(version(2));
     expect(cluster.said.includes("warning: no point is taken")).toBe(warns);
+  });
+
+  test("without the right to take a point changes nothing, unless it is told to go on", async () => {
+    const cluster = await running({ history: "true" });
+    cluster.denial = "KUBERNETES_FORBIDDEN";
+    await expect(cluster.up(version(2))).rejects.toThrow(/denied.*--skip-snapshot/);
+    await expect(takeDown(cluster.target)).rejects.toThrow(/denied.*--skip-snapshot/);
+    expect(cluster.images).toEqual({ web: "app:1" });
+    await cluster.up(version(2), { skipsSnapshot: true });
+    expect(cluster.images).toEqual({ web: "app:2" });
   });
 
   test("on a local claim names the backups if it fails, and history and rollback give the cluster's reason", async () => {

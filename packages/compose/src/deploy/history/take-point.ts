@@ -21,9 +21,16 @@ export interface Occasion {
   readonly note: string;
 }
 
-/** Another class may be one of NFS or of a CSI driver, whose user expects no history. */
-async function warnIfExpected({ api }: WithHistory, { type, why }: NonNullable<Found["lack"]>): Promise<undefined> {
+function noPoint(why: string): FabricError {
+  return refusal(`cannot take a point to go back to: ${why}. To go on without one, add --skip-snapshot`);
+}
+
+/** Rejects if the project has a history, and only the caller's rights are in the way. Otherwise it warns those who expect one. */
+async function goOnWithout(project: WithHistory, { type, why }: NonNullable<Found["lack"]>): Promise<undefined> {
+  const { api, history } = project;
   const claims = await api.listOwn<PersistentVolumeClaim>("PersistentVolumeClaim");
+  if (type === "forbidden" && (claims.some(keepsHistory) || history?.points.length)) throw noPoint(why);
+  // Another class may be one of NFS or of a CSI driver, whose user expects no history.
   const isExpected = claims.some((claim) => keepsHistory(claim) || (type === "forbidden" && !isLocal(claim)));
   if (isExpected) warn(api.caller, `no point is taken, so a rollback cannot undo this change: ${why}`);
   return undefined;
@@ -48,8 +55,7 @@ async function lackBehind(api: ProjectApi, { code, message }: FabricError): Prom
 /** Resolves with the point's number, or with nothing if the caller gets no history. Rejects with `COMPOSE_REFUSED`. */
 export async function takePoint(project: WithHistory, { reason, note: text }: Occasion): Promise<number | undefined> {
   const { api, lack } = project;
-  if (lack !== undefined && !(lack.type === "data" && (await mustHaveHistory(api))))
-    return warnIfExpected(project, lack);
+  if (lack !== undefined && !(lack.type === "data" && (await mustHaveHistory(api)))) return goOnWithout(project, lack);
   const short = text.length > maxNoteLength ? `${text.slice(0, maxNoteLength - 1)}…` : text;
   const timeoutMs = project.lack === undefined && project.isUnseen ? unseenMs : takeMs;
   try {
@@ -59,7 +65,7 @@ export async function takePoint(project: WithHistory, { reason, note: text }: Oc
   } catch (error) {
     if (api.caller.signal.aborted || !isFabricError(error)) throw error;
     const found = await lackBehind(api, error);
-    if (found !== undefined) return warnIfExpected(project, found);
-    throw refusal(`cannot take a point to go back to: ${error.message}. To go on without one, add --skip-snapshot`);
+    if (found !== undefined) return goOnWithout(project, found);
+    throw noPoint(error.message);
   }
 }
