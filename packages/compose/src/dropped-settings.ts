@@ -7,7 +7,8 @@ import { type Service, usesHostNetwork } from "./project.ts";
 import type { Storage } from "./storage/storage.ts";
 
 /** Public resolvers that filter nothing, and a resolver's own address: they answer as the cluster's DNS does. */
-const plainNameServer = /^(1\.1\.1\.1|1\.0\.0\.1|8\.8\.8\.8|8\.8\.4\.4|127\..*)$/;
+const plainNameServer =
+  /^(1\.1\.1\.1|1\.0\.0\.1|2606:4700:4700::1(11|00)1|8\.8\.8\.8|8\.8\.4\.4|2001:4860:4860::88(88|44)|127\..*|::1)$/;
 const bridge = "com.docker.network.bridge.";
 /** By the end of their name, the values that the pod network has anyway. */
 const usualNetworkOptions: Readonly<Record<string, RegExp>> = {

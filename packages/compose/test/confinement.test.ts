@@ -117,6 +117,24 @@ test("a domain name and the parts of a GPU's driver reach the container", () => 
   );
 });
 
+test("a host name that has its domain already stays as it is", () => {
+  const web = { hostname: "mail.example.org" };
+  expect(podOf(convert({ web: { ...web, domainname: "example.org" } }))).toEqual(podOf(convert({ web })));
+});
+
+test("services behind a VPN and outside of it may start after each other", () => {
+  const behindVpn = { network_mode: "service:vpn" };
+  const library = { depends_on: { downloads: {} } };
+  const result = convert({
+    vpn: {},
+    downloads: behindVpn,
+    library,
+    search: { ...behindVpn, depends_on: { library: {} } },
+  });
+  expect(podOf(result, "vpn").metadata?.annotations?.[startAfterAnnotation] ?? "").not.toContain("library");
+  expect(warningsOf(result)).toContain("search starts in the pod of vpn, for which library waits");
+});
+
 test("a service waits also in a shared pod, and for an optional dependency", () => {
   const healthy = { condition: "service_healthy" };
   const app = { network_mode: "service:vpn", depends_on: { vpn: healthy, db: { ...healthy, required: false } } };
@@ -170,7 +188,7 @@ test("a network's option that shuts something out is refused, and an address tha
 
 test("a name server that a service would not get is refused, unless it answers as any other does", () => {
   expect(refusals({ web: { dns: ["192.0.2.53"] }, db: {} })).toContain("192.0.2.53 would not be asked");
-  expect(refusals({ web: { dns: ["1.1.1.1"] }, db: {} })).toBe("");
+  expect(refusals({ web: { dns: ["1.1.1.1", "2001:4860:4860::8888"] }, db: {} })).toBe("");
 });
 
 test("a path in a command that is advised is quoted", () => {

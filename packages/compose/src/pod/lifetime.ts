@@ -71,8 +71,13 @@ function dependencyOf(context: Context, service: Service, name: string, fields: 
   const owner = podOwnerOf(context, service);
   // The node starts the containers of a pod together, unless they have `startsAfterHealthy`.
   if (podOwnerOf(context, other) === owner) return undefined;
-  if (owner !== service && waitsForPod(context, other, owner))
-    return fields.refuse("", `${service.name} starts in the pod of ${owner.name}, for which ${name} waits`);
+  if (owner !== service && waitsForPod(context, other, owner)) {
+    const cycle = `${service.name} starts in the pod of ${owner.name}, for which ${name} waits`;
+    // Under Docker too, a program that has only started may not answer yet.
+    if (condition === "service_started" && !isOneShot(context, other))
+      return fields.warn("", `has no effect: ${cycle}`);
+    return fields.refuse("", `${cycle}. Remove one of these dependencies`);
+  }
   const dependency = { name: podOwnerOf(context, other).objectName, ...(!isRequired && { optional: true }) };
   if (isOneShot(context, other)) return { ...dependency, condition: "completed" };
   if (condition === completed) return fields.refuse("condition", `${name} never completes, as one-shot is false`);

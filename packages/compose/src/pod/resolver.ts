@@ -7,11 +7,17 @@ import type { Fields } from "../fields.ts";
 import { isDomain } from "../names.ts";
 import { type Project, replicasOf, type Service, usesHostNetwork } from "../project.ts";
 
+/** A pod has no domain name of its own, so that goes into a host name that is not a full one already. */
+function fullNameOf({ fields, objectName }: Service): string | undefined {
+  const hostname = fields.text("hostname");
+  const domain = fields.text("domainname");
+  if (!domain || `.${hostname ?? ""}`.toLowerCase().endsWith(`.${domain.toLowerCase()}`)) return hostname;
+  return `${hostname || objectName}.${domain}`;
+}
+
 function hostnameOf(service: Service): Partial<PodSpec> | undefined {
   const { fields } = service;
-  const domain = fields.text("domainname");
-  // A pod has no domain name of its own.
-  const written = domain ? `${fields.text("hostname") || service.objectName}.${domain}` : fields.text("hostname");
+  const written = fullNameOf(service);
   if (usesHostNetwork(service))
     return written ? fields.warn("hostname", "has no effect in the host's network") : undefined;
   if (!written) return replicasOf(service) > 1 ? undefined : { hostname: service.objectName };
