@@ -117,6 +117,15 @@ test("bad requests are refused", async () => {
   expect(await call("stopProcess")).toContain("INCORRECT_PARAMETERS");
 });
 
+test("reread and reload refuse what would have no effect, so that nothing of it can be added", async () => {
+  const { call, reread, list } = await serve();
+  expect(await reread("[progam:web]\ncommand=x")).toMatch(/CANT_REREAD.*unknown section \[progam:web\]/);
+  expect(await reread("[program:web]\ncommand=x\nusr=www")).toMatch(/CANT_REREAD.*web: unknown option usr/);
+  expect(await call("addProcessGroup", "web")).toContain("BAD_NAME");
+  expect(await call("restart")).toContain("unknown option usr");
+  expect(await list("Program")).toEqual([]);
+});
+
 test("a process without a node says so, and can be stopped and removed", async () => {
   const { call, reread, list } = await serve();
   expect(await reread("[program:web]\ncommand=x")).toBe("web");

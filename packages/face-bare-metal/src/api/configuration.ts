@@ -1,12 +1,14 @@
 import { isDeepStrictEqual } from "node:util";
 import { isFabricError, type Logger, type ObjectWrite } from "@revoada/fabric";
 import { objectOf } from "@revoada/workload/objects";
-import { groupsOfConfig, readText } from "../config/config-file.ts";
+import { groupsOfConfig, readText, unknownPartsOfConfig } from "../config/config-file.ts";
 import { warningsOfGroup } from "../config/warnings.ts";
 import { configAnnotation, type ProcessGroup, programOf, programRef, put, remove } from "../objects.ts";
 import { isStopped } from "./control.ts";
 import { Fault } from "./fault.ts";
 import type { ProcessTable } from "./process-table.ts";
+
+type Differences = Record<"added" | "changed" | "removed", string[]>;
 
 /** The face's configuration file as it was last read, and its differences to the groups in the cluster. */
 export class Configuration {
@@ -21,10 +23,24 @@ export class Configuration {
     this.#logger = logger;
   }
 
-  /** Reads the file. Only groups that came from a file at the same path can count as removed. */
-  reread(): Record<"added" | "changed" | "removed", string[]> {
-    this.#groups = new Map(this.#read().map((group) => [group.name, group]));
-    const active = new Map(this.#table.programs().map(({ group }) => [group.name, group]));
+  /** Reads the file, and refuses what would have no effect. A group that runs as it is written may keep such options. */
+  reread(): Differences {
+    const { groups, unknown } = this.#read();
+    const active = this.#active();
+    const updated = groups.filter((group) => !isDeepStrictEqual(active.get(group.name), group));
+    const dropped = [...unknown, ...updated.flatMap(warningsOfGroup)];
+    if (dropped.length > 0) throw new Fault("CANT_REREAD", `${this.#path}: ${dropped.join("; ")}`);
+    return this.#adopt(groups);
+  }
+
+  #active(): ReadonlyMap<string, ProcessGroup> {
+    return new Map(this.#table.programs().map(({ group }) => [group.name, group]));
+  }
+
+  /** Only groups that came from a file at the same path can count as removed. */
+  #adopt(groups: readonly ProcessGroup[]): Differences {
+    this.#groups = new Map(groups.map((group) => [group.name, group]));
+    const active = this.#active();
     const kept = new Set(this.available().map(({ name }) => name));
     const names = [...this.#groups.keys()];
     return {
@@ -45,7 +61,8 @@ export class Configuration {
 
   /** Adds the groups that the cluster lacks. It changes none, since this node's file may be older than another's. */
   async addMissing(): Promise<void> {
-    const { added } = this.reread();
+    // A refusal would take the whole face from a node that restarts.
+    const { added } = this.#adopt(this.#read().groups);
     for (const group of this.#groups.values()) if (added.includes(group.name)) await this.#create(group);
   }
 
@@ -88,9 +105,11 @@ export class Configuration {
     }
   }
 
-  #read(): ProcessGroup[] {
+  #read(): { readonly groups: readonly ProcessGroup[]; readonly unknown: readonly string[] } {
+    if (this.#path === undefined) return { groups: [], unknown: [] };
     try {
-      return this.#path === undefined ? [] : groupsOfConfig(this.#path, readText(this.#path), process.env);
+      const file = [this.#path, readText(this.#path), process.env] as const;
+      return { groups: groupsOfConfig(...file), unknown: unknownPartsOfConfig(...file) };
     } catch (error) {
       throw new Fault("CANT_REREAD", (error as Error).message);
     }
