@@ -12,7 +12,7 @@ import { fileObject, group, maxFileBytes } from "./names.ts";
 import { privilegesOf, readDefinition, type SourceFile } from "./unit-file/definition.ts";
 import { droppedSettings, droppedSettingsError } from "./unit-file/dropped-settings.ts";
 import { rootWarnings } from "./unit-file/sandbox.ts";
-import { isTemplate, isUnitName, withInstance } from "./unit-file/unit-name.ts";
+import { isTemplate, isUnitName, templateOf, withInstance } from "./unit-file/unit-name.ts";
 
 const pathPattern =
   /(?:^|\/)([^/]+\.(?:service|timer|target|socket|path)|(?:[^/]+\.)?(?:service|timer|target|socket|path)\.d\/[^/]+\.conf)$/;
@@ -57,13 +57,17 @@ export function warningsOfFile(path: string, text: string): string[] {
   return [...all];
 }
 
+/** The cluster cannot read a limit that is a share of the machine, but a host's systemd gets the line as it is. */
+const relativeLimit = /Failed to parse (Memory\w+|TasksMax)=[\d.]+%,/;
+
 /** Refuses a file with a line that would be ignored, or a setting that is not enforced. `others` may hand its unit to the host, or turn a setting off. */
 export function reviewFile(file: SourceFile, others: readonly SourceFile[]): ResourceReview {
   const { path, text } = file;
   const { unit } = locate(path);
   const alone = readDefinition(unit, [file]);
   const rank = (one: SourceFile): string => partsOf(one.path).relative;
-  const ofUnit = [file, ...others.filter((one) => partsOf(one.path).unit === partsOf(path).unit)];
+  const names = [partsOf(path).unit, templateOf(unit)];
+  const ofUnit = [file, ...others.filter((one) => names.includes(partsOf(one.path).unit))];
   const whole = readDefinition(
     unit,
     ofUnit.toSorted((one, other) => (rank(one) < rank(other) ? -1 : 1)),
@@ -71,14 +75,19 @@ export function reviewFile(file: SourceFile, others: readonly SourceFile[]): Res
   const notEnforced = alone.notEnforced.filter((entry) => whole.notEnforced.includes(entry));
   const unenforced = droppedSettingsError({ notEnforced });
   const remedy = unit.endsWith(".service") ? ", or set Manager=host under [X-Revoada]" : "";
+  const holds = (warning: string): boolean => whole.settings.Manager === "cluster" || !relativeLimit.test(warning);
   const errors = [
-    ...alone.warnings.map((warning) => warning.replace(/[,.] ignoring(?: line)?/i, "").replace(/\.$/, "")),
+    ...alone.warnings
+      .filter(holds)
+      .map((warning) => warning.replace(/[,.] ignoring(?: line)?/i, "").replace(/\.$/, "")),
     ...(unenforced === undefined ? [] : [`${unenforced}. Remove them${remedy}`]),
   ];
   if (errors.length > 0) return { error: errors.join("; "), warnings: [] };
   const isSettled = droppedSettings(alone).length > 0;
   return {
-    warnings: warningsOfFile(path, text).filter((warning) => !isSettled || !warning.includes(": not enforced: ")),
+    warnings: warningsOfFile(path, text)
+      .filter(holds)
+      .filter((warning) => !isSettled || !warning.includes(": not enforced: ")),
   };
 }
 

@@ -19,6 +19,7 @@ import {
   unmask,
 } from "../unit-file/install.ts";
 import type { ClusterView } from "./cluster-view.ts";
+import { reviewChanges } from "./review-files.ts";
 
 type Plan = (files: FileSet, names: readonly string[], options: InstallOptions) => FileChange[];
 
@@ -70,6 +71,7 @@ async function change(
   const { mirror } = view;
   try {
     const changes = plan(view.table.files, names, { layer: isRuntime ? "run" : "etc", force });
+    reviewChanges(view.table.files, changes);
     await view.changeFiles(changes);
     return [
       changes.map(({ path, entry }) =>

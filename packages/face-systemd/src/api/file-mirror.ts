@@ -68,6 +68,13 @@ export class FileMirror {
     this.#written = texts;
   }
 
+  /** Takes refused edits off the disk, where `systemctl cat` would show them as if they held. */
+  undo(edits: readonly FileChange[]): void {
+    const texts = this.#written;
+    this.#written = new Map([...texts, ...edits.map(({ path, entry }) => [path, entry?.text ?? ""] as const)]);
+    this.update(texts);
+  }
+
   /**
    * What `systemctl edit` wrote since `sinceMs`. It connects before it opens the editor, and asks for a reload afterwards.
    *

@@ -12,6 +12,7 @@ import { mergeEnvironment } from "../unit-file/values.ts";
 import type { Client, ClusterView } from "./cluster-view.ts";
 import { fileMethods } from "./file-methods.ts";
 import { jobPath, serviceName, unitPath } from "./paths.ts";
+import { reviewChanges } from "./review-files.ts";
 import type { PropertyList } from "./transient.ts";
 import { startTransient, unitMethods } from "./unit-methods.ts";
 import { timeProperties } from "./unit-properties.ts";
@@ -142,7 +143,14 @@ function controlMethods(client: Client): Methods {
     client.isSubscribed = isSubscribed;
   };
   const reload = async (): Promise<void> => {
-    await view.changeFiles(view.mirror.edits(view.table.files, client.connectedMs));
+    const edits = view.mirror.edits(view.table.files, client.connectedMs);
+    try {
+      reviewChanges(view.table.files, edits);
+    } catch (error) {
+      view.mirror.undo(edits);
+      throw error;
+    }
+    await view.changeFiles(edits);
     await view.request({ op: "reload" });
   };
   const listJobs = async (): Promise<unknown[]> => {
