@@ -9,6 +9,7 @@
 import { execFileSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import * as fs from "node:fs";
+import { copyDirectoryAttributes, copyFileAttributes, pathsWithAttributes } from "./extended-attributes.ts";
 
 const partialPrefix = ".revoada-filling-";
 const completeName = ".revoada-filled";
@@ -41,8 +42,17 @@ function setAttributes({ descriptor }: OpenFile, { uid, gid, mode, atime, mtime 
   fs.futimesSync(descriptor, atime, mtime);
 }
 
-/** Leaves out devices, pipes and sockets. */
-function copy(source: Name, target: Name): void {
+/** Gives `target` all but the content of `source`. A change of the owner also clears capabilities, so those come last. */
+function describe(source: Name, target: OpenFile, stats: fs.Stats, marked: ReadonlySet<string>): void {
+  setAttributes(target, stats);
+  if (!marked.has(Buffer.from(source).toString("latin1"))) return;
+  using original = open(source, "r");
+  (stats.isDirectory() ? copyDirectoryAttributes : copyFileAttributes)(original.path, target.path);
+  fs.futimesSync(target.descriptor, stats.atime, stats.mtime);
+}
+
+/** Leaves out devices, pipes and sockets. `marked` has the paths with extended attributes. */
+function copy(source: Name, target: Name, marked: ReadonlySet<string>): void {
   const stats = fs.lstatSync(source);
   if (stats.isSymbolicLink()) {
     fs.symlinkSync(fs.readlinkSync(source, "buffer"), target);
@@ -50,12 +60,12 @@ function copy(source: Name, target: Name): void {
   } else if (stats.isFile()) {
     using file = open(target, "wx");
     fs.copyFileSync(source, file.path);
-    setAttributes(file, stats);
+    describe(source, file, stats, marked);
   } else if (stats.isDirectory()) {
     fs.mkdirSync(target, 0o700);
     using directory = open(target);
-    for (const name of fs.readdirSync(source, "buffer")) copy(below(source, name), below(directory.path, name));
-    setAttributes(directory, stats);
+    for (const name of fs.readdirSync(source, "buffer")) copy(below(source, name), below(directory.path, name), marked);
+    describe(source, directory, stats, marked);
   }
 }
 
@@ -74,7 +84,10 @@ function stage(source: string, volume: OpenFile, abandoned: readonly string[]): 
     remove(`${directory.path}/${name}`);
   }
   try {
-    for (const name of fs.readdirSync(source, "buffer")) copy(below(source, name), below(directory.path, name));
+    const marked = pathsWithAttributes(source);
+    for (const name of fs.readdirSync(source, "buffer")) copy(below(source, name), below(directory.path, name), marked);
+    // `moveUp` gives the volume the owner and mode, also after an interruption.
+    if (marked.has(Buffer.from(source).toString("latin1"))) copyDirectoryAttributes(source, volume.path);
   } catch (error) {
     // Half a copy may have filled a claim that other programs use. The empty directory tells the next start to try again.
     for (const name of fs.readdirSync(directory.path)) remove(`${directory.path}/${name}`);
@@ -97,7 +110,7 @@ function moveUp(volume: OpenFile): void {
   fs.fsyncSync(volume.descriptor);
 }
 
-/** Gives `target` the files, owner and mode of the directory `source`, unless it has files. Without a source, it only finishes a committed copy. */
+/** Gives `target` the files, owner, mode and extended attributes of the directory `source`, unless it has files. Without a source, it only finishes a committed copy. */
 export function fillVolume(source: string | undefined, target: string): void {
   using volume = open(target, fs.constants.O_DIRECTORY);
   // The lock belongs to the open directory, and so outlasts the command.
