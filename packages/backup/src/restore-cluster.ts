@@ -218,7 +218,7 @@ export async function restoreCluster(job: Job, order: RestoreOrder, takeLock: Ta
     notes.push(await saveResources(job));
     await lock.confirm();
     await leases.conditions();
-    await paths.swap(lock);
+    await paths.swap(lock, leases);
   });
 
   // The commit is not cancelled, which would leave its outcome open. It deletes all leases, and so ends each operation that has begun meanwhile.

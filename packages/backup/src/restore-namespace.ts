@@ -219,9 +219,9 @@ export async function restoreOpened(
   const { namespace } = order;
   const claims = restoredClaims(namespace, { places });
   const plan = async () => {
-    await leases.conditions();
-    await source.paths.swap(lock);
-    return compare(host, source, places);
+    const compared = await compare(host, source, places);
+    await source.paths.swap(lock, leases);
+    return compared;
   };
   notes.push(...(await commitPlan(job, lock, { namespace, claims, saved: source.saved, plan, leases })));
   await source.paths.restartHolders(lock);

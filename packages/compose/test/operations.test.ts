@@ -1,5 +1,13 @@
-import { discardDeleted, removeFromProject, undeleteVolumes } from "@revoada/compose/deploy";
+import {
+  type ClusterClient,
+  discardDeleted,
+  removeFromProject,
+  takeDown,
+  undeleteVolumes,
+} from "@revoada/compose/deploy";
+import type { Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
+import { projectLabel } from "../src/names.ts";
 import { HistoryCluster } from "./history-cluster.ts";
 
 const services = { web: { image: "app:1" } };
@@ -19,4 +27,35 @@ test("down --volumes, undelete and discard name an up that runs, and ask nothing
   await cluster.up(services, { rollout });
   const busy = { reason: { code: "COMPOSE_BUSY", message: expect.stringContaining("compose up (started by") } };
   expect(outcomes).toMatchObject([busy, busy, busy]);
+});
+
+test("the deletion of all data does not wait for a claim that a pod on a lost node keeps", async () => {
+  const cluster = new HistoryCluster();
+  await cluster.up(services);
+  const pod: Pod = {
+    apiVersion: "v1",
+    kind: "Pod",
+    metadata: { name: "web-1", labels: { [projectLabel]: "shop" } },
+    spec: {
+      nodeName: "attic",
+      containers: [],
+      volumes: [{ name: "data", persistentVolumeClaim: { claimName: "data" } }],
+    },
+    status: { conditions: [{ type: "Ready", status: "False", reason: "NodeLost" }] },
+  };
+  cluster.objects.set("/api/v1/namespaces/shop/pods/web-1", pod);
+  const deleted: string[] = [];
+  const client: ClusterClient = {
+    origin: cluster.origin,
+    open: cluster.open,
+    exec: cluster.exec,
+    call(path, call) {
+      const isKept = call.method === "DELETE" && /\/(pods|persistentvolumeclaims)\//.test(path);
+      if (isKept && call.query?.["dryRun"] === undefined) deleted.push(path);
+      return cluster.call(path, isKept ? { signal: call.signal } : call);
+    },
+  };
+  await takeDown({ ...cluster.target, client }, { confirmDeletion: async () => undefined });
+  expect(deleted).toContain("/api/v1/namespaces/shop/persistentvolumeclaims/data");
+  expect(cluster.said).toContain("the claim data is deleted once node attic is back or removed");
 });

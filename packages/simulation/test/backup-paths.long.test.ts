@@ -14,6 +14,7 @@ import { readBackupState } from "@revoada/backup";
 import { privateCatalog } from "@revoada/fabric/objects";
 import { dayMs } from "@revoada/fabric/util";
 import { type KubernetesObject, objectOf, type Pod, refOf, valueOf } from "@revoada/workload/objects";
+import { projectLeaseRef } from "@revoada/workload/unstable/operations";
 import { describe, expect, test } from "vitest";
 import { BackupWorld } from "../src/backups/world.ts";
 
@@ -86,6 +87,41 @@ describe.skipIf(!hasGnuTar)("backups of paths", () => {
     expect([read(formerConfig, "notes"), read(formerFile)], "lost write").toEqual(["second", "second"]);
     expect(readdirSync(dirname(config)).filter((name) => name.startsWith("."))).toEqual([]);
   });
+
+  test.for(["an interrupt", "a takeover"])(
+    "%s just after the paths are back leaves no half restore unsaid",
+    async (end) => {
+      await using world = await open();
+      const notes = write(join(world.directory, "config/notes"), "first");
+      const ref = { kind: "ConfigMap", namespace: "app", name: "revoada-compose" };
+      const record = (version: string) => ({
+        apiVersion: "v1",
+        kind: ref.kind,
+        metadata: { namespace: "app", name: ref.name },
+        data: { version },
+      });
+      await put(world, writer("app", dirname(notes)), record("1"));
+      await world.backups.create();
+      await put(world, record("2"));
+      write(notes, "second");
+      const { objects } = world.host;
+      const interrupt = new AbortController();
+      const list: typeof objects.list = async (...call) => {
+        if (read(notes) === "first" && end === "an interrupt") interrupt.abort(new Error("interrupted"));
+        else if (read(notes) === "first")
+          await objects.write({ writes: [{ type: "delete", ref: projectLeaseRef("app") }] });
+        return objects.list(...call);
+      };
+      const watched = new Proxy(objects, {
+        get: (target, key) => (key === "list" ? list : Reflect.get(target, key).bind(target)),
+      });
+      await world.restart({ objects: watched });
+      const order = { id: "latest", namespace: "app", replace: true };
+      const outcome = await world.backups.restore(order, { signal: interrupt.signal }).then(() => "", String);
+      if (end === "a takeover") expect(outcome).toMatch(/has taken over.*repeat the command with --replace/);
+      else await expect.poll(async () => (await objects.get(ref))?.value).toMatchObject({ data: { version: "1" } });
+    },
+  );
 
   test("a path that another namespace writes to comes back only by its name, and then restarts all its pods", async () => {
     await using world = await open();

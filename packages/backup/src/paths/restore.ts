@@ -77,12 +77,13 @@ export class PathRestore {
   }
 
   /** Gives each path its restored files. Call it right before the commit. A second call does nothing. */
-  async swap(lock: Lock): Promise<void> {
+  async swap(lock: Lock, leases: ProjectLeases): Promise<void> {
     if (this.#pending.length === 0) return;
     const job = this.#job;
     const mayReplace = this.#order.replace === true;
-    job.signal.throwIfAborted();
     await lock.confirm();
+    await leases.conditions();
+    leases.finishRegardless();
     for (const order of [...this.#pending]) {
       const { entry } = order;
       // A cancellation would leave only some of them restored.
@@ -193,8 +194,7 @@ export async function restorePath(job: Job, given: RestoreOrder, takeLock: TakeL
     await sweep(job, lock);
     await sweptOnFailure(job, lock, async () => {
       await paths.stage();
-      await leases.conditions();
-      await paths.swap(lock);
+      await paths.swap(lock, leases);
     });
     await paths.restartHolders(lock);
     host.logger.info("restored a path", { id: summary.id, path: claim });

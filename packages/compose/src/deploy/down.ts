@@ -1,6 +1,8 @@
 import { controllerOf, type KubernetesObject, type Pod } from "@revoada/workload/objects";
+import { stateIfLost } from "@revoada/workload/unstable/programs";
 import { recordName } from "../names.ts";
 import type { ComposeProject } from "../types.ts";
+import { warn } from "./caller.ts";
 import { listSweepers } from "./deleted/deletions.ts";
 import { isHelper, removeOldHelpers } from "./helper-pods.ts";
 import { isCopy } from "./identity/copies.ts";
@@ -10,7 +12,7 @@ import { noteUnsavedChange } from "./history/unsaved-change.ts";
 import { checkDirectory } from "./identity/own-directory.ts";
 import { loginLabel } from "./local/logins.ts";
 import { type DataLoss, lastBackupOf } from "./losses.ts";
-import { apiOf, type ProjectApi, type ProjectTarget, unlessForbidden } from "./project-api.ts";
+import { apiOf, keyOf, type ProjectApi, type ProjectTarget, unlessForbidden } from "./project-api.ts";
 import { refusal } from "./refusal.ts";
 import { awaitStopped, prune, stopServices } from "./removal.ts";
 import { isOneOff, removeOneOffs } from "./run/one-offs.ts";
@@ -46,14 +48,21 @@ function lossesOf(api: ProjectApi, claims: readonly KubernetesObject[]): Promise
   return Promise.all(claims.map(lossOf));
 }
 
+/** Resolves with true once a claim is gone, or only a pod on a lost node keeps it. */
+async function hasEnded(api: ProjectApi, { kind, metadata: { name } }: KubernetesObject): Promise<boolean> {
+  if ((await api.get(kind, name)) === undefined) return true;
+  const users = (await api.list<Pod>("Pod")).filter(({ spec }) => claimsOf(spec).includes(name));
+  const node = users.find((pod) => stateIfLost(pod)?.phase === "blocked")?.spec.nodeName;
+  if (node !== undefined) warn(api.caller, `the claim ${name} is deleted once node ${node} is back or removed`);
+  return node !== undefined;
+}
+
 /** The namespace stays, with its certificates and whatever else people have put there. */
 async function deleteData(api: ProjectApi, claims: readonly KubernetesObject[]): Promise<void> {
   const settings = [...(await api.listOwn("ConfigMap")), ...(await api.list("Secret", { labelSelector: loginLabel }))];
   for (const object of [...(await listSweepers(api)), ...claims, ...settings]) await api.uninterrupted().delete(object);
-  for (const { kind, metadata } of claims) {
-    const isGone = async () => (await api.get(kind, metadata.name)) === undefined;
-    await api.waitFor(`the deletion of the ${kind} ${metadata.name}`, deletionMs, isGone);
-  }
+  for (const claim of claims)
+    await api.waitFor(`the deletion of the ${keyOf(claim)}`, deletionMs, () => hasEnded(api, claim));
 }
 
 /** Its namespace has the rest of what was restored, and would keep the name from being used. */
