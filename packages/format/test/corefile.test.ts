@@ -96,7 +96,7 @@ test.for([
     { "a.override": 'template IN A lan {\n answer "{{ .Name }} 60 IN A 192.0.2.1"\n}' },
     "line 1: the directive template",
   ],
-  [{ "a.override": "forward . tls://192.0.2.1" }, "forward to tls://192.0.2.1"],
+  [{ "a.override": "forward . /etc/other.conf" }, "forward to /etc/other.conf"],
   [{ "a.override": "forward lan 192.0.2.1 {\n force_tcp\n}" }, "line 2: the option force_tcp"],
   [{ "a.override": "forward cluster.local 192.0.2.1" }, "inside cluster.local"],
   [{ "a.override": "rewrite type AAAA A" }, "rewrite type"],
@@ -107,3 +107,14 @@ test.for([
 ] as const)("%j gets a warning that names what has no effect", ([data, message]) => {
   expect(readCustomDns(data)).toMatchObject({ errors: [], warnings: [{ text: expect.stringContaining(message) }] });
 });
+
+test.for(["tls://192.0.2.1", "https://192.0.2.1", "192.0.2.2 tls://192.0.2.1", "/etc/resolv.conf grpc://192.0.2.1"])(
+  "a forward to %s is refused, and its key keeps the other rules",
+  (servers) => {
+    expect(override(`forward lan 192.0.2.3\nforward . ${servers}`)).toMatchObject({
+      rules: { forwards: [{ domain: "lan" }] },
+      errors: [],
+      refusals: [{ key: "a.override", text: expect.stringMatching(/^line 2: .* in clear/) }],
+    });
+  },
+);

@@ -15,8 +15,10 @@ function customDnsOf(configMap: KubeObject): CustomDns | undefined {
 }
 
 export function customDnsErrors(configMap: KubeObject): FieldErrors {
-  const errors = customDnsOf(configMap)?.errors ?? [];
-  return errors.map(({ key, text }) => fieldError(`data[${key}]`, "invalid", `Invalid value: ${text}`));
+  const { errors = [], refusals = [] } = customDnsOf(configMap) ?? {};
+  return [...errors, ...refusals].map(({ key, text }) =>
+    fieldError(`data[${key}]`, "invalid", `Invalid value: ${text}`),
+  );
 }
 
 export function customDnsWarnings(configMap: KubeObject): readonly string[] {

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { builtinKinds } from "../../src/kinds.ts";
 import type { Kind } from "../../src/kinds/kind.ts";
+import { customDnsErrors } from "../../src/validate/custom-dns.ts";
 import { warningsOf } from "../../src/validate/rules.ts";
 import { faultsOf, faultsOfChange, warningsFor } from "../support/check-object.ts";
 
@@ -87,4 +88,14 @@ test("owners, modes and protocols that would have no effect are refused, unless 
     "spec.volumes[1].secret.defaultUser",
     "spec.containers[0].readinessProbe.httpGet.protocol",
   ]);
+});
+
+test("a forward of cluster DNS that would lose its encryption is refused", () => {
+  const faults = (server: string) =>
+    customDnsErrors({
+      metadata: { name: "coredns-custom", namespace: "kube-system" },
+      data: { "a.override": `forward . ${server}` },
+    });
+  expect(JSON.stringify(faults("tls://192.0.2.1"))).toMatch(/data\[a\.override\].*in clear/);
+  expect(faults("192.0.2.1")).toEqual([]);
 });

@@ -25,6 +25,8 @@ export interface CustomDns {
   readonly errors: readonly CustomDnsNote[];
   /** What is valid for CoreDNS, and has no effect here. */
   readonly warnings: readonly CustomDnsNote[];
+  /** Forwards that were meant to be encrypted. A write is refused for them, and a stored key keeps its other rules. */
+  readonly refusals: readonly CustomDnsNote[];
 }
 
 interface Reading {
@@ -79,6 +81,7 @@ export function readCustomDns(data: Readonly<Record<string, unknown>>): CustomDn
   const accepted: DnsRules[] = [];
   const errors: CustomDnsNote[] = [];
   const warnings: CustomDnsNote[] = [];
+  const refusals: CustomDnsNote[] = [];
   const keys = Object.keys(data).toSorted();
   const unread = new Set(keys);
   const textOf = (key: string): string => {
@@ -91,8 +94,11 @@ export function readCustomDns(data: Readonly<Record<string, unknown>>): CustomDn
     return keys.includes(key) ? parseCorefile(textOf(key)).map((entry) => ({ ...entry, file: key })) : undefined;
   };
   for (const key of keys.filter((one) => /\.(server|override)$/.test(one))) {
-    const ignore: Ignore = (at, what) =>
-      void warnings.push({ key, text: `${placeOf(at)}: ${what} has no effect on this cluster` });
+    const ignore: Ignore = (at, what, refusal) => {
+      const text = `${placeOf(at)}: ${what} has no effect on this cluster`;
+      if (refusal === undefined) warnings.push({ key, text });
+      else refusals.push({ key, text: `${text}: ${refusal}` });
+    };
     try {
       const rules = merged(readKey(key, textOf(key), { ignore, file }));
       const rewrites = [...accepted, rules].reduce((sum, one) => sum + one.rewrites.length, 0);
@@ -105,5 +111,5 @@ export function readCustomDns(data: Readonly<Record<string, unknown>>): CustomDn
   }
   for (const key of unread)
     warnings.push({ key, text: "has no effect on this cluster: its name ends in neither .server nor .override" });
-  return { rules: merged(accepted), errors, warnings };
+  return { rules: merged(accepted), errors, warnings, refusals };
 }

@@ -5,6 +5,8 @@ import { type Ignore, isInZone, serverOf, zoneOf } from "./values.ts";
 /** As in CoreDNS. */
 const maxServers = 15;
 const clusterDomain = "cluster.local";
+const inClear =
+  "these queries would go to other servers in clear. Run a resolver that encrypts as a Service, and forward to its cluster IP";
 
 /** `forward FROM SERVER…`, for the names of FROM that are in one of the zones. */
 export function forwardsOf(directive: Directive, zones: readonly string[], ignore: Ignore): readonly DnsForward[] {
@@ -19,7 +21,8 @@ export function forwardsOf(directive: Directive, zones: readonly string[], ignor
   const usesNode = targets.join() === "/etc/resolv.conf";
   const foreign = usesNode ? undefined : targets.find((one) => /^(\/|(?!dns:)\w+:\/\/)/.test(one));
   if (foreign !== undefined) {
-    ignore(directive, `forward to ${foreign}`);
+    const isEncrypted = targets.some((one) => /^(?!dns:)\w+:\/\//.test(one));
+    ignore(directive, `forward to ${foreign}`, isEncrypted ? inClear : undefined);
     return [];
   }
   for (const option of directive.block ?? []) ignore(option, `the option ${option.words[0]}`);

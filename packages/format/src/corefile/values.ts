@@ -1,8 +1,8 @@
 import { parseAddress } from "@revoada/fabric/util";
 import { CorefileError, type Directive } from "./syntax.ts";
 
-/** Reports something that CoreDNS knows, and that has no effect here. */
-export type Ignore = (at: Directive, what: string) => void;
+/** Reports something that CoreDNS knows, and that has no effect here. `refusal` says why it must not be written anew. */
+export type Ignore = (at: Directive, what: string, refusal?: string) => void;
 
 const namePattern = /^(?=.{1,253}$)[\w-]{1,63}(\.[\w-]{1,63})*$/;
 const ipv4Pattern = /^((25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)(\.(?!$)|$)){4}$/;

@@ -62,11 +62,14 @@ export class CustomDnsWatch {
     const data = object !== undefined && isDecodable(object) ? object.value["data"] : undefined;
     const read =
       data instanceof Object ? (await import("@revoada/format/corefile")).readCustomDns({ ...data }) : undefined;
-    const [error] = read?.errors ?? [];
+    const [problem] = [
+      ...(read?.errors ?? []).map((note) => `a key of the ConfigMap coredns-custom: ${noteText(note)}`),
+      ...(read?.refusals ?? []).map((note) => `a line of the ConfigMap coredns-custom: ${noteText(note)}`),
+    ];
     const warnings = read?.warnings.slice(0, maxLoggedWarnings).map(noteText) ?? [];
     this.#revision = object?.revision;
     this.rules = read?.rules;
-    this.problem = error && `cluster DNS skips a key of the ConfigMap coredns-custom: ${noteText(error)}`;
+    this.problem = problem && `cluster DNS skips ${problem}`;
     if (this.problem !== undefined) this.#context.logger.warn(this.problem);
     if (warnings.length > 0) this.#context.logger.warn("cluster DNS ignores parts of coredns-custom", { warnings });
     this.#onChange();
