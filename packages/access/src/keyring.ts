@@ -182,7 +182,7 @@ export class Keyring {
   }
 
   /**
-   * Deletes the key file of a node that has left, and the copies beside it. A file stays if it has a key that no remaining member holds, by the
+   * Deletes the key file of a node that has left, and the copies beside it. A file stays if it has a key that no live member holds, by the
    * keyring as last read. Returns those files.
    */
   erase(): Promise<readonly string[]> {
@@ -190,8 +190,8 @@ export class Keyring {
     return this.#mutex.run(async () => {
       const { record } = this.#state;
       const isHeld = formation()
-        .nodes.keys()
-        .some((id) => id !== node && Boolean(sealedKeysOf(record, id)));
+        .nodes.entries()
+        .some(([id, { state }]) => id !== node && state !== "failed" && Boolean(sealedKeysOf(record, id)));
       const held = isHeld ? (record?.keyIds ?? []) : [];
       const kept: string[] = [];
       this.#isErased = true;

@@ -37,3 +37,10 @@ test("a node that has left deletes its key files, except those with a key that n
   expect(await access[1]!.keyring.erase()).toEqual([path("1.key")]);
   expect(readdirSync(folder).toSorted()).toEqual(["0.key.before-reset-2", "0.key.mine", "1.key"]);
 });
+
+test("a node that has left keeps its keys if their only other holder has failed", async () => {
+  const { access, ids, nodes, folder } = await cluster(2, 2);
+  await access[0]!.keyring.keys();
+  nodes.set(ids[1]!, { ...nodes.get(ids[1]!)!, state: "failed" });
+  expect(await access[0]!.keyring.erase()).toEqual([join(folder, "0.key")]);
+});

@@ -1,5 +1,5 @@
-import { chmodSync, closeSync, openSync, readdirSync, readFileSync, statSync } from "node:fs";
-import { join } from "node:path";
+import { chmodSync, closeSync, mkdirSync, openSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
 import { revoada, revoadaInto } from "./cli.ts";
 import { Daemon, joinAll, stableListen, workspace } from "./daemons.ts";
@@ -40,8 +40,17 @@ test("credentials are private or end soon, and a node that leaves keeps no encry
   await second.until(({ replica }) => replica === "learner");
   const namesIn = (path = "") => readdirSync(join(second.directory, path));
   await until("the learner to receive the keys", async () => namesIn().includes("encryption.key"));
+  // The snapshot has the keys, sealed for the learner's identity key.
+  const snapshot = join(second.directory, "snapshots/saved.rvds");
+  mkdirSync(dirname(snapshot), { recursive: true });
+  expect(await revoada("snapshot", "save", snapshot, ...here)).toMatchObject({ code: 0 });
+  const { id } = await second.ask((client) => client.status());
+  expect(readFileSync(snapshot).includes(`"spares":{"${id}"`)).toBe(true);
   expect(await revoada("leave", "--data-dir", second.directory)).toMatchObject({ code: 0 });
   expect(namesIn()).not.toContain("encryption.key");
   await second.ended();
   expect([namesIn().includes("encryption.key"), namesIn("wal"), namesIn("store")]).toEqual([false, [], []]);
+  expect([namesIn().includes("identity.key"), namesIn("snapshots")]).toEqual([false, ["saved.rvds"]]);
+  expect((await revoada("identity", "--data-dir", second.directory)).out).toContain(id);
+  expect(await revoada("reset", "--yes", "--data-dir", second.directory)).toMatchObject({ code: 0 });
 });

@@ -10,6 +10,8 @@ import type { DataPaths } from "../data-directory/paths.ts";
 export async function auditOffline(paths: DataPaths, verb: string, resource?: string): Promise<void> {
   if (!existsSync(paths.audit)) return;
   try {
+    // The log of a node that has left and deleted its key ends with the leave.
+    if (!existsSync(paths.key) && (await readNodeFile(paths))?.left === true) return;
     const { uid } = await stat(paths.audit);
     // The node could not read the files that another user writes.
     if (uid !== (process.geteuid?.() ?? uid)) throw new Error(`${paths.audit} belongs to user ${uid}`);

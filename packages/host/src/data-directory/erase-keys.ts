@@ -12,6 +12,7 @@ export async function eraseSealedKeys({ directory, walName, store, key }: DataPa
   for (const path of [join(directory, walName), store])
     for (const name of await namesIn(path))
       if (name !== "lost+found") await rm(join(path, name), { recursive: true, force: true });
-  // Logs that were set aside are the operator's. The key otherwise stays, to sign the reset into the audit log.
-  if ((await namesIn(join(directory, "forks"))).length > 0) await rm(key, { force: true });
+  // Snapshots and logs that were set aside hold them too, but are the operator's. Without any, the key stays to sign the reset into the audit log.
+  for (const kept of ["snapshots", "forks"])
+    if ((await namesIn(join(directory, kept))).length > 0) await rm(key, { force: true });
 }

@@ -1,8 +1,9 @@
-import { blake3Attestor, loadIdentity } from "@revoada/attest-blake3";
+import { loadIdentity } from "@revoada/attest-blake3";
 import { ClusterDeclaration } from "@revoada/cluster";
 import { readNodeFile } from "@revoada/host";
 import { dataPaths, NotInitialisedError, version } from "@revoada/host/client";
 import { namedOnly } from "../../daemon/topologies.ts";
+import { unsignedAttestor } from "../../operator/keys.ts";
 import type { CommandSpec } from "../command.ts";
 import { outputFlag, renderFacts } from "../output.ts";
 import { clientFlags, daemonDirectoryOf, show } from "./common.ts";
@@ -18,11 +19,12 @@ export const identityCommand: CommandSpec = {
     const paths = dataPaths(directory);
     const file = await readNodeFile(paths);
     if (file === undefined) throw new NotInitialisedError(directory);
-    const { identity } = await loadIdentity(paths.key);
-    const bytes = file.declaration ?? blake3Attestor(identity).openGenesis(file.genesis).declaration;
+    // A node that has left may have deleted its key.
+    const node = file.left === true ? file.node : (await loadIdentity(paths.key)).identity.id;
+    const bytes = file.declaration ?? unsignedAttestor().openGenesis(file.genesis).declaration;
     const declaration = ClusterDeclaration.decode(bytes, namedOnly).id();
     const facts = {
-      node: identity.id,
+      node,
       cluster: file.cluster,
       declaration,
       storeId: file.store,
