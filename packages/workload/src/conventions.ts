@@ -24,6 +24,7 @@ export {
 } from "./contract/address-pool.ts";
 export { copyLabel, copyPolicyName } from "./contract/app-copy.ts";
 export { matchesBothDaysAnnotation, skipsOverlapsAnnotation } from "./contract/cron-options.ts";
+export { lacksNamespaceUsers } from "./contract/namespace-users.ts";
 export { resumeAfterAnnotation } from "./contract/delayed-job.ts";
 export {
   type DnsScope,

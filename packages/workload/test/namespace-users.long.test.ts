@@ -128,6 +128,25 @@ describe.skipIf(!isRoot)("[needs root]", () => {
     expect(await exec("shop2", "id -u")).toBe(String(nobodyId));
   });
 
+  test("a volume that can fail over stays with nobody until the last node is upgraded", async () => {
+    let isUpgrading = true;
+    await restartDaemon({ hasEarlierNodes: async () => isUpgrading });
+    const standby = volume(nobodyId, { belongsTo: "pod", isExternal: true });
+    const empty = { ...standby, source: fs.mkdtempSync(join(base, "node/empty-")) };
+    const share = volume(idOf("shop"), { isExternal: true });
+    const uids = [];
+    for (const [index, mount] of [standby, empty, share, volume(nobodyId)].entries()) {
+      await start(`shop${index}`, { mounts: [mount] });
+      uids.push(Number(await exec(`shop${index}`, "id -u")));
+    }
+    expect(uids).toEqual([nobodyId, nobodyId, idOf("shop"), idOf("shop")]);
+    expect(ownerOf(standby).uid).toBe(nobodyId);
+    isUpgrading = false;
+    await runtime.stop("shop0", "main", { graceMs: 0 });
+    await start("shop0", { mounts: [standby], run: 1 });
+    expect(ownerOf(standby).uid).toBe(idOf("shop"));
+  });
+
   test("a program of an earlier release runs on, keeps its files, and gets its own user when it restarts", async () => {
     await restartDaemon({ users: { defaultUser: nobody } });
     const mounts = [volume(nobodyId)];

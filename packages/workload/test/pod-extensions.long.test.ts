@@ -228,7 +228,8 @@ test("a node whose object is deleted registers again", async () => {
   const ref = { kind: "Node", name: "one" };
   await fixture.objects.write({ writes: [{ type: "delete", ref }] });
   const node = await fixture.until(ref, (object) => object !== undefined);
-  expect(node?.value).toMatchObject({ status: { runtimeHandlers: [{ name: "process" }, { name: "history-point" }] } });
+  const runtimeHandlers = ["process", "history-point", "namespace-users"].map((name) => ({ name }));
+  expect(node?.value).toMatchObject({ status: { runtimeHandlers } });
 });
 
 test("volume files are readable by the pod's user under a restrictive umask of the daemon", async () => {

@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { ignore } from "@revoada/fabric/unstable/failures";
 import { defaultUserPolicy, processRuntime } from "@revoada/workload/agent";
+import { earlierNodesCheck } from "./earlier-nodes.ts";
 import type { ProcessOptions } from "./options.ts";
 import type { OpenedRuntime, RuntimeContext } from "./runtime-plugin.ts";
 
@@ -28,6 +29,7 @@ export async function openProcesses(
   const runtime = await processRuntime({
     directory: processDirectory(directory),
     users: { allowNodeUser: ownUser, allowedIds: [...defaultUserPolicy.allowedIds, ...ids] },
+    hasEarlierNodes: earlierNodesCheck(context),
     ...(searchPath === undefined ? {} : { searchPath }),
     address,
     witness,

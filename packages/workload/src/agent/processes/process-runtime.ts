@@ -13,6 +13,8 @@ export interface ProcessRuntimeOptions {
   /** The address at which pods of this node are reached. */
   readonly address: string;
   readonly users?: Partial<UserPolicy>;
+  /** True while another node runs processes as `nobody`. Those whose volumes can fail over to it then do so here too. */
+  readonly hasEarlierNodes?: () => Promise<boolean>;
   /** The `PATH` of programs that set none. Default: the standard system directories. */
   readonly searchPath?: string;
   readonly ports?: PortRange;

@@ -126,8 +126,7 @@ export class SupervisedProcesses implements ProcessRuntime {
     this.#random = random;
     this.#users = { ...defaultUserPolicy, ...options.users };
     const hasOneUser = this.#users.allowNodeUser || this.#users.defaultUser !== defaultUserPolicy.defaultUser;
-    this.#namespaceUsers =
-      hasOneUser || process.getuid?.() !== 0 ? undefined : new NamespaceUsers(directory, options.logger);
+    this.#namespaceUsers = hasOneUser || process.getuid?.() !== 0 ? undefined : new NamespaceUsers(options);
     this.#instance = instanceOf(directory);
     this.#client = new SupervisorClient(
       {

@@ -1,15 +1,17 @@
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
-import { type Logger, PodRuntimeError, type RunMount, type RunPod, type RunSpec, type RunUser } from "@revoada/fabric";
+import { PodRuntimeError, type RunMount, type RunPod, type RunSpec, type RunUser } from "@revoada/fabric";
 import { ignore } from "@revoada/fabric/unstable/failures";
 import { isInRange, namespaceIds, nobodyId } from "../../../core/agent/namespace-ids.ts";
 import type { IdRange } from "../../../core/agent/user-policy.ts";
 import type { StartRun } from "../../../supervisor/protocol.ts";
 import { hostPathOf } from "../find-command.ts";
+import type { ProcessRuntimeOptions } from "../process-runtime.ts";
 import { NamespaceAccounts } from "./namespace-accounts.ts";
 import { changeOwner, findOwner } from "./volume-owners.ts";
 
 type Pod = Pick<RunPod, "id" | "namespace">;
+type Options = Pick<ProcessRuntimeOptions, "directory" | "hasEarlierNodes" | "logger">;
 
 interface PodUsers {
   readonly namespace: string;
@@ -39,12 +41,12 @@ function refuse(reason: string): never {
  */
 export class NamespaceUsers {
   readonly #accounts: NamespaceAccounts;
-  readonly #logger: Logger | undefined;
+  readonly #options: Options;
   readonly #pods = new Map<string, PodUsers>();
 
-  constructor(directory: string, logger?: Logger) {
-    this.#accounts = new NamespaceAccounts(join(directory, "users.json"), logger);
-    this.#logger = logger;
+  constructor(options: Options) {
+    this.#accounts = new NamespaceAccounts(join(options.directory, "users.json"), options.logger);
+    this.#options = options;
   }
 
   /** The user of a program's latest run, or else its namespace's. */
@@ -62,7 +64,8 @@ export class NamespaceUsers {
     // The programs of a pod share files and signal each other.
     const beside = start.running.map((name) => programs?.get(name)?.user.uid);
     const joined = [own, nobodyId].find((id) => beside.includes(id));
-    const wanted = joined ?? ((await needsNobody(own, start)) ? nobodyId : own);
+    const wanted =
+      joined ?? ((await this.#mayFailOverToNobody(own, start)) || (await needsNobody(own, start)) ? nobodyId : own);
     const others = [...new Set([namespaceIds, this.#accounts.range])].flatMap(({ from, to }) =>
       isInRange(own, { from, to })
         ? [
@@ -114,6 +117,16 @@ export class NamespaceUsers {
     return this.#pods.getOrInsertComputed(id, () => ({ namespace, programs: new Map() })).programs;
   }
 
+  /** True if a program writes to a volume that a node of an earlier release may get next, and has no files that only its namespace's user can open. */
+  async #mayFailOverToNobody(ownId: number, { spec: { mounts }, signal }: Start): Promise<boolean> {
+    const volumes = mounts.filter(({ isDevice }) => isDevice !== true);
+    if (!volumes.some(({ isExternal, readOnly }) => isExternal === true && !readOnly)) return false;
+    if ((await this.#options.hasEarlierNodes?.()) !== true) return false;
+    for (const mount of volumes.filter(({ belongsTo }) => belongsTo !== "pod"))
+      if ((await findOwner(mount, [only(ownId)], signal)) !== undefined) return false;
+    return true;
+  }
+
   /** Gives the files of `owners` to the user `to`. Returns the owner whose files could not be changed. */
   async #takeOver(mount: RunMount, owners: readonly IdRange[], to: number, start: Start): Promise<number | undefined> {
     const { spec, signal } = start;
@@ -125,7 +138,10 @@ export class NamespaceUsers {
         await changeOwner(mount, { from, to, keepsGroup }, signal);
       } catch (error) {
         if (signal?.aborted === true) throw error;
-        this.#logger?.warn("failed to give a volume to the user of its namespace", { path: mount.source, error });
+        this.#options.logger?.warn("failed to give a volume to the user of its namespace", {
+          path: mount.source,
+          error,
+        });
         return from;
       }
     }
