@@ -29,7 +29,7 @@ import {
   type WaitOptions,
   type WatchBatch,
 } from "@revoada/fabric";
-import { pacedChunks } from "@revoada/fabric/util";
+import { pacedChunks, refuseUnknown, refuseUnknownToLayer } from "@revoada/fabric/util";
 import { CompactionPacer, sweepBytes, sweepRecords } from "./compaction-pacer.ts";
 import { checkTransaction, writes } from "./core/check-transaction.ts";
 import { encodeCommand, usesLeases, type CatalogCommand } from "./core/command.ts";
@@ -158,6 +158,30 @@ export interface CatalogFront extends Catalog, Disposable {
  * ```
  */
 export function catalog(options: CatalogOptions): CatalogFront {
+  refuseUnknownToLayer("catalog", options, [
+    "machine",
+    "store",
+    "propose",
+    "mayBatch",
+    "mayFingerprint",
+    "mayHint",
+    "mayUseSpaces",
+    "mayUseSpaceTrees",
+    "mayTimeRestores",
+    "diskRoom",
+    "valueBytes",
+    "logStatus",
+    "readBarrier",
+    "clock",
+    "leadership",
+    "ageMs",
+    "clusterId",
+    "watch",
+    "maxSnapshotBytes",
+    "logger",
+    "metrics",
+  ]);
+  refuseUnknown("watch", options.watch ?? {}, ["recentRevisions", "recentBytes", "lagRevisions", "progressIntervalMs"]);
   return new LocalFront(options);
 }
 

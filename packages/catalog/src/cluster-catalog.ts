@@ -1,4 +1,5 @@
 import type { Catalog, Clock, Leases, Logger, Messenger, NodeId, Revision, WatchBatch } from "@revoada/fabric";
+import { refuseUnknownToLayer, refuseAsync } from "@revoada/fabric/util";
 import { SpacesUnsupportedError } from "./errors.ts";
 import { type RemoteCatalog, remoteCatalog } from "./peers/remote-catalog.ts";
 import { serveCatalog } from "./peers/serve-catalog.ts";
@@ -33,6 +34,18 @@ export interface ClusterCatalog extends Catalog, Disposable {
  * Watches continue at the next revision when it switches. Also serves the local catalog to nodes without a replica.
  */
 export function clusterCatalog(options: ClusterCatalogOptions): ClusterCatalog {
+  refuseUnknownToLayer("clusterCatalog", options, [
+    "transport",
+    "local",
+    "catalogFor",
+    "writesLocally",
+    "replicas",
+    "holdsReplica",
+    "onReplicaChange",
+    "clock",
+    "logger",
+  ]);
+  refuseAsync("clusterCatalog", options, ["writesLocally", "holdsReplica"]);
   return new SwitchingCatalog(options);
 }
 
@@ -44,11 +57,12 @@ class SwitchingCatalog implements ClusterCatalog {
   readonly #life = new AbortController();
 
   constructor(options: ClusterCatalogOptions) {
-    const { transport, local, replicas, clock } = options;
+    const { local, replicas, writesLocally: _writesLocally, ...served } = options;
+    const { transport, clock } = served;
     this.#options = options;
     // A node that writes to its own replica makes no remote calls, not even to follow duties.
     this.#remote = remoteCatalog({ transport, clock, replicas: () => (this.#writesLocally() ? [] : replicas()) });
-    this.#withdraw = serveCatalog({ ...options, catalog: local });
+    this.#withdraw = serveCatalog({ ...served, catalog: local });
     this.leases = this.#switchingLeases();
   }
 

@@ -1,5 +1,6 @@
 import type { ApplyContext, Clock, ClusterId, Leadership, Logger, LogIndex, MachineStore, Term } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
+import { refuseUnknownToLayer, refuseAsync } from "@revoada/fabric/util";
 import { catalog, type CatalogFront } from "./catalog.ts";
 import { LeaseNotLeaderError } from "./errors.ts";
 import { catalogMachine } from "./machine.ts";
@@ -42,6 +43,8 @@ const alone: Leadership = {
  * ```
  */
 export function localCatalog(options: LocalCatalogOptions = {}): CatalogFront {
+  refuseUnknownToLayer("localCatalog", options, ["store", "clock", "writable", "watch", "logger"]);
+  refuseAsync("localCatalog", options, ["writable"]);
   const machine = catalogMachine();
   const store = options.store ?? memoryStore();
   machine.restored(store);

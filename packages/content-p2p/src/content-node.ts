@@ -10,7 +10,7 @@ import {
 } from "@revoada/fabric";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
 import { ignore } from "@revoada/fabric/unstable/failures";
-import { type ByteSource, unlessAborted } from "@revoada/fabric/util";
+import { type ByteSource, refuseUnknownToLayer, unlessAborted } from "@revoada/fabric/util";
 import type { ContentOptions, FetchOptions, PeerContent, Provider, PutOptions, RangeOptions } from "./api.ts";
 import { ContentError } from "./errors.ts";
 import { Bans } from "./exchange/bans.ts";
@@ -30,6 +30,17 @@ const weekMs = 7 * 86_400_000;
 const providerLookupMs = 1_000;
 const maxProviderCandidates = 128;
 
+/** The options that `openContent` and `openClusterContent` share. */
+export const storeOptionNames = [
+  "directory",
+  "transport",
+  "routers",
+  "quotaBytes",
+  "minFreeBytes",
+  "uploadBytesPerSecond",
+  "verifyIntervalMs",
+] as const;
+
 /**
  * Opens a blob store and serves it to the peers of a transport. Rejects with `DISK_LOCKED` if another process uses the directory.
  *
@@ -39,7 +50,8 @@ const maxProviderCandidates = 128;
  * for await (const chunk of content.read(hash)) process.stdout.write(chunk);
  * ```
  */
-export function openContent(options: ContentOptions): Promise<PeerContent> {
+export async function openContent(options: ContentOptions): Promise<PeerContent> {
+  refuseUnknownToLayer("openContent", options, [...storeOptionNames, "peers", "isNear", "isRetained"]);
   return ContentNode.open(options);
 }
 

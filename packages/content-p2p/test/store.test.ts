@@ -2,7 +2,8 @@ import { spawnSync } from "node:child_process";
 import { readdir, readFile, rm, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
-import { contentHash } from "@revoada/content-p2p";
+import { contentHash, openContent } from "@revoada/content-p2p";
+import { openClusterContent } from "@revoada/content-p2p/cluster";
 import { systemClock } from "@revoada/fabric/node";
 import { expect, onTestFinished, test } from "vitest";
 import { bytesOf, code, flipBit, group, mebibyte, read, temporaryDirectory, testNetwork } from "./kit.ts";
@@ -166,4 +167,11 @@ test("a collector that runs in every turn never takes a blob that is put, tagged
   }
   stop.abort();
   for (const removed of await Promise.all(collectors)) expect(removed).toBeGreaterThan(0);
+});
+
+test("a misspelt option is refused before a store is made", async () => {
+  const directory = temporaryDirectory();
+  for (const open of [openContent, openClusterContent])
+    await expect(open({ directory, quota: 1 } as never)).rejects.toThrow('"quota"');
+  expect(await readdir(directory)).toEqual([]);
 });

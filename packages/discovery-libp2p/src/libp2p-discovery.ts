@@ -17,6 +17,8 @@ import {
   messageOf,
   parseAddress,
   refuseAsync,
+  refuseUnknown,
+  refuseUnknownToLayer,
   requireBooleans,
   setBounded,
 } from "@revoada/fabric/util";
@@ -84,6 +86,23 @@ type Source = "mdns" | "dht" | "libp2p";
  * ```
  */
 export function libp2pDiscovery(options: Libp2pDiscoveryOptions): Libp2pDiscovery {
+  refuseUnknownToLayer("libp2pDiscovery", options, [
+    "privateKey",
+    "group",
+    "listen",
+    "peers",
+    "mdns",
+    "dht",
+    "addresses",
+    "isWelcome",
+    "isKnown",
+    "clock",
+    "random",
+    "logger",
+    "metrics",
+  ]);
+  if (typeof options.mdns === "object") refuseUnknown("mdns", options.mdns, ["address", "intervalMs", "port"]);
+  else requireBooleans("libp2pDiscovery", options, ["mdns"]);
   refuseAsync("libp2pDiscovery", options, ["addresses", "isWelcome", "isKnown"]);
   requireBooleans("libp2pDiscovery", options, ["dht"]);
   if (options.group.length !== groupLength)

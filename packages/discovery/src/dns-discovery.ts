@@ -1,10 +1,11 @@
 import { Resolver } from "node:dns/promises";
 import { FabricError, type Address, type AddressHint, type Discovery } from "@revoada/fabric";
-import { onAbort } from "@revoada/fabric/util";
+import { onAbort, refuseUnknown } from "@revoada/fabric/util";
 import { addressesOf, maxAddresses, targetsOf } from "./core/answers.ts";
 import { parseDnsQuestion, type DnsQuestion } from "./core/dns-question.ts";
 import type { Pace } from "./core/pace.ts";
 import { RepeatedLook, type SourceOptions } from "./repeated-look.ts";
+import { refuseUnknownToSource } from "./source-options.ts";
 
 export interface DnsDiscoveryOptions extends SourceOptions {
   /** `name`, `name:port`, or `_service._tcp.name`. */
@@ -38,6 +39,8 @@ class DnsAnswerError extends FabricError {
  * ```
  */
 export function dnsDiscovery(options: DnsDiscoveryOptions): Discovery {
+  refuseUnknownToSource("dnsDiscovery", options, ["name", "defaultPort", "servers", "pace"]);
+  refuseUnknown("pace", options.pace ?? {}, ["everyMs", "retryMs", "maxRetryMs"]);
   const question = parseDnsQuestion(options.name, options.defaultPort);
   const { servers } = options;
   return new RepeatedLook({

@@ -8,6 +8,7 @@ import {
   type Metrics,
   type NodeId,
 } from "@revoada/fabric";
+import { refuseUnknownToLayer, refuseUnknown } from "@revoada/fabric/util";
 import { HintBook, type BookLimits } from "./core/hint-book.ts";
 import { pauseMs, type Pace } from "./core/pace.ts";
 import type { SourceOptions } from "./repeated-look.ts";
@@ -62,6 +63,13 @@ export class PeerFinder implements AsyncDisposable {
   #isStarted = false;
 
   constructor(options: PeerFinderOptions) {
+    refuseUnknownToLayer("PeerFinder", options, ["self", "sources", "identify", "onFound", "limits"]);
+    refuseUnknown("limits", options.limits ?? {}, [
+      "nodesPerSource",
+      "strangersPerSource",
+      "addressesPerNode",
+      "lifeMs",
+    ]);
     this.#options = options;
     this.#logger = (options.logger ?? silentLogger).child({ layer: "discovery" });
     this.#metrics = options.metrics ?? silentMetrics;

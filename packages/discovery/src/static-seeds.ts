@@ -1,6 +1,7 @@
 import type { Discovery } from "@revoada/fabric";
 import { parseSeed } from "./core/seed.ts";
 import { RepeatedLook, type SourceOptions } from "./repeated-look.ts";
+import { refuseUnknownToSource } from "./source-options.ts";
 
 export interface StaticSeedsOptions extends SourceOptions {
   /** `host:port`, or `id@host:port`. Host names are resolved at each connection. */
@@ -19,6 +20,7 @@ const everyMs = 5 * 60_000;
  * ```
  */
 export function staticSeeds(options: StaticSeedsOptions): Discovery {
+  refuseUnknownToSource("staticSeeds", options, ["seeds"]);
   const hints = options.seeds.map(parseSeed);
   const pace = { everyMs, retryMs: everyMs, maxRetryMs: everyMs };
   return new RepeatedLook({ ...options, name: "static", pace, look: async () => hints });

@@ -1,7 +1,7 @@
 import { discoveryContract, virtualTime } from "@revoada/fabric/contract/discovery";
 import { parseNodeId, type AddressHint, type Discovery } from "@revoada/fabric";
 import { seededRandom, virtualClock } from "@revoada/fabric/memory";
-import { staticSeeds } from "@revoada/discovery";
+import { dnsDiscovery, PeerFinder, staticSeeds } from "@revoada/discovery";
 import { describe, expect, test } from "vitest";
 import { RepeatedLook } from "../src/repeated-look.ts";
 import { Complaints } from "./complaints.ts";
@@ -97,4 +97,14 @@ describe("a source that looks again and again", () => {
     await source.shutdown();
     expect([aborted, seen]).toEqual([true, []]);
   });
+});
+
+test("a source takes the context of a node, and refuses any other unknown option", () => {
+  const context = { clock: virtualClock(), random: seededRandom("s"), listen: "127.0.0.1:7400", isKnown: () => true };
+  const dns = { ...context, name: "peers.test", defaultPort: 7400 };
+  expect(dnsDiscovery(dns).name).toBe("dns:peers.test");
+  expect(() => dnsDiscovery({ ...dns, server: ["127.0.0.1"] } as never)).toThrow('"server"');
+  expect(() => dnsDiscovery({ ...dns, pace: { every: 1 } as never })).toThrow('"every"');
+  expect(() => staticSeeds({ ...context, seeds: [], port: 1 } as never)).toThrow('"port"');
+  expect(() => new PeerFinder({ limit: {} } as never)).toThrow('"limit"');
 });

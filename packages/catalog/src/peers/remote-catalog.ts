@@ -21,7 +21,7 @@ import {
 import { isSpaceRenewal } from "@revoada/fabric/key-space";
 import { systemClock } from "@revoada/fabric/node";
 import { urgentMessenger } from "@revoada/fabric/unstable/urgent";
-import { keyAfter, mapAsync, sleep } from "@revoada/fabric/util";
+import { keyAfter, mapAsync, refuseUnknownToLayer, sleep } from "@revoada/fabric/util";
 import { encodeCanonical } from "../core/cbor.ts";
 import { checkTransaction, writes } from "../core/check-transaction.ts";
 import { encodeCommand } from "../core/command.ts";
@@ -78,6 +78,7 @@ const maxProgressMs = 5_000;
  * ```
  */
 export function remoteCatalog(options: RemoteCatalogOptions): RemoteCatalog {
+  refuseUnknownToLayer("remoteCatalog", options, ["transport", "replicas", "clock"]);
   return new AskedCatalog(options);
 }
 

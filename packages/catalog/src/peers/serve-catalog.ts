@@ -13,7 +13,7 @@ import {
 import { systemClock } from "@revoada/fabric/node";
 import { ignore } from "@revoada/fabric/unstable/failures";
 import { handleWithUrgent } from "@revoada/fabric/unstable/urgent";
-import { waitAtMost, whenAborted } from "@revoada/fabric/util";
+import { refuseAsync, refuseUnknownToLayer, waitAtMost, whenAborted } from "@revoada/fabric/util";
 import { decodeCanonical } from "../core/cbor.ts";
 import { CatalogNoReplicaError, CatalogProtocolError } from "../errors.ts";
 import { ReadPacer } from "../read-pacer.ts";
@@ -58,6 +58,16 @@ const maxStreamsPerPeer = 256;
  * Only peers that the transport admits get through: its admission policy decides who is a member.
  */
 export function serveCatalog(options: ServeCatalogOptions): () => void {
+  refuseUnknownToLayer("serveCatalog", options, [
+    "transport",
+    "catalog",
+    "catalogFor",
+    "holdsReplica",
+    "onReplicaChange",
+    "clock",
+    "logger",
+  ]);
+  refuseAsync("serveCatalog", options, ["holdsReplica"]);
   const server = new CatalogServer(options);
   return handleWithUrgent(options.transport, catalogProtocol, {
     onRequest: (payload, context) => server.answer(payload, context),

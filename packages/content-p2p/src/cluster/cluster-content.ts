@@ -2,9 +2,9 @@ import type { RequestListener } from "node:http";
 import type { Catalog, PrivateCatalog, Revision } from "@revoada/fabric";
 import { privateCatalog } from "@revoada/fabric/objects";
 import { TaskFailures } from "@revoada/fabric/unstable/failures";
-import { sleepOrThrow } from "@revoada/fabric/util";
+import { refuseUnknownToLayer, sleepOrThrow } from "@revoada/fabric/util";
 import type { ContentOptions, PeerContent } from "../api.ts";
-import { ContentNode } from "../content-node.ts";
+import { ContentNode, storeOptionNames } from "../content-node.ts";
 import type { ValueBlobs } from "../large-values/reference.ts";
 import type { RegistryAuth } from "../registry/auth.ts";
 import { selectOrphans } from "../registry/garbage.ts";
@@ -59,6 +59,7 @@ const orphanMs = 6 * 3_600_000;
 
 /** Opens a blob store whose files, images and values are replicated across a cluster. */
 export async function openClusterContent(options: ClusterContentOptions): Promise<ClusterContent> {
+  refuseUnknownToLayer("openClusterContent", options, [...storeOptionNames, "catalog", "members", "mirrors"]);
   const { catalog, members, transport } = options;
   const zoneOf = (node: string): string | undefined => members().find(({ id }) => id === node)?.zone;
   const node = await ContentNode.open({

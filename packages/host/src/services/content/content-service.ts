@@ -53,12 +53,15 @@ function membersOf(nodes: ClusterNodes): ContentMember[] {
 
 /** Opens the content store and starts the configured registries. */
 export async function startContentService(options: ContentServiceOptions): Promise<ContentService> {
-  const { cluster, nodes, transport, config, clock } = options;
+  const { cluster, nodes, transport, config, directory, clock, random, metrics } = options;
   const cadenceMs = cluster.declaration.strategy.content.syncCadenceMs;
   const hints = gossipRouter({ membership: cluster.gossip(), cadenceMs, clock });
   const handler = Promise.withResolvers<Required<ProtocolHandler>>();
   const content = await openClusterContent({
-    ...options,
+    directory,
+    clock,
+    random,
+    metrics,
     transport: {
       localId: transport.localId,
       request: transport.request.bind(transport),
