@@ -93,6 +93,12 @@ describe.skipIf(spawnSync("unshare", ["--net", "sh", "-c", "nft list ruleset && 
       );
     });
 
+    test("that accepts translated connections must also let those of the tunnel reach processes", () => {
+      const firewalls = nft(wall("ip saddr 192.0.2.0/24 accept; ct status dnat accept"));
+      expect(closed(judge(firewalls))).toEqual(["10.244.0.0/16 to 20000-29999/tcp, 20000-29999/udp"]);
+      expect(judge(firewalls, { podNetwork: "auto" })).toEqual([]);
+    });
+
     test("must let node ports reach the proxy of a node without a pod network", () => {
       const findings = judge(nft(wall(`${fixedPorts}; ${processPorts}`)), { containers: "off" });
       expect(closed(findings)).toEqual(["192.0.2.0/24 to 30000-32767/tcp, 30000-32767/udp"]);

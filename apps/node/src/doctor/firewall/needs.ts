@@ -140,6 +140,9 @@ function serviceNeeds(subject: Subject, own: OwnAddress, backends: readonly Back
     for (const protocol of protocols) needs.push({ protocol, ports: nodePorts, purpose: "node ports", origin: local });
   if (usesPodNetwork(subject.config))
     for (const target of targets) needs.push({ ...target, origin: pods, isTranslated: true });
+  // Through WireGuard, what another node has translated comes from the pod range.
+  if (hasPodNetwork(subject) && (subject.config.podNetwork ?? "wireguard") === "wireguard")
+    for (const target of targets) needs.push({ ...target, origin: { ...pods, link: "revoada-wg" } });
   for (const { protocol, port, externalPort } of onHost) {
     if (externalPort === undefined) continue;
     const ports = isProcessPort(port) ? processPorts : [port];
