@@ -28,6 +28,7 @@ import { confinementHandler, dockerOptionsHandler, umaskHandler } from "../contr
 import { guardsHandler } from "../contract/guards.ts";
 import { endingsHandler } from "../contract/endings.ts";
 import { historyPointHandler } from "../contract/history-viewer.ts";
+import { namespaceUsersHandler } from "../contract/namespace-users.ts";
 import { isSingletonPod, isStaticUid } from "../contract/pod-marks.ts";
 import { type NodeRegistration, registeredNode, runtimeProblemOf } from "../contract/registered-node.ts";
 import { type BackOffLimits, defaultBackOff } from "../core/agent/back-off.ts";
@@ -420,6 +421,7 @@ class RunningAgent implements NodeAgent {
         ? [name, dockerOptionsHandler, endingsHandler, umaskHandler, guardsHandler, confinementHandler]
         : [name],
     );
+    const users = runtimes.some((runtime) => runtime.defaultUser !== undefined) ? [namespaceUsersHandler] : [];
     const { publicAddress = "none" } = node;
     const registration: NodeRegistration = {
       id: node.id,
@@ -428,7 +430,7 @@ class RunningAgent implements NodeAgent {
       capacity: this.#capacity(),
       devices: await this.#devices.resources(),
       // An empty list says that the node runs no pods.
-      runtimes: handlers.length === 0 ? [] : [...handlers, historyPointHandler],
+      runtimes: handlers.length === 0 ? [] : [...handlers, historyPointHandler, ...users],
       addresses: [
         { type: "InternalIP", address: node.address },
         ...(publicAddress === "none" ? [] : [{ type: "ExternalIP", address: publicAddress }]),
