@@ -9,6 +9,7 @@ import { selectorOf } from "./core/kinds.ts";
 import type { PathEntry, VolumeEntry } from "./core/manifest.ts";
 import { programKinds } from "./core/omitted.ts";
 import { judgesPods, pathEntries } from "./core/paths/entries.ts";
+import { bootAnnotation, unitGroup, usesOfUnits } from "./core/paths/units.ts";
 import { choiceAnnotations, type Uses, usesOfPrograms, usesOfProject } from "./core/paths/uses.ts";
 import type { BackupState } from "./core/types.ts";
 import type { BackupHost } from "./host.ts";
@@ -21,7 +22,7 @@ export interface AppData {
   readonly paths: readonly PathEntry[];
 }
 
-const telling = ["hostPath", "nfs", "csi", ...Object.values(choiceAnnotations)];
+const telling = ["hostPath", "nfs", "csi", bootAnnotation, ...Object.values(choiceAnnotations)];
 const policyKinds = ["ValidatingAdmissionPolicy", "ValidatingWebhookConfiguration", "MutatingWebhookConfiguration"];
 
 async function listPrograms(host: Host): Promise<readonly KubernetesObject[]> {
@@ -33,7 +34,8 @@ async function listPrograms(host: Host): Promise<readonly KubernetesObject[]> {
 async function readUses(host: Host, namespaces: readonly KubernetesObject[], nodes: readonly Node[]): Promise<Uses> {
   const programs = await listPrograms(host);
   const inside = Map.groupBy(programs, ({ metadata }) => metadata.namespace);
-  const all = [usesOfPrograms(programs, nodes)];
+  const units = await Promise.all(["UnitFile", "Unit"].map((kind) => listObjects(host, kind, unitGroup)));
+  const all = [usesOfPrograms(programs, nodes), { uses: usesOfUnits([...units.flat(), ...programs]), choices: [] }];
   for (const { name: namespace, labels } of namespaces.map(({ metadata }) => metadata)) {
     const stored = await host.objects.get({ kind: "ConfigMap", namespace, name: projectRecordName });
     if (stored === undefined || storedFault(stored) !== undefined) continue;

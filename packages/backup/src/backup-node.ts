@@ -12,14 +12,13 @@ import {
   parseRepositoryOrder,
   parseRestoreOrder,
 } from "./core/orders.ts";
-import { listed } from "./core/retention.ts";
 import type { BackupProgress, BackupSettings, RepositoryOrder, RestoreOrder } from "./core/types.ts";
 import { deleteBackups } from "./deletion.ts";
 import { BackupError } from "./errors.ts";
 import { ExclusiveWork, type StopOrder } from "./exclusive.ts";
 import { readFiles } from "./files.ts";
 import type { BackupHost } from "./host.ts";
-import { inventory } from "./inventory.ts";
+import { listBackups } from "./inventory.ts";
 import { type Job, volumeVerbs } from "./job.ts";
 import type { Lock, Purpose } from "./lock.ts";
 import { isTrusted, mayRunRestic } from "./nodes.ts";
@@ -125,7 +124,7 @@ export class BackupNode implements AsyncDisposable {
       case "stop":
         return this.#exclusive.stop(order as StopOrder);
       case "list":
-        return listed(await inventory((await this.#job(parseRepositoryOrder(order), call)).restic));
+        return listBackups(await this.#job(parseRepositoryOrder(order), call));
       case "delete": {
         const wanted = parseDeleteOrder(order);
         return this.#locked("deletion", wanted, call, (job, lock) => deleteBackups(job, lock, wanted));

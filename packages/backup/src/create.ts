@@ -10,7 +10,7 @@ import { listAppData } from "./app-data.ts";
 import { sizeCheck } from "./archive-size.ts";
 import type { Call } from "./calls.ts";
 import { selectorOf } from "./core/kinds.ts";
-import { copiesIn, copyTags, lacksChoiceTag, manifestTags, partTags } from "./core/listing.ts";
+import { copiesIn, copyTags, coversPathsTag, lacksChoiceTag, manifestTags, partTags } from "./core/listing.ts";
 import {
   contentPart,
   gapsOf,
@@ -332,6 +332,7 @@ export async function writeBackup(
     [
       ...manifestTags(summary, parts.length, settings?.changedMs),
       ...copyTags(copiesIn(manifest)),
+      coversPathsTag,
       ...(lacksOnlyChoices(manifest) ? [lacksChoiceTag] : []),
     ],
     JSON.stringify(manifest),

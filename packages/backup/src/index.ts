@@ -31,6 +31,7 @@ export type {
   RepositoryOrder,
   RestoreOrder,
 } from "./core/types.ts";
+export { expiringSooner } from "./core/retention.ts";
 export { readClaimBackups } from "./coverage.ts";
 export type { PoolOrder, RestoredPools } from "./pools.ts";
 export type {

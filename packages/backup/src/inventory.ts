@@ -1,14 +1,29 @@
 /** What the backups of a repository hold. */
 import { isFabricError } from "@revoada/fabric";
+import { unlessCode } from "@revoada/fabric/unstable/failures";
 import { setBounded } from "@revoada/fabric/util";
-import { copiesIn, snapshotOf, type StoredBackup, type StoredCopy, withCopies } from "./core/listing.ts";
-import { type Manifest, manifestFile } from "./core/manifest.ts";
+import { listAppData } from "./app-data.ts";
+import { earlierGaps, isUnchosenGap } from "./core/earlier-gaps.ts";
+import {
+  copiesIn,
+  coversPathsTag,
+  snapshotOf,
+  type StoredBackup,
+  type StoredCopy,
+  withCopies,
+} from "./core/listing.ts";
+import { entriesOf, type Manifest, manifestFile } from "./core/manifest.ts";
+import { listed } from "./core/retention.ts";
+import type { ListedBackup } from "./core/types.ts";
 import { BackupError } from "./errors.ts";
+import type { Job } from "./job.ts";
 import type { Restic } from "./restic.ts";
+import { readBackupState } from "./store.ts";
 
 const maxRemembered = 10_000;
 /** By the id of the manifest's snapshot, which is a hash of its content. */
 const remembered = new Map<string, readonly StoredCopy[]>();
+const rememberedGaps = new Map<string, readonly string[]>();
 
 export async function readManifest(restic: Restic, { summary: { id }, snapshots }: StoredBackup): Promise<Manifest> {
   const snapshot = snapshotOf(snapshots, manifestFile);
@@ -45,4 +60,28 @@ export async function inventory(
   const all: StoredBackup[] = [];
   for (const backup of await restic.list(options)) all.push(await completed(restic, backup));
   return all;
+}
+
+async function gapsUnderWhole(restic: Restic, backup: StoredBackup): Promise<readonly string[]> {
+  const snapshot = snapshotOf(backup.snapshots, manifestFile);
+  if (snapshot === undefined || backup.summary.state !== "whole" || snapshot.tags?.includes(coversPathsTag)) return [];
+  const read = () => readManifest(restic, backup).then(earlierGaps, unlessCode("BACKUP_DAMAGED", "BACKUP_REFUSED"));
+  const gaps = rememberedGaps.get(snapshot.id) ?? (await read()) ?? [];
+  setBounded(rememberedGaps, snapshot.id, gaps, maxRemembered);
+  return gaps;
+}
+
+/** For `backup list`. A backup of an earlier release is `partial` if it lacks what apps write. For retention and `latest` it stays whole. */
+export async function listBackups({ host, restic }: Job): Promise<readonly ListedBackup[]> {
+  const readPresent = async () => entriesOf(await listAppData(host, await readBackupState(host.catalog)));
+  let present: ReturnType<typeof readPresent> | undefined;
+  const all: StoredBackup[] = [];
+  for (const backup of await inventory(restic)) {
+    const { summary } = backup;
+    const gaps = await gapsUnderWhole(restic, backup);
+    const own = gaps.length > 0 && summary.cluster === host.clusterId ? await (present ??= readPresent()) : undefined;
+    const isPartial = gaps.some((gap) => own === undefined || isUnchosenGap(gap, own));
+    all.push(isPartial ? { ...backup, summary: { ...summary, state: "partial" } } : backup);
+  }
+  return listed(all);
 }

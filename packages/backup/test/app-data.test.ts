@@ -1,12 +1,15 @@
 import { InvalidValueError } from "@revoada/fabric";
-import { type KubernetesObject, refOf, valueOf } from "@revoada/workload/objects";
+import { dayMs } from "@revoada/fabric/util";
+import { type KubernetesObject, type Pod, refOf, valueOf } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { listAppData } from "../src/app-data.ts";
 import { changedChoices } from "../src/core/choices.ts";
 import { withRenamedNodes } from "../src/core/compose-project.ts";
 import { entriesOf, type PathEntry, type VolumeEntry } from "../src/core/manifest.ts";
-import { planPathRestore } from "../src/core/paths/restore-plan.ts";
-import type { BackupSettings, BackupState } from "../src/core/types.ts";
+import { holdsPath, planPathRestore } from "../src/core/paths/restore-plan.ts";
+import { relocated } from "../src/core/relocation.ts";
+import { expiringSooner } from "../src/core/retention.ts";
+import type { BackupSettings, BackupState, ListedBackup } from "../src/core/types.ts";
 import { BackupError } from "../src/errors.ts";
 import type { Job } from "../src/job.ts";
 import { surveyPaths } from "../src/paths/survey.ts";
@@ -62,6 +65,9 @@ async function listed(objects: readonly KubernetesObject[], settings: Partial<Ba
 const written = { backups: { "node a:/srv/x": "write" } };
 const share = { nfs: { server: "nas", path: "/media" } };
 const leavingOut = (text: string) => ({ "revoada.dev/backup-exclude": text });
+const stateful = "[Service]\nStateDirectory = web\n";
+const unitFile = (path: string, text: string) =>
+  object("systemd.revoada.dev/UnitFile", path.replaceAll("/", "-"), { spec: { path, text } });
 const policy = object("admissionregistration.k8s.io/ValidatingAdmissionPolicy", "paths", {
   spec: { matchConstraints: { resourceRules: [{ resources: ["pods"] }] } },
 });
@@ -93,6 +99,29 @@ test.for<[string, KubernetesObject[], string[], Partial<BackupSettings>?]>([
   ["no gap for a share that is only read", [pod("app", share, { readOnly: true })], []],
   ["no gap for a share that is left out", [pod("app", share, {}, leavingOut("v"))], ["nas:/media out"]],
   ["a gap for a pod's CSI volume", [pod("app", { csi: { driver: "smb" } })], ["app/v gap"]],
+  [
+    "a gap for the state of a unit, also in a drop-in, a transient unit or a static pod",
+    [
+      unitFile("lib/plain.service", "[Service]\n#StateDirectory=a\nStateDirectory=\nCacheDirectory=a"),
+      unitFile("etc/web.service.d/state.conf", stateful),
+      object("systemd.revoada.dev/Unit", "run", {
+        status: { record: { source: { files: [{ path: "transient/run.service", text: stateful }] } } },
+      }),
+      pod(
+        "app",
+        {},
+        {},
+        { "systemd.revoada.dev/units": JSON.stringify({ files: { "lib/dns.service": { text: stateful } } }) },
+      ),
+    ],
+    ["default/dns.service gap", "default/run.service gap", "default/web.service gap"],
+  ],
+  [
+    "no gap for a unit that is left out",
+    [unitFile("lib/web.service", stateful)],
+    ["default/web.service out"],
+    { exclude: ["default/web.service"] },
+  ],
   ["a gap for a CSI claim", claim({ csi: { driver: "disk", volumeHandle: "1" } }), ["app/data gap"]],
   ["a gap for an NFS claim", claim(share), ["app/data gap"]],
   ["no gap for an annotated one", claim(share, { "revoada.dev/backup": "false" }), ["app/data out"]],
@@ -155,12 +184,31 @@ test("a node keeps its own path before that of a lost one, and gets none that a 
     entry("lost", "/x", { copy }),
     entry("a", "/x", { copy }),
     entry("a", "/x/inner", { copy }),
+    entry("lost", "/x/other", { copy }),
     entry("worker", "/etc/cron.d", { copy, isRestricted: true }),
   ];
   const nodes = new Map(["lost", "worker", "a"].map((name) => [name, "a"]));
-  const { entries, notes } = planPathRestore(wanted, { id: "1" }, { id: "1", nodes, present: [] });
+  const { entries, notes } = planPathRestore(wanted, { id: "1" }, { id: "1", nodes, present: [], volumes: [] });
   expect(entries.map(({ name }) => name)).toEqual(["a:/x"]);
-  expect(notes).toEqual([expect.stringContaining("lost:/x is not"), expect.stringContaining("restricted worker")]);
+  expect(notes).toEqual(
+    ["lost:/x is not", "lost:/x/other is not", "restricted worker"].map((text) => expect.stringContaining(text)),
+  );
+});
+
+test("a path is not restored over the claim of another namespace, or over what is skipped", () => {
+  const outer = entry("a", "/srv", { copy: { bytes: 1, method: "not in use" } });
+  const volumes = [{ volume: "pv", uid: "pv", name: "bank/db", node: "a", path: "/srv/db" }];
+  const view = { id: "1", nodes: new Map(), present: [], volumes };
+  expect(planPathRestore([outer], { id: "1", namespace: "app" }, view), "lost write").toEqual({
+    entries: [],
+    notes: [expect.stringContaining("namespace bank writes there too")],
+  });
+  const holder = pod("bank", { persistentVolumeClaim: { claimName: "db" } }) as Pod;
+  expect([holdsPath(holder, outer, volumes), holdsPath(holder, outer, [])]).toEqual([true, false]);
+  for (const name of ["bank/db", "a:/srv/films"])
+    expect(() => planPathRestore([outer, entry("a", "/srv/films")], { id: "1", skip: [name] }, view)).toThrow(
+      `${name} is skipped, but lies in a:/srv. Add --skip a:/srv`,
+    );
 });
 
 test("the record of a project follows its paths to the node that takes them over", () => {
@@ -172,4 +220,19 @@ test("the record of a project follows its paths to the node that takes them over
   });
   const { data = {} } = withRenamedNodes(record("app", on("a")), new Map([["a", "b"]]));
   expect(Object.fromEntries(Object.entries(data).map(([key, text]) => [key, JSON.parse(text)]))).toEqual(on("b"));
+});
+
+test("the Job that removes deleted volumes waits another week after a restore", () => {
+  const key = "revoada.dev/resume-after-seconds";
+  const marks = { creationTimestamp: "1970-01-02T00:00:00Z", annotations: { [key]: String(7 * 86_400) } };
+  const relocation = { nodes: new Map(), places: new Map(), newUid: () => "", wallMs: 31 * dayMs };
+  const job = relocated(object("batch/Job", "app/deletion", {}, marks), relocation);
+  expect(job?.metadata.annotations, "lost write").toEqual({ [key]: String(37 * 86_400) });
+});
+
+test("lower counts end only the backups that no other rule keeps", () => {
+  const days = [1, 2, 3, 4].map((day) => ({ id: `${day}`, startedMs: day * dayMs, state: "whole" }) as ListedBackup);
+  const before = { last: 3, daily: 4, weekly: 0, monthly: 0 };
+  const ended = (after: object) => expiringSooner(days, before, { ...before, ...after }, 5 * dayMs).map(({ id }) => id);
+  expect([ended({ last: 1 }), ended({ daily: 0 }), ended({ last: 1, daily: 2 })]).toEqual([[], ["2"], ["2", "3"]]);
 });

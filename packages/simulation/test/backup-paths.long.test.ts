@@ -227,6 +227,43 @@ describe.skipIf(!hasGnuTar)("backups of paths", () => {
     expect((await world.backups.status()).problem).toBeUndefined();
   });
 
+  test("a path that has outgrown the limit still comes from the last backup that has it", async () => {
+    await using world = await open();
+    const film = write(join(world.directory, "media/film"), "small");
+    await put(world, writer("app", dirname(film)));
+    const { id } = await world.backups.create();
+    truncateSync(film, 10_000_000_001);
+    world.clock.jumpWall(1);
+    await expect(world.backups.create()).rejects.toThrow("more than 10 GB");
+    const order = { id: "latest", replace: true, dryRun: true };
+    expect((await world.backups.restore({ ...order, claim: dirname(film) })).id).toBe(id);
+    for (const scope of [{}, { namespace: "app" }])
+      expect((await world.backups.restore({ ...order, ...scope })).notes).toContainEqual(
+        expect.stringContaining(`revoada backup restore ${id} --path a:${dirname(film)}`),
+      );
+  });
+
+  test("a backup of an earlier release is listed as whole only if it lacks no path that is written and wanted", async () => {
+    await using world = await open();
+    const config = dirname(write(join(world.directory, "config/notes"), "first"));
+    await world.backups.create();
+    for (const name of readdirSync(join(world.repository, "snapshots"))) {
+      const tags = read(world.repository, "snapshots", name);
+      if (!tags.includes("manifest.json")) continue;
+      write(join(world.repository, "snapshots", name), tags.replace(',"covers=paths"', ""));
+      const omitted = [`volume v0 of Pod app/web: the hostPath ${config}/; back it up on its node`];
+      const manifest = { ...JSON.parse(read(world.repository, "data", name)), paths: undefined, omitted };
+      write(join(world.repository, "data", name), JSON.stringify(manifest));
+    }
+    const state = async () => (await world.backups.list())[0]?.state;
+    expect(await state()).toBe("whole");
+    await put(world, writer("app", config));
+    expect(await state()).toBe("partial");
+    await world.backups.restore({ id: "latest", replace: true, dryRun: true });
+    await world.backups.configure({ exclude: [config] });
+    expect(await state()).toBe("whole");
+  });
+
   test("a path that cannot be read leaves the claim of its pod in the backup", async () => {
     await using world = await open({ "app/db": "plain" });
     const config = dirname(write(join(world.directory, "config/notes"), "first"));

@@ -22,11 +22,11 @@ export function claimBackups(
   const byName = new Map(volumes.map((volume) => [volume.metadata.name, volume]));
   return claims.flatMap((claim) => {
     const { namespace = "default", name } = claim.metadata;
-    const { volume: volumeName = "", excluded, isUnchosen } = entries.get(`${namespace}/${name}`) ?? {};
+    const { volume: volumeName = "", excluded, isUnchosen, without } = entries.get(`${namespace}/${name}`) ?? {};
     const volume = byName.get(volumeName);
     if (volume === undefined || excluded === unusedVolume || controllerOf(claim)?.kind === "Pod") return [];
     return excluded === undefined
-      ? { namespace, name, savedMs: savedMsOf(volume, state) }
+      ? { namespace, name, savedMs: savedMsOf(volume, state), ...(without && { without }) }
       : { namespace, name, excluded, ...(isUnchosen && { isUnchosen }) };
   });
 }
@@ -38,8 +38,9 @@ export function pathBackups(
 ): readonly OverviewPathBackup[] {
   return paths
     .filter(({ name }) => emptyPaths?.includes(name) !== true)
-    .map(({ name, path, namespaces, excluded, isUnchosen }) => ({
+    .map(({ name, path, namespaces, excluded, isUnchosen, without }) => ({
       ...{ name, path, namespaces },
+      ...(without && { without }),
       ...(excluded === undefined ? { savedMs: copies?.[name]?.startedMs } : { excluded, isUnchosen }),
     }));
 }

@@ -27,6 +27,8 @@ export interface StoredBackup {
 }
 
 export const lacksChoiceTag = "lacks=choice";
+/** On the manifest of a backup whose state takes paths and shares into account. Earlier releases left them out, and still said `whole`. */
+export const coversPathsTag = "covers=paths";
 
 /** True if nothing failed in it. A gap that all backups have must not make an old whole one pass for the latest. */
 export const isFaultless = ({ summary, lacksChoice }: StoredBackup): boolean =>

@@ -31,7 +31,7 @@ export interface VolumeEntry {
   readonly isEmpty?: boolean;
 }
 
-/** A path of a machine that programs write to, named `NODE:/PATH`. One without a `path` is a share or a CSI volume that has no claim. */
+/** A path of a machine that programs write to, named `NODE:/PATH`. One without a `path` is a share, a CSI volume that has no claim, or the state of a unit. */
 export interface PathEntry extends VolumeEntry {
   readonly namespaces: readonly string[];
   /** Who has asked for it, whatever its size. */

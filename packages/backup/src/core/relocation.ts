@@ -1,6 +1,6 @@
 /** Fits the objects of a backup to the machines that it is restored on. */
-import { isRecord } from "@revoada/fabric/util";
-import { selectedNodeAnnotation, standbyIdAt } from "@revoada/workload/conventions";
+import { dayMs, isRecord } from "@revoada/fabric/util";
+import { resumeAfterAnnotation, selectedNodeAnnotation, standbyIdAt } from "@revoada/workload/conventions";
 import { claimRefsOf } from "@revoada/workload/pods";
 import {
   controllerOf,
@@ -9,6 +9,7 @@ import {
   mirrorAnnotation,
   pendingPod,
   type Pod,
+  timeOf,
 } from "@revoada/workload/objects";
 import { pinsOf, withPins } from "@revoada/workload/unstable/images";
 import { isProjectRecord, withRenamedNodes } from "./compose-project.ts";
@@ -37,6 +38,8 @@ export interface Relocation {
   /** By the name of the volume, and by `namespace/claim`. */
   readonly places: ReadonlyMap<string, Place>;
   readonly newUid: () => string;
+  /** The time of the restore. */
+  readonly wallMs?: number;
 }
 
 /** Renames nodes in `nodeName`, selectors and affinities at any depth, so that templates and their revisions stay equal. */
@@ -66,6 +69,17 @@ function restarted(pod: Pod, { newUid, places }: Relocation): Pod | undefined {
   return withPins(next, pins && { containers: pins.containers, isRestored: true });
 }
 
+/** The Job that removes deleted volumes would otherwise take their files from an older backup as soon as they are back. */
+function delayedAnew(job: KubernetesObject, wallMs: number | undefined): KubernetesObject {
+  const { annotations = {}, creationTimestamp } = job.metadata;
+  const seconds = Number(annotations[resumeAfterAnnotation]);
+  const createdMs = timeOf(creationTimestamp);
+  if (wallMs === undefined || createdMs === undefined || !Number.isInteger(seconds)) return job;
+  const delayMs = Math.max(0, wallMs - createdMs) + Math.min(1000 * seconds, 7 * dayMs);
+  const delayed = { ...annotations, [resumeAfterAnnotation]: String(Math.ceil(delayMs / 1000)) };
+  return { ...job, metadata: { ...job.metadata, annotations: delayed } };
+}
+
 /** A pod, a workload, a volume or a claim as it is restored; undefined if it is not. */
 export function relocated(stored: KubernetesObject, relocation: Relocation): KubernetesObject | undefined {
   if (isProjectRecord(stored)) return withRenamedNodes(stored, relocation.nodes);
@@ -73,6 +87,7 @@ export function relocated(stored: KubernetesObject, relocation: Relocation): Kub
   const object = renamed(stored, relocation.nodes);
   const { kind } = object;
   if (kind === "Pod") return restarted(object as Pod, relocation);
+  if (kind === "Job") return delayedAnew(object, relocation.wallMs);
   const place = relocation.places.get(nameOf(object));
   if (place === undefined) return object;
   if (kind === "PersistentVolume") return restoredVolume(object, place);

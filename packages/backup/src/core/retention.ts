@@ -36,7 +36,10 @@ export function newestCopies(backups: readonly StoredBackup[]): readonly HeldCop
   });
 }
 
-function keptByRules(backups: readonly StoredBackup[], keep: BackupRetention): readonly StoredBackup[] {
+function keptByRules<Backup extends { readonly summary: { readonly startedMs: number } }>(
+  backups: readonly Backup[],
+  keep: BackupRetention,
+): readonly Backup[] {
   return Object.entries(periods).flatMap(([rule, periodOf]) => {
     const byPeriod = Map.groupBy(backups.toReversed(), ({ summary }) => periodOf(summary.startedMs));
     const recent = [...byPeriod.values()].slice(0, keep[rule as keyof BackupRetention]);
@@ -73,6 +76,25 @@ export function expiredBackups(own: readonly StoredBackup[], policy: RetentionPo
   const past = own.filter(({ summary }) => summary.startedMs <= policy.nowMs);
   const kept = new Set([...keptOf(own, policy), ...keptOf(past, policy)]);
   return own.filter((one) => !kept.has(one));
+}
+
+/** The backups of one cluster, oldest first, that the rules `before` would still keep beside one of `nextMs`, and the rules `after` would not. */
+export function expiringSooner(
+  own: readonly ListedBackup[],
+  before: BackupRetention,
+  after: BackupRetention,
+  nextMs: number,
+): readonly ListedBackup[] {
+  const keptAmong = (states: readonly string[], keep: BackupRetention): readonly object[] => {
+    const all = [...own.filter(({ state }) => states.includes(state)), { startedMs: nextMs }];
+    const backups = all.map((summary) => ({ summary }));
+    return keptByRules(backups, keep).map(({ summary }) => summary);
+  };
+  // Partial ones count for the volumes that they hold.
+  const keptBy = (keep: BackupRetention) =>
+    new Set([...keptAmong(["whole"], keep), ...keptAmong(["whole", "partial"], keep)]);
+  const expiring = keptBy(before).difference(keptBy(after));
+  return own.filter((one) => expiring.has(one));
 }
 
 /** {@link BackupState.copies} for these backups. */

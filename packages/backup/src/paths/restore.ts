@@ -16,7 +16,7 @@ import type { BackupReport, RestoreOrder } from "../core/types.ts";
 import { BackupError, isUnknownVerb } from "../errors.ts";
 import type { Job } from "../job.ts";
 import type { Lock } from "../lock.ts";
-import { listObjects } from "../objects.ts";
+import { listObjects, listVolumes } from "../objects.ts";
 import { openBackup, type OpenedBackup } from "../opened-backup.ts";
 import { ProjectLeases, type TakeLock } from "../project-leases.ts";
 import { chooseNodes } from "../placement.ts";
@@ -62,8 +62,9 @@ export class PathRestore {
     const wanted = claim === undefined ? own : [namedPath(backup.manifest, id, claim)];
     if (wanted.length === 0) return new PathRestore(job, backup, order, { entries: [], notes: [] });
     const state = await readBackupState(job.host.catalog);
-    const { paths: present } = await listAppData(job.host, state);
-    const restore = new PathRestore(job, backup, order, planPathRestore(wanted, order, { id, nodes, present }));
+    const { paths: present, volumes } = await listAppData(job.host, state);
+    const view = { id, nodes, present, volumes };
+    const restore = new PathRestore(job, backup, order, planPathRestore(wanted, order, view));
     await restore.#check([job.restic.location, state.settings?.location ?? ""]);
     return restore;
   }
@@ -115,7 +116,9 @@ export class PathRestore {
 
   async #podsOn(entries: readonly PathEntry[]): Promise<readonly Pod[]> {
     const held = entries.filter(({ copy }) => copy !== undefined);
-    return (await listObjects<Pod>(this.#job.host, "Pod")).filter((pod) => held.some((one) => holdsPath(pod, one)));
+    const volumes = await listVolumes(this.#job.host);
+    const pods = await listObjects<Pod>(this.#job.host, "Pod");
+    return pods.filter((pod) => held.some((one) => holdsPath(pod, one, volumes)));
   }
 
   async #check(repositories: readonly string[]): Promise<void> {

@@ -35,11 +35,13 @@ export interface OverviewClaimBackup {
   readonly excluded?: string | undefined;
   /** True if nobody has chosen that, so that no backup is whole. */
   readonly isUnchosen?: boolean | undefined;
+  /** The relative paths in it that backups leave out. */
+  readonly without?: readonly string[] | undefined;
 }
 
 /** Whether a backup holds data that programs write outside of claims. */
-export interface OverviewPathBackup extends Pick<OverviewClaimBackup, "savedMs" | "excluded" | "isUnchosen"> {
-  /** `NODE:/PATH`, the `SERVER:/PATH` of a share, or the `NAMESPACE/VOLUME` of a pod's own CSI volume. */
+export interface OverviewPathBackup extends Omit<OverviewClaimBackup, "namespace" | "name"> {
+  /** `NODE:/PATH`, the `SERVER:/PATH` of a share, the `NAMESPACE/VOLUME` of a pod's own CSI volume, or `default/UNIT` for a unit's state. */
   readonly name: string;
   /** Present for a path of a node. */
   readonly path?: string | undefined;

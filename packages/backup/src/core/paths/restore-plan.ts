@@ -2,8 +2,9 @@
 import { isPodFinished, type Pod } from "@revoada/workload/objects";
 import { BackupError } from "../../errors.ts";
 import { liesIn, normalPath, onNode, quoted } from "../data-names.ts";
-import type { Manifest, PathEntry } from "../manifest.ts";
+import type { Manifest, PathEntry, VolumeEntry } from "../manifest.ts";
 import type { RestoreOrder } from "../types.ts";
+import { usesAny } from "../volumes.ts";
 
 export interface RestoreView {
   readonly id: string;
@@ -11,6 +12,13 @@ export interface RestoreView {
   readonly nodes: ReadonlyMap<string, string>;
   /** The paths to which apps write now. */
   readonly present: readonly PathEntry[];
+  /** The present volumes. One that an administrator has made can have its directory in a path. */
+  readonly volumes: readonly VolumeEntry[];
+}
+
+/** True if the files of `inner` go with those of the path. */
+function contains({ node, path, resolved }: PathEntry, inner: Pick<PathEntry, "node" | "path" | "resolved">): boolean {
+  return inner.node === node && (liesIn(inner.path, path) || liesIn(inner.resolved ?? inner.path, resolved));
 }
 
 /** The path of a backup that `[NODE:]/PATH` means. Throws unless that is one, with a copy. */
@@ -34,16 +42,32 @@ function whyLeft(
   node: string,
   placed: readonly PathEntry[],
   { namespace, nodes: given }: RestoreOrder,
-  { present }: RestoreView,
+  { present, volumes }: RestoreView,
 ): string | undefined {
   if (entry.isRestricted === true && node !== entry.node && given?.[entry.node ?? ""] === undefined)
     return `it comes from a restricted worker, and would go to ${node}`;
-  const rival = placed.find((one) => one.node === node && one.resolved === entry.resolved);
+  const isTaken = ({ name, resolved }: PathEntry): boolean =>
+    resolved === entry.resolved || (liesIn(entry.resolved, resolved) && !name.startsWith(`${entry.node}:`));
+  const rival = placed.find((one) => one.node === node && isTaken(one));
   if (rival !== undefined) return `${node} gets ${rival.name} there`;
   if (namespace === undefined) return undefined;
-  const inside = present.filter((one) => one.node === node && liesIn(one.path, entry.path));
-  const other = inside.flatMap((one) => one.namespaces).find((name) => name !== namespace);
+  const isInside = (one: VolumeEntry): boolean => contains({ ...entry, node }, one);
+  const writers = [
+    ...present.filter(isInside).flatMap((one) => one.namespaces),
+    ...volumes.filter((one) => isInside(one) && one.name !== one.volume).flatMap(({ name }) => name.split("/", 1)),
+  ];
+  const other = writers.find((name) => name !== namespace);
   return other && `namespace ${other} writes there too`;
+}
+
+/** What is skipped keeps its files, which it cannot inside a path that is replaced. */
+function requireNoneInside(placed: readonly PathEntry[], skipped: readonly VolumeEntry[]): void {
+  for (const outer of placed) {
+    const inner = skipped.find((one) => contains(outer, one));
+    if (inner === undefined) continue;
+    const message = `${inner.name} is skipped, but lies in ${outer.name}. Add --skip ${quoted(outer.name)}`;
+    throw new BackupError("BACKUP_REFUSED", message);
+  }
 }
 
 /** The entries have the nodes that get them. Those without a copy are among them, for the report. */
@@ -71,12 +95,19 @@ export function planPathRestore(
     if (why === undefined) placed.push({ ...entry, node });
     else notes.push(`warning: ${entry.name} is not restored, because ${why}. To restore it, run: ${command}`);
   }
+  const all = [...wanted.map((one) => ({ ...one, node: nodeOf(one) })), ...view.present, ...view.volumes];
+  requireNoneInside(
+    placed,
+    all.filter(({ name }) => order.skip?.includes(name)),
+  );
   return { entries: [...placed, ...wanted.filter(({ copy }) => copy === undefined)], notes };
 }
 
 /** True for a pod that has mounted the path, or something in it. It would go on with the former files. */
-export function holdsPath(pod: Pod, { node, path, resolved }: PathEntry): boolean {
+export function holdsPath(pod: Pod, entry: PathEntry, volumes: readonly VolumeEntry[]): boolean {
+  const { node } = entry;
   if (isPodFinished(pod) || pod.spec.nodeName !== node) return false;
   const mounted = (pod.spec.volumes ?? []).flatMap(({ hostPath }) => (hostPath ? normalPath(hostPath.path) : []));
-  return mounted.some((one) => liesIn(one, path) || liesIn(one, resolved));
+  const inside = volumes.filter((one) => contains(entry, one));
+  return mounted.some((path) => contains(entry, { node, path })) || usesAny(pod, inside);
 }
