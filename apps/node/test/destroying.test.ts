@@ -4,13 +4,15 @@ import { commandName, type CommandSpec } from "../src/cli/command.ts";
 import { commands } from "../src/cli/commands.ts";
 import { clientFlags } from "../src/cli/commands/common.ts";
 import { confirmLoss, type Loss, yesFlag } from "../src/cli/losses.ts";
+import { lostWith, restoreText } from "../src/cli/node-losses.ts";
 import { runCli } from "../src/cli/run.ts";
 import { captureIo, type CaptureOptions } from "./helpers.ts";
 
 const list = (text: string): readonly string[] => text.split(/,\s+/);
 
 /** Each calls `confirmLoss` before it destroys anything. */
-const destroying = list(`backup delete, backup fetch, backup restore, compose discard, compose down, compose rollback,
+const destroying =
+  list(`backup configure, backup delete, backup fetch, backup restore, compose discard, compose down, compose rollback,
   compose undelete, content rm, delete, image prune, image rm, leave, node remove, recover, reset, service remove,
   snapshot restore, volume convert, volume copy, volume discard, volume failover, volume fetch, volume rollback, wal repair`);
 
@@ -28,7 +30,7 @@ const harmless = {
     volume verify`),
   "writes what the user gives to where the user says": list(`apply, chain checkpoint, chain convert, chain export,
     chain prove, compose cp, content add, content get, image import, snapshot save`),
-  "changes settings, rights or roles": list(`address set, apps mute, apps unmute, backup configure, credential retire,
+  "changes settings, rights or roles": list(`address set, apps mute, apps unmute, credential retire,
     credential revoke, credential rotate, formation propose, formation switch-topology, https disable, https enable, https retry,
     key rotate, manifest, network-policy enforce, network-policy pause, node restrict, notify add, notify remove, operator enrol,
     operator revoke, operator rotate, reboot window, reload, risk accept, risk unaccept, strategy apply, token revoke`),
@@ -107,4 +109,15 @@ describe("a command that is about to destroy data", () => {
   test("gives a program its refusal as JSON, with the losses", async () => {
     expect(JSON.stringify(JSON.parse((await wipe(["-o", "json"])).err))).toMatch(/shop\/cache: NO BACKUP.*--yes/);
   });
+});
+
+test("the paths of a machine are lost with it, and each that has a backup gets its command", () => {
+  const paths = [
+    { volume: "attic:/srv/my films", isPath: true, backup: { id: "3f", startedMs: 0 } },
+    { volume: "attic:/srv/cache", isPath: true, backup: "none" },
+  ] as const;
+  expect(lostWith("attic", paths, true).losses.map(({ what }) => what)).toEqual(paths.map(({ volume }) => volume));
+  expect(restoreText(paths)).toBe(
+    "to restore attic:/srv/my films, run: revoada backup restore 3f --path 'attic:/srv/my films' --node attic=NODE\n",
+  );
 });

@@ -1,6 +1,7 @@
 import type { ConfigMap } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { chooseVolumes, forgetVolumes, recallVolumes, volumesInTheWay } from "../src/deploy/deleted/choice.ts";
+import { backupAt } from "../src/deploy/losses.ts";
 import { parseRecord, type ProjectRecord, recordData } from "../src/record.ts";
 import { type Run, World } from "./data-world.ts";
 
@@ -88,4 +89,13 @@ test("the next up finds the bind mounts, and takes the deleted volumes for new o
   await expect(world.up(withCache("renamed"))).rejects.toThrow("--rename cache=renamed");
   await world.up({ ...withCache("cache"), abandon: ["renamed"] });
   expect(world.seen()).toEqual({ "web/photos": "web/photos", "web/cache": "web/cache" });
+});
+
+test("the question names no backup for what backups leave out", () => {
+  const notice = { savedMs: 1, without: ["volumes/cache", "volumes/db/tmp"] };
+  expect(["cache", "db", "cache-2"].map((name) => backupAt(notice, `volumes/${name}`))).toEqual([
+    "none",
+    { startedMs: 1, without: ["tmp"] },
+    { startedMs: 1, without: [] },
+  ]);
 });

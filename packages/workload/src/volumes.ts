@@ -3,7 +3,7 @@
  *
  * @packageDocumentation
  */
-export { backupNotice, readBackupNotice } from "./contract/backup-notice.ts";
+export { type BackupNotice, backupNotice, readBackupNotice } from "./contract/backup-notice.ts";
 export { measureDirectories, reserveOf } from "./agent/eviction/disk-usage.ts";
 export { archiveLimitOf } from "./contract/archive-limit.ts";
 export { grantedAnnotation } from "./contract/external-volume.ts";

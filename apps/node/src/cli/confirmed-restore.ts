@@ -15,14 +15,13 @@ async function lossesOf(invocation: Invocation, order: RestoreOrder, preview: Ba
   const backups = await withNode(invocation, (node) => askLastBackups(invocation, node));
   if (as !== undefined) return [{ what: `the earlier copy ${as}, with its data`, backup: backups.whole }];
   const present = backups.volumes.flatMap((one) => (one.claim ? `${one.claim.namespace}/${one.claim.name}` : []));
-  // The list has only claims, and no paths of machines.
+  // A path can have files although no app uses it now.
   const isPath = (name: string): boolean => name.includes(":/");
   const data = preview.volumes
     .filter(({ name }) => backups.whole === "unknown" || claim !== undefined || isPath(name) || present.includes(name))
-    .map(({ name }): Loss => ({
-      what: `the present data of ${name}`,
-      backup: isPath(name) ? "unknown" : backupOfClaim(backups, name),
-    }));
+    // A path can go to another node than the one that it is named after.
+    .map(({ name, node }) => (isPath(name) ? node + name.slice(name.indexOf(":/")) : name))
+    .map((name): Loss => ({ what: `the present data of ${name}`, backup: backupOfClaim(backups, name) }));
   if (claim !== undefined) return data;
   const what = `the present resources of ${namespace === undefined ? "the cluster" : `namespace ${namespace}`}`;
   return [{ what, backup: backups.whole }, ...data];

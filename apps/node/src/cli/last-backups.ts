@@ -18,8 +18,10 @@ export async function askLastBackups({ io }: Invocation, { control }: NodeClient
   }
 }
 
-/** `name` is `namespace/claim`. */
-export function backupOfClaim({ whole, volumes }: LastBackups, name: string): LastBackup {
-  const found = volumes.find(({ claim }) => claim !== undefined && `${claim.namespace}/${claim.name}` === name);
+/** `name` is `namespace/claim`, or the `NODE:/PATH` of a machine. */
+export function backupOfClaim({ whole, volumes, paths = [] }: LastBackups, name: string): LastBackup {
+  const found =
+    volumes.find(({ claim }) => claim !== undefined && `${claim.namespace}/${claim.name}` === name) ??
+    paths.find(({ volume }) => volume === name);
   return found?.backup ?? (whole === "unknown" ? whole : "none");
 }

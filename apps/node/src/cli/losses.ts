@@ -17,7 +17,11 @@ const consentFlags = [yesFlag.name, "accept-loss", "accept-data-loss"];
 export interface Loss {
   readonly what: string;
   /** The newest backup that has it. Absent for what is no data of the cluster, such as a backup itself. */
-  readonly backup?: { readonly id?: string; readonly startedMs: number } | "none" | "unknown" | undefined;
+  readonly backup?:
+    | { readonly id?: string; readonly startedMs: number; readonly without?: readonly string[] }
+    | "none"
+    | "unknown"
+    | undefined;
 }
 
 /** What a command is about to destroy. */
@@ -33,7 +37,9 @@ function backupText(backup: NonNullable<Loss["backup"]>): string {
   if (backup === "none") return "NO BACKUP";
   if (backup === "unknown") return "last backup unknown; see revoada backup list on a master";
   const age = formatSpan(Math.max(0, Date.now() - backup.startedMs));
-  return `last backup ${age} old${backup.id === undefined ? "" : ` (${backup.id})`}`;
+  const { id, without = [] } = backup;
+  const lack = without.length === 0 ? "" : `, but NO BACKUP of ${without.join(", ")}`;
+  return `last backup ${age} old${id === undefined ? "" : ` (${id})`}${lack}`;
 }
 
 /** The text that {@link confirmLoss} shows, for a dry run. */

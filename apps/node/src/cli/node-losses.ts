@@ -1,15 +1,16 @@
 /** What `leave` and `node remove` say before they act. */
 import type { LostVolume, RemovalPlan } from "@revoada/host/client";
 import type { Destruction } from "./losses.ts";
+import { oneLine } from "./output.ts";
 
-/** The volumes that go with a machine. `isAlive`: they can still be saved. */
+/** The volumes and paths that go with a machine. `isAlive`: they can still be saved. */
 export function lostWith(machine: string, volumes: readonly LostVolume[], isAlive: boolean): Destruction {
   const claims = volumes.flatMap(({ claim }) => (claim ? `${claim.namespace}/${claim.name}` : []));
   const move = `to keep them, first run on a master: revoada volume move ${claims.join(" ")} --to NODE`;
   return {
     heading: `this is lost with ${machine}`,
-    losses: volumes.map(({ claim, volume, backup }) => ({
-      what: claim ? `${claim.namespace}/${claim.name}` : `${volume} (its claim was deleted)`,
+    losses: volumes.map(({ claim, volume, isPath, backup }) => ({
+      what: claim ? `${claim.namespace}/${claim.name}` : isPath ? volume : `${volume} (its claim was deleted)`,
       backup,
     })),
     notes: isAlive && claims.length > 0 ? [move] : [],
@@ -44,7 +45,11 @@ export function lostByRemoval(machine: string, plan: RemovalPlan, isGone: boolea
 
 /** What brings back the programs that had their data on a removed machine. */
 export function restoreText(volumes: readonly LostVolume[]): string {
-  const lines = volumes.flatMap(({ claim, backup }) => {
+  const lines = volumes.flatMap(({ claim, volume, isPath, backup }) => {
+    if (isPath && typeof backup === "object") {
+      const flags = `--path '${volume.replaceAll("'", String.raw`'\''`)}' --node ${volume.split(":")[0]}=NODE`;
+      return `${oneLine(`to restore ${volume}, run: revoada backup restore ${backup.id} ${flags}`)}\n`;
+    }
     if (claim === undefined) return [];
     const { namespace, name } = claim;
     if (backup === "none")

@@ -63,16 +63,28 @@ describe.skipIf(!canRun)("the restore of a Compose project", { timeout: 300_000 
 
     const restore = "revoada backup restore latest";
     expect(await sh(`${writeAll("second")}; ${restore} --namespace paths`, 1)).toContain(`${root}/config on`);
-    await sh(`${restore} --namespace paths --replace`);
+    await sh(`${restore} --namespace paths --replace --yes`);
     expect(await sh(inWeb(`cat ${files}`))).toBe("first\nfirst\nfirst\nsecond\n");
     expect(await sh(`cat ${root}/config.before-restore-*/notes`), "lost write").toBe("second\n");
 
     await sh(
       `${writeAll("third")}; revoada compose down; revoada backup create; revoada compose up; ${writeAll("last")}`,
     );
-    await sh(`${restore} --path ${root}/config --replace`);
+    expect(await sh(`${restore} --path ${root}/config --replace`, 1)).toMatch(/config: last backup[^]*--yes/);
+    await sh(`${restore} --path ${root}/config --replace --yes`);
     expect(await sh(inWeb("cat /config/notes /acme.json"))).toBe("third\nlast\n");
-    await sh(`revoada compose down --volumes --yes; revoada backup configure --remove; rm -r ${root}`);
+
+    const plan = await sh("revoada leave --dry-run || true");
+    expect(plan).toMatch(/config: last backup[^]*media: NO BACKUP/);
+    expect(plan).toContain("but NO BACKUP of volumes/store/cache");
+    expect(await sh("revoada backup configure --keep-last 1 --keep-daily 0", 1)).toMatch(
+      /deletes:\n {2}backup [^]*--yes/,
+    );
+    expect(await sh("revoada compose down --volumes --yes")).toMatch(/store: last backup .*, but NO BACKUP of cache\n/);
+    const held = await sh("revoada backup create >/dev/null; revoada backup files latest --claim paths/data -R");
+    expect(held).toMatch(/\.revoada-deleted.*store\/row/);
+    expect(held).not.toContain("entry");
+    await sh(`revoada compose down --purge --yes; revoada backup configure --remove; rm -r ${root}`);
   });
 
   test("is refused while the app runs if it cannot fit, and up follows the size and class that make it", async () => {

@@ -3,6 +3,7 @@ import { stateIfLost } from "@revoada/workload/unstable/programs";
 import { recordName } from "../names.ts";
 import type { ComposeProject } from "../types.ts";
 import { warn } from "./caller.ts";
+import { fleetingLosses } from "./data/image-volumes.ts";
 import { listSweepers } from "./deleted/deletions.ts";
 import { isHelper, removeOldHelpers } from "./helper-pods.ts";
 import { isCopy } from "./identity/copies.ts";
@@ -40,12 +41,12 @@ async function describeDeletion(api: ProjectApi, claims: readonly KubernetesObje
   return `all data of the project ${api.namespace} at ${api.client.origin}, including that of mounts such as ./data (claims: ${names.join(", ")})`;
 }
 
-function lossesOf(api: ProjectApi, claims: readonly KubernetesObject[]): Promise<readonly DataLoss[]> {
+async function lossesOf(api: ProjectApi, claims: readonly KubernetesObject[]): Promise<readonly DataLoss[]> {
   const lossOf = async ({ metadata: { name } }: KubernetesObject): Promise<DataLoss> => ({
     what: `the claim ${name}`,
     backup: await lastBackupOf(api, name),
   });
-  return Promise.all(claims.map(lossOf));
+  return [...(await Promise.all(claims.map(lossOf))), ...(await fleetingLosses(api, await readRunning(api)))];
 }
 
 /** Resolves with true once a claim is gone, or only a pod on a lost node keeps it. */
@@ -87,8 +88,8 @@ export async function takeDown(
   const { api } = guarded;
   if (local !== undefined && confirmDeletion !== undefined) await checkDirectory(target, local, { deletesData: true });
   const claims = await api.listOwn("PersistentVolumeClaim");
-  if (confirmDeletion !== undefined && claims.length > 0)
-    await confirmDeletion(await describeDeletion(api, claims), await lossesOf(api, claims));
+  const losses = confirmDeletion === undefined ? [] : await lossesOf(api, claims);
+  if (losses.length > 0) await confirmDeletion?.(await describeDeletion(api, claims), losses);
   const running = await readRunning(api);
   const exists = running.length + claims.length + (await api.listOwn("ConfigMap")).length > 0;
   if (confirmDeletion === undefined && !skipsSnapshot) await pointBeforeDown(guarded, running);

@@ -88,7 +88,7 @@ export class Writer {
     if (target.kind.group !== "" || target.kind.kind !== "PersistentVolumeClaim") return;
     const claims = await this.#overview?.claimBackups?.().catch(ignore("the client shows the backup as unknown"));
     const own = claims?.find(({ namespace, name }) => namespace === target.namespace && name === metadata.name);
-    if (claims !== undefined) target.warn(backupNotice(own?.savedMs));
+    if (claims !== undefined) target.warn(backupNotice(own));
   }
 
   /** Creates an object. Rejects with a 409 if it exists. */

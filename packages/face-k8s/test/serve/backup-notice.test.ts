@@ -6,9 +6,10 @@ import { startTestFace } from "../support/test-face.ts";
 
 test("the dry run of a claim's deletion tells its last backup, and keeps the claim", async () => {
   const savedMs = Date.UTC(2027, 0, 4, 3, 30);
+  const without = ["volumes/cache", 'binds/"old" films'];
   const claimBackups = async () => [
     { namespace: "other", name: "cache", savedMs },
-    { namespace: "default", name: "db", savedMs },
+    { namespace: "default", name: "db", savedMs, without },
   ];
   await using face = await startTestFace({ overview: { claimBackups } as unknown as ClusterOverview });
   const ask = await adminClient(face);
@@ -23,5 +24,5 @@ test("the dry run of a claim's deletion tells its last backup, and keeps the cla
     expect((await ask(`${claims}/${name}`)).status).toBe(200);
     return readBackupNotice(/"(.*)"/.exec(String(headers.warning))?.[1] ?? "");
   };
-  expect([await noticeFor("db"), await noticeFor("cache")]).toEqual([{ startedMs: savedMs }, "none"]);
+  expect([await noticeFor("db"), await noticeFor("cache")]).toEqual([{ savedMs, without }, {}]);
 });

@@ -5,10 +5,12 @@ import { callBackups, repositoryFlags } from "../backup-client.ts";
 import { showReport, timeText } from "../backup-report.ts";
 import type { CommandSpec, FlagSpec } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
+import { yesFlag } from "../losses.ts";
 import { type Cell, type Paint, renderFacts, renderTable } from "../output.ts";
 import { backupDeleteCommand } from "./backup-delete.ts";
 import { backupFileCommands } from "./backup-files.ts";
 import { restoreCommand } from "./backup-restore.ts";
+import { confirmRetention } from "./backup-retention.ts";
 import { clientFlags, durationFlag, numberFlag, show } from "./common.ts";
 
 const flags = [...repositoryFlags, ...clientFlags];
@@ -94,9 +96,15 @@ const configureCommand: CommandSpec = {
   summary: "store the repository, schedule and retention of backups in the cluster",
   details: [
     "Creates the repository if there is none. Settings that are left out keep their value.",
+    "Asks first if a lower --keep count would delete backups.",
     "Keep a copy of the password outside the cluster: nothing can be restored without it.",
   ],
-  flags: [...settingFlags, { name: "remove", summary: "forget all settings; the backups stay" }, ...clientFlags],
+  flags: [
+    ...settingFlags,
+    { name: "remove", summary: "forget all settings; the backups stay" },
+    yesFlag,
+    ...clientFlags,
+  ],
   examples: [
     { command: "revoada backup configure -r /mnt/backups --password-file password", meaning: "every night" },
     { command: "revoada backup configure --exclude /srv/media/cache", meaning: "without this directory" },
@@ -105,7 +113,7 @@ const configureCommand: CommandSpec = {
     const isRemoval = invocation.has("remove");
     if (isRemoval === settingFlags.some(({ name }) => invocation.has(name)))
       throw new CliValueError("give either settings or --remove; revoada backup status shows the present ones");
-    const counts = ["last", "daily", "weekly", "monthly"].map(
+    const counts = (["last", "daily", "weekly", "monthly"] as const).map(
       (rule) =>
         [rule, numberFlag(invocation, `keep-${rule}`, { least: rule === "last" ? 1 : 0, most: 10_000 })] as const,
     );
@@ -117,6 +125,7 @@ const configureCommand: CommandSpec = {
       maxFreezeMs: durationFlag(invocation, "max-freeze"),
       keep: Object.fromEntries(counts),
     };
+    await confirmRetention(invocation, counts);
     const overview = await callBackups(invocation, isRemoval ? "unconfigure" : "configure", order);
     show(invocation, overview, (paint) => renderOverview(overview, paint));
   },

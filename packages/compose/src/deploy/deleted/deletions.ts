@@ -8,8 +8,10 @@ import { dayMs, isRecord } from "@revoada/fabric/util";
 import { resumeAfterAnnotation } from "@revoada/workload/conventions";
 import { compact } from "../../compact.ts";
 import type { Job, Pod } from "@revoada/workload/objects";
+import { isWithin } from "../../storage/mounts.ts";
 import { pathInPod } from "../data/claim-pod.ts";
 import { helperMetadata } from "../helper-pods.ts";
+import { askForBackup } from "../losses.ts";
 import type { ProjectApi } from "../project-api.ts";
 import { refusal } from "../refusal.ts";
 import { claimPathOf, type DeletedVolume } from "./choice.ts";
@@ -47,8 +49,31 @@ export function deletedPathOf(id: string, place: string): string {
   return pathInPod(claim, `${deletedRoot}/${id}/${subPath}`).replace(/\/$/, "");
 }
 
+/** What backups leave out of the volumes, `without`, stays out of them at its new place. */
+function exclusionsOf(
+  id: string,
+  volumes: readonly DeletedVolume[],
+  without: readonly string[],
+): Record<string, string> {
+  const moved = volumes.flatMap(({ place }) => {
+    const { subPath } = claimPathOf(place);
+    return without.some((path) => isWithin(subPath, path))
+      ? subPath
+      : without.filter((path) => isWithin(path, subPath));
+  });
+  // A comma would end the name early.
+  const names = moved.filter((path) => !path.includes(",")).map((path) => `claim/${deletedRoot}/${id}/${path}`);
+  return names.length === 0 ? {} : { "revoada.dev/backup-exclude": names.join() };
+}
+
 /** It runs the image of `helper`, which has a shell. The claim decides on which node. */
-function sweeperOf(id: string, claim: string, volumes: readonly DeletedVolume[], helper: Pod): Job {
+function sweeperOf(
+  id: string,
+  claim: string,
+  volumes: readonly DeletedVolume[],
+  helper: Pod,
+  without: readonly string[],
+): Job {
   const { name, labels } = helperMetadata("deletion");
   const { containers, tolerations, imagePullSecrets } = helper.spec;
   const container = {
@@ -66,7 +91,11 @@ function sweeperOf(id: string, claim: string, volumes: readonly DeletedVolume[],
     containers: [container],
     volumes: [{ name: "claim", persistentVolumeClaim: { claimName: claim } }],
   } as const;
-  const annotations = { [resumeAfterAnnotation]: String(keptMs / 1000), [volumesAnnotation]: JSON.stringify(volumes) };
+  const annotations = {
+    [resumeAfterAnnotation]: String(keptMs / 1000),
+    [volumesAnnotation]: JSON.stringify(volumes),
+    ...exclusionsOf(id, volumes, without),
+  };
   return {
     apiVersion: "batch/v1",
     kind: "Job",
@@ -122,7 +151,8 @@ export async function schedulePart(
   volumes: readonly DeletedVolume[],
   helper: Pod,
 ): Promise<DeletionPart> {
-  return partOf(await api.apply(sweeperOf(id, claim, volumes, helper)));
+  const { without = [] } = (await askForBackup(api, claim)) ?? {};
+  return partOf(await api.apply(sweeperOf(id, claim, volumes, helper, without)));
 }
 
 export function deletionsOf(parts: readonly DeletionPart[]): readonly Deletion[] {

@@ -6,7 +6,7 @@ import { type ConfirmLosses, type DataLoss, lastBackupOf } from "../losses.ts";
 import { apiOf, type ProjectTarget } from "../project-api.ts";
 import { readRunning } from "../workloads.ts";
 import { ClaimFiles } from "./claim-files.ts";
-import { deletionsOf, listParts, listSweepers, noSuchDeletion } from "./deletions.ts";
+import { deletedRoot, deletionsOf, listParts, listSweepers, noSuchDeletion } from "./deletions.ts";
 
 /** Which deletions to make final. */
 export interface DiscardOptions {
@@ -37,7 +37,7 @@ export async function discardDeleted(
           ?.volumes.join(", ") ?? "volumes";
       const what = `the deleted ${names} (${own}) in the claim ${metadata.name}`;
       found.push({ claim: metadata.name, id: own });
-      losses.push({ what, backup: await lastBackupOf(api, metadata.name) });
+      losses.push({ what, backup: await lastBackupOf(api, metadata.name, `${deletedRoot}/${own}`) });
     }
   if (losses.length > 0) await confirm(losses);
   for (const one of found) await files.remove(one.claim, one.id);

@@ -1,8 +1,6 @@
 /** `down --volumes`. */
 import type { ConfigMap, Pod } from "@revoada/workload/objects";
 import { recordName } from "../../names.ts";
-import { parseTexts } from "../../record.ts";
-import { isWithin } from "../../storage/mounts.ts";
 import type { ComposeProject } from "../../types.ts";
 import { awaitCopies } from "../data/await-copies.ts";
 import { fleetingLosses } from "../data/image-volumes.ts";
@@ -11,7 +9,7 @@ import { checkDirectory } from "../identity/own-directory.ts";
 import { closureOf, hasAny } from "../life/choice.ts";
 import { removeServices } from "../life/stop.ts";
 import { configOf } from "../local/config.ts";
-import { type ConfirmLosses, type DataLoss, lastBackupOf } from "../losses.ts";
+import { askForBackup, backupAt, type ConfirmLosses, type DataLoss } from "../losses.ts";
 import { selectServices } from "../members.ts";
 import { apiOf, type ProjectApi, type ProjectTarget } from "../project-api.ts";
 import { isOneOff } from "../run/one-offs.ts";
@@ -59,15 +57,11 @@ export async function lossesOf(
   volumes: readonly DeletedVolume[],
   label: string,
 ): Promise<readonly DataLoss[]> {
-  if (volumes.length === 0) return [];
-  const choices = parseTexts((await api.get<ConfigMap>("ConfigMap", recordName))?.data?.["backups"]);
-  const isLeftOut = (place: string): boolean =>
-    [...choices].some(([other, choice]) => choice === "exclude" && isWithin(place, other));
   const losses: DataLoss[] = [];
   for (const [claim, own] of Map.groupBy(volumes, ({ place }) => claimPathOf(place).claim)) {
-    const backup = await lastBackupOf(api, claim);
+    const notice = await askForBackup(api, claim);
     for (const { volume, place } of own)
-      losses.push({ what: `${label} ${volume}`, backup: isLeftOut(place) ? "none" : backup });
+      losses.push({ what: `${label} ${volume}`, backup: backupAt(notice, claimPathOf(place).subPath) });
   }
   return losses;
 }

@@ -1,4 +1,4 @@
-import { backupStateKey } from "@revoada/backup/service";
+import { backupStateKey, readPathBackups } from "@revoada/backup/service";
 import { type PrivateCatalog, type NodeId, NodeRestrictedError } from "@revoada/fabric";
 import { replicasOf } from "@revoada/fabric/formation";
 import { claimText, isTrusted } from "@revoada/pod-host/volumes";
@@ -20,14 +20,32 @@ import { listAll, type Stored, storedIn, storedOn } from "./stored.ts";
 
 const askTimeoutMs = 2_000;
 
-/** By the uid of a PersistentVolume. */
-type Backups = (uid: string) => LastBackup;
+type Backups = (volume: PersistentVolume) => LastBackup;
+type Copy = Exclude<LastBackup, string>;
 
-async function readBackups({ catalog }: Stored): Promise<Backups> {
-  if ((await catalog.get(backupStateKey)) === undefined) return () => "none";
-  const { copies, success } = await (await import("@revoada/backup")).readBackupState(catalog);
+const lacking = (copy: Copy | undefined, without: readonly string[] | undefined): Copy | undefined =>
+  copy && without ? { ...copy, without } : copy;
+
+async function readBackups(stored: Stored): Promise<Backups> {
+  if ((await stored.catalog.get(backupStateKey)) === undefined) return () => "none";
+  const { readBackupState, readClaimBackups } = await import("@revoada/backup");
+  const { copies, success } = await readBackupState(stored.catalog);
+  const parts = new Map((await readClaimBackups(stored)).map((one) => [claimText(one), one.without]));
   // Earlier releases did not record which volumes a backup holds.
-  return (uid) => copies?.[uid] ?? (copies === undefined && success !== undefined ? "unknown" : "none");
+  const otherwise = copies === undefined && success !== undefined ? "unknown" : "none";
+  return (volume) => lacking(copies?.[volume.metadata.uid ?? ""], parts.get(claimText(claimOf(volume)))) ?? otherwise;
+}
+
+/** The paths of all machines that apps write to. */
+async function readPaths(stored: Stored): Promise<readonly LostVolume[]> {
+  const paths = (await readPathBackups(stored)).filter(({ path }) => path !== undefined);
+  if (paths.length === 0) return [];
+  const { copies } = await (await import("@revoada/backup")).readBackupState(stored.catalog);
+  return paths.map(({ name, without }) => ({
+    volume: name,
+    isPath: true,
+    backup: lacking(copies?.[name], without) ?? "none",
+  }));
 }
 
 function claimOf({ spec }: PersistentVolume): { readonly namespace: string; readonly name: string } {
@@ -37,7 +55,7 @@ function claimOf({ spec }: PersistentVolume): { readonly namespace: string; read
 
 function withBackup(volume: PersistentVolume, backupOf: Backups): LostVolume {
   const claim = volume.status?.phase === "Released" ? undefined : claimOf(volume);
-  return { volume: volume.metadata.name, claim, backup: backupOf(volume.metadata.uid ?? "") };
+  return { volume: volume.metadata.name, claim, backup: backupOf(volume) };
 }
 
 /** Reads the last whole backup, and the newest that has each volume. */
@@ -49,6 +67,7 @@ export async function lastBackupsIn(catalog: PrivateCatalog): Promise<LastBackup
   return {
     whole: success === undefined ? "none" : { id: success.id, startedMs: success.startedMs },
     volumes: all.filter((one) => one.spec?.claimRef !== undefined).map((one) => withBackup(one, backupOf)),
+    paths: await readPaths(stored),
   };
 }
 
@@ -83,10 +102,11 @@ async function volumesOn(
   return lost.toSorted((one, other) => (order(one) < order(other) ? -1 : 1));
 }
 
-/** The local volumes that have data on a node. */
+/** The local volumes that have data on a node, and its paths that apps write to. */
 export async function lostVolumes(stored: Stored, node: string): Promise<readonly LostVolume[]> {
   const claims = await listAll<PersistentVolumeClaim>(stored, { group: "", kind: "PersistentVolumeClaim" });
-  return volumesOn(stored, node, claims, await readBackups(stored));
+  const paths = (await readPaths(stored)).filter(({ volume }) => volume.startsWith(`${node}:`));
+  return [...(await volumesOn(stored, node, claims, await readBackups(stored))), ...paths];
 }
 
 /** Needs no quorum. */

@@ -1,10 +1,14 @@
-/** The newest backup that holds a volume. `unknown` if no node could tell. */
-export type LastBackup = { readonly id: string; readonly startedMs: number } | "none" | "unknown";
+/** The newest backup that holds a volume, and the relative paths that backups leave out of that. `unknown` if no node could tell. */
+export type LastBackup =
+  | { readonly id: string; readonly startedMs: number; readonly without?: readonly string[] }
+  | "none"
+  | "unknown";
 
-/** A local volume that the cluster loses with its node. */
+/** A local volume, or a path that apps write to, that the cluster loses with its node. */
 export interface LostVolume {
-  /** The name of the PersistentVolume. */
+  /** The name of the PersistentVolume, or `NODE:/PATH`. */
   readonly volume: string;
+  readonly isPath?: boolean | undefined;
   /** Absent if the volume was kept after the deletion of its claim. */
   readonly claim?: { readonly namespace: string; readonly name: string } | undefined;
   readonly backup: LastBackup;
@@ -15,6 +19,8 @@ export interface LastBackups {
   readonly whole: LastBackup;
   /** All volumes that a claim has used, of any kind. */
   readonly volumes: readonly LostVolume[];
+  /** The paths of machines that apps write to. */
+  readonly paths?: readonly LostVolume[] | undefined;
 }
 
 /** A present or former member. It has at least one of the two. */
