@@ -67,7 +67,7 @@ const share = { nfs: { server: "nas", path: "/media" } };
 const leavingOut = (text: string) => ({ "revoada.dev/backup-exclude": text });
 const stateful = "[Service]\nStateDirectory = web\n";
 const unitFile = (path: string, text: string) =>
-  object("systemd.revoada.dev/UnitFile", path.replaceAll("/", "-"), { spec: { path, text } });
+  object("systemd.revoada.dev/UnitFile", path.replaceAll(/\W/g, "-"), { spec: { path, text } });
 const policy = object("admissionregistration.k8s.io/ValidatingAdmissionPolicy", "paths", {
   spec: { matchConstraints: { resourceRules: [{ resources: ["pods"] }] } },
 });
