@@ -21,6 +21,10 @@ export interface OpenedBackup {
 
 type Wants = (volumeName: string) => boolean;
 
+/** To a caller that wants a namespace, a path is a volume of each namespace that writes to it. */
+const isWanted = ({ name, namespaces }: PathEntry, wants: Wants): boolean =>
+  wants(name) || namespaces.some((namespace) => wants(`${namespace}/${name}`));
+
 const kindOfName = (name: string): string => (isPathName(name) ? "path" : "claim");
 
 function notFound(id: string): Error {
@@ -30,15 +34,17 @@ function notFound(id: string): Error {
 
 /** The newest of one cluster's backups in which nothing failed, or that has all wanted volumes. */
 async function latestOf({ restic }: Job, own: readonly StoredBackup[], wants: Wants | undefined) {
+  // A backup in which nothing failed can still lack a path: it has outgrown the limit, or an earlier release ran it.
+  const ofPath = newestCopies(own.filter(({ summary }) => summary.state !== "incomplete")).filter(
+    ({ name }) => isPathName(name) && wants?.(name),
+  );
+  if (new Set(ofPath.map(({ name }) => name)).size === 1) return ofPath.at(-1)?.backup;
   for (const backup of own.toReversed()) {
     if (isFaultless(backup)) return backup;
     if (wants === undefined || backup.summary.state !== "partial") continue;
     if (backup.copies?.some(({ name }) => wants(name) || isPathName(name)) === false) continue;
     const { volumes, paths = [] } = await readManifest(restic, backup);
-    // To a caller that wants a namespace, a path is a volume of each namespace that writes to it.
-    const isWanted = ({ name, namespaces }: PathEntry): boolean =>
-      wants(name) || namespaces.some((namespace) => wants(`${namespace}/${name}`));
-    const wanted = [...volumes.filter(({ name }) => wants(name)), ...paths.filter(isWanted)];
+    const wanted = [...volumes.filter(({ name }) => wants(name)), ...paths.filter((one) => isWanted(one, wants))];
     if (wanted.some(({ copy }) => copy !== undefined) && wanted.every(({ error }) => error === undefined))
       return backup;
   }
@@ -84,6 +90,18 @@ function passedOver(own: readonly StoredBackup[], chosen: StoredBackup, wants: W
   ];
 }
 
+/** Names the backups that have the paths which this one lacks against its owner's will. */
+function earlierPaths(own: readonly StoredBackup[], { paths = [] }: Manifest, wants: Wants | undefined) {
+  const newest = new Map(newestCopies(own).flatMap((one) => (one.isEmpty ? [] : [[one.name, one.backup] as const])));
+  return paths
+    .filter((one) => (one.isUnchosen || one.error !== undefined) && (wants === undefined || isWanted(one, wants)))
+    .flatMap(({ name }) => {
+      const id = newest.get(name)?.summary.id;
+      if (id === undefined) return [];
+      return `backup ${id} has ${name}; run: revoada backup restore ${id} --path ${quoted(name)} --replace`;
+    });
+}
+
 function otherWithFiles(
   own: readonly StoredBackup[],
   chosen: StoredBackup,
@@ -113,9 +131,10 @@ export async function openBackup(
     .filter((one) => one.summary.startedMs > summary.startedMs)
     .map((one) => `backup ${one.summary.id} is dated in the future, and may be newer; check the clock`);
   const own = ofCluster(all, summary.cluster);
-  const notes = id === "latest" ? [...skipped, ...passedOver(own, chosen, wants)] : [];
   const other = id === "latest" ? otherWithFiles(own, chosen, wants) : undefined;
   const manifest = await readManifest(job.restic, chosen);
+  const notes =
+    id === "latest" ? [...skipped, ...earlierPaths(own, manifest, wants), ...passedOver(own, chosen, wants)] : [];
   const damaged = (why: string): Error => new BackupError("BACKUP_DAMAGED", `backup ${summary.id} ${why}`);
   async function* read({ file, step, bytes }: Part): AsyncGenerator<Uint8Array> {
     if (bytes === 0) return;

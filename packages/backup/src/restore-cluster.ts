@@ -120,8 +120,8 @@ async function commit({ host, signal }: Job, plan: Plan, places: Relocation["pla
   const dropped = new Set(backup.manifest.leasedKeys);
   if (next.settings === undefined) dropped.add(toHex(secretKey));
   const { kept, change, notes } = await adaptationOf(host, plan);
-  const relocation = { nodes, places, newUid: () => uuidOf(host.random.bytes(16)) };
-  const handovers = handoversFor(surveyed.saved, [], { ...relocation, wallMs: host.clock.wallMs() });
+  const relocation = { nodes, places, newUid: () => uuidOf(host.random.bytes(16)), wallMs: host.clock.wallMs() };
+  const handovers = handoversFor(surveyed.saved, [], relocation);
   const claims = [...ofKind(surveyed.saved, "PersistentVolumeClaim").values()];
   const fitted = claims.flatMap((claim) => relocated(claim, relocation) ?? []);
   const transform = await restoreTransform(catalog, surveyed, {

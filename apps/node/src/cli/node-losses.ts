@@ -1,4 +1,5 @@
 /** What `leave` and `node remove` say before they act. */
+import { shellWord } from "@revoada/fabric/util";
 import type { LostVolume, RemovalPlan } from "@revoada/host/client";
 import type { Destruction } from "./losses.ts";
 import { oneLine } from "./output.ts";
@@ -47,7 +48,7 @@ export function lostByRemoval(machine: string, plan: RemovalPlan, isGone: boolea
 export function restoreText(volumes: readonly LostVolume[]): string {
   const lines = volumes.flatMap(({ claim, volume, isPath, backup }) => {
     if (isPath && typeof backup === "object") {
-      const flags = `--path '${volume.replaceAll("'", String.raw`'\''`)}' --node ${volume.split(":")[0]}=NODE`;
+      const flags = `--path ${shellWord(volume)} --node ${volume.split(":")[0]}=NODE`;
       return `${oneLine(`to restore ${volume}, run: revoada backup restore ${backup.id} ${flags}`)}\n`;
     }
     if (claim === undefined) return [];
