@@ -1,12 +1,14 @@
+import { once } from "node:events";
+import { PassThrough } from "node:stream";
 import { compareSync } from "bcryptjs";
 import { expect, test } from "vitest";
 import type { Invocation } from "../src/cli/command.ts";
 import { withAccessFlags } from "../src/compose/passwords.ts";
 
-function read(logins: readonly string[], input: string, isTerminal = false) {
+function read(logins: readonly string[], input: string | PassThrough, isTerminal = false) {
   const shown: unknown[] = [];
   const io = {
-    stdin: [Buffer.from(input)],
+    stdin: typeof input === "string" ? [Buffer.from(input)] : input,
     stderr: { write: (text: string) => shown.push(text) },
     signal: new AbortController().signal,
     ...(isTerminal && { keyboard: { setRaw: (isRaw: boolean) => shown.push(isRaw) } }),
@@ -33,6 +35,15 @@ test("a terminal asks twice, shows nothing that is typed, and is set back", asyn
   const { login, shown } = read(["me"], "onx\u007Fe\rone\r", true);
   expect(compareSync("one", (await login)[0]?.slice(3) ?? "")).toBe(true);
   expect(shown).toEqual([true, "new password for me: ", "\n", "again: ", "\n", false]);
+});
+
+test("a terminal is let go afterwards, so that the command can ask further questions and end", async () => {
+  const terminal = new PassThrough();
+  terminal.write("one\rone\r");
+  await read(["me"], terminal, true).login;
+  expect([terminal.isPaused(), terminal.listenerCount("readable"), terminal.destroyed]).toEqual([true, 0, false]);
+  terminal.write("yes\n");
+  expect(String(await once(terminal.resume(), "data"))).toBe("yes\n");
 });
 
 test.for<[string, string, boolean, string]>([

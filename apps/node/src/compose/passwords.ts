@@ -1,8 +1,8 @@
 /** The passwords of `--login`. They come from a terminal or from stdin, and leave this process only as hashes. */
 import type { Flags } from "@revoada/compose";
-import { unlessAborted } from "@revoada/fabric/util";
 import type { Invocation } from "../cli/command.ts";
 import type { CliIo } from "../cli/io.ts";
+import { chunksOfInput } from "../cli/open-input.ts";
 import { CliValueError } from "../errors.ts";
 
 /** Traefik checks the password of every request anew, so a page with many files pays this many times. */
@@ -11,10 +11,10 @@ const cost = 8;
 const maxBytes = 72;
 
 /** At a terminal it does the work of the line discipline, which would show what is typed. */
-async function* linesOf({ stdin }: CliIo, isTyped: boolean): AsyncGenerator<string, undefined> {
+async function* linesOf(io: CliIo, isTyped: boolean): AsyncGenerator<string, undefined> {
   const decoder = new TextDecoder();
   let line: string[] = [];
-  for await (const chunk of stdin)
+  for await (const chunk of chunksOfInput(io))
     for (const key of decoder.decode(chunk, { stream: true })) {
       if (isTyped && (key === "\u0003" || key === "\u0004")) return;
       if (key === "\n" || (isTyped && key === "\r")) {
@@ -32,7 +32,7 @@ async function readPasswords(io: CliIo, users: readonly string[]): Promise<reado
   const lines = linesOf(io, keyboard !== undefined);
   const ask = async (prompt: string): Promise<string | undefined> => {
     if (keyboard !== undefined) io.stderr.write(prompt);
-    const { value } = await unlessAborted(lines.next(), io.signal);
+    const { value } = await lines.next();
     if (keyboard !== undefined) io.stderr.write("\n");
     return value;
   };
