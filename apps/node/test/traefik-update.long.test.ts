@@ -68,6 +68,53 @@ test("an update gives an earlier Traefik what guards need, and the middlewares f
   const status = { addresses: [{ type: "InternalIP", address: "10.0.0.3" }] };
   await apply(JSON.stringify({ apiVersion: "v1", kind: "Node", metadata: { name: "later" }, status }));
   await expect.poll(middlewares).toEqual([{ ipAllowList: { sourceRange: ["10.0.0.0/31", "10.0.0.2/32"] } }]);
+
+  const asking = (name: string, address: string) => ({ name, type: "forward-auth", options: { address } }) as const;
+  const own = "http://web.default.svc.cluster.local./";
+  const steps = [asking("revoada-guard-2", own), asking("revoada-guard-3", "http://web.other.svc.cluster.local./")];
+  await apply(JSON.stringify(withGuard(service, steps)));
+  await expect.poll(middlewares).toEqual([{ forwardAuth: { address: own } }]);
   await apply(JSON.stringify(service));
   await expect.poll(middlewares).toEqual([]);
+});
+
+test("masters add the kinds that Traefik lacks, and leave an owner's own as they are", async () => {
+  const at = await desk();
+  const manifest = (await at.run("manifest traefik")).out;
+  expect(manifest).not.toContain("CustomResourceDefinition");
+  const schema = { openAPIV3Schema: { type: "object", description: "of the chart" } };
+  const own = {
+    apiVersion: "apiextensions.k8s.io/v1",
+    kind: "CustomResourceDefinition",
+    metadata: { name: "tlsstores.traefik.io" },
+    spec: {
+      group: "traefik.io",
+      scope: "Namespaced",
+      names: { kind: "TLSStore", plural: "tlsstores" },
+      versions: [{ name: "v1alpha1", served: true, storage: true, schema }],
+    },
+  };
+  for (const text of [JSON.stringify(own), manifest]) {
+    writeFileSync(join(at.folder, "objects.yaml"), text);
+    expect(await at.run("apply -f objects.yaml")).toMatchObject({ code: 0 });
+  }
+  const listed = async () => (await at.run("list customresourcedefinitions")).out.match(/s\.traefik\.io/g);
+  await expect.poll(listed).toHaveLength(10);
+  expect((await at.run("get customresourcedefinition tlsstores.traefik.io -o json")).out).toContain("of the chart");
+});
+
+test("the allow list of published ports leaves out a node that joins later", async () => {
+  const at = await desk();
+  const apply = async (object: object) => {
+    writeFileSync(join(at.folder, "object.json"), JSON.stringify({ apiVersion: "v1", ...object }));
+    expect(await at.run("apply -f object.json")).toMatchObject({ code: 0 });
+  };
+  const ranges = async () => JSON.parse((await at.run("get service ports -o json")).out).spec.loadBalancerSourceRanges;
+  const addNode = (name: string, address: string) =>
+    apply({ kind: "Node", metadata: { name }, status: { addresses: [{ type: "InternalIP", address }] } });
+  const metadata = { name: "ports", namespace: "default", annotations: { "revoada.dev/allow": "10.0.0.0/30" } };
+  const spec = { type: "LoadBalancer", ports: [{ port: 5432 }], loadBalancerSourceRanges: ["10.0.0.0/30"] };
+  await apply({ kind: "Service", metadata, spec });
+  await addNode("later", "10.0.0.3");
+  await expect.poll(ranges).toEqual(["10.0.0.0/31", "10.0.0.2/32"]);
 });

@@ -88,10 +88,13 @@ test("a host that another project guards now comes back closed", () => {
 });
 
 test("the published ports keep their allow list, and none leads past the guard", () => {
-  const present = [recordOf("web", { guard: login("2"), hiddenPorts: [] }, { portNetworks: ["10.0.0.0/8"] })];
+  const present = [
+    recordOf("web", { guard: login("2"), hiddenPorts: [] }, { portNetworks: ["10.0.0.0/8"], portList: "lan" }),
+  ];
   const published = restored(app("web", "a.example.org"), present).find(
     (one) => one.metadata.name === "revoada-published",
   );
+  expect(published?.metadata.annotations).toEqual({ "revoada.dev/allow": "lan" });
   expect((published as Service).spec).toEqual({
     ports: [{ targetPort: "t22" }],
     loadBalancerSourceRanges: ["10.0.0.0/8"],

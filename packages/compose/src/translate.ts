@@ -1,4 +1,5 @@
 import type { KubernetesObject } from "@revoada/workload/objects";
+import { withPortList } from "@revoada/workload/unstable/guards";
 import { planAccess } from "./access/access.ts";
 import { labelledHostPaths } from "./access/label-hosts.ts";
 import { readTraefikLabels } from "./access/traefik-labels.ts";
@@ -115,7 +116,9 @@ export function translate(input: ComposeProject, options: TranslateOptions = {})
     ...owners.flatMap((owner) => policyOf(context, owner, publications, routes) ?? []),
     ...namingServicesOf(project, named),
     ...named.flatMap((owner) => stableAddressesOf(project, owner)),
-    ...loadBalancerOf(context, publications, clientAddress !== undefined, access.record.portNetworks),
+    ...loadBalancerOf(context, publications, clientAddress !== undefined).map((one) =>
+      withPortList(one, access.record),
+    ),
     ...ingressesOf(context, routes, access.record),
     ...workloadsOf(context, owners, storage).map((object) => asStored(withPortPlan(object, portPlan))),
   ]);
@@ -141,6 +144,7 @@ export function translate(input: ComposeProject, options: TranslateOptions = {})
     ports,
     clientAddress,
     urls,
+    ingressNamespace: settings.get("ingress-namespace"),
     warnings: report.finish(),
   };
 }

@@ -266,5 +266,7 @@ export interface Translation {
   readonly clientAddress?: ClientAddressPlan | undefined;
   /** The `https://` URL of each host. */
   readonly urls: readonly string[];
+  /** Where the ingress controller runs. Default: `traefik`. */
+  readonly ingressNamespace?: string | undefined;
   readonly warnings: readonly Problem[];
 }

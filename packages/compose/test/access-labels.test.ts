@@ -132,6 +132,17 @@ describe("a guard that cannot be translated", () => {
     ["clients' certificates", labelled({ "r.a.rule": host, "r.a.tls.options": "mtls@file" }), "login"],
     ["a login that no router uses", labelled({ "r.a.rule": host, "m.x.basicauth.users": user }), "login"],
     ["a TCP allow list", labelled({ "traefik.tcp.middlewares.x.ipallowlist.sourcerange": "10.0.0.0/8" }), "allow"],
+    ["a TCP rule with ClientIP", labelled({ "traefik.tcp.routers.x.rule": "ClientIP(`10.0.0.0/8`)" }), "allow"],
+    [
+      "a redirect of a file on the only router",
+      labelled({ "r.a.rule": host, "r.a.middlewares": "https-only@file" }),
+      "login",
+    ],
+    [
+      "a middleware of a file for plain HTTP",
+      labelled({ "r.a.rule": host, "r.a.middlewares": "https-auth@file", "r.b.rule": host, "r.b.tls": "true" }),
+      "login",
+    ],
     ["Traefik 1", labelled({ "traefik.frontend.auth.basic.users": user }), "login"],
     ["Caddy's login", labelled({ caddy: "a.example.org", "caddy.basic_auth.me": "hash" }), "login"],
     ["Caddy's forward auth", labelled({ "caddy_1.route.1_forward_auth": "authelia:9091" }), "login"],
@@ -182,6 +193,7 @@ describe("a guard that cannot be translated", () => {
       "r.authelia.entrypoints": "web,websecure",
       "r.authelia.tls.certresolver": "le",
     },
+    { "r.a.rule": host, "r.a.middlewares": "redirect-to-https@file", "r.b.rule": host, "r.b.tls": "true" },
     { "r.a.rule": host, "m.sso.forwardauth.address": "http://web:80/verify" },
   ])("is not seen in %j", (labels) => {
     expect(stepsOf(convert({ web: labelled(labels) }, { flags }))).toEqual([]);
@@ -235,7 +247,7 @@ describe("the published ports of a guarded service", () => {
 
   test("are refused if they are the only way to it, or are those of its machine", () => {
     const caddy = labelled({ "caddy.basicauth.me": "hash" }, { ports: [port("81", 5000)] });
-    expect(refusals({ web: caddy })).toContain("past the guard of web");
+    expect(refusals({ web: caddy })).toMatch(/past the guard of web.*public-ports: true/);
     expect(refusals({ web: labelled(login, { network_mode: "host" }) })).toContain("at its machine's ports");
   });
 });

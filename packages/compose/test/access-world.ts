@@ -1,6 +1,6 @@
 import { type ClusterFacts, type Translation } from "@revoada/compose";
 import type { KubernetesObject, Node, Service } from "@revoada/workload/objects";
-import { guardOf, isAccessRecord } from "@revoada/workload/unstable/guards";
+import { guardOf, guardsFeature, isAccessRecord } from "@revoada/workload/unstable/guards";
 import { after, allOf, find } from "./projects.ts";
 
 export const user = "me:{SHA}W6ph5Mm5Pz8GgiULbPgzG37mj9g=";
@@ -12,7 +12,12 @@ export function node(name: string, underlay: string, more: { external?: string; 
     { type: "InternalIP", address: underlay.replace(/\/.*/, "") },
     ...(more.external === undefined ? [] : [{ type: "ExternalIP", address: more.external }]),
   ];
-  const status = { addresses, runtimeHandlers: [{ name: "cri" }, { name: "compose-guards" }] };
+  const status = {
+    addresses,
+    runtimeHandlers: [{ name: "cri" }],
+    nodeInfo: { architecture: "amd64" },
+    declaredFeatures: [guardsFeature],
+  };
   return {
     apiVersion: "v1",
     kind: "Node",
@@ -42,7 +47,7 @@ export function running(
   return { ...after(translation), access: { records: translation.objects.filter(isAccessRecord), live } };
 }
 
-/** The cluster after `down --volumes`. */
+/** The cluster after `down --purge`. */
 export const deleted = (translation: Translation): ClusterFacts => ({
   claims: [],
   access: running(translation, []).access,

@@ -1,4 +1,4 @@
-import type { Flags, Translation } from "@revoada/compose";
+import { type Flags, publishedName, type Translation } from "@revoada/compose";
 import type { ClusterClient } from "@revoada/compose/deploy";
 import { FabricError } from "@revoada/fabric";
 import type { KubernetesObject, Node } from "@revoada/workload/objects";
@@ -72,7 +72,7 @@ describe("the flags, and an owner's annotations", () => {
 
   test.each<[string, string, Record<string, object>, object]>([
     ["down", "web", { web }, { cluster: running(second, []) }],
-    ["down --volumes", "web", { web }, { cluster: deleted(second) }],
+    ["down --purge", "web", { web }, { cluster: deleted(second) }],
     ["a new host", "web", { web: at("b") }, { cluster: running(second) }],
     ["a new name", "app", { app: web }, { cluster: running(second) }],
     ["both", "app", { app: at("b") }, { cluster: deleted(second) }],
@@ -99,12 +99,34 @@ describe("the flags, and an owner's annotations", () => {
     expect(stepsOf(convert({ web }, { cluster: running(second), flags: { login: ["web=none"] } }))).toEqual(["allow"]);
   });
 
+  test("are not dropped where a new service may continue one of several", () => {
+    const both = convert({ web, blog: at("b") });
+    const cluster = running(convert({ web, blog: at("b") }, { cluster: running(both, annotated(both)) }), []);
+    expect(refusals({ app: at("c") }, { cluster })).toContain("--rename OLD=app");
+    expect(convert({ app: at("c") }, { cluster, flags: { public: ["app"] } }).urls).toHaveLength(1);
+  });
+
+  test("cannot hand a guarded host to another controller", () => {
+    const open = convert({ web });
+    const annotations = { "kubernetes.io/ingress.class": "nginx" };
+    const live = allOf(open, "Ingress").map((one) => ({ ...one, metadata: { ...one.metadata, annotations } }));
+    expect(refusals({ web }, { cluster: running(open, live) })).toBe("");
+    expect(refusals({ web }, { cluster: running(open, live), flags: guards })).toContain("its guard needs Traefik");
+  });
+
   test("of another project do not reach a host that is served here", () => {
     const theirs = running(convert({ web }, { flags: guards, top: { name: "theirs" } }));
     const ours = convert({ web });
     const cluster = { ...running(ours), access: { records: theirs.access?.records ?? [], live: ours.objects } };
     expect(stepsOf(convert({ web }, { cluster }))).toEqual([]);
   });
+});
+
+test("--public lapses when the project gets a guard, but not when that changes its password", () => {
+  const open = convert({ web }, { flags: { public: ["web"] } });
+  expect(stepsOf(convert({ web }, { cluster: running(open), flags: { login: [user] } }))).toEqual(["login"]);
+  const cluster = running(convert({ web }, { flags: { public: ["web"], login: [user] } }));
+  expect(stepsOf(convert({ web }, { cluster, flags: { login: [user.replace("me", "you")] } }))).toEqual([]);
 });
 
 test.each([
@@ -148,6 +170,9 @@ describe("an allow list", () => {
     expect(publishedOf(convert(services, { cluster, flags: { allow: ["lan"] } }))?.loadBalancerSourceRanges).toEqual(
       lan,
     );
+    expect(find(convert(services, { cluster, flags: { allow: ["lan"] } }), "Service", publishedName)).toMatchObject({
+      metadata: { annotations: { "revoada.dev/allow": "lan" } },
+    });
     expect(refusals(services, { cluster, flags: { allow: ["db=lan"] } })).toContain("one allow list");
     expect(refusals(services, { flags: { allow: ["lan"] } })).toContain("needs the list of nodes");
   });
@@ -167,34 +192,50 @@ describe("a cluster", () => {
     hasKinds: true,
     args: ["--providers.kubernetescrd"],
     policy: "Local",
+    translation: convert({ web }, { flags: guards }),
   };
 
   function check(changes: Partial<typeof fine>): Promise<void> {
-    const { nodes, classes, hasKinds, args, policy } = { ...fine, ...changes };
+    const { nodes, classes, hasKinds, args, policy, translation } = { ...fine, ...changes };
     const call = async (path: string) => {
       if (path.includes("traefik.io") && !hasKinds) throw new FabricError("FACE_RESOURCE_NOT_FOUND", "absent");
-      return { spec: { externalTrafficPolicy: policy, template: { spec: { containers: [{ args }] } } } };
+      return { items: [], spec: { externalTrafficPolicy: policy, template: { spec: { containers: [{ args }] } } } };
     };
     const api = new ProjectApi({ call } as unknown as ClusterClient, "shop", callerWith());
-    return checkGuards(api, convert({ web }, { flags: guards }), nodes, classes);
+    return checkGuards(api, translation, nodes, classes);
   }
 
   test.each([{}, { classes: [], hasKinds: false }])("with %j gets a guarded app", async (changes) => {
     await expect(check(changes)).resolves.toBeUndefined();
   });
 
-  const earlier: Node = { ...node("old", "192.168.1.4/24"), status: { runtimeHandlers: [{ name: "cri" }] } };
+  const asking = (address: string) => {
+    const labels = {
+      "traefik.http.routers.a.middlewares": "sso",
+      "traefik.http.middlewares.sso.forwardauth.address": address,
+    };
+    return { translation: convert({ web: { ...web, labels }, auth: {} }) };
+  };
+  test.each(["http://auth:9091", "https://auth.example.org"])("lets forward auth ask %s", async (address) => {
+    await expect(check(asking(address))).resolves.toBeUndefined();
+  });
+
+  const elsewhere = convert({ web }, { flags: guards, top: { "x-revoada": { "ingress-namespace": "proxy" } } });
+  const earlier: Node = { ...node("old", "192.168.1.4/24"), status: { nodeInfo: { architecture: "arm64" } } };
   test.each<[string, Partial<typeof fine>, string]>([
     ["another controller", { classes: [classOf("nginx", "k8s.io/ingress-nginx")] }, "needs Traefik"],
     ["a Traefik without its kinds", { hasKinds: false }, "--update"],
     ["a Traefik that does not read them", { args: ["--providers.kubernetesingress"] }, "--update"],
-    ["a node of an earlier release", { nodes: [...home, earlier] }, "old. Upgrade"],
+    ["a node of an earlier release that runs no pods", { nodes: [...home, earlier] }, "old. Upgrade"],
     ["a Service that hides clients", { policy: "Cluster" }, "would not see"],
     [
       "only a worker in public",
       { nodes: [...home, node("vps", "192.168.1.9/24", { external: "203.0.113.9", isWorker: true })] },
       "come in at vps",
     ],
+    ["such a Service in another namespace", { policy: "Cluster", translation: elsewhere }, "proxy/traefik hides"],
+    ["no project to ask", asking("http://auth.sso.svc.cluster.local:9091"), "sso has no service auth"],
+    ["a name that could lead anywhere", asking("http://auth.example.org"), "Use https"],
     ["no LAN", { nodes: [node("rented", "203.0.113.5/24")] }, "admits nobody"],
   ])("with %s is refused one", async (_, changes, why) => {
     await expect(check(changes)).rejects.toThrow(why);

@@ -15,21 +15,25 @@ export {
   isAccessRecord,
   isUsualWebPort,
   openEntry,
+  ownMiddlewaresAnnotation,
   parseAccess,
+  portListOf,
   predecessorsOf,
   type ProjectIngress,
   restricts,
   routingOf,
   withLiveAccess,
+  withPortList,
 } from "./contract/access-record.ts";
-export { admittedNetworks, lanOf, lanWord } from "./contract/allowed-networks.ts";
+export { admittedNetworks, allowAnnotation, lanOf, lanWord, portRangesOf } from "./contract/allowed-networks.ts";
+export { forwardAuthFault, type Reachable } from "./contract/forward-auth.ts";
 export {
   guardAnnotation,
   guardLabel,
   guardOf,
   type GuardOption,
   guardOptions,
-  guardsHandler,
+  guardsFeature,
   type GuardStep,
   middlewaresAnnotation,
   stepPrefix,

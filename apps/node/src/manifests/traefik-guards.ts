@@ -1,10 +1,13 @@
-/** The service that makes Traefik's middlewares for the guards of Services. They follow the nodes' addresses, and come back after Traefik was removed. */
+/**
+ * The service that enforces who may visit: it makes Traefik's middlewares for the guards of Services, and the source ranges of published ports. Both
+ * follow the nodes' addresses.
+ */
 import { randomUUID } from "node:crypto";
 import type {
   CatalogObject,
   NodeService,
   ObjectChange,
-  ObjectWrite,
+  ObjectValue,
   ResourceRef,
   ResourceSelector,
   Revision,
@@ -23,100 +26,103 @@ import {
   timestamp,
   valueOf,
 } from "@revoada/workload/objects";
-import {
-  admittedNetworks,
-  guardAnnotation,
-  guardLabel,
-  guardOf,
-  type GuardStep,
-} from "@revoada/workload/unstable/guards";
-import { listAt, textAt } from "@revoada/workload/unstable/programs";
+import { allowAnnotation, guardAnnotation, guardLabel } from "@revoada/workload/unstable/guards";
+import { type Derived, middlewaresFor, sourceRangesFor, traefikDefinitions, traefikGroup } from "./guard-objects.ts";
 import { hasReplica } from "./traefik-watch.ts";
-import { fieldAt } from "./traefik.ts";
+import { fieldAt, guardRoleRef } from "./traefik.ts";
 
 type Host = Pick<ServiceHost, "node" | "nodes" | "objects" | "clock" | "logger" | "signal">;
 
-interface Middleware extends KubernetesObject {
-  readonly spec?: object;
+/** A write in place of `now`. Without a value it deletes. */
+interface Update {
+  readonly ref: ResourceRef;
+  readonly now: CatalogObject | undefined;
+  readonly value?: ObjectValue;
 }
 
-const middlewareKind = { group: "traefik.io", kind: "Middleware" };
+const middlewareKind = { group: traefikGroup, kind: "Middleware" };
 const serviceKind = { group: "", kind: "Service" };
 const nodeKind = { group: "", kind: "Node" };
+const ingressKind = { group: "networking.k8s.io", kind: "Ingress" };
 const definitionKind = { group: "apiextensions.k8s.io", kind: "CustomResourceDefinition" };
-const definitionRef = { ...definitionKind, name: "middlewares.traefik.io" } as ResourceRef;
+const roleKind = { group: "rbac.authorization.k8s.io", kind: "ClusterRole" };
 const progressMs = 3_600_000;
 /** Within the limits of a transaction. */
 const maxWrites = 100;
 
-function specOf({ type, options }: GuardStep, nodes: readonly Node[], floating: readonly string[]): object {
-  if (type === "login") return { basicAuth: options };
-  if (type === "forward-auth") return { forwardAuth: options };
-  const sourceRange = admittedNetworks([options["sourceRange"] ?? []].flat().map(String), nodes, floating);
-  // Traefik rejects an empty list, and no visitor has this address.
-  return { ipAllowList: { sourceRange: sourceRange.length === 0 ? ["0.0.0.0/32"] : sourceRange } };
+const usable = <T extends KubernetesObject>(items: readonly CatalogObject[]): readonly T[] =>
+  items.flatMap((one) => (storedFault(one) ? [] : usableObject<T>(one)));
+
+function isGuarded(object: CatalogObject | undefined): boolean {
+  const has = (key: string): boolean => fieldAt(object?.value, "metadata", "annotations", key) !== undefined;
+  return has(guardAnnotation) || has(allowAnnotation);
 }
 
-/** The middlewares that these Services name, without the metadata that the API would add. */
-function middlewaresFor(services: readonly Service[], nodes: readonly Node[]): readonly Middleware[] {
-  const floating = services
-    .flatMap((service) => listAt(service, "status", "loadBalancer", "ingress"))
-    .map((one) => textAt(one, "ip"));
-  const all = services.flatMap((service) =>
-    guardOf(service).map((step) => {
-      const metadata = {
-        name: step.name,
-        namespace: service.metadata.namespace ?? "",
-        labels: { [guardLabel]: "true" },
-      };
-      return { apiVersion: "traefik.io/v1alpha1", kind: "Middleware", metadata, spec: specOf(step, nodes, floating) };
-    }),
-  );
-  return [...new Map(all.map((one) => [formatResourceRef(refOf(one)), one])).values()];
+/** With the metadata that the API would add. */
+function updateTo(wanted: Derived, now: CatalogObject | undefined, { clock }: Host): Update {
+  const created = { uid: randomUUID(), creationTimestamp: timestamp(clock.wallMs()) };
+  const generation = Number(fieldAt(now?.value, "metadata", "generation") ?? 0) + 1;
+  const metadata = { ...created, ...(now?.value["metadata"] as object), ...wanted.metadata, generation };
+  return { ref: refOf(wanted), now, value: valueOf({ ...wanted, metadata }) };
 }
 
-/** Reads all at one revision, and expects what it replaces. So masters that act side by side never undo each other's work. */
-async function reconcile({ objects, clock, signal }: Host): Promise<void> {
-  const options = { consistency: "stale", signal } as const;
-  const { items, revision } = await objects.list(middlewareKind, options);
-  const list = async <T extends KubernetesObject>(kind: ResourceSelector): Promise<readonly T[]> =>
-    (await objects.list(kind, { ...options, revision })).items.flatMap((one) =>
-      storedFault(one) ? [] : usableObject<T>(one),
-    );
-  const definition = await objects.get(definitionRef, options);
-  // A new object would hold up the deletion of its kind.
-  if (definition === undefined || fieldAt(definition.value, "metadata", "deletionTimestamp") !== undefined) return;
+function middlewareUpdates(all: readonly Derived[], items: readonly CatalogObject[], host: Host): readonly Update[] {
   const stored = new Map(items.map((one) => [formatResourceRef(one.ref), one]));
   const obsolete = new Set(items.filter(({ value }) => fieldAt(value, "metadata", "labels", guardLabel) !== undefined));
-  const writes: ObjectWrite[] = [];
-  for (const wanted of middlewaresFor(await list(serviceKind), await list(nodeKind))) {
+  const changed = all.flatMap((wanted) => {
     const now = stored.get(formatResourceRef(refOf(wanted)));
     if (now !== undefined) obsolete.delete(now);
-    if (now !== undefined && isSame({ spec: now.value["spec"] }, { spec: wanted.spec })) continue;
-    const created = { uid: randomUUID(), creationTimestamp: timestamp(clock.wallMs()) };
-    const generation = Number(fieldAt(now?.value, "metadata", "generation") ?? 0) + 1;
-    const metadata = { ...created, ...(now?.value["metadata"] as object), ...wanted.metadata, generation };
-    writes.push({ type: "put", ref: refOf(wanted), value: valueOf({ ...wanted, metadata }) });
+    return now && isSame({ spec: now.value["spec"] }, { spec: wanted.spec }) ? [] : updateTo(wanted, now, host);
+  });
+  return [...Array.from(obsolete, (now) => ({ ref: now.ref, now })), ...changed];
+}
+
+function rangeUpdates(services: readonly CatalogObject[], nodes: readonly Node[]): readonly Update[] {
+  return services.flatMap((now) => {
+    const [service] = usable<Service>([now]);
+    const ranges = service && sourceRangesFor(service, nodes);
+    if (ranges === undefined || ranges.join() === service?.spec?.loadBalancerSourceRanges?.join()) return [];
+    const spec = { ...(now.value["spec"] as ObjectValue), loadBalancerSourceRanges: [...ranges] };
+    return { ref: now.ref, now, value: { ...now.value, spec } };
+  });
+}
+
+/**
+ * Reads all at one revision, and expects what it replaces. So masters that act side by side never undo each other's work. Resolves with whether any
+ * Service has a guard or an allow list.
+ */
+async function reconcile(host: Host): Promise<boolean> {
+  const { objects, signal } = host;
+  const options = { consistency: "stale", signal } as const;
+  const { items: services, revision } = await objects.list(serviceKind, options);
+  const list = async (kind: ResourceSelector): Promise<readonly CatalogObject[]> =>
+    (await objects.list(kind, { ...options, revision })).items;
+  const hasGuards = services.some(isGuarded);
+  const nodes = hasGuards ? usable<Node>(await list(nodeKind)) : [];
+  const updates = [...rangeUpdates(services.filter(isGuarded), nodes)];
+  const wantsKinds = (await objects.get(guardRoleRef, options)) !== undefined;
+  for (const wanted of traefikDefinitions()) {
+    const now = await objects.get(refOf(wanted), options);
+    if (now === undefined && wantsKinds) updates.push(updateTo(wanted, now, host));
+    // A new object would hold up the deletion of its kind.
+    const isServed = now !== undefined && fieldAt(now.value, "metadata", "deletionTimestamp") === undefined;
+    if (!isServed || fieldAt(wanted.spec, "names", "kind") !== middlewareKind.kind) continue;
+    const middlewares = hasGuards
+      ? middlewaresFor({ nodes, services: usable(services), ingresses: usable(await list(ingressKind)) })
+      : [];
+    updates.push(...middlewareUpdates(middlewares, await list(middlewareKind), host));
   }
   // Each write wakes the next round, which takes the rest.
-  const due = [...writes, ...Array.from(obsolete, ({ ref }) => ({ type: "delete", ref }) as const)].slice(0, maxWrites);
-  const expect = due.map(({ ref }) => ({
-    ref,
-    revision: stored.get(formatResourceRef(ref))?.revision ?? (0 as const),
-  }));
-  if (due.length > 0) await objects.write({ expect, writes: due }, { signal });
+  const due = updates.slice(0, maxWrites);
+  const expect = due.map(({ ref, now }) => ({ ref, revision: now?.revision ?? (0 as const) }));
+  const writes = due.map(({ ref, value }) =>
+    value === undefined ? ({ type: "delete", ref } as const) : ({ type: "put", ref, value } as const),
+  );
+  if (due.length > 0) await objects.write({ expect, writes }, { signal });
+  return hasGuards;
 }
 
-function matters(object: CatalogObject | undefined): boolean {
-  if (object?.ref.kind !== "Service") return object !== undefined;
-  const isGuarded = fieldAt(object.value, "metadata", "annotations", guardAnnotation) !== undefined;
-  return isGuarded || fieldAt(object.value, "spec", "type") === "LoadBalancer";
-}
-
-const isRelevant = (change: ObjectChange): boolean =>
-  matters(change.previous) || (change.type === "put" && matters(change.object));
-
-/** Follows the cluster while it has Traefik's kinds. Without them it watches only for those. */
+/** While no Service has a guard, other Services, Nodes and Ingresses start no round. */
 async function follow(outer: Host): Promise<void> {
   const end = new AbortController();
   const host = { ...outer, signal: AbortSignal.any([outer.signal, end.signal]) };
@@ -124,9 +130,10 @@ async function follow(outer: Host): Promise<void> {
   const options = { fromRevision: (objects.revision() + 1) as Revision, progressMs, signal };
   const changed = new Notifier();
   let isDue = true;
-  const watch = async (kind: ResourceSelector): Promise<void> => {
-    for await (const batch of objects.watch(kind, { ...options, previous: true })) {
-      isDue ||= batch.type === "changes" && batch.changes.some(isRelevant);
+  let mayHaveGuards = true;
+  const watch = async (kind: ResourceSelector, matters: (change: ObjectChange) => boolean): Promise<void> => {
+    for await (const batch of objects.watch(kind, options)) {
+      isDue ||= batch.type === "changes" && batch.changes.some(matters);
       changed.notify();
     }
   };
@@ -134,16 +141,16 @@ async function follow(outer: Host): Promise<void> {
     for (;;) {
       await changed.until(() => isDue, signal);
       isDue = false;
-      await reconcile(host);
+      mayHaveGuards = true;
+      mayHaveGuards = await reconcile(host);
     }
   };
-  const untilRedefined = async (): Promise<void> => {
-    for await (const batch of objects.watch(definitionKind, { ...options, name: definitionRef.name }))
-      if (batch.type === "changes") return;
-  };
-  const isDefined = (await objects.get(definitionRef, { consistency: "stale", signal })) !== undefined;
-  const tasks = isDefined ? [work(), ...[middlewareKind, serviceKind, nodeKind].map(watch)] : [];
-  await Promise.race([untilRedefined(), ...tasks]).finally(() => end.abort());
+  await Promise.race([
+    work(),
+    ...[middlewareKind, definitionKind, roleKind].map((kind) => watch(kind, () => true)),
+    ...[nodeKind, ingressKind].map((kind) => watch(kind, () => mayHaveGuards)),
+    watch(serviceKind, (change) => mayHaveGuards || (change.type === "put" && isGuarded(change.object))),
+  ]).finally(() => end.abort());
 }
 
 function create(): ServiceInstance<Host> {
@@ -156,7 +163,7 @@ function create(): ServiceInstance<Host> {
         end.signal,
         host.nodes.onChange(() => changed.notify()),
       );
-      void keepWatching("cannot make the middlewares of guards", host, async () => {
+      void keepWatching("cannot enforce the guards of Services", host, async () => {
         await changed.until(() => hasReplica(host), end.signal);
         await follow(host);
       });
@@ -165,7 +172,7 @@ function create(): ServiceInstance<Host> {
   };
 }
 
-/** Keeps a middleware for each step of each Service's guard. */
+/** Keeps a middleware for each step of each Service's guard, and the source ranges of each allow list. */
 export function traefikGuards(): NodeService {
   return { name: "traefik-guards", create };
 }

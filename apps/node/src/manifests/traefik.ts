@@ -6,6 +6,13 @@ import { readBundled } from "./bundled.ts";
 
 export const traefikRef = { group: "apps", kind: "DaemonSet", namespace: "traefik", name: "traefik" } as ResourceRef;
 
+/** Lets Traefik read its custom kinds. While it exists, masters add those that the cluster lacks. */
+export const guardRoleRef = {
+  group: "rbac.authorization.k8s.io",
+  kind: "ClusterRole",
+  name: "traefik-guards",
+} as ResourceRef;
+
 /** A selector cannot be changed, so it tells our DaemonSet from that of Traefik's chart. */
 const selector = { "app.kubernetes.io/name": "traefik" };
 /** Matches in any registry, because an owner may have copied the image. */

@@ -1,23 +1,21 @@
-import type { ResourceDocument, ResourceRef } from "@revoada/fabric";
+import type { ResourceDocument } from "@revoada/fabric";
 import { defaultFormats } from "@revoada/format";
 import { applyManifests } from "../apply-manifests.ts";
 import { ignoreNotFound, valueOf } from "../cli/stored-resources.ts";
 import type { NodeClient } from "../client.ts";
 import { CliValueError } from "../errors.ts";
 import { readBundled } from "./bundled.ts";
-import { bundledTag, fieldAt, isFromManifest, olderTraefikIn, traefikRef } from "./traefik.ts";
+import { bundledTag, fieldAt, guardRoleRef, isFromManifest, olderTraefikIn, traefikRef } from "./traefik.ts";
 
 const providerFlag = "--providers.kubernetescrd=true";
 
-/** The kinds and rights that guards need, as far as the cluster lacks them. An owner may have installed Traefik's own definitions. */
+/** The rights that guards need, as far as the cluster lacks them. */
 async function missingForGuards(node: NodeClient, signal: AbortSignal): Promise<readonly ResourceDocument[]> {
   const documents = defaultFormats()
     .get("yaml")
     .decode(Buffer.from(await readBundled("traefik")), "traefik.yaml");
-  const isForGuards = ({ kind, name }: ResourceRef): boolean =>
-    kind === "CustomResourceDefinition" || name === "traefik-guards";
   const missing: ResourceDocument[] = [];
-  for (const document of documents.filter(({ ref }) => isForGuards(ref)))
+  for (const document of documents.filter(({ ref }) => ref.name === guardRoleRef.name))
     if ((await node.face.get(document.ref, { signal }).catch(ignoreNotFound)) === undefined) missing.push(document);
   return missing;
 }

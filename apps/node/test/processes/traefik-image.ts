@@ -26,6 +26,6 @@ export function buildTraefikImage(archive: string, manifest: string): void {
 
 /** The manifest as it was up to release 0.6.0. */
 export function manifestWithoutGuards(manifest: string): string {
-  const documents = manifest.split("---\n").filter((text) => !/CustomResourceDefinition|traefik-guards/.test(text));
+  const documents = manifest.split("---\n").filter((text) => !text.includes("traefik-guards"));
   return documents.join("---\n").replace(/^.*--providers\.kubernetescrd.*\n/m, "");
 }

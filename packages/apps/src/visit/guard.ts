@@ -1,4 +1,4 @@
-import { guardAnnotation } from "@revoada/workload/unstable/guards";
+import { guardAnnotation, ownMiddlewaresAnnotation } from "@revoada/workload/unstable/guards";
 
 /** What may answer in an app's place. A `login` lets no request pass that has no password. */
 export type Guard = "login" | "other";
@@ -11,7 +11,7 @@ export function guardIn(
   const steps = ofService(guardAnnotation) ?? "";
   if (steps.includes('"type":"login"')) return "login";
   const others = [
-    "traefik.ingress.kubernetes.io/router.middlewares",
+    ownMiddlewaresAnnotation,
     "nginx.ingress.kubernetes.io/auth-type",
     "nginx.ingress.kubernetes.io/auth-url",
   ];

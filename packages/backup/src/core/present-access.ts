@@ -21,6 +21,7 @@ import {
   traefikClass,
   withGuard,
   withLiveAccess,
+  withPortList,
 } from "@revoada/workload/unstable/guards";
 import { publishedName } from "./copy/identity.ts";
 
@@ -120,12 +121,11 @@ function bypassingPorts({ services }: AccessRecord, saved: Objects): readonly st
   });
 }
 
-function publishedAs(service: Service, hidden: readonly string[], networks: readonly string[]): Service | undefined {
+function publishedAs(service: Service, hidden: readonly string[], record: AccessRecord): Service | undefined {
   const all = service.spec?.ports ?? [];
   const ports = all.filter(({ targetPort }) => !hidden.includes(String(targetPort)));
-  if (ports.length === all.length && networks.length === 0) return service;
-  const spec = { ...service.spec, ports, ...(networks.length > 0 && { loadBalancerSourceRanges: networks }) };
-  return ports.length === 0 ? undefined : { ...service, spec };
+  if (ports.length === all.length) return withPortList(service, record);
+  return ports.length === 0 ? undefined : withPortList({ ...service, spec: { ...service.spec, ports } }, record);
 }
 
 /** Both lists may have objects of other namespaces. */
@@ -151,7 +151,7 @@ export function presentAccess(namespace: string, { saved: all, present, newUid }
     const { kind, metadata, spec } = object as ProjectIngress;
     if (!isOwn(object)) return object;
     if (kind === "Service" && metadata.name === publishedName)
-      return publishedAs(object, bypassingPorts(record, saved), record.portNetworks);
+      return publishedAs(object, bypassingPorts(record, saved), record);
     const entry = record.services[composeServiceOf(object) ?? ""] ?? openEntry;
     if (kind === "Service" && backends.includes(metadata.name) && isDecided(entry))
       return withGuard(object, entry.guard);

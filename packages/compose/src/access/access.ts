@@ -174,7 +174,7 @@ export function planAccess(context: Context, traefik: TraefikLabels): Access {
       ...(project.login !== undefined && { hiddenPorts: [] }),
     },
     services: entriesOf(surroundings, all),
-    portNetworks: portNetworksOf(context, publications, rules),
+    ...portNetworksOf(context, publications, rules),
   };
   const isGuarded = [record.project, ...Object.values(record.services)].some(({ guard }) => guard.length > 0);
   if (isGuarded) context.record.network.set("guarded", "true");

@@ -1,5 +1,5 @@
 /** Keeps published ports from leading around a guard. */
-import { admittedNetworks, isUsualWebPort, lanWord } from "@revoada/workload/unstable/guards";
+import { type AccessRecord, isUsualWebPort, lanWord, portRangesOf } from "@revoada/workload/unstable/guards";
 import type { Context } from "../context.ts";
 import { speaksOtherProtocol } from "../network/ingress.ts";
 import type { Port } from "../network/ports.ts";
@@ -44,7 +44,8 @@ export function mayPublish(context: Context, port: Port, all: readonly PortRules
   const problem = `would let visitors past the guard of ${service.name}`;
   if (guarded.some(({ hasHost }) => hasHost))
     fields.warn("", `is not published, as it ${problem}. To publish it anyway, ${toOpen(service)}`);
-  else fields.refuse("", `${problem}. Pass --host ${service.name}=HOST, or --public ${service.name}`);
+  // `--public` would also open a host that the service gets later.
+  else fields.refuse("", `${problem}. Pass --host ${service.name}=HOST, or to publish it anyway, ${toOpen(service)}`);
   return false;
 }
 
@@ -60,19 +61,19 @@ export function refuseHostNetworks(context: Context, all: readonly PortRules[]):
   }
 }
 
-/** The networks that may connect to the published ports. Nodes check them before they forward, so they see each client's address. Empty for all. */
+/** The networks that may connect to the published ports. Nodes check them before they forward, so they see each client's address. */
 export function portNetworksOf(
   context: Context,
   ports: readonly Publication[],
   all: readonly PortRules[],
-): readonly string[] {
+): Pick<AccessRecord, "portNetworks" | "portList"> {
   const { report, options } = context;
   const allowOf = ({ service }: Port): string =>
     listOf(rulesFor(context, service, all).find(({ allow }) => allow !== undefined)?.allow ?? "")
       .toSorted()
       .join();
   const limited = ports.find((port) => allowOf(port) !== "");
-  if (limited === undefined) return [];
+  if (limited === undefined) return { portNetworks: [] };
   const other = ports.find((port) => allowOf(port) !== allowOf(limited));
   if (other !== undefined)
     report.refuse(
@@ -80,13 +81,11 @@ export function portNetworksOf(
       `those of ${limited.service.name} and ${other.service.name} share one address, and so one allow list. Give both services the same, or ${toOpen(limited.service)}`,
     );
   const nodes = options.cluster?.access?.nodes;
-  const networks = listOf(allowOf(limited));
-  if (networks.includes(lanWord) && nodes === undefined) {
+  const portList = allowOf(limited);
+  const portNetworks = portRangesOf(portList, nodes ?? []);
+  if (listOf(portList).includes(lanWord) && nodes === undefined)
     report.refuse("allow", `for published ports, ${lanWord} needs the list of nodes. Name the networks instead`);
-    return [];
-  }
-  const ranges = admittedNetworks(networks, nodes ?? [], []).filter((one) => !one.includes(":"));
-  if (ranges.length === 0)
-    report.refuse("allow", `published ports have IPv4 only, and ${networks.join()} has no such address`);
-  return ranges;
+  else if (portNetworks.length === 0)
+    report.refuse("allow", `published ports have IPv4 only, and ${portList} has no such address`);
+  return { portNetworks, portList };
 }

@@ -4,7 +4,13 @@ import { membersOf, podOwnerOf, type Service } from "../project.ts";
 import { entryPointMiddlewares, otherGuardsOf } from "./other-proxies.ts";
 import type { ForeignGuard } from "./steps.ts";
 import { localName, type Router } from "./traefik-labels.ts";
-import { authServiceOf, type LabelContext, translateMiddlewares, typeOf } from "./traefik-middlewares.ts";
+import {
+  authServiceOf,
+  type LabelContext,
+  type Translated,
+  translateMiddlewares,
+  typeOf,
+} from "./traefik-middlewares.ts";
 import { listOf } from "./values.ts";
 
 export interface LabelGuard {
@@ -12,7 +18,7 @@ export interface LabelGuard {
   readonly foreign: readonly ForeignGuard[];
   /** The container's ports that the routers name. */
   readonly ports: readonly number[];
-  /** What is different here, but turns nobody in. */
+  /** What is different here, but lets nobody else in. */
   readonly notes: readonly string[];
 }
 
@@ -23,9 +29,23 @@ interface Way {
   readonly harmless: readonly string[];
 }
 
+/** Names such as `redirect-to-https@file`, `https-only` and `ssl-redirect`. */
+const redirectName = /^(?:(?:redirect|redir|force|only|to|2|https?|ssl|tls|scheme|secure|web)[-_]?)+(?:@\w+)?$/i;
+
+/** Most files send plain HTTP to a redirect that the proxy's own project defines. Here no app is served over plain HTTP. */
+function isForeignRedirect({ traefik }: LabelContext, router: Router, reference: string): boolean {
+  const isTwin = ({ isTls, owner, hosts }: Router): boolean =>
+    isTls && owner === router.owner && router.hosts.every((host) => hosts.includes(host));
+  const isDefined = traefik.middlewares.some(({ name }) => name === localName(reference));
+  const isNamedSo = redirectName.test(reference) && /redir|https/i.test(reference);
+  return !router.isTls && !isDefined && isNamedSo && traefik.routers.some(isTwin);
+}
+
 function wayOf(context: LabelContext, router: Router): Way {
   const references = [...entryPointMiddlewares(context.project).flatMap(listOf), ...router.middlewares];
-  const translated = translateMiddlewares(context, references);
+  const translated = references.flatMap((one): readonly Translated[] =>
+    isForeignRedirect(context, router, one) ? [{ harmless: "redirectscheme" }] : translateMiddlewares(context, [one]),
+  );
   const steps = new Map(translated.flatMap((one) => ("type" in one ? [[one.name, one] as const] : [])));
   const foreign = translated.filter((one) => "what" in one);
   const harmless = translated.flatMap((one) => ("harmless" in one ? one.harmless : []));

@@ -64,17 +64,21 @@ export function entryPointMiddlewares({ services }: Project): readonly string[] 
   );
 }
 
+const isTcpRuleByAddress = (label: string, value: string): boolean =>
+  /^traefik\.tcp\.routers\..+\.rule$/i.test(label) && /clientip/i.test(value);
+
 export function otherGuardsOf(project: Project, service: Service): readonly ForeignGuard[] {
   const labels = labelsIn(project, service);
   const isGuard = ([label, value]: readonly [string, string]): boolean => {
     if (/^(caddy|traefik\.http\.)/i.test(label) || /^(false|no|off|none|bypass|)$/i.test(value)) return false;
+    if (isTcpRuleByAddress(label, value)) return true;
     // The owner chooses the name of a router.
     const words = label.replace(/^(traefik\.(tcp|udp)\.\w+)\.[^.]+/i, "$1");
     return ofAnyProxy.test(words) || (proxies.test(words) && (ofAddresses.test(words) || ofLogins.test(words)));
   };
   return [
     ...caddyGuards(labels),
-    ...labels.filter(isGuard).map(([label]) => guardIn(label)),
+    ...labels.filter(isGuard).map(([label, value]) => guardIn(label, isTcpRuleByAddress(label, value) ? value : label)),
     ...nginxProxyGuards(project, service),
   ];
 }

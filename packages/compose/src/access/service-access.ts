@@ -1,5 +1,5 @@
 /** Decides who may visit one service, from its flags, its keys, its labels and the project's settings. */
-import type { AccessEntry, GuardStep } from "@revoada/workload/unstable/guards";
+import { type AccessEntry, type GuardStep, ownMiddlewaresAnnotation } from "@revoada/workload/unstable/guards";
 import type { Context } from "../context.ts";
 import { digest } from "../names.ts";
 import type { Service } from "../project.ts";
@@ -72,10 +72,11 @@ export interface Inputs {
 export function decideAccess({ settings, report }: Context, inputs: Inputs): ServiceAccess {
   const { service, past, stated, file, project, labels } = inputs;
   const prefix = `services.${service.name}.`;
-  // `--public` speaks of the guards that the file has now, not of one that is added later.
+  // `--public` speaks of the guards that the service has now, not of one that is added later. The project may change its passwords and networks.
   const overruled = [
     ...guardFrom(file, {}, labels.steps).map(({ name }) => name),
     ...labels.foreign.map(({ what }) => what),
+    ...guardFrom({}, project).map(({ type }) => type),
   ];
   const seen = overruled.map((one) => digest(one, 6));
   const { public: earlier, ...flags } = keptFlags(past.entry.flags, stated);
@@ -118,8 +119,14 @@ export function refuseLoss(
     return types.has("login") || types.has("forward-auth") || isRemoved("login");
   };
   const lost = past.candidates.flatMap((entry: AccessEntry) => entry.guard).find((step) => !isKept(step));
-  if (lost === undefined) return;
   const { name } = service;
+  const hasMiddlewares = ({ annotations }: AccessEntry): boolean => ownMiddlewaresAnnotation in annotations;
+  if (lost === undefined && guard.length === 0 && past.candidates.some(hasMiddlewares) && !hasMiddlewares(past.entry))
+    report.refuse(
+      `service ${name}`,
+      `may continue one whose Ingress had middlewares, and would be published without. Say which with --rename OLD=${name}, or pass --public ${name}`,
+    );
+  if (lost === undefined) return;
   const key = lost.type === "allow" ? "allow" : "login";
   const without = lost.type === "closed" ? `--public ${name}` : `--${key} ${name}=none`;
   report.refuse(

@@ -15,6 +15,8 @@ export interface Route {
   readonly isOfLabel?: boolean;
 }
 
+const classAnnotation = "kubernetes.io/ingress.class";
+
 /** SSH, mail, DNS, TLS and databases. */
 const otherProtocols = new Set([
   22, 25, 53, 110, 143, 443, 465, 587, 853, 993, 995, 2222, 3306, 5432, 6379, 8443, 9443,
@@ -53,7 +55,7 @@ function httpPortOf(service: Service, host: string, asked: number | undefined): 
   );
 }
 
-/** Those of the setting `host`.  */
+/** Those of the setting `host`. */
 export function routesOf({ services, settings, report }: Context, { routers }: TraefikLabels): readonly Route[] {
   const routes = new Map<string, Route>();
   for (const service of services.values()) {
@@ -95,6 +97,14 @@ function objectsOf(
   };
   const ownSecret = context.settings.get(`services.${service.name}.tls-secret`);
   const check = context.settings.get(`services.${service.name}.check`);
+  const ingressClassName = context.options.cluster?.access?.ingressClass ?? traefikClass;
+  // Controllers prefer this annotation to the field.
+  const ownClass = ofOwner[classAnnotation] ?? ingressClassName;
+  if (guard.length > 0 && ownClass !== ingressClassName)
+    service.fields.refuse(
+      "",
+      `its guard needs Traefik, but its Ingress has ${classAnnotation}: ${ownClass}. Remove that annotation, or pass --public ${service.name}`,
+    );
   const annotations = {
     // Plain HTTP is then redirected.
     "traefik.ingress.kubernetes.io/router.entrypoints": "websecure",
@@ -108,7 +118,7 @@ function objectsOf(
     metadata: { ...metadataOf(context, service.objectName, service), annotations },
     spec: {
       // Another controller would ignore the guard.
-      ...(guard.length > 0 && { ingressClassName: context.options.cluster?.access?.ingressClass ?? traefikClass }),
+      ...(guard.length > 0 && { ingressClassName }),
       // One certificate for each host, so that a host that fails does not hold up the others.
       tls: routes.map(({ host }) => ({ hosts: [host], secretName: ownSecret ?? certificateName(host) })),
       rules: routes.map(({ host, port }) => ({

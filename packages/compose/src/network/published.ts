@@ -65,7 +65,6 @@ export function loadBalancerOf(
   context: Context,
   ports: readonly Publication[],
   seesClients: boolean,
-  loadBalancerSourceRanges: readonly string[],
 ): readonly KubernetesService[] {
   const { settings, report } = context;
   const [service, ...others] = new Set(ports.map((port) => port.service));
@@ -83,7 +82,7 @@ export function loadBalancerOf(
     selector: labelsOf(context, others.length === 0 ? service : undefined),
     externalTrafficPolicy: seesClients ? "Local" : "Cluster",
     allocateLoadBalancerNodePorts: false,
-    ...compact({ loadBalancerIP: settings.get("address"), loadBalancerSourceRanges }),
+    ...compact({ loadBalancerIP: settings.get("address") }),
     ports: ports.map((port) => {
       const { protocol, published } = port;
       return { name: `${protocol.toLowerCase()}-${published}`, protocol, port: published, targetPort: portName(port) };

@@ -25,7 +25,6 @@ import { systemClock } from "@revoada/fabric/node";
 import { updateObject } from "@revoada/fabric/objects";
 import { KeyedMutex, unlessAborted } from "@revoada/fabric/util";
 import { confinementHandler, dockerOptionsHandler, umaskHandler } from "../contract/docker-options.ts";
-import { guardsHandler } from "../contract/guards.ts";
 import { endingsHandler } from "../contract/endings.ts";
 import { historyPointHandler } from "../contract/history-viewer.ts";
 import { namespaceUsersHandler } from "../contract/namespace-users.ts";
@@ -417,9 +416,7 @@ class RunningAgent implements NodeAgent {
   async #writeNode(): Promise<Revision | undefined> {
     const { node, runtimes, objects, nodeInfo } = this.#options;
     const handlers = runtimes.flatMap(({ manifest: { name, dockerOptions } }) =>
-      dockerOptions === true
-        ? [name, dockerOptionsHandler, endingsHandler, umaskHandler, guardsHandler, confinementHandler]
-        : [name],
+      dockerOptions === true ? [name, dockerOptionsHandler, endingsHandler, umaskHandler, confinementHandler] : [name],
     );
     const users = runtimes.some((runtime) => runtime.defaultUser !== undefined) ? [namespaceUsersHandler] : [];
     const { publicAddress = "none" } = node;

@@ -5,12 +5,16 @@
 import { isRecord } from "@revoada/fabric/util";
 import type { ConfigMap } from "../types/core.ts";
 import type { KubernetesObject } from "../types/meta.ts";
+import type { Service } from "../types/service.ts";
+import { allowAnnotation } from "./allowed-networks.ts";
 import { guardOf, type GuardStep, isGuardStep } from "./guards.ts";
 
 /** The ConfigMap of an {@link AccessRecord}. */
 export const accessRecordName = "revoada-access";
 /** On that ConfigMap, and on the Secrets and NetworkPolicies that guards need. */
 export const accessLabel = "compose.revoada.dev/access";
+/** On an Ingress: the middlewares that its owner has added. Any of them may be a guard. */
+export const ownMiddlewaresAnnotation = "traefik.ingress.kubernetes.io/router.middlewares";
 const projectLabel = "compose.revoada.dev/project";
 const serviceLabel = "compose.revoada.dev/service";
 
@@ -41,6 +45,8 @@ export interface AccessRecord {
   readonly services: Readonly<Record<string, AccessEntry>>;
   /** The networks that may connect to the published ports. Empty for all. */
   readonly portNetworks: readonly string[];
+  /** The allow list from which they came. */
+  readonly portList?: string | undefined;
 }
 
 /** The entry of a service that nothing guards. */
@@ -66,9 +72,11 @@ export function isAccessRecord({ kind, metadata }: KubernetesObject): boolean {
 export function parseAccess({ data = {} }: ConfigMap): AccessRecord | undefined {
   try {
     const record = JSON.parse(data["access"] ?? "") as AccessRecord;
-    const { directory, project, services, portNetworks } = record;
+    const { directory, project, services, portNetworks, portList = "" } = record;
     const hasEntries = isRecord(services) && [project, ...Object.values(services)].every(isEntry);
-    return data["version"] === "1" && hasEntries && areTexts([directory, ...portNetworks]) ? record : undefined;
+    return data["version"] === "1" && hasEntries && areTexts([directory, portList, ...portNetworks])
+      ? record
+      : undefined;
   } catch {
     return undefined;
   }
@@ -79,6 +87,25 @@ export function accessObject(namespace: string, record: AccessRecord): ConfigMap
   const metadata = { name: accessRecordName, namespace, labels: { [accessLabel]: "true" } };
   const data = { version: "1", access: JSON.stringify(record, undefined, 1) };
   return { apiVersion: "v1", kind: "ConfigMap", metadata, data };
+}
+
+/** The load balancer of the published ports, with the allow list of a record. */
+export function withPortList(
+  service: Service,
+  { portNetworks, portList }: Pick<AccessRecord, "portNetworks" | "portList">,
+): Service {
+  if (portList === undefined) return service;
+  const { metadata, spec } = service;
+  return {
+    ...service,
+    metadata: { ...metadata, annotations: { ...metadata.annotations, [allowAnnotation]: portList } },
+    spec: { ...spec, loadBalancerSourceRanges: portNetworks },
+  };
+}
+
+/** The allow list that a load balancer has. */
+export function portListOf({ metadata, spec }: Service): Pick<AccessRecord, "portNetworks" | "portList"> {
+  return { portNetworks: spec?.loadBalancerSourceRanges ?? [], portList: metadata.annotations?.[allowAnnotation] };
 }
 
 /** Whether an entry has anything that a visitor could miss. */

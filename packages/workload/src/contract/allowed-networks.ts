@@ -6,6 +6,9 @@ import { underlayAnnotation } from "./visitor-addresses.ts";
 /** Stands for {@link lanOf} in an allow list. */
 export const lanWord = "lan";
 
+/** On a load balancer: an allow list, with commas. Masters keep its `loadBalancerSourceRanges` at the {@link portRangesOf} of that list. */
+export const allowAnnotation = "revoada.dev/allow";
+
 interface Block {
   readonly first: number;
   readonly size: number;
@@ -22,6 +25,12 @@ function blockOf(text: string): Block | undefined {
 const format = ({ first, size }: Block): string => `${formatIpv4(first)}/${32 - Math.log2(size)}`;
 const holds = (outer: Block, inner: Block): boolean =>
   outer.first <= inner.first && inner.first + inner.size <= outer.first + outer.size;
+
+/** Whether an IPv4 address is one of these addresses, or in one of these networks. */
+export function isWithinNetworks(address: string, networks: readonly string[]): boolean {
+  const inner = blockOf(address);
+  return inner !== undefined && networks.flatMap((text) => blockOf(text) ?? []).some((outer) => holds(outer, inner));
+}
 
 function without(block: Block, holes: readonly Block[]): readonly Block[] {
   if (holes.some((hole) => holds(hole, block))) return [];
@@ -42,7 +51,6 @@ export function lanOf(nodes: readonly Node[]): readonly string[] {
 
 function ownAddressesOf({ metadata, spec, status }: Node): readonly string[] {
   const [underlay = ""] = (metadata.annotations?.[underlayAnnotation] ?? "").trim().split("/");
-
   return [underlay, spec?.podCIDR ?? "", ...(status?.addresses ?? []).map(({ address }) => address)];
 }
 
@@ -65,4 +73,9 @@ export function admittedNetworks(
     }),
   );
   return [...new Set(admitted)];
+}
+
+/** What the value of {@link allowAnnotation} admits. Load balancers have IPv4 only. */
+export function portRangesOf(list: string, nodes: readonly Node[]): readonly string[] {
+  return admittedNetworks(list.split(","), nodes, []).filter((one) => !one.includes(":"));
 }

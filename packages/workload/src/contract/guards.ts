@@ -11,8 +11,8 @@ export const guardAnnotation = "revoada.dev/guard";
 export const middlewaresAnnotation = "traefik.ingress.kubernetes.io/service.middlewares";
 /** On the middlewares that masters make. */
 export const guardLabel = "revoada.dev/guard";
-/** Among the `runtimeHandlers` of a Node whose release keeps guards through a rollback and a restore. */
-export const guardsHandler = "compose-guards";
+/** Among the `declaredFeatures` of a Node whose release keeps guards through a rollback and a restore, also if it runs no pods. */
+export const guardsFeature = "ComposeGuards";
 /** The IngressClass of Traefik's manifest. */
 export const traefikClass = "traefik";
 /** What the name of each step begins with. Hexadecimal digits follow. */

@@ -2,6 +2,7 @@ import type { DeviceCount, NodeId } from "@revoada/fabric";
 import { conditionOf, withCondition } from "../helpers/conditions.ts";
 import type { Node, NodeStatus } from "../types/core.ts";
 import type { Quantity } from "../types/meta.ts";
+import { guardsFeature } from "./guards.ts";
 import { publicAddressAnnotation } from "./visitor-addresses.ts";
 
 /** The facts that an agent reports about its node. */
@@ -171,6 +172,7 @@ export function registeredNode(current: Node | undefined, registration: NodeRegi
       ...(port !== undefined && { daemonEndpoints: { kubeletEndpoint: { Port: port } } }),
       nodeInfo,
       runtimeHandlers: runtimes.map((runtime) => ({ name: runtime })),
+      declaredFeatures: [guardsFeature],
     },
   };
   return withDeviceCounts(node, registration.devices);

@@ -57,6 +57,8 @@ export interface NodeStatus {
   readonly volumesInUse?: readonly string[];
   /** The volumes that the node may mount. Written by controllers. */
   readonly volumesAttached?: readonly { readonly name: string; readonly devicePath: string }[];
+  /** What its release can do, whichever runtimes it has. */
+  readonly declaredFeatures?: readonly string[];
   /** One entry for each enabled runtime. */
   readonly runtimeHandlers?: readonly {
     readonly name?: string;

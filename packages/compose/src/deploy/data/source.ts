@@ -1,12 +1,15 @@
 /** Where the first data of a volume can come from, besides the project's directory. */
 import { posix } from "node:path";
 import { shellWord } from "@revoada/fabric/util";
+import type { AccessRecord } from "@revoada/workload/unstable/guards";
 import type { ClaimedVolume, DataImport, Translation } from "../../types.ts";
 
 /** Docker, or an export. */
 export interface DataSource {
   /** The volumes that it has, for `TranslateOptions.provided`. */
   readonly provided: readonly string[];
+  /** Who could visit the project that it came from. */
+  readonly access?: AccessRecord | undefined;
   /** All imports of an `up`, also those that the translation lists. Rejects with `COMPOSE_REFUSED`. */
   importsFor(translation: Translation): Promise<readonly DataImport[]>;
 }

@@ -73,6 +73,7 @@ export async function openExport(caller: Caller, path: string, importedMs: numbe
   const manifest = await readManifest(directory);
   return {
     provided: manifest.volumes.map(({ volume }) => volume),
+    access: manifest.access,
     importsFor: async (translation) => importsOf(caller, directory, manifest, importedMs, translation),
   };
 }

@@ -14,10 +14,11 @@ import { pullsOf } from "../data/transfer-notes.ts";
 import { configOf } from "../local/config.ts";
 import { runScript, streamScript } from "../pod-script.ts";
 import { apiOf, type ProjectApi, type ProjectTarget } from "../project-api.ts";
+import { presentRecord } from "../reach/access-objects.ts";
 import { isStopped, readRunning, serviceOf } from "../workloads.ts";
 import { type Contents, contentsOf, type StoredVolume } from "./contents.ts";
 import { ExportDirectory } from "./directory.ts";
-import { type ExportedVolume, type ExportManifest, manifestVersion } from "./manifest.ts";
+import { type ExportedVolume, type ExportManifest, versioned } from "./manifest.ts";
 import { Pause } from "./pause.ts";
 import { restoreScriptName } from "./restore-script.ts";
 
@@ -164,6 +165,7 @@ export async function exportProject(target: ProjectTarget, options: ExportOption
   const contents = await inBoundClaims(api, contentsOf(parseRecord(record)));
   const claims = [...contents.volumes, ...contents.ofImages].map(({ claim }) => claim);
   const leftOut = [...contents.leftOut, ...(await fleetingIn(api))];
+  const access = await presentRecord(api);
   const pause = new Pause(api, claims);
   const workloads = (await readRunning(api)).map(({ workload }) => workload);
   await using directory = new ExportDirectory(api.caller, options.directory);
@@ -171,7 +173,7 @@ export async function exportProject(target: ProjectTarget, options: ExportOption
   let manifest: ExportManifest;
   try {
     const copied = await copyPaused(api, contents, await podsFor(api, record, local), pause, directory);
-    manifest = { version: manifestVersion, project: target.name, ...copied, leftOut };
+    manifest = versioned({ project: target.name, ...copied, leftOut, ...(access && { access }) });
     await directory.complete(manifest);
   } catch (error) {
     api.caller.signal.throwIfAborted();

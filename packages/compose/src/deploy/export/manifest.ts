@@ -2,10 +2,15 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { isRecord, messageOf } from "@revoada/fabric/util";
+import { accessObject, type AccessRecord, emptyAccess, parseAccess } from "@revoada/workload/unstable/guards";
 import { refusal } from "../refusal.ts";
 
 export const manifestName = "export.json";
-export const manifestVersion = 1;
+
+/** An export with `access` has version 2, because a release that reads only version 1 would publish its app without the guards. */
+export function versioned(content: Omit<ExportManifest, "version">): ExportManifest {
+  return { version: content.access === undefined ? 1 : 2, ...content };
+}
 
 /** One volume of an export. */
 export interface ExportedVolume {
@@ -26,6 +31,8 @@ export interface ExportManifest {
   readonly volumes: readonly ExportedVolume[];
   /** The volumes that it lacks, each with the reason. */
   readonly leftOut: readonly { readonly volume: string; readonly why: string }[];
+  /** Who may visit the app. It names the Secrets of logins, and has no hash. */
+  readonly access?: AccessRecord;
 }
 
 function isInside(path: unknown): boolean {
@@ -41,9 +48,11 @@ function isVolume(value: unknown): boolean {
 export async function readManifest(directory: string): Promise<ExportManifest> {
   try {
     const manifest: unknown = JSON.parse(await readFile(join(directory, manifestName), "utf8"));
-    const { version, volumes } = isRecord(manifest) ? manifest : {};
-    if (version !== manifestVersion) throw new Error(`this release reads only version ${manifestVersion}`);
-    if (!Array.isArray(volumes) || !volumes.every(isVolume)) throw new Error(`${manifestName} is damaged`);
+    const { version, volumes, access = emptyAccess } = isRecord(manifest) ? manifest : {};
+    if (version !== 1 && version !== 2) throw new Error("this release reads only the versions 1 and 2");
+    const hasRecord = parseAccess(accessObject("", access as AccessRecord)) !== undefined;
+    if (!hasRecord || !Array.isArray(volumes) || !volumes.every(isVolume))
+      throw new Error(`${manifestName} is damaged`);
     return manifest as ExportManifest;
   } catch (error) {
     throw refusal(`${directory} is not a complete export that you can read: ${messageOf(error)}`);

@@ -4,6 +4,7 @@ import type { ConfigMap, KubernetesObject, Node, Secret } from "@revoada/workloa
 import {
   accessLabel,
   accessObject,
+  type AccessRecord,
   accessRecordName,
   composeServiceOf,
   emptyAccess,
@@ -12,6 +13,7 @@ import {
   isAccessRecord,
   lanOf,
   parseAccess,
+  withGuard,
   withLiveAccess,
 } from "@revoada/workload/unstable/guards";
 import { namesUsedBy } from "../../access/access.ts";
@@ -48,14 +50,40 @@ async function readRecords(api: ProjectApi): Promise<readonly ConfigMap[]> {
   return records.filter(isAccessRecord);
 }
 
-export async function readAccess(api: ProjectApi, nodes: readonly Node[] | undefined): Promise<FoundAccess> {
+/** The record of an export stands in for the project's own, if that says nothing. */
+function withExported(
+  { namespace }: ProjectApi,
+  stored: readonly ConfigMap[],
+  exported?: AccessRecord,
+): readonly ConfigMap[] {
+  const own = stored.find(({ metadata }) => metadata.namespace === namespace);
+  const present = own === undefined ? emptyAccess : parseAccess(own);
+  if (exported === undefined || present === undefined || hasAccess(present)) return stored;
+  return [...stored.filter((one) => one !== own), accessObject(namespace, exported)];
+}
+
+/** The project's record as it is now, for an export. Undefined if it says nothing. Rejects with `COMPOSE_REFUSED`. */
+export async function presentRecord(api: ProjectApi): Promise<AccessRecord | undefined> {
+  const stored = await api.get<ConfigMap>("ConfigMap", accessRecordName);
+  const before = stored !== undefined && isAccessRecord(stored) ? parseAccess(stored) : emptyAccess;
+  if (before === undefined)
+    throw refusal(`the ConfigMap ${accessRecordName} is damaged, or of a later release. It says who may visit`);
+  const record = withLiveAccess(before, await api.listOwn("Ingress", "Service"));
+  return hasAccess(record) ? record : undefined;
+}
+
+export async function readAccess(
+  api: ProjectApi,
+  nodes: readonly Node[] | undefined,
+  exported: AccessRecord | undefined,
+): Promise<FoundAccess> {
   const [records, live, classes] = await Promise.all([
     readRecords(api),
     api.listOwn("Ingress", "Service"),
     api.list<IngressClass>("IngressClass").catch(unlessForbidden),
   ]);
   return {
-    records,
+    records: withExported(api, records, exported),
     live,
     classes,
     nodes,
@@ -72,7 +100,7 @@ async function earlierLogin(api: ProjectApi, name: string, { records }: AccessFa
     const copy = { name, namespace: api.namespace, labels: { [accessLabel]: "true" } };
     if (secret !== undefined) return [{ ...secret, metadata: copy }];
   }
-  throw refusal(`the Secret ${name} with the passwords of an earlier --login is gone. Pass --login again`);
+  throw refusal(`this cluster lacks the passwords of an earlier --login, in the Secret ${name}. Pass --login again`);
 }
 
 /** Changes nothing. Rejects with `COMPOSE_REFUSED`. */
@@ -109,6 +137,11 @@ export async function installAccess(api: ProjectApi, { objects }: Translation, p
     return object.kind === "Ingress" && (record.services[service]?.guard.length ?? 0) > 0 && !isGuardedLive(service);
   };
   for (const object of live.filter((one) => !wanted.has(keyOf(one)) && isBypass(one))) await api.delete(object);
+  for (const service of objects.filter((object) => object.kind === "Service" && guardOf(object).length === 0)) {
+    const former = live.filter((one) => keyOf(one) === keyOf(service)).flatMap(guardOf);
+    // The apply that follows removes only what an apply has set, and a rollback or restore may have added the guard.
+    if (former.length > 0) await api.apply(withGuard(service, former));
+  }
   for (const service of objects.filter((object) => guardOf(object).length > 0))
     note(api.caller, `${serviceOf(service)}: ${describeGuard(guardOf(service), planned.lan)}`);
 }

@@ -2,7 +2,8 @@
 import { isDeepStrictEqual } from "node:util";
 import { FabricError } from "@revoada/fabric";
 import { certificatesOf, type CertificateStatus } from "@revoada/https";
-import { type Condition, conditionOf, type KubernetesObject, type Node } from "@revoada/workload/objects";
+import { type Condition, conditionOf, type KubernetesObject, type Node, type Service } from "@revoada/workload/objects";
+import { allowAnnotation, portListOf, withPortList } from "@revoada/workload/unstable/guards";
 import { publishedName } from "../../names.ts";
 import { isForMail } from "../../network/client-address.ts";
 import type { Translation } from "../../types.ts";
@@ -78,6 +79,10 @@ export async function publishPorts(
   if (wanted === undefined) return;
   const read = () => api.get<Exposed>("Service", publishedName);
   const before = await read();
+  const listed = portListOf((before ?? wanted) as Service);
+  // An apply removes only what an apply has set, and a rollback or restore may have added the allow list.
+  if (listed.portList !== undefined && portListOf(wanted as Service).portList === undefined)
+    await api.apply(withPortList(wanted as Service, listed));
   const { spec } = await api.apply(wanted);
   // The status does not say which spec it is about, so an earlier problem could be taken for a new one.
   if (isDeepStrictEqual(spec, before?.spec) || whyUnserved(before) !== undefined) return;
@@ -90,9 +95,11 @@ export async function publishPorts(
   else {
     // Only our own fields: a later apply would remove any others, such as the cluster IP.
     const own = Object.entries(before.spec).filter(
-      ([name]) => ["loadBalancerIP", "loadBalancerSourceRanges"].includes(name) || name in (wanted.spec ?? {}),
+      ([name]) => name === "loadBalancerIP" || name in (wanted.spec ?? {}),
     );
-    await api.apply({ ...wanted, spec: Object.fromEntries(own) });
+    const { [allowAnnotation]: _, ...annotations } = wanted.metadata.annotations ?? {};
+    const metadata = { ...wanted.metadata, annotations };
+    await api.apply(withPortList({ ...wanted, metadata, spec: Object.fromEntries(own) }, listed));
   }
   throw refusal(`the published ports get no address: ${withRemedy(why, nodes, { ports })}`);
 }

@@ -1,11 +1,18 @@
 /** Whether the cluster can enforce a project's guards. Where it cannot, their routes would stay closed, so `up` refuses. */
 import { unlessCode } from "@revoada/fabric/unstable/failures";
 import { entrancesOf } from "@revoada/workload/conventions";
-import type { Deployment, KubernetesObject, Node } from "@revoada/workload/objects";
-import { guardOf, guardsHandler, type GuardStep, lanOf, lanWord } from "@revoada/workload/unstable/guards";
+import type { Deployment, KubernetesObject, Node, Service } from "@revoada/workload/objects";
+import {
+  forwardAuthFault,
+  guardOf,
+  guardsFeature,
+  type GuardStep,
+  lanOf,
+  lanWord,
+  type ProjectIngress,
+} from "@revoada/workload/unstable/guards";
 import { publishedName } from "../../names.ts";
 import type { Translation } from "../../types.ts";
-import { outdatedNodes } from "../life/node-support.ts";
 import { ProjectApi, unlessForbidden } from "../project-api.ts";
 import { refusal } from "../refusal.ts";
 import { serviceOf } from "../workloads.ts";
@@ -41,7 +48,7 @@ async function knowsMiddlewares(api: ProjectApi, ofTraefik: ProjectApi): Promise
 async function whyBlind(ofTraefik: ProjectApi, nodes: readonly Node[]): Promise<string | undefined> {
   const service = await ofTraefik.get<Exposed>("Service", "traefik").catch(unlessForbidden);
   if (service !== undefined && !seesClients(service))
-    return "the Service traefik/traefik hides them. Set its externalTrafficPolicy to Local";
+    return `the Service ${ofTraefik.namespace}/traefik hides them. Set its externalTrafficPolicy to Local`;
   const entrances = entrancesOf(nodes, () => false);
   const runsTraefik = ({ metadata, status }: Node): boolean =>
     "node-role.kubernetes.io/control-plane" in (metadata.labels ?? {}) &&
@@ -54,10 +61,41 @@ async function whyBlind(ofTraefik: ProjectApi, nodes: readonly Node[]): Promise<
 const networksIn = (guard: readonly GuardStep[]): readonly unknown[] =>
   guard.flatMap(({ options }) => options["sourceRange"] ?? []);
 
+/** Masters would make no middleware for such a step. */
+async function checkForwardAuth(
+  { client, caller, namespace }: ProjectApi,
+  guarded: readonly KubernetesObject[],
+  nodes: readonly Node[],
+): Promise<void> {
+  const addressesIn = (service: KubernetesObject): readonly string[] =>
+    guardOf(service)
+      .flatMap(({ type, options }) => (type === "forward-auth" ? String(options["address"]) : []))
+      .filter((address) => !URL.parse(address)?.hostname.endsWith(`.${namespace}.svc.cluster.local.`));
+  if (guarded.flatMap(addressesIn).length === 0) return;
+  const list = async <T>(path: string): Promise<readonly T[] | undefined> =>
+    (await client.call<{ readonly items: T[] }>(path, { signal: caller.signal }).catch(unlessForbidden))?.items;
+  const ingresses = await list<ProjectIngress>("/apis/networking.k8s.io/v1/ingresses");
+  const cluster = {
+    nodes,
+    ingresses: ingresses ?? [],
+    services: ingresses && (await list<Service>("/api/v1/services")),
+  };
+  for (const service of guarded)
+    for (const address of addressesIn(service)) {
+      const fault = forwardAuthFault(address, namespace, cluster);
+      if (fault !== undefined)
+        throw refusal(`the forward auth of ${serviceOf(service)} cannot ask ${URL.parse(address)?.host}: ${fault}`);
+    }
+}
+
+/** Any node may come to lead, also one that runs no containers. Only an agent reports an architecture. */
+const dropsGuards = ({ status }: Node): boolean =>
+  Boolean(status?.nodeInfo?.["architecture"]) && status?.declaredFeatures?.includes(guardsFeature) !== true;
+
 /** Changes nothing. Rejects with `COMPOSE_REFUSED`. Without any ingress controller, the hosts wait for one. */
 export async function checkGuards(
   api: ProjectApi,
-  { objects }: Translation,
+  { objects, ingressNamespace = "traefik" }: Translation,
   nodes: readonly Node[] | undefined,
   classes: readonly IngressClass[] | undefined,
 ): Promise<void> {
@@ -69,11 +107,12 @@ export async function checkGuards(
   if (hasNoLan && needsLan)
     throw refusal(`allow: no machine is in a private subnet, so ${lanWord} admits nobody. Name the networks instead`);
   if (guarded.length === 0 && ports?.spec?.loadBalancerSourceRanges === undefined) return;
-  const outdated = outdatedNodes(nodes ?? [], guardsHandler);
+  const outdated = (nodes ?? []).filter(dropsGuards).map(({ metadata }) => metadata.name);
   if (outdated.length > 0)
     throw refusal(
       `a rollback or restore on these nodes would drop the guards: ${outdated.join(", ")}. Upgrade Revoada there`,
     );
+  await checkForwardAuth(api, guarded, nodes ?? []);
   if (guarded.length === 0 || classes?.length === 0) return;
   const names = guarded.map(serviceOf).join(", ");
   const chosen = chosenClass(classes ?? []);
@@ -81,7 +120,7 @@ export async function checkGuards(
     throw refusal(
       `the guard of ${names} needs Traefik, and the IngressClass ${chosen.metadata.name} is another controller's. Pass --public for each, with that controller's annotations on its Ingress`,
     );
-  const ofTraefik = new ProjectApi(api.client, "traefik", api.caller);
+  const ofTraefik = new ProjectApi(api.client, ingressNamespace, api.caller);
   if (!(await knowsMiddlewares(api, ofTraefik)))
     throw refusal(`this Traefik cannot guard ${names} yet. Run on a master: revoada manifest traefik --update`);
   const why = limited.length === 0 ? undefined : await whyBlind(ofTraefik, nodes ?? []);

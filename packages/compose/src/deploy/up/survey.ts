@@ -97,7 +97,9 @@ export async function survey(
   const { project, untouched } = selection;
   const inactive = await inactiveServices(program, project, record);
   const directories = await localDirectoriesOf(record, project);
-  const foundAccess = await readAccess(api, nodes);
+  const wasRolledBack = record !== undefined && (await findHistory(api)).history?.lastRollback !== undefined;
+  const source = await openSource(api.caller, project, { record, claims, running, wasRolledBack }, options);
+  const foundAccess = await readAccess(api, nodes, source.access);
   const facts = {
     access: foundAccess,
     record,
@@ -106,8 +108,6 @@ export async function survey(
     services: deployedServices(running),
     defaultNode: nodes && defaultNode(nodes),
   };
-  const wasRolledBack = record !== undefined && (await findHistory(api)).history?.lastRollback !== undefined;
-  const source = await openSource(api.caller, project, { record, claims, running, wasRolledBack }, options);
   const inputs = { flags, cluster: facts, untouched, inactive, isOneOff, imageVolumes, provided: source.provided };
   const whole = withScheduledJobs(await translateProject(api.caller, program, project, inputs));
   const selected = await withoutUntouched(api, whole, untouched, running);

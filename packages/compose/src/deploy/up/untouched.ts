@@ -1,5 +1,6 @@
 /** Keeps an `up` away from the objects and ports of the services that it leaves alone. */
 import type { KubernetesObject, Service, ServicePort } from "@revoada/workload/objects";
+import { portListOf, withPortList } from "@revoada/workload/unstable/guards";
 import { publishedName, serviceLabel, serviceLabelValue } from "../../names.ts";
 import type { Translation } from "../../types.ts";
 import { keyOf, type ProjectApi } from "../project-api.ts";
@@ -39,11 +40,10 @@ function mergedPorts(
   const all = [...newPorts, ...keptPorts];
   const position = ({ name }: ServicePort): number => wanted.spec?.ports?.findIndex((one) => one.name === name) ?? 0;
   const ports = all.toSorted((one, other) => position(one) - position(other));
+  const merged = { ...wanted, spec: { ...wanted.spec, selector: Object.fromEntries(selector), ports } };
   // The ports that stay keep their allow list.
-  const ranges =
-    wanted.spec?.loadBalancerSourceRanges ?? (keptPorts.length > 0 ? live?.spec?.loadBalancerSourceRanges : undefined);
-  const spec = { ...wanted.spec, selector: Object.fromEntries(selector), ports };
-  return { ...wanted, spec: { ...spec, ...(ranges && { loadBalancerSourceRanges: ranges }) } };
+  const keepsList = live !== undefined && keptPorts.length > 0 && portListOf(wanted).portList === undefined;
+  return keepsList ? withPortList(merged, portListOf(live)) : merged;
 }
 
 /** What is left to write for the other services. */
