@@ -3,7 +3,8 @@ import type { Catalog, RestoredEntry } from "@revoada/fabric";
 import { resourceRange } from "@revoada/fabric/objects";
 import { accessLabel, isAccessRecord } from "@revoada/workload/unstable/guards";
 import type { KubernetesObject } from "@revoada/workload/objects";
-import { selectorOf } from "./core/kinds.ts";
+import { kindOf, selectorOf } from "./core/kinds.ts";
+import { idOf } from "./core/namespace-plan.ts";
 import { presentAccess } from "./core/present-access.ts";
 import { entryOf, objectIn, readEntries } from "./stored-entries.ts";
 
@@ -18,7 +19,12 @@ export const accessKinds: readonly string[] = [
   "networking.k8s.io/Ingress",
 ];
 
-const isOfAccess = ({ metadata }: KubernetesObject): boolean => accessLabel in (metadata.labels ?? {});
+/** The kinds of what guards need. */
+export const partKinds: readonly string[] = ["Secret", "networking.k8s.io/NetworkPolicy"];
+
+export function isGuardPart(object: KubernetesObject): boolean {
+  return partKinds.includes(kindOf(object)) && accessLabel in (object.metadata.labels ?? {});
+}
 
 /** Whether an object of those kinds matters. */
 export function concernsAccess(object: KubernetesObject): boolean {
@@ -31,10 +37,11 @@ async function read(catalog: Catalog, kind: string, namespace?: string): Promise
   return entries.flatMap((entry) => (entry.lease === undefined ? (objectIn(entry) ?? []) : []));
 }
 
-/** A project that the snapshot lacks keeps its namespace, or the next `up` would not know its guards. */
+/** A project that the snapshot lacks keeps its namespace, or the next `up` would not know its guards. `latest` speaks for those that the cluster lacks. */
 export async function keptAccess(
   catalog: Catalog,
   saved: Objects,
+  latest: Objects,
   newUid: () => string,
 ): Promise<{
   readonly entries: readonly RestoredEntry[];
@@ -42,17 +49,20 @@ export async function keptAccess(
 }> {
   const present: KubernetesObject[] = [];
   for (const kind of accessKinds) present.push(...(await read(catalog, kind)).filter(concernsAccess));
+  const homeOf = ({ metadata }: KubernetesObject): string => metadata.namespace ?? metadata.name;
+  const known = new Set(present.filter(isAccessRecord).map(homeOf));
+  const taken = latest.filter((one) => !known.has(homeOf(one)));
+  // What the cluster has comes last, and so has the last word.
+  present.unshift(...taken.filter((one) => !present.some((other) => idOf(other) === idOf(one))));
   const namespaces = new Set([...saved, ...present].flatMap(({ metadata }) => metadata.namespace ?? []));
   const plans = new Map(Array.from(namespaces, (name) => [name, presentAccess(name, { saved, present, newUid })]));
   const kept: KubernetesObject[] = [];
   for (const [name, { record }] of plans) {
     if (record === undefined) continue;
     const isIt = ({ kind, metadata }: KubernetesObject): boolean => kind === "Namespace" && metadata.name === name;
-    const needed = [
-      ...(await read(catalog, "Secret", name)),
-      ...(await read(catalog, "networking.k8s.io/NetworkPolicy", name)),
-    ];
-    kept.push(record, ...needed.filter(isOfAccess), ...(saved.some(isIt) ? [] : present.filter(isIt)));
+    const parts = new Map(taken.filter((one) => homeOf(one) === name).map((one) => [idOf(one), one]));
+    for (const kind of partKinds) for (const one of await read(catalog, kind, name)) parts.set(idOf(one), one);
+    kept.push(record, ...parts.values().filter(isGuardPart), ...(saved.some(isIt) ? [] : present.filter(isIt)));
   }
   return {
     entries: kept.map((object) => entryOf(object)),

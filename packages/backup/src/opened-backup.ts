@@ -15,6 +15,8 @@ export interface OpenedBackup {
   readonly notes: readonly string[];
   /** With `latest`: the id of the newest other backup that has files of a wanted volume. */
   readonly otherWithFiles?: string | undefined;
+  /** The id of the newest backup of its cluster, if that is another one. */
+  readonly newestId?: string | undefined;
   /** Throws `BACKUP_DAMAGED` instead of ending early. */
   read(part: Part): AsyncIterable<Uint8Array>;
 }
@@ -150,5 +152,8 @@ export async function openBackup(
     }
     if (seen !== bytes) throw damaged(`is damaged: ${file} has ${seen} of ${bytes} bytes`);
   }
-  return { summary, manifest, notes, otherWithFiles: other, read };
+  const newest = own
+    .slice(own.indexOf(chosen) + 1)
+    .findLast((one) => isFaultless(one) || one.summary.state === "partial");
+  return { summary, manifest, notes, otherWithFiles: other, newestId: newest?.summary.id, read };
 }

@@ -19,6 +19,7 @@ import type { BackupReport, BackupState, RestoreOrder } from "./core/types.ts";
 import { BackupError } from "./errors.ts";
 import type { BackupHost } from "./host.ts";
 import type { Job } from "./job.ts";
+import { type LatestAccess, latestAccess } from "./latest-access.ts";
 import { listObjects, listVolumes } from "./objects.ts";
 import { openBackup, type OpenedBackup } from "./opened-backup.ts";
 import { PathRestore } from "./paths/restore.ts";
@@ -41,6 +42,7 @@ const droppedRanges = [claimRange, patienceRange].map(({ start, end }) => ({
 interface Plan {
   readonly backup: OpenedBackup;
   readonly surveyed: Survey;
+  readonly latest: LatestAccess;
   readonly images: readonly WorkloadImages[];
   readonly nodes: Relocation["nodes"];
   /** With the nodes that get them. */
@@ -134,6 +136,7 @@ async function commit({ host, signal }: Job, plan: Plan, places: Relocation["pla
       { key: privateKey(backupOwner, stateKey), value: encodeJson(next) },
       ...(repository ? [repository] : []),
     ],
+    latestAccess: plan.latest.objects,
     drops: (key) => dropped.has(toHex(key)) || droppedRanges.some((range) => isWithin(range, key)),
     change(object) {
       if (isProjectRecord(object)) return withClaimSettings(withRenamedNodes(object, nodes), claims, fitted);
@@ -186,12 +189,18 @@ export async function restoreCluster(job: Job, order: RestoreOrder, takeLock: Ta
   });
   const savedPrograms = surveyed.saved.filter((one) => programKinds.includes(kindOf(one)));
   const held = { ...manifest, volumes, omitted: omittedData(savedPrograms, manifest.paths), paths: paths.entries };
-  const plan = { backup, surveyed, images: imagesOfWorkloads(surveyed.saved), nodes, volumes };
+  const latest = await latestAccess(job, backup);
+  const plan = { backup, surveyed, latest, images: imagesOfWorkloads(surveyed.saved), nodes, volumes };
   const replaces = await isInUse(host, backup);
   const programs = { ...plan, objects: surveyed.saved, contentKeys: surveyed.contentKeys, replaces };
   const places = new Map<string, Place>();
   const report = (notes: readonly string[]): BackupReport =>
-    reportOf(backup.summary, held, [...notes, ...paths.notes, ...waitingNotes(volumes, places, order)]);
+    reportOf(backup.summary, held, [
+      ...notes,
+      ...latest.notes,
+      ...paths.notes,
+      ...waitingNotes(volumes, places, order),
+    ]);
   const storages = await chooseStorages(host, volumes, { saved: surveyed.saved, replacesAll: true }, order);
   if (order.dryRun === true) {
     const { notes } = await planTargets(job, volumes, storages, order);

@@ -17,6 +17,7 @@ import type { BackupReport, RestoreOrder } from "./core/types.ts";
 import { BackupError } from "./errors.ts";
 import type { BackupHost } from "./host.ts";
 import type { Job } from "./job.ts";
+import { latestAccess, withLatestAccess } from "./latest-access.ts";
 import { batchesOf, readPresent, readSaved, type SavedNamespace, validObjects } from "./namespace-objects.ts";
 import { listObjects, listVolumes } from "./objects.ts";
 import { openBackup, type OpenedBackup } from "./opened-backup.ts";
@@ -76,9 +77,15 @@ export async function openNamespace(job: Job, { id, namespace, skip }: Order): P
   return { backup, saved };
 }
 
-async function openSource(job: Job, order: Order, { backup, saved }: OpenedNamespace): Promise<Source> {
+async function openSource(job: Job, order: Order, opened: OpenedNamespace): Promise<Source> {
   const { host } = job;
   const { namespace, skip } = order;
+  const latest = await latestAccess(job, opened.backup);
+  const objects = withLatestAccess(namespace, opened.saved.objects, latest.objects, () =>
+    uuidOf(host.random.bytes(16)),
+  );
+  const saved = { ...opened.saved, objects };
+  const backup = { ...opened.backup, notes: [...opened.backup.notes, ...latest.notes] };
   const { manifest } = backup;
   const isInside = (name: string): boolean => name.startsWith(`${namespace}/`);
   const inside = saved.objects.filter(({ metadata }) => metadata.namespace === namespace);

@@ -95,16 +95,18 @@ async function laterContent(catalog: Catalog, { contentKeys }: Survey): Promise<
 interface Rewriting extends Pick<Adaptation, "kept" | "change"> {
   readonly keptEntries: readonly RestoredEntry[];
   readonly drops: (key: Uint8Array) => boolean;
+  /** Who could visit at the time of a later backup. */
+  readonly latestAccess?: readonly KubernetesObject[];
 }
 
 /** The transform for `Catalog.restore`. An entry that is malformed, or that refers to a large value, is restored as it is. */
 export async function restoreTransform(
   catalog: Catalog,
   surveyed: Survey,
-  { kept, keptEntries, change, drops }: Rewriting,
+  { kept, keptEntries, change, drops, latestAccess = [] }: Rewriting,
 ): Promise<NonNullable<RestoreOptions["transform"]>> {
   const byKey = (one: RestoredEntry, other: RestoredEntry): number => compareBytes(one.key, other.key);
-  const access = await keptAccess(catalog, surveyed.access, randomUUID);
+  const access = await keptAccess(catalog, surveyed.access, latestAccess, randomUUID);
   const own = [
     ...kept.map((one) => entryOf(one)),
     ...keptEntries,
