@@ -2,6 +2,7 @@
  * Where forward auth may lead. Traefik sends the request, and NetworkPolicies let it reach every app behind its guard. So a step may name only what its
  * namespace could reach anyway.
  */
+import { isSame } from "../helpers/canonical.ts";
 import type { Node } from "../types/core.ts";
 import type { Service } from "../types/service.ts";
 import { composeServiceOf, ownMiddlewaresAnnotation, type ProjectIngress, routingOf } from "./access-record.ts";
@@ -22,18 +23,13 @@ const localNetworks = ["0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16"];
 /** Whether a host leads anybody to this port of a Compose service's pod. */
 function isPublic(target: Service, port: number, { services = [], ingresses }: Reachable): boolean {
   const { namespace } = target.metadata;
-  const selectorOf = ({ spec }: Service): string =>
-    Object.entries(spec?.selector ?? {})
-      .map(String)
-      .toSorted()
-      .join();
   return ingresses.some((ingress) => {
     const { metadata } = ingress;
     if (metadata.namespace !== namespace || composeServiceOf(ingress) === undefined) return false;
     const { backends, ports } = routingOf(ingress);
     const backend = services.find((one) => one.metadata.namespace === namespace && one.metadata.name === backends[0]);
     const guard = metadata.annotations?.[ownMiddlewaresAnnotation] ?? backend?.metadata.annotations?.[guardAnnotation];
-    const hasSamePods = backend !== undefined && selectorOf(backend) === selectorOf(target);
+    const hasSamePods = backend !== undefined && isSame(backend.spec?.selector, target.spec?.selector);
     return guard === undefined && ports.includes(port) && hasSamePods;
   });
 }
