@@ -38,7 +38,7 @@ export const leftToFullRun: readonly string[] = [
   ...daemons("init-and-join", "insiders", "joining", "kubernetes-clients", "lease-reads", "never-stuck", "resetting"),
   ...daemons("load-balancer-off", "procedures-solo", "reboots", "risks", "slow-reader", "smoke", "topology-package"),
   ...daemons("machines", "page-apps", "procedures"),
-  "apps/node/test/{alerts,audit,names,operators,start-node}.long.test.ts",
+  "apps/node/test/{alerts,audit,guards-on-new-cluster,names,operators,start-node}.long.test.ts",
   ...torture("full-disk", "kills"),
   // Further cases of programs and their network. The guides' test has the main job of Compose, Traefik and HTTPS.
   ...inPackage("runtime-cri", "containerd"),
