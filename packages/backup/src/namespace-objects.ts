@@ -14,6 +14,7 @@ import { findResourceRef, formatResourceRef, objectCatalog, resourceKey, updateO
 import { toHex } from "@revoada/fabric/util";
 import { storedFault, usableObject } from "@revoada/workload/controller";
 import { type KubernetesObject, objectOf, refOf, refTo, valueOf } from "@revoada/workload/objects";
+import { accessRecordName } from "@revoada/workload/unstable/guards";
 import type { Condition } from "@revoada/workload/unstable/operations";
 import { kindOfRef, selectorOf } from "./core/kinds.ts";
 import { resourcesPart } from "./core/manifest.ts";
@@ -22,6 +23,7 @@ import { poolKind, serviceRangeKind } from "./core/network.ts";
 import { BackupError } from "./errors.ts";
 import type { BackupHost } from "./host.ts";
 import type { Job } from "./job.ts";
+import { listObjects } from "./objects.ts";
 import type { OpenedBackup } from "./opened-backup.ts";
 import { scanSnapshot } from "./snapshot-scan.ts";
 import { codec, entryOf, objectIn } from "./stored-entries.ts";
@@ -86,7 +88,13 @@ export async function readPresent(
     .flatMap(({ metadata }) => metadata.ownerReferences ?? [])
     .filter((owner) => !saved.entries.has(formatResourceRef(refTo(owner, owner.name, namespace))))
     .map((owner) => refTo(owner, owner.name, undefined));
-  const refs = [{ kind: "Namespace", name: namespace }, ...needsOf(namespace, saved.objects), ...owners];
+  // A project that is down has its guards only in its record. It may be this one under a new name.
+  const records = (await listObjects(host, "Namespace")).map(({ metadata }) => ({
+    kind: "ConfigMap",
+    namespace: metadata.name,
+    name: accessRecordName,
+  }));
+  const refs = [{ kind: "Namespace", name: namespace }, ...needsOf(namespace, saved.objects), ...owners, ...records];
   for (const [id, ref] of new Map(refs.map((one) => [formatResourceRef(one), one]))) {
     try {
       const item = await objects.get(ref);

@@ -7,6 +7,7 @@ import type { Transaction } from "@revoada/standby/unstable/history";
 import { uuidOf } from "@revoada/workload/controller";
 import { nodeOfClaim } from "@revoada/workload/conventions";
 import type { ConfigMap, KubernetesObject } from "@revoada/workload/objects";
+import { accessRecordName } from "@revoada/workload/unstable/guards";
 import type { HistoryPoint, HistoryRequestStatus, Requester } from "@revoada/workload/unstable/history";
 import { describePulls, fetchImages, type ImageNeed, imageNeeds } from "@revoada/workload/unstable/images";
 import { type Condition, fencedObjects } from "@revoada/workload/unstable/operations";
@@ -60,11 +61,17 @@ async function loadPoint({ store }: Job, source: Source, to: number): Promise<Ca
 async function plan({ host }: Job, source: Source, saved: Capture, state: State): Promise<Plan> {
   const networking = ["Ingress", "ServiceCIDR"].map((kind) => ({ group: "networking.k8s.io", kind }));
   const cluster = await listObjects(host, { group: "", kind: "Service" }, ...networking);
+  // A project that is down has its guards only in its record. It may be this one under a new name.
+  const records: KubernetesObject[] = [];
+  for (const { metadata } of await listObjects(host, { group: "", kind: "Namespace" })) {
+    const record = await readObject(host, { kind: "ConfigMap", namespace: metadata.name, name: accessRecordName });
+    if (record !== undefined) records.push(record);
+  }
   const marker = await readObject<ConfigMap>(host, enabledRef);
   return planRollback({
     saved,
     present: state.objects,
-    cluster,
+    cluster: [...cluster, ...records],
     claim: source.pool?.claim.name,
     ownerOfHost: (name) => ownerOfHost(marker?.data, name),
     newUid: () => uuidOf(host.random.bytes(16)),

@@ -9,7 +9,7 @@ import {
   type Pod,
   type Service,
 } from "@revoada/workload/objects";
-import { guardOf, withGuard } from "@revoada/workload/unstable/guards";
+import { accessObject, emptyAccess, guardOf, openEntry, withGuard } from "@revoada/workload/unstable/guards";
 import type { HistoryRequest } from "@revoada/workload/unstable/history";
 import { holdProject, leaseOf } from "@revoada/workload/unstable/operations";
 import { expect, test } from "vitest";
@@ -268,17 +268,18 @@ test("a host that another project has taken stays there", async () => {
   expect(await world.list("Ingress")).toMatchObject([{ spec: (ingress("a.example.org") as Service).spec }]);
 });
 
+const ofWeb = (object: KubernetesObject, annotations = {}): KubernetesObject => {
+  const labels = { ...object.metadata.labels, "compose.revoada.dev/service": "web" };
+  return { ...object, metadata: { ...object.metadata, labels, annotations } };
+};
+const backend = ofWeb(own("v1", "Service", "http", { spec: { clusterIP: "None" } }));
+const paths = [{ pathType: "Prefix", path: "/", backend: { service: { name: "http", port: { number: 80 } } } }];
+const route = own("networking.k8s.io/v1", "Ingress", "web", {
+  spec: { rules: [{ host: "a.example.org", http: { paths } }] },
+});
+const guard = [{ name: "revoada-guard-1", type: "allow", options: { sourceRange: ["lan"] } }] as const;
+
 test("a guard and an owner's annotation stay, also at a point from before them", async () => {
-  const ofWeb = (object: KubernetesObject, annotations = {}): KubernetesObject => {
-    const labels = { ...object.metadata.labels, "compose.revoada.dev/service": "web" };
-    return { ...object, metadata: { ...object.metadata, labels, annotations } };
-  };
-  const backend = ofWeb(own("v1", "Service", "http", { spec: { clusterIP: "None" } }));
-  const paths = [{ pathType: "Prefix", path: "/", backend: { service: { name: "http", port: { number: 80 } } } }];
-  const route = own("networking.k8s.io/v1", "Ingress", "web", {
-    spec: { rules: [{ host: "a.example.org", http: { paths } }] },
-  });
-  const guard = [{ name: "revoada-guard-1", type: "allow", options: { sourceRange: ["lan"] } }] as const;
   const world = await World.start(record());
   await world.take();
   await world.apply(backend, ofWeb(route));
@@ -290,6 +291,20 @@ test("a guard and an owner's annotation stay, also at a point from before them",
   expect(await world.list("Ingress")).toMatchObject([
     { metadata: { annotations: { note: "mine" } }, spec: { ingressClassName: "traefik" } },
   ]);
+});
+
+test("a host comes back closed if a project that is down guards it by now", async () => {
+  const world = await World.start(record(), backend, ofWeb(route));
+  await world.take();
+  await world.remove(backend);
+  await world.remove(route);
+  const services = { web: { ...openEntry, guard, hosts: ["a.example.org"] } };
+  await world.apply(
+    { apiVersion: "v1", kind: "Namespace", metadata: { name: "renamed" } },
+    accessObject("renamed", { ...emptyAccess, services }),
+  );
+  await world.rollBack(1);
+  expect(guardOf((await world.get("Service", "http")) ?? backend)).toMatchObject([{ type: "closed" }]);
 });
 
 test("data outside the claim is named", async () => {

@@ -33,7 +33,7 @@ export interface Situation {
   readonly saved: Capture;
   /** The objects of the namespace. */
   readonly present: Objects;
-  /** The Services, Ingresses and Service range of the whole cluster. */
+  /** The Services, Ingresses, access records and Service range of the whole cluster. */
   readonly cluster: Objects;
   /** The claim whose files go back. */
   readonly claim: string | undefined;
