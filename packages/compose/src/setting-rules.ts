@@ -72,6 +72,9 @@ const rules: Readonly<Record<Scope, Readonly<Record<string, Rule>>>> = {
   },
 };
 
+/** True if any scope has a setting of this name. */
+export const isSetting = (key: string): boolean => Object.values(rules).some((known) => Object.hasOwn(known, key));
+
 /** What is wrong with a setting, if anything. */
 export function settingFault(scope: Scope, key: string, value: string): string | undefined {
   const known = Object.keys(rules[scope]);

@@ -1,9 +1,9 @@
 /** Merges `x-revoada` keys, the flags of earlier runs and those of this one. */
 import { posix } from "node:path";
-import { hint, isRecord } from "@revoada/fabric/util";
+import { hint, isRecord, suggest } from "@revoada/fabric/util";
 import type { Fields } from "./fields.ts";
 import type { Project } from "./project.ts";
-import { type Scope, settingFault } from "./setting-rules.ts";
+import { isSetting, type Scope, settingFault } from "./setting-rules.ts";
 import type { Flags } from "./types.ts";
 
 /** Valid values by path: `size`, `services.web.host`, `volumes../data.content`. */
@@ -36,19 +36,31 @@ function entriesAt(fields: Fields, scope: Scope, name = ""): readonly Entry[] {
     .map((key) => ({ origin: fields.at(key), scope, name, key, value: fields.texts(key).join(",") }));
 }
 
+/** Compose accepts any key that begins with `x-`. One that is merely similar, such as `x-reload`, counts only if it holds a setting. */
+function refuseMisspelt({ report }: Project, key: string, value: unknown, trail: readonly string[]): void {
+  if (key === extension || !/^x-/i.test(key) || !isRecord(value) || suggest(key, [extension]) === undefined) return;
+  const holdsSetting = Object.keys(value).some(isSetting) || isRecord(value["services"]) || isRecord(value["volumes"]);
+  if (holdsSetting || /^x-rev/i.test(key))
+    report.refuse([...trail, key].join("."), `did you mean ${extension}? If not, choose a name that is less like it`);
+}
+
 function refuseMisplaced(project: Project, value: unknown, trail: readonly string[]): void {
   if (!isRecord(value) && !Array.isArray(value)) return;
   const isPlace = trail.length === 2 && ["services", "jobs", "volumes"].includes(trail[0] ?? "");
   for (const [key, item] of Object.entries(value)) {
     if (key === extension && !isPlace)
       project.report.refuse([...trail, key].join("."), "belongs at the top level, in a service or in a named volume");
+    refuseMisspelt(project, key, item, trail);
     if (!key.startsWith("x-")) refuseMisplaced(project, item, [...trail, key]);
   }
 }
 
 function* fileEntries(project: Project): Generator<Entry> {
   const { outline } = project;
-  for (const key of outline.keys()) if (!key.startsWith("x-")) refuseMisplaced(project, outline.take(key), [key]);
+  for (const key of outline.keys()) {
+    refuseMisspelt(project, key, outline.peek(key), []);
+    if (!key.startsWith("x-")) refuseMisplaced(project, outline.take(key), [key]);
+  }
   const top = outline.child(extension);
   yield* entriesAt(top, "project");
   for (const scope of ["services", "volumes"] as const) {

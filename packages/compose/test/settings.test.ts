@@ -92,3 +92,14 @@ test("keys without an effect are named at every level", () => {
     "services.web.networks.lan.ipv4_address",
   ]);
 });
+
+test("a near miss of x-revoada is refused, and other extensions are not", () => {
+  for (const key of ["x-revoda", "x-Revoada", "x-rveoada", "x-evoada"]) {
+    const typo = { [key]: { allow: ["lan"] } };
+    expect(refusals({ web: typo })).toContain(`services.web.${key}: did you mean x-revoada?`);
+    expect(refusals({ web: {} }, { top: typo })).toContain(`${key}: did you mean x-revoada?`);
+  }
+  expect(refusals({ web: { "x-revoda": { logn: [] } } })).toContain("did you mean x-revoada?");
+  const top = { "x-reload": { restart: "always", volumes: [] }, "x-revoada-defaults": { allow: ["lan"] } };
+  expect(refusals({ web: { environment: { "x-revoda": "1" } } }, { top })).toBe("");
+});
