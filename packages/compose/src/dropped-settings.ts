@@ -3,12 +3,10 @@ import { isRecord } from "@revoada/fabric/util";
 import type { Context } from "./context.ts";
 import type { Fields } from "./fields.ts";
 import { networksOf } from "./network/networks.ts";
-import { type Service, usesHostNetwork } from "./project.ts";
+import { gpuRequestsOf } from "./pod/resources.ts";
+import type { Service } from "./project.ts";
 import type { Storage } from "./storage/storage.ts";
 
-/** Public resolvers that filter nothing, and a resolver's own address: they answer as the cluster's DNS does. */
-const plainNameServer =
-  /^(1\.1\.1\.1|1\.0\.0\.1|2606:4700:4700::1(11|00)1|8\.8\.8\.8|8\.8\.4\.4|2001:4860:4860::88(88|44)|127\..*|::1)$/;
 const bridge = "com.docker.network.bridge.";
 /** By the end of their name, the values that the pod network has anyway. */
 const usualNetworkOptions: Readonly<Record<string, RegExp>> = {
@@ -19,13 +17,28 @@ const usualNetworkOptions: Readonly<Record<string, RegExp>> = {
 };
 const harmlessNetworkOption = /^com\.docker\.network\.(driver\.mtu|bridge\.(name|gateway_mode_ipv6)|enable_ipv6)$/;
 
+/** A driver that sends logs away, or keeps them from being stored, is refused. */
 function checkLogging({ fields }: Service): void {
+  const key = "logging.driver";
   const driver = fields.child("logging").text("driver") ?? "json-file";
-  if (!["json-file", "local"].includes(driver))
-    fields.refuse(
-      "logging.driver",
-      `${driver} is not supported: nodes keep all logs in files, which a collector can read`,
-    );
+  if (driver === "journald") fields.warn(key, "has no effect: the logs are in the node's files, not in its journal");
+  else if (driver === "none")
+    fields.refuse(key, "none is not supported: nodes store all that a service prints. If they may, remove logging");
+  else if (!["json-file", "local"].includes(driver))
+    fields.refuse(key, `${driver} is not supported: remove logging, and let a collector read the nodes' log files`);
+}
+
+/** The device plugin chooses the GPU. That is the one with the number 0 on a machine that has no other. */
+function checkGpus({ options }: Context, { fields }: Service): void {
+  const nodes = options.cluster?.access?.nodes ?? [];
+  const hasChoice = nodes.some(({ status }) => Number(status?.capacity?.["nvidia.com/gpu"]) > 1);
+  for (const request of gpuRequestsOf(fields)) {
+    const ids = request.texts("device_ids");
+    if (ids.join() === "0" && !hasChoice)
+      request.warn("device_ids", "acts as count: 1. On a machine with several GPUs, the device plugin chooses");
+    else if (ids.length > 0)
+      request.refuse("device_ids", `the device plugin chooses which GPUs: replace this with count: ${ids.length}`);
+  }
 }
 
 function checkLinks({ fields }: Service): void {
@@ -37,17 +50,6 @@ function checkLinks({ fields }: Service): void {
         `the alias ${alias} is not supported: give it to ${name} under aliases, on a shared network`,
       );
   }
-}
-
-/** Only a project's single service can have its own servers: the cluster's DNS alone knows the other services. */
-function checkNameServers({ services }: Context, service: Service): void {
-  if (services.size === 1 || usesHostNetwork(service)) return;
-  const own = textsIn(service.fields.peek("dns")).find((server) => !plainNameServer.test(server));
-  if (own !== undefined)
-    service.fields.refuse(
-      "dns",
-      `${own} would not be asked, as only the cluster's DNS knows the other services. Add a forward to coredns-custom instead`,
-    );
 }
 
 function* textsIn(value: unknown): Generator<string> {
@@ -99,7 +101,7 @@ export function refuseDroppedSettings(context: Context, storage: Storage): void 
   for (const service of context.services.values()) {
     checkLogging(service);
     checkLinks(service);
-    checkNameServers(context, service);
+    checkGpus(context, service);
     for (const fields of service.fields.named("networks").values()) checkAddress(context, service, fields);
     for (const { key } of networksOf(context, service)) checkNetwork(context.root.child("networks").child(key, "*"));
   }

@@ -3,6 +3,7 @@ import { startAfterAnnotation, umaskHandler } from "@revoada/workload/convention
 import { confinementHandler } from "@revoada/workload/pods";
 import { expect, test } from "vitest";
 import { checkNewerKeys } from "../src/deploy/life/node-support.ts";
+import { node } from "./access-world.ts";
 import {
   bind,
   containerOf,
@@ -197,4 +198,29 @@ test("a path in a command that is advised is quoted", () => {
     { local: { "/shop/it's; here": file("a") } },
   );
   expect(warningsOf(result)).toContain(String.raw`--volume './it'\''s; here':content=import`);
+});
+
+test("a name server is either refused or warned of, and the refusal says to remove it", () => {
+  expect(() => convert({ web: { dns: ["9.9.9.9"] }, db: {} })).toThrow(expect.objectContaining({ warnings: [] }));
+  expect(refusals({ web: { dns: ["9.9.9.9"] }, db: {} })).toMatch(/Remove dns\..*"forward \. 9\.9\.9\.9"/);
+  expect(warningsOf(convert({ web: { dns: ["9.9.9.10"] }, db: {} }))).toContain("dns: has no effect");
+});
+
+test("logs for the journal stay in the node's files, and those that must not be stored are refused", () => {
+  expect(warningsOf(convert({ web: { logging: { driver: "journald" } } }))).toContain("not in its journal");
+  expect(refusals({ web: { logging: { driver: "none" } } })).toContain("remove logging");
+});
+
+test("the first GPU is any one, unless a node has several", () => {
+  const web = gpu({ device_ids: ["0"] });
+  const withGpus = (count: string) => {
+    const nodes = [{ ...node("a", "192.0.2.1/24"), status: { capacity: { "nvidia.com/gpu": count } } }];
+    return { cluster: { claims: [], access: { records: [], live: [], nodes } } };
+  };
+  expect(podOf(convert({ web }, withGpus("1")))).toEqual(podOf(convert({ web: gpu({ count: 1 }) })));
+  expect(refusals({ web }, withGpus("2"))).toContain("replace this with count: 1");
+});
+
+test("the refusal of a group's name says how to find its number", () => {
+  expect(refusals({ web: { group_add: ["render", "44"] } })).toMatch(/^[^\n]*getent group render$/);
 });

@@ -39,14 +39,23 @@ function hostAliasesOf(fields: Fields): PodSpec["hostAliases"] {
   return Array.from(namesByAddress, ([ip, hostnames]) => ({ ip, hostnames }));
 }
 
+/** Public resolvers that filter nothing, and a resolver's own address: they answer as the cluster's DNS does. */
+const plainNameServer =
+  /^(1\.1\.1\.1|1\.0\.0\.1|2606:4700:4700::1(11|00)1|8\.8\.8\.8|8\.8\.4\.4|2001:4860:4860::88(88|44)|9\.9\.9\.10|149\.112\.112\.10|127\..*|::1)$/;
+
+/** Only a project's single service can have its own servers: the cluster's DNS alone knows the other services. */
 function nameServersOf(project: Project, service: Service): readonly string[] {
   const { fields } = service;
   const servers = fields.texts("dns");
   if (servers.length > 0 && project.services.size > 1 && !usesHostNetwork(service)) {
-    fields.warn(
-      "dns",
-      "has no effect: only the cluster's DNS knows the other services. Add a forward to coredns-custom",
-    );
+    const own = servers.find((server) => !plainNameServer.test(server));
+    const reason = "only the cluster's DNS knows the other services";
+    if (own === undefined) fields.warn("dns", `has no effect: ${reason}`);
+    else
+      fields.refuse(
+        "dns",
+        `${own} would not be asked, as ${reason}. Remove dns. To have all pods ask it, put "forward . ${own}" into the key dns.override of the ConfigMap coredns-custom in kube-system`,
+      );
     return [];
   }
   if (servers.some((server) => isIP(server) === 0))

@@ -15,14 +15,13 @@ function gpuCount(request: Fields): number {
   if (driver !== "nvidia") request.refuse("driver", `${driver} is not supported: use devices`);
   // `gpuVariablesOf` passes them on.
   request.take("capabilities");
-  if (request.texts("device_ids").length > 0)
-    request.refuse("device_ids", "is not supported: the device plugin chooses which GPUs, so use count");
   const count = firstSet(request.number("count", -1), 1);
   request.warn("", `asks for ${count} of nvidia.com/gpu, which needs NVIDIA's device plugin`);
   return count;
 }
 
-function gpuRequestsOf(fields: Fields): readonly Fields[] {
+/** The entries of `gpus` and of the reserved devices. */
+export function gpuRequestsOf(fields: Fields): readonly Fields[] {
   return [...fields.list("gpus"), ...fields.child("deploy").child("resources").child("reservations").list("devices")];
 }
 

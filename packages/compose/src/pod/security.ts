@@ -62,8 +62,11 @@ export function containerSecurity(fields: Fields): SecurityContext {
 
 function groupsOf({ fields }: Service): readonly number[] {
   const groups = fields.texts("group_add");
-  for (const group of groups)
-    if (!isId(group)) fields.refuse("group_add", `a pod needs the number of the group "${group}"`);
+  for (const group of groups.filter((one) => !isId(one)))
+    fields.refuse(
+      "group_add",
+      `replace "${group}" with its number. For a device or a path of a machine, run there: getent group ${group}`,
+    );
   return groups.map(Number);
 }
 
