@@ -13,7 +13,9 @@ export interface Definition {
 }
 
 export interface Router extends Definition, RuleReach {
-  /** The service in whose pod its visitors arrive. Undefined if that is none of the project's. */
+  /** The service that its visitors reach. Undefined if that is none of the project's. */
+  readonly served: Service | undefined;
+  /** The service in whose pod that runs. */
   readonly owner: Service | undefined;
   readonly port: number | undefined;
   readonly speaksHttp: boolean;
@@ -67,6 +69,7 @@ function routerOf(project: Project, router: Definition, services: readonly Defin
   return {
     ...router,
     ...reachOf(values.get("rule")),
+    served,
     owner: served && podOwnerOf(project, served),
     port: Number.isInteger(port) ? port : undefined,
     speaksHttp: (target?.values.get("loadbalancer.server.scheme") ?? "http") === "http",

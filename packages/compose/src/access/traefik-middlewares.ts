@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import { type GuardOption, guardOptions, type GuardStep } from "@revoada/workload/unstable/guards";
 import { serviceNamed } from "../network/service-names.ts";
 import { podOwnerOf, type Project, type Service, usesHostNetwork } from "../project.ts";
+import { confinesVisitors } from "./path-guards.ts";
 import { type ForeignGuard, type GuardObjects, stepOf } from "./steps.ts";
 import { type Definition, localName, type TraefikLabels } from "./traefik-labels.ts";
 import { listOf, loginFault, networksFault } from "./values.ts";
@@ -13,9 +14,11 @@ export interface LabelContext {
   readonly objects: GuardObjects;
 }
 
-/** A middleware that turns no visitor away. */
+/** A middleware that does not ask who a visitor is. */
 interface Harmless {
   readonly harmless: string;
+  /** Set if it may keep visitors from some paths. Whether it does depends on its router. */
+  readonly confinement?: ForeignGuard;
 }
 
 export type Translated = GuardStep | ForeignGuard | Harmless;
@@ -117,6 +120,8 @@ export function translateMiddlewares(
     if (type === "basicauth") return login(context, definition);
     if (type === "ipallowlist" || type === "ipwhitelist") return allowList(definition);
     if (type === "forwardauth") return forwardAuth(context, definition);
+    if (confinesVisitors(type, definition.values))
+      return { harmless: type, confinement: foreign(`whose ${type} may keep visitors from some paths`) };
     return harmless.test(type) ? { harmless: type } : foreign(`of the type ${type}`);
   });
 }

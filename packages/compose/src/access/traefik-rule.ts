@@ -1,4 +1,5 @@
 /** Tells from a rule of Traefik's which hosts it serves whole: on every path, to every visitor. */
+import { isWellKnown, takesSomePaths } from "./path-guards.ts";
 
 /** What a rule matches. */
 export interface RuleReach {
@@ -7,6 +8,8 @@ export interface RuleReach {
   readonly wholeHosts: readonly string[];
   /** Those that are whole for clients with certain addresses. */
   readonly hostsByAddress: readonly string[];
+  /** True if it takes no path but `/` and those in `/.well-known`. */
+  readonly isOfRoot: boolean;
 }
 
 interface Token {
@@ -52,9 +55,15 @@ function evaluate(tokens: readonly Token[], valueOf: (matcher: Token) => number)
   return rest.length === 0 ? value : Number.NaN;
 }
 
+function takesOnlyRoot({ name, values }: Token): boolean {
+  if (name === "pathregexp") return !values.some(takesSomePaths);
+  if (name === "pathprefix") return values.every(isWellKnown);
+  return name === "path" && values.every((path) => path === "/" || isWellKnown(path));
+}
+
 /** A router without a rule gets Traefik's default, which matches one host. */
 export function reachOf(rule: string | undefined): RuleReach {
-  if (rule === undefined) return { hosts: ["*"], wholeHosts: ["*"], hostsByAddress: [] };
+  if (rule === undefined) return { hosts: ["*"], wholeHosts: ["*"], hostsByAddress: [], isOfRoot: false };
   const tokens = tokensOf(rule) ?? [];
   const named = [...new Set(tokens.flatMap(hostsIn))];
   const hosts = named.length > 0 ? named : ["*"];
@@ -68,5 +77,6 @@ export function reachOf(rule: string | undefined): RuleReach {
     hosts,
     wholeHosts: hosts.filter((host) => isWhole(host, 0.5)),
     hostsByAddress: hosts.filter((host) => !isWhole(host, 0.5) && isWhole(host, 1)),
+    isOfRoot: evaluate(tokens, (matcher) => (takesOnlyRoot(matcher) ? 0 : 0.5)) === 0,
   };
 }
