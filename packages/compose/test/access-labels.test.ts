@@ -157,6 +157,7 @@ describe("a guard that cannot be translated", () => {
       labelled({}, { environment: { VIRTUAL_HOST: "a.example.org", NETWORK_ACCESS: "internal" } }),
       "allow",
     ],
+    ["nginx-proxy's prefix", labelled({}, { environment: { VIRTUAL_HOST: "a", VIRTUAL_DEST: "/public" } }), "login"],
     [
       "nginx-proxy's files",
       labelled({}, { environment: { VIRTUAL_HOST: "a" }, volumes: [bind("/shop/users", "/etc/nginx/htpasswd")] }),

@@ -13,6 +13,7 @@ import { type Route, routesOf } from "../network/ingress.ts";
 import { type Publication, publicationsOf } from "../network/published.ts";
 import { podOwnerOf, type Service } from "../project.ts";
 import { readAccessFlags, type Statement } from "./access-flags.ts";
+import { reportDroppedRouters } from "./dropped-routers.ts";
 import { EarlierAccess } from "./earlier-access.ts";
 import { hasPublicPorts, mayPublish, portNetworksOf, type PortRules, refuseHostNetworks } from "./guarded-ports.ts";
 import { labelGuardOf } from "./label-guards.ts";
@@ -52,14 +53,22 @@ interface Decision extends PortRules {
   readonly entry: AccessEntry;
   readonly replaces: string | undefined;
   readonly routes: readonly Route[];
+  /** True if it has a `login` or `allow` of its own. */
+  readonly hasOwnGuard: boolean;
+}
+
+/** The flags that take the place of the guards that are not translated. */
+function replacementsOf({ name }: Service, { foreign }: ServiceAccess): readonly string[] {
+  return [...new Set(foreign.map(({ kind }) => `--${kind} ${name}=${kind === "allow" ? "lan" : "USER"}`))];
 }
 
 /** A host that the owner has asked for is refused. One that only a label names is left out. */
-function reportForeign({ name, fields }: Service, { foreign }: ServiceAccess, routes: readonly Route[]): void {
-  const flags = new Set(foreign.map(({ kind }) => `--${kind} ${name}=${kind === "allow" ? "lan" : "USER"}`));
-  const guards = foreign.map(({ what }) => what).join("; ");
+function reportForeign(service: Service, access: ServiceAccess, routes: readonly Route[]): void {
+  const { name, fields } = service;
+  const flags = replacementsOf(service, access);
+  const guards = access.foreign.map(({ what }) => what).join("; ");
   const problem = `is not published, because this cannot be translated and may guard it: ${guards}`;
-  const message = `${name} ${problem}. Pass ${[...flags].join(" ")} in its place, or --public ${name} if anybody may visit`;
+  const message = `${name} ${problem}. Pass ${flags.join(" ")} in its place, or --public ${name} if anybody may visit`;
   if (routes.some(({ isOfLabel }) => !isOfLabel)) fields.refuse("labels", message);
   else if (routes.length > 0) fields.warn("labels", message);
 }
@@ -97,7 +106,32 @@ function decide(surroundings: Surroundings, service: Service, wanted: readonly R
     ...(isReachable && hidesPorts && !hasPublicPorts(context, service) && { hiddenPorts: webPorts }),
   };
   const routes = foreign.length > 0 ? [] : wanted;
-  return { service, entry, replaces: past.replaces, routes, hidesPorts, webPorts, hasHost: routes.length > 0, allow };
+  return {
+    service,
+    entry,
+    replaces: past.replaces,
+    routes,
+    hidesPorts,
+    webPorts,
+    hasHost: routes.length > 0,
+    wantsHost: wanted.length > 0,
+    replacements: replacementsOf(service, access),
+    hasOwnGuard: (file.login ?? file.allow ?? flags["login"] ?? flags["allow"]) !== undefined,
+    allow,
+  };
+}
+
+/** The guard of a service such as a VPN's client does not cover the hosts of those in its network. Its owner may think so. */
+function refuseMisplacedGuards(context: Context, all: readonly Decision[]): void {
+  for (const { service, routes, entry } of all) {
+    const owner = all.find((one) => one.service === podOwnerOf(context, service));
+    const isOpen = entry.guard.length === 0 && entry.isOpened !== true && routes.some(({ isOfLabel }) => isOfLabel);
+    if (isOpen && owner?.hasOwnGuard === true && !owner.wantsHost)
+      service.fields.refuse(
+        "labels",
+        `the guard of ${owner.service.name} does not cover the host of ${service.name}. Give ${service.name} one too, or pass --public ${service.name}`,
+      );
+  }
 }
 
 /** The entries after this `up`. Those of the services that it leaves alone stay as they are. */
@@ -161,8 +195,10 @@ export function planAccess(context: Context, traefik: TraefikLabels): Access {
   // The labels of a pod are judged by its services that have hosts, if there are any.
   const isHosted = ({ service }: Decision): boolean =>
     all.some((one) => one.hasHost && podOwnerOf(context, one.service) === podOwnerOf(context, service));
-  const rules = all.filter((one) => one.hasHost || !isHosted(one));
+  const rules = all.map((one) => (one.hasHost || !isHosted(one) ? one : { ...one, hidesPorts: false }));
   const routes = all.flatMap((one) => one.routes);
+  reportDroppedRouters(context, traefik, routes);
+  refuseMisplacedGuards(context, all);
   refuseHostNetworks(context, rules);
   const publications = publicationsOf(context, routes, (port) => mayPublish(context, port, rules));
   const record = {

@@ -15,6 +15,10 @@ export interface PortRules {
   /** The container's ports that its hosts or labels name. */
   readonly webPorts: readonly number[];
   readonly hasHost: boolean;
+  /** True if a setting or a label names a host, even if that is not served. */
+  readonly wantsHost: boolean;
+  /** The flags that it needs before it is published, in place of guards that are not translated. */
+  readonly replacements: readonly string[];
   readonly allow: string | undefined;
 }
 
@@ -30,11 +34,17 @@ function rulesFor(context: Context, service: Service, all: readonly PortRules[])
   return all.filter((rules) => members.includes(rules.service));
 }
 
+/** What gives visitors a guarded way to the port. */
+function flagsForHost({ service, wantsHost, replacements }: PortRules, port: Port): string {
+  return [...(wantsHost ? [] : [`--host ${service.name}:${port.target}=HOST`]), ...replacements].join(" ");
+}
+
 /** False for a port at which visitors would reach a guarded app. Without a host that is the only way to it, so the owner has to choose. */
 export function mayPublish(context: Context, port: Port, all: readonly PortRules[]): boolean {
   const { service, fields, target, protocol } = port;
   const guarded = rulesFor(context, service, all).filter(({ hidesPorts }) => hidesPorts);
-  if (guarded.length === 0) return true;
+  const main = guarded.find(({ wantsHost }) => wantsHost) ?? guarded[0];
+  if (main === undefined) return true;
   const known = guarded.flatMap(({ webPorts }) => webPorts);
   const mayBeWeb = known.length === 0 ? !speaksOtherProtocol(target) : known.includes(target);
   if (!isUsualWebPort(target) && !(protocol === "TCP" && mayBeWeb)) {
@@ -45,7 +55,7 @@ export function mayPublish(context: Context, port: Port, all: readonly PortRules
   if (guarded.some(({ hasHost }) => hasHost))
     fields.warn("", `is not published, as it ${problem}. To publish it anyway, ${toOpen(service)}`);
   // `--public` would also open a host that the service gets later.
-  else fields.refuse("", `${problem}. Pass --host ${service.name}=HOST, or to publish it anyway, ${toOpen(service)}`);
+  else fields.refuse("", `${problem}. Pass ${flagsForHost(main, port)}, or to publish it anyway, ${toOpen(service)}`);
   return false;
 }
 

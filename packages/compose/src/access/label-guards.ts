@@ -53,9 +53,10 @@ function wayOf(context: LabelContext, router: Router): Way {
   if (!/^default(@|$)/.test(tlsOptions))
     foreign.push({ kind: "login", what: `the TLS options ${tlsOptions}, which may ask for a client's certificate` });
   const diverts = router.owner === undefined || harmless.some((type) => /^(redirectregex|replacepath)/.test(type));
-  // Apps such as Nextcloud redirect these paths for their clients' sake.
-  const blocks = diverts && router.wholeHosts.length === 0 && !router.values.get("rule")?.includes("/.well-known");
+  const blocks = diverts && router.wholeHosts.length === 0 && !router.isOfRoot;
   if (blocks) foreign.push({ kind: "login", what: `the router ${router.name}, which keeps some requests from it` });
+  else if (!router.isOfRoot)
+    foreign.push(...translated.flatMap((one) => ("harmless" in one ? (one.confinement ?? []) : [])));
   return { router, steps: [...steps.values()], foreign, harmless };
 }
 

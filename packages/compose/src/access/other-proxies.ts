@@ -1,5 +1,6 @@
 /** Finds the guards that are not in Traefik's HTTP routers. None of them is translated. */
 import type { Project, Service } from "../project.ts";
+import { caddyConfines, redirectsSomePaths } from "./path-guards.ts";
 import type { ForeignGuard } from "./steps.ts";
 import { labelsIn } from "./traefik-labels.ts";
 
@@ -24,8 +25,9 @@ function caddyGuard(label: string, value: string): ForeignGuard | readonly [] {
   // A path in the site's address, or a matcher of the proxy, has kept visitors from the other paths.
   const isPartial = directive === undefined ? /[^:/]\/[^/\s,]/.test(value) : /^(\/(?!\*\s)|@)/.test(value);
   if (directive === undefined) return isPartial ? guardIn(label) : [];
-  if (directive === "redir" && !value.startsWith("@")) return [];
-  const isGuard = label.includes("client_auth") || (directive === "reverse_proxy" && isPartial);
+  if (/^(redir|rewrite|respond)$/.test(directive) && !caddyConfines(directive, value)) return [];
+  const isConfined = isPartial || /\.(\d+_)?rewrite(_\d+)?$/.test(label);
+  const isGuard = label.includes("client_auth") || (directive === "reverse_proxy" && isConfined);
   return isGuard || !harmlessOfCaddy.test(directive) ? guardIn(label, `${label} ${value}`) : [];
 }
 
@@ -49,6 +51,7 @@ function nginxProxyGuards(project: Project, { fields }: Service): readonly Forei
   const guards: ForeignGuard[] = [];
   if (variables.get("NETWORK_ACCESS") === "internal") guards.push({ what: "NETWORK_ACCESS=internal", kind: "allow" });
   if ((variables.get("VIRTUAL_PATH") ?? "/") !== "/") guards.push({ what: "VIRTUAL_PATH", kind: "login" });
+  if ((variables.get("VIRTUAL_DEST") || "/") !== "/") guards.push({ what: "VIRTUAL_DEST", kind: "login" });
   if (proxy !== undefined) guards.push({ what: `the htpasswd files of ${proxy.name}`, kind: "login" });
   return guards;
 }
@@ -67,11 +70,17 @@ export function entryPointMiddlewares({ services }: Project): readonly string[] 
 const isTcpRuleByAddress = (label: string, value: string): boolean =>
   /^traefik\.tcp\.routers\..+\.rule$/i.test(label) && /clientip/i.test(value);
 
+function confinesUnderTraefik1(label: string, value: string): boolean {
+  const [, key] = /^traefik\.(?:[^.]+\.)?frontend\.(rule|redirect\.regex)$/i.exec(label) ?? [];
+  if (key?.toLowerCase() === "rule") return /(^|;)\s*(path|addprefix|replacepath)\w*:(?!\s*\/\s*(;|$))/i.test(value);
+  return key !== undefined && redirectsSomePaths(value, "");
+}
+
 export function otherGuardsOf(project: Project, service: Service): readonly ForeignGuard[] {
   const labels = labelsIn(project, service);
   const isGuard = ([label, value]: readonly [string, string]): boolean => {
     if (/^(caddy|traefik\.http\.)/i.test(label) || /^(false|no|off|none|bypass|)$/i.test(value)) return false;
-    if (isTcpRuleByAddress(label, value)) return true;
+    if (isTcpRuleByAddress(label, value) || confinesUnderTraefik1(label, value)) return true;
     // The owner chooses the name of a router.
     const words = label.replace(/^(traefik\.(tcp|udp)\.\w+)\.[^.]+/i, "$1");
     return ofAnyProxy.test(words) || (proxies.test(words) && (ofAddresses.test(words) || ofLogins.test(words)));

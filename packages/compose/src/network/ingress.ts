@@ -61,7 +61,7 @@ export function routesOf({ services, settings, report }: Context, { routers }: T
   for (const service of services.values()) {
     const hosts = settings.get(`services.${service.name}.host`)?.toLowerCase();
     const labelled = new Set(
-      routers.flatMap((one) => (one.owner === service && one.speaksHttp ? (one.port ?? []) : [])),
+      routers.flatMap((one) => ([one.served, one.owner].includes(service) && one.speaksHttp ? (one.port ?? []) : [])),
     );
     // Earlier releases did not read the labels, and their choice stays.
     const [ofLabel] = labelled.size === 1 && defaultHttpPort(service) === undefined ? labelled : [];
@@ -136,9 +136,12 @@ export function ingressesOf(
   access: AccessRecord,
 ): readonly KubernetesObject[] {
   const byService = Map.groupBy(routes, ({ service }) => service);
+  // The owner has been told why such a service has no host.
+  const isClosed = ({ name }: Service): boolean =>
+    access.services[serviceLabelValue(name)]?.guard.some(({ type }) => type === "closed") === true;
   for (const service of context.services.values())
     for (const key of ["tls-secret", "check"])
-      if (!byService.has(service) && context.settings.has(`services.${service.name}.${key}`))
+      if (!byService.has(service) && !isClosed(service) && context.settings.has(`services.${service.name}.${key}`))
         service.fields.warn(`x-revoada.${key}`, "has no effect without a host");
   return [...byService].flatMap(([service, own]) => objectsOf(context, service, own, access));
 }

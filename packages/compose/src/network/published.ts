@@ -4,7 +4,7 @@ import type { Service as KubernetesService } from "@revoada/workload/objects";
 import { compact } from "../compact.ts";
 import type { Context } from "../context.ts";
 import { publishedName } from "../names.ts";
-import { labelsOf, metadataOf, replicasOf, startsFirst } from "../project.ts";
+import { labelsOf, metadataOf, podOwnerOf, replicasOf, startsFirst } from "../project.ts";
 import type { Route } from "./ingress.ts";
 import { type Port, portName, portsOf, whyPrivate } from "./ports.ts";
 
@@ -17,7 +17,9 @@ const maxPorts = 1000;
 
 function isPublished(context: Context, port: Port, routes: readonly Route[]): boolean {
   const { service, fields, first, target, protocol } = port;
-  const own = routes.filter((route) => route.service === service);
+  const own = routes.filter(
+    (route) => (route.isOfLabel ? podOwnerOf(context, route.service) : route.service) === service,
+  );
   const isRouted = protocol === "TCP" && own.some((route) => route.port === target);
   const reason = whyPrivate(context, port);
   if (reason !== undefined) {
