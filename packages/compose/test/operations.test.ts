@@ -5,9 +5,9 @@ import {
   takeDown,
   undeleteVolumes,
 } from "@revoada/compose/deploy";
-import type { Pod } from "@revoada/workload/objects";
+import { ifGone, type Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
-import { projectLabel } from "../src/names.ts";
+import { projectLabel, serviceLabel } from "../src/names.ts";
 import { HistoryCluster } from "./history-cluster.ts";
 
 const services = { web: { image: "app:1" } };
@@ -29,19 +29,27 @@ test("down --volumes, undelete and discard name an up that runs, and ask nothing
   expect(outcomes).toMatchObject([busy, busy, busy]);
 });
 
-test("the deletion of all data does not wait for a claim that a pod on a lost node keeps", async () => {
+// The controller writes the second once a pod that cannot leave its machine has been deleted.
+test.for([
+  { reason: "NodeLost", message: `node attic does not answer. ${ifGone("attic")}` },
+  { reason: "WaitingForSessionEnd", message: `waiting for node attic. ${ifGone("attic")}` },
+])("down waits neither for a pod on a lost node nor for its claim: $reason", async (loss) => {
   const cluster = new HistoryCluster();
   await cluster.up(services);
   const pod: Pod = {
     apiVersion: "v1",
     kind: "Pod",
-    metadata: { name: "web-1", labels: { [projectLabel]: "shop" } },
+    metadata: {
+      name: "web-1",
+      labels: { [projectLabel]: "shop", [serviceLabel]: "web" },
+      ownerReferences: [{ apiVersion: "apps/v1", kind: "ReplicaSet", name: "web", uid: "gone", controller: true }],
+    },
     spec: {
       nodeName: "attic",
       containers: [],
       volumes: [{ name: "data", persistentVolumeClaim: { claimName: "data" } }],
     },
-    status: { conditions: [{ type: "Ready", status: "False", reason: "NodeLost" }] },
+    status: { conditions: [{ type: "Ready", status: "False", ...loss }] },
   };
   cluster.objects.set("/api/v1/namespaces/shop/pods/web-1", pod);
   const deleted: string[] = [];
@@ -57,5 +65,6 @@ test("the deletion of all data does not wait for a claim that a pod on a lost no
   };
   await takeDown({ ...cluster.target, client }, { confirmDeletion: async () => undefined });
   expect(deleted).toContain("/api/v1/namespaces/shop/persistentvolumeclaims/data");
+  expect(cluster.said).toContain(`web stops once node attic is back: node attic does not answer. ${ifGone("attic")}`);
   expect(cluster.said).toContain("the claim data is deleted once node attic is back or removed");
 });

@@ -2,7 +2,7 @@ import { controllerOf, type KubernetesObject, type Pod } from "@revoada/workload
 import { stateIfLost } from "@revoada/workload/unstable/programs";
 import { recordName } from "../names.ts";
 import type { ComposeProject } from "../types.ts";
-import { warn } from "./caller.ts";
+import { warn, warningOnce } from "./caller.ts";
 import { fleetingLosses } from "./data/image-volumes.ts";
 import { listSweepers } from "./deleted/deletions.ts";
 import { isHelper, removeOldHelpers } from "./helper-pods.ts";
@@ -84,7 +84,7 @@ export async function takeDown(
   target: ProjectTarget,
   { local, confirmDeletion, graceSeconds, skipsSnapshot = false }: DownOptions = {},
 ): Promise<boolean> {
-  const guarded = await withHistory(apiOf(target));
+  const guarded = await withHistory(apiOf({ ...target, caller: warningOnce(target.caller) }));
   const { api } = guarded;
   if (local !== undefined && confirmDeletion !== undefined) await checkDirectory(target, local, { deletesData: true });
   const claims = await api.listOwn("PersistentVolumeClaim");

@@ -1,4 +1,5 @@
 import { imageWaitReason } from "../contract/image-requests.ts";
+import { splitRemedy } from "../contract/remedies.ts";
 import { dependencyWaitReason } from "../conventions.ts";
 import {
   conditionOf,
@@ -41,8 +42,11 @@ export function stateIfLost(pod: Pod): State | undefined {
   const { reason, message } = conditionOf(pod.status?.conditions, "Ready") ?? {};
   const silent = `node ${pod.spec.nodeName} does not answer`;
   if (reason === "NodeLost") return { phase: "blocked", text: message ?? silent, pod };
-  if (reason === "WaitingForSessionEnd") return { phase: "starting", text: message ?? silent, pod };
-  return undefined;
+  if (reason !== "WaitingForSessionEnd") return undefined;
+  // Only a wait without an end has a remedy, such as that for a deleted pod which was allowed to outlast its node's session.
+  const { remedy } = splitRemedy(message ?? "");
+  if (remedy !== undefined) return { phase: "blocked", text: `${silent}. ${remedy}`, pod };
+  return { phase: "starting", text: message ?? silent, pod };
 }
 
 /** What a pod is doing, in a user's words. */
