@@ -134,3 +134,22 @@ test("a restored CronJob loses its later Jobs that still run, and does not repea
   const present = [cronJob, run("report-1", [{ type: "Complete", status: "True" }]), run("report-2", [])];
   expect(restore([cronJob], present)).toMatchObject({ deleted: ["report-2"], stopped: [] });
 });
+
+test("a restore names the deleted volumes whose week it ends, and not their Jobs", () => {
+  const sweeper = (name: string, id: string, listed: string, suspend = true) => {
+    const labels = { "compose.revoada.dev/helper": "deletion", "compose.revoada.dev/deletion": id };
+    const annotations = { "compose.revoada.dev/deleted-volumes": listed };
+    return object("batch/Job", `shop/${name}`, { spec: { suspend, template } }, { labels, annotations });
+  };
+  const saved = [record, sweeper("saved", "0a", '[{"volume":"old"}]')];
+  const plan = restore(saved, [
+    ...saved,
+    sweeper("one-claim", "1b", '[{"volume":"db"},{"volume":"cache"}]'),
+    sweeper("other-claim", "1b", '[{"volume":"uploads"}]'),
+    sweeper("damaged", "2c", "["),
+    sweeper("expired", "3d", '[{"volume":"logs"}]', false),
+  ]);
+  expect(plan.deleted).toEqual(["one-claim", "other-claim", "damaged", "expired"]);
+  const lost = "deleted after the backup, and can no longer be had back with undelete after this restore";
+  expect(plan.notes).toBe(`${lost}: db, cache, uploads (deletion 1b)\n${lost}: unknown volumes (deletion 2c)`);
+});

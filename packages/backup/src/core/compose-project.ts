@@ -1,13 +1,15 @@
 /** What a restore knows of the objects that `revoada compose` writes. */
 import { isRecord } from "@revoada/fabric/util";
 import { localClass, storageClassRef } from "@revoada/workload/conventions";
-import type { ConfigMap, KubernetesObject, PersistentVolumeClaim } from "@revoada/workload/objects";
+import type { ConfigMap, Job, KubernetesObject, PersistentVolumeClaim } from "@revoada/workload/objects";
 import { kindOf, ofKind } from "./kinds.ts";
 
 export const projectRecordName = "revoada-compose";
 const projectLabel = "compose.revoada.dev/project";
 /** Those of `compose run`, and of the pods that pull images and copy files. */
 const helperLabels = ["compose.revoada.dev/run", "compose.revoada.dev/helper"];
+const deletionLabel = "compose.revoada.dev/deletion";
+const deletedVolumesAnnotation = "compose.revoada.dev/deleted-volumes";
 
 /** True for the ConfigMap that has a project's settings and the places of its data. */
 export function isProjectRecord(object: KubernetesObject): boolean {
@@ -19,6 +21,31 @@ export function isMadeByCompose(object: KubernetesObject): boolean {
   const { labels = {}, namespace } = object.metadata;
   const isOwn = labels[projectLabel] === namespace || helperLabels.some((label) => label in labels);
   return isOwn && kindOf(object) !== "PersistentVolumeClaim";
+}
+
+/** True for a Job that removes the files of a `down --volumes` after a week. */
+export function isDeletionJob(object: KubernetesObject): boolean {
+  return kindOf(object) === "batch/Job" && object.metadata.labels?.[deletionLabel] !== undefined;
+}
+
+function volumesOf({ metadata }: KubernetesObject): readonly string[] {
+  try {
+    const listed: unknown = JSON.parse(metadata.annotations?.[deletedVolumesAnnotation] ?? "");
+    return [listed].flat().flatMap((one) => (isRecord(one) && typeof one["volume"] === "string" ? one["volume"] : []));
+  } catch {
+    return [];
+  }
+}
+
+/** The deletions among the objects that `undelete` can still undo, each with its volumes. */
+export function undoableDeletions(objects: readonly KubernetesObject[]): readonly string[] {
+  const waiting = objects.filter(
+    (one) => isDeletionJob(one) && (one as Job).spec.suspend === true && one.metadata.deletionTimestamp === undefined,
+  );
+  return Array.from(
+    Map.groupBy(waiting, ({ metadata }) => metadata.labels?.[deletionLabel]),
+    ([id, jobs]) => `${jobs.flatMap(volumesOf).join(", ") || "unknown volumes"} (deletion ${id})`,
+  );
 }
 
 /** Undefined for a damaged key, which the next `up` reports. */

@@ -9,7 +9,7 @@ import {
   type StatefulSet,
 } from "@revoada/workload/objects";
 import { claimRefsOf } from "@revoada/workload/pods";
-import { isMadeByCompose } from "./compose-project.ts";
+import { isDeletionJob, isMadeByCompose, undoableDeletions } from "./compose-project.ts";
 import { kindOf, someOf } from "./kinds.ts";
 import { podSpecOf, programKinds } from "./omitted.ts";
 
@@ -120,12 +120,17 @@ export function laterPrograms({ later, unreadable = [], restored, claims, isProj
   const isScaledByOwner = (one: KubernetesObject): boolean =>
     controllerOf(one)?.kind === "Deployment" && users.some(({ metadata }) => metadata.uid === controllerOf(one)?.uid);
   const stops = users.flatMap((one) => stop(one, isScaledByOwner(one)));
-  const services = ofProject.filter((one) => ["apps/Deployment", "batch/Job"].includes(kindOf(one))).map(labelOf);
+  const services = ofProject
+    .filter((one) => ["apps/Deployment", "batch/Job"].includes(kindOf(one)) && !isDeletionJob(one))
+    .map(labelOf);
   return {
     removed: [...removed],
     stopped: stops.flatMap(({ stopped }) => stopped),
     notes: [
       ...(services.length === 0 ? [] : [`added to the project after the backup, and removed: ${someOf(services)}`]),
+      ...undoableDeletions(ofProject).map(
+        (what) => `deleted after the backup, and can no longer be had back with undelete after this restore: ${what}`,
+      ),
       ...stops.flatMap(({ notes }) => notes),
     ],
   };
