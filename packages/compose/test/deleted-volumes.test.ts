@@ -1,8 +1,14 @@
-import type { ConfigMap } from "@revoada/workload/objects";
+import type { ApiCall, ClusterClient } from "@revoada/compose/deploy";
+import type { ConfigMap, Job } from "@revoada/workload/objects";
+import { backupNotice } from "@revoada/workload/unstable/volumes";
 import { expect, test } from "vitest";
 import { chooseVolumes, forgetVolumes, recallVolumes, volumesInTheWay } from "../src/deploy/deleted/choice.ts";
+import type { DeletionPart } from "../src/deploy/deleted/deletions.ts";
+import { lossesOf } from "../src/deploy/deleted/remove.ts";
 import { backupAt } from "../src/deploy/losses.ts";
+import { apiOf } from "../src/deploy/project-api.ts";
 import { parseRecord, type ProjectRecord, recordData } from "../src/record.ts";
+import { callerWith } from "./callers.ts";
 import { type Run, World } from "./data-world.ts";
 
 async function running(run: Run): Promise<World> {
@@ -97,5 +103,24 @@ test("the question names no backup for what backups leave out", () => {
     "none",
     { startedMs: 1, without: ["tmp"] },
     { startedMs: 1, without: [] },
+  ]);
+});
+
+test("a backup from before the last deletion of a volume has none of its present files", async () => {
+  const savedMs = Date.parse("2026-01-02T00:00:00Z");
+  const call = async (_: string, { onWarning }: ApiCall): Promise<unknown> => onWarning?.(backupNotice({ savedMs }));
+  const api = apiOf({ client: { call } as ClusterClient, name: "shop", caller: callerWith() });
+  const volumeOf = (volume: string) => ({ volume, place: `claim data/volumes/${volume}`, sites: [] });
+  const deletion = (day: string, ...names: readonly string[]): DeletionPart => ({
+    id: day,
+    job: { metadata: { name: day, creationTimestamp: `${day}T00:00:00Z` } } as Job,
+    volumes: names.map(volumeOf),
+    expiresMs: 0,
+  });
+  const earlier = [deletion("2026-01-01", "db", "cache"), deletion("2026-01-03", "db")];
+  expect(await lossesOf(api, ["db", "cache", "db-2"].map(volumeOf), "the present files of", earlier)).toMatchObject([
+    { what: "the present files of db", backup: "none" },
+    { backup: { startedMs: savedMs } },
+    { backup: { startedMs: savedMs } },
   ]);
 });

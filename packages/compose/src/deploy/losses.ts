@@ -28,11 +28,11 @@ export async function askForBackup(api: ProjectApi, claim: string): Promise<Back
   return warnings.map(readBackupNotice).find((backup) => backup !== undefined);
 }
 
-/** What the backups of a claim have of one of its directories, or of all of it. */
-export function backupAt(notice: BackupNotice | undefined, subPath?: string): DataLoss["backup"] {
+/** What the backups of a claim have of one of its directories, or of all of it. One from before `emptiedMs` has none of the present files. */
+export function backupAt(notice: BackupNotice | undefined, subPath?: string, emptiedMs = 0): DataLoss["backup"] {
   if (notice === undefined) return "unknown";
   const { savedMs: startedMs, without = [] } = notice;
-  if (startedMs === undefined) return "none";
+  if (startedMs === undefined || startedMs < emptiedMs) return "none";
   if (subPath === undefined) return { startedMs, without };
   if (without.some((path) => isWithin(subPath, path))) return "none";
   return {

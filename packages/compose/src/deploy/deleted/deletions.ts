@@ -166,6 +166,12 @@ export function deletionsOf(parts: readonly DeletionPart[]): readonly Deletion[]
   );
 }
 
+/** When the last of these deletions took the files of a place away, or 0. A Job's time is cut to whole seconds, so this rounds up. */
+export function emptiedMsOf(place: string, parts: readonly DeletionPart[]): number {
+  const own = parts.filter(({ volumes }) => volumes.some((one) => isWithin(place, one.place)));
+  return Math.max(0, ...own.map(({ job }) => Date.parse(job.metadata.creationTimestamp ?? "") + 1000));
+}
+
 /** For messages. */
 export function listText(parts: readonly DeletionPart[]): string {
   const textOf = ({ id, volumes, expiresMs }: Deletion): string =>

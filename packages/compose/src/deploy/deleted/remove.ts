@@ -17,7 +17,7 @@ import { dependsOn, membersOf, readRunning, type Running } from "../workloads.ts
 import { changeVolumes, parseWhole } from "./change-record.ts";
 import { chooseVolumes, claimPathOf, type DeletedVolume, forgetVolumes, type KeptVolume } from "./choice.ts";
 import { ClaimFiles } from "./claim-files.ts";
-import { type Deletion, deletionsOf } from "./deletions.ts";
+import { type Deletion, type DeletionPart, deletionsOf, emptiedMsOf } from "./deletions.ts";
 import { requireUnused } from "./volume-users.ts";
 
 /** What to remove of a project. */
@@ -52,16 +52,20 @@ export function isPodOf(running: readonly Running[], { metadata }: Pod): boolean
   return running.some(({ pods, oldPods }) => [...pods, ...oldPods].some((pod) => pod.metadata.name === metadata.name));
 }
 
+/** `earlier`: deletions that have emptied some of the volumes. */
 export async function lossesOf(
   api: ProjectApi,
   volumes: readonly DeletedVolume[],
   label: string,
+  earlier: readonly DeletionPart[] = [],
 ): Promise<readonly DataLoss[]> {
   const losses: DataLoss[] = [];
   for (const [claim, own] of Map.groupBy(volumes, ({ place }) => claimPathOf(place).claim)) {
     const notice = await askForBackup(api, claim);
-    for (const { volume, place } of own)
-      losses.push({ what: `${label} ${volume}`, backup: backupAt(notice, claimPathOf(place).subPath) });
+    for (const { volume, place } of own) {
+      const backup = backupAt(notice, claimPathOf(place).subPath, emptiedMsOf(place, earlier));
+      losses.push({ what: `${label} ${volume}`, backup });
+    }
   }
   return losses;
 }

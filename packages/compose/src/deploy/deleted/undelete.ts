@@ -65,7 +65,7 @@ export async function undeleteVolumes(
   const inTheWay = [...present, ...returning.filter(({ place }) => !present.some((one) => one.place === place))];
   const users = withDependants(all, (one) => usesAny(one, inTheWay));
   await requireUnused(api, inTheWay, (pod) => isPodOf(users, pod));
-  const ofVolumes = await lossesOf(api, await files.withFiles(inTheWay), "the present files of");
+  const ofVolumes = await lossesOf(api, await files.withFiles(inTheWay), "the present files of", await listParts(api));
   const losses = [...ofVolumes, ...(await fleetingLosses(api, users))];
   if (losses.length > 0) await confirm(losses);
 
