@@ -41,6 +41,16 @@ describe("apply", () => {
     ["a count in quotes", deployment({ spec: 'replicas: "2"' }), "spec.replicas"],
     ["a number as an argument", deployment({ command: "[sleep, 600]" }), "command"],
     ["a face's annotation", deployment({ metadata: ", annotations: {revoada.dev/worker: nomad}" }), "is reserved"],
+    [
+      "a misspelt annotation",
+      "{apiVersion: v1, kind: Pod, metadata: {name: x, annotations: {revoada.dev/backup-exlude: d}}, spec: {containers: [{name: a, image: a}]}}",
+      "did you mean revoada.dev/backup-exclude?",
+    ],
+    [
+      "a misspelt annotation in a template",
+      deployment({ metadata: ', annotations: {revoada.dev/singelton: "true"}' }),
+      "did you mean revoada.dev/singleton?",
+    ],
     ["a schedule without a unit", cronJob("@every 1h30"), "invalid duration"],
     ["a Service without ports", "{apiVersion: v1, kind: Service, metadata: {name: s}}", "spec.ports: Required value"],
     [

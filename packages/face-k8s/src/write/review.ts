@@ -9,6 +9,7 @@ import { isEmptyEnum } from "../validate/checks.ts";
 import { isStandbyClass, maxLossWarnings } from "../validate/max-loss.ts";
 import { objectErrors, warningsOf } from "../validate/rules.ts";
 import { completed, schemaErrors, shapeObject } from "./kind-schemas.ts";
+import { misspeltAnnotations } from "./misspelt-annotations.ts";
 
 /** The outcome of a review. */
 export interface Review {
@@ -32,6 +33,8 @@ function check(kind: Kind, given: KubeObject, namespace: KubeObject | undefined)
   const { object, unknown } = shapeObject(kind, { ...given, apiVersion: apiVersionOf(kind) });
   if (unknown.length > 0)
     return { error: unknown.map((path) => `unknown field ${JSON.stringify(path)}`).join(", "), warnings: [] };
+  const misspelt = misspeltAnnotations(object);
+  if (misspelt.length > 0) return { error: misspelt.join(" "), warnings: [] };
   // An object with a uid was exported from a cluster, and may be the pod of a face.
   const isNew = object.metadata.uid === undefined;
   const next = completed(kind, copy({ ...object, metadata: { uid: sampleUid, ...object.metadata } }));
