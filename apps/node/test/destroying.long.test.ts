@@ -56,11 +56,50 @@ test("delete asks for whatever takes data along, before it deletes anything, and
   await expectRefusal(node, "delete -f some.yaml", /shop\/db: NO BACKUP/);
   await expectRefusal(node, "delete -n shop configmap/absent pvc/db", /shop\/db: NO BACKUP/);
   await expectRefusal(node, "delete pv kept", /the volume kept of shop\/kept/);
-  await expectRefusal(node, "delete namespace shop", /namespace of the claim shop\/db.*NO BACKUP/);
+  await expectRefusal(
+    node,
+    "delete namespace shop",
+    /the data of shop\/db: NO BACKUP\n.*shop\/kept, whose data stays[^]*all apps.* in the namespace shop/,
+  );
   await expectRefusal(node, "delete configmap owner -n shop", /:\n {2}the data of shop\/owned/);
   expect(await run("delete -n shop configmap/note pvc/kept pvc/unbound")).toMatchObject({ code: 0, err: "" });
   expect(await run("delete pvc db -n shop --yes")).toMatchObject({ code: 0 });
   expect(await run("get pvc db -n shop")).toMatchObject({ code: 4 });
+});
+
+test("a namespace goes with its content, unless it is damaged or protected", async () => {
+  const node = await desk();
+  const { run } = node;
+  const namespace = (name: string, rest: object = {}) => ({
+    apiVersion: "v1",
+    kind: "Namespace",
+    metadata: { name, ...rest },
+  });
+  const codeOf = async (line: string): Promise<number> => (await run(line)).code;
+  const pod = {
+    ...map("web"),
+    kind: "Pod",
+    spec: { containers: [{ name: "web", command: ["sleep", "60"] }], nodeSelector: { on: "none" } },
+  };
+  write(node, "shop.yaml", [namespace("shop", { finalizers: ["example.org/hold"] }), map("note")]);
+  write(node, "more.yaml", [namespace("default"), pod, volume("db"), claim("db")]);
+  expect(await run("apply -f shop.yaml -f more.yaml")).toMatchObject({ code: 0 });
+  expect(await run("delete namespace shop default --yes")).toMatchObject({ code: 2, out: "" });
+  expect(await codeOf("delete namespace shop --if-revision 1 --yes")).toBe(6);
+
+  write(node, "damaged.yaml", [namespace("shop", { finalizers: 7 })]);
+  expect(await run("apply -f damaged.yaml --allow-invalid")).toMatchObject({ code: 0 });
+  expect(await run("delete namespace shop")).toMatchObject({ code: 0, err: "" });
+  expect(await codeOf("get namespace shop")).toBe(4);
+  expect(await codeOf("get pvc db -n shop")).toBe(0);
+
+  await run("apply -f shop.yaml");
+  expect(await run("delete -f shop.yaml --yes")).toMatchObject({
+    code: 0,
+    out: expect.stringMatching(/note deleted.*\nNamespace shop deleted/),
+  });
+  for (const what of ["namespace shop", "pvc db -n shop", "pod web -n shop"])
+    expect(await codeOf(`get ${what}`), what).toBe(4);
 });
 
 test("a snapshot, the last name of a file, a pool and a reset need consent", async () => {

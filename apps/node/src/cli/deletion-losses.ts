@@ -40,7 +40,7 @@ async function losesOwners(
   return false;
 }
 
-/** A claim whose volume is retained loses nothing. */
+/** A claim whose volume is retained loses nothing, and is listed only if it goes with its namespace. */
 export async function lossesOfDeletion(
   read: ResourceReader,
   deleted: readonly ResourceRef[],
@@ -53,15 +53,20 @@ export async function lossesOfDeletion(
     const { claimRef, persistentVolumeReclaimPolicy: policy } = (value as Stored<PersistentVolume>).spec ?? {};
     const { namespace = "default", name = "" } = claimRef ?? {};
     const claim = claims.find((one) => one.ref.name === name && (one.ref.namespace ?? "default") === namespace);
+    const losesNamespace = isAmong(deleted, "Namespace", namespace);
     const losesClaim = async (stored: CatalogObject): Promise<boolean> =>
-      isAmong(deleted, "PersistentVolumeClaim", name, namespace) || losesOwners(read, deleted, stored);
+      losesNamespace ||
+      isAmong(deleted, "PersistentVolumeClaim", name, namespace) ||
+      losesOwners(read, deleted, stored);
     if (isAmong(deleted, "PersistentVolume", ref.name))
       lost.push({ volume: ref.name, what: `the volume ${ref.name} of ${namespace}/${name}` });
     else if (policy === "Delete" && claim !== undefined && (await losesClaim(claim)))
       lost.push({ volume: ref.name, what: `the data of ${namespace}/${name}` });
-    // Unlike with kubectl, the content of a namespace stays. The Kubernetes API takes no new object there.
-    else if (claim !== undefined && isAmong(deleted, "Namespace", namespace))
-      lost.push({ volume: ref.name, what: `the namespace of the claim ${namespace}/${name}, which stays behind` });
+    else if (claim !== undefined && losesNamespace)
+      lost.push({
+        volume: ref.name,
+        what: `the claim ${namespace}/${name}, whose data stays in the volume ${ref.name}`,
+      });
   }
   if (lost.length === 0) return [];
   const backups = await lastBackups();

@@ -9,6 +9,7 @@ import { firstKind } from "../kinds.ts";
 import { askLastBackups } from "../last-backups.ts";
 import { confirmLoss, yesFlag } from "../losses.ts";
 import { manifestFlags, readManifests, withNames } from "../manifests.ts";
+import { awaitDeletion, beginDeletion, deletesContent, isNamespaceRef } from "../namespace-deletion.ts";
 import { renderError } from "../output.ts";
 import { pluginsOf } from "../plugins.ts";
 import { atItsPlace, firstFound, targetsOf } from "../resource-access.ts";
@@ -99,17 +100,46 @@ async function stepsOf(invocation: Invocation, node: NodeClient): Promise<readon
   );
 }
 
+/** For each step that deletes a Namespace with its content, that Namespace. */
+async function namespacesOf(
+  { io: { signal } }: Invocation,
+  { face }: NodeClient,
+  steps: readonly Step[],
+): Promise<ReadonlyMap<Step, ResourceRef>> {
+  const found = new Map<Step, ResourceRef>();
+  for (const step of steps) {
+    const look: Delete = async (ref) => {
+      if (isNamespaceRef(ref) && (await deletesContent(face, ref, signal))) found.set(step, ref);
+      return { ref, revision: 0 as Revision };
+    };
+    await step(look, () => undefined).catch(ignoreNotFound);
+  }
+  return found;
+}
+
 /** Asks once, before the first deletion, if any would take data along. */
-async function confirmSteps(invocation: Invocation, node: NodeClient, steps: readonly Step[]): Promise<void> {
+async function confirmSteps(
+  invocation: Invocation,
+  node: NodeClient,
+  steps: readonly Step[],
+  namespaces: readonly ResourceRef[],
+): Promise<void> {
   const { signal } = invocation.io;
   const read = resourceReader(node.face, { signal });
   const volumes = await listUsedVolumes(read);
   if (volumes.length === 0) return;
-  const refs: ResourceRef[] = [];
-  const find: Delete = (ref) => node.face.get(ref, { signal });
-  for (const step of steps) await step(find, ({ ref }) => refs.push(ref)).catch(ignoreNotFound);
+  const refs = [...namespaces];
+  // Any other Namespace is damaged, and takes nothing along.
+  const find: Delete = async (ref) => {
+    if (isNamespaceRef(ref)) return { ref, revision: 0 as Revision };
+    const found = await node.face.get(ref, { signal });
+    refs.push(found.ref);
+    return found;
+  };
+  for (const step of steps) await step(find, () => undefined).catch(ignoreNotFound);
   const losses = await lossesOfDeletion(read, refs, volumes, () => askLastBackups(invocation, node));
-  await confirmLoss(invocation, { heading: "this loses", losses }, "Delete?");
+  const notes = namespaces.map(({ name }) => `all apps, Secrets and other objects in the namespace ${name} go with it`);
+  if (losses.length > 0) await confirmLoss(invocation, { heading: "this loses", losses, notes }, "Delete?");
 }
 
 async function deleteAll(invocation: Invocation, node: NodeClient): Promise<number> {
@@ -119,13 +149,18 @@ async function deleteAll(invocation: Invocation, node: NodeClient): Promise<numb
     ...fenceOf(invocation),
     signal: invocation.io.signal,
   };
-  const remove: Delete = async (ref) => ({ ref, ...(await node.face.delete(ref, terms)) });
+  const remove: Delete = async (ref) => {
+    if (!isNamespaceRef(ref)) return { ref, ...(await node.face.delete(ref, terms)) };
+    return { ref, revision: await beginDeletion(node.face, ref, terms) };
+  };
   const print = (deleted: Deleted): void =>
     show(invocation, deleted, () => `${formatResourceRef(deleted.ref)} deleted at revision ${deleted.revision}\n`);
   const steps = await stepsOf(invocation, node);
-  await confirmSteps(invocation, node, steps);
+  const namespaces = await namespacesOf(invocation, node, steps);
+  await confirmSteps(invocation, node, steps, [...namespaces.values()]);
   let exitCode: number = exitCodes.ok;
-  for (const step of steps) {
+  // Namespaces come last, or their controller would be faster with what the files name in them.
+  for (const step of [...steps.filter((one) => !namespaces.has(one)), ...namespaces.keys()]) {
     try {
       await step(remove, print);
     } catch (error) {
@@ -135,6 +170,7 @@ async function deleteAll(invocation: Invocation, node: NodeClient): Promise<numb
       exitCode = exitCodes.notFound;
     }
   }
+  for (const ref of namespaces.values()) await awaitDeletion(node.face, ref, terms.signal);
   return exitCode;
 }
 
@@ -142,7 +178,10 @@ async function deleteAll(invocation: Invocation, node: NodeClient): Promise<numb
 export const deleteCommand: CommandSpec = {
   path: ["delete"],
   summary: "delete resources, by name or by the files that they were applied from",
-  details: ["Asks first if a volume, or the data of a claim, would go with them."],
+  details: [
+    "Asks first if a volume, or the data of a claim, would go with them.",
+    "A namespace is deleted with all that is in it.",
+  ],
   arguments: [
     { ...kindArgument, required: false },
     { name: "NAME", required: false, repeatable: true },
