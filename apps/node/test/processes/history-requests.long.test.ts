@@ -91,7 +91,7 @@ describe.skipIf(obstacle !== undefined || lacksPools)("a request to the history 
 
     deploy("first-password");
     expect(await sh("revoada compose up")).toContain("web: running, unchanged");
-    await sh("revoada compose down -vy");
+    await sh("revoada compose down --purge -y");
     await eventually(async () => expect(await sh("k get apphistories -o name")).toBe(""));
   });
 });
