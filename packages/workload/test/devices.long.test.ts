@@ -16,7 +16,7 @@ const resources = { limits: { [stick]: 1 } };
 const containers = [{ name: "main", command: ["run"], resources }];
 
 /** An agent whose source has one device. */
-function setUp(environment: Record<string, string> = { STICK: "a", OWN: "plugin" }) {
+function setUp(variables: Record<string, string> = { STICK: "a", OWN: "plugin" }) {
   const directory = mkdtempSync(join(tmpdir(), "revoada-devices-"));
   const state: { holder?: string | undefined; count: DeviceCount; context?: DeviceContext } = {
     count: { total: 1, healthy: 1 },
@@ -31,7 +31,7 @@ function setUp(environment: Record<string, string> = { STICK: "a", OWN: "plugin"
         resources: () => ({ [stick]: state.count }),
         async allocate({ podUid }) {
           if ((state.holder ??= podUid) !== podUid) throw new Error("no stick is free");
-          return { environment, mounts: [], annotations: {}, cdiDevices: ["x/y=a"] };
+          return { environment: variables, mounts: [], annotations: {}, cdiDevices: ["x/y=a"] };
         },
         pods: () => (state.holder === undefined ? [] : [state.holder]),
         release: async () => void (state.holder = undefined),
