@@ -1,4 +1,4 @@
-import { writeFileSync } from "node:fs";
+import { globSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import {
   accessLabel,
@@ -53,26 +53,42 @@ async function succeed(at: Desk, line: string): Promise<string> {
   return done.out;
 }
 
-test.skipIf(pathOf("restic") === "")("a backup from before a login comes back with it on a new cluster", async () => {
-  const lost = await desk();
-  const password = join(lost.folder, "password");
-  writeFileSync(password, "example", { mode: 0o600 });
-  const configure = `backup configure -r ${join(lost.folder, "backups")} --password-file ${password}`;
-  const backUp = async (objects: readonly object[]) => {
-    writeFileSync(join(lost.folder, "app.yaml"), objects.map((one) => JSON.stringify(one)).join("\n---\n"));
-    await succeed(lost, "apply -f app.yaml");
-    return /\b[\da-f]{10}\b/.exec(await succeed(lost, "backup create"))?.[0];
-  };
-  await succeed(lost, configure);
-  const earlier = await backUp(open);
-  await backUp(guarded);
+test.skipIf(pathOf("restic") === "")(
+  "a backup from before a login comes back with it on a new cluster, or closed",
+  async () => {
+    const lost = await desk();
+    const password = join(lost.folder, "password");
+    writeFileSync(password, "example", { mode: 0o600 });
+    const configure = `backup configure -r ${join(lost.folder, "backups")} --password-file ${password}`;
+    const backUp = async (objects: readonly object[]) => {
+      writeFileSync(join(lost.folder, "app.yaml"), objects.map((one) => JSON.stringify(one)).join("\n---\n"));
+      await succeed(lost, "apply -f app.yaml");
+      return /\b[\da-f]{10}\b/.exec(await succeed(lost, "backup create"))?.[0];
+    };
+    await succeed(lost, configure);
+    const earlier = await backUp(open);
+    const packs = () => globSync(join(lost.folder, "backups/data/*/*"));
+    const earlierPacks = packs();
+    await backUp(guarded);
 
-  for (const flags of ["--namespace shop", "--replace --yes"]) {
-    const fresh = await desk();
-    await succeed(fresh, configure);
-    await succeed(fresh, `backup restore ${earlier} ${flags}`);
-    expect(guardOf(JSON.parse(await succeed(fresh, "get service web -n shop -o json"))), flags).toEqual(guard);
-    expect(await succeed(fresh, `get secret ${secret} -n shop -o json`)).toContain(users);
-    expect(await succeed(fresh, "get configmap revoada-access -n shop -o json")).toContain(secret);
-  }
-});
+    for (const flags of ["--namespace shop", "--replace --yes"]) {
+      const fresh = await desk();
+      await succeed(fresh, configure);
+      await succeed(fresh, `backup restore ${earlier} ${flags}`);
+      expect(guardOf(JSON.parse(await succeed(fresh, "get service web -n shop -o json"))), flags).toEqual(guard);
+      expect(await succeed(fresh, `get secret ${secret} -n shop -o json`)).toContain(users);
+      expect(await succeed(fresh, "get configmap revoada-access -n shop -o json")).toContain(secret);
+    }
+
+    for (const pack of packs()) if (!earlierPacks.includes(pack)) rmSync(pack);
+    for (const flags of ["--namespace shop", "--replace --yes"]) {
+      const fresh = await desk();
+      await succeed(fresh, configure);
+      const { code, out, err } = await fresh.run(`backup restore ${earlier} ${flags}`);
+      expect(code, err).toBe(0);
+      expect(out + err).toContain("come back closed");
+      const service = JSON.parse(await succeed(fresh, "get service web -n shop -o json"));
+      expect(guardOf(service), flags).toMatchObject([{ type: "closed" }]);
+    }
+  },
+);

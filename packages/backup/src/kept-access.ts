@@ -10,6 +10,13 @@ import { entryOf, objectIn, readEntries } from "./stored-entries.ts";
 
 type Objects = readonly KubernetesObject[];
 
+/** Who could visit at the time of a later backup. */
+export interface LaterAccess {
+  readonly objects: Objects;
+  /** That backup cannot be read. */
+  readonly isUncertain?: boolean;
+}
+
 /** The kinds of a snapshot that {@link keptAccess} needs. */
 export const accessKinds: readonly string[] = [
   "Namespace",
@@ -41,7 +48,7 @@ async function read(catalog: Catalog, kind: string, namespace?: string): Promise
 export async function keptAccess(
   catalog: Catalog,
   saved: Objects,
-  latest: Objects,
+  { objects: latest, isUncertain = false }: LaterAccess,
   newUid: () => string,
 ): Promise<{
   readonly entries: readonly RestoredEntry[];
@@ -55,7 +62,9 @@ export async function keptAccess(
   // What the cluster has comes last, and so has the last word.
   present.unshift(...taken.filter((one) => !present.some((other) => idOf(other) === idOf(one))));
   const namespaces = new Set([...saved, ...present].flatMap(({ metadata }) => metadata.namespace ?? []));
-  const plans = new Map(Array.from(namespaces, (name) => [name, presentAccess(name, { saved, present, newUid })]));
+  const plans = new Map(
+    Array.from(namespaces, (name) => [name, presentAccess(name, { saved, present, isUncertain, newUid })]),
+  );
   const kept: KubernetesObject[] = [];
   for (const [name, { record }] of plans) {
     if (record === undefined) continue;

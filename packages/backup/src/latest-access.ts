@@ -7,15 +7,14 @@ import { resourcesPart } from "./core/manifest.ts";
 import { idOf } from "./core/namespace-plan.ts";
 import { withPresentAccess } from "./core/present-access.ts";
 import type { Job } from "./job.ts";
-import { accessKinds, concernsAccess, isGuardPart, partKinds } from "./kept-access.ts";
+import { accessKinds, concernsAccess, isGuardPart, type LaterAccess, partKinds } from "./kept-access.ts";
 import { type OpenedBackup, openBackup } from "./opened-backup.ts";
 import { scanSnapshot } from "./snapshot-scan.ts";
 import { objectIn } from "./stored-entries.ts";
 
 type Objects = readonly KubernetesObject[];
 
-export interface LatestAccess {
-  readonly objects: Objects;
+export interface LatestAccess extends LaterAccess {
   readonly notes: readonly string[];
 }
 
@@ -45,15 +44,20 @@ export async function latestAccess(job: Job, { summary, newestId }: OpenedBackup
   } catch (error) {
     job.signal.throwIfAborted();
     if (!isFabricError(error)) throw error;
-    const note = `warning: apps lack the logins and allow lists that were set after this backup, because ${newestId} cannot be read: ${error.message}`;
-    return { objects: [], notes: [note] };
+    const note = `hosts of Compose projects without a guard come back closed, because the later backup ${newestId} may have guards and cannot be read: ${error.message}. Open each with revoada compose up and --login, --allow or --public`;
+    return { objects: [], isUncertain: true, notes: [note] };
   }
 }
 
 /** The saved objects of a namespace, as if they had been saved with the latest guards. */
-export function withLatestAccess(namespace: string, saved: Objects, latest: Objects, newUid: () => string): Objects {
-  if (latest.length === 0) return saved;
+export function withLatestAccess(
+  namespace: string,
+  saved: Objects,
+  { objects: latest, isUncertain = false }: LaterAccess,
+  newUid: () => string,
+): Objects {
+  if (latest.length === 0 && !isUncertain) return saved;
   const ids = new Set(saved.map(idOf));
   const parts = latest.filter((one) => isGuardPart(one) && one.metadata.namespace === namespace && !ids.has(idOf(one)));
-  return [...withPresentAccess(namespace, { saved, present: latest, newUid }), ...parts];
+  return [...withPresentAccess(namespace, { saved, present: latest, isUncertain, newUid }), ...parts];
 }

@@ -136,7 +136,7 @@ async function commit({ host, signal }: Job, plan: Plan, places: Relocation["pla
       { key: privateKey(backupOwner, stateKey), value: encodeJson(next) },
       ...(repository ? [repository] : []),
     ],
-    latestAccess: plan.latest.objects,
+    latestAccess: plan.latest,
     drops: (key) => dropped.has(toHex(key)) || droppedRanges.some((range) => isWithin(range, key)),
     change(object) {
       if (isProjectRecord(object)) return withClaimSettings(withRenamedNodes(object, nodes), claims, fitted);

@@ -81,9 +81,7 @@ async function openSource(job: Job, order: Order, opened: OpenedNamespace): Prom
   const { host } = job;
   const { namespace, skip } = order;
   const latest = await latestAccess(job, opened.backup);
-  const objects = withLatestAccess(namespace, opened.saved.objects, latest.objects, () =>
-    uuidOf(host.random.bytes(16)),
-  );
+  const objects = withLatestAccess(namespace, opened.saved.objects, latest, () => uuidOf(host.random.bytes(16)));
   const saved = { ...opened.saved, objects };
   const backup = { ...opened.backup, notes: [...opened.backup.notes, ...latest.notes] };
   const { manifest } = backup;

@@ -10,13 +10,18 @@ import { projectRecordName } from "./core/compose-project.ts";
 import { kindOf, kindOfRef, selectorOf } from "./core/kinds.ts";
 import { relocatedKinds } from "./core/relocation.ts";
 import type { BackupState } from "./core/types.ts";
-import { accessKinds, concernsAccess, keptAccess } from "./kept-access.ts";
+import { accessKinds, concernsAccess, keptAccess, type LaterAccess } from "./kept-access.ts";
 import { chunksOf } from "./scratch.ts";
 import { scanSnapshot } from "./snapshot-scan.ts";
 import { backupOwner, decodeState, stateKey } from "./store.ts";
 import { entryOf, objectIn, readEntries } from "./stored-entries.ts";
 
-const changedKinds = new Set([...adaptedKinds, ...relocatedKinds, "networking.k8s.io/Ingress"]);
+const changedKinds = new Set([
+  ...adaptedKinds,
+  ...relocatedKinds,
+  "networking.k8s.io/Ingress",
+  "networking.k8s.io/NetworkPolicy",
+]);
 const ofAccess = new Set(accessKinds);
 const backupStateKey = privateKey(backupOwner, stateKey);
 export const contentRange: Readonly<Record<"start" | "end", Uint8Array>> = {
@@ -96,14 +101,14 @@ interface Rewriting extends Pick<Adaptation, "kept" | "change"> {
   readonly keptEntries: readonly RestoredEntry[];
   readonly drops: (key: Uint8Array) => boolean;
   /** Who could visit at the time of a later backup. */
-  readonly latestAccess?: readonly KubernetesObject[];
+  readonly latestAccess?: LaterAccess;
 }
 
 /** The transform for `Catalog.restore`. An entry that is malformed, or that refers to a large value, is restored as it is. */
 export async function restoreTransform(
   catalog: Catalog,
   surveyed: Survey,
-  { kept, keptEntries, change, drops, latestAccess = [] }: Rewriting,
+  { kept, keptEntries, change, drops, latestAccess = { objects: [] } }: Rewriting,
 ): Promise<NonNullable<RestoreOptions["transform"]>> {
   const byKey = (one: RestoredEntry, other: RestoredEntry): number => compareBytes(one.key, other.key);
   const access = await keptAccess(catalog, surveyed.access, latestAccess, randomUUID);

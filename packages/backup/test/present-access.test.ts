@@ -100,3 +100,29 @@ test("the published ports keep their allow list, and none leads past the guard",
     loadBalancerSourceRanges: ["10.0.0.0/8"],
   });
 });
+
+test.each([
+  [[3000, 22], [{ ports: [{ protocol: "TCP", port: 22 }] }]],
+  [[3000], []],
+])("other projects' pods do not get past the guard at the formerly published ports %j", (numbers, left) => {
+  const saved = app("web", "a.example.org");
+  const ports = numbers.map((port) => ({ protocol: "TCP", port }));
+  const routed = { from: [{ namespaceSelector: {} }], ports };
+  const policyOf = (service: string) => ({
+    ...app(service, "")[2],
+    kind: "NetworkPolicy",
+    spec: { ingress: [routed, { ports }] },
+  });
+  const policies = [policyOf("web"), policyOf("other")] as KubernetesObject[];
+  const after = restored([...saved, ...policies], [recordOf("web", { guard: login("2"), hiddenPorts: [] })]);
+  expect(after.filter(({ kind }) => kind === "NetworkPolicy")).toEqual([
+    { ...policies[0], spec: { ingress: [routed, ...left] } },
+    policies[1],
+  ]);
+});
+
+test("where later guards cannot be known, an open host comes back closed, and a guarded one as it was", () => {
+  const saved = [...app("web", "a.example.org"), ...app("admin", "b.example.org", login("1"))];
+  const objects = withPresentAccess("shop", { saved, present: [], isUncertain: true, newUid: () => "uid" });
+  expect(objects.flatMap(guardOf).map(({ type }) => type)).toEqual(["closed", "login"]);
+});

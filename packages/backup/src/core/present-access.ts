@@ -1,5 +1,5 @@
 /** Who may visit a Compose project does not go back in time with it. Saved Ingresses and Services get the guards that the project has now. */
-import type { ConfigMap, Deployment, KubernetesObject, Service } from "@revoada/workload/objects";
+import type { ConfigMap, ContainerPort, Deployment, KubernetesObject, Service } from "@revoada/workload/objects";
 import {
   type AccessEntry,
   accessObject,
@@ -30,7 +30,7 @@ type Objects = readonly KubernetesObject[];
 export interface PresentAccess {
   /** The record to store. Undefined if the project has nothing to keep now. */
   readonly record: ConfigMap | undefined;
-  /** A saved object as it is restored; undefined if it is not. It returns any other than an Ingress or a Service as it is. */
+  /** A saved object as it is restored; undefined if it is not. It changes only Ingresses, Services and NetworkPolicies. */
   readonly change: (object: KubernetesObject) => KubernetesObject | undefined;
 }
 
@@ -65,7 +65,7 @@ function recordFor(
   saved: Objects,
   then: AccessRecord,
   now: AccessRecord,
-  foreignHosts: readonly string[],
+  hostsToClose: readonly string[],
 ): AccessRecord {
   const running = saved.flatMap((object) => composeServiceOf(object) ?? []);
   // A project that was down has only its record.
@@ -83,8 +83,8 @@ function recordFor(
       candidates.find(({ entry }) => entry.guard.length > 0) ??
       candidates.find(({ key, entry }) => key === name && entry.isOpened);
     const annotations = (source ?? candidates.find(({ entry }) => restricts(entry)))?.entry.annotations ?? {};
-    // Its passwords are in the other namespace.
-    const closed = { ...openEntry, guard: hosts.some((host) => foreignHosts.includes(host)) ? [closedStep] : [] };
+    // Its passwords are in another namespace, or lost.
+    const closed = { ...openEntry, guard: hosts.some((host) => hostsToClose.includes(host)) ? [closedStep] : [] };
     const entry = source?.entry ?? [under(now.project, before), closed].find(isDecided) ?? openEntry;
     const isPresent = source !== undefined && (hosts.length === 0 || !running.includes(name));
     if (isPresent || (hosts.length === 0 && !isDecided(entry))) continue;
@@ -100,8 +100,11 @@ function recordFor(
   };
 }
 
-/** The names of the containers' ports at which visitors would get past a guard. */
-function bypassingPorts({ services }: AccessRecord, saved: Objects): readonly string[] {
+/** A container's port, with the service whose pod has it. */
+type PodPort = ContainerPort & { readonly service: string | undefined };
+
+/** The ports at which visitors would get past a guard. */
+function bypassingPorts({ services }: AccessRecord, saved: Objects): readonly PodPort[] {
   const routed = saved.flatMap((one) => (one.kind === "Ingress" ? routingOf(one).ports : []));
   const known = [...routed, ...Object.values(services).flatMap((entry) => entry.hiddenPorts ?? [])];
   const workloads = saved.filter((one): one is Deployment => one.kind === "Deployment");
@@ -117,29 +120,61 @@ function bypassingPorts({ services }: AccessRecord, saved: Objects): readonly st
     if (entries.length === 0 ? !isRenamed : entries.every((entry) => entry.hiddenPorts === undefined)) return [];
     return containers
       .flatMap(({ ports = [] }) => ports)
-      .flatMap(({ name = "", containerPort: port }) => (isUsualWebPort(port) || known.includes(port) ? name : []));
+      .filter(({ containerPort: port }) => isUsualWebPort(port) || known.includes(port))
+      .map((port) => ({ ...port, service: composeServiceOf(workload) }));
   });
 }
 
-function publishedAs(service: Service, hidden: readonly string[], record: AccessRecord): Service | undefined {
+function publishedAs(service: Service, hidden: readonly PodPort[], record: AccessRecord): Service | undefined {
   const all = service.spec?.ports ?? [];
-  const ports = all.filter(({ targetPort }) => !hidden.includes(String(targetPort)));
+  const ports = all.filter(({ targetPort }) => !hidden.some(({ name }) => name === targetPort));
   if (ports.length === all.length) return withPortList(service, record);
   return ports.length === 0 ? undefined : withPortList({ ...service, spec: { ...service.spec, ports } }, record);
+}
+
+/** A NetworkPolicy, as far as `revoada compose` writes it. */
+interface ProjectPolicy extends KubernetesObject {
+  readonly spec?: {
+    readonly ingress?: readonly {
+      readonly from?: readonly object[];
+      readonly ports?: readonly { readonly protocol?: string; readonly port?: number | string }[];
+    }[];
+  };
+}
+
+/** Its rule for published ports lets in anybody, also the pods of other projects. */
+function policyWithout(policy: ProjectPolicy, hidden: readonly PodPort[]): ProjectPolicy {
+  const own = hidden.filter(({ service }) => service === composeServiceOf(policy));
+  const rules = policy.spec?.ingress ?? [];
+  const ingress = rules.flatMap((rule) => {
+    const ports = rule.ports?.filter(
+      ({ port, protocol = "TCP" }) =>
+        !own.some((one) => one.containerPort === port && (one.protocol ?? "TCP") === protocol),
+    );
+    if (rule.from !== undefined || ports === undefined || ports.length === rule.ports?.length) return [rule];
+    // A rule without ports would allow them all.
+    return ports.length === 0 ? [] : [{ ports }];
+  });
+  return rules.every((rule) => ingress.includes(rule)) ? policy : { ...policy, spec: { ...policy.spec, ingress } };
 }
 
 /** Both lists may have objects of other namespaces. */
 interface Times {
   readonly saved: Objects;
   readonly present: Objects;
+  /** Any host may have got a guard that `present` lacks. */
+  readonly isUncertain?: boolean;
   readonly newUid: () => string;
 }
 
-export function presentAccess(namespace: string, { saved: all, present, newUid }: Times): PresentAccess {
+export function presentAccess(namespace: string, times: Times): PresentAccess {
+  const { saved: all, present, newUid } = times;
   const isOwn = ({ metadata }: KubernetesObject): boolean => metadata.namespace === namespace;
   const saved = all.filter(isOwn);
   const now = recordIn(present, namespace);
-  const record = recordFor(saved, recordIn(saved, namespace), now, guardedElsewhere(present, namespace));
+  const then = recordIn(saved, namespace);
+  const savedHosts = Object.values(then.services).flatMap(({ hosts }) => hosts);
+  const record = recordFor(saved, then, now, times.isUncertain ? savedHosts : guardedElsewhere(present, namespace));
   const isClosed = Object.values(record.services).some(({ guard }) => guard.includes(closedStep));
   if (!hasAccess(now) && !isClosed) return { record: undefined, change: (object) => object };
   const backends = saved.flatMap((one) => (one.kind === "Ingress" ? routingOf(one).backends : []));
@@ -147,11 +182,12 @@ export function presentAccess(namespace: string, { saved: all, present, newUid }
     (one) => one.kind === "Ingress" && isOwn(one) && now.services[composeServiceOf(one) ?? ""]?.guard[0],
   );
   const ingressClassName = (pinned as ProjectIngress | undefined)?.spec?.ingressClassName ?? traefikClass;
+  const hidden = bypassingPorts(record, saved);
   const change: PresentAccess["change"] = (object) => {
     const { kind, metadata, spec } = object as ProjectIngress;
     if (!isOwn(object)) return object;
-    if (kind === "Service" && metadata.name === publishedName)
-      return publishedAs(object, bypassingPorts(record, saved), record);
+    if (kind === "Service" && metadata.name === publishedName) return publishedAs(object, hidden, record);
+    if (kind === "NetworkPolicy") return policyWithout(object, hidden);
     const entry = record.services[composeServiceOf(object) ?? ""] ?? openEntry;
     if (kind === "Service" && backends.includes(metadata.name) && isDecided(entry))
       return withGuard(object, entry.guard);
