@@ -71,17 +71,23 @@ async function gapsUnderWhole(restic: Restic, backup: StoredBackup): Promise<rea
   return gaps;
 }
 
-/** For `backup list`. A backup of an earlier release is `partial` if it lacks what apps write. For retention and `latest` it stays whole. */
-export async function listBackups({ host, restic }: Job): Promise<readonly ListedBackup[]> {
+/** Makes a test of whether a backup of an earlier release, which calls itself whole, lacks what apps write. */
+export function gapFinder({ host, restic }: Job): (backup: StoredBackup) => Promise<boolean> {
   const readPresent = async () => entriesOf(await listAppData(host, await readBackupState(host.catalog)));
   let present: ReturnType<typeof readPresent> | undefined;
-  const all: StoredBackup[] = [];
-  for (const backup of await inventory(restic)) {
-    const { summary } = backup;
+  return async (backup) => {
     const gaps = await gapsUnderWhole(restic, backup);
-    const own = gaps.length > 0 && summary.cluster === host.clusterId ? await (present ??= readPresent()) : undefined;
-    const isPartial = gaps.some((gap) => own === undefined || isUnchosenGap(gap, own));
-    all.push(isPartial ? { ...backup, summary: { ...summary, state: "partial" } } : backup);
-  }
+    const isOwn = gaps.length > 0 && backup.summary.cluster === host.clusterId;
+    const own = isOwn ? await (present ??= readPresent()) : undefined;
+    return gaps.some((gap) => own === undefined || isUnchosenGap(gap, own));
+  };
+}
+
+/** For `backup list`, in which a backup with such a gap is `partial`. For retention and `latest` it stays whole. */
+export async function listBackups(job: Job): Promise<readonly ListedBackup[]> {
+  const hasGap = gapFinder(job);
+  const all: StoredBackup[] = [];
+  for (const backup of await inventory(job.restic))
+    all.push((await hasGap(backup)) ? { ...backup, summary: { ...backup.summary, state: "partial" } } : backup);
   return listed(all);
 }

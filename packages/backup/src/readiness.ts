@@ -6,7 +6,7 @@ import { entriesOf, isPathEntry } from "./core/manifest.ts";
 import { recordedCopies, recordedSuccess } from "./core/retention.ts";
 import type { BackupState } from "./core/types.ts";
 import { isUnknownVerb } from "./errors.ts";
-import { inventory } from "./inventory.ts";
+import { gapFinder, inventory } from "./inventory.ts";
 import type { Job } from "./job.ts";
 import { lockHolder } from "./lock.ts";
 import { checkDirectory, isDirectory } from "./repository-directory.ts";
@@ -20,14 +20,17 @@ const reopenMs = { failed: 30_000, remote: 300_000, directory: 6 * 3_600_000 };
  * Rejects unless restic reads the repository. Records the copies that it has: an earlier release, or a person, may have changed them. After a restore
  * into a new cluster, or a change of the repository, it also has a last whole backup that the state lacks.
  */
-async function open({ host, restic }: Job, before: BackupState): Promise<void> {
+async function open(job: Job, before: BackupState): Promise<void> {
+  const { host, restic } = job;
   const isDeleting = (): boolean => lockHolder(host)?.startsWith("deletion") === true;
   const wasDeleting = isDeleting();
   const all = await inventory(restic, { idleMs: 4 * answerMs });
   const copies = recordedCopies(all);
   // A deletion takes a backup out of the state before it takes it out of the repository.
   const found = wasDeleting || isDeleting() ? undefined : recordedSuccess(all, host.clusterId, before.restoredFrom);
-  const success = before.success ?? found;
+  const last = before.success ?? found;
+  const stored = all.find(({ summary }) => summary.id === last?.id);
+  const success = stored !== undefined && (await gapFinder(job)(stored)) ? undefined : last;
   if (isDeepStrictEqual(copies, before.copies) && success === before.success) return;
   const subject = (state: BackupState) => [state.settings, state.copies, state.success];
   await updateState(host.catalog, (state) =>

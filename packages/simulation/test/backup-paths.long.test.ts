@@ -259,9 +259,11 @@ describe.skipIf(!hasGnuTar)("backups of paths", () => {
     expect(await state()).toBe("whole");
     await put(world, writer("app", config));
     expect(await state()).toBe("partial");
+    expect((await world.backups.status()).success).toBeUndefined();
     await world.backups.restore({ id: "latest", replace: true, dryRun: true });
     await world.backups.configure({ exclude: [config] });
     expect(await state()).toBe("whole");
+    expect((await world.backups.status()).success).toBeDefined();
   });
 
   test("a path that cannot be read leaves the claim of its pod in the backup", async () => {
