@@ -187,6 +187,21 @@ describe("up", () => {
     expect(cluster.images).toEqual({ web: "app:2" });
   });
 
+  test.each([
+    ["revoada.dev/standby", "app:1"],
+    ["nfs.csi.k8s.io", "app:2"],
+  ])("without that right, on the owner's class of %s, leaves %s", async (provisioner, image) => {
+    const cluster = await running({ history: "none" });
+    const annotations = { "volume.kubernetes.io/storage-provisioner": provisioner };
+    for (const [path, one] of cluster.objects)
+      if (one.kind === "PersistentVolumeClaim")
+        cluster.objects.set(path, { ...one, metadata: { ...one.metadata, annotations } });
+    cluster.denial = "KUBERNETES_FORBIDDEN";
+    await Promise.allSettled([cluster.up(version(2))]);
+    expect(cluster.images).toEqual({ web: image });
+    expect(cluster.said).not.toContain("warning");
+  });
+
   test("on a local claim names the backups if it fails, and history and rollback give the cluster's reason", async () => {
     const cluster = await running({ history: "none" });
     cluster.absence = "its claim data is local";

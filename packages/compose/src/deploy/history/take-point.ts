@@ -1,10 +1,10 @@
 /** The point that a command takes before its first change. */
 import { type FabricError, isFabricError } from "@revoada/fabric";
+import { standbyProvisioner } from "@revoada/workload/conventions";
 import type { PersistentVolumeClaim } from "@revoada/workload/objects";
 import { keepsHistory } from "../../storage/claims.ts";
 import { mainClaim } from "../../storage/place.ts";
 import { note, warn } from "../caller.ts";
-import { isLocal } from "../data/claims.ts";
 import type { ProjectApi } from "../project-api.ts";
 import { refusal } from "../refusal.ts";
 import { findHistory, type Found, olderCluster, type WithHistory } from "./project-history.ts";
@@ -25,13 +25,17 @@ function noPoint(why: string): FabricError {
   return refusal(`cannot take a point to go back to: ${why}. To go on without one, add --skip-snapshot`);
 }
 
+/** True also in a class that the cluster's owner has named. */
+function isInPool({ metadata }: PersistentVolumeClaim): boolean {
+  return metadata.annotations?.["volume.kubernetes.io/storage-provisioner"] === standbyProvisioner;
+}
+
 /** Rejects if the project has a history, and only the caller's rights are in the way. Otherwise it warns those who expect one. */
 async function goOnWithout(project: WithHistory, { type, why }: NonNullable<Found["lack"]>): Promise<undefined> {
   const { api, history } = project;
   const claims = await api.listOwn<PersistentVolumeClaim>("PersistentVolumeClaim");
-  if (type === "forbidden" && (claims.some(keepsHistory) || history?.points.length)) throw noPoint(why);
-  // Another class may be one of NFS or of a CSI driver, whose user expects no history.
-  const isExpected = claims.some((claim) => keepsHistory(claim) || (type === "forbidden" && !isLocal(claim)));
+  const isExpected = claims.some(keepsHistory);
+  if (type === "forbidden" && (isExpected || claims.some(isInPool) || history?.points.length)) throw noPoint(why);
   if (isExpected) warn(api.caller, `no point is taken, so a rollback cannot undo this change: ${why}`);
   return undefined;
 }
