@@ -3,7 +3,7 @@ import type { ConfigMap, Job } from "@revoada/workload/objects";
 import { backupNotice } from "@revoada/workload/unstable/volumes";
 import { expect, test } from "vitest";
 import { chooseVolumes, forgetVolumes, recallVolumes, volumesInTheWay } from "../src/deploy/deleted/choice.ts";
-import type { DeletionPart } from "../src/deploy/deleted/deletions.ts";
+import { begunMsOf, type DeletionPart } from "../src/deploy/deleted/deletions.ts";
 import { lossesOf } from "../src/deploy/deleted/remove.ts";
 import { backupAt } from "../src/deploy/losses.ts";
 import { apiOf } from "../src/deploy/project-api.ts";
@@ -122,5 +122,10 @@ test("a backup from before the last deletion of a volume has none of its present
     { what: "the present files of db", backup: "none" },
     { backup: { startedMs: savedMs } },
     { backup: { startedMs: savedMs } },
+  ]);
+  expect(["2026-01-01", "2026-01-03", "gone"].map((id) => begunMsOf(id, earlier))).toEqual([
+    0,
+    Date.parse("2026-01-01T00:00:01Z"),
+    0,
   ]);
 });

@@ -33,7 +33,7 @@ test("down --volumes, undelete and discard name an up that runs, and ask nothing
 test.for([
   { reason: "NodeLost", message: `node attic does not answer. ${ifGone("attic")}` },
   { reason: "WaitingForSessionEnd", message: `waiting for node attic. ${ifGone("attic")}` },
-])("down waits neither for a pod on a lost node nor for its claim: $reason", async (loss) => {
+])("down waits neither for a pod on a lost node nor for its claim, and refuses --volumes: $reason", async (loss) => {
   const cluster = new HistoryCluster();
   await cluster.up(services);
   const pod: Pod = {
@@ -46,12 +46,16 @@ test.for([
     },
     spec: {
       nodeName: "attic",
-      containers: [],
+      containers: [{ name: "web", volumeMounts: [{ name: "data", mountPath: "/rows", subPath: "volumes/rows" }] }],
       volumes: [{ name: "data", persistentVolumeClaim: { claimName: "data" } }],
     },
     status: { conditions: [{ type: "Ready", status: "False", ...loss }] },
   };
   cluster.objects.set("/api/v1/namespaces/shop/pods/web-1", pod);
+  await expect(removeFromProject(cluster.target, { deletesVolumes: true, confirm })).rejects.toThrow(
+    /nothing was changed.*rows is out of reach: node attic does not answer/s,
+  );
+  expect(cluster.images).toEqual({ web: "app:1" });
   const deleted: string[] = [];
   const client: ClusterClient = {
     origin: cluster.origin,

@@ -97,9 +97,10 @@ export async function takeDown(
   await removeOldHelpers(api);
   await removeOneOffs(api);
   await stopServices(api, running, graceSeconds);
+  const awaited = new Set(running.flatMap(({ pods, oldPods }) => [...pods, ...oldPods]).map(keyOf));
   await awaitStopped(
     api,
-    (await api.listOwn<Pod>("Pod")).filter((pod) => controllerOf(pod)),
+    (await api.listOwn<Pod>("Pod")).filter((pod) => controllerOf(pod) && !awaited.has(keyOf(pod))),
   );
   await prune(api, []);
   if (confirmDeletion === undefined) return exists;

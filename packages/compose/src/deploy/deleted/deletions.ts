@@ -172,6 +172,13 @@ export function emptiedMsOf(place: string, parts: readonly DeletionPart[]): numb
   return Math.max(0, ...own.map(({ job }) => Date.parse(job.metadata.creationTimestamp ?? "") + 1000));
 }
 
+/** Since when the files of a deletion can have existed: an earlier one may have emptied their places. `parts` has the oldest first. */
+export function begunMsOf(id: string, parts: readonly DeletionPart[]): number {
+  const first = parts.findIndex((part) => part.id === id);
+  const volumes = parts.flatMap((part) => (part.id === id ? part.volumes : []));
+  return Math.max(0, ...volumes.map(({ place }) => emptiedMsOf(place, parts.slice(0, first))));
+}
+
 /** For messages. */
 export function listText(parts: readonly DeletionPart[]): string {
   const textOf = ({ id, volumes, expiresMs }: Deletion): string =>

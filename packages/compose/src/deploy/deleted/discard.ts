@@ -2,11 +2,11 @@
 import type { PersistentVolumeClaim } from "@revoada/workload/objects";
 import { recordName } from "../../names.ts";
 import { awaitCopies } from "../data/await-copies.ts";
-import { type ConfirmLosses, type DataLoss, lastBackupOf } from "../losses.ts";
+import { askForBackup, backupAt, type ConfirmLosses, type DataLoss } from "../losses.ts";
 import { apiOf, type ProjectTarget } from "../project-api.ts";
 import { readRunning } from "../workloads.ts";
 import { ClaimFiles } from "./claim-files.ts";
-import { deletedRoot, deletionsOf, listParts, listSweepers, noSuchDeletion } from "./deletions.ts";
+import { begunMsOf, deletedRoot, deletionsOf, listParts, listSweepers, noSuchDeletion } from "./deletions.ts";
 
 /** Which deletions to make final. */
 export interface DiscardOptions {
@@ -37,7 +37,8 @@ export async function discardDeleted(
           ?.volumes.join(", ") ?? "volumes";
       const what = `the deleted ${names} (${own}) in the claim ${metadata.name}`;
       found.push({ claim: metadata.name, id: own });
-      losses.push({ what, backup: await lastBackupOf(api, metadata.name, `${deletedRoot}/${own}`) });
+      const notice = await askForBackup(api, metadata.name);
+      losses.push({ what, backup: backupAt(notice, `${deletedRoot}/${own}`, begunMsOf(own, parts)) });
     }
   if (losses.length > 0) await confirm(losses);
   for (const one of found) await files.remove(one.claim, one.id);

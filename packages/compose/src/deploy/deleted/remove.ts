@@ -17,7 +17,7 @@ import { dependsOn, membersOf, readRunning, type Running } from "../workloads.ts
 import { changeVolumes, parseWhole } from "./change-record.ts";
 import { chooseVolumes, claimPathOf, type DeletedVolume, forgetVolumes, type KeptVolume } from "./choice.ts";
 import { ClaimFiles } from "./claim-files.ts";
-import { type Deletion, type DeletionPart, deletionsOf, emptiedMsOf } from "./deletions.ts";
+import { type Deletion, type DeletionPart, deletionsOf, emptiedMsOf, listParts } from "./deletions.ts";
 import { requireUnused } from "./volume-users.ts";
 
 /** What to remove of a project. */
@@ -57,7 +57,7 @@ export async function lossesOf(
   api: ProjectApi,
   volumes: readonly DeletedVolume[],
   label: string,
-  earlier: readonly DeletionPart[] = [],
+  earlier: readonly DeletionPart[],
 ): Promise<readonly DataLoss[]> {
   const losses: DataLoss[] = [];
   for (const [claim, own] of Map.groupBy(volumes, ({ place }) => claimPathOf(place).claim)) {
@@ -96,7 +96,8 @@ export async function removeFromProject(target: ProjectTarget, options: RemovalO
   const { deleted, kept } = chooseVolumes(record, { services, isExternal: (volume) => externalIn(local, volume) });
   if (deleted.length > 0)
     await requireUnused(api, deleted, (pod) => (isWhole ? api.owns(pod) || isOneOff(pod) : isPodOf(chosen, pod)));
-  const losses = [...(await lossesOf(api, deleted, "the volume")), ...(await fleetingLosses(api, chosen))];
+  const ofVolumes = deleted.length > 0 ? await lossesOf(api, deleted, "the volume", await listParts(api)) : [];
+  const losses = [...ofVolumes, ...(await fleetingLosses(api, chosen))];
   if (losses.length > 0) await confirm(losses);
 
   const exists = !isWhole || (await takeDown(target, down));

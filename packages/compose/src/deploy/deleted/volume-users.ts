@@ -1,6 +1,7 @@
 /** No program may have a directory mounted while it is moved. */
 import { posix } from "node:path";
 import { isPodFinished, type Pod, type PodSpec } from "@revoada/workload/objects";
+import { stateIfLost } from "@revoada/workload/unstable/programs";
 import { overlaps } from "../../storage/history.ts";
 import { isHelper } from "../helper-pods.ts";
 import type { ProjectApi } from "../project-api.ts";
@@ -17,14 +18,17 @@ export function mountedBy(spec: PodSpec, volumes: readonly DeletedVolume[]): Del
   return volumes.find(({ place }) => places.some((other) => overlaps(place, other)));
 }
 
-/** Rejects with `COMPOSE_REFUSED` if a pod mounts one of the volumes, unless the command ends it. */
+/** Rejects with `COMPOSE_REFUSED` if a pod mounts one of the volumes, unless the command can end it. */
 export async function requireUnused(
   api: ProjectApi,
   volumes: readonly DeletedVolume[],
   isEnded: (pod: Pod) => boolean,
 ): Promise<void> {
   for (const pod of await api.list<Pod>("Pod")) {
-    const used = isPodFinished(pod) || isHelper(pod) || isEnded(pod) ? undefined : mountedBy(pod.spec, volumes);
-    if (used !== undefined) throw refusal(`the pod ${pod.metadata.name} uses the volume ${used.volume}. End it first`);
+    const used = isPodFinished(pod) || isHelper(pod) ? undefined : mountedBy(pod.spec, volumes);
+    if (used === undefined) continue;
+    const lost = stateIfLost(pod);
+    if (lost?.phase === "blocked") throw refusal(`the volume ${used.volume} is out of reach: ${lost.text}`);
+    if (!isEnded(pod)) throw refusal(`the pod ${pod.metadata.name} uses the volume ${used.volume}. End it first`);
   }
 }
