@@ -1,6 +1,13 @@
 import { jsonObjectCodec, memoryCatalog, seededRandom, virtualClock } from "@revoada/fabric/memory";
 import { objectCatalog } from "@revoada/fabric/objects";
-import { catalogLeases, fencedObjects, holdProject, takeLease, type Turn } from "@revoada/workload/unstable/operations";
+import {
+  catalogLeases,
+  fencedObjects,
+  HeldLease,
+  holdProject,
+  takeLease,
+  type Turn,
+} from "@revoada/workload/unstable/operations";
 import { expect, test } from "vitest";
 
 const { signal } = new AbortController();
@@ -58,4 +65,14 @@ test("a displaced operation writes nothing, also after its successor has ended, 
   const third = await hold("compose start", { takesOver: true });
   await second[Symbol.asyncDispose]();
   expect(await fencedObjects(objects, third.fence).write(write)).toMatchObject({ succeeded: true });
+});
+
+test("a release that is repeated after a lost answer is no takeover", async () => {
+  const host = cluster();
+  const store = catalogLeases(host, "shop");
+  const remove: typeof store.remove = (...given) => store.remove(...given).then(() => store.remove(...given));
+  const held = new HeldLease({ ...store, remove }, (await host.kill()).lease);
+  expect(await held.release()).toBe(true);
+  expect(held.signal.aborted).toBe(false);
+  expect(await store.read(signal)).toBeUndefined();
 });

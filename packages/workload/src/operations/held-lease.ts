@@ -54,8 +54,10 @@ export class HeldLease {
   }
 
   async #remove(signal: AbortSignal): Promise<boolean> {
-    this.signal.throwIfAborted();
-    while (!(await this.#store.remove(this.#lease, signal))) await this.confirm(signal);
+    // Asked first: afterwards, a removal whose answer was lost looks like a successor that has ended.
+    let lease: ProjectLease | undefined = await this.confirm(signal);
+    while (lease && operationOf(lease).id === this.operation.id && !(await this.#store.remove(lease, signal)))
+      lease = await this.#store.read(signal);
     return true;
   }
 
