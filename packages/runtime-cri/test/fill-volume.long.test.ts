@@ -17,12 +17,23 @@ function setUp(script = "") {
   const command = [process.execPath, "--conditions=@revoada/source", main, JSON.stringify(task)];
   return {
     sh,
-    fill: (maxFileBytes = 2 ** 30) => promisify(execFile)("prlimit", [`--fsize=${maxFileBytes}`, ...command]),
+    fill: (maxFileBytes = 2 ** 30) =>
+      promisify(execFile)("prlimit", [`--fsize=${maxFileBytes}`, ...command], {
+        env: { ...process.env, PATH: `${cwd}/bin:${process.env["PATH"]}` },
+      }),
     list: (path: string) => sh(`find ${path} -printf '%P %y %U:%G %m %l\\n' -type f -exec cat {} + | sort`),
   };
 }
 
 describe.skipIf(process.platform !== "linux" || process.getuid?.() !== 0)("a volume", { timeout: 120_000 }, () => {
+  test("is not filled without GNU tar, which finds the attributes", async () => {
+    const { sh, fill, list } = setUp("mkdir bin; ln -s /bin/false bin/tar");
+    await expect(fill()).rejects.toThrow("the node needs GNU tar");
+    sh("rm bin/tar");
+    await fill();
+    expect(list("volume")).toBe(list("image/data"));
+  });
+
   test.each([
     ["is empty", ""],
     ["has half a copy", "mkdir volume/.revoada-filling-1; : >volume/.revoada-filling-1/tool"],

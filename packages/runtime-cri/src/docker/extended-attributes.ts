@@ -17,14 +17,16 @@ function unescaped(text: string): string {
   );
 }
 
-/** The paths at and below `directory` that have attributes, with a character for each byte. A node without GNU tar finds none. */
+/** The paths at and below `directory` that have attributes, with a character for each byte. Throws without GNU tar. */
 export function pathsWithAttributes(directory: string): ReadonlySet<string> {
   // With this archive, tar reads no file.
   const listing = ["-cvvv", "-f", "/dev/null", "--numeric-owner", "--hard-dereference", "--quoting-style=escape"];
   const options = { env, encoding: "latin1", maxBuffer: maxListingBytes } as const;
   const { stdout } = spawnSync("tar", [...listing, ...keptFlags, "-C", directory, "."], options);
+  // It lists the directory itself too.
+  if (!stdout) throw new Error("the node needs GNU tar as tar, to keep the attributes of the image's files");
   const top = Buffer.from(directory).toString("latin1");
-  return new Set(Array.from((stdout ?? "").matchAll(markedEntry), ([, name = ""]) => top + unescaped(name)));
+  return new Set(Array.from(stdout.matchAll(markedEntry), ([, name = ""]) => top + unescaped(name)));
 }
 
 /** Both paths must name open files, which no container can replace by a link. */
