@@ -76,7 +76,7 @@ describe("the operations of a project", { concurrent: true }, () => {
 
   test.for(operations)(
     "while %s waits, the others name it and change nothing, and it ends as it says",
-    async (first) => {
+    async (first, context) => {
       const project = await updated(first, first);
       const before = await project.state();
       await inTurn([first], async () => {
@@ -87,7 +87,7 @@ describe("the operations of a project", { concurrent: true }, () => {
           expect(error).toMatchObject({ code: "COMPOSE_BUSY", message });
         const said: string[] = [];
         const queued = isQueued(first) ? [project.run("run", { said }), project.run("cp")] : [];
-        if (isQueued(first)) await expect.poll(() => said.join()).toContain(`waiting for ${nameOf(first)}`);
+        if (isQueued(first)) await context.expect.poll(() => said.join()).toContain(`waiting for ${nameOf(first)}`);
         open();
         expect(await ended).toBe("it has succeeded");
         await Promise.all(queued);
@@ -153,7 +153,7 @@ describe("the operations of a project", { concurrent: true }, () => {
     },
   );
 
-  test("a killed rollback does not commit, and the next command goes on by itself whatever its clock shows", async () => {
+  test("a killed rollback does not commit, and the next command goes on by itself whatever its clock shows", async (context) => {
     const project = await updated("killed-rollback");
     let isDead = false;
     const { anna } = stage;
@@ -172,7 +172,7 @@ describe("the operations of a project", { concurrent: true }, () => {
     isDead = true;
     const said: string[] = [];
     const next = project.run("restart", { said });
-    await expect.poll(() => said.join()).toContain("which does not answer");
+    await context.expect.poll(() => said.join()).toContain("which does not answer");
     open();
     await next;
     expect(said.join()).toMatch(/took over from compose rollback \(started by anna@\S+ at 20[^9]/);
