@@ -201,12 +201,12 @@ describe.skipIf(obstacle !== undefined)("revoada compose", { concurrent: true },
   });
 
   test("exec as root is refused where the pod has runAsNonRoot", async () => {
-    const { sh, write } = project("confined");
+    const { sh, write } = project("nonroot");
     write({ app: server(":", { user: "33" }) });
     const patch = JSON.stringify({ spec: { template: { spec: { securityContext: { runAsNonRoot: true } } } } });
     await sh(`revoada compose up; k patch deployment app -p '${patch}'; k rollout status deployment/app`);
-    expect(await sh("revoada compose -p confined exec -T -u root app id", 1)).toContain("runAsNonRoot");
-    expect(await sh("revoada compose -p confined exec -T -u nobody app id -u")).toBe("65534\n");
+    expect(await sh("revoada compose -p nonroot exec -T -u root app id", 1)).toContain("runAsNonRoot");
+    expect(await sh("revoada compose -p nonroot exec -T -u nobody app id -u")).toBe("65534\n");
   });
 
   test("a container of run is no endpoint, outlasts an up, and ends with an interrupt or with down", async () => {
