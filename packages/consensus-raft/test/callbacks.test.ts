@@ -1,3 +1,4 @@
+import { runInNewContext } from "node:vm";
 import { inMemoryMachine, type InMemoryState, raftHost, walLogStore } from "@revoada/consensus-raft";
 import { expect, test } from "vitest";
 import { ListMachine, type MemberOptions, textCodec, World } from "./support/replicas.ts";
@@ -38,6 +39,24 @@ test("an asynchronous machine applies in order, answers with its results, and is
 
   const machine = asMachine({ ...slowState([]), load: () => Promise.reject(new Error("cannot load")) });
   await expect(world.start(1, { disk: world.kill(1).disk, machine })).rejects.toThrow("cannot load");
+});
+
+/** Its promises are no instances of this realm's `Promise`, as with a promise library. */
+function foreign(): ListMachine {
+  const machine = asMachine(slowState([]));
+  const Foreign = runInNewContext("Promise") as PromiseConstructor;
+  const apply: ListMachine["apply"] = (...call) => Foreign.resolve(machine.apply(...call)) as never;
+  return { ...(machine as object), apply } as ListMachine;
+}
+
+test.for<[string, MemberOptions]>([
+  ["alone", {}],
+  ["behind sessions", { sessions: {} }],
+])("any thenable from apply is awaited, %s", async ([, options]) => {
+  const world = new World();
+  const { consensus } = await world.form([1], () => ({ ...options, machine: foreign() }));
+  expect(await world.run(consensus.propose("a"))).toMatchObject({ result: "1" });
+  await expect(world.run(consensus.propose("bad"))).rejects.toMatchObject({ code: "RAFT_OUTCOME_UNKNOWN" });
 });
 
 const eager = (): ListMachine =>

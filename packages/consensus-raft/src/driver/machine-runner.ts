@@ -64,7 +64,7 @@ export class MachineRunner<Command, Result> {
     if (this.#stopped) return;
     try {
       const results = this.#applyNow(entries);
-      if (results instanceof Promise) this.#enqueue(async () => this.#finish(entries, await results, done));
+      if (isThenable(results)) this.#enqueue(async () => this.#finish(entries, await results, done));
       else this.#finish(entries, results, done);
     } catch (error) {
       this.#fail(error);

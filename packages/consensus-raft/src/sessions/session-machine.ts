@@ -10,6 +10,7 @@ import {
   type Metrics,
   type StateMachine,
 } from "@revoada/fabric";
+import { isThenable } from "@revoada/fabric/util";
 import { checkMachine, refusePending } from "../driver/machine-runner.ts";
 import type { RaftCodec } from "../driver/options.ts";
 import { done, type Answer } from "./answer.ts";
@@ -96,8 +97,8 @@ export class SessionMachine<Command, Result> implements StateMachine<Envelope<Co
     for (let at = from; at < entries.length;) {
       const step = this.#stepFrom(entries, at);
       const results = this.#run(step);
-      if (results instanceof Promise) {
-        return results.then((settled) => {
+      if (isThenable(results)) {
+        return Promise.resolve(results).then((settled) => {
           this.#collect(step, settled, answers);
           return this.#applyFrom(entries, step.end, answers);
         });
@@ -157,8 +158,8 @@ export class SessionMachine<Command, Result> implements StateMachine<Envelope<Co
       });
     }
     const results = machine.apply(step.entries);
-    if (results instanceof Promise) {
-      return results.then((settled) => {
+    if (isThenable(results)) {
+      return Promise.resolve(results).then((settled) => {
         this.#complete(step, settled);
         return settled;
       });
