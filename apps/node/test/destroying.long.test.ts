@@ -67,6 +67,15 @@ test("delete asks for whatever takes data along, before it deletes anything, and
   expect(await run("get pvc db -n shop")).toMatchObject({ code: 4 });
 });
 
+test("a namespace's Secrets go unasked only if they are named too", async () => {
+  const node = await desk();
+  const namespace = { apiVersion: "v1", kind: "Namespace", metadata: { name: "shop" } };
+  write(node, "all.yaml", [namespace, map("note"), { ...map("key"), kind: "Secret" }]);
+  expect(await node.run("apply -f all.yaml")).toMatchObject({ code: 0 });
+  await expectRefusal(node, "delete namespace shop", /:\n {2}the Secret shop\/key: NO BACKUP\n/);
+  expect(await node.run("delete -f all.yaml")).toMatchObject({ code: 0, err: "" });
+});
+
 test("a namespace goes with its content, unless it is damaged or protected", async () => {
   const node = await desk();
   const { run } = node;

@@ -184,7 +184,7 @@ describe.skipIf(!hasGnuTar)("a database on a worker", () => {
     await backUp("third");
     const { path } = await volume();
     await run("delete -n shop Pod/db PersistentVolumeClaim/data Secret/login Ledger/large ConfigMap/later --yes");
-    await run("delete namespace shop");
+    await run("delete namespace shop --yes");
     await until("the deletion of the data", async () => !existsSync(path) || undefined);
     expect(JSON.parse(await restore("-n shop --allow-unsound -o json"))).toMatchObject({
       outcome: "unconfirmed",

@@ -11,7 +11,7 @@ const maxOwnerDepth = 8;
 type Stored<Type extends KubernetesObject> = Partial<Type>;
 
 /** The PersistentVolumes that a claim has used. */
-export async function listUsedVolumes(read: ResourceReader): Promise<readonly CatalogObject[]> {
+async function listUsedVolumes(read: ResourceReader): Promise<readonly CatalogObject[]> {
   const all = await read({ group: "", kind: "PersistentVolume" });
   return all.filter(({ value }) => (value as Stored<PersistentVolume>).spec?.claimRef?.uid !== undefined);
 }
@@ -41,12 +41,12 @@ async function losesOwners(
 }
 
 /** A claim whose volume is retained loses nothing, and is listed only if it goes with its namespace. */
-export async function lossesOfDeletion(
+async function lostVolumes(
   read: ResourceReader,
   deleted: readonly ResourceRef[],
   volumes: readonly CatalogObject[],
-  lastBackups: () => Promise<LastBackups>,
-): Promise<readonly Loss[]> {
+): Promise<readonly { readonly volume: string; readonly what: string }[]> {
+  if (volumes.length === 0) return [];
   const claims = await read({ group: "", kind: "PersistentVolumeClaim" });
   const lost: { readonly volume: string; readonly what: string }[] = [];
   for (const { ref, value } of volumes) {
@@ -68,10 +68,40 @@ export async function lossesOfDeletion(
         what: `the claim ${namespace}/${name}, whose data stays in the volume ${ref.name}`,
       });
   }
-  if (lost.length === 0) return [];
+  return lost;
+}
+
+/** The Secrets that go with a namespace without being named. They may be the only copies of keys and passwords. */
+async function lostSecrets(read: ResourceReader, deleted: readonly ResourceRef[]): Promise<readonly CatalogObject[]> {
+  const namespaces = deleted.filter(({ kind }) => kind === "Namespace");
+  const lists = await Promise.all(namespaces.map(({ name }) => read({ group: "", kind: "Secret", namespace: name })));
+  return lists.flat().filter(({ ref }) => !isAmong(deleted, "Secret", ref.name, ref.namespace));
+}
+
+function secretLoss({ ref, value }: CatalogObject, whole: LastBackups["whole"]): Loss {
+  const createdMs = Date.parse((value as Stored<KubernetesObject>).metadata?.creationTimestamp ?? "");
+  const isNewer = typeof whole === "object" && createdMs > whole.startedMs;
+  return { what: `the Secret ${ref.namespace}/${ref.name}`, backup: isNewer ? "none" : whole };
+}
+
+/** `findDeleted` looks up each resource, and is called only if there is anything to lose. */
+export async function lossesOfDeletion(
+  read: ResourceReader,
+  namespaces: readonly ResourceRef[],
+  findDeleted: () => Promise<readonly ResourceRef[]>,
+  lastBackups: () => Promise<LastBackups>,
+): Promise<readonly Loss[]> {
+  const used = await listUsedVolumes(read);
+  if (used.length + namespaces.length === 0) return [];
+  const deleted = [...namespaces, ...(await findDeleted())];
+  const volumes = await lostVolumes(read, deleted, used);
+  const secrets = await lostSecrets(read, deleted);
+  if (volumes.length + secrets.length === 0) return [];
   const backups = await lastBackups();
-  return lost.map(({ volume, what }) => ({
-    what,
-    backup: backups.volumes.find((one) => one.volume === volume)?.backup ?? "unknown",
-  }));
+  const backupOf = (volume: string): Loss["backup"] =>
+    backups.volumes.find((one) => one.volume === volume)?.backup ?? "unknown";
+  return [
+    ...volumes.map(({ volume, what }) => ({ what, backup: backupOf(volume) })),
+    ...secrets.map((secret) => secretLoss(secret, backups.whole)),
+  ];
 }

@@ -3,7 +3,7 @@ import { formatResourceRef } from "@revoada/fabric/objects";
 import type { NodeClient } from "../../client.ts";
 import { CliUsageError } from "../../errors.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
-import { listUsedVolumes, lossesOfDeletion } from "../deletion-losses.ts";
+import { lossesOfDeletion } from "../deletion-losses.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { firstKind } from "../kinds.ts";
 import { askLastBackups } from "../last-backups.ts";
@@ -126,9 +126,7 @@ async function confirmSteps(
 ): Promise<void> {
   const { signal } = invocation.io;
   const read = resourceReader(node.face, { signal });
-  const volumes = await listUsedVolumes(read);
-  if (volumes.length === 0) return;
-  const refs = [...namespaces];
+  const refs: ResourceRef[] = [];
   // Any other Namespace is damaged, and takes nothing along.
   const find: Delete = async (ref) => {
     if (isNamespaceRef(ref)) return { ref, revision: 0 as Revision };
@@ -136,9 +134,12 @@ async function confirmSteps(
     refs.push(found.ref);
     return found;
   };
-  for (const step of steps) await step(find, () => undefined).catch(ignoreNotFound);
-  const losses = await lossesOfDeletion(read, refs, volumes, () => askLastBackups(invocation, node));
-  const notes = namespaces.map(({ name }) => `all apps, Secrets and other objects in the namespace ${name} go with it`);
+  const findAll = async (): Promise<readonly ResourceRef[]> => {
+    for (const step of steps) await step(find, () => undefined).catch(ignoreNotFound);
+    return refs;
+  };
+  const losses = await lossesOfDeletion(read, namespaces, findAll, () => askLastBackups(invocation, node));
+  const notes = namespaces.map(({ name }) => `all apps and other objects in the namespace ${name} go with it`);
   if (losses.length > 0) await confirmLoss(invocation, { heading: "this loses", losses, notes }, "Delete?");
 }
 
@@ -179,7 +180,7 @@ export const deleteCommand: CommandSpec = {
   path: ["delete"],
   summary: "delete resources, by name or by the files that they were applied from",
   details: [
-    "Asks first if a volume, or the data of a claim, would go with them.",
+    "Asks first if a volume, the data of a claim, or a namespace's Secrets would go with them.",
     "A namespace is deleted with all that is in it.",
   ],
   arguments: [
