@@ -127,6 +127,18 @@ describe("the host in the labels of a service that shares another's network", ()
   });
 });
 
+test.each([
+  ["web", "vpn", { vpn: labelled({ "r.a.rule": host }) }, []],
+  ["web", "vpn", {}, ["vpn:80=a.example.org"]],
+  ["vpn", "web", {}, ["web:80=a.example.org"]],
+])("a login for %s does not leave a host of %s in the same pod open", (guarded, hosted, more, hosts) => {
+  const services = { vpn: {}, web: { network_mode: "service:vpn" }, ...more };
+  const asked = { host: hosts, login: [`${guarded}=${user}`] };
+  expect(refusals(services, { flags: asked })).toContain(`guard of ${guarded} does not cover the host of ${hosted}`);
+  expect(stepsOf(convert(services, { flags: { ...asked, public: [hosted] } }), hosted)).toEqual([]);
+  expect(stepsOf(convert(services, { flags: { ...asked, login: [`${hosted}=${user}`] } }), hosted)).toEqual(["login"]);
+});
+
 describe("the advice", () => {
   const ports = [port("8989", 8989)];
 

@@ -121,15 +121,15 @@ function decide(surroundings: Surroundings, service: Service, wanted: readonly R
   };
 }
 
-/** The guard of a service such as a VPN's client does not cover the hosts of those in its network. Its owner may think so. */
+/** The guard of a service does not cover the hosts of the others in its network, such as that of a VPN's client. Its owner may think so. */
 function refuseMisplacedGuards(context: Context, all: readonly Decision[]): void {
-  for (const { service, routes, entry } of all) {
-    const owner = all.find((one) => one.service === podOwnerOf(context, service));
-    const isOpen = entry.guard.length === 0 && entry.isOpened !== true && routes.some(({ isOfLabel }) => isOfLabel);
-    if (isOpen && owner?.hasOwnGuard === true && !owner.wantsHost)
+  const misplaced = all.filter(({ hasOwnGuard, wantsHost }) => hasOwnGuard && !wantsHost).map(({ service }) => service);
+  for (const { service, hasHost, entry } of all) {
+    const other = misplaced.find((one) => podOwnerOf(context, one) === podOwnerOf(context, service));
+    if (other !== undefined && hasHost && entry.guard.length === 0 && entry.isOpened !== true)
       service.fields.refuse(
-        "labels",
-        `the guard of ${owner.service.name} does not cover the host of ${service.name}. Give ${service.name} one too, or pass --public ${service.name}`,
+        "",
+        `the guard of ${other.name} does not cover the host of ${service.name}. Give ${service.name} one too, or pass --public ${service.name}`,
       );
   }
 }
