@@ -229,6 +229,8 @@ describe("a host in the labels", () => {
     [{ "r.a.rule": "Host(`nas.home.arpa`)" }, "private network"],
     [{ "r.a.rule": "HostRegexp(`.+`)" }, "not one name"],
     [{ "r.a.rule": host, "traefik.http.services.a.loadbalancer.server.scheme": "https" }, "plain HTTP"],
+    [{ "r.a.rule": host, "r.a.service": "nas@file" }, "may lead elsewhere"],
+    [{ "r.a.rule": host, "traefik.http.services.a.loadbalancer.server.url": "http://nas:80" }, "may lead elsewhere"],
     [{ "r.a.rule": host, "traefik.enable": "false" }, ""],
   ])("%j is not served", (labels, why) => {
     const result = convert({ web: labelled(labels) });

@@ -24,8 +24,13 @@ function followsLabels({ settings, record, options }: Context): boolean {
   return (settings.get(setting) ?? record.network.get(setting)) === "true";
 }
 
-function whyUnused(context: Context, { speaksHttp, served }: Router, host: string): string | undefined {
+function whyUnused(
+  context: Context,
+  { speaksHttp, mayLeadElsewhere, served }: Router,
+  host: string,
+): string | undefined {
   if (!speaksHttp) return "its port does not speak plain HTTP";
+  if (mayLeadElsewhere) return "its router may lead elsewhere than to this service";
   if (!isDomain(host) || isIP(host) !== 0) return "it is not one name";
   const hasCertificate = context.settings.has(`services.${served?.name}.tls-secret`);
   return privateName.test(host) && !hasCertificate ? "it is a name of a private network" : undefined;

@@ -19,6 +19,8 @@ export interface Router extends Definition, RuleReach {
   readonly owner: Service | undefined;
   readonly port: number | undefined;
   readonly speaksHttp: boolean;
+  /** True if its Traefik service is in a file or has a URL, so that `served` is a guess. */
+  readonly mayLeadElsewhere: boolean;
   /** With those of its Traefik service. */
   readonly middlewares: readonly string[];
   /** Its entry points, if none has a name that is usual for ports 80 and 443. They may have been closed to the internet. */
@@ -73,6 +75,7 @@ function routerOf(project: Project, router: Definition, services: readonly Defin
     owner: served && podOwnerOf(project, served),
     port: Number.isInteger(port) ? port : undefined,
     speaksHttp: (target?.values.get("loadbalancer.server.scheme") ?? "http") === "http",
+    mayLeadElsewhere: wanted.includes("@") || target?.values.has("loadbalancer.server.url") === true,
     middlewares: [values, target?.values].flatMap((one) => listOf(one?.get("middlewares") ?? "")),
     ownEntryPoints: entryPoints.some((name) => /^(web|web[-_]?secured?|https?)$/i.test(name)) ? [] : entryPoints,
     isTls: values.keys().some((key) => key.startsWith("tls")) || entryPoints.some((name) => /secure|https/i.test(name)),
