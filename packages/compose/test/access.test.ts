@@ -143,6 +143,25 @@ test.each([
   expect(stepsOf(convert({ web }, { cluster: running(open) }))).toEqual([]);
 });
 
+describe("a renamed service that has only ports", () => {
+  const app = { ports: [port("81", 80)] };
+
+  test("keeps the allow list of a flag, and is refused if the file has lost one", () => {
+    const cluster = running(convert({ web: app }, { flags: { allow: ["web=192.0.2.0/24"] } }));
+    expect(publishedOf(convert({ app }, { cluster }))?.loadBalancerSourceRanges).toEqual(["192.0.2.0/24"]);
+    const inFile = convert({ web: { ...app, "x-revoada": { allow: "192.0.2.0/24" } } });
+    expect(refusals({ app }, { cluster: deleted(inFile) })).toContain("--allow app=none");
+  });
+
+  test("does not publish the port that a login has hidden", () => {
+    const before = { web: { ...web, ...app }, blog: { ports: [port("82", 80)] } };
+    const cluster = running(convert(before, { flags: { login: guards.login } }));
+    expect(refusals({ app }, { cluster })).toContain("past the guard of app");
+    const others = { blog: { ports: [port("82", 80)] }, db: { ports: [port("5432", 5432)] } };
+    expect(publishedOf(convert(others, { cluster }))?.ports).toHaveLength(2);
+  });
+});
+
 describe("an allow list", () => {
   const lan = [
     "192.168.1.0/31",

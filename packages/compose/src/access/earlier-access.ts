@@ -5,6 +5,7 @@ import {
   type AccessRecord,
   accessRecordName,
   emptyAccess,
+  isUsualWebPort,
   openEntry,
   parseAccess,
   predecessorsOf,
@@ -14,7 +15,9 @@ import {
 } from "@revoada/workload/unstable/guards";
 import type { Context } from "../context.ts";
 import { serviceLabelValue } from "../names.ts";
+import { portsOf } from "../network/ports.ts";
 import type { Service } from "../project.ts";
+import { parseRecord } from "../record.ts";
 
 /** What a service continues. */
 export interface Past {
@@ -64,7 +67,8 @@ export class EarlierAccess {
       const [from = "", to] = text.split("=");
       return to === service.name && Object.hasOwn(this.record.services, from) ? from : [];
     });
-    const keys = [...new Set([...renamed, ...predecessorsOf(this.record, { name, hosts }, present)])];
+    const named = [...new Set([...renamed, ...predecessorsOf(this.record, { name, hosts }, present)])];
+    const keys = named.length > 0 ? named : this.#byPorts(service, present);
     const own = keys.map((key) => this.record.services[key] ?? openEntry);
     const [key] = keys;
     const [first = openEntry] = own;
@@ -81,6 +85,18 @@ export class EarlierAccess {
     report.warn(`service ${service.name}`, `keeps the guard and the annotations of ${origin}`);
     const replaces = present.includes(keys[source] ?? name) ? undefined : keys[source];
     return { entry: { ...inherited(from), annotations }, candidates, replaces };
+  }
+
+  /** A new service may be one that has left, if it publishes a port which that one's guard has hidden or limited. */
+  #byPorts(service: Service, present: readonly string[]): readonly string[] {
+    if (parseRecord(this.#context.options.cluster?.record).services.has(service.name)) return [];
+    const targets = portsOf(service).map(({ target }) => target);
+    const covers = ({ hiddenPorts, portList }: AccessEntry, port: number): boolean =>
+      (hiddenPorts !== undefined && (isUsualWebPort(port) || hiddenPorts.includes(port))) ||
+      (portList !== undefined && portList === this.record.portList);
+    return Object.entries(this.record.services)
+      .filter(([key, entry]) => !present.includes(key) && targets.some((port) => covers(entry, port)))
+      .map(([key]) => key);
   }
 
   /** The entries of other projects with a host that is new here. For a new project, also those of one that came from its directory. */
