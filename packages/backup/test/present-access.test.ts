@@ -8,6 +8,7 @@ import {
   openEntry,
   parseAccess,
   withGuard,
+  withPortList,
 } from "@revoada/workload/unstable/guards";
 import { expect, test } from "vitest";
 import { withPresentAccess } from "../src/core/present-access.ts";
@@ -99,6 +100,22 @@ test("the published ports keep their allow list, and none leads past the guard",
     ports: [{ targetPort: "t22" }],
     loadBalancerSourceRanges: ["10.0.0.0/8"],
   });
+});
+
+test("ports that a service has given up since do not come back without its allow list", () => {
+  const guard: GuardStep[] = [{ name: "revoada-guard-1", type: "allow", options: { sourceRange: ["lan"] } }];
+  const entry = { ...openEntry, guard, portList: "lan" };
+  const saved = app("web", "a.example.org");
+  const published = (objects: readonly KubernetesObject[]) =>
+    objects.find((one) => one.metadata.name === "revoada-published");
+  for (const present of [recordOf("web", entry), accessObject("shop", { ...emptyAccess, project: entry })]) {
+    expect(published(restored(saved, [present]))).toBeUndefined();
+    const listed = saved.map((one) => withPortList(one, { portNetworks: ["10.0.0.0/8"], portList: "lan" }));
+    expect(published(restored(listed, [present]))).toEqual(published(listed));
+  }
+  const stillPublished = recordOf("web", entry, { portNetworks: ["10.0.0.0/8"], portList: "lan" });
+  expect((published(restored(saved, [stillPublished])) as Service).spec?.ports).toHaveLength(2);
+  expect(published(restored(saved, [recordOf("web", { guard })]))).toEqual(published(saved));
 });
 
 test.each([

@@ -2,7 +2,7 @@ import { type Flags, publishedName, type Translation } from "@revoada/compose";
 import type { ClusterClient } from "@revoada/compose/deploy";
 import { FabricError } from "@revoada/fabric";
 import type { KubernetesObject, Node } from "@revoada/workload/objects";
-import { admittedNetworks } from "@revoada/workload/unstable/guards";
+import { admittedNetworks, parseAccess } from "@revoada/workload/unstable/guards";
 import { describe, expect, test } from "vitest";
 import { ProjectApi } from "../src/deploy/project-api.ts";
 import { checkGuards } from "../src/deploy/reach/guards.ts";
@@ -194,6 +194,13 @@ describe("an allow list", () => {
     });
     expect(refusals(services, { cluster, flags: { allow: ["db=lan"] } })).toContain("one allow list");
     expect(refusals(services, { flags: { allow: ["lan"] } })).toContain("needs the list of nodes");
+  });
+
+  test("is recorded for the ports that a rollback may bring back", () => {
+    const services = { web, open: at("b", { "public-ports": true }) };
+    const record = parseAccess(find(convert(services, { flags: { allow: ["lan"] } }), "ConfigMap", "revoada-access"));
+    const entries = [record?.project, record?.services["web"], record?.services["open"]];
+    expect(entries.map((entry) => entry?.portList)).toEqual(["lan", "lan", undefined]);
   });
 });
 

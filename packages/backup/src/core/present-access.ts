@@ -13,6 +13,7 @@ import {
   isUsualWebPort,
   openEntry,
   parseAccess,
+  portListOf,
   predecessorsOf,
   type ProjectIngress,
   restricts,
@@ -54,10 +55,11 @@ function guardedElsewhere(present: Objects, namespace: string): readonly string[
 }
 
 /** A saved entry, with the project's present steps in place of its own of those types. */
-function under({ guard, hiddenPorts }: AccessEntry, saved: AccessEntry): AccessEntry {
+function under({ guard, hiddenPorts, portList }: AccessEntry, saved: AccessEntry): AccessEntry {
   if (guard.length === 0 || saved.flags["public"] !== undefined) return saved;
   const others = saved.guard.filter(({ type }) => !guard.some((step) => step.type === type));
-  return { ...(hiddenPorts && { hiddenPorts }), ...saved, isOpened: false, guard: [...guard, ...others] };
+  const present = { ...(portList && { portList }), isOpened: false, guard: [...guard, ...others] };
+  return { ...(hiddenPorts && { hiddenPorts }), ...saved, ...present };
 }
 
 /** The record with an entry under the name of each saved service that is to be guarded. The present has the last word, where it has one. */
@@ -104,7 +106,9 @@ function recordFor(
 type PodPort = ContainerPort & { readonly service: string | undefined };
 
 /** The ports at which visitors would get past a guard. */
-function bypassingPorts({ services }: AccessRecord, saved: Objects): readonly PodPort[] {
+function bypassingPorts({ services, portList }: AccessRecord, saved: Objects): readonly PodPort[] {
+  const published = saved.find((one): one is Service => one.kind === "Service" && one.metadata.name === publishedName);
+  const restoredList = portList ?? (published && portListOf(published).portList);
   const routed = saved.flatMap((one) => (one.kind === "Ingress" ? routingOf(one).ports : []));
   const known = [...routed, ...Object.values(services).flatMap((entry) => entry.hiddenPorts ?? [])];
   const workloads = saved.filter((one): one is Deployment => one.kind === "Deployment");
@@ -117,10 +121,13 @@ function bypassingPorts({ services }: AccessRecord, saved: Objects): readonly Po
     const entries = [composeServiceOf(workload) ?? "", ...containers.map(({ name }) => name)].flatMap(
       (name) => services[name] ?? [],
     );
-    if (entries.length === 0 ? !isRenamed : entries.every((entry) => entry.hiddenPorts === undefined)) return [];
+    const hides = entries.length === 0 ? isRenamed : entries.some((entry) => entry.hiddenPorts !== undefined);
+    // The load balancer has one list, and lacks that of a service which publishes no port now.
+    const lists = entries.flatMap((entry) => entry.portList ?? []);
+    const lacksList = lists.length > 0 && lists.every((list) => list !== restoredList);
     return containers
       .flatMap(({ ports = [] }) => ports)
-      .filter(({ containerPort: port }) => isUsualWebPort(port) || known.includes(port))
+      .filter(({ containerPort: port }) => lacksList || (hides && (isUsualWebPort(port) || known.includes(port))))
       .map((port) => ({ ...port, service: composeServiceOf(workload) }));
   });
 }

@@ -15,7 +15,14 @@ import { podOwnerOf, type Service } from "../project.ts";
 import { readAccessFlags, type Statement } from "./access-flags.ts";
 import { reportDroppedRouters } from "./dropped-routers.ts";
 import { EarlierAccess } from "./earlier-access.ts";
-import { hasPublicPorts, mayPublish, portNetworksOf, type PortRules, refuseHostNetworks } from "./guarded-ports.ts";
+import {
+  hasPublicPorts,
+  mayPublish,
+  portListFrom,
+  portNetworksOf,
+  type PortRules,
+  refuseHostNetworks,
+} from "./guarded-ports.ts";
 import { labelGuardOf } from "./label-guards.ts";
 import { labelRoutesOf } from "./label-hosts.ts";
 import {
@@ -96,6 +103,7 @@ function decide(surroundings: Surroundings, service: Service, wanted: readonly R
   const hidesPorts = guard.some(({ name }) => name !== ofSetting);
   const wasGuarded = past.entry.isOpened === true || past.candidates.some((one) => one.guard.length > 0);
   const webPorts = [...new Set([...ports, ...labels.ports])];
+  const hasOpenPorts = [service, podOwnerOf(context, service)].some((one) => hasPublicPorts(context, one));
   const entry = {
     hosts: hosts.length > 0 ? hosts : past.entry.hosts,
     flags,
@@ -104,6 +112,7 @@ function decide(surroundings: Surroundings, service: Service, wanted: readonly R
     annotations: past.entry.annotations,
     ...(isReachable && guard.length === 0 && (isPublic || wasGuarded) && { isOpened: true }),
     ...(isReachable && hidesPorts && !hasPublicPorts(context, service) && { hiddenPorts: webPorts }),
+    ...(allow !== undefined && !hasOpenPorts && { portList: portListFrom(allow) }),
   };
   const routes = foreign.length > 0 ? [] : wanted;
   return {
@@ -208,6 +217,7 @@ export function planAccess(context: Context, traefik: TraefikLabels): Access {
       flags,
       guard: guardFrom({}, project),
       ...(project.login !== undefined && { hiddenPorts: [] }),
+      ...(project.allow !== undefined && { portList: portListFrom(project.allow) }),
     },
     services: entriesOf(surroundings, all),
     ...portNetworksOf(context, publications, rules),

@@ -26,6 +26,9 @@ export function hasPublicPorts({ settings }: Context, { name }: Service): boolea
   return settings.get(`services.${name}.public-ports`) === "true";
 }
 
+/** The form in which records and load balancers have the setting `allow`. */
+export const portListFrom = (allow: string): string => listOf(allow).toSorted().join();
+
 const toOpen = ({ name }: Service): string => `set x-revoada.public-ports: true for ${name}`;
 
 function rulesFor(context: Context, service: Service, all: readonly PortRules[]): readonly PortRules[] {
@@ -79,9 +82,7 @@ export function portNetworksOf(
 ): Pick<AccessRecord, "portNetworks" | "portList"> {
   const { report, options } = context;
   const allowOf = ({ service }: Port): string =>
-    listOf(rulesFor(context, service, all).find(({ allow }) => allow !== undefined)?.allow ?? "")
-      .toSorted()
-      .join();
+    portListFrom(rulesFor(context, service, all).find(({ allow }) => allow !== undefined)?.allow ?? "");
   const limited = ports.find((port) => allowOf(port) !== "");
   if (limited === undefined) return { portNetworks: [] };
   const other = ports.find((port) => allowOf(port) !== allowOf(limited));

@@ -33,6 +33,8 @@ export interface AccessEntry {
   readonly isOpened?: boolean;
   /** Present if its ports for HTTP must not be published, because they would bypass the guard: these, and the usual ones. */
   readonly hiddenPorts?: readonly number[];
+  /** The allow list that holds for its published ports, also while it has none. */
+  readonly portList?: string;
 }
 
 /** The content of the ConfigMap {@link accessRecordName}. */
@@ -58,9 +60,10 @@ const areTexts = (values: unknown): boolean => Array.isArray(values) && values.e
 
 function isEntry(value: unknown): boolean {
   if (!isRecord(value)) return false;
-  const { hosts, flags, guard, annotations, hiddenPorts = [] } = value;
+  const { hosts, flags, guard, annotations, hiddenPorts = [], portList = "" } = value;
   const hasTexts = [flags, annotations].every((one) => isRecord(one) && areTexts(Object.values(one)));
-  return hasTexts && Array.isArray(hiddenPorts) && areTexts(hosts) && Array.isArray(guard) && guard.every(isGuardStep);
+  const hasPorts = Array.isArray(hiddenPorts) && typeof portList === "string";
+  return hasTexts && hasPorts && areTexts(hosts) && Array.isArray(guard) && guard.every(isGuardStep);
 }
 
 /** Whether an object is the ConfigMap of a record. */
