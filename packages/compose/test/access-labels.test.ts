@@ -79,18 +79,18 @@ describe("a guard in Traefik's labels", () => {
     ["another service has the router", { other: labelled({ ...login, "r.a.service": "web" }), web: { expose: [80] } }],
     ["it is among the labels for Swarm", { web: { expose: [80], deploy: { labels: labelled(login).labels } } }],
     ["Traefik is disabled for it", { web: labelled({ ...login, "traefik.enable": "false" }) }],
-    [
-      "it is on the entry point",
-      {
-        proxy: labelled(
-          { "m.auth.basicauth.users": user },
-          { command: ["--entrypoints.websecure.http.middlewares=auth@docker"] },
-        ),
-        web: labelled({ "r.a.rule": host }),
-      },
-    ],
   ])("holds for the whole host if %s", (_, services) => {
     expect(stepsOf(convert(services, { flags }))).toEqual(["login"]);
+  });
+
+  test.each([
+    { command: ["--entrypoints.websecure.http.middlewares=zip, auth@docker", "--api"] },
+    { command: ["--entryPoints.websecure.http.middlewares", "auth@docker"] },
+    { entrypoint: ["sh", "-c", "exec traefik --entrypoints.websecure.http.middlewares[0]='auth' --api"] },
+    { environment: { TRAEFIK_ENTRYPOINTS_WEBSECURE_HTTP_MIDDLEWARES: "auth" } },
+  ])("holds if it is on the entry point: %j", (more) => {
+    const proxy = labelled({ "m.auth.basicauth.users": user, "m.zip.compress": "true" }, more);
+    expect(stepsOf(convert({ proxy, web: labelled({ "r.a.rule": host }) }, { flags }))).toEqual(["login"]);
   });
 });
 
@@ -130,6 +130,14 @@ describe("a guard that cannot be translated", () => {
     ],
     ["a private entry point", labelled({ "r.a.rule": host, "r.a.entrypoints": "vpn" }), "allow"],
     ["clients' certificates", labelled({ "r.a.rule": host, "r.a.tls.options": "mtls@file" }), "login"],
+    [
+      "clients' certificates on the entry point",
+      labelled({ "r.a.rule": host }, { command: ["--entrypoints.websecure.http.tls.options=mtls@file"] }),
+      "login",
+    ],
+    ["a parent router", labelled({ "r.a.rule": host, "r.a.parentRefs": "auth@file" }), "login"],
+    ["a misspelt key", labelled({ "r.a.rule": host, "r.a.middleware": "sso@file" }), "login"],
+    ["a misspelt section", labelled({ "r.a.rule": host, "traefik.http.router.a.middlewares": "sso@file" }), "login"],
     ["a login that no router uses", labelled({ "r.a.rule": host, "m.x.basicauth.users": user }), "login"],
     ["a TCP allow list", labelled({ "traefik.tcp.middlewares.x.ipallowlist.sourcerange": "10.0.0.0/8" }), "allow"],
     ["a TCP rule with ClientIP", labelled({ "traefik.tcp.routers.x.rule": "ClientIP(`10.0.0.0/8`)" }), "allow"],

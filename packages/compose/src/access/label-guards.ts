@@ -1,7 +1,7 @@
 /** What has kept visitors from a service under Docker, according to the project's labels. */
 import type { GuardStep } from "@revoada/workload/unstable/guards";
 import { membersOf, podOwnerOf, type Service } from "../project.ts";
-import { entryPointMiddlewares, otherGuardsOf } from "./other-proxies.ts";
+import { entryPointValues, otherGuardsOf } from "./other-proxies.ts";
 import type { ForeignGuard } from "./steps.ts";
 import { localName, type Router } from "./traefik-labels.ts";
 import {
@@ -32,6 +32,10 @@ interface Way {
 /** Names such as `redirect-to-https@file`, `https-only` and `ssl-redirect`. */
 const redirectName = /^(?:(?:redirect|redir|force|only|to|2|https?|ssl|tls|scheme|secure|web)[-_]?)+(?:@\w+)?$/i;
 
+/** Any other is misspelt, so that Traefik has served nothing, or is `parentRefs`, which puts another router's middlewares in front. */
+const routerKey =
+  /^(rule|rulesyntax|entrypoints|middlewares|service|priority|tls(\.(options|certresolver|domains.*))?|(observability|respondingtimeouts)\..+)$/;
+
 /** Most files send plain HTTP to a redirect that the proxy's own project defines. Here no app is served over plain HTTP. */
 function isForeignRedirect({ traefik }: LabelContext, router: Router, reference: string): boolean {
   const isTwin = ({ isTls, owner, hosts }: Router): boolean =>
@@ -42,16 +46,18 @@ function isForeignRedirect({ traefik }: LabelContext, router: Router, reference:
 }
 
 function wayOf(context: LabelContext, router: Router): Way {
-  const references = [...entryPointMiddlewares(context.project).flatMap(listOf), ...router.middlewares];
+  const references = [...entryPointValues(context.project, "middlewares"), ...router.middlewares];
   const translated = references.flatMap((one): readonly Translated[] =>
     isForeignRedirect(context, router, one) ? [{ harmless: "redirectscheme" }] : translateMiddlewares(context, [one]),
   );
   const steps = new Map(translated.flatMap((one) => ("type" in one ? [[one.name, one] as const] : [])));
   const foreign = translated.filter((one) => "what" in one);
   const harmless = translated.flatMap((one) => ("harmless" in one ? one.harmless : []));
-  const tlsOptions = router.values.get("tls.options") ?? "default";
-  if (!/^default(@|$)/.test(tlsOptions))
-    foreign.push({ kind: "login", what: `the TLS options ${tlsOptions}, which may ask for a client's certificate` });
+  const tlsOptions = [router.values.get("tls.options") ?? entryPointValues(context.project, "tls.options")].flat();
+  for (const name of tlsOptions.filter((one) => !/^default(@|$)/.test(one)))
+    foreign.push({ kind: "login", what: `the TLS options ${name}, which may ask for a client's certificate` });
+  for (const key of router.values.keys().filter((one) => !routerKey.test(one)))
+    foreign.push({ kind: "login", what: `the key ${key} of the router ${router.name}, which may stand for a guard` });
   const diverts = router.owner === undefined || harmless.some((type) => /^(redirectregex|replacepath)/.test(type));
   const blocks = diverts && router.wholeHosts.length === 0 && !router.isOfRoot;
   if (blocks) foreign.push({ kind: "login", what: `the router ${router.name}, which keeps some requests from it` });
@@ -115,7 +121,7 @@ function commonGuard(all: readonly Way[]): Pick<LabelGuard, "steps" | "foreign" 
 /** A guard that a service defines and no label uses may be used by Traefik's own files. The service that forward auth asks offers it to others. */
 function unusedGuards({ project, traefik }: LabelContext, service: Service): readonly ForeignGuard[] {
   const used = [
-    ...entryPointMiddlewares(project).flatMap(listOf),
+    ...entryPointValues(project, "middlewares"),
     ...traefik.routers.flatMap(({ middlewares }) => middlewares),
     ...traefik.middlewares.flatMap(({ values }) => listOf(values.get("chain.middlewares") ?? "")),
   ].map(localName);

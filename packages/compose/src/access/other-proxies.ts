@@ -3,6 +3,7 @@ import type { Project, Service } from "../project.ts";
 import { caddyConfines, redirectsSomePaths } from "./path-guards.ts";
 import type { ForeignGuard } from "./steps.ts";
 import { labelsIn } from "./traefik-labels.ts";
+import { listOf } from "./values.ts";
 
 /** Caddy has many ways to turn a visitor away, and plugins add more. So every directive counts but these. */
 const harmlessOfCaddy = /^(reverse_proxy|tls|encode|header|request_header|request_body|log|email|acme_dns|acme_ca)$/;
@@ -15,6 +16,8 @@ const ofLogins =
 /** These mean a guard under any prefix, but dashboards and monitors use them for the login that they send. */
 const ofAnyProxy =
   /^(?!(homepage|kuma|glance|wud|diun)\.).*((basic|forward)[-_.]?auth|htpasswd|(white|allow)[-_]?list)/i;
+
+const readElsewhere = /^(caddy|traefik\.http\.(routers|services|middlewares|serverstransports)\.)/i;
 
 function guardIn(label: string, text: string = label): ForeignGuard {
   return { what: `the label ${label}`, kind: ofAddresses.test(text) ? "allow" : "login" };
@@ -56,15 +59,15 @@ function nginxProxyGuards(project: Project, { fields }: Service): readonly Forei
   return guards;
 }
 
-/** Those that a Traefik in the project puts in front of all its routers. */
-export function entryPointMiddlewares({ services }: Project): readonly string[] {
+/** What a Traefik in the project applies to all routers of an entry point, from its flags and variables. */
+export function entryPointValues({ services }: Project, key: "middlewares" | "tls.options"): readonly string[] {
   const settings = [...services.values()].flatMap(({ fields }) => [
-    ...fields.texts("command"),
+    [...fields.texts("entrypoint"), ...fields.texts("command")].join(" "),
     ...fields.pairs("environment").map((pair) => pair.join("=")),
   ]);
-  return settings.flatMap(
-    (text) => /^(?:--|traefik_)entrypoints[._].+[._]http[._]middlewares=(.+)/i.exec(text)?.[1] ?? [],
-  );
+  const name = String.raw`(?:--|^traefik_)entrypoints[._][^\s=]+[._]http[._]${key.replace(".", "[._]")}(?:\[\d+\]|_\d+)?`;
+  const pattern = new RegExp(String.raw`${name}[= ]["']?((?:,\s*|[^\s"'])+)`, "gi");
+  return settings.flatMap((text) => [...text.matchAll(pattern)].flatMap(([, value = ""]) => listOf(value)));
 }
 
 const isTcpRuleByAddress = (label: string, value: string): boolean =>
@@ -79,7 +82,7 @@ function confinesUnderTraefik1(label: string, value: string): boolean {
 export function otherGuardsOf(project: Project, service: Service): readonly ForeignGuard[] {
   const labels = labelsIn(project, service);
   const isGuard = ([label, value]: readonly [string, string]): boolean => {
-    if (/^(caddy|traefik\.http\.)/i.test(label) || /^(false|no|off|none|bypass|)$/i.test(value)) return false;
+    if (readElsewhere.test(label) || /^(false|no|off|none|bypass|)$/i.test(value)) return false;
     if (isTcpRuleByAddress(label, value) || confinesUnderTraefik1(label, value)) return true;
     // The owner chooses the name of a router.
     const words = label.replace(/^(traefik\.(tcp|udp)\.\w+)\.[^.]+/i, "$1");
