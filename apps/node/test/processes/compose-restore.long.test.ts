@@ -63,7 +63,7 @@ describe.skipIf(!canRun)("the restore of a Compose project", { timeout: 300_000 
 
     const restore = "revoada backup restore latest";
     expect(await sh(`${writeAll("second")}; ${restore} --namespace paths`, 1)).toContain(`${root}/config on`);
-    await sh(`${restore} --namespace paths --replace --yes`);
+    const discard = /revoada volume discard --pool \S+/.exec(await sh(`${restore} --namespace paths --replace --yes`));
     expect(await sh(inWeb(`cat ${files}`))).toBe("first\nfirst\nfirst\nsecond\n");
     expect(await sh(`cat ${root}/config.before-restore-*/notes`), "lost write").toBe("second\n");
 
@@ -84,7 +84,8 @@ describe.skipIf(!canRun)("the restore of a Compose project", { timeout: 300_000 
     const held = await sh("revoada backup create >/dev/null; revoada backup files latest --claim paths/data -R");
     expect(held).toMatch(/\.revoada-deleted.*store\/row/);
     expect(held).not.toContain("entry");
-    await sh(`revoada compose down --purge --yes; revoada backup configure --remove; rm -r ${root}`);
+    await sh(`revoada compose down --purge --yes; ${discard?.[0]} --yes`);
+    await sh(`revoada backup configure --remove; rm -r ${root}`);
   });
 
   test("is refused while the app runs if it cannot fit, and up follows the size and class that make it", async () => {
