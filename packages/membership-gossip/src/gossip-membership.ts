@@ -348,7 +348,8 @@ class GossipMembership implements Membership {
   }
 
   set(key: string, value: string): void {
-    this.#requireLiving("set");
+    // Timers of the node's other parts still fire while it stops. An error there would end the process.
+    if (this.#hasEnded()) return;
     if (this.#core.set(key, value, this.#now())) this.#pushSoon();
     this.#perform();
   }
@@ -381,13 +382,13 @@ class GossipMembership implements Membership {
   }
 
   raiseIncarnation(): void {
-    this.#requireLiving("raiseIncarnation");
+    if (this.#hasEnded()) throw new MembershipStoppedError("raiseIncarnation");
     this.#core.raiseIncarnation(this.#now());
     this.#perform();
   }
 
-  #requireLiving(operation: string): void {
-    if (this.#phase === "stopped" || this.#core.left) throw new MembershipStoppedError(operation);
+  #hasEnded(): boolean {
+    return this.#phase === "stopped" || this.#core.left;
   }
 
   async leave(options: { readonly timeoutMs: number }): Promise<void> {

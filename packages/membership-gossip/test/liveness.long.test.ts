@@ -214,6 +214,9 @@ test("a departure reaches all members and is not reported as a failure", async (
   await using world = await settled(5, 19);
   const { membership } = world.node(4);
   await world.clock.run(membership.leave({ timeoutMs: 1_000 }));
+  // As a timer of a node that is stopping does.
+  membership.set("late", "1");
+  expect(membership.view().members.get(world.node(4).id)?.keys.has("late")).toBe(false);
   expect(world.allSee(range(4), [4], "left")).toBe(true);
   world.kill(4);
   await world.clock.advanceAsync(10_000);
