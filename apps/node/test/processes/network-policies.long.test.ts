@@ -215,15 +215,14 @@ describe.skipIf(obstacle !== undefined)("NetworkPolicies on three nodes", () => 
   });
 
   test("a pod waits while its node cannot write rules", async () => {
-    const obstruction = join(cluster.c.dataDirectory, "pods/network/policies.nft.new");
-    await cluster.c.run("mkdir", obstruction);
+    await cluster.c.run("sh", "-c", 'mount --bind /bin/false "$(command -v nft)"');
     const reached = firstConnections("delayed");
-    await eventually(async () => expect((await statusOf("c"))?.problems.join()).toContain("EISDIR"));
+    await eventually(async () => expect((await statusOf("c"))?.problems.join()).toMatch(/nft .* failed/));
     // A later pod that needs no rules overtakes it.
     await cluster.apply(pod("default", "exposed", "c", { app: "exposed" }, { hostNetwork: true }));
     await cluster.readyPods("exposed", 1);
     const delayed = (await cluster.list<Pod>("Pod")).find(({ metadata }) => metadata.name === "delayed");
-    await cluster.c.run("rmdir", obstruction);
+    await cluster.c.run("sh", "-c", 'umount --lazy "$(command -v nft)"');
     expect(delayed?.status?.initContainerStatuses?.[0]?.state).toHaveProperty("waiting");
     expect(await reached).toEqual([]);
   });
