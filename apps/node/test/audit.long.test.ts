@@ -152,7 +152,7 @@ test("a reset empties a log that has a disk of its own, and leaves the link to i
   renameSync(link, disk);
   symlinkSync(disk, link);
   writeFileSync(join(disk, "foreign"), "");
-  const { kept } = JSON.parse((await on("linked", "reset -o json")).out);
+  const { kept } = JSON.parse((await on("linked", "reset --yes -o json")).out);
   expect(readdirSync(link)).toEqual(["foreign"]);
   expect(await json(`audit verify linked/${kept.at(-1).path} --key ${id}`)).toMatchObject({ ok: true, calls: 1 });
 });
