@@ -45,7 +45,7 @@ export const leftToFullRun: readonly string[] = [
   ...inPackage("workload", "damaged-objects", "large-plans", "pod-summaries", "scheduler-state"),
   ...daemons("compose-commands", "content", "home", "https", "https-settings", "ingress", "kubelet-port"),
   ...daemons("compose-access", "compose-deleting", "compose-hosts", "https-renewal"),
-  ...daemons("changing-addresses", "pod-paths", "public-addresses"),
+  ...daemons("changing-addresses", "cut-paths", "paused-pods", "pod-paths", "public-addresses"),
   ...daemons("encrypting", "public-mode", "rented-gate", "rented-servers"),
   ...daemons(
     "all-cuts",
