@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import type { Consistency, ServedFaceContext } from "@revoada/fabric";
-import { replaceFile } from "@revoada/fabric/node";
+import { readJsonFile, replaceFile } from "@revoada/fabric/node";
 import { Mutex } from "@revoada/fabric/unstable/failures";
 import { waitAtMost } from "@revoada/fabric/util";
 import { type Grant, revocationFile } from "./grant-files.ts";
@@ -23,12 +23,18 @@ export class Revocations {
     if (unsubscribe !== undefined) signal.addEventListener("abort", unsubscribe);
   }
 
-  /** Writes the file for new links. Never rejects. */
-  async publish(): Promise<void> {
+  /**
+   * Writes the file for new links. Never rejects.
+   *
+   * `isStarting` keeps a later revision: the replica may still be applying its log, and without a quorum nothing tells when it has done so.
+   */
+  async publish({ isStarting = false }: { readonly isStarting?: boolean } = {}): Promise<void> {
     const { access, node, logger, signal } = this.#context;
+    const path = join(node.directory, revocationFile);
     const written = this.#mutex.run(async () => {
       const revision = (await access.lastRevocation?.({ consistency: "stale" })) ?? 0;
-      if (!signal.aborted) replaceFile(join(node.directory, revocationFile), JSON.stringify({ revision }));
+      if (isStarting && (readJsonFile<{ readonly revision?: number }>(path)?.revision ?? 0) > revision) return;
+      if (!signal.aborted) replaceFile(path, JSON.stringify({ revision }));
     });
     await waitAtMost(answerWaitMs, written, this.#context).catch((error: unknown) =>
       logger.debug("failed to record the latest revocation", { error }),

@@ -33,7 +33,7 @@ export async function startServer(given: ServedFaceContext, settings: UiSettings
     const tls = settings.tls ? { access, names, directory: context.node.directory } : undefined;
     const options = { host, port: settings.port, maxConnections, server: limits, tls, clock, logger, signal };
     const revocations = new Revocations(context);
-    await revocations.publish();
+    await revocations.publish({ isStarting: true });
     const { port, closed } = await serveHttp(options, (server) => {
       const api = new Api(context, revocations);
       server.on("request", (request, response) => void api.answer(request, response));
