@@ -41,8 +41,8 @@ export function backupAt(notice: BackupNotice | undefined, subPath?: string, emp
   };
 }
 
-export async function lastBackupOf(api: ProjectApi, claim: string, subPath?: string): Promise<DataLoss["backup"]> {
-  return backupAt(await askForBackup(api, claim), subPath);
+export async function lastBackupOf(api: ProjectApi, claim: string): Promise<DataLoss["backup"]> {
+  return backupAt(await askForBackup(api, claim));
 }
 
 /** The loss of all that is in a project's claim. */
