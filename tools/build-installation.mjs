@@ -1,18 +1,8 @@
 /** Builds an installation from a git URL, and keeps only the bundle. Not TypeScript: below `node_modules`, Node strips no types. */
 import { spawnSync } from "node:child_process";
-import {
-  chmodSync,
-  cpSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  renameSync,
-  rmSync,
-  symlinkSync,
-} from "node:fs";
+import { chmodSync, cpSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from "node:fs";
 import { homedir } from "node:os";
-import { basename, dirname, join, relative } from "node:path";
+import { basename, dirname, join } from "node:path";
 import process from "node:process";
 
 const signals = ["SIGINT", "SIGHUP"];
@@ -45,18 +35,6 @@ function writeBundle(root, output) {
   }
 }
 
-/** Releases up to 0.4.0 ran from each package's `dist`. Their systemd unit and their supervisor, which outlives an upgrade, start files there. */
-function linkFormerPaths(root, built, bundle) {
-  for (const name of readdirSync(join(built, "node_modules/@revoada"))) {
-    const folder = join(root, name === "node" ? "apps" : "packages", name);
-    try {
-      symlinkSync(relative(folder, join(bundle, "node_modules/@revoada", name, "dist")), join(folder, "dist"));
-    } catch (error) {
-      if (error.code !== "EEXIST") throw error;
-    }
-  }
-}
-
 /** Bundles the sources in `root`. The directory `bundle` appears whole or not at all. */
 export function buildInstallation(root, bundle) {
   mkdirSync(dirname(bundle), { recursive: true });
@@ -65,8 +43,6 @@ export function buildInstallation(root, bundle) {
   try {
     writeBundle(root, built);
     chmodSync(built, 0o755);
-    // In a clone that npm has only linked, `dist` belongs to the compiler.
-    if (basename(dirname(root)) === "node_modules") linkFormerPaths(root, built, bundle);
     // Another call may have finished first.
     if (!existsSync(bundle)) renameSync(built, bundle);
   } finally {
