@@ -253,52 +253,52 @@ importers:
     dependencies:
       '@revoada/attest-blake3':
         specifier: workspace:^
-        version: link:../../packages/attest-blake3
+        version: link:../../packages/layers/attest-blake3
       '@revoada/catalog':
         specifier: workspace:^
-        version: link:../../packages/catalog
+        version: link:../../packages/layers/catalog
       '@revoada/consensus-raft':
         specifier: workspace:^
-        version: link:../../packages/consensus-raft
+        version: link:../../packages/layers/consensus-raft
       '@revoada/content-p2p':
         specifier: workspace:^
-        version: link:../../packages/content-p2p
+        version: link:../../packages/layers/content-p2p
       '@revoada/csi':
         specifier: workspace:^
-        version: link:../../packages/csi
+        version: link:../../packages/pods/csi
       '@revoada/fabric':
         specifier: workspace:^
         version: link:../../packages/fabric
       '@revoada/format':
         specifier: workspace:^
-        version: link:../../packages/format
+        version: link:../../packages/layers/format
       '@revoada/formation':
         specifier: workspace:^
-        version: link:../../packages/formation
+        version: link:../../packages/node/formation
       '@revoada/membership-gossip':
         specifier: workspace:^
-        version: link:../../packages/membership-gossip
+        version: link:../../packages/layers/membership-gossip
       '@revoada/node':
         specifier: workspace:^
         version: link:../node
       '@revoada/pod-network':
         specifier: workspace:^
-        version: link:../../packages/pod-network
+        version: link:../../packages/pods/pod-network
       '@revoada/reboot':
         specifier: workspace:^
-        version: link:../../packages/reboot
+        version: link:../../packages/services/reboot
       '@revoada/runtime-cri':
         specifier: workspace:^
-        version: link:../../packages/runtime-cri
+        version: link:../../packages/pods/runtime-cri
       '@revoada/simulation':
         specifier: workspace:^
-        version: link:../../packages/simulation
+        version: link:../../packages/testing/simulation
       '@revoada/transport-tls':
         specifier: workspace:^
-        version: link:../../packages/transport-tls
+        version: link:../../packages/layers/transport-tls
       '@revoada/workload':
         specifier: workspace:^
-        version: link:../../packages/workload
+        version: link:../../packages/pods/workload
       etcd3:
         specifier: 'catalog:'
         version: 1.1.2
@@ -317,118 +317,118 @@ importers:
     dependencies:
       '@revoada/access':
         specifier: workspace:^
-        version: link:../../packages/access
+        version: link:../../packages/node/access
       '@revoada/apps':
         specifier: workspace:^
-        version: link:../../packages/apps
+        version: link:../../packages/services/apps
       '@revoada/attest-blake3':
         specifier: workspace:^
-        version: link:../../packages/attest-blake3
+        version: link:../../packages/layers/attest-blake3
       '@revoada/audit':
         specifier: workspace:^
-        version: link:../../packages/audit
+        version: link:../../packages/layers/audit
       '@revoada/backup':
         specifier: workspace:^
-        version: link:../../packages/backup
+        version: link:../../packages/services/backup
       '@revoada/catalog':
         specifier: workspace:^
-        version: link:../../packages/catalog
+        version: link:../../packages/layers/catalog
       '@revoada/cluster':
         specifier: workspace:^
         version: link:../../packages/cluster
       '@revoada/compose':
         specifier: workspace:^
-        version: link:../../packages/compose
+        version: link:../../packages/services/compose
       '@revoada/consensus-raft':
         specifier: workspace:^
-        version: link:../../packages/consensus-raft
+        version: link:../../packages/layers/consensus-raft
       '@revoada/content-p2p':
         specifier: workspace:^
-        version: link:../../packages/content-p2p
+        version: link:../../packages/layers/content-p2p
       '@revoada/csi':
         specifier: workspace:^
-        version: link:../../packages/csi
+        version: link:../../packages/pods/csi
       '@revoada/devices':
         specifier: workspace:^
-        version: link:../../packages/devices
+        version: link:../../packages/pods/devices
       '@revoada/discovery':
         specifier: workspace:^
-        version: link:../../packages/discovery
+        version: link:../../packages/layers/discovery
       '@revoada/discovery-libp2p':
         specifier: workspace:^
-        version: link:../../packages/discovery-libp2p
+        version: link:../../packages/layers/discovery-libp2p
       '@revoada/fabric':
         specifier: workspace:^
         version: link:../../packages/fabric
       '@revoada/face-bare-metal':
         specifier: workspace:^
-        version: link:../../packages/face-bare-metal
+        version: link:../../packages/faces/face-bare-metal
       '@revoada/face-etcd':
         specifier: workspace:^
-        version: link:../../packages/face-etcd
+        version: link:../../packages/faces/face-etcd
       '@revoada/face-k8s':
         specifier: workspace:^
-        version: link:../../packages/face-k8s
+        version: link:../../packages/faces/face-k8s
       '@revoada/face-nomad':
         specifier: workspace:^
-        version: link:../../packages/face-nomad
+        version: link:../../packages/faces/face-nomad
       '@revoada/face-pure-raft':
         specifier: workspace:^
-        version: link:../../packages/face-pure-raft
+        version: link:../../packages/faces/face-pure-raft
       '@revoada/face-systemd':
         specifier: workspace:^
-        version: link:../../packages/face-systemd
+        version: link:../../packages/faces/face-systemd
       '@revoada/face-ui':
         specifier: workspace:^
-        version: link:../../packages/face-ui
+        version: link:../../packages/faces/face-ui
       '@revoada/format':
         specifier: workspace:^
-        version: link:../../packages/format
+        version: link:../../packages/layers/format
       '@revoada/formation':
         specifier: workspace:^
-        version: link:../../packages/formation
+        version: link:../../packages/node/formation
       '@revoada/history':
         specifier: workspace:^
-        version: link:../../packages/history
+        version: link:../../packages/services/history
       '@revoada/host':
         specifier: workspace:^
-        version: link:../../packages/host
+        version: link:../../packages/node/host
       '@revoada/https':
         specifier: workspace:^
-        version: link:../../packages/https
+        version: link:../../packages/services/https
       '@revoada/membership-gossip':
         specifier: workspace:^
-        version: link:../../packages/membership-gossip
+        version: link:../../packages/layers/membership-gossip
       '@revoada/notify':
         specifier: workspace:^
-        version: link:../../packages/notify
+        version: link:../../packages/services/notify
       '@revoada/pod-host':
         specifier: workspace:^
-        version: link:../../packages/pod-host
+        version: link:../../packages/pods/pod-host
       '@revoada/pod-network':
         specifier: workspace:^
-        version: link:../../packages/pod-network
+        version: link:../../packages/pods/pod-network
       '@revoada/reboot':
         specifier: workspace:^
-        version: link:../../packages/reboot
+        version: link:../../packages/services/reboot
       '@revoada/runtime-cri':
         specifier: workspace:^
-        version: link:../../packages/runtime-cri
+        version: link:../../packages/pods/runtime-cri
       '@revoada/standby':
         specifier: workspace:^
-        version: link:../../packages/standby
+        version: link:../../packages/services/standby
       '@revoada/topology':
         specifier: workspace:^
-        version: link:../../packages/topology
+        version: link:../../packages/layers/topology
       '@revoada/transport-tls':
         specifier: workspace:^
-        version: link:../../packages/transport-tls
+        version: link:../../packages/layers/transport-tls
       '@revoada/what-if':
         specifier: workspace:^
-        version: link:../../packages/what-if
+        version: link:../../packages/services/what-if
       '@revoada/workload':
         specifier: workspace:^
-        version: link:../../packages/workload
+        version: link:../../packages/pods/workload
       bcryptjs:
         specifier: 'catalog:'
         version: 3.0.3
@@ -489,13 +489,13 @@ importers:
     dependencies:
       '@revoada/content-p2p':
         specifier: workspace:^
-        version: link:../../packages/content-p2p
+        version: link:../../packages/layers/content-p2p
       '@revoada/fabric':
         specifier: workspace:^
         version: link:../../packages/fabric
       '@revoada/transport-tls':
         specifier: workspace:^
-        version: link:../../packages/transport-tls
+        version: link:../../packages/layers/transport-tls
     devDependencies:
       '@types/node':
         specifier: 'catalog:'
@@ -539,10 +539,10 @@ importers:
         version: link:../../packages/cluster
       '@revoada/face-k8s':
         specifier: workspace:^
-        version: link:../../packages/face-k8s
+        version: link:../../packages/faces/face-k8s
       '@revoada/federation':
         specifier: workspace:^
-        version: link:../../packages/federation
+        version: link:../../packages/node/federation
     devDependencies:
       '@types/node':
         specifier: 'catalog:'
@@ -564,16 +564,16 @@ importers:
     dependencies:
       '@revoada/attest-blake3':
         specifier: workspace:^
-        version: link:../../packages/attest-blake3
+        version: link:../../packages/layers/attest-blake3
       '@revoada/fabric':
         specifier: workspace:^
         version: link:../../packages/fabric
       '@revoada/membership-gossip':
         specifier: workspace:^
-        version: link:../../packages/membership-gossip
+        version: link:../../packages/layers/membership-gossip
       '@revoada/transport-tls':
         specifier: workspace:^
-        version: link:../../packages/transport-tls
+        version: link:../../packages/layers/transport-tls
     devDependencies:
       '@types/node':
         specifier: 'catalog:'
@@ -592,7 +592,7 @@ importers:
         version: link:../../packages/cluster
       '@revoada/face-k8s':
         specifier: workspace:^
-        version: link:../../packages/face-k8s
+        version: link:../../packages/faces/face-k8s
     devDependencies:
       '@types/node':
         specifier: 'catalog:'
@@ -605,16 +605,16 @@ importers:
     dependencies:
       '@revoada/attest-blake3':
         specifier: workspace:^
-        version: link:../../packages/attest-blake3
+        version: link:../../packages/layers/attest-blake3
       '@revoada/consensus-raft':
         specifier: workspace:^
-        version: link:../../packages/consensus-raft
+        version: link:../../packages/layers/consensus-raft
       '@revoada/fabric':
         specifier: workspace:^
         version: link:../../packages/fabric
       '@revoada/transport-tls':
         specifier: workspace:^
-        version: link:../../packages/transport-tls
+        version: link:../../packages/layers/transport-tls
     devDependencies:
       '@types/node':
         specifier: 'catalog:'
@@ -645,7 +645,7 @@ importers:
         version: link:../../packages/fabric
       '@revoada/topology':
         specifier: workspace:^
-        version: link:../../packages/topology
+        version: link:../../packages/layers/topology
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.13
@@ -653,55 +653,219 @@ importers:
         specifier: 'catalog:'
         version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
 
-  packages/access:
+  packages/cluster:
     dependencies:
-      '@noble/curves':
+      '@revoada/attest-blake3':
+        specifier: workspace:^
+        version: link:../layers/attest-blake3
+      '@revoada/catalog':
+        specifier: workspace:^
+        version: link:../layers/catalog
+      '@revoada/consensus-raft':
+        specifier: workspace:^
+        version: link:../layers/consensus-raft
+      '@revoada/face-pure-raft':
+        specifier: workspace:^
+        version: link:../faces/face-pure-raft
+      '@revoada/format':
+        specifier: workspace:^
+        version: link:../layers/format
+      '@revoada/formation':
+        specifier: workspace:^
+        version: link:../node/formation
+      '@revoada/host':
+        specifier: workspace:^
+        version: link:../node/host
+      '@revoada/membership-gossip':
+        specifier: workspace:^
+        version: link:../layers/membership-gossip
+      '@revoada/topology':
+        specifier: workspace:^
+        version: link:../layers/topology
+      '@revoada/transport-tls':
+        specifier: workspace:^
+        version: link:../layers/transport-tls
+    devDependencies:
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../fabric
+      '@revoada/face-bare-metal':
+        specifier: workspace:^
+        version: link:../faces/face-bare-metal
+      '@revoada/face-k8s':
+        specifier: workspace:^
+        version: link:../faces/face-k8s
+      '@revoada/face-nomad':
+        specifier: workspace:^
+        version: link:../faces/face-nomad
+      '@revoada/face-systemd':
+        specifier: workspace:^
+        version: link:../faces/face-systemd
+      '@types/node':
         specifier: 'catalog:'
-        version: 2.5.2
+        version: 26.6.13
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/fabric:
+    devDependencies:
+      '@noble/hashes':
+        specifier: 'catalog:'
+        version: 2.5.1
+      '@types/node':
+        specifier: 'catalog:'
+        version: 26.6.13
+      fast-check:
+        specifier: 'catalog:'
+        version: 5.0.1
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/faces/face-bare-metal:
+    dependencies:
+      '@revoada/format':
+        specifier: workspace:^
+        version: link:../../layers/format
+      '@revoada/workload':
+        specifier: workspace:^
+        version: link:../../pods/workload
+      '@rgrove/parse-xml':
+        specifier: 'catalog:'
+        version: 5.0.0
+    devDependencies:
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../../fabric
+      '@types/node':
+        specifier: 'catalog:'
+        version: 26.6.13
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/faces/face-etcd:
+    dependencies:
+      protobufjs:
+        specifier: 'catalog:'
+        version: 8.8.1
+    devDependencies:
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../../fabric
+      '@types/node':
+        specifier: 'catalog:'
+        version: 26.6.13
+      etcd3:
+        specifier: 'catalog:'
+        version: 1.1.2
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/faces/face-k8s:
+    dependencies:
+      '@marcbachmann/cel-js':
+        specifier: 'catalog:'
+        version: 8.0.1
       '@peculiar/x509':
         specifier: 'catalog:'
         version: 3.2.0(@peculiar/asn1-schema@3.3.1(asn1js@4.1.0))(asn1js@4.1.0)
       '@revoada/format':
         specifier: workspace:^
-        version: link:../format
+        version: link:../../layers/format
       '@revoada/workload':
         specifier: workspace:^
-        version: link:../workload
+        version: link:../../pods/workload
       jose:
         specifier: 'catalog:'
         version: 6.3.3
+      re2js:
+        specifier: 'catalog:'
+        version: 2.14.0
       reflect-metadata:
         specifier: 'catalog:'
         version: 0.2.2
+      ws:
+        specifier: 'catalog:'
+        version: 8.23.4
     devDependencies:
-      '@revoada/attest-blake3':
-        specifier: workspace:^
-        version: link:../attest-blake3
-      '@revoada/catalog':
-        specifier: workspace:^
-        version: link:../catalog
       '@revoada/fabric':
         specifier: workspace:^
-        version: link:../fabric
+        version: link:../../fabric
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.13
+      '@types/ws':
+        specifier: 'catalog:'
+        version: 8.18.2
       vitest:
         specifier: 'catalog:'
         version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
-      yaml:
-        specifier: 'catalog:'
-        version: 2.9.1
 
-  packages/apps:
+  packages/faces/face-nomad:
+    dependencies:
+      '@revoada/format':
+        specifier: workspace:^
+        version: link:../../layers/format
+      '@revoada/workload':
+        specifier: workspace:^
+        version: link:../../pods/workload
+      croner:
+        specifier: 'catalog:'
+        version: 11.2.3
+      ws:
+        specifier: 'catalog:'
+        version: 8.23.4
+    devDependencies:
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../../fabric
+      '@types/node':
+        specifier: 'catalog:'
+        version: 26.6.13
+      '@types/ws':
+        specifier: 'catalog:'
+        version: 8.18.2
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/faces/face-pure-raft:
+    dependencies:
+      '@revoada/format':
+        specifier: workspace:^
+        version: link:../../layers/format
+    devDependencies:
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../../fabric
+      '@types/node':
+        specifier: 'catalog:'
+        version: 26.6.13
+      cbor-x:
+        specifier: 'catalog:'
+        version: 1.6.12
+      cborg:
+        specifier: 'catalog:'
+        version: 7.0.1
+      fast-check:
+        specifier: 'catalog:'
+        version: 5.0.1
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/faces/face-systemd:
     dependencies:
       '@revoada/workload':
         specifier: workspace:^
-        version: link:../workload
+        version: link:../../pods/workload
     devDependencies:
       '@revoada/fabric':
         specifier: workspace:^
-        version: link:../fabric
+        version: link:../../fabric
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.13
@@ -709,7 +873,35 @@ importers:
         specifier: 'catalog:'
         version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
 
-  packages/attest-blake3:
+  packages/faces/face-ui:
+    dependencies:
+      '@revoada/workload':
+        specifier: workspace:^
+        version: link:../../pods/workload
+    devDependencies:
+      '@revoada/attest-blake3':
+        specifier: workspace:^
+        version: link:../../layers/attest-blake3
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../../fabric
+      '@revoada/format':
+        specifier: workspace:^
+        version: link:../../layers/format
+      '@types/node':
+        specifier: 'catalog:'
+        version: 26.6.13
+      preact:
+        specifier: 'catalog:'
+        version: 11.3.1
+      rolldown:
+        specifier: 'catalog:'
+        version: 1.6.0
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/layers/attest-blake3:
     dependencies:
       '@noble/curves':
         specifier: 'catalog:'
@@ -723,7 +915,7 @@ importers:
     devDependencies:
       '@revoada/fabric':
         specifier: workspace:^
-        version: link:../fabric
+        version: link:../../fabric
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.13
@@ -740,11 +932,11 @@ importers:
         specifier: 'catalog:'
         version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
 
-  packages/audit:
+  packages/layers/audit:
     devDependencies:
       '@revoada/fabric':
         specifier: workspace:^
-        version: link:../fabric
+        version: link:../../fabric
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.13
@@ -752,30 +944,11 @@ importers:
         specifier: 'catalog:'
         version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
 
-  packages/backup:
-    dependencies:
-      '@revoada/format':
-        specifier: workspace:^
-        version: link:../format
-      '@revoada/workload':
-        specifier: workspace:^
-        version: link:../workload
+  packages/layers/catalog:
     devDependencies:
       '@revoada/fabric':
         specifier: workspace:^
-        version: link:../fabric
-      '@types/node':
-        specifier: 'catalog:'
-        version: 26.6.13
-      vitest:
-        specifier: 'catalog:'
-        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
-
-  packages/catalog:
-    devDependencies:
-      '@revoada/fabric':
-        specifier: workspace:^
-        version: link:../fabric
+        version: link:../../fabric
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.13
@@ -789,87 +962,7 @@ importers:
         specifier: 'catalog:'
         version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
 
-  packages/cluster:
-    dependencies:
-      '@revoada/attest-blake3':
-        specifier: workspace:^
-        version: link:../attest-blake3
-      '@revoada/catalog':
-        specifier: workspace:^
-        version: link:../catalog
-      '@revoada/consensus-raft':
-        specifier: workspace:^
-        version: link:../consensus-raft
-      '@revoada/face-pure-raft':
-        specifier: workspace:^
-        version: link:../face-pure-raft
-      '@revoada/format':
-        specifier: workspace:^
-        version: link:../format
-      '@revoada/formation':
-        specifier: workspace:^
-        version: link:../formation
-      '@revoada/host':
-        specifier: workspace:^
-        version: link:../host
-      '@revoada/membership-gossip':
-        specifier: workspace:^
-        version: link:../membership-gossip
-      '@revoada/topology':
-        specifier: workspace:^
-        version: link:../topology
-      '@revoada/transport-tls':
-        specifier: workspace:^
-        version: link:../transport-tls
-    devDependencies:
-      '@revoada/fabric':
-        specifier: workspace:^
-        version: link:../fabric
-      '@revoada/face-bare-metal':
-        specifier: workspace:^
-        version: link:../face-bare-metal
-      '@revoada/face-k8s':
-        specifier: workspace:^
-        version: link:../face-k8s
-      '@revoada/face-nomad':
-        specifier: workspace:^
-        version: link:../face-nomad
-      '@revoada/face-systemd':
-        specifier: workspace:^
-        version: link:../face-systemd
-      '@types/node':
-        specifier: 'catalog:'
-        version: 26.6.13
-      vitest:
-        specifier: 'catalog:'
-        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
-
-  packages/compose:
-    dependencies:
-      '@revoada/apps':
-        specifier: workspace:^
-        version: link:../apps
-      '@revoada/https':
-        specifier: workspace:^
-        version: link:../https
-      '@revoada/workload':
-        specifier: workspace:^
-        version: link:../workload
-      yaml:
-        specifier: 'catalog:'
-        version: 2.9.1
-    devDependencies:
-      '@revoada/fabric':
-        specifier: workspace:^
-        version: link:../fabric
-      '@types/node':
-        specifier: 'catalog:'
-        version: 26.6.13
-      vitest:
-        specifier: 'catalog:'
-        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
-
-  packages/consensus-raft:
+  packages/layers/consensus-raft:
     dependencies:
       cbor-x:
         specifier: 'catalog:'
@@ -877,7 +970,7 @@ importers:
     devDependencies:
       '@revoada/fabric':
         specifier: workspace:^
-        version: link:../fabric
+        version: link:../../fabric
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.13
@@ -888,11 +981,11 @@ importers:
         specifier: 'catalog:'
         version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
 
-  packages/content-p2p:
+  packages/layers/content-p2p:
     devDependencies:
       '@revoada/fabric':
         specifier: workspace:^
-        version: link:../fabric
+        version: link:../../fabric
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.13
@@ -903,43 +996,11 @@ importers:
         specifier: 'catalog:'
         version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
 
-  packages/csi:
-    dependencies:
-      protobufjs:
-        specifier: 'catalog:'
-        version: 8.8.1
+  packages/layers/discovery:
     devDependencies:
       '@revoada/fabric':
         specifier: workspace:^
-        version: link:../fabric
-      '@types/node':
-        specifier: 'catalog:'
-        version: 26.6.13
-      vitest:
-        specifier: 'catalog:'
-        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
-
-  packages/devices:
-    dependencies:
-      protobufjs:
-        specifier: 'catalog:'
-        version: 8.8.1
-    devDependencies:
-      '@revoada/fabric':
-        specifier: workspace:^
-        version: link:../fabric
-      '@types/node':
-        specifier: 'catalog:'
-        version: 26.6.13
-      vitest:
-        specifier: 'catalog:'
-        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
-
-  packages/discovery:
-    devDependencies:
-      '@revoada/fabric':
-        specifier: workspace:^
-        version: link:../fabric
+        version: link:../../fabric
       '@types/dns-packet':
         specifier: 'catalog:'
         version: 5.6.5
@@ -956,7 +1017,7 @@ importers:
         specifier: 'catalog:'
         version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
 
-  packages/discovery-libp2p:
+  packages/layers/discovery-libp2p:
     dependencies:
       '@libp2p/crypto':
         specifier: 'catalog:'
@@ -1018,7 +1079,7 @@ importers:
         version: 12.0.44
       '@revoada/fabric':
         specifier: workspace:^
-        version: link:../fabric
+        version: link:../../fabric
       '@types/dns-packet':
         specifier: 'catalog:'
         version: 5.6.5
@@ -1035,216 +1096,7 @@ importers:
         specifier: 'catalog:'
         version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
 
-  packages/fabric:
-    devDependencies:
-      '@noble/hashes':
-        specifier: 'catalog:'
-        version: 2.5.1
-      '@types/node':
-        specifier: 'catalog:'
-        version: 26.6.13
-      fast-check:
-        specifier: 'catalog:'
-        version: 5.0.1
-      vitest:
-        specifier: 'catalog:'
-        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
-
-  packages/face-bare-metal:
-    dependencies:
-      '@revoada/format':
-        specifier: workspace:^
-        version: link:../format
-      '@revoada/workload':
-        specifier: workspace:^
-        version: link:../workload
-      '@rgrove/parse-xml':
-        specifier: 'catalog:'
-        version: 5.0.0
-    devDependencies:
-      '@revoada/fabric':
-        specifier: workspace:^
-        version: link:../fabric
-      '@types/node':
-        specifier: 'catalog:'
-        version: 26.6.13
-      vitest:
-        specifier: 'catalog:'
-        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
-
-  packages/face-etcd:
-    dependencies:
-      protobufjs:
-        specifier: 'catalog:'
-        version: 8.8.1
-    devDependencies:
-      '@revoada/fabric':
-        specifier: workspace:^
-        version: link:../fabric
-      '@types/node':
-        specifier: 'catalog:'
-        version: 26.6.13
-      etcd3:
-        specifier: 'catalog:'
-        version: 1.1.2
-      vitest:
-        specifier: 'catalog:'
-        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
-
-  packages/face-k8s:
-    dependencies:
-      '@marcbachmann/cel-js':
-        specifier: 'catalog:'
-        version: 8.0.1
-      '@peculiar/x509':
-        specifier: 'catalog:'
-        version: 3.2.0(@peculiar/asn1-schema@3.3.1(asn1js@4.1.0))(asn1js@4.1.0)
-      '@revoada/format':
-        specifier: workspace:^
-        version: link:../format
-      '@revoada/workload':
-        specifier: workspace:^
-        version: link:../workload
-      jose:
-        specifier: 'catalog:'
-        version: 6.3.3
-      re2js:
-        specifier: 'catalog:'
-        version: 2.14.0
-      reflect-metadata:
-        specifier: 'catalog:'
-        version: 0.2.2
-      ws:
-        specifier: 'catalog:'
-        version: 8.23.4
-    devDependencies:
-      '@revoada/fabric':
-        specifier: workspace:^
-        version: link:../fabric
-      '@types/node':
-        specifier: 'catalog:'
-        version: 26.6.13
-      '@types/ws':
-        specifier: 'catalog:'
-        version: 8.18.2
-      vitest:
-        specifier: 'catalog:'
-        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
-
-  packages/face-nomad:
-    dependencies:
-      '@revoada/format':
-        specifier: workspace:^
-        version: link:../format
-      '@revoada/workload':
-        specifier: workspace:^
-        version: link:../workload
-      croner:
-        specifier: 'catalog:'
-        version: 11.2.3
-      ws:
-        specifier: 'catalog:'
-        version: 8.23.4
-    devDependencies:
-      '@revoada/fabric':
-        specifier: workspace:^
-        version: link:../fabric
-      '@types/node':
-        specifier: 'catalog:'
-        version: 26.6.13
-      '@types/ws':
-        specifier: 'catalog:'
-        version: 8.18.2
-      vitest:
-        specifier: 'catalog:'
-        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
-
-  packages/face-pure-raft:
-    dependencies:
-      '@revoada/format':
-        specifier: workspace:^
-        version: link:../format
-    devDependencies:
-      '@revoada/fabric':
-        specifier: workspace:^
-        version: link:../fabric
-      '@types/node':
-        specifier: 'catalog:'
-        version: 26.6.13
-      cbor-x:
-        specifier: 'catalog:'
-        version: 1.6.12
-      cborg:
-        specifier: 'catalog:'
-        version: 7.0.1
-      fast-check:
-        specifier: 'catalog:'
-        version: 5.0.1
-      vitest:
-        specifier: 'catalog:'
-        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
-
-  packages/face-systemd:
-    dependencies:
-      '@revoada/workload':
-        specifier: workspace:^
-        version: link:../workload
-    devDependencies:
-      '@revoada/fabric':
-        specifier: workspace:^
-        version: link:../fabric
-      '@types/node':
-        specifier: 'catalog:'
-        version: 26.6.13
-      vitest:
-        specifier: 'catalog:'
-        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
-
-  packages/face-ui:
-    dependencies:
-      '@revoada/workload':
-        specifier: workspace:^
-        version: link:../workload
-    devDependencies:
-      '@revoada/attest-blake3':
-        specifier: workspace:^
-        version: link:../attest-blake3
-      '@revoada/fabric':
-        specifier: workspace:^
-        version: link:../fabric
-      '@revoada/format':
-        specifier: workspace:^
-        version: link:../format
-      '@types/node':
-        specifier: 'catalog:'
-        version: 26.6.13
-      preact:
-        specifier: 'catalog:'
-        version: 11.3.1
-      rolldown:
-        specifier: 'catalog:'
-        version: 1.6.0
-      vitest:
-        specifier: 'catalog:'
-        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
-
-  packages/federation:
-    dependencies:
-      '@revoada/format':
-        specifier: workspace:^
-        version: link:../format
-    devDependencies:
-      '@revoada/fabric':
-        specifier: workspace:^
-        version: link:../fabric
-      '@types/node':
-        specifier: 'catalog:'
-        version: 26.6.13
-      vitest:
-        specifier: 'catalog:'
-        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
-
-  packages/format:
+  packages/layers/format:
     dependencies:
       cborg:
         specifier: 'catalog:'
@@ -1261,7 +1113,7 @@ importers:
         version: 0.21.0
       '@revoada/fabric':
         specifier: workspace:^
-        version: link:../fabric
+        version: link:../../fabric
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.13
@@ -1272,15 +1124,11 @@ importers:
         specifier: 'catalog:'
         version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
 
-  packages/formation:
-    dependencies:
-      '@revoada/topology':
-        specifier: workspace:^
-        version: link:../topology
+  packages/layers/membership-gossip:
     devDependencies:
       '@revoada/fabric':
         specifier: workspace:^
-        version: link:../fabric
+        version: link:../../fabric
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.13
@@ -1294,27 +1142,85 @@ importers:
         specifier: 'catalog:'
         version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
 
-  packages/history:
-    dependencies:
-      '@revoada/backup':
-        specifier: workspace:^
-        version: link:../backup
-      '@revoada/https':
-        specifier: workspace:^
-        version: link:../https
-      '@revoada/pod-host':
-        specifier: workspace:^
-        version: link:../pod-host
-      '@revoada/standby':
-        specifier: workspace:^
-        version: link:../standby
-      '@revoada/workload':
-        specifier: workspace:^
-        version: link:../workload
+  packages/layers/topology:
     devDependencies:
       '@revoada/fabric':
         specifier: workspace:^
-        version: link:../fabric
+        version: link:../../fabric
+      '@types/node':
+        specifier: 'catalog:'
+        version: 26.6.13
+      fast-check:
+        specifier: 'catalog:'
+        version: 5.0.1
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/layers/transport-tls:
+    devDependencies:
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../../fabric
+      '@types/node':
+        specifier: 'catalog:'
+        version: 26.6.13
+      fast-check:
+        specifier: 'catalog:'
+        version: 5.0.1
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/node/access:
+    dependencies:
+      '@noble/curves':
+        specifier: 'catalog:'
+        version: 2.5.2
+      '@peculiar/x509':
+        specifier: 'catalog:'
+        version: 3.2.0(@peculiar/asn1-schema@3.3.1(asn1js@4.1.0))(asn1js@4.1.0)
+      '@revoada/format':
+        specifier: workspace:^
+        version: link:../../layers/format
+      '@revoada/workload':
+        specifier: workspace:^
+        version: link:../../pods/workload
+      jose:
+        specifier: 'catalog:'
+        version: 6.3.3
+      reflect-metadata:
+        specifier: 'catalog:'
+        version: 0.2.2
+    devDependencies:
+      '@revoada/attest-blake3':
+        specifier: workspace:^
+        version: link:../../layers/attest-blake3
+      '@revoada/catalog':
+        specifier: workspace:^
+        version: link:../../layers/catalog
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../../fabric
+      '@types/node':
+        specifier: 'catalog:'
+        version: 26.6.13
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
+      yaml:
+        specifier: 'catalog:'
+        version: 2.9.1
+
+  packages/node/federation:
+    dependencies:
+      '@revoada/format':
+        specifier: workspace:^
+        version: link:../../layers/format
+    devDependencies:
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../../fabric
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.13
@@ -1322,54 +1228,76 @@ importers:
         specifier: 'catalog:'
         version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
 
-  packages/host:
+  packages/node/formation:
+    dependencies:
+      '@revoada/topology':
+        specifier: workspace:^
+        version: link:../../layers/topology
+    devDependencies:
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../../fabric
+      '@types/node':
+        specifier: 'catalog:'
+        version: 26.6.13
+      cborg:
+        specifier: 'catalog:'
+        version: 7.0.1
+      fast-check:
+        specifier: 'catalog:'
+        version: 5.0.1
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/node/host:
     dependencies:
       '@revoada/access':
         specifier: workspace:^
         version: link:../access
       '@revoada/attest-blake3':
         specifier: workspace:^
-        version: link:../attest-blake3
+        version: link:../../layers/attest-blake3
       '@revoada/audit':
         specifier: workspace:^
-        version: link:../audit
+        version: link:../../layers/audit
       '@revoada/backup':
         specifier: workspace:^
-        version: link:../backup
+        version: link:../../services/backup
       '@revoada/discovery':
         specifier: workspace:^
-        version: link:../discovery
+        version: link:../../layers/discovery
       '@revoada/face-pure-raft':
         specifier: workspace:^
-        version: link:../face-pure-raft
+        version: link:../../faces/face-pure-raft
       '@revoada/format':
         specifier: workspace:^
-        version: link:../format
+        version: link:../../layers/format
       '@revoada/formation':
         specifier: workspace:^
         version: link:../formation
       '@revoada/pod-host':
         specifier: workspace:^
-        version: link:../pod-host
+        version: link:../../pods/pod-host
       '@revoada/topology':
         specifier: workspace:^
-        version: link:../topology
+        version: link:../../layers/topology
       '@revoada/workload':
         specifier: workspace:^
-        version: link:../workload
+        version: link:../../pods/workload
     devDependencies:
       '@revoada/content-p2p':
         specifier: workspace:^
-        version: link:../content-p2p
+        version: link:../../layers/content-p2p
       '@revoada/discovery-libp2p':
         specifier: workspace:^
-        version: link:../discovery-libp2p
+        version: link:../../layers/discovery-libp2p
       '@revoada/fabric':
         specifier: workspace:^
-        version: link:../fabric
+        version: link:../../fabric
       '@revoada/transport-tls':
         specifier: workspace:^
-        version: link:../transport-tls
+        version: link:../../layers/transport-tls
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.13
@@ -1377,45 +1305,15 @@ importers:
         specifier: 'catalog:'
         version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
 
-  packages/https:
-    devDependencies:
-      '@revoada/fabric':
-        specifier: workspace:^
-        version: link:../fabric
-      '@types/node':
-        specifier: 'catalog:'
-        version: 26.6.13
-      vitest:
-        specifier: 'catalog:'
-        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
-
-  packages/membership-gossip:
-    devDependencies:
-      '@revoada/fabric':
-        specifier: workspace:^
-        version: link:../fabric
-      '@types/node':
-        specifier: 'catalog:'
-        version: 26.6.13
-      cborg:
-        specifier: 'catalog:'
-        version: 7.0.1
-      fast-check:
-        specifier: 'catalog:'
-        version: 5.0.1
-      vitest:
-        specifier: 'catalog:'
-        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
-
-  packages/notify:
+  packages/pods/csi:
     dependencies:
-      nodemailer:
+      protobufjs:
         specifier: 'catalog:'
-        version: 11.4.4
+        version: 8.8.1
     devDependencies:
       '@revoada/fabric':
         specifier: workspace:^
-        version: link:../fabric
+        version: link:../../fabric
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.13
@@ -1423,17 +1321,33 @@ importers:
         specifier: 'catalog:'
         version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
 
-  packages/pod-host:
+  packages/pods/devices:
+    dependencies:
+      protobufjs:
+        specifier: 'catalog:'
+        version: 8.8.1
+    devDependencies:
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../../fabric
+      '@types/node':
+        specifier: 'catalog:'
+        version: 26.6.13
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/pods/pod-host:
     dependencies:
       '@revoada/access':
         specifier: workspace:^
-        version: link:../access
+        version: link:../../node/access
       '@revoada/backup':
         specifier: workspace:^
-        version: link:../backup
+        version: link:../../services/backup
       '@revoada/format':
         specifier: workspace:^
-        version: link:../format
+        version: link:../../layers/format
       '@revoada/workload':
         specifier: workspace:^
         version: link:../workload
@@ -1446,7 +1360,7 @@ importers:
         version: link:../devices
       '@revoada/fabric':
         specifier: workspace:^
-        version: link:../fabric
+        version: link:../../fabric
       '@revoada/pod-network':
         specifier: workspace:^
         version: link:../pod-network
@@ -1460,7 +1374,7 @@ importers:
         specifier: 'catalog:'
         version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
 
-  packages/pod-network:
+  packages/pods/pod-network:
     dependencies:
       dns-packet:
         specifier: 'catalog:'
@@ -1468,7 +1382,7 @@ importers:
     devDependencies:
       '@revoada/fabric':
         specifier: workspace:^
-        version: link:../fabric
+        version: link:../../fabric
       '@types/dns-packet':
         specifier: 'catalog:'
         version: 5.6.5
@@ -1479,32 +1393,7 @@ importers:
         specifier: 'catalog:'
         version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
 
-  packages/reboot:
-    dependencies:
-      '@revoada/pod-host':
-        specifier: workspace:^
-        version: link:../pod-host
-      '@revoada/standby':
-        specifier: workspace:^
-        version: link:../standby
-      '@revoada/what-if':
-        specifier: workspace:^
-        version: link:../what-if
-      '@revoada/workload':
-        specifier: workspace:^
-        version: link:../workload
-    devDependencies:
-      '@revoada/fabric':
-        specifier: workspace:^
-        version: link:../fabric
-      '@types/node':
-        specifier: 'catalog:'
-        version: 26.6.13
-      vitest:
-        specifier: 'catalog:'
-        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
-
-  packages/runtime-cri:
+  packages/pods/runtime-cri:
     dependencies:
       protobufjs:
         specifier: 'catalog:'
@@ -1512,7 +1401,7 @@ importers:
     devDependencies:
       '@revoada/fabric':
         specifier: workspace:^
-        version: link:../fabric
+        version: link:../../fabric
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.13
@@ -1520,139 +1409,7 @@ importers:
         specifier: 'catalog:'
         version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
 
-  packages/simulation:
-    dependencies:
-      '@example/three-regions':
-        specifier: workspace:^
-        version: link:../../examples/topology-three-regions
-      '@revoada/attest-blake3':
-        specifier: workspace:^
-        version: link:../attest-blake3
-      '@revoada/backup':
-        specifier: workspace:^
-        version: link:../backup
-      '@revoada/catalog':
-        specifier: workspace:^
-        version: link:../catalog
-      '@revoada/consensus-raft':
-        specifier: workspace:^
-        version: link:../consensus-raft
-      '@revoada/fabric':
-        specifier: workspace:^
-        version: link:../fabric
-      '@revoada/face-pure-raft':
-        specifier: workspace:^
-        version: link:../face-pure-raft
-      '@revoada/format':
-        specifier: workspace:^
-        version: link:../format
-      '@revoada/formation':
-        specifier: workspace:^
-        version: link:../formation
-      '@revoada/membership-gossip':
-        specifier: workspace:^
-        version: link:../membership-gossip
-      '@revoada/standby':
-        specifier: workspace:^
-        version: link:../standby
-      '@revoada/topology':
-        specifier: workspace:^
-        version: link:../topology
-      '@revoada/what-if':
-        specifier: workspace:^
-        version: link:../what-if
-      '@revoada/workload':
-        specifier: workspace:^
-        version: link:../workload
-    devDependencies:
-      '@types/node':
-        specifier: 'catalog:'
-        version: 26.6.13
-      fast-check:
-        specifier: 'catalog:'
-        version: 5.0.1
-      vitest:
-        specifier: 'catalog:'
-        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
-
-  packages/standby:
-    dependencies:
-      '@revoada/pod-host':
-        specifier: workspace:^
-        version: link:../pod-host
-      '@revoada/workload':
-        specifier: workspace:^
-        version: link:../workload
-    devDependencies:
-      '@revoada/fabric':
-        specifier: workspace:^
-        version: link:../fabric
-      '@types/node':
-        specifier: 'catalog:'
-        version: 26.6.13
-      vitest:
-        specifier: 'catalog:'
-        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
-
-  packages/topology:
-    devDependencies:
-      '@revoada/fabric':
-        specifier: workspace:^
-        version: link:../fabric
-      '@types/node':
-        specifier: 'catalog:'
-        version: 26.6.13
-      fast-check:
-        specifier: 'catalog:'
-        version: 5.0.1
-      vitest:
-        specifier: 'catalog:'
-        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
-
-  packages/transport-tls:
-    devDependencies:
-      '@revoada/fabric':
-        specifier: workspace:^
-        version: link:../fabric
-      '@types/node':
-        specifier: 'catalog:'
-        version: 26.6.13
-      fast-check:
-        specifier: 'catalog:'
-        version: 5.0.1
-      vitest:
-        specifier: 'catalog:'
-        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
-
-  packages/what-if:
-    dependencies:
-      '@revoada/format':
-        specifier: workspace:^
-        version: link:../format
-      '@revoada/pod-host':
-        specifier: workspace:^
-        version: link:../pod-host
-      '@revoada/standby':
-        specifier: workspace:^
-        version: link:../standby
-      '@revoada/topology':
-        specifier: workspace:^
-        version: link:../topology
-      '@revoada/workload':
-        specifier: workspace:^
-        version: link:../workload
-    devDependencies:
-      '@revoada/fabric':
-        specifier: workspace:^
-        version: link:../fabric
-      '@types/node':
-        specifier: 'catalog:'
-        version: 26.6.13
-      vitest:
-        specifier: 'catalog:'
-        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
-
-  packages/workload:
+  packages/pods/workload:
     dependencies:
       croner:
         specifier: 'catalog:'
@@ -1660,7 +1417,250 @@ importers:
     devDependencies:
       '@revoada/fabric':
         specifier: workspace:^
-        version: link:../fabric
+        version: link:../../fabric
+      '@types/node':
+        specifier: 'catalog:'
+        version: 26.6.13
+      fast-check:
+        specifier: 'catalog:'
+        version: 5.0.1
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/services/apps:
+    dependencies:
+      '@revoada/workload':
+        specifier: workspace:^
+        version: link:../../pods/workload
+    devDependencies:
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../../fabric
+      '@types/node':
+        specifier: 'catalog:'
+        version: 26.6.13
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/services/backup:
+    dependencies:
+      '@revoada/format':
+        specifier: workspace:^
+        version: link:../../layers/format
+      '@revoada/workload':
+        specifier: workspace:^
+        version: link:../../pods/workload
+    devDependencies:
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../../fabric
+      '@types/node':
+        specifier: 'catalog:'
+        version: 26.6.13
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/services/compose:
+    dependencies:
+      '@revoada/apps':
+        specifier: workspace:^
+        version: link:../apps
+      '@revoada/https':
+        specifier: workspace:^
+        version: link:../https
+      '@revoada/workload':
+        specifier: workspace:^
+        version: link:../../pods/workload
+      yaml:
+        specifier: 'catalog:'
+        version: 2.9.1
+    devDependencies:
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../../fabric
+      '@types/node':
+        specifier: 'catalog:'
+        version: 26.6.13
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/services/history:
+    dependencies:
+      '@revoada/backup':
+        specifier: workspace:^
+        version: link:../backup
+      '@revoada/https':
+        specifier: workspace:^
+        version: link:../https
+      '@revoada/pod-host':
+        specifier: workspace:^
+        version: link:../../pods/pod-host
+      '@revoada/standby':
+        specifier: workspace:^
+        version: link:../standby
+      '@revoada/workload':
+        specifier: workspace:^
+        version: link:../../pods/workload
+    devDependencies:
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../../fabric
+      '@types/node':
+        specifier: 'catalog:'
+        version: 26.6.13
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/services/https:
+    devDependencies:
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../../fabric
+      '@types/node':
+        specifier: 'catalog:'
+        version: 26.6.13
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/services/notify:
+    dependencies:
+      nodemailer:
+        specifier: 'catalog:'
+        version: 11.4.4
+    devDependencies:
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../../fabric
+      '@types/node':
+        specifier: 'catalog:'
+        version: 26.6.13
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/services/reboot:
+    dependencies:
+      '@revoada/pod-host':
+        specifier: workspace:^
+        version: link:../../pods/pod-host
+      '@revoada/standby':
+        specifier: workspace:^
+        version: link:../standby
+      '@revoada/what-if':
+        specifier: workspace:^
+        version: link:../what-if
+      '@revoada/workload':
+        specifier: workspace:^
+        version: link:../../pods/workload
+    devDependencies:
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../../fabric
+      '@types/node':
+        specifier: 'catalog:'
+        version: 26.6.13
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/services/standby:
+    dependencies:
+      '@revoada/pod-host':
+        specifier: workspace:^
+        version: link:../../pods/pod-host
+      '@revoada/workload':
+        specifier: workspace:^
+        version: link:../../pods/workload
+    devDependencies:
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../../fabric
+      '@types/node':
+        specifier: 'catalog:'
+        version: 26.6.13
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/services/what-if:
+    dependencies:
+      '@revoada/format':
+        specifier: workspace:^
+        version: link:../../layers/format
+      '@revoada/pod-host':
+        specifier: workspace:^
+        version: link:../../pods/pod-host
+      '@revoada/standby':
+        specifier: workspace:^
+        version: link:../standby
+      '@revoada/topology':
+        specifier: workspace:^
+        version: link:../../layers/topology
+      '@revoada/workload':
+        specifier: workspace:^
+        version: link:../../pods/workload
+    devDependencies:
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../../fabric
+      '@types/node':
+        specifier: 'catalog:'
+        version: 26.6.13
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/testing/simulation:
+    dependencies:
+      '@example/three-regions':
+        specifier: workspace:^
+        version: link:../../../examples/topology-three-regions
+      '@revoada/attest-blake3':
+        specifier: workspace:^
+        version: link:../../layers/attest-blake3
+      '@revoada/backup':
+        specifier: workspace:^
+        version: link:../../services/backup
+      '@revoada/catalog':
+        specifier: workspace:^
+        version: link:../../layers/catalog
+      '@revoada/consensus-raft':
+        specifier: workspace:^
+        version: link:../../layers/consensus-raft
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../../fabric
+      '@revoada/face-pure-raft':
+        specifier: workspace:^
+        version: link:../../faces/face-pure-raft
+      '@revoada/format':
+        specifier: workspace:^
+        version: link:../../layers/format
+      '@revoada/formation':
+        specifier: workspace:^
+        version: link:../../node/formation
+      '@revoada/membership-gossip':
+        specifier: workspace:^
+        version: link:../../layers/membership-gossip
+      '@revoada/standby':
+        specifier: workspace:^
+        version: link:../../services/standby
+      '@revoada/topology':
+        specifier: workspace:^
+        version: link:../../layers/topology
+      '@revoada/what-if':
+        specifier: workspace:^
+        version: link:../../services/what-if
+      '@revoada/workload':
+        specifier: workspace:^
+        version: link:../../pods/workload
+    devDependencies:
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.13

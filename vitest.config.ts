@@ -1,8 +1,8 @@
-import { existsSync, readdirSync } from "node:fs";
-import { join, relative } from "node:path";
+import { basename, join, relative } from "node:path";
 import { defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
 import { alone, leftToFullRun, longestFirst } from "./tools/long-tests.ts";
+import { workspacePackages } from "./tools/workspace.ts";
 
 const root = import.meta.dirname;
 
@@ -77,19 +77,14 @@ function project(
   };
 }
 
-/** Each package, app and example is a project that bears the name of its folder, or its path if that name is taken. */
+/** Each package, app and example is a project that bears the name of its folder. An example whose name is taken bears its path. */
 function workspaceProjects(): TestProjectInlineConfiguration[] {
-  const projects: TestProjectInlineConfiguration[] = [];
-  for (const group of ["packages", "apps", "examples"]) {
-    if (!existsSync(join(root, group))) continue;
-    for (const entry of readdirSync(join(root, group), { withFileTypes: true })) {
-      const folder = join(group, entry.name);
-      if (!entry.isDirectory() || !existsSync(join(root, folder, "package.json"))) continue;
-      const name = projects.some(({ test }) => test?.name === entry.name) ? folder : entry.name;
-      projects.push(project(name, folder, { exclude: ["test/processes/**", "test/torture/**", campaigns] }));
-    }
-  }
-  return projects;
+  const folders = workspacePackages().map(({ folder }) => folder);
+  return folders.map((folder) => {
+    const isTaken = folders.some((other) => other.startsWith("packages/") && basename(other) === basename(folder));
+    const name = folder.startsWith("examples/") && isTaken ? folder : basename(folder);
+    return project(name, folder, { exclude: ["test/processes/**", "test/torture/**", campaigns] });
+  });
 }
 
 export default defineConfig({
@@ -100,7 +95,7 @@ export default defineConfig({
     projects: [
       ...workspaceProjects(),
       project("tools", "tools", { include: [testFiles], testTimeout: 120_000 }),
-      project("campaigns", "packages/simulation", { include: [campaigns] }),
+      project("campaigns", "packages/testing/simulation", { include: [campaigns] }),
       // Real processes share the machine's cores and timing: they run after everything else.
       project("node-processes", "apps/node", {
         ...withDaemons,

@@ -125,5 +125,5 @@ test("no failure of a file that judges histories is taken for a race", () => {
   const late = [{ message: "waited 90000 ms for a leader" }];
   expect(mayRepeat("apps/node/test/processes/nomad.long.test.ts", late)).toBe(true);
   expect(mayRepeat("apps/bench/test/torture/etcd-histories.long.test.ts", late)).toBe(false);
-  expect(mayRepeat("packages/consensus-raft/test/wal-crash.long.test.ts", late)).toBe(false);
+  expect(mayRepeat("packages/layers/consensus-raft/test/wal-crash.long.test.ts", late)).toBe(false);
 });

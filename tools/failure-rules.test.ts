@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { noBareCatches, noFlattenedErrors } from "./tidy/failure-rules.ts";
 import { parseSource } from "./tidy/source.ts";
 
-const findings = (text: string, path = "packages/host/src/one.ts") =>
+const findings = (text: string, path = "packages/node/host/src/one.ts") =>
   [noBareCatches, noFlattenedErrors].flatMap((rule) => rule(parseSource(path, text)));
 
 test.for([
@@ -14,7 +14,7 @@ test.for([
   "options.logger?.warn('failed', { cause: error.message })",
 ])("%s is refused in the product, and allowed in a test", (text) => {
   expect(findings(text)).toHaveLength(1);
-  expect(findings(text, "packages/host/test/one.test.ts")).toEqual([]);
+  expect(findings(text, "packages/node/host/test/one.test.ts")).toEqual([]);
 });
 
 test.for([

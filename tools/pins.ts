@@ -49,8 +49,8 @@ export function readPins(): readonly Pin[] {
   // The second Gitea is an earlier one on purpose.
   const conda = (install.match(/^conda=\([^)]*\)|^[^#\n]*micromamba .*|^install_gitea \S+ gitea /gm) ?? []).join("\n");
   const catalog = /^catalog:\n(?: .*\n)+/m.exec(readSource("pnpm-workspace.yaml"))?.[0] ?? "";
-  const kubernetes = readSource("packages/workload/src/contract/kubernetes-version.ts");
-  const programs = textBelow(["apps/node/src", "packages"], /^[^/]+\/[^/]+\/src\/.*\.ts$/);
+  const kubernetes = readSource("packages/pods/workload/src/contract/kubernetes-version.ts");
+  const programs = textBelow(["apps/node/src", "packages"], /\/src\/.*\.ts$/);
   const all = [
     ...pinsIn("image", textBelow(["apps/node/src/manifests"], /\.yaml$/), /image: (?<name>\S+):(?<version>\S+)/g),
     ...pinsIn(

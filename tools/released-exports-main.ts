@@ -12,7 +12,7 @@ import { publishedPackages, root } from "./workspace.ts";
 /** One release lacked these fields and the next required them. Programs that construct these types were preferred to those that read them. */
 const exceptions = new Set(
   ["Findings.deadVoters", "Findings.failingTasks", "HealthWatchOptions.failingTasks"].map(
-    (field) => `packages/formation/src/health-watch.ts#${field} was released as required, and programs read it`,
+    (field) => `packages/node/formation/src/health-watch.ts#${field} was released as required, and programs read it`,
   ),
 );
 

@@ -3,9 +3,10 @@ import { posix } from "node:path";
 
 /** Their subject is that nothing is lost or held twice, so each failure counts. */
 export const neverRepeated: readonly string[] = [
-  "packages/{backup,catalog,cluster,consensus-raft,face-etcd,federation,formation,simulation,standby}/**",
+  "packages/cluster/**",
+  "packages/*/{backup,catalog,consensus-raft,face-etcd,federation,formation,simulation,standby}/**",
   "packages/fabric/test/lock-directory.long.test.ts",
-  "packages/workload/test/process-runtime-hosts.long.test.ts",
+  "packages/pods/workload/test/process-runtime-hosts.long.test.ts",
   "apps/bench/test/torture/**",
   "apps/node/test/{restore,ways-back}.long.test.ts",
   "apps/node/test/processes/{divergence,forking,lease-reads,local-snapshots,power-cut,smoke}.long.test.ts",

@@ -48,13 +48,13 @@ test("a change of fabric runs every task of the published packages again", () =>
 });
 
 test("a change of a layer runs its dependants, also indirect ones, and no other layer", () => {
-  const tasks = tasksAfterChanging("packages/topology/src/index.ts");
+  const tasks = tasksAfterChanging("packages/layers/topology/src/index.ts");
   expect(tasks).toEqual(expect.arrayContaining(["topology#api:check", "formation#types", "bench#test"]));
   expect(tasks.filter((id) => /^(fabric|catalog|consensus-raft)#/.test(id))).toEqual([]);
 });
 
 test.for([
-  ["packages/topology/test/limits.test.ts", ["topology#lint", "topology#test", "topology#types"]],
+  ["packages/layers/topology/test/limits.test.ts", ["topology#lint", "topology#test", "topology#types"]],
   ["docs/commands.md", ["bench#test", "node#test"]],
 ] as const)("a change of %s runs only the tasks that read it", ([file, tasks]) => {
   expect(tasksAfterChanging(file).toSorted()).toEqual(tasks);

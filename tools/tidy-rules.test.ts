@@ -58,13 +58,13 @@ const samples: readonly (readonly [string, rules.Rule, string])[] = [
 describe("a rule about code", () => {
   for (const [what, rule, text] of samples) {
     test(`finds ${what}`, () => {
-      expect(rule(parseSource("packages/catalog/src/core/sample.ts", text))).toHaveLength(1);
+      expect(rule(parseSource("packages/layers/catalog/src/core/sample.ts", text))).toHaveLength(1);
     });
   }
 
   test.for([
     ["apps/node/src/cli/kinds.ts", 1],
-    ["packages/host/src/index.ts", 1],
+    ["packages/node/host/src/index.ts", 1],
     ["apps/node/src/builtins.ts", 0],
   ] as const)("finds a face's package in %s %i times", ([path, count]) => {
     expect(rules.facesAreNamedOnce(parseSource(path, 'await import("@revoada/face-k8s/kinds");'))).toHaveLength(count);
@@ -77,11 +77,11 @@ describe("a rule about code", () => {
     ["services/addresses.ts", 'import { a } from "@revoada/backup";', 0],
     ["plugins.ts", 'export { a } from "./services/factories.ts";', 0],
   ] as const)("finds a feature in host's %s with %s %i times", ([path, text, count]) => {
-    expect(rules.hostCoreNamesNoFeature(parseSource(`packages/host/src/${path}`, text))).toHaveLength(count);
+    expect(rules.hostCoreNamesNoFeature(parseSource(`packages/node/host/src/${path}`, text))).toHaveLength(count);
   });
 
   test("finds nothing in a file that keeps them all", () => {
-    const source = parseSource("packages/catalog/src/core/sample.ts", good);
+    const source = parseSource("packages/layers/catalog/src/core/sample.ts", good);
     for (const [, rule] of samples) expect(rule(source)).toEqual([]);
   });
 
@@ -121,14 +121,14 @@ const manifest: Manifest = {
   peerDependencies: { "@revoada/fabric": "workspace:^" },
 };
 
-function packageWith(change: Partial<Manifest>, folder = "packages/catalog", tag = "layer"): WorkspacePackage {
+function packageWith(change: Partial<Manifest>, folder = "packages/layers/catalog", tag = "layer"): WorkspacePackage {
   return { folder, manifest: { ...manifest, ...change }, tags: [tag] };
 }
 
 describe("a rule about packages", () => {
   test("finds a layer that imports another layer, in a test too", () => {
     const source = parseSource(
-      "packages/catalog/test/a.test.ts",
+      "packages/layers/catalog/test/a.test.ts",
       `import { raft } from "@revoada/consensus-raft"; raft();`,
     );
     expect(layeringViolations(packageWith({}), [source])).toHaveLength(1);
@@ -140,13 +140,15 @@ describe("a rule about packages", () => {
   });
 
   test("finds a wrong tag, and a package that has no place in the table", () => {
-    expect(layeringViolations(packageWith({}, "packages/catalog", "app"), [])).toHaveLength(1);
+    expect(layeringViolations(packageWith({}, "packages/layers/catalog", "app"), [])).toHaveLength(1);
     expect(layeringViolations(packageWith({}, "packages/surprise"), [])).toHaveLength(1);
   });
 
   test("takes a layer that imports fabric and itself", () => {
     const text = `import { one } from "@revoada/fabric/memory"; import { two } from "@revoada/catalog"; one(two);`;
-    expect(layeringViolations(packageWith({}), [parseSource("packages/catalog/test/a.test.ts", text)])).toEqual([]);
+    expect(layeringViolations(packageWith({}), [parseSource("packages/layers/catalog/test/a.test.ts", text)])).toEqual(
+      [],
+    );
   });
 
   test("finds what a manifest lacks or says too much of", () => {
@@ -168,10 +170,10 @@ describe("a rule about packages", () => {
 
 describe("a rule about files", () => {
   test("finds a name that is not kebab-case", () => {
-    expect(nameViolations("packages/catalog/src/newStore.ts")).toHaveLength(1);
-    expect(nameViolations("packages/catalog/src/new_store.ts")).toHaveLength(1);
-    expect(nameViolations("packages/catalog/test/new-store.test.ts")).toEqual([]);
-    expect(nameViolations("packages/catalog/README.md")).toEqual([]);
+    expect(nameViolations("packages/layers/catalog/src/newStore.ts")).toHaveLength(1);
+    expect(nameViolations("packages/layers/catalog/src/new_store.ts")).toHaveLength(1);
+    expect(nameViolations("packages/layers/catalog/test/new-store.test.ts")).toEqual([]);
+    expect(nameViolations("packages/layers/catalog/README.md")).toEqual([]);
   });
 
   test("finds a path of a machine", () => {

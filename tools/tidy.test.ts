@@ -46,7 +46,7 @@ function broken(rule: rules.Rule, files: readonly ParsedSource[] = sources): rea
 /** The cores, and whatever they reach by relative imports: purity is not lost one file further. */
 function pureSources(): readonly ParsedSource[] {
   const byPath = new Map(sources.map((source) => [source.path, source]));
-  const isCore = (path: string): boolean => /^packages\/[^/]+\/src\/core\/|^packages\/topology\/src\//.test(path);
+  const isCore = (path: string): boolean => /^packages\/.+\/src\/core\/|^packages\/layers\/topology\/src\//.test(path);
   const reached = new Set([...byPath.keys()].filter(isCore));
   for (const path of reached) {
     for (const specifier of byPath.get(path)?.specifiers ?? []) {
@@ -86,8 +86,11 @@ describe("sources", () => {
   test("keep features out of the core of host", () => expect(broken(rules.hostCoreNamesNoFeature)).toEqual([]));
   test("keep functions within 70 lines", () => expect(broken(rules.functionsAreShort)).toEqual([]));
 
-  test.for(["fabric", "workload"])("import no name that is deprecated at the root of %s", (name) => {
-    const rule = rules.noDeprecatedImports(`@revoada/${name}`, readSource(`packages/${name}/src/deprecated.ts`));
+  test.for(["fabric", "pods/workload"])("import no name that is deprecated at the root of %s", (name) => {
+    const rule = rules.noDeprecatedImports(
+      `@revoada/${posix.basename(name)}`,
+      readSource(`packages/${name}/src/deprecated.ts`),
+    );
     // The examples stand for users' programs, and show that the old imports work.
     const own = sources.filter(({ path }) => !path.startsWith("examples/"));
     expect(broken(rule, own)).toEqual([]);
@@ -133,7 +136,7 @@ describe("docs", () => {
   });
 
   test("explain every error code that the sources name, in docs/errors.md or in the README of a package", () => {
-    const product = sources.filter(({ path }) => /^(packages|apps)\/[^/]+\/src\//.test(path));
+    const product = sources.filter(({ path }) => /^(packages|apps)\/.+\/src\//.test(path));
     const named = new Set(product.flatMap(rules.errorCodesOf));
     const codesIn = (path: string): Set<string> => {
       const mentions = readSource(path).matchAll(/`([A-Z][A-Z0-9]*(?:_[A-Z0-9]+)+)`/g);
@@ -141,7 +144,9 @@ describe("docs", () => {
     };
     const manual = codesIn("docs/errors.md");
     const readmes = pages
-      .filter((path) => /^(packages|apps)\/[^/]+\/README\.md$/.test(path))
+      .filter((path) =>
+        packages.some(({ folder }) => !folder.startsWith("examples/") && path === `${folder}/README.md`),
+      )
       .flatMap((path) => [...codesIn(path)]);
     expect(named.size).toBeGreaterThan(20);
     expect([...named.difference(manual.union(new Set(readmes)))].toSorted()).toEqual([]);

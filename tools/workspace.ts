@@ -1,7 +1,7 @@
 /**
  * What the workspace holds, read from the disk: the one list that every check in this folder goes by.
  */
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, globSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join, relative, sep } from "node:path";
 
 /** Absolute path of the repository. */
@@ -37,28 +37,21 @@ export interface WorkspacePackage {
   readonly tags: readonly string[];
 }
 
-const groups = ["packages", "apps", "examples"] as const;
+const manifests = ["{packages,apps,examples}/*/package.json", "packages/*/*/package.json"];
 
 function readJson(path: string): unknown {
-  return JSON.parse(readFileSync(path, "utf8"));
+  return JSON.parse(readFileSync(join(root, path), "utf8"));
 }
 
 /** Every package of the workspace (the root is not one), in the order of their folders. */
 export function workspacePackages(): readonly WorkspacePackage[] {
-  const packages: WorkspacePackage[] = [];
-  for (const group of groups) {
-    for (const name of readdirSync(join(root, group)).toSorted()) {
-      const folder = join(root, group, name);
-      if (!existsSync(join(folder, "package.json"))) continue;
-      const turbo = existsSync(join(folder, "turbo.json")) ? readJson(join(folder, "turbo.json")) : {};
-      packages.push({
-        folder: `${group}/${name}`,
-        manifest: readJson(join(folder, "package.json")) as Manifest,
-        tags: (turbo as { tags?: readonly string[] }).tags ?? [],
-      });
-    }
-  }
-  return packages;
+  return globSync(manifests, { cwd: root })
+    .toSorted()
+    .map((path) => {
+      const folder = dirname(path);
+      const turbo = existsSync(join(root, folder, "turbo.json")) ? readJson(`${folder}/turbo.json`) : {};
+      return { folder, manifest: readJson(path) as Manifest, tags: (turbo as { tags?: readonly string[] }).tags ?? [] };
+    });
 }
 
 /** The packages that are published: each entry of theirs is public API. */

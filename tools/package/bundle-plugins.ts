@@ -48,7 +48,7 @@ export function topLevelAwait(): Plugin {
 
 /** The certificate library uses `tsyringe`, which needs `reflect-metadata` but does not import it. The order of our own imports is lost between chunks. */
 export function reflectionFirst(): Plugin {
-  const reflection = createRequire(join(root, "packages/access/package.json")).resolve("reflect-metadata");
+  const reflection = createRequire(join(root, "packages/node/access/package.json")).resolve("reflect-metadata");
   return {
     name: "reflection-first",
     transform: {

@@ -40,7 +40,7 @@ export async function bundleProgram(directory: string): Promise<Bundle> {
   const [chunks, loader, page] = await Promise.all([makeChunks(packages), bundleLoader(), bundlePage()]);
   write("package.json", JSON.stringify({ private: true, type: "commonjs" }));
   write("loader.js", loader);
-  write(installedPath("packages/face-ui/dist/page.json", packages), page);
+  write(installedPath("packages/faces/face-ui/dist/page.json", packages), page);
   for (const chunk of chunks) {
     write(`chunks/${chunk.fileName}`, chunkText(chunk.code));
     if (chunk.map === null) continue;
@@ -108,7 +108,7 @@ async function bundleLoader(): Promise<string> {
 }
 
 async function bundlePage(): Promise<string> {
-  const script = join(root, "packages/face-ui/build/bundle.mjs");
+  const script = join(root, "packages/faces/face-ui/build/bundle.mjs");
   return (await promisify(execFile)(process.execPath, [script], { maxBuffer: 16 * 1024 * 1024 })).stdout;
 }
 

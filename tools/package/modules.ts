@@ -11,26 +11,26 @@ export const commandModule = "apps/node/src/cli/main.ts";
 /** Modules that a process or a thread starts with. */
 export const startModules: readonly string[] = [
   mainModule,
-  "packages/attest-blake3/src/signature-thread.ts",
-  "packages/catalog/src/store/tree/thread.ts",
+  "packages/layers/attest-blake3/src/signature-thread.ts",
+  "packages/layers/catalog/src/store/tree/thread.ts",
   "packages/fabric/src/node/task-thread-main.ts",
-  "packages/host/src/thread/main.ts",
-  "packages/runtime-cri/src/bind-main.ts",
-  "packages/runtime-cri/src/docker/fill-main.ts",
-  "packages/runtime-cri/src/watchdog/main.ts",
-  "packages/workload/src/agent/volumes/helper-main.ts",
-  "packages/workload/src/supervisor/main.ts",
-  "packages/workload/src/supervisor/root-builder-main.ts",
+  "packages/node/host/src/thread/main.ts",
+  "packages/pods/runtime-cri/src/bind-main.ts",
+  "packages/pods/runtime-cri/src/docker/fill-main.ts",
+  "packages/pods/runtime-cri/src/watchdog/main.ts",
+  "packages/pods/workload/src/agent/volumes/helper-main.ts",
+  "packages/pods/workload/src/supervisor/main.ts",
+  "packages/pods/workload/src/supervisor/root-builder-main.ts",
 ];
 
 /** Modules that a thread or the loader imports by their path. */
 const urlModules = [
   "apps/node/src/face-packages.ts",
   "apps/node/src/shared-packages.ts",
-  "packages/content-p2p/src/hash/worker-main.ts",
-  "packages/face-nomad/src/worker/render-templates.ts",
-  "packages/face-pure-raft/src/reading-thread.ts",
-  "packages/what-if/src/thread.ts",
+  "packages/layers/content-p2p/src/hash/worker-main.ts",
+  "packages/faces/face-nomad/src/worker/render-templates.ts",
+  "packages/faces/face-pure-raft/src/reading-thread.ts",
+  "packages/services/what-if/src/thread.ts",
 ];
 
 /** Exports that only tests and the demonstration use. */

@@ -22,7 +22,7 @@ export async function writeProgram(directory: string): Promise<void> {
   chmodSync(join(directory, "revoada"), 0o755);
   mkdirSync(join(directory, "licenses"));
   for (const name of ["LICENSE", "NOTICE"]) writeFileSync(join(directory, "licenses", name), readSource(name));
-  const ofPage = join(root, "packages/face-ui/node_modules/preact");
+  const ofPage = join(root, "packages/faces/face-ui/node_modules/preact");
   writeFileSync(join(directory, "licenses/libraries.txt"), libraryLicenses([...libraries, ofPage]));
   mkdirSync(join(directory, "completions"));
   // A daemon on this machine must not add the kinds of its plugins.

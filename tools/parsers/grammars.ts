@@ -1,20 +1,20 @@
 /** The parsers of text and bytes, each with the pieces that its inputs are generated from. */
-import { parseCall } from "../../packages/face-bare-metal/src/api/xml-rpc.ts";
-import { groupsOfConfig } from "../../packages/face-bare-metal/src/config/config-file.ts";
-import { parseEnvFile } from "../../packages/face-bare-metal/src/config/env-file.ts";
-import { groupsOfProcfile } from "../../packages/face-bare-metal/src/config/procfile.ts";
-import { decodeProtobuf } from "../../packages/face-k8s/src/schema/protobuf-decode.ts";
-import { parseJobspec } from "../../packages/face-nomad/src/jobspec/parse.ts";
-import { parseEnvironment } from "../../packages/face-nomad/src/template/environment.ts";
-import { MissingDependency, renderTemplate } from "../../packages/face-nomad/src/template/render.ts";
-import { TemplateError } from "../../packages/face-nomad/src/template/scan.ts";
-import { decodeMessage, encodeMessage } from "../../packages/face-systemd/src/bus/wire.ts";
-import { nextElapseMs } from "../../packages/face-systemd/src/unit-file/calendar.ts";
-import { readDefinition } from "../../packages/face-systemd/src/unit-file/definition.ts";
-import { expandArguments, parseEnvironmentFile } from "../../packages/face-systemd/src/unit-file/environment.ts";
-import { SettingError } from "../../packages/face-systemd/src/unit-file/words.ts";
+import { parseCall } from "../../packages/faces/face-bare-metal/src/api/xml-rpc.ts";
+import { groupsOfConfig } from "../../packages/faces/face-bare-metal/src/config/config-file.ts";
+import { parseEnvFile } from "../../packages/faces/face-bare-metal/src/config/env-file.ts";
+import { groupsOfProcfile } from "../../packages/faces/face-bare-metal/src/config/procfile.ts";
+import { decodeProtobuf } from "../../packages/faces/face-k8s/src/schema/protobuf-decode.ts";
+import { parseJobspec } from "../../packages/faces/face-nomad/src/jobspec/parse.ts";
+import { parseEnvironment } from "../../packages/faces/face-nomad/src/template/environment.ts";
+import { MissingDependency, renderTemplate } from "../../packages/faces/face-nomad/src/template/render.ts";
+import { TemplateError } from "../../packages/faces/face-nomad/src/template/scan.ts";
+import { decodeMessage, encodeMessage } from "../../packages/faces/face-systemd/src/bus/wire.ts";
+import { nextElapseMs } from "../../packages/faces/face-systemd/src/unit-file/calendar.ts";
+import { readDefinition } from "../../packages/faces/face-systemd/src/unit-file/definition.ts";
+import { expandArguments, parseEnvironmentFile } from "../../packages/faces/face-systemd/src/unit-file/environment.ts";
+import { SettingError } from "../../packages/faces/face-systemd/src/unit-file/words.ts";
 import { isFabricError } from "../../packages/fabric/src/index.ts";
-import { jsonFormat, yamlFormat } from "../../packages/format/src/index.ts";
+import { jsonFormat, yamlFormat } from "../../packages/layers/format/src/index.ts";
 
 /** The input `before + repeated × n + after`. */
 export type Family = readonly [before: string, repeated: string, after: string];

@@ -1,17 +1,17 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import type { Json } from "../../packages/face-k8s/src/api/object.ts";
-import { jsonPatch, mergePatch } from "../../packages/face-k8s/src/api/patch-json.ts";
-import { invalidObject, StatusError } from "../../packages/face-k8s/src/api/status.ts";
+import type { Json } from "../../packages/faces/face-k8s/src/api/object.ts";
+import { jsonPatch, mergePatch } from "../../packages/faces/face-k8s/src/api/patch-json.ts";
+import { invalidObject, StatusError } from "../../packages/faces/face-k8s/src/api/status.ts";
 import {
   applyConfiguration,
   builtinMergeShape,
   ignoredFields,
   shapeConfiguration,
   strategicMergePatch,
-} from "../../packages/face-k8s/src/schema/index.ts";
+} from "../../packages/faces/face-k8s/src/schema/index.ts";
 import { isFabricError } from "../../packages/fabric/src/index.ts";
-import { Budget } from "../../packages/format/src/index.ts";
+import { Budget } from "../../packages/layers/format/src/index.ts";
 import { withinDeadline } from "./within-deadline.ts";
 
 const type = "core.v1.Pod";

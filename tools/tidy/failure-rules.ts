@@ -2,7 +2,7 @@
 import type { Rule } from "./rules.ts";
 import { identifierName, placeOf, walk, type SyntaxNode } from "./source.ts";
 
-const product = /^(packages\/(?!simulation\/)[^/]+|apps\/node)\/src\//;
+const product = /^(packages\/(?!testing\/).+|apps\/node)\/src\//;
 
 function isConstant(node: SyntaxNode | null): boolean {
   if (node === null) return true;

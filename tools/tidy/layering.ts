@@ -23,38 +23,38 @@ const scope = "@revoada/";
 /** The tag of each folder; a package that is not here has no place yet. */
 const tagOf: Readonly<Record<string, Tag>> = {
   "packages/fabric": "spec",
-  "packages/topology": "pure",
-  "packages/format": "pure",
-  "packages/attest-blake3": "layer",
-  "packages/audit": "layer",
-  "packages/transport-tls": "layer",
-  "packages/membership-gossip": "layer",
-  "packages/discovery": "layer",
-  "packages/discovery-libp2p": "layer",
-  "packages/consensus-raft": "layer",
-  "packages/catalog": "layer",
-  "packages/workload": "layer",
-  "packages/content-p2p": "layer",
-  "packages/csi": "layer",
-  "packages/devices": "layer",
-  "packages/runtime-cri": "layer",
-  "packages/pod-network": "layer",
-  "packages/formation": "composer",
-  "packages/access": "service",
-  "packages/backup": "service",
-  "packages/pod-host": "feature",
-  "packages/apps": "extension",
-  "packages/compose": "extension",
-  "packages/history": "extension",
-  "packages/https": "extension",
-  "packages/notify": "extension",
-  "packages/reboot": "extension",
-  "packages/standby": "extension",
-  "packages/what-if": "extension",
-  "packages/host": "host",
+  "packages/layers/topology": "pure",
+  "packages/layers/format": "pure",
+  "packages/layers/attest-blake3": "layer",
+  "packages/layers/audit": "layer",
+  "packages/layers/transport-tls": "layer",
+  "packages/layers/membership-gossip": "layer",
+  "packages/layers/discovery": "layer",
+  "packages/layers/discovery-libp2p": "layer",
+  "packages/layers/consensus-raft": "layer",
+  "packages/layers/catalog": "layer",
+  "packages/pods/workload": "layer",
+  "packages/layers/content-p2p": "layer",
+  "packages/pods/csi": "layer",
+  "packages/pods/devices": "layer",
+  "packages/pods/runtime-cri": "layer",
+  "packages/pods/pod-network": "layer",
+  "packages/node/formation": "composer",
+  "packages/node/access": "service",
+  "packages/services/backup": "service",
+  "packages/pods/pod-host": "feature",
+  "packages/services/apps": "extension",
+  "packages/services/compose": "extension",
+  "packages/services/history": "extension",
+  "packages/services/https": "extension",
+  "packages/services/notify": "extension",
+  "packages/services/reboot": "extension",
+  "packages/services/standby": "extension",
+  "packages/services/what-if": "extension",
+  "packages/node/host": "host",
   "packages/cluster": "top",
-  "packages/federation": "service",
-  "packages/simulation": "private",
+  "packages/node/federation": "service",
+  "packages/testing/simulation": "private",
   "apps/bench": "private",
   "apps/node": "app",
 };
@@ -97,18 +97,18 @@ const allowed: Readonly<Record<Tag, readonly string[] | undefined>> = {
 
 /** Folders that may use less than their tag allows. Examples show what one package can do alone. */
 const narrowed: Readonly<Record<string, readonly string[]>> = {
-  "packages/federation": ["fabric", "format"],
+  "packages/node/federation": ["fabric", "format"],
   "examples/federation": ["cluster", "face-k8s", "federation"],
   // Wider than its tag: the browser's bundle has the verifier of the chain.
-  "packages/face-ui": ["fabric", "format", "workload", "attest-blake3"],
+  "packages/faces/face-ui": ["fabric", "format", "workload", "attest-blake3"],
   // Wider than its tag: it runs the deciding code of the others.
-  "packages/what-if": ["fabric", "format", "topology", "workload", "pod-host", "standby"],
+  "packages/services/what-if": ["fabric", "format", "topology", "workload", "pod-host", "standby"],
   // Wider than its tag: its deployer checks hosts as the cluster does, and reads the state of their certificates.
-  "packages/compose": ["fabric", "workload", "apps", "https"],
+  "packages/services/compose": ["fabric", "workload", "apps", "https"],
   // Wider than its tag: it plans as a restore does, has the files rolled back, and asks who owns a host.
-  "packages/history": ["fabric", "workload", "backup", "pod-host", "standby", "https"],
+  "packages/services/history": ["fabric", "workload", "backup", "pod-host", "standby", "https"],
   // Wider than its tag: it asks what a loss would do, and waits for the copies of volumes.
-  "packages/reboot": ["fabric", "workload", "pod-host", "standby", "what-if"],
+  "packages/services/reboot": ["fabric", "workload", "pod-host", "standby", "what-if"],
   "examples/raft-alone": ["fabric", "consensus-raft", "transport-tls", "attest-blake3"],
   "examples/gossip-alone": ["fabric", "membership-gossip", "transport-tls", "attest-blake3"],
   "examples/content-share": ["fabric", "content-p2p", "transport-tls"],
@@ -121,7 +121,7 @@ const narrowed: Readonly<Record<string, readonly string[]>> = {
 
 /** The tag that the table gives a folder. */
 function expectedTag(folder: string): Tag | undefined {
-  if (folder.startsWith("packages/face-")) return "face";
+  if (folder.startsWith("packages/faces/")) return "face";
   if (folder.startsWith("examples/")) return "app";
   return tagOf[folder];
 }

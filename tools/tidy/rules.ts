@@ -89,15 +89,15 @@ export const nothingUnfinished: Rule = (source) =>
 
 /** The daemon and its commands reach served faces as plugins, so that a third party's face can do all that ours do. */
 export const facesAreNamedOnce: Rule = (source) =>
-  /^(?:apps\/node\/src\/(?!builtins\.ts$)|packages\/host\/)/.test(source.path)
+  /^(?:apps\/node\/src\/(?!builtins\.ts$)|packages\/node\/host\/)/.test(source.path)
     ? [...source.text.matchAll(/@revoada\/face-(?!pure-raft)[\w-]+/g)].map(
         (match) => `${source.path}:${lineAt(source, match.index)}: ${match[0]} outside builtins.ts`,
       )
     : [];
 
 /** The files of `host` but its services and its entry points. */
-const hostCore = /^packages\/host\/src\/(?!services\/|(?:index|client|plugins|node)\.ts$)/;
-const featureOfHost = /^(?:@revoada\/(?:pod-host|backup|content-p2p)(?:\/|$)|packages\/host\/src\/services\/)/;
+const hostCore = /^packages\/node\/host\/src\/(?!services\/|(?:index|client|plugins|node)\.ts$)/;
+const featureOfHost = /^(?:@revoada\/(?:pod-host|backup|content-p2p)(?:\/|$)|packages\/node\/host\/src\/services\/)/;
 
 /** A feature is a service: it reaches the core through the contract, and the core never imports it, not even its types. */
 export const hostCoreNamesNoFeature: Rule = ({ path, specifiers }) => {

@@ -88,7 +88,7 @@ test("the manual's table lists exactly the rules", () => {
 });
 
 test("each metric of a rule is one that the source reports", () => {
-  const source = globSync("packages/*/src/**/*.ts", { cwd: root }).map(read).join("");
+  const source = globSync("packages/{*,*/*}/src/**/*.ts", { cwd: root }).map(read).join("");
   const metrics = rules.flatMap(({ expr }) => expr.match(/revoada_\w+/g) ?? []);
   expect(metrics.filter((name) => !source.includes(`"${name}"`))).toEqual([]);
 });

@@ -90,7 +90,9 @@ test("the page of commands is the help of the command line", async () => {
 });
 
 test("predictions and notifications name only commands that exist", () => {
-  const files = globSync(join(import.meta.dirname, "../../../packages/{what-if,https,notify,reboot}/src/**/*.ts"));
+  const files = globSync(
+    join(import.meta.dirname, "../../../packages/services/{what-if,https,notify,reboot}/src/**/*.ts"),
+  );
   const named = files.flatMap((file) => readFileSync(file, "utf8").match(/(?<=\brevoada )[a-z-]+ [a-z][a-z-]*/g) ?? []);
   const exists = (words: string): boolean => commands.some((one) => `${words} `.startsWith(`${commandName(one)} `));
   expect(named).toContain("volume convert");

@@ -109,7 +109,10 @@ describe.skipIf(!hasGnuTar)("a database on a worker", () => {
     master = await desk({ name: "master" }, (undo) => releases.unshift(undo));
     const { folder } = master;
     mkdirSync(join(folder, "bin"));
-    symlinkSync(join(import.meta.dirname, "../../../packages/backup/test/fake-restic.sh"), join(folder, "bin/restic"));
+    symlinkSync(
+      join(import.meta.dirname, "../../../packages/services/backup/test/fake-restic.sh"),
+      join(folder, "bin/restic"),
+    );
     vi.stubEnv("PATH", `${folder}/bin:${process.env["PATH"]}`);
     writeFileSync(join(folder, "password"), "correct horse");
     repository = `--repository ${folder}/repository --password-file ${folder}/password`;

@@ -29,7 +29,7 @@ import { endpointOf } from "../../src/kubernetes/kubeconfig.ts";
 import { captureIo } from "../helpers.ts";
 import { idleRuntime } from "./idle-runtime.ts";
 
-const restic = join(import.meta.dirname, "../../../../packages/backup/test/fake-restic.sh");
+const restic = join(import.meta.dirname, "../../../../packages/services/backup/test/fake-restic.sh");
 
 export const operations = [
   "up",

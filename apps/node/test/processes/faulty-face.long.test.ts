@@ -9,7 +9,7 @@ import { until } from "./waiting.ts";
 
 /** The faults are repeated for this long; by default, each happens once. */
 const faultsMs = 1000 * Number(process.env["FAULT_SECONDS"] ?? 0);
-const faultyFace = new URL("../../../../packages/host/test/thread/faulty-face.ts", import.meta.url);
+const faultyFace = new URL("../../../../packages/node/host/test/thread/faulty-face.ts", import.meta.url);
 /** A fault needs CPU time, of which a busy machine gives little. So its deadline is in CPU time too: six times what a stall may take. */
 const faultCpuMs = 60_000;
 const testMs = 400_000 + faultsMs;

@@ -1,5 +1,5 @@
 import { execFileSync, spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, globSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Machine, testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
@@ -19,7 +19,10 @@ interface Manifest {
   readonly exports: Readonly<Record<string, string | { readonly default: string }>>;
 }
 
-const published = [app, ...readdirSync(packages).map((name) => join(packages, name))]
+const published = [
+  app,
+  ...globSync("{*,*/*}/package.json", { cwd: packages }).map((file) => join(packages, file, "..")),
+]
   .map((folder) => ({ folder, ...(JSON.parse(readFileSync(join(folder, "package.json"), "utf8")) as Manifest) }))
   .filter((manifest) => manifest.private !== true);
 
