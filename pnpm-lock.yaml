@@ -275,6 +275,9 @@ importers:
       '@revoada/formation':
         specifier: workspace:^
         version: link:../../packages/node/formation
+      '@revoada/host':
+        specifier: workspace:^
+        version: link:../../packages/node/host
       '@revoada/membership-gossip':
         specifier: workspace:^
         version: link:../../packages/layers/membership-gossip
@@ -296,6 +299,9 @@ importers:
       '@revoada/transport-tls':
         specifier: workspace:^
         version: link:../../packages/layers/transport-tls
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../packages/internal/utils
       '@revoada/workload':
         specifier: workspace:^
         version: link:../../packages/pods/workload
@@ -423,6 +429,9 @@ importers:
       '@revoada/transport-tls':
         specifier: workspace:^
         version: link:../../packages/layers/transport-tls
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../packages/internal/utils
       '@revoada/what-if':
         specifier: workspace:^
         version: link:../../packages/services/what-if
@@ -679,12 +688,18 @@ importers:
       '@revoada/membership-gossip':
         specifier: workspace:^
         version: link:../layers/membership-gossip
+      '@revoada/pod-host':
+        specifier: workspace:^
+        version: link:../pods/pod-host
       '@revoada/topology':
         specifier: workspace:^
         version: link:../layers/topology
       '@revoada/transport-tls':
         specifier: workspace:^
         version: link:../layers/transport-tls
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../internal/utils
     devDependencies:
       '@revoada/fabric':
         specifier: workspace:^
@@ -713,6 +728,9 @@ importers:
       '@noble/hashes':
         specifier: 'catalog:'
         version: 2.5.1
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../internal/utils
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.13
@@ -728,6 +746,9 @@ importers:
       '@revoada/format':
         specifier: workspace:^
         version: link:../../layers/format
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../internal/utils
       '@revoada/workload':
         specifier: workspace:^
         version: link:../../pods/workload
@@ -747,6 +768,9 @@ importers:
 
   packages/faces/face-etcd:
     dependencies:
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../internal/utils
       protobufjs:
         specifier: 'catalog:'
         version: 8.8.1
@@ -775,6 +799,9 @@ importers:
       '@revoada/format':
         specifier: workspace:^
         version: link:../../layers/format
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../internal/utils
       '@revoada/workload':
         specifier: workspace:^
         version: link:../../pods/workload
@@ -809,6 +836,9 @@ importers:
       '@revoada/format':
         specifier: workspace:^
         version: link:../../layers/format
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../internal/utils
       '@revoada/workload':
         specifier: workspace:^
         version: link:../../pods/workload
@@ -837,6 +867,9 @@ importers:
       '@revoada/format':
         specifier: workspace:^
         version: link:../../layers/format
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../internal/utils
     devDependencies:
       '@revoada/fabric':
         specifier: workspace:^
@@ -859,6 +892,9 @@ importers:
 
   packages/faces/face-systemd:
     dependencies:
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../internal/utils
       '@revoada/workload':
         specifier: workspace:^
         version: link:../../pods/workload
@@ -875,6 +911,9 @@ importers:
 
   packages/faces/face-ui:
     dependencies:
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../internal/utils
       '@revoada/workload':
         specifier: workspace:^
         version: link:../../pods/workload
@@ -901,6 +940,18 @@ importers:
         specifier: 'catalog:'
         version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
 
+  packages/internal/utils:
+    devDependencies:
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../../fabric
+      '@types/node':
+        specifier: 'catalog:'
+        version: 26.6.13
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
+
   packages/layers/attest-blake3:
     dependencies:
       '@noble/curves':
@@ -909,6 +960,9 @@ importers:
       '@noble/hashes':
         specifier: 'catalog:'
         version: 2.5.1
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../internal/utils
       crc:
         specifier: 'catalog:'
         version: 4.3.2
@@ -933,6 +987,10 @@ importers:
         version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
 
   packages/layers/audit:
+    dependencies:
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../internal/utils
     devDependencies:
       '@revoada/fabric':
         specifier: workspace:^
@@ -945,6 +1003,10 @@ importers:
         version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
 
   packages/layers/catalog:
+    dependencies:
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../internal/utils
     devDependencies:
       '@revoada/fabric':
         specifier: workspace:^
@@ -964,6 +1026,9 @@ importers:
 
   packages/layers/consensus-raft:
     dependencies:
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../internal/utils
       cbor-x:
         specifier: 'catalog:'
         version: 1.6.12
@@ -982,6 +1047,10 @@ importers:
         version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
 
   packages/layers/content-p2p:
+    dependencies:
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../internal/utils
     devDependencies:
       '@revoada/fabric':
         specifier: workspace:^
@@ -997,6 +1066,10 @@ importers:
         version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
 
   packages/layers/discovery:
+    dependencies:
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../internal/utils
     devDependencies:
       '@revoada/fabric':
         specifier: workspace:^
@@ -1058,6 +1131,9 @@ importers:
       '@noble/hashes':
         specifier: 'catalog:'
         version: 2.5.1
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../internal/utils
       datastore-core:
         specifier: 'catalog:'
         version: 12.0.1
@@ -1098,6 +1174,9 @@ importers:
 
   packages/layers/format:
     dependencies:
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../internal/utils
       cborg:
         specifier: 'catalog:'
         version: 7.0.1
@@ -1125,6 +1204,10 @@ importers:
         version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
 
   packages/layers/membership-gossip:
+    dependencies:
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../internal/utils
     devDependencies:
       '@revoada/fabric':
         specifier: workspace:^
@@ -1143,6 +1226,10 @@ importers:
         version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
 
   packages/layers/topology:
+    dependencies:
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../internal/utils
     devDependencies:
       '@revoada/fabric':
         specifier: workspace:^
@@ -1158,6 +1245,10 @@ importers:
         version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
 
   packages/layers/transport-tls:
+    dependencies:
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../internal/utils
     devDependencies:
       '@revoada/fabric':
         specifier: workspace:^
@@ -1183,6 +1274,9 @@ importers:
       '@revoada/format':
         specifier: workspace:^
         version: link:../../layers/format
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../internal/utils
       '@revoada/workload':
         specifier: workspace:^
         version: link:../../pods/workload
@@ -1217,6 +1311,9 @@ importers:
       '@revoada/format':
         specifier: workspace:^
         version: link:../../layers/format
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../internal/utils
     devDependencies:
       '@revoada/fabric':
         specifier: workspace:^
@@ -1233,6 +1330,9 @@ importers:
       '@revoada/topology':
         specifier: workspace:^
         version: link:../../layers/topology
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../internal/utils
     devDependencies:
       '@revoada/fabric':
         specifier: workspace:^
@@ -1282,6 +1382,9 @@ importers:
       '@revoada/topology':
         specifier: workspace:^
         version: link:../../layers/topology
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../internal/utils
       '@revoada/workload':
         specifier: workspace:^
         version: link:../../pods/workload
@@ -1307,6 +1410,9 @@ importers:
 
   packages/pods/csi:
     dependencies:
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../internal/utils
       protobufjs:
         specifier: 'catalog:'
         version: 8.8.1
@@ -1323,6 +1429,9 @@ importers:
 
   packages/pods/devices:
     dependencies:
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../internal/utils
       protobufjs:
         specifier: 'catalog:'
         version: 8.8.1
@@ -1348,6 +1457,9 @@ importers:
       '@revoada/format':
         specifier: workspace:^
         version: link:../../layers/format
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../internal/utils
       '@revoada/workload':
         specifier: workspace:^
         version: link:../workload
@@ -1376,6 +1488,9 @@ importers:
 
   packages/pods/pod-network:
     dependencies:
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../internal/utils
       dns-packet:
         specifier: 'catalog:'
         version: 5.6.1
@@ -1395,6 +1510,9 @@ importers:
 
   packages/pods/runtime-cri:
     dependencies:
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../internal/utils
       protobufjs:
         specifier: 'catalog:'
         version: 8.8.1
@@ -1411,6 +1529,9 @@ importers:
 
   packages/pods/workload:
     dependencies:
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../internal/utils
       croner:
         specifier: 'catalog:'
         version: 11.2.3
@@ -1430,6 +1551,9 @@ importers:
 
   packages/services/apps:
     dependencies:
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../internal/utils
       '@revoada/workload':
         specifier: workspace:^
         version: link:../../pods/workload
@@ -1449,6 +1573,9 @@ importers:
       '@revoada/format':
         specifier: workspace:^
         version: link:../../layers/format
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../internal/utils
       '@revoada/workload':
         specifier: workspace:^
         version: link:../../pods/workload
@@ -1471,6 +1598,9 @@ importers:
       '@revoada/https':
         specifier: workspace:^
         version: link:../https
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../internal/utils
       '@revoada/workload':
         specifier: workspace:^
         version: link:../../pods/workload
@@ -1502,6 +1632,9 @@ importers:
       '@revoada/standby':
         specifier: workspace:^
         version: link:../standby
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../internal/utils
       '@revoada/workload':
         specifier: workspace:^
         version: link:../../pods/workload
@@ -1517,6 +1650,10 @@ importers:
         version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
 
   packages/services/https:
+    dependencies:
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../internal/utils
     devDependencies:
       '@revoada/fabric':
         specifier: workspace:^
@@ -1530,6 +1667,9 @@ importers:
 
   packages/services/notify:
     dependencies:
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../internal/utils
       nodemailer:
         specifier: 'catalog:'
         version: 11.4.4
@@ -1552,6 +1692,9 @@ importers:
       '@revoada/standby':
         specifier: workspace:^
         version: link:../standby
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../internal/utils
       '@revoada/what-if':
         specifier: workspace:^
         version: link:../what-if
@@ -1571,9 +1714,15 @@ importers:
 
   packages/services/standby:
     dependencies:
+      '@revoada/backup':
+        specifier: workspace:^
+        version: link:../backup
       '@revoada/pod-host':
         specifier: workspace:^
         version: link:../../pods/pod-host
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../internal/utils
       '@revoada/workload':
         specifier: workspace:^
         version: link:../../pods/workload
@@ -1602,6 +1751,9 @@ importers:
       '@revoada/topology':
         specifier: workspace:^
         version: link:../../layers/topology
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../internal/utils
       '@revoada/workload':
         specifier: workspace:^
         version: link:../../pods/workload
@@ -1654,6 +1806,9 @@ importers:
       '@revoada/topology':
         specifier: workspace:^
         version: link:../../layers/topology
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../internal/utils
       '@revoada/what-if':
         specifier: workspace:^
         version: link:../../services/what-if

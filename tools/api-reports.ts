@@ -4,7 +4,7 @@
  */
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, posix } from "node:path";
 import {
   CompilerState,
   Extractor,
@@ -12,7 +12,7 @@ import {
   ExtractorLogLevel,
   type ExtractorMessage,
 } from "@microsoft/api-extractor";
-import { publishedPackages, root, type WorkspacePackage } from "./workspace.ts";
+import { isInternal, publishedPackages, root, type WorkspacePackage } from "./workspace.ts";
 
 /** `.` becomes `fabric.api.md`, `./contract/face` becomes `fabric.contract-face.api.md`. */
 function reportName(workspacePackage: WorkspacePackage, subpath: string): string {
@@ -30,7 +30,7 @@ function entryPoints(workspacePackage: WorkspacePackage): readonly EntryPoint[] 
   const entries: EntryPoint[] = [];
   for (const [subpath, target] of Object.entries(workspacePackage.manifest.exports ?? {})) {
     const types = typeof target === "object" ? target["types"] : undefined;
-    if (typeof types !== "string") continue;
+    if (typeof types !== "string" || isInternal(posix.join(workspacePackage.manifest.name, subpath))) continue;
     entries.push({ declarations: types, report: reportName(workspacePackage, subpath) });
   }
   return entries;

@@ -1,5 +1,5 @@
 /**
- * `pnpm boundaries`: no package imports what its tag does not allow it.
+ * `pnpm boundaries`: no package imports a file outside its folder, or a package that it does not declare.
  *
  * `turbo boundaries` passes when it finds no package at all, so the number that it says it checked has to be the number of
  * packages that are on the disk.

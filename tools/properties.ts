@@ -1,7 +1,7 @@
 /** Runs before every test file. */
 import * as fc from "fast-check";
 import { afterEach, beforeAll } from "vitest";
-import { onIgnoredDefect } from "../packages/fabric/src/failures/index.ts";
+import { onIgnoredDefect } from "../packages/fabric/src/failures/handlers.ts";
 
 // Properties are tried with the same values each time, so that a test which passes today passes tomorrow.
 const seed = Number(process.env["REVOADA_PROPERTY_SEED"] ?? 20_260_101);

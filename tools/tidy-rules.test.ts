@@ -9,7 +9,7 @@ import {
 import { layeringViolations } from "./tidy/layering.ts";
 import * as rules from "./tidy/rules.ts";
 import { parseSource } from "./tidy/source.ts";
-import type { Manifest, WorkspacePackage } from "./workspace.ts";
+import { type Manifest, type WorkspacePackage, workspacePackages } from "./workspace.ts";
 
 const good = `
   import { one } from "./one.ts";
@@ -20,14 +20,7 @@ const good = `
 /** In two parts, so that this file does not hold one itself. */
 const unfinished = ["TO", "DO"].join("");
 
-const noOldNames = rules.noDeprecatedImports(
-  "./one.ts",
-  `export { /** @deprecated */ old, /** @deprecated */ type Old };`,
-);
-
 const samples: readonly (readonly [string, rules.Rule, string])[] = [
-  ["an import of a deprecated name", noOldNames, `import { one, old as two } from "./one.ts";`],
-  ["a re-export of a deprecated type", noOldNames, `export type { Old } from "./one.ts";`],
   ["a default export", rules.noDefaultExports, "export default 1;"],
   ["two declarations in one", rules.oneValuePerDeclaration, "export const [left, right] = [1, 2];"],
   ["an enum", rules.erasableOnly, "export enum Color { Red }"],
@@ -67,7 +60,7 @@ describe("a rule about code", () => {
     ["packages/node/host/src/index.ts", 1],
     ["apps/node/src/builtins.ts", 0],
   ] as const)("finds a face's package in %s %i times", ([path, count]) => {
-    expect(rules.facesAreNamedOnce(parseSource(path, 'await import("@revoada/face-k8s/kinds");'))).toHaveLength(count);
+    expect(rules.facesAreNamedOnce(parseSource(path, 'await import("@revoada/face-k8s/plugin");'))).toHaveLength(count);
   });
 
   test.for([
@@ -121,34 +114,37 @@ const manifest: Manifest = {
   peerDependencies: { "@revoada/fabric": "workspace:^" },
 };
 
-function packageWith(change: Partial<Manifest>, folder = "packages/layers/catalog", tag = "layer"): WorkspacePackage {
-  return { folder, manifest: { ...manifest, ...change }, tags: [tag] };
+function packageWith(change: Partial<Manifest>, folder = "packages/layers/catalog"): WorkspacePackage {
+  return { folder, manifest: { ...manifest, ...change } };
 }
 
 describe("a rule about packages", () => {
-  test("finds a layer that imports another layer, in a test too", () => {
-    const source = parseSource(
-      "packages/layers/catalog/test/a.test.ts",
-      `import { raft } from "@revoada/consensus-raft"; raft();`,
-    );
-    expect(layeringViolations(packageWith({}), [source])).toHaveLength(1);
+  const workspace = workspacePackages();
+  const violationsOf = (path: string, specifier: string) => {
+    const candidate = workspace.find(({ folder }) => path.startsWith(`${folder}/`))!;
+    const source = parseSource(path, `import { one } from "${specifier}"; one();`);
+    return layeringViolations(candidate, [source], workspace).filter((text) => text.startsWith(path));
+  };
+
+  test.for([
+    ["packages/layers/catalog/src/a.ts", "@revoada/consensus-raft", 1],
+    ["packages/layers/catalog/src/a.ts", "@revoada/utils/node", 0],
+    ["packages/layers/catalog/test/a.test.ts", "@revoada/consensus-raft", 0],
+    ["packages/node/host/src/a.ts", "@revoada/workload/objects", 1],
+    ["packages/node/host/src/a.ts", "@revoada/formation", 0],
+    ["packages/faces/face-ui/src/a.ts", "@revoada/face-k8s", 1],
+    ["examples/raft-alone/src/a.ts", "@revoada/consensus-raft/internal", 1],
+  ] as const)("judges %s, which imports %s", ([path, specifier, count]) => {
+    expect(violationsOf(path, specifier)).toHaveLength(count);
   });
 
   test("finds a layer that depends on another layer without importing it", () => {
-    const candidate = packageWith({ devDependencies: { "@revoada/topology": "workspace:^" } });
-    expect(layeringViolations(candidate, [])).toHaveLength(1);
+    const candidate = packageWith({ dependencies: { "@revoada/topology": "workspace:^" } });
+    expect(layeringViolations(candidate, [], workspace)).toHaveLength(1);
   });
 
-  test("finds a wrong tag, and a package that has no place in the table", () => {
-    expect(layeringViolations(packageWith({}, "packages/layers/catalog", "app"), [])).toHaveLength(1);
-    expect(layeringViolations(packageWith({}, "packages/surprise"), [])).toHaveLength(1);
-  });
-
-  test("takes a layer that imports fabric and itself", () => {
-    const text = `import { one } from "@revoada/fabric/memory"; import { two } from "@revoada/catalog"; one(two);`;
-    expect(layeringViolations(packageWith({}), [parseSource("packages/layers/catalog/test/a.test.ts", text)])).toEqual(
-      [],
-    );
+  test("finds a package that has no place in the table", () => {
+    expect(layeringViolations(packageWith({}, "packages/surprise"), [], workspace)).toHaveLength(1);
   });
 
   test("finds what a manifest lacks or says too much of", () => {

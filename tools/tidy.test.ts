@@ -86,16 +86,6 @@ describe("sources", () => {
   test("keep features out of the core of host", () => expect(broken(rules.hostCoreNamesNoFeature)).toEqual([]));
   test("keep functions within 70 lines", () => expect(broken(rules.functionsAreShort)).toEqual([]));
 
-  test.for(["fabric", "pods/workload"])("import no name that is deprecated at the root of %s", (name) => {
-    const rule = rules.noDeprecatedImports(
-      `@revoada/${posix.basename(name)}`,
-      readSource(`packages/${name}/src/deprecated.ts`),
-    );
-    // The examples stand for users' programs, and show that the old imports work.
-    const own = sources.filter(({ path }) => !path.startsWith("examples/"));
-    expect(broken(rule, own)).toEqual([]);
-  });
-
   test("keep pure cores pure, with everything that they import", () => {
     const pure = pureSources();
     expect(pure.length).toBeGreaterThan(20);
@@ -109,10 +99,10 @@ describe("packages", () => {
     expect(new Set(packages.map(({ manifest }) => manifest.name)).size).toBe(packages.length);
   });
 
-  test("import only what the layering table allows them, tests included", () => {
+  test("import only what the layering table allows them", () => {
     const found = packages.flatMap((candidate) => {
       const own = sources.filter(({ path }) => path.startsWith(`${candidate.folder}/`));
-      return layeringViolations(candidate, own);
+      return layeringViolations(candidate, own, packages);
     });
     expect(found).toEqual([]);
   });

@@ -33,28 +33,23 @@ export interface WorkspacePackage {
   /** Relative to the repository, with `/`: `packages/fabric`. */
   readonly folder: string;
   readonly manifest: Manifest;
-  /** The tags of its `turbo.json`. */
-  readonly tags: readonly string[];
 }
 
 const manifests = ["{packages,apps,examples}/*/package.json", "packages/*/*/package.json"];
-
-function readJson(path: string): unknown {
-  return JSON.parse(readFileSync(join(root, path), "utf8"));
-}
 
 /** Every package of the workspace (the root is not one), in the order of their folders. */
 export function workspacePackages(): readonly WorkspacePackage[] {
   return globSync(manifests, { cwd: root })
     .toSorted()
-    .map((path) => {
-      const folder = dirname(path);
-      const turbo = existsSync(join(root, folder, "turbo.json")) ? readJson(`${folder}/turbo.json`) : {};
-      return { folder, manifest: readJson(path) as Manifest, tags: (turbo as { tags?: readonly string[] }).tags ?? [] };
-    });
+    .map((path) => ({ folder: dirname(path), manifest: JSON.parse(readSource(path)) as Manifest }));
 }
 
-/** The packages that are published: each entry of theirs is public API. */
+/** Whether an import path is only for our own packages. It has no API report, and any release may change it. */
+export function isInternal(specifier: string): boolean {
+  return /^@revoada\/(utils|[^/]+\/internal)(\/|$)/.test(specifier);
+}
+
+/** The packages that are published. */
 export function publishedPackages(): readonly WorkspacePackage[] {
   return workspacePackages().filter((candidate) => candidate.manifest.private !== true);
 }

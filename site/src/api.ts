@@ -27,10 +27,9 @@ export interface Api {
 }
 
 /** TypeDoc lists a name under the first entry point that exports it, so those that re-export others come last. */
-function rank({ specifier, moved }: EntryPoint): number {
-  if (specifier.startsWith("@revoada/fabric")) return moved.length === 0 ? 0 : 1;
-  if (specifier === "@revoada/cluster") return 4;
-  return moved.length === 0 ? 2 : 3;
+function rank({ specifier }: EntryPoint): number {
+  if (specifier.startsWith("@revoada/fabric")) return 0;
+  return specifier === "@revoada/cluster" ? 2 : 1;
 }
 
 function configure(sources: string[]): Promise<Application> {
@@ -69,12 +68,6 @@ export async function readApi(): Promise<Api> {
     syntax.set(reflection, node);
     if (reflection.kindOf(ReflectionKind.Module))
       reflection.name = specifiers.get(node.getSourceFile().fileName) ?? reflection.name;
-  });
-  typedoc.converter.on(Converter.EVENT_RESOLVE_BEGIN, ({ project }) => {
-    for (const { specifier, moved } of entries) {
-      const children = project.children?.find(({ name }) => name === specifier)?.children ?? [];
-      for (const child of children.filter(({ name }) => moved.includes(name))) project.removeReflection(child);
-    }
   });
   const project = await typedoc.convert();
   if (project === undefined) throw new Error("TypeDoc cannot read the sources");

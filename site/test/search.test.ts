@@ -88,7 +88,7 @@ void test("plumbing is named, but has no reference", async () => {
   await page.goto(`${home}reference/`);
   await page.getByText("@revoada/workload/rights").waitFor();
   assert.equal(await page.getByRole("link", { name: "@revoada/workload/rights" }).count(), 0);
-  // One has the tag; the other has moved from a root to an entry point that has it.
+  // Only our own packages import these.
   for (const name of ["sealEnvelope", "decodeCborInPlace"])
     assert.equal(await page.locator(`a[href$=".${name}.html"]`).count(), 0, name);
   assert.equal(await page.locator('a[href$="fabric_util.FieldReader.html"]').count(), 1);

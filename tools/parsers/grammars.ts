@@ -1,4 +1,5 @@
 /** The parsers of text and bytes, each with the pieces that its inputs are generated from. */
+import { isFabricError } from "../../packages/fabric/src/errors.ts";
 import { parseCall } from "../../packages/faces/face-bare-metal/src/api/xml-rpc.ts";
 import { groupsOfConfig } from "../../packages/faces/face-bare-metal/src/config/config-file.ts";
 import { parseEnvFile } from "../../packages/faces/face-bare-metal/src/config/env-file.ts";
@@ -13,8 +14,8 @@ import { nextElapseMs } from "../../packages/faces/face-systemd/src/unit-file/ca
 import { readDefinition } from "../../packages/faces/face-systemd/src/unit-file/definition.ts";
 import { expandArguments, parseEnvironmentFile } from "../../packages/faces/face-systemd/src/unit-file/environment.ts";
 import { SettingError } from "../../packages/faces/face-systemd/src/unit-file/words.ts";
-import { isFabricError } from "../../packages/fabric/src/index.ts";
-import { jsonFormat, yamlFormat } from "../../packages/layers/format/src/index.ts";
+import { jsonFormat } from "../../packages/layers/format/src/json.ts";
+import { yamlFormat } from "../../packages/layers/format/src/yaml.ts";
 
 /** The input `before + repeated × n + after`. */
 export type Family = readonly [before: string, repeated: string, after: string];

@@ -1,5 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { isFabricError } from "../../packages/fabric/src/errors.ts";
 import type { Json } from "../../packages/faces/face-k8s/src/api/object.ts";
 import { jsonPatch, mergePatch } from "../../packages/faces/face-k8s/src/api/patch-json.ts";
 import { invalidObject, StatusError } from "../../packages/faces/face-k8s/src/api/status.ts";
@@ -10,8 +11,7 @@ import {
   shapeConfiguration,
   strategicMergePatch,
 } from "../../packages/faces/face-k8s/src/schema/index.ts";
-import { isFabricError } from "../../packages/fabric/src/index.ts";
-import { Budget } from "../../packages/layers/format/src/index.ts";
+import { Budget } from "../../packages/layers/format/src/budget.ts";
 import { withinDeadline } from "./within-deadline.ts";
 
 const type = "core.v1.Pod";

@@ -48,19 +48,6 @@ export const relativeImportsNameFiles: Rule = (source) =>
     .filter((specifier) => specifier.startsWith(".") && !/\.(tsx?|mjs|json)$/.test(specifier))
     .map((specifier) => `${source.path}: relative import without its extension: ${specifier}`);
 
-/** Forbids importing from `entry` the names that `deprecations`, the text of its `deprecated.ts`, marks. */
-export function noDeprecatedImports(entry: string, deprecations: string): Rule {
-  const names = new Set(deprecations.match(/(?<=@deprecated \*\/ (?:type )?)\w+(?=,| \})/g));
-  return (source) =>
-    (source.program["body"] as readonly SyntaxNode[])
-      .filter((statement) => (statement["source"] as SyntaxNode | undefined)?.["value"] === entry)
-      .flatMap((statement) => (statement["specifiers"] ?? []) as readonly SyntaxNode[])
-      .flatMap((specifier) => {
-        const name = identifierName(specifier["imported"] ?? specifier["local"]) ?? "";
-        return names.has(name) ? [`${placeOf(source, specifier)}: ${name} is deprecated in ${entry}`] : [];
-      });
-}
-
 const testFunctions = new Set(["test", "it", "describe", "suite", "bench"]);
 const forbiddenModifiers = new Set(["only", "skip", "todo", "fails"]);
 
@@ -168,7 +155,10 @@ function isOnlyAName(node: SyntaxNode, parent: SyntaxNode | undefined): boolean 
 /** A pure core: no Node modules, no time, no randomness, no promises. */
 export const coreIsPure: Rule = (source) => {
   const found = source.specifiers
-    .filter((specifier) => specifier.startsWith("node:") || specifier === "@revoada/fabric/node")
+    .filter(
+      (specifier) =>
+        specifier.startsWith("node:") || /^@revoada\/(fabric|utils)\/(internal\/)?(node|runtime|grpc)$/.test(specifier),
+    )
     .map((specifier) => `${source.path}: a pure core imports ${specifier}`);
   walk(source.program, (node, ancestors) => {
     const place = (): string => placeOf(source, node);

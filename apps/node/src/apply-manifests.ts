@@ -7,9 +7,10 @@ import {
   type ResourceDocument,
   type ResourceRef,
 } from "@revoada/fabric";
-import { formatResourceRef } from "@revoada/fabric/objects";
-import { applyCompleted } from "@revoada/face-pure-raft/client";
-import { defaultFormats, inNamespace } from "@revoada/format";
+import { formatResourceRef } from "@revoada/fabric/internal";
+import { applyCompleted } from "@revoada/face-pure-raft/internal/client";
+import { defaultFormats } from "@revoada/format";
+import { inNamespace } from "@revoada/format/internal";
 import { builtinFaces } from "./builtins.ts";
 import { defaultNamespace } from "./cli/commands/common.ts";
 import type { Manifest } from "./cli/file-formats.ts";

@@ -1,4 +1,3 @@
-import type { DroppedShift, WaitingShift } from "@revoada/cluster";
 import {
   isFabricError,
   type AgentFrame,
@@ -11,8 +10,8 @@ import {
   type OperatorSignature,
   type PlainValue,
 } from "@revoada/fabric";
-import { FieldReader } from "@revoada/fabric/util";
-import { controlClient, type ControlClient } from "@revoada/face-pure-raft/client";
+import { controlClient, type ControlClient } from "@revoada/face-pure-raft";
+import type { DroppedShift, WaitingShift } from "@revoada/formation/internal";
 import {
   type ArchiveReport,
   type ChainReport,
@@ -24,14 +23,14 @@ import {
   type NodeStatus,
   type OperatorReport,
   type PendingReport,
-  type PodOrder,
   type ProgressReport,
   type ShiftReport,
   type SwitchReport,
   type TokenLine,
-  toPlain,
   type UserOrder,
-} from "@revoada/host/client";
+} from "@revoada/host/internal/client";
+import type { PodOrder } from "@revoada/pod-host/internal/client";
+import { FieldReader, toPlain } from "@revoada/utils";
 import type { ReloadReport } from "./daemon/reload.ts";
 import { NodeUnreachableError } from "./errors.ts";
 

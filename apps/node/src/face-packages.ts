@@ -1,6 +1,5 @@
 /** Turns the setting `faces` into plugins. Only a node's own settings decide which packages it imports, never the catalog. */
 import {
-  describeShape,
   type FaceControllerModule,
   type FacePlugin,
   type FacePluginModule,
@@ -8,8 +7,8 @@ import {
   type ServedFacePackage,
   type ServedFaceSettings,
 } from "@revoada/fabric";
-import { FacePackageError } from "@revoada/host/client";
-import type { FaceWorkerModule } from "@revoada/workload/controller";
+import { describeShape, FacePackageError } from "@revoada/fabric/internal";
+import type { FaceWorkerModule } from "@revoada/workload/internal/controller";
 import { builtinFaces } from "./builtins.ts";
 import type { FaceSetting } from "./config/face-setting.ts";
 import { withFastResolution } from "./tuning/module-resolution.ts";

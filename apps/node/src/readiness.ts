@@ -1,16 +1,16 @@
 /** What "ready" means for `revoada wait`, `init` and `join`. Each check returns what is missing, or undefined. */
-import { shortId } from "@revoada/fabric";
-import { areVotersChanging, type MemberStatusLine, type NodeStatus } from "@revoada/host/client";
-import { providerPrefix } from "@revoada/workload/conventions";
+import { shortId } from "@revoada/fabric/internal";
+import { areVotersChanging, type MemberStatusLine, type NodeStatus } from "@revoada/host/internal/client";
 import {
   conditionOf,
   diskPressureTaint,
   memoryPressureTaint,
+  networkTaint,
   type Node,
   notReadyTaint,
+  providerPrefix,
   unreachableTaint,
-} from "@revoada/workload/objects";
-import { networkTaint } from "@revoada/workload/unstable/paths";
+} from "@revoada/workload/internal/objects";
 
 /** The taints that the cluster sets and lifts by itself. An operator's cordons and taints are meant to stay. */
 const passingTaints = new Set([unreachableTaint, notReadyTaint, diskPressureTaint, memoryPressureTaint]);

@@ -1,7 +1,8 @@
 /** Turns the setting `services` into services. Only a node's own settings decide which packages it imports, never the catalog. */
 import { dirname } from "node:path";
-import { describeShape, type NodeService, type ServiceModule } from "@revoada/fabric";
-import { messageOf } from "@revoada/fabric/util";
+import type { NodeService, ServiceModule } from "@revoada/fabric";
+import { describeShape } from "@revoada/fabric/internal";
+import { messageOf } from "@revoada/utils";
 import type { ServiceSetting } from "./config/service-setting.ts";
 import { ServicePackageError } from "./errors.ts";
 import { importPackage, isPackageName, loadInTime, locatePackage, missingExport } from "./packages.ts";

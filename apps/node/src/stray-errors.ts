@@ -1,7 +1,7 @@
 /** Keeps an error that a plugin's own timer or promise does not catch from ending the daemon. It fails `health` instead. */
 import { AsyncLocalStorage } from "node:async_hooks";
 import { InvariantError, type Logger, type NodeService, type ServiceInstance } from "@revoada/fabric";
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf } from "@revoada/utils";
 
 /** Tells which plugin an uncaught error belongs to. */
 export class StrayErrors {

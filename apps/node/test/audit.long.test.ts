@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { silentLogger } from "@revoada/fabric";
-import type { AuditReport } from "@revoada/host/client";
+import type { AuditReport } from "@revoada/host/internal/client";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { connectNode } from "../src/client.ts";
 import type { NodeConfig } from "../src/config/node-config.ts";

@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Lease } from "@revoada/fabric";
-import type { ExplainReport } from "@revoada/host/client";
+import type { ExplainReport } from "@revoada/host/internal/client";
 import { describe, expect, test } from "vitest";
 import { desk, type Desk } from "./desk.ts";
 

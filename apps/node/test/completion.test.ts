@@ -1,9 +1,9 @@
 import { spawnSync } from "node:child_process";
+import { version } from "@revoada/host/internal/client";
 import { describe, expect, test } from "vitest";
 import { commands } from "../src/cli/commands.ts";
 import { renderCompletion } from "../src/cli/completion.ts";
 import { runCli } from "../src/cli/run.ts";
-import { version } from "@revoada/host/client";
 import { captureIo } from "./helpers.ts";
 
 /** The completions that bash offers with the cursor at the end of the line. */

@@ -1,4 +1,5 @@
-import { DnsServer, type NetworkObject, readServices, serviceEnvironment, ServiceIndex } from "@revoada/pod-network";
+import { DnsServer, type NetworkObject, readServices, ServiceIndex } from "@revoada/pod-network";
+import { serviceEnvironment } from "@revoada/pod-network/internal";
 import { mutantsOf } from "@revoada/workload/testing";
 import { expect, test } from "vitest";
 

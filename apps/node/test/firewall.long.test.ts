@@ -1,6 +1,6 @@
 /** Judges rules that the real nft and iptables have listed, each in a network namespace of its own. */
 import { execFileSync, spawnSync } from "node:child_process";
-import { parseIptables } from "@revoada/pod-network/unstable/host-firewall";
+import { parseIptables } from "@revoada/pod-network/internal";
 import { describe, expect, test } from "vitest";
 import type { NodeConfig } from "../src/config/node-config.ts";
 import { judgeFirewalls } from "../src/doctor/firewall/check.ts";

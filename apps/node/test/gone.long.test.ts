@@ -3,8 +3,12 @@ import { join } from "node:path";
 import type { Node } from "@revoada/cluster";
 import { silentLogger } from "@revoada/fabric";
 import { privateKey } from "@revoada/fabric/objects";
-import { workloadKeys } from "@revoada/workload";
-import { grantedAnnotation, patienceKey, selectedNodeAnnotation } from "@revoada/workload/conventions";
+import {
+  grantedAnnotation,
+  patienceKey,
+  selectedNodeAnnotation,
+  workloadKeys,
+} from "@revoada/workload/internal/objects";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { type RunningNode, startNode } from "../src/daemon/daemon.ts";
 import { desk, type Desk } from "./desk.ts";

@@ -7,7 +7,7 @@ import {
   guardOf,
   openEntry,
   withGuard,
-} from "@revoada/workload/unstable/guards";
+} from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
 import { type Desk, desk } from "./desk.ts";
 import { pathOf } from "./processes/traefik-image.ts";

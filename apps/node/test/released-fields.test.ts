@@ -2,8 +2,8 @@
 import { join } from "node:path";
 import { Cluster, createNode, type NodeService, prescribedSolo, solo } from "@revoada/cluster";
 import type { Control } from "@revoada/fabric";
-import { isRecord } from "@revoada/fabric/util";
 import { controlClient } from "@revoada/face-pure-raft";
+import { isRecord } from "@revoada/utils";
 import { expect, test } from "vitest";
 import type { NodeConfig } from "../src/config/node-config.ts";
 import { servicesOf } from "../src/daemon/node-options.ts";

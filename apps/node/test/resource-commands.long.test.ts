@@ -3,8 +3,8 @@ import { mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { silentLogger } from "@revoada/fabric";
-import { maxDocumentBytes } from "@revoada/format";
-import { startFormingControl } from "@revoada/host";
+import { maxDocumentBytes } from "@revoada/format/internal";
+import { startFormingControl } from "@revoada/host/internal";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { desk, type Desk, type Done } from "./desk.ts";
 

@@ -1,5 +1,5 @@
 import type { NodeId } from "@revoada/fabric";
-import type { MemberStatusLine } from "@revoada/host/client";
+import type { MemberStatusLine } from "@revoada/host/internal/client";
 import { describe, expect, test } from "vitest";
 import { configFileOf, upgradedUnit } from "../src/service/installed-unit.ts";
 import { type RestartFacts, restartKindOf, restartRisk } from "../src/service/restart-risk.ts";

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createNode } from "@revoada/cluster";
-import { parseJoinToken } from "@revoada/host";
+import { parseJoinToken } from "@revoada/host/internal";
 import { expect, test } from "vitest";
 import { dataDirectoryOf } from "../src/config/config.ts";
 import { isStockConfig } from "../src/setup/containerd.ts";

@@ -1,9 +1,9 @@
 import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { sealEnvelope } from "@revoada/formation";
 import { inspectWal, walLogStore } from "@revoada/consensus-raft";
 import { isFabricError, silentLogger, type LogEntry, type LogIndex } from "@revoada/fabric";
 import { nodeDisk, systemRandom } from "@revoada/fabric/node";
+import { sealEnvelope } from "@revoada/formation/internal";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { connectNode } from "../src/client.ts";
 import type { NodeConfig } from "../src/config/node-config.ts";

@@ -2,7 +2,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { healthChecksKey } from "@revoada/fabric";
 import type { HostedNode } from "@revoada/host";
-import { withGuard } from "@revoada/workload/unstable/guards";
+import { withGuard } from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
 import { connectNode } from "../src/client.ts";
 import { bundledTag } from "../src/manifests/traefik.ts";

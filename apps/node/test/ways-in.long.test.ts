@@ -5,10 +5,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { Cluster, prescribedSolo, processes, solo, workloads } from "@revoada/cluster";
-import { builtinKinds } from "@revoada/face-k8s/kinds";
+import { builtinKinds } from "@revoada/face-k8s/internal";
 import { defaultFormats } from "@revoada/format";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
-import { applyManifests, connectNode } from "../src/index.ts";
+import { applyManifests } from "../src/apply-manifests.ts";
+import { connectNode } from "../src/client.ts";
 import { revoada } from "./processes/cli.ts";
 
 interface Kube {

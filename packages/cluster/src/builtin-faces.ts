@@ -1,6 +1,6 @@
 import type { FabricFace, FacePlugin, FacePluginModule, ServedFaceSettings } from "@revoada/fabric";
-import { UnknownFaceError } from "@revoada/formation";
-import { PackageMissingError } from "@revoada/host/client";
+import { PackageMissingError } from "@revoada/fabric/internal";
+import { UnknownFaceError } from "@revoada/formation/internal";
 
 const anyPort = { listen: "127.0.0.1:0" };
 

@@ -10,12 +10,12 @@ import {
 } from "@revoada/fabric";
 import {
   ClusterDeclaration,
-  ClusterIncompleteError,
+  type ClusterLayers,
   ClusterMember,
   ClusterOperations,
-  type ClusterLayers,
   type RunningCluster,
 } from "@revoada/formation";
+import { ClusterIncompleteError } from "@revoada/formation/internal";
 import type { Node } from "./create-node.ts";
 import { LocalNodes, type LocalOptions, type StartOptions } from "./local-nodes.ts";
 

@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { FabricError } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { requireBooleans } from "@revoada/fabric/util";
-import type { HostedNode, NodeEnd, NodeLayers, NodeOptions } from "@revoada/host";
-import { areVotersChanging, refuseUnknown } from "@revoada/host/client";
+import type { HostedNode, NodeEnd, NodeOptions } from "@revoada/host";
+import type { NodeLayers } from "@revoada/host/internal";
+import { areVotersChanging } from "@revoada/host/internal/client";
+import { ignore, refuseUnknown, requireBooleans } from "@revoada/utils";
 import { declaredFace } from "./builtin-faces.ts";
 
 /** Options of {@link createNode}. */

@@ -1,13 +1,14 @@
 import { blake3Attestor } from "@revoada/attest-blake3";
 import { catalog, catalogMachine, clusterCatalog } from "@revoada/catalog";
-import { discardFileStore, fileStore } from "@revoada/catalog/file";
+import { fileStore } from "@revoada/catalog/file";
+import { discardFileStore } from "@revoada/catalog/internal";
 import { raft, walLogStore, type WalOptions } from "@revoada/consensus-raft";
 import type { Configuration, Generation, ReplicaId } from "@revoada/fabric";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
 import { pureRaftFace } from "@revoada/face-pure-raft";
 import { defaultFormats } from "@revoada/format";
-import { commandCodec } from "@revoada/formation";
-import type { NodeLayers } from "@revoada/host";
+import { commandCodec } from "@revoada/formation/internal";
+import type { NodeLayers } from "@revoada/host/internal";
 import { gossipMembership } from "@revoada/membership-gossip";
 import { keyProbe, tlsTransport } from "@revoada/transport-tls";
 

@@ -5,19 +5,46 @@
  *
  * @packageDocumentation
  */
-export { prescribedDatacenter, prescribedHomelab, prescribedSolo } from "@revoada/fabric";
-export * from "@revoada/formation";
-export type { NodeEnd, NodeLayers, NodeOptions } from "@revoada/host";
-export type {
-  AddressMove,
-  AddressOrder,
-  AddressReport,
-  AuditReport,
-  AuditSearch,
-  NodeStatus,
-} from "@revoada/host/client";
-export * from "@revoada/host/plugins";
-export { cluster3mnw, quorum3m, solo } from "@revoada/topology";
+export { prescribedHomelab, prescribedSolo } from "@revoada/fabric";
+export {
+  type ChainLimits,
+  ClusterDeclaration,
+  type ClusterLayers,
+  ClusterMember,
+  ClusterOperations,
+  controllersDuty,
+  type HistoryLimits,
+  joinCluster,
+  type Joined,
+  type JoinOptions,
+  type OfflineOptions,
+  planLoneRotation,
+  planRecovery,
+  type RecoveryPlan,
+  RunningCluster,
+  type TopologyResolver,
+} from "@revoada/formation";
+export type { NodeOptions } from "@revoada/host";
+export type { AuditOptions } from "@revoada/host/internal/client";
+export {
+  backups,
+  containers,
+  content,
+  type ContentOptions,
+  csi,
+  devicePlugins,
+  type DiscoverySource,
+  dns,
+  libp2p,
+  nfs,
+  type NodeService,
+  processes,
+  seeds,
+  type WorkloadOptions,
+  workloads,
+} from "@revoada/host/plugins";
+export type { ProcessOptions } from "@revoada/pod-host";
+export { quorum3m, solo } from "@revoada/topology";
 export { Cluster, ClusterBuilder } from "./cluster.ts";
 export { createNode, type CreateNodeOptions, type Node } from "./create-node.ts";
-export type { LocalNodeOptions, LocalOptions, StartOptions } from "./local-nodes.ts";
+export type { LocalOptions, StartOptions } from "./local-nodes.ts";

@@ -2,14 +2,9 @@ import { mkdtemp } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { InvalidValueError } from "@revoada/fabric";
-import { ignore, Mutex } from "@revoada/fabric/unstable/failures";
-import { refuseUnknown, ReleaseStack } from "@revoada/fabric/util";
-import {
-  ClusterAlreadyStartedError,
-  ClusterNotStartedError,
-  type ClusterDeclaration,
-  type RunningCluster,
-} from "@revoada/formation";
+import type { ClusterDeclaration, RunningCluster } from "@revoada/formation";
+import { ClusterAlreadyStartedError, ClusterNotStartedError } from "@revoada/formation/internal";
+import { ignore, Mutex, refuseUnknown, ReleaseStack } from "@revoada/utils";
 import { declaredFace } from "./builtin-faces.ts";
 import { createNode, type CreateNodeOptions, defaultReadyMs, type Node } from "./create-node.ts";
 
@@ -104,7 +99,7 @@ export class LocalNodes implements AsyncDisposable {
     const untilMs = performance.now() + timeoutMs;
     const { count } = this.#options;
     const nodes = this.#nodes;
-    const { removeTree } = await import("@revoada/fabric/runtime");
+    const { removeTree } = await import("@revoada/utils/runtime");
     const root = await mkdtemp(join(tmpdir(), "revoada-"));
     taken.defer(() => removeTree(root));
     // All at once, since a node that is left alone waits for a quorum.

@@ -1,6 +1,7 @@
 import { buffer } from "node:stream/consumers";
-import { Cluster, type LocalNodeOptions, prescribedSolo, solo } from "@revoada/cluster";
+import { Cluster, prescribedSolo, solo } from "@revoada/cluster";
 import { expect, test } from "vitest";
+import type { LocalNodeOptions } from "../src/local-nodes.ts";
 
 const lamp = { kind: "Lamp", name: "desk" };
 const body = "{ apiVersion: v1, kind: Lamp, metadata: { name: desk }, spec: hidden }";

@@ -5,7 +5,6 @@ import {
   backups,
   Cluster,
   createNode,
-  type NodeLayers,
   type NodeService,
   prescribedHomelab,
   prescribedSolo,
@@ -19,6 +18,7 @@ import { systemClock, systemRandom } from "@revoada/fabric/node";
 import type { Duty, Transport } from "@revoada/fabric";
 import { memoryNetwork } from "@revoada/fabric/memory";
 import { controlClient } from "@revoada/face-pure-raft";
+import type { NodeLayers } from "@revoada/host/internal";
 import { defaultPolicies, shapedTopology } from "@revoada/topology";
 import { expect, onTestFinished, test, vi } from "vitest";
 

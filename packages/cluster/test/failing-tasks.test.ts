@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { Cluster, createNode, type NodeService, prescribedSolo, solo } from "@revoada/cluster";
 import { type LogFields, type Logger, silentLogger } from "@revoada/fabric";
 import { virtualClock } from "@revoada/fabric/memory";
-import { retry } from "@revoada/fabric/util";
 import { controlClient } from "@revoada/face-pure-raft";
+import { retry } from "@revoada/utils";
 import { expect, onTestFinished, test } from "vitest";
 
 function place(topology = solo()) {

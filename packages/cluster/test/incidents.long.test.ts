@@ -1,10 +1,14 @@
-import { ed25519Verifier, identityFromSeed, verifyIncident } from "@revoada/attest-blake3";
-import { Cluster, cluster3mnw, type Node, type NodeLayers, prescribedHomelab } from "@revoada/cluster";
+import { ed25519Verifier, identityFromSeed } from "@revoada/attest-blake3";
+import { verifyIncident } from "@revoada/attest-blake3/verify";
+import { Cluster, type Node, prescribedHomelab } from "@revoada/cluster";
 import type { ArchiveSink } from "@revoada/fabric";
 import { memoryNetwork } from "@revoada/fabric/memory";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
 import { objectCatalog } from "@revoada/fabric/objects";
-import { defaultFormats, storedObjectCodec } from "@revoada/format";
+import { defaultFormats } from "@revoada/format";
+import { storedObjectCodec } from "@revoada/format/internal";
+import type { NodeLayers } from "@revoada/host/internal";
+import { cluster3mnw } from "@revoada/topology";
 import { expect, onTestFinished, test, vi } from "vitest";
 
 vi.setConfig({ testTimeout: 120_000 });

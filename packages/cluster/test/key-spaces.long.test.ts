@@ -16,7 +16,7 @@ import {
 import { type KeySpace, keySpaceLimits } from "@revoada/fabric";
 import { keySpaceContract, realTime } from "@revoada/fabric/contract/catalog";
 import { keySpace } from "@revoada/fabric/key-space";
-import { localSnapshots } from "@revoada/host/client";
+import { localSnapshots } from "@revoada/host/internal/client";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { everything, nextDeletion, put, spaceFace } from "./space-face.ts";
 

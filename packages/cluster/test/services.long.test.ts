@@ -1,17 +1,10 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import {
-  Cluster,
-  createNode,
-  type NodeService,
-  prescribedSolo,
-  type Provided,
-  solo,
-  workloads,
-} from "@revoada/cluster";
+import { Cluster, createNode, type NodeService, prescribedSolo, solo, workloads } from "@revoada/cluster";
 import { serviceKey } from "@revoada/fabric";
 import { controlClient } from "@revoada/face-pure-raft";
+import type { Provided } from "@revoada/host/internal/client";
 import { expect, onTestFinished, test, vi } from "vitest";
 
 const declaration = Cluster.builder().facePureRaft("raw").strategy(prescribedSolo()).topology(solo()).declaration();

@@ -1,6 +1,6 @@
 import { getEventListeners } from "node:events";
-import { onAbort, reusableAbortController } from "@revoada/fabric/util";
 import { expect, test } from "vitest";
+import { onAbort, reusableAbortController } from "../src/util/abort.ts";
 
 test.each([
   ["plain", () => new AbortController()],

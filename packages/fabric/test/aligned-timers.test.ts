@@ -1,6 +1,7 @@
 import { virtualClock } from "@revoada/fabric/memory";
-import { alignedDelayMs, sleepAligned } from "@revoada/fabric/util";
+import { alignedDelayMs } from "@revoada/fabric/util";
 import { expect, test } from "vitest";
+import { sleepAligned } from "../src/util/aligned-timers.ts";
 
 test.each([
   [3_000, 1_000],

@@ -1,5 +1,5 @@
-import { type Formation, isFabricError, type NodeId, type Role, type Transition } from "@revoada/fabric";
-import { applyFormationCommand, genesisFormation, replicasOf } from "@revoada/fabric/formation";
+import { type Formation, isFabricError, type NodeId, replicasOf, type Role, type Transition } from "@revoada/fabric";
+import { applyFormationCommand, genesisFormation } from "@revoada/fabric/formation";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { admit, commandOn, storeOf } from "./support/formations.ts";

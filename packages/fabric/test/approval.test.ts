@@ -1,12 +1,7 @@
 import type { Formation, FormationCommand, NodeId, Transition } from "@revoada/fabric";
-import {
-  applyFormationCommand,
-  type FormationStep,
-  genesisFormation,
-  maxOperators,
-  needsApproval,
-} from "@revoada/fabric/formation";
+import { applyFormationCommand, type FormationStep, genesisFormation, needsApproval } from "@revoada/fabric/formation";
 import { describe, expect, test } from "vitest";
+import { maxOperators } from "../src/formation/operators.ts";
 import { admit, apply, commandOn, storeOf } from "./support/formations.ts";
 
 const [founder, b, c, d, operator, second] = ["a", "b", "c", "d", "1", "2"].map((letter) => letter.repeat(64)) as [

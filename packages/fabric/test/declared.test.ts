@@ -1,12 +1,7 @@
 import type { ClusterId, Formation, FormationCommand, Hash, NodeId, StoreId, Term, Transition } from "@revoada/fabric";
-import {
-  applyFormationCommand,
-  applyTransition,
-  genesisFormation,
-  maxDeclarationBytes,
-  maxSwitchMs,
-} from "@revoada/fabric/formation";
+import { applyFormationCommand, applyTransition, genesisFormation } from "@revoada/fabric/formation";
 import { describe, expect, test } from "vitest";
+import { maxDeclarationBytes, maxSwitchMs } from "../src/formation/formation.ts";
 
 const founder = "f".repeat(64) as NodeId;
 const stranger = "e".repeat(64) as NodeId;

@@ -1,5 +1,5 @@
-import { decodeUtf8 } from "@revoada/fabric/util";
 import { expect, test } from "vitest";
+import { decodeUtf8 } from "../src/util/bytes.ts";
 
 /** Decodes the text from the middle of a larger array. */
 function roundTrip(text: string): string {

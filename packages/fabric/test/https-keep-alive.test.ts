@@ -3,7 +3,7 @@ import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { connect } from "node:tls";
 import { expect, onTestFinished, test } from "vitest";
-import { acceptRequestBeforeDrain } from "../src/node/index.ts";
+import { acceptRequestBeforeDrain } from "../src/node/https-keep-alive.ts";
 
 const get = "GET / HTTP/1.1\r\nHost: a\r\n\r\n";
 /** Its body spans several TLS records. */

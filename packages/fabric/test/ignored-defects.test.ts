@@ -1,11 +1,11 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
-import { ignore, onIgnoredDefect } from "@revoada/fabric/unstable/failures";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { ignore, onIgnoredDefect } from "../src/failures/handlers.ts";
 
 /** In a process of its own, since a defect in this one fails the test. */
 function run(program: string): Promise<{ stdout: string; stderr: string }> {
-  const script = `import("@revoada/fabric/unstable/failures").then(async ({ ignore, onIgnoredDefect }) => { ${program} })`;
+  const script = `import("@revoada/fabric/internal/util").then(async ({ ignore, onIgnoredDefect }) => { ${program} })`;
   return promisify(execFile)(process.execPath, ["--conditions=@revoada/source", "--eval", script], {
     cwd: import.meta.dirname,
   });

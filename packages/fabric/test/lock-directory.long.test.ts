@@ -5,8 +5,9 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { isFabricError } from "@revoada/fabric";
-import { type DirectoryLock, type DirectoryLockedError, lockDirectory } from "@revoada/fabric/node";
+import { type DirectoryLock, lockDirectory } from "@revoada/fabric/node";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import type { DirectoryLockedError } from "../src/node/lock-directory.ts";
 
 const program = join(import.meta.dirname, "programs", "lock.ts");
 

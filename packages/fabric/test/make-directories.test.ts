@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { makeDirectories } from "../src/node/index.ts";
+import { makeDirectories } from "../src/node/make-directories.ts";
 
 const root = mkdtempSync(join(tmpdir(), "make-directories-"));
 afterAll(() => rmSync(root, { recursive: true }));

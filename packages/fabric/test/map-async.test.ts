@@ -1,5 +1,5 @@
-import { mapAsync } from "@revoada/fabric/util";
 import { expect, test } from "vitest";
+import { mapAsync } from "../src/util/map-async.ts";
 
 async function* numbers(log: unknown[]) {
   try {

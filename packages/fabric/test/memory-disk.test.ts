@@ -1,15 +1,9 @@
 import { type Disk, isFabricError } from "@revoada/fabric";
-import {
-  type CrashOutcome,
-  memoryDisk,
-  memoryDisks,
-  type MemoryDisk,
-  sectorBytes,
-  seededRandom,
-  virtualClock,
-} from "@revoada/fabric/memory";
+import { memoryDisk, type MemoryDisk, seededRandom, virtualClock } from "@revoada/fabric/memory";
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { memoryDisks } from "../src/memory/memory-disk.ts";
+import { type CrashOutcome, sectorBytes } from "../src/memory/sector-file.ts";
 
 const bytes = (...values: readonly number[]): Uint8Array => Uint8Array.from(values);
 

@@ -1,7 +1,8 @@
-import { isInSpaceRange } from "@revoada/fabric/key-space";
 import { seededRandom } from "@revoada/fabric/memory";
-import { encodeUtf8, type IndexedRange, RangeIndex } from "@revoada/fabric/util";
 import { expect, test } from "vitest";
+import { isInSpaceRange } from "../src/key-space/check.ts";
+import { encodeUtf8 } from "../src/util/bytes.ts";
+import { type IndexedRange, RangeIndex } from "../src/util/range-index.ts";
 
 const keys = ["a", "a\0", "aa", "b", "c", "d", "e", "f", "g"].map(encodeUtf8);
 

@@ -1,16 +1,15 @@
 import type { ResourceRef, ResourceSelector } from "@revoada/fabric";
+import { parseResourceRef, resourceKey } from "@revoada/fabric/objects";
+import * as fc from "fast-check";
+import { expect, test } from "vitest";
 import {
   formatResourceRef,
   matchesSelector,
   nextMatchingKey,
-  parseResourceRef,
-  resourceKey,
   resourceKeyMatcher,
   resourceRange,
   resourceRefOfKey,
-} from "@revoada/fabric/objects";
-import * as fc from "fast-check";
-import { expect, test } from "vitest";
+} from "../src/objects/resource-key.ts";
 
 const label = fc.stringMatching(/^[a-z0-9]([a-z0-9-]{0,20}[a-z0-9])?$/);
 const reference: fc.Arbitrary<ResourceRef> = fc

@@ -1,5 +1,6 @@
-import { parseStrategy, prescribedDatacenter, prescribedHomelab, proveLiveness, sessionTimings } from "@revoada/fabric";
+import { parseStrategy, prescribedDatacenter, prescribedHomelab, proveLiveness } from "@revoada/fabric";
 import { expect, test } from "vitest";
+import { sessionTimings } from "../src/declaration/session-timings.ts";
 
 const prove = (sessions: object, base = prescribedHomelab()) =>
   proveLiveness(parseStrategy({ ...base, sessions }, "strategy"));

@@ -1,6 +1,7 @@
-import type { Formation, FormationCommand, NodeId, Transition } from "@revoada/fabric";
-import { applyFormationCommand, genesisFormation, isRecovery, mayVote, replicasOf } from "@revoada/fabric/formation";
+import { type Formation, type FormationCommand, type NodeId, replicasOf, type Transition } from "@revoada/fabric";
+import { applyFormationCommand, genesisFormation, mayVote } from "@revoada/fabric/formation";
 import { describe, expect, test } from "vitest";
+import { isRecovery } from "../src/formation/transition.ts";
 import { admit, apply, commandOn, storeOf } from "./support/formations.ts";
 
 const [founder, b, c, next, later] = ["a", "b", "c", "d", "e"].map((letter) => letter.repeat(64)) as [

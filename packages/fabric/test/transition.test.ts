@@ -8,20 +8,16 @@ import {
   type NodeId,
   type NodeRecord,
   type ReplicaKind,
+  replicasOf,
   type Role,
   type StoreId,
   type Term,
   type Transition,
 } from "@revoada/fabric";
-import {
-  applyFormationCommand,
-  applyTransition,
-  genesisFormation,
-  maxTransitionsPerCommand,
-  replicasOf,
-} from "@revoada/fabric/formation";
+import { applyFormationCommand, applyTransition, genesisFormation } from "@revoada/fabric/formation";
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { maxTransitionsPerCommand } from "../src/formation/transition.ts";
 
 const node = "a".repeat(64) as NodeId;
 const founder = "f".repeat(64) as NodeId;

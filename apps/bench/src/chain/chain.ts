@@ -6,11 +6,11 @@ import {
   ed25519Verifier,
   identityFromSeed,
   proveNode,
-  readChainFile,
   verifyChainInParallel,
   verifyChainWith,
-  verifyProofWith,
 } from "@revoada/attest-blake3";
+import { readChainFile } from "@revoada/attest-blake3/internal";
+import { verifyProofWith } from "@revoada/attest-blake3/verify";
 import { elapsedMs } from "../host.ts";
 import type { Scope } from "../scope.ts";
 import { figure, ratio, tableBy } from "../table.ts";

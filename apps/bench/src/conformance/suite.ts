@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { readYaml } from "@revoada/format";
+import { readYaml } from "@revoada/format/internal";
 import { adapt } from "./adapt.ts";
 import { DebianArchive } from "./debian.ts";
 import { buildImages } from "./images.ts";

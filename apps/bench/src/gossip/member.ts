@@ -9,8 +9,8 @@ import {
   prescribedHomelab,
   silentMetrics,
 } from "@revoada/fabric";
-import { Notifier } from "@revoada/fabric/util";
 import { gossipMembership } from "@revoada/membership-gossip";
+import { Notifier } from "@revoada/utils";
 import { hostMs } from "../host.ts";
 import { layers, type Place } from "../layers.ts";
 

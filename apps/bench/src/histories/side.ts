@@ -11,7 +11,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { dirname, join } from "node:path";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/utils";
 import type { Files, Observation } from "./judge.ts";
 import { filesOf, journalOf, type Project, type Role, type Store, storesOf } from "./project.ts";
 import type { CommandResult, Host, Stage } from "./stage.ts";

@@ -2,9 +2,9 @@
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { AppsReport } from "@revoada/fabric";
-import { messageOf } from "@revoada/fabric/util";
 import type { RebootReport } from "@revoada/reboot";
 import type { DebianGuest } from "@revoada/runtime-cri/unstable/testing";
+import { messageOf } from "@revoada/utils";
 import type { Claim } from "../standby/cluster.ts";
 import { Firmware } from "./firmware.ts";
 import { GuestHome, whyNoGuestHome } from "./guest-home.ts";

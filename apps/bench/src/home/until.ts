@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf } from "@revoada/utils";
 
 /** Polls. A daemon that reboots fails to answer, so an error only counts at the deadline. */
 export async function until<T>(

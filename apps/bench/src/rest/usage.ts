@@ -1,8 +1,8 @@
 /** What the machines of a side use during a while. Each is read through its own `/proc`, so other programs of the host do not count. */
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { unlessCode } from "@revoada/fabric/unstable/failures";
 import type { Machine } from "@revoada/runtime-cri/unstable/testing";
+import { unlessCode } from "@revoada/utils";
 import { pause, residentBytesIn } from "../host.ts";
 import { type CpuShares, cpuSharesOf, parseStat, type ProcessStat, ticksPerSecond } from "./cpu-shares.ts";
 import type { Side } from "./side.ts";

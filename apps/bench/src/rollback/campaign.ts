@@ -1,7 +1,7 @@
 /** Apps go back to how they were: Gitea after a bad update, and a small app whose rollback or restore is interrupted. */
 import { chmodSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf } from "@revoada/utils";
 import { whyNoApps } from "../apps/cluster.ts";
 import { bundle } from "../packaged.ts";
 import { type Round, runBadUpdates } from "./bad-update.ts";

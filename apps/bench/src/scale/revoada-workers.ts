@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { setFlagsFromString } from "node:v8";
 import { blake3Attestor, identityFromSeed } from "@revoada/attest-blake3";
 import { remoteCatalog } from "@revoada/catalog";
+import { storedObjectCodec } from "@revoada/format/internal";
 import { joinCluster } from "@revoada/formation";
 import {
   type Attestor,
@@ -16,13 +17,15 @@ import {
 import { memoryNetwork } from "@revoada/fabric/memory";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
 import { objectCatalog, privateCatalog } from "@revoada/fabric/objects";
-import { defaultFormats, storedObjectCodec } from "@revoada/format";
-import { gossipMembership, type SeedHint } from "@revoada/membership-gossip";
+import { defaultFormats } from "@revoada/format";
+import { gossipMembership } from "@revoada/membership-gossip";
+import type { SeedHint } from "@revoada/membership-gossip/internal";
 import { until } from "@revoada/node/unstable/fleet";
 import { tlsTransport } from "@revoada/transport-tls";
-import { workloadKeys } from "@revoada/workload";
 import { nodeAgent } from "@revoada/workload/agent";
-import { Informer, isDecodable } from "@revoada/workload/controller";
+import { Informer } from "@revoada/workload/controller";
+import { isDecodable } from "@revoada/workload/internal/controller";
+import { workloadKeys } from "@revoada/workload/internal/objects";
 import { capacity, inParallel, workerAt } from "./cluster.ts";
 import { imageRuntime } from "./image-runtime.ts";
 import { type SessionReport, SessionWatch } from "./session-watch.ts";

@@ -1,5 +1,5 @@
 /** How the cost of a pod grows with the cluster, beside Kubernetes' control plane. */
-import { sessionTimings } from "@revoada/fabric";
+import { sessionTimings } from "@revoada/fabric/internal";
 import { until } from "@revoada/node/unstable/fleet";
 import { pause } from "../host.ts";
 import { kubernetesVersion } from "../k8s/kube-apiserver.ts";

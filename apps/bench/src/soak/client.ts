@@ -2,7 +2,8 @@ import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { json } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Event, Job, Pod } from "@revoada/workload/objects";
+import type { Event, Job } from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import type { ApiClient } from "../k8s/api-client.ts";
 import { job } from "./objects.ts";
 

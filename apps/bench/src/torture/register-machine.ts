@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import type { RaftCodec } from "@revoada/consensus-raft";
 import type { AppliedEntry, LogIndex, MachinePosition, MachineSnapshot, StateMachine, Term } from "@revoada/fabric";
-import { uint32Bytes } from "@revoada/fabric/util";
+import { uint32Bytes } from "@revoada/utils";
 
 /** Sets a register to a value that no other write ever sets: the number of the write itself, from 1 on. */
 export interface Write {

@@ -6,7 +6,7 @@ import { type FabricStrategy, quorumSizeOf } from "@revoada/fabric";
 import { connectNode } from "@revoada/node";
 import { isWhole } from "@revoada/node/unstable/fleet";
 import { Machine } from "@revoada/runtime-cri/unstable/testing";
-import type { Event, Node } from "@revoada/workload/objects";
+import type { Event, Node } from "@revoada/workload/internal/objects";
 import { hubAddress, Server, type ServerOptions } from "./server.ts";
 
 const defaultWaitMs = 120_000;

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { whyNoLoopDriver } from "@revoada/csi/unstable/testing";
 import { whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
-import type { PersistentVolume } from "@revoada/workload/objects";
+import type { PersistentVolume } from "@revoada/workload/internal/objects";
 import { missing, postgresDirectory } from "../chaos/host.ts";
 import { TemporaryDirectory } from "../leftovers.ts";
 import { bundle } from "../packaged.ts";

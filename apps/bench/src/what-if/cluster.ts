@@ -4,7 +4,9 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { connectNode } from "@revoada/node";
 import { buildImage } from "@revoada/runtime-cri/unstable/testing";
 import { type Instance, type Prediction, type Program, programManifests } from "@revoada/simulation";
-import { isPodReady, type Node, parseQuantity, type Pod } from "@revoada/workload/objects";
+import { parseQuantity } from "@revoada/utils";
+import type { Node } from "@revoada/workload/internal/objects";
+import { isPodReady, type Pod } from "@revoada/workload/objects";
 import { StandbyCluster } from "../standby/cluster.ts";
 import type { Server } from "../volumes/server.ts";
 

@@ -3,10 +3,11 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { SeededRandom } from "@revoada/fabric/memory";
-import { fieldOf } from "@revoada/fabric/util";
 import { testImage, Visitor } from "@revoada/runtime-cri/unstable/testing";
 import type { Prediction } from "@revoada/simulation";
-import type { Pod, Service } from "@revoada/workload/objects";
+import { fieldOf } from "@revoada/utils";
+import type { Service } from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import type { ObservedCluster } from "./cluster.ts";
 
 const composeKinds = ["composeStandby", "composeVolume", "composePath"] as const;

@@ -3,7 +3,7 @@ import { appendFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { AppsReport } from "@revoada/fabric";
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf } from "@revoada/utils";
 import { certificateScript } from "../home/certificates.ts";
 import { inGuest, whyNoGuestHome } from "../home/guest-home.ts";
 import { until } from "../home/until.ts";

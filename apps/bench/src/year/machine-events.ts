@@ -1,7 +1,7 @@
 /** What happens to the machines and the network, and what the manual tells their owner to do then. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { messageOf } from "@revoada/fabric/util";
 import type { DebianGuest } from "@revoada/runtime-cri/unstable/testing";
+import { messageOf } from "@revoada/utils";
 import { Firmware } from "../home/firmware.ts";
 import { messageMs } from "../home/judge.ts";
 import { followRun, order } from "../home/reboot-runs.ts";

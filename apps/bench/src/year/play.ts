@@ -1,6 +1,6 @@
 /** Plays one event, and judges what the apps have after it. */
 import { addAbortListener } from "node:events";
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf } from "@revoada/utils";
 import { until } from "../home/until.ts";
 import * as apps from "./app-events.ts";
 import { outagesOf, type Span } from "./claims.ts";

@@ -1,7 +1,6 @@
 /** Notices that the machine of a running node has lost its address, or has another. */
 import type { NodeService, ServiceHost, ServiceProblem } from "@revoada/fabric";
-import { TaskFailures } from "@revoada/fabric/unstable/failures";
-import { alignedDelayMs } from "@revoada/fabric/util";
+import { alignedDelayMs, TaskFailures } from "@revoada/utils";
 import { type HostAddress, hostAddresses } from "../setup/host-address.ts";
 import {
   addressOnLink,

@@ -1,8 +1,8 @@
 /** Finds the address at which a node starts, and waits while the machine lacks it. */
 import { FabricError, type Logger } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
-import { sleep } from "@revoada/fabric/util";
-import { DataDirectory, startFormingControl } from "@revoada/host";
+import { DataDirectory, startFormingControl } from "@revoada/host/internal";
+import { sleep } from "@revoada/utils";
 import type { NodeConfig } from "../config/node-config.ts";
 import { type HostAddress, hostAddresses } from "../setup/host-address.ts";
 import {

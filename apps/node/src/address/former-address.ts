@@ -3,8 +3,8 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import type { NodeService, ServiceHost } from "@revoada/fabric";
 import { readJsonFile, replaceFile } from "@revoada/fabric/node";
-import { onAbort } from "@revoada/fabric/util";
-import { formerAddressKey } from "@revoada/host/plugins";
+import { formerAddressKey } from "@revoada/host/internal/client";
+import { onAbort } from "@revoada/utils";
 
 type Needs = Pick<ServiceHost, "directory" | "signal" | "logger"> & {
   readonly nodes: Pick<ServiceHost["nodes"], "leader" | "onChange">;

@@ -4,8 +4,8 @@ import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { isIPv4 } from "node:net";
 import { networkInterfaces } from "node:os";
-import { isLoopback, isPublicIpv4, splitAddress } from "@revoada/fabric/util";
-import { defaultPort } from "@revoada/host/client";
+import { defaultPort } from "@revoada/host/internal/client";
+import { isLoopback, isPublicIpv4, splitAddress } from "@revoada/utils";
 import type { NodeConfig } from "../config/node-config.ts";
 import { chooseAddress, type HostAddress } from "../setup/host-address.ts";
 

@@ -1,6 +1,6 @@
 /** Asks the daemon for its apps, and words the line about them in `status` and `health`. */
 import { type App, type AppsQuestion, type AppsReport, isFabricError } from "@revoada/fabric";
-import { toPlain } from "@revoada/fabric/util";
+import { toPlain } from "@revoada/utils";
 import type { NodeClient } from "../client.ts";
 import type { Cell } from "./output.ts";
 

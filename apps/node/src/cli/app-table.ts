@@ -1,6 +1,6 @@
 /** How `revoada apps` shows apps. */
 import type { App, AppBackup, AppsReport, AppSurvival } from "@revoada/fabric";
-import { formatSpan } from "@revoada/fabric/unstable/commands";
+import { formatSpan } from "@revoada/utils";
 import { isFaulty } from "./app-report.ts";
 import { type Cell, type Paint, renderFacts, renderTable, type Style } from "./output.ts";
 

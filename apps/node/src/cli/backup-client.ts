@@ -1,9 +1,9 @@
 /** Calls of the backup service, for `revoada backup`. */
 import { resolve } from "node:path";
-import type { BackupFileOrder, BackupProgress, BackupRepository, Backups, FileAnswer } from "@revoada/backup";
+import type { Backups } from "@revoada/backup";
+import type { BackupFileOrder, BackupProgress, BackupRepository, FileAnswer } from "@revoada/backup/internal";
 import { FabricError } from "@revoada/fabric";
-import { formatBytes } from "@revoada/fabric/unstable/commands";
-import { toPlain } from "@revoada/host/client";
+import { formatBytes, toPlain } from "@revoada/utils";
 import { CliValueError } from "../errors.ts";
 import type { FlagSpec, Invocation } from "./command.ts";
 import { connectDaemon, withNode } from "./commands/common.ts";

@@ -1,5 +1,5 @@
 import type { BackupReport } from "@revoada/backup";
-import { formatBytes } from "@revoada/fabric/unstable/commands";
+import { formatBytes } from "@revoada/utils";
 import type { Invocation } from "./command.ts";
 import { show } from "./commands/common.ts";
 import { counted, oneLine, type Paint, renderTable } from "./output.ts";

@@ -1,7 +1,8 @@
 /** The data that goes with the resources that `revoada delete` removes. */
 import type { CatalogObject, ResourceReader, ResourceRef } from "@revoada/fabric";
-import type { LastBackups } from "@revoada/host/client";
-import type { KubernetesObject, PersistentVolume } from "@revoada/workload/objects";
+import type { LastBackups } from "@revoada/host/internal/client";
+import type { PersistentVolume } from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import type { Loss } from "./losses.ts";
 
 /** Ends a cycle of owners. */

@@ -1,6 +1,5 @@
 /** The file formats of `apply` and `delete`. The parsers of faces are imported only for their files. */
 import {
-  describeValue,
   type FaceFile,
   type FaceFileFormat,
   type FaceFileReader,
@@ -9,9 +8,10 @@ import {
   isFabricError,
   type ResourceFormat,
 } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { shellWord, stringifyJson } from "@revoada/fabric/util";
-import { decodeText, defaultFormats, FormatInvalidError, isEmptyBody, maxDocumentBytes } from "@revoada/format";
+import { describeValue } from "@revoada/fabric/internal";
+import { defaultFormats, FormatInvalidError } from "@revoada/format";
+import { decodeText, isEmptyBody, maxDocumentBytes } from "@revoada/format/internal";
+import { ignore, shellWord, stringifyJson } from "@revoada/utils";
 import { withLineFeeds } from "../config/text-file.ts";
 import { CliValueError } from "../errors.ts";
 import type { Invocation } from "./command.ts";

@@ -1,7 +1,7 @@
 /** Reads and writes the files that a command line names. Paths are relative to its working directory. */
 import { resolve } from "node:path";
-import { collectChunks } from "@revoada/fabric/util";
-import { CliFileError, CliFileTooLargeError, readBounded } from "@revoada/host/client";
+import { CliFileError, CliFileTooLargeError, readBounded } from "@revoada/host/internal/client";
+import { collectChunks } from "@revoada/utils";
 import type { Invocation } from "./command.ts";
 
 /** Rejects with `CLI_FILE_UNAVAILABLE` or `CLI_FILE_TOO_LARGE`. */
@@ -26,7 +26,7 @@ export async function makeOutputDirectory({ io }: Invocation, directory: string)
 /** Replaces a file atomically; by default everyone may read it. Rejects with `CLI_FILE_UNAVAILABLE`. */
 export async function writeOutput({ io }: Invocation, file: string, bytes: Uint8Array, mode = 0o644): Promise<void> {
   // Commands that only read files start faster without it.
-  const { writeDurably } = await import("@revoada/fabric/node");
+  const { writeDurably } = await import("@revoada/utils/node");
   await writeDurably(resolve(io.workingDirectory, file), [bytes], { mode }).catch((error: unknown) => {
     throw new CliFileError("write", file, error);
   });

@@ -8,7 +8,7 @@ import {
   type PlainValue,
   type ResourceRef,
 } from "@revoada/fabric";
-import { hint } from "@revoada/fabric/util";
+import { hint } from "@revoada/utils";
 import { CliUsageError } from "../errors.ts";
 import type { Invocation } from "./command.ts";
 import { pluginsOf } from "./plugins.ts";

@@ -1,7 +1,6 @@
 /** The one rule for destroying: say what is lost and its last backup, and ask. Without a terminal, refuse unless `--yes`. */
 import { FabricError } from "@revoada/fabric";
-import { formatSpan } from "@revoada/fabric/unstable/commands";
-import { unlessAborted } from "@revoada/fabric/util";
+import { formatSpan, unlessAborted } from "@revoada/utils";
 import type { FlagSpec, Invocation } from "./command.ts";
 import { outputOf } from "./commands/common.ts";
 import type { CliIo } from "./io.ts";

@@ -1,6 +1,6 @@
 /** Runs the command of `process.argv`, and handles the signals and output errors of the process. */
 import { constants } from "node:os";
-import { CliFileError } from "@revoada/host/client";
+import { CliFileError } from "@revoada/host/internal/client";
 import { processIo } from "./io.ts";
 import { loadCommands } from "./load-commands.ts";
 import { renderError } from "./output.ts";

@@ -1,9 +1,9 @@
 import { readdir, stat } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import type { ResourceReader } from "@revoada/fabric";
-import { formatResourceRef } from "@revoada/fabric/objects";
-import { maxDocumentBytes, maxDocuments } from "@revoada/format";
-import { CliFileError } from "@revoada/host/client";
+import { formatResourceRef } from "@revoada/fabric/internal";
+import { maxDocumentBytes, maxDocuments } from "@revoada/format/internal";
+import { CliFileError } from "@revoada/host/internal/client";
 import { builtinFaces } from "../builtins.ts";
 import { CliUsageError } from "../errors.ts";
 import type { FlagSpec, Invocation } from "./command.ts";

@@ -1,7 +1,7 @@
 /** Deletes a Namespace as kubectl does: it is marked, and its controller removes the content and then the Namespace. */
 import { FabricError, type Face, type ObjectValue, type ResourceRef, type Revision } from "@revoada/fabric";
-import { unlessCode } from "@revoada/fabric/unstable/failures";
-import { conditionOf, type Namespace, timestamp } from "@revoada/workload/objects";
+import { unlessCode } from "@revoada/utils";
+import { conditionOf, type Namespace, timestamp } from "@revoada/workload/internal/objects";
 import { CliUsageError } from "../errors.ts";
 import { pause } from "./commands/common.ts";
 import { ignoreNotFound, valueOf } from "./stored-resources.ts";
@@ -26,7 +26,7 @@ export function isNamespaceRef({ group = "", kind, namespace }: ResourceRef): bo
 
 /** Undefined for a damaged one. The controllers skip that, and deleting only the object is its repair. */
 async function readSound(face: Verbs, ref: ResourceRef, signal: AbortSignal): Promise<Found | undefined> {
-  const { faultOf } = await import("@revoada/workload/admission");
+  const { faultOf } = await import("@revoada/workload/internal/controller");
   const stored = await face
     .get(ref, { format: "json", signal })
     .catch(unlessCode("FACE_STORED_INVALID", "FORMAT_INVALID"));

@@ -1,6 +1,6 @@
 /** What `leave` and `node remove` say before they act. */
-import { shellWord } from "@revoada/fabric/util";
-import type { LostVolume, RemovalPlan } from "@revoada/host/client";
+import type { LostVolume, RemovalPlan } from "@revoada/host/internal/client";
+import { shellWord } from "@revoada/utils";
 import type { Destruction } from "./losses.ts";
 import { oneLine } from "./output.ts";
 

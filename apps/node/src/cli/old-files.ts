@@ -1,13 +1,12 @@
 /** What `files` and `fetch` of `revoada backup` and `revoada volume` share. */
 import { lstat, stat } from "node:fs/promises";
 import { join, posix, resolve } from "node:path";
-import type { FileOrder } from "@revoada/backup";
+import type { FileOrder } from "@revoada/backup/internal";
 import { isFabricError } from "@revoada/fabric";
-import { formatBytes } from "@revoada/fabric/unstable/commands";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { CliFileError } from "@revoada/host/client";
-import type { FileLine } from "@revoada/pod-host/volumes";
-import { formatPointTime } from "@revoada/workload/unstable/history";
+import { CliFileError } from "@revoada/host/internal/client";
+import type { FileLine } from "@revoada/pod-host/internal/volumes";
+import { formatBytes, ignore } from "@revoada/utils";
+import { formatPointTime } from "@revoada/workload/internal/objects";
 import { CliValueError } from "../errors.ts";
 import type { ArgumentSpec, FlagSpec, Invocation } from "./command.ts";
 import { outputOf, show } from "./commands/common.ts";
@@ -77,7 +76,7 @@ async function fetchToOutput(invocation: Invocation, archive: AsyncIterable<Uint
   const { stdout, signal } = invocation.io;
   if (invocation.has("replace") || outputOf(invocation) !== undefined)
     throw new CliValueError("--replace and --output need a DEST other than -");
-  const { writeFetched } = await import("@revoada/pod-host/volumes");
+  const { writeFetched } = await import("@revoada/pod-host/internal/volumes");
   const write = async (bytes: Uint8Array): Promise<void> => {
     signal.throwIfAborted();
     stdout.write(bytes);
@@ -102,7 +101,7 @@ export async function fetchFiles(invocation: Invocation, files: OldFiles): Promi
   if (given === "") throw new CliValueError("DEST is empty");
   const archive = files.read({ path, action: "fetch" });
   if (given === "-") return fetchToOutput(invocation, archive);
-  const { saveFetched } = await import("@revoada/pod-host/volumes");
+  const { saveFetched } = await import("@revoada/pod-host/internal/volumes");
   const name = posix.basename(posix.resolve("/", path)) || files.claim.name;
   if (invocation.has("replace")) await confirmReplacement(invocation, resolve(workingDirectory, given), name);
   const destination = await saveFetched(archive, {

@@ -1,5 +1,5 @@
 import { Readable } from "node:stream";
-import { unlessAborted } from "@revoada/fabric/util";
+import { unlessAborted } from "@revoada/utils";
 import type { CliIo } from "./io.ts";
 
 /**

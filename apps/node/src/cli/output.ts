@@ -1,6 +1,6 @@
 import { isFabricError, type PlainValue } from "@revoada/fabric";
-import { formatSpan } from "@revoada/fabric/unstable/commands";
 import { writeJson, writeYaml } from "@revoada/format/write";
+import { formatSpan } from "@revoada/utils";
 import type { FlagSpec } from "./command.ts";
 import type { CliIo, CliOutput } from "./io.ts";
 

@@ -1,6 +1,6 @@
 import { parseArgs } from "node:util";
-import { describeValue } from "@revoada/fabric";
-import { hint } from "@revoada/fabric/util";
+import { describeValue } from "@revoada/fabric/internal";
+import { hint } from "@revoada/utils";
 import { CliUsageError, CliValueError } from "../errors.ts";
 import { commandName, type CommandSpec, type FlagSpec, type Refusals } from "./command.ts";
 

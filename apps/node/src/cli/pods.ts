@@ -1,5 +1,6 @@
 import { isFabricError, type AgentCall, type AgentStream } from "@revoada/fabric";
-import { type Container, type LabelSelector, matchesLabels, objectOf, type Pod } from "@revoada/workload/objects";
+import type { Container } from "@revoada/workload/internal/objects";
+import { type LabelSelector, matchesLabels, objectOf, type Pod } from "@revoada/workload/objects";
 import type { NodeClient } from "../client.ts";
 import { CliUsageError, CliValueError } from "../errors.ts";
 import type { ArgumentSpec, FlagSpec, Invocation } from "./command.ts";

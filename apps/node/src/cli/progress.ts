@@ -1,4 +1,4 @@
-import { formatBytes } from "@revoada/fabric/unstable/commands";
+import { formatBytes } from "@revoada/utils";
 import type { CliOutput } from "./io.ts";
 import { oneLine } from "./output.ts";
 

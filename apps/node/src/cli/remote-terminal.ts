@@ -1,6 +1,6 @@
 import { constants } from "node:os";
 import type { AgentStream } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/utils";
 import { CliUsageError } from "../errors.ts";
 import type { CliIo } from "./io.ts";
 

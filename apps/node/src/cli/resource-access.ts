@@ -1,5 +1,6 @@
 import { type FaceReadOptions, isFabricError, type ResourceRef, type ResourceSelector } from "@revoada/fabric";
-import { parseResourceRef, parseResourceSelector } from "@revoada/fabric/objects";
+import { parseResourceSelector } from "@revoada/fabric/internal";
+import { parseResourceRef } from "@revoada/fabric/objects";
 import type { NodeClient } from "../client.ts";
 import { CliValueError } from "../errors.ts";
 import type { FlagSpec, Invocation } from "./command.ts";

@@ -1,5 +1,5 @@
 import type { PlainValue, ResourceRef, Revision, StoredResource } from "@revoada/fabric";
-import { stringifyJson } from "@revoada/fabric/util";
+import { stringifyJson } from "@revoada/utils";
 import type { Pod } from "@revoada/workload/objects";
 import { objectOf, type KnownKind } from "./kinds.ts";
 import type { ListPrinter } from "./list-printers.ts";

@@ -1,8 +1,7 @@
 /** The end of `backup restore` and `snapshot restore`: whether the apps answer. */
 import type { App, AppsReport } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
-import { messageOf } from "@revoada/fabric/util";
-import { toPlain } from "@revoada/host/client";
+import { messageOf, toPlain } from "@revoada/utils";
 import type { Pod } from "@revoada/workload/objects";
 import type { NodeClient } from "../client.ts";
 import { StateLines } from "./state-lines.ts";

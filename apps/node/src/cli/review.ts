@@ -7,8 +7,9 @@ import type {
   ResourceDocument,
   ResourceReview,
 } from "@revoada/fabric";
-import { formatResourceRef } from "@revoada/fabric/objects";
-import { ambiguousScalars, writeJson } from "@revoada/format";
+import { formatResourceRef } from "@revoada/fabric/internal";
+import { writeJson } from "@revoada/format";
+import { ambiguousScalars } from "@revoada/format/internal";
 import type { Manifest } from "./file-formats.ts";
 import { loadKinds } from "./kinds.ts";
 

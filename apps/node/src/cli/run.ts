@@ -1,4 +1,4 @@
-import { version } from "@revoada/host/client";
+import { version } from "@revoada/host/internal/client";
 import type { CommandSpec, Invocation } from "./command.ts";
 import { exitCodeOf, exitCodes } from "./exit-codes.ts";
 import { renderCommandHelp, renderFamily, renderOverview } from "./help.ts";

@@ -1,8 +1,8 @@
 /** What restored resources refer to and no snapshot holds, and whether the cluster has it. */
 import type { EncryptionReport } from "@revoada/access";
 import type { PlainValue } from "@revoada/fabric";
-import { messageOf } from "@revoada/fabric/util";
-import type { VolumeLine } from "@revoada/host/client";
+import type { VolumeLine } from "@revoada/pod-host/internal/client";
+import { messageOf } from "@revoada/utils";
 import type { NodeClient } from "../client.ts";
 import { type Paint, renderTable } from "./output.ts";
 

@@ -1,10 +1,8 @@
 /** What the commands of standby volumes would destroy. */
 import { isFabricError } from "@revoada/fabric";
-import { toPlain } from "@revoada/host/client";
-import type { VolumeLine } from "@revoada/pod-host/volumes";
-import type { HistoryTier } from "@revoada/workload/conventions";
-import type { StorageClass } from "@revoada/workload/objects";
-import { describePoint, type History } from "@revoada/workload/unstable/history";
+import type { VolumeLine } from "@revoada/pod-host/internal/client";
+import { toPlain } from "@revoada/utils";
+import { describePoint, type History, type HistoryTier, type StorageClass } from "@revoada/workload/internal/objects";
 import type { NodeClient } from "../client.ts";
 import type { Invocation } from "./command.ts";
 import { askLastBackups, backupOfClaim } from "./last-backups.ts";
@@ -20,7 +18,7 @@ const textOf = ({ namespace, name }: ClaimName): string => `${namespace}/${name}
 
 /** Without consent the daemon always refuses, and says what a failover would lose. Rejects with any other refusal. */
 export async function lostByFailover(invocation: Invocation, node: NodeClient, claim: ClaimName): Promise<Destruction> {
-  const { splitRemedy, toAcceptLoss } = await import("@revoada/workload/objects");
+  const { splitRemedy, toAcceptLoss } = await import("@revoada/workload/internal/objects");
   const notes: string[] = [];
   try {
     const order = { claim: { ...claim }, acceptLoss: false };
@@ -61,8 +59,8 @@ export async function lostByConversion(
   claim: ClaimName,
   className: string,
 ): Promise<Destruction> {
-  const { parseStandbySettings, standbyProvisioner } = await import("@revoada/workload/conventions");
-  const { defaultTiers } = await import("@revoada/standby/unstable/history");
+  const { parseStandbySettings, standbyProvisioner } = await import("@revoada/workload/internal/objects");
+  const { defaultTiers } = await import("@revoada/standby/internal");
   const { signal } = invocation.io;
   const read = resourceReader(node.face, { signal });
   const tiersOf = async (name: string | undefined): Promise<readonly HistoryTier[] | undefined> => {

@@ -10,7 +10,8 @@ import {
   type Revision,
   type StoredResource,
 } from "@revoada/fabric";
-import { formatResourceRef, parseResourceRef } from "@revoada/fabric/objects";
+import { formatResourceRef } from "@revoada/fabric/internal";
+import { parseResourceRef } from "@revoada/fabric/objects";
 import { defaultFormats } from "@revoada/format";
 
 const pageSize = 500;

@@ -1,5 +1,5 @@
-import { translateProject } from "@revoada/compose/deploy";
-import { toPlain } from "@revoada/host/client";
+import { translateProject } from "@revoada/compose/internal";
+import { toPlain } from "@revoada/utils";
 import type { Invocation } from "../cli/command.ts";
 import { outputOf } from "../cli/commands/common.ts";
 import { renderValue } from "../cli/output.ts";

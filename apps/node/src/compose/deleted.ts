@@ -1,7 +1,7 @@
 /** `revoada compose undelete` and `discard`. */
-import { namespaceOf } from "@revoada/compose";
-import { type Deletion, discardDeleted, type ProjectTarget, undeleteVolumes } from "@revoada/compose/deploy";
-import { formatPointTime } from "@revoada/workload/unstable/history";
+import { type ProjectTarget, undeleteVolumes } from "@revoada/compose/deploy";
+import { type Deletion, discardDeleted, namespaceOf } from "@revoada/compose/internal";
+import { formatPointTime } from "@revoada/workload/internal/objects";
 import type { Invocation } from "../cli/command.ts";
 import { confirmLoss } from "../cli/losses.ts";
 import { oneLine } from "../cli/output.ts";

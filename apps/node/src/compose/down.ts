@@ -1,12 +1,5 @@
-import { namespaceOf } from "@revoada/compose";
-import {
-  type DownOptions,
-  isCopyOfProject,
-  type ProjectTarget,
-  type Removal,
-  removeFromProject,
-  takeDown,
-} from "@revoada/compose/deploy";
+import { type ProjectTarget, removeFromProject } from "@revoada/compose/deploy";
+import { type DownOptions, isCopyOfProject, namespaceOf, type Removal, takeDown } from "@revoada/compose/internal";
 import type { Invocation } from "../cli/command.ts";
 import { confirmLoss } from "../cli/losses.ts";
 import { oneLine } from "../cli/output.ts";

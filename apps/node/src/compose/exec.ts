@@ -1,4 +1,4 @@
-import { execInService } from "@revoada/compose/deploy";
+import { execInService } from "@revoada/compose/internal";
 import { isFabricError } from "@revoada/fabric";
 import type { Invocation } from "../cli/command.ts";
 import { numberFlag } from "../cli/commands/common.ts";

@@ -1,5 +1,5 @@
-import { exportProject, type ExportResult } from "@revoada/compose/deploy";
-import { shellWord } from "@revoada/fabric/util";
+import { exportProject, type ExportResult } from "@revoada/compose/internal";
+import { shellWord } from "@revoada/utils";
 import type { Invocation } from "../cli/command.ts";
 import { counted, oneLine } from "../cli/output.ts";
 import { withProject } from "./open-project.ts";

@@ -1,6 +1,6 @@
-import { type FileEntry, listFiles, listVolumePaths } from "@revoada/compose/deploy";
-import { formatBytes } from "@revoada/fabric/unstable/commands";
-import { formatPointTime } from "@revoada/workload/unstable/history";
+import { type FileEntry, listFiles, listVolumePaths } from "@revoada/compose/internal";
+import { formatBytes } from "@revoada/utils";
+import { formatPointTime } from "@revoada/workload/internal/objects";
 import type { Invocation } from "../cli/command.ts";
 import { show } from "../cli/commands/common.ts";
 import { oneLine, renderTable } from "../cli/output.ts";

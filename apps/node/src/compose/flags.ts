@@ -1,4 +1,4 @@
-import type { Flags } from "@revoada/compose";
+import type { Flags } from "@revoada/compose/internal";
 import type { Invocation } from "../cli/command.ts";
 import { CliValueError } from "../errors.ts";
 

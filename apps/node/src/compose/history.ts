@@ -1,5 +1,5 @@
 import { type ProjectHistory, readHistory } from "@revoada/compose/deploy";
-import { type AppPoint, describeEmpty, pointTable } from "@revoada/workload/unstable/history";
+import { type AppPoint, describeEmpty, pointTable } from "@revoada/workload/internal/objects";
 import type { Invocation } from "../cli/command.ts";
 import { show } from "../cli/commands/common.ts";
 import { renderTable } from "../cli/output.ts";

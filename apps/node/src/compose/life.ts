@@ -1,10 +1,5 @@
-import {
-  type LifeOptions,
-  type ProjectTarget,
-  restartProject,
-  startProject,
-  stopProject,
-} from "@revoada/compose/deploy";
+import type { ProjectTarget } from "@revoada/compose/deploy";
+import { type LifeOptions, restartProject, startProject, stopProject } from "@revoada/compose/internal";
 import type { Invocation } from "../cli/command.ts";
 import { graceSecondsOf, waitTimeoutOf } from "./life-flags.ts";
 import { withProject } from "./open-project.ts";

@@ -1,6 +1,6 @@
 /** Progress and warnings go to standard error, so that standard output has only the result. */
-import { ComposeRefusedError } from "@revoada/compose";
 import type { Caller, DeployEvent } from "@revoada/compose/deploy";
+import { ComposeRefusedError } from "@revoada/compose/internal";
 import { FabricError } from "@revoada/fabric";
 import type { Invocation } from "../cli/command.ts";
 import { outputOf } from "../cli/commands/common.ts";

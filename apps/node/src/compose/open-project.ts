@@ -1,6 +1,7 @@
 import type { ComposeProject } from "@revoada/compose";
-import { checkDirectory, ComposeProgram, type ProjectTarget } from "@revoada/compose/deploy";
-import { maxDocumentBytes } from "@revoada/format";
+import { ComposeProgram, type ProjectTarget } from "@revoada/compose/deploy";
+import { checkDirectory } from "@revoada/compose/internal";
+import { maxDocumentBytes } from "@revoada/format/internal";
 import type { Invocation } from "../cli/command.ts";
 import { readStdin } from "../cli/files.ts";
 import { CliValueError } from "../errors.ts";

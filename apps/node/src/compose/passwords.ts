@@ -1,5 +1,5 @@
 /** The passwords of `--login`. They come from a terminal or from stdin, and leave this process only as hashes. */
-import type { Flags } from "@revoada/compose";
+import type { Flags } from "@revoada/compose/internal";
 import type { Invocation } from "../cli/command.ts";
 import type { CliIo } from "../cli/io.ts";
 import { chunksOfInput } from "../cli/open-input.ts";

@@ -1,4 +1,4 @@
-import { pullProject } from "@revoada/compose/deploy";
+import { pullProject } from "@revoada/compose/internal";
 import type { Invocation } from "../cli/command.ts";
 import { findProgram, nameOf, withTarget } from "./open-project.ts";
 

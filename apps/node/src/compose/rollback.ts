@@ -1,11 +1,11 @@
 import {
-  lossOfClaim,
   planRollback,
   type ProjectTarget,
   readHistory,
   type RollbackOptions,
   type RollbackPlan,
 } from "@revoada/compose/deploy";
+import { lossOfClaim } from "@revoada/compose/internal";
 import type { Invocation } from "../cli/command.ts";
 import { confirmLoss } from "../cli/losses.ts";
 import { oneLine } from "../cli/output.ts";

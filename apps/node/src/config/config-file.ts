@@ -1,4 +1,4 @@
-import { hint, messageOf } from "@revoada/fabric/util";
+import { hint, messageOf } from "@revoada/utils";
 import { isMap, isNode, isScalar, LineCounter, parseAllDocuments, parseDocument, type Document, type Node } from "yaml";
 import { ConfigInvalidError } from "../errors.ts";
 import type { FileValue } from "./node-config.ts";

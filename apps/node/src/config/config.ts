@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { dirname, resolve } from "node:path";
-import { suggest } from "@revoada/fabric/util";
+import { suggest } from "@revoada/utils";
 import { ConfigInvalidError } from "../errors.ts";
 import type { FileValue, NodeConfig } from "./node-config.ts";
 import {

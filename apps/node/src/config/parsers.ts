@@ -1,17 +1,10 @@
 /** Parsers of setting values. Each takes a string from a flag or variable, or any value from a file, and throws {@link UnfitSetting}. */
 import { isIPv4 } from "node:net";
-import { parseDnsQuestion } from "@revoada/discovery";
-import {
-  autopilotNumbers,
-  autopilotSwitches,
-  isFabricError,
-  parseAutopilot,
-  prescribedStrategies,
-  type AutopilotStrategy,
-} from "@revoada/fabric";
-import { isVisitable } from "@revoada/fabric/unstable/paths";
-import { hint, ipv4Number } from "@revoada/fabric/util";
-import { defaultPort } from "@revoada/host/client";
+import { parseDnsQuestion } from "@revoada/discovery/internal";
+import { type AutopilotStrategy, isFabricError, prescribedStrategies } from "@revoada/fabric";
+import { autopilotNumbers, autopilotSwitches, parseAutopilot } from "@revoada/fabric/internal";
+import { defaultPort } from "@revoada/host/internal/client";
+import { hint, ipv4Number, isVisitable } from "@revoada/utils";
 import { UnfitSetting } from "./unfit-setting.ts";
 
 export function text(expected: string, fits: (value: string) => boolean): (value: unknown) => string {

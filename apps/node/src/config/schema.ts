@@ -1,5 +1,6 @@
-import { autopilotNumbers, autopilotSwitches, prescribedStrategies, sessionSettings } from "@revoada/fabric";
-import { topologyNames } from "@revoada/topology";
+import { prescribedStrategies } from "@revoada/fabric";
+import { autopilotNumbers, autopilotSwitches, sessionSettings } from "@revoada/fabric/internal";
+import { topologyNames } from "@revoada/topology/internal";
 import { type Schema, type SettingName, settings } from "./settings.ts";
 
 const integer = (minimum: number, description: string): Schema => ({ type: "integer", minimum, description });

@@ -1,12 +1,12 @@
-import { defaultHistoryLimits, defaultKeepBlocks } from "@revoada/formation/defaults";
-import { parseSeed } from "@revoada/discovery";
+import { parseSeed } from "@revoada/discovery/internal";
+import { defaultHistoryLimits, defaultKeepBlocks } from "@revoada/formation/internal/defaults";
 import {
   defaultListen,
   defaultStateCheckSeconds,
   nodeNamePattern,
   retentionDefaults,
   snapshotDefaults,
-} from "@revoada/host/client";
+} from "@revoada/host/internal/client";
 import type { FlagSpec } from "../cli/command.ts";
 import { parseFaces } from "./face-setting.ts";
 import { parseServices } from "./service-setting.ts";

@@ -1,7 +1,7 @@
 /** Reads the text files that people write, whatever editor or shell saved them. */
 import { stat } from "node:fs/promises";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { readBounded } from "@revoada/host/client";
+import { readBounded } from "@revoada/host/internal/client";
+import { ignore } from "@revoada/utils";
 import { ConfigInvalidError } from "../errors.ts";
 
 /** A pipe, such as `<(…)` or `/dev/stdin`, would seem empty at the second reading. */

@@ -1,4 +1,4 @@
-import { describeValue } from "@revoada/fabric";
+import { describeValue } from "@revoada/fabric/internal";
 
 /** An invalid setting value. The caller adds its source to the message. */
 export class UnfitSetting extends Error {

@@ -1,7 +1,9 @@
 /** Finds what would stop a node at its start, without starting one. `config validate`, `init` and `join` share it. */
 import { ClusterDeclaration, type Node } from "@revoada/cluster";
-import { type JoinToken, shortId } from "@revoada/fabric";
-import { dataPaths, NameChangedError, type NodeFile, NodeLeftError, OtherClusterError } from "@revoada/host/client";
+import type { JoinToken } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
+import { dataPaths, type NodeFile } from "@revoada/host/client";
+import { NameChangedError, NodeLeftError, OtherClusterError } from "@revoada/host/internal/client";
 import type { NodeConfig } from "../config/node-config.ts";
 import { clashOf, portsOf } from "../doctor/ports.ts";
 import { ConfigInvalidError, FaceDoesNotListenError } from "../errors.ts";

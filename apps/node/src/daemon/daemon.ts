@@ -1,10 +1,11 @@
 import { existsSync } from "node:fs";
 import { createNode, type CreateNodeOptions, type Node } from "@revoada/cluster";
 import { type Auditor, FabricError, type Logger } from "@revoada/fabric";
-import { ignore, Mutex } from "@revoada/fabric/unstable/failures";
 import { readNodeFile } from "@revoada/host";
-import { dataPaths, NameChangedError, NotInitialisedError, toPlain } from "@revoada/host/client";
+import { dataPaths } from "@revoada/host/client";
+import { NameChangedError, NotInitialisedError } from "@revoada/host/internal/client";
 import type { NodeService } from "@revoada/host/plugins";
+import { ignore, Mutex, toPlain } from "@revoada/utils";
 import { addressWatch } from "../address/address-watch.ts";
 import { awaitListen } from "../address/await-address.ts";
 import { formerAddress } from "../address/former-address.ts";
@@ -20,7 +21,7 @@ import { checkMemberDeclaration, checkOperators, foundingOperators, rawFace } fr
 import { discoveryOf, entranceOf, plainOptionsOf, servicesOf } from "./node-options.ts";
 import { compareSettings, discoverySettings, logReload, type ReloadReport } from "./reload.ts";
 import { knownTopologies } from "./topologies.ts";
-export type { NodeEnd } from "@revoada/cluster";
+export type { NodeEnd } from "@revoada/host";
 
 /** A running node. */
 export interface RunningNode extends Pick<Node, "status" | "stop" | "leave" | "rotateKey" | "ended"> {

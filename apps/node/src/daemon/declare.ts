@@ -1,15 +1,16 @@
-import { ClusterDeclaration, DeclarationMismatchError } from "@revoada/formation";
+import { shortId } from "@revoada/fabric/internal";
+import { ClusterDeclaration } from "@revoada/formation";
 import {
-  isFabricError,
-  shortId,
-  parseStrategy,
-  prescribedStrategies,
   type FabricFace,
   type FabricStrategy,
   type InvalidValueError,
+  isFabricError,
   type NodeId,
+  parseStrategy,
+  prescribedStrategies,
 } from "@revoada/fabric";
-import { hint } from "@revoada/fabric/util";
+import { DeclarationMismatchError } from "@revoada/formation/internal";
+import { hint } from "@revoada/utils";
 import type { FileValue, NodeConfig } from "../config/node-config.ts";
 import { looksLikeFile } from "../config/settings.ts";
 import { ConfigInvalidError } from "../errors.ts";

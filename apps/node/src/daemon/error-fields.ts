@@ -1,6 +1,6 @@
 /** Turns the error of a log line into text, and keeps its causes and its stack. */
 import type { LogFields } from "@revoada/fabric";
-import { isDefect } from "@revoada/fabric/unstable/failures";
+import { isDefect } from "@revoada/utils";
 
 const maxCauses = 8;
 const maxCauseLength = 500;

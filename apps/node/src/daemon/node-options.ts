@@ -1,10 +1,11 @@
 /** Translates settings into options of `createNode`. */
 import { appChecks } from "@revoada/apps";
-import { hostOf } from "@revoada/fabric/util";
+import { defaultPodRange } from "@revoada/fabric/internal";
 import type { HistoryLimits } from "@revoada/formation";
 import { appHistories } from "@revoada/history";
-import { parseExpectedNodes, parseJoinToken, type AskedExpectation, type NodeOptions } from "@revoada/host";
-import { defaultPodRange, readBounded } from "@revoada/host/client";
+import type { AskedExpectation, NodeOptions } from "@revoada/host";
+import { parseExpectedNodes, parseJoinToken } from "@revoada/host/internal";
+import { readBounded } from "@revoada/host/internal/client";
 import {
   backups,
   containers,
@@ -24,6 +25,7 @@ import { automaticHttps } from "@revoada/https";
 import { notifications } from "@revoada/notify";
 import { reboots } from "@revoada/reboot";
 import { standbyVolumes } from "@revoada/standby";
+import { hostOf } from "@revoada/utils";
 import { risks, whatIf } from "@revoada/what-if";
 import { searchPortOf } from "../address/own-address.ts";
 import { looksLikePath } from "../config/config.ts";

@@ -2,8 +2,7 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import type { Clock, Logger } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
-import { TaskFailures } from "@revoada/fabric/unstable/failures";
-import { alignedDelayMs } from "@revoada/fabric/util";
+import { alignedDelayMs, TaskFailures } from "@revoada/utils";
 
 const defaultLimitMs = 180_000;
 /** Opening or migrating a large store blocks the event loop, and a restart would only begin that anew. */

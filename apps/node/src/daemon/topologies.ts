@@ -1,11 +1,11 @@
 import {
-  describeShape,
   FabricError,
   isFabricError,
   type TopologyPackage,
   type TopologyPackageOptions,
   type TopologyStrategy,
 } from "@revoada/fabric";
+import { describeShape } from "@revoada/fabric/internal";
 import type { FindTopology } from "@revoada/host";
 import { shapedTopology, topologyByName } from "@revoada/topology";
 import { importPackage, isPackageName, locatePackage, missingExport } from "../packages.ts";

@@ -5,8 +5,8 @@
  */
 import { access, mkdir } from "node:fs/promises";
 import { join } from "node:path";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import type { MemberStatusLine, NodeStatus } from "@revoada/host/client";
+import type { MemberStatusLine, NodeStatus } from "@revoada/host/internal/client";
+import { ignore } from "@revoada/utils";
 import { DemonstrationError } from "./failure.ts";
 import { stablePort } from "./ports.ts";
 import { Daemon, type DaemonHost } from "./process.ts";

@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { parseArgs } from "node:util";
 import { isFabricError } from "@revoada/fabric";
-import { shellWord } from "@revoada/fabric/util";
+import { shellWord } from "@revoada/utils";
 import { bundleInto } from "./bundle.ts";
 import { demonstrate, type Demonstration } from "./demonstration.ts";
 import { Fleet } from "./fleet.ts";

@@ -1,7 +1,7 @@
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { ResourceRef } from "@revoada/fabric";
-import { formatResourceRef } from "@revoada/fabric/objects";
+import { formatResourceRef } from "@revoada/fabric/internal";
 import { applyManifests as applyBody } from "../apply-manifests.ts";
 import type { Daemon } from "./process.ts";
 import { until } from "./waiting.ts";

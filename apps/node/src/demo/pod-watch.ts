@@ -1,6 +1,8 @@
 import { setTimeout as pause } from "node:timers/promises";
-import type { ResourceWatchEvent, Revision } from "@revoada/fabric";
-import { isPodReady, type Pod, reachedPort } from "@revoada/workload/objects";
+import type { Revision } from "@revoada/fabric";
+import type { ResourceWatchEvent } from "@revoada/fabric/internal";
+import { reachedPort } from "@revoada/workload/internal/objects";
+import { isPodReady, type Pod } from "@revoada/workload/objects";
 import type { NodeClient } from "../client.ts";
 
 const decoder = new TextDecoder();

@@ -1,4 +1,5 @@
-import type { Prediction, ProgramForecast } from "@revoada/what-if";
+import type { Prediction } from "@revoada/what-if";
+import type { ProgramForecast } from "@revoada/what-if/internal";
 import type { Pod } from "@revoada/workload/objects";
 import type { Daemon } from "./fleet.ts";
 import type { Progress } from "./report.ts";

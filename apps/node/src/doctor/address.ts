@@ -1,6 +1,6 @@
-import { ignore } from "@revoada/fabric/unstable/failures";
 import { readNodeFile } from "@revoada/host";
 import { dataPaths } from "@revoada/host/client";
+import { ignore } from "@revoada/utils";
 import { findListen } from "../address/await-address.ts";
 import { addressOnLink, fixedAddressOf, linkRenamed, noAddressOn } from "../address/own-address.ts";
 import { type HostAddress, hostAddresses } from "../setup/host-address.ts";

@@ -1,6 +1,6 @@
-import { messageOf, shellWord } from "@revoada/fabric/util";
-import { foreignCniConfigs } from "@revoada/pod-network";
-import type { RuntimeInfo } from "@revoada/runtime-cri";
+import { foreignCniConfigs } from "@revoada/pod-network/internal";
+import type { RuntimeInfo } from "@revoada/runtime-cri/internal";
+import { messageOf, shellWord } from "@revoada/utils";
 import type { NodeConfig } from "../config/node-config.ts";
 import { hasProgram, readIfPresent } from "../service/system.ts";
 import {

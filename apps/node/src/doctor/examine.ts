@@ -1,8 +1,7 @@
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { messageOf } from "@revoada/fabric/util";
-import type { NetworkReport } from "@revoada/host/client";
-import { networkDirectory } from "@revoada/pod-host/cleanup";
-import { hasChosenWireGuard } from "@revoada/pod-network";
+import { networkDirectory } from "@revoada/pod-host/internal";
+import type { NetworkReport } from "@revoada/pod-host/internal/client";
+import { hasChosenWireGuard } from "@revoada/pod-network/internal";
+import { ignore, messageOf } from "@revoada/utils";
 import { connectNode } from "../client.ts";
 import type { NodeConfig } from "../config/node-config.ts";
 import { unitName } from "../service/install.ts";

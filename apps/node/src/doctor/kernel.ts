@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { release } from "node:os";
 import { join } from "node:path";
-import { whyTooOld } from "@revoada/pod-network";
+import { whyTooOld } from "@revoada/pod-network/internal";
 import { hasProgram, outputOf, readIfPresent } from "../service/system.ts";
 import { failed, type Finding, ok, orOk, warning } from "./finding.ts";
 import { type Subject, usesContainers, usesPodNetwork } from "./subject.ts";

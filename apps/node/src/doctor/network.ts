@@ -1,5 +1,6 @@
-import { hostOf, isPublicIpv4 } from "@revoada/fabric/util";
-import { defaultListen, defaultPodRange } from "@revoada/host/client";
+import { defaultPodRange } from "@revoada/fabric/internal";
+import { defaultListen } from "@revoada/host/internal/client";
+import { hostOf, isPublicIpv4 } from "@revoada/utils";
 import { contains, type HostAddress, hostAddresses } from "../setup/host-address.ts";
 import { failed, type Finding, orOk } from "./finding.ts";
 import { type Subject, usesPodNetwork } from "./subject.ts";

@@ -1,4 +1,4 @@
-import type { PathLine } from "@revoada/host/client";
+import type { PathLine } from "@revoada/pod-host/internal/client";
 import { failed, type Finding, ok } from "./finding.ts";
 import type { Subject } from "./subject.ts";
 

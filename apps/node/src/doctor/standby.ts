@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { canReservePoolBlocks, whyNoStandbyVolumes } from "@revoada/standby";
+import { canReservePoolBlocks, whyNoStandbyVolumes } from "@revoada/standby/internal";
 import { nearestExisting } from "./disk.ts";
 import { failed, type Finding, ok, warning } from "./finding.ts";
 import type { Subject } from "./subject.ts";

@@ -1,5 +1,6 @@
-import { fieldOf, isPublicIpv4, splitAddress } from "@revoada/fabric/util";
-import { defaultListen, type NetworkReport, type NodeStatus } from "@revoada/host/client";
+import { defaultListen, type NodeStatus } from "@revoada/host/internal/client";
+import type { NetworkReport } from "@revoada/pod-host/internal/client";
+import { fieldOf, isPublicIpv4, splitAddress } from "@revoada/utils";
 import type { NodeConfig } from "../config/node-config.ts";
 import { hasProgram } from "../service/system.ts";
 

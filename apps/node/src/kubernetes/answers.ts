@@ -1,6 +1,6 @@
 import type { IncomingMessage } from "node:http";
 import { FabricError } from "@revoada/fabric";
-import { collectChunks, isRecord } from "@revoada/fabric/util";
+import { collectChunks, isRecord } from "@revoada/utils";
 
 export const answerTimeoutMs = 30_000;
 const maxAnswerBytes = 256 * 1024 * 1024;

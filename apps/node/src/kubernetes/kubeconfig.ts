@@ -1,8 +1,8 @@
 /** Reads kubeconfig files as kubectl does. No error quotes a credential. */
 import { dirname, resolve } from "node:path";
-import { runProgram } from "@revoada/fabric/unstable/commands";
-import { isRecord } from "@revoada/fabric/util";
-import { readYaml } from "@revoada/format";
+import { readYaml } from "@revoada/format/internal";
+import { isRecord } from "@revoada/utils";
+import { runProgram } from "@revoada/utils/node";
 import type { CliIo } from "../cli/io.ts";
 import { readTextFile } from "../config/text-file.ts";
 import { ConfigInvalidError } from "../errors.ts";

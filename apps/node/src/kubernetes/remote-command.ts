@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import type { Agent } from "node:https";
 import type { CommandStream, RemoteCommand } from "@revoada/compose/deploy";
-import { unlessAborted } from "@revoada/fabric/util";
+import { unlessAborted } from "@revoada/utils";
 import { createWebSocketStream, WebSocket } from "ws";
 import { answerTimeoutMs, refusalOf } from "./answers.ts";
 

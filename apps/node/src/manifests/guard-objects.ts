@@ -1,16 +1,19 @@
 /** The objects that masters derive from the guards and allow lists of Services. */
-import type { KubernetesObject, Node, Service } from "@revoada/workload/objects";
 import {
   admittedNetworks,
   forwardAuthFault,
   guardLabel,
   guardOf,
   type GuardStep,
+  listAt,
+  type Node,
   portListOf,
   portRangesOf,
   type Reachable,
-} from "@revoada/workload/unstable/guards";
-import { listAt, textAt } from "@revoada/workload/unstable/programs";
+  type Service,
+  textAt,
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 
 export interface Derived extends KubernetesObject {
   readonly spec?: object;

@@ -14,19 +14,21 @@ import type {
   ServiceHost,
   ServiceInstance,
 } from "@revoada/fabric";
-import { formatResourceRef } from "@revoada/fabric/objects";
-import { keepWatching, Notifier, whenAborted } from "@revoada/fabric/util";
-import { storedFault, usableObject } from "@revoada/workload/controller";
+import { formatResourceRef } from "@revoada/fabric/internal";
+import { keepWatching, Notifier, whenAborted } from "@revoada/utils";
+import { storedFault, usableObject } from "@revoada/workload/internal/controller";
 import {
+  allowAnnotation,
+  guardAnnotation,
+  guardLabel,
   isSame,
-  type KubernetesObject,
   type Node,
   refOf,
   type Service,
   timestamp,
   valueOf,
-} from "@revoada/workload/objects";
-import { allowAnnotation, guardAnnotation, guardLabel } from "@revoada/workload/unstable/guards";
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import { type Derived, middlewaresFor, sourceRangesFor, traefikDefinitions, traefikGroup } from "./guard-objects.ts";
 import { hasReplica } from "./traefik-watch.ts";
 import { fieldAt, guardRoleRef } from "./traefik.ts";

@@ -1,6 +1,6 @@
 /** The service that reports an outdated Traefik. An upgrade of Revoada restarts no program, so it cannot update Traefik by itself. */
 import type { NodeService, Revision, ServiceHost, ServiceInstance, ServiceProblem } from "@revoada/fabric";
-import { fieldOf, keepWatching, Notifier, whenAborted } from "@revoada/fabric/util";
+import { fieldOf, keepWatching, Notifier, whenAborted } from "@revoada/utils";
 import { bundledTag, fieldAt, isFromManifest, olderTraefikIn, traefikRef } from "./traefik.ts";
 
 type Host = Pick<ServiceHost, "node" | "nodes" | "objects" | "clock" | "logger" | "signal">;

@@ -1,7 +1,7 @@
 /** Compares an installed Traefik with the one in `traefik.yaml`. */
 import { isDeepStrictEqual } from "node:util";
 import { InvariantError, type ResourceRef } from "@revoada/fabric";
-import { fieldOf } from "@revoada/fabric/util";
+import { fieldOf } from "@revoada/utils";
 import { readBundled } from "./bundled.ts";
 
 export const traefikRef = { group: "apps", kind: "DaemonSet", namespace: "traefik", name: "traefik" } as ResourceRef;

@@ -1,6 +1,6 @@
 import type { NodeId, ReplicaId } from "@revoada/fabric";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
-import { loadPeers } from "@revoada/host";
+import { loadPeers } from "@revoada/host/internal";
 import { tlsTransport } from "@revoada/transport-tls";
 import type { StoppedNode } from "./stopped-node.ts";
 

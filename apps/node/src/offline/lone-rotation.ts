@@ -1,12 +1,13 @@
 import { loadOrCreateIdentity } from "@revoada/attest-blake3";
 import { localCatalog } from "@revoada/catalog";
+import { storedObjectCodec } from "@revoada/format/internal";
 import { planLoneRotation } from "@revoada/formation";
 import { isFabricError, type MachineStore, type NodeId } from "@revoada/fabric";
 import { objectCatalog } from "@revoada/fabric/objects";
-import { defaultFormats, storedObjectCodec } from "@revoada/format";
-import { auditOffline } from "@revoada/host";
-import { providerPrefix } from "@revoada/workload/conventions";
-import { type Node, objectOf } from "@revoada/workload/objects";
+import { defaultFormats } from "@revoada/format";
+import { auditOffline } from "@revoada/host/internal";
+import { type Node, providerPrefix } from "@revoada/workload/internal/objects";
+import { objectOf } from "@revoada/workload/objects";
 import { openStoppedNode } from "./stopped-node.ts";
 
 /**

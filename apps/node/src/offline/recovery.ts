@@ -1,10 +1,12 @@
 import { join } from "node:path";
-import { lacksKeys } from "@revoada/access";
+import { lacksKeys } from "@revoada/access/internal";
 import { localCatalog } from "@revoada/catalog";
 import { planRecovery, type RecoveryPlan } from "@revoada/formation";
 import type { NodeId } from "@revoada/fabric";
-import { auditOffline, DataDirectory, markRolledBack, readLastBackups, readNodeFile } from "@revoada/host";
-import { dataPaths, type LastBackup, NotInitialisedError } from "@revoada/host/client";
+import { readNodeFile } from "@revoada/host";
+import { dataPaths } from "@revoada/host/client";
+import { auditOffline, DataDirectory, markRolledBack, readLastBackups } from "@revoada/host/internal";
+import { type LastBackup, NotInitialisedError } from "@revoada/host/internal/client";
 import { couldAgree, livingAmong } from "./living.ts";
 import { openStoppedNode } from "./stopped-node.ts";
 

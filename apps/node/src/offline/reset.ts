@@ -1,25 +1,24 @@
 import { existsSync } from "node:fs";
 import { cp, lstat, readdir, readFile, realpath, rename, rmdir } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { isKeyFile } from "@revoada/access";
+import { isKeyFile } from "@revoada/access/internal";
 import { isFabricError } from "@revoada/fabric";
-import { writeDurably } from "@revoada/fabric/node";
-import { isOwnMount, parseMountTable, removeTree } from "@revoada/fabric/runtime";
-import { ignore, unlessCode, unlessMissing } from "@revoada/fabric/unstable/failures";
+import { auditOffline, DataDirectory } from "@revoada/host/internal";
+import { DataUnavailableError, foundedMark, resetMark } from "@revoada/host/internal/client";
+import { csi, devicePlugins, nfs } from "@revoada/host/plugins";
 import {
-  auditOffline,
-  DataDirectory,
   containerDirectory,
   keepVolumes,
   processDirectory,
   removeContainers,
   removePodNetwork,
   stopProcesses,
-} from "@revoada/host";
-import { DataUnavailableError, foundedMark, resetMark } from "@revoada/host/client";
-import { csi, devicePlugins, nfs } from "@revoada/host/plugins";
-import { unmountPools } from "@revoada/standby";
-import { removeDevices, removePluginMounts } from "@revoada/workload/agent";
+} from "@revoada/pod-host/internal";
+import { unmountPools } from "@revoada/standby/internal";
+import { ignore, unlessCode, unlessMissing } from "@revoada/utils";
+import { writeDurably } from "@revoada/utils/node";
+import { isOwnMount, parseMountTable, removeTree } from "@revoada/utils/runtime";
+import { removeDevices, removePluginMounts } from "@revoada/workload/internal/agent";
 import { ResetRefusedError } from "../errors.ts";
 
 export interface ResetOptions {

@@ -3,13 +3,17 @@ import { basename, join } from "node:path";
 import { blake3Attestor, type StoredIdentity } from "@revoada/attest-blake3";
 import { catalogMachine } from "@revoada/catalog";
 import { fileStore } from "@revoada/catalog/file";
-import { ReleaseStack } from "@revoada/fabric/util";
+import { decodeConfiguration, encodeConfiguration } from "@revoada/consensus-raft/internal";
+import { shortId } from "@revoada/fabric/internal";
 import type { OfflineOptions } from "@revoada/formation";
-import { decodeConfiguration, encodeConfiguration, walLogStore } from "@revoada/consensus-raft";
-import { shortId, type LogStore } from "@revoada/fabric";
+import { walLogStore } from "@revoada/consensus-raft";
+import type { LogStore } from "@revoada/fabric";
 import { nodeDisk, systemClock, systemRandom } from "@revoada/fabric/node";
-import { DataDirectory, readNodeFile, groupIdOf, openIdentity } from "@revoada/host";
-import { dataPaths, NodeLeftError, NotInitialisedError, OtherStoreError, type NodeFile } from "@revoada/host/client";
+import { readNodeFile } from "@revoada/host";
+import { dataPaths, type NodeFile } from "@revoada/host/client";
+import { DataDirectory, groupIdOf, openIdentity } from "@revoada/host/internal";
+import { NodeLeftError, NotInitialisedError, OtherStoreError } from "@revoada/host/internal/client";
+import { ReleaseStack } from "@revoada/utils";
 
 /** Whether a file is a lock. */
 const isLock = /^lock(\.|$)|-lock$/;

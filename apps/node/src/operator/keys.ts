@@ -1,7 +1,8 @@
 import { resolve } from "node:path";
-import { blake3Attestor, identityFromSeed, loadIdentity, seedLength } from "@revoada/attest-blake3";
+import { blake3Attestor, identityFromSeed } from "@revoada/attest-blake3";
+import { loadIdentity, seedLength } from "@revoada/attest-blake3/internal";
 import { parseNodeId, type Attestor, type NodeId } from "@revoada/fabric";
-import { readBounded } from "@revoada/host/client";
+import { readBounded } from "@revoada/host/internal/client";
 import { textOf } from "../config/text-file.ts";
 import { ConfigInvalidError } from "../errors.ts";
 

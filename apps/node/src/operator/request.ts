@@ -1,13 +1,5 @@
-import {
-  ChainVerifier,
-  decodeCanonical,
-  ed25519Verifier,
-  encodeCanonical,
-  readChainFile,
-  type CanonicalValue,
-  type VerifiedBlock,
-} from "@revoada/attest-blake3";
-import type { WaitingShift } from "@revoada/cluster";
+import { ChainVerifier, ed25519Verifier, type VerifiedBlock } from "@revoada/attest-blake3";
+import { type CanonicalValue, decodeCanonical, encodeCanonical, readChainFile } from "@revoada/attest-blake3/internal";
 import {
   type ApprovalAttestor,
   type ApprovalStatement,
@@ -18,8 +10,9 @@ import {
   type OperatorSignature,
   parseClusterId,
   parseNodeId,
-  shortId,
 } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
+import type { WaitingShift } from "@revoada/formation/internal";
 import { OperatorFileError } from "../errors.ts";
 import { unsignedAttestor } from "./keys.ts";
 

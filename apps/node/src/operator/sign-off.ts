@@ -1,4 +1,3 @@
-import type { DroppedShift, WaitingShift } from "@revoada/cluster";
 import {
   type ApprovalAttestor,
   type ApprovalStatement,
@@ -8,7 +7,8 @@ import {
   parseClusterId,
   type Transition,
 } from "@revoada/fabric";
-import { NodeFailedError } from "@revoada/host/client";
+import type { DroppedShift, WaitingShift } from "@revoada/formation/internal";
+import { NodeFailedError } from "@revoada/host/internal/client";
 import type { NodeClient } from "../client.ts";
 import {
   requireInForce,

@@ -1,8 +1,15 @@
 /** What has become of an app since a restore. */
 import type { App } from "@revoada/fabric";
-import { failedDependencyMark } from "@revoada/workload/conventions";
-import { controllerOf, type Pod, splitRemedy, unsoundMark } from "@revoada/workload/objects";
-import { type State, stateIfLost, stateOfPod } from "@revoada/workload/unstable/programs";
+import {
+  controllerOf,
+  failedDependencyMark,
+  splitRemedy,
+  type State,
+  stateIfLost,
+  stateOfPod,
+  unsoundMark,
+} from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 
 /** A container without a probe is ready even if it is about to exit, and a status from a snapshot lasts until its node has corrected it. */
 const settleMs = 3_000;

@@ -1,6 +1,6 @@
 /** Waits for the apps that a restore has touched. */
 import { type App, type AppsQuestion, type AppsReport, type Clock, FabricError, isFabricError } from "@revoada/fabric";
-import { messageOf, sleepOrThrow } from "@revoada/fabric/util";
+import { messageOf, sleepOrThrow } from "@revoada/utils";
 import type { Pod } from "@revoada/workload/objects";
 import { type AppResult, type Verdict, verdictOn } from "./app-result.ts";
 

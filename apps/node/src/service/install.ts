@@ -1,11 +1,11 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, realpathSync, rmSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { writeDurably } from "@revoada/fabric/node";
-import { removeTree } from "@revoada/fabric/runtime";
-import { messageOf } from "@revoada/fabric/util";
-import { removeContainers, removePodNetwork, stopProcesses } from "@revoada/host";
-import { unmountPools } from "@revoada/standby";
+import { removeContainers, removePodNetwork, stopProcesses } from "@revoada/pod-host/internal";
+import { unmountPools } from "@revoada/standby/internal";
+import { messageOf } from "@revoada/utils";
+import { writeDurably } from "@revoada/utils/node";
+import { removeTree } from "@revoada/utils/runtime";
 import type { NodeConfig } from "../config/node-config.ts";
 import { ServiceError } from "../errors.ts";
 import { exemptFromNeedrestart, needrestartRulePath } from "./needrestart.ts";

@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { writeDurably } from "@revoada/fabric/node";
+import { writeDurably } from "@revoada/utils/node";
 
 const rule = String.raw`# Written by revoada, which restarts its daemons in turn. With 1 for 0, needrestart restarts this one whenever it likes.
 $nrconf{override_rc}{qr(^revoada\.service$)} = 0;

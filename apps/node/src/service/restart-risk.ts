@@ -1,6 +1,7 @@
 /** Judges whether a node may restart. It reads only what the daemons of all releases report. */
-import { type NodeId, shortId } from "@revoada/fabric";
-import type { MemberStatusLine, NodeStatus } from "@revoada/host/client";
+import type { NodeId } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
+import type { MemberStatusLine, NodeStatus } from "@revoada/host/internal/client";
 
 /** The part of a node's status that a restart depends on. */
 export type RestartFacts = Pick<NodeStatus, "id" | "condition" | "replica" | "members"> & {

@@ -5,9 +5,10 @@
  * grant.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { isFabricError, type Lease, shortId } from "@revoada/fabric";
-import { messageOf } from "@revoada/fabric/util";
-import type { NodeStatus } from "@revoada/host/client";
+import { isFabricError, type Lease } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
+import type { NodeStatus } from "@revoada/host/internal/client";
+import { messageOf } from "@revoada/utils";
 import { connectNode, type NodeClient } from "../client.ts";
 import { ServiceError, UpgradeDeferredError } from "../errors.ts";
 import { restartKindOf, restartRisk } from "./restart-risk.ts";

@@ -1,6 +1,6 @@
 /** What `init` and `join` say about the next step for a cluster of few machines. The risks say the rest. */
-import { shortId } from "@revoada/fabric";
-import type { MemberStatusLine } from "@revoada/host/client";
+import { shortId } from "@revoada/fabric/internal";
+import type { MemberStatusLine } from "@revoada/host/internal/client";
 
 interface Roster {
   readonly id: string;

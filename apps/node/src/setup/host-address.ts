@@ -1,6 +1,6 @@
 import { BlockList, isIPv4 } from "node:net";
 import { networkInterfaces } from "node:os";
-import { formatIpv4, ipv4Number } from "@revoada/fabric/util";
+import { formatIpv4, ipv4Number } from "@revoada/utils";
 import { readIfPresent } from "../service/system.ts";
 
 export interface HostAddress {

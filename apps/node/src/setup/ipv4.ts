@@ -1,4 +1,4 @@
-import { isLoopback } from "@revoada/fabric/util";
+import { isLoopback } from "@revoada/utils";
 import type { NodeConfig } from "../config/node-config.ts";
 import { usesPodNetwork } from "../doctor/subject.ts";
 import { SetupRefusedError } from "../errors.ts";

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { shellWord } from "@revoada/fabric/util";
+import { shellWord } from "@revoada/utils";
 import type { FaceSetting } from "../config/face-setting.ts";
 import type { NodeConfig } from "../config/node-config.ts";
 import { settings } from "../config/settings.ts";

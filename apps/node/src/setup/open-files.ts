@@ -4,7 +4,7 @@
  */
 import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
-import { writeDurably } from "@revoada/fabric/node";
+import { writeDurably } from "@revoada/utils/node";
 import { readIfPresent, unitProperty } from "../service/system.ts";
 import type { Step } from "./step.ts";
 

@@ -1,8 +1,8 @@
 /** Decides what `init` and `join` do, and changes nothing. */
 import { existsSync } from "node:fs";
-import { shortId } from "@revoada/fabric";
-import { messageOf, splitAddress } from "@revoada/fabric/util";
-import { parseJoinToken } from "@revoada/host";
+import { shortId } from "@revoada/fabric/internal";
+import { parseJoinToken } from "@revoada/host/internal";
+import { messageOf, splitAddress } from "@revoada/utils";
 import type { ConfigSources } from "../config/config.ts";
 import type { NodeConfig } from "../config/node-config.ts";
 import { checkCombination } from "../daemon/check-settings.ts";

@@ -1,7 +1,7 @@
 import { FabricError, isFabricError } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { type AddressReport, checkAddressPool } from "@revoada/host/client";
-import { addressPoolRef } from "@revoada/workload/conventions";
+import { type AddressReport, checkAddressPool } from "@revoada/pod-host/internal/client";
+import { ignore } from "@revoada/utils";
+import { addressPoolRef } from "@revoada/workload/internal/objects";
 import type { NodeClient } from "../client.ts";
 import type { NodeConfig } from "../config/node-config.ts";
 import { runsAsRoot } from "../service/install.ts";

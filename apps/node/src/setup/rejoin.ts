@@ -1,6 +1,6 @@
 import { FabricError, isFabricError } from "@revoada/fabric";
-import { shellWord } from "@revoada/fabric/util";
-import type { NodeStatus } from "@revoada/host/client";
+import type { NodeStatus } from "@revoada/host/internal/client";
+import { shellWord } from "@revoada/utils";
 import { systemctl, unitName } from "../service/install.ts";
 import { connectService, whileServiceWorks } from "./service-start.ts";
 import type { Step } from "./step.ts";

@@ -1,5 +1,5 @@
 import { isFabricError } from "@revoada/fabric";
-import type { NodeStatus } from "@revoada/host/client";
+import type { NodeStatus } from "@revoada/host/internal/client";
 import { connectNode, type NodeClient } from "../client.ts";
 import { SetupUnfinishedError } from "../errors.ts";
 import { whyNodeNotReady } from "../readiness.ts";

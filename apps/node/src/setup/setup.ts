@@ -1,8 +1,9 @@
 import { existsSync } from "node:fs";
-import { FabricError, isFabricError, shortId } from "@revoada/fabric";
-import { messageOf, shellWord } from "@revoada/fabric/util";
-import { parseJoinToken } from "@revoada/host";
+import { FabricError, isFabricError } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
 import { dataPaths } from "@revoada/host/client";
+import { parseJoinToken } from "@revoada/host/internal";
+import { messageOf, shellWord } from "@revoada/utils";
 import { afterChangeWaitMs, askRisks, renderRisks } from "../cli/risk-report.ts";
 import { connectNode, type NodeClient } from "../client.ts";
 import type { NodeConfig } from "../config/node-config.ts";

@@ -1,9 +1,7 @@
 /** What `init` and `join` check and say about the address at which visitors come in. */
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { hostOf, isPublicIpv4 } from "@revoada/fabric/util";
-import { defaultListen } from "@revoada/host/client";
-import { suitsPool } from "@revoada/workload/conventions";
-import type { Node } from "@revoada/workload/objects";
+import { defaultListen } from "@revoada/host/internal/client";
+import { hostOf, ignore, isPublicIpv4 } from "@revoada/utils";
+import { type Node, suitsPool } from "@revoada/workload/internal/objects";
 import type { NodeClient } from "../client.ts";
 import type { NodeConfig } from "../config/node-config.ts";
 import { ConfigInvalidError } from "../errors.ts";

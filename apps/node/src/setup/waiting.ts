@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { type Clock, isFabricError } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
-import { messageOf, sleepOrThrow } from "@revoada/fabric/util";
+import { messageOf, sleepOrThrow } from "@revoada/utils";
 import { SetupUnfinishedError } from "../errors.ts";
 
 /** How long the awaited program may rest while nothing changes. */

@@ -2,11 +2,13 @@ import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { localCatalog } from "@revoada/catalog";
 import { openClusterContent } from "@revoada/content-p2p/cluster";
-import { valueBytes, withLargeValues } from "@revoada/content-p2p/large-values";
+import { valueBytes } from "@revoada/content-p2p/internal";
+import { withLargeValues } from "@revoada/content-p2p/large-values";
 import { type Catalog, type CatalogEntry, parseNodeId } from "@revoada/fabric";
+import { resourceRange } from "@revoada/fabric/internal";
 import { memoryNetwork } from "@revoada/fabric/memory";
 import { systemClock } from "@revoada/fabric/node";
-import { privateKey, resourceKey, resourceRange } from "@revoada/fabric/objects";
+import { privateKey, resourceKey } from "@revoada/fabric/objects";
 import { expect, onTestFinished, test } from "vitest";
 import { temporaryDirectory } from "../helpers.ts";
 

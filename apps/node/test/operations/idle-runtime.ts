@@ -1,5 +1,5 @@
 import type { AgentFrame, AgentStream, PodRuntime, RunStatus } from "@revoada/fabric";
-import { unlessAborted } from "@revoada/fabric/util";
+import { unlessAborted } from "@revoada/utils";
 
 const imageId = `docker.io/library/app@sha256:${"a".repeat(64)}`;
 const unexpected = (): never => {

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import type { ClusterClient } from "@revoada/compose/deploy";
-import { KeyedMutex } from "@revoada/fabric/util";
+import { KeyedMutex } from "@revoada/utils";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { temporaryDirectory } from "../helpers.ts";
 import { Gate, type Operation, operations, Project, request, type Stage, startStage } from "./stage.ts";

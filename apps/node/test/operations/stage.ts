@@ -9,21 +9,24 @@ import {
   type ApiCall,
   type ClusterClient,
   type ComposeProgram,
-  copyIntoService,
   deployProject,
-  exportProject,
   planRollback,
   type ProjectTarget,
+} from "@revoada/compose/deploy";
+import {
+  copyIntoService,
+  exportProject,
   pullProject,
   restartProject,
   runOneOff,
   startProject,
   stopProject,
   takeDown,
-} from "@revoada/compose/deploy";
+} from "@revoada/compose/internal";
 import { appHistories } from "@revoada/history";
 import { workloads } from "@revoada/pod-host";
-import type { Deployment, KubernetesObject, Pod } from "@revoada/workload/objects";
+import type { Deployment } from "@revoada/workload/internal/objects";
+import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import { KubernetesClient } from "../../src/kubernetes/client.ts";
 import { endpointOf } from "../../src/kubernetes/kubeconfig.ts";
 import { captureIo } from "../helpers.ts";

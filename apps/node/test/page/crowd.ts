@@ -15,7 +15,7 @@ import { memoryFaceContext } from "@revoada/fabric/memory";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
 import { loginLink, servedFace } from "@revoada/face-ui";
 import { defaultFormats } from "@revoada/format";
-import { nodeProblemKeys } from "@revoada/workload/objects";
+import { nodeProblemKeys } from "@revoada/workload/internal/objects";
 import { monthOfApps } from "./month-of-apps.ts";
 
 const names = Array.from({ length: 200 }, (_, index) => `node-${index + 1}`);

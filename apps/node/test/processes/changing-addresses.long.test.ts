@@ -1,6 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
-import type { Node, Pod, Service } from "@revoada/workload/objects";
+import type { Node, Service } from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
 import { addresses, ContainerCluster, type NodeName } from "./container-cluster.ts";
 import { sharesCluster } from "./shared-cluster.ts";

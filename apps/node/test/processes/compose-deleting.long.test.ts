@@ -1,4 +1,4 @@
-import { whyNoStandbyVolumes } from "@revoada/standby";
+import { whyNoStandbyVolumes } from "@revoada/standby/internal";
 import { describe, expect, test } from "vitest";
 import { machine, obstacle, project, server, sharesComposeMachine } from "./compose-machine.ts";
 

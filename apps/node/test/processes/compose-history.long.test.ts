@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { buildImage } from "@revoada/runtime-cri/unstable/testing";
-import { whyNoStandbyVolumes } from "@revoada/standby";
+import { whyNoStandbyVolumes } from "@revoada/standby/internal";
 import { describe, expect, test } from "vitest";
 import { job, machine, obstacle, project, registry, server, sharesComposeMachine } from "./compose-machine.ts";
 import { eventually } from "./waiting.ts";

@@ -1,5 +1,5 @@
 import { spawnSync } from "node:child_process";
-import { whyNoStandbyVolumes } from "@revoada/standby";
+import { whyNoStandbyVolumes } from "@revoada/standby/internal";
 import { describe, expect, test } from "vitest";
 import { machine, obstacle, project, server, sharesComposeMachine } from "./compose-machine.ts";
 import { eventually } from "./waiting.ts";

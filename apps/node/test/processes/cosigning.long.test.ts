@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { prescribedHomelab } from "@revoada/fabric";
-import type { NodeStatus } from "@revoada/host/client";
+import type { NodeStatus } from "@revoada/host/internal/client";
 import { expect, test } from "vitest";
 import { revoada } from "./cli.ts";
 import { Daemon, strategyFile, workspace } from "./daemons.ts";

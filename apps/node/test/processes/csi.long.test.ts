@@ -10,7 +10,8 @@ import {
   whyNoLoopDriver,
 } from "@revoada/csi/unstable/testing";
 import { testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
-import { isPodReady, type PersistentVolumeClaim, type Pod } from "@revoada/workload/objects";
+import type { PersistentVolumeClaim } from "@revoada/workload/internal/objects";
+import { isPodReady, type Pod } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
 import { connectNode } from "../../src/client.ts";
 import { ContainerCluster, type NodeName } from "./container-cluster.ts";

@@ -1,4 +1,4 @@
-import { conditionOf, type Node } from "@revoada/workload/objects";
+import { conditionOf, type Node } from "@revoada/workload/internal/objects";
 import { describe, expect, test } from "vitest";
 import { bothWays, canCutMachines, CutMachines } from "./cut-machines.ts";
 import { sharesCluster } from "./shared-cluster.ts";

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { decodeCanonical } from "@revoada/attest-blake3";
+import { decodeCanonical } from "@revoada/attest-blake3/internal";
 import type { JoinToken } from "@revoada/fabric";
 import { expect, test } from "vitest";
 import { revoada } from "./cli.ts";

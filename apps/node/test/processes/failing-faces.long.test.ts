@@ -77,7 +77,7 @@ test("the bugs of faces reach the log with their stacks, and health names each f
     writeFileSync(
       join(folder, name, "plugin.js"),
       `import { createServer } from "node:net";
-      import { ignore } from "@revoada/fabric/unstable/failures";
+      import { ignore } from "@revoada/utils";
       const listen = () => new Promise((resolve) => createServer().listen(0, "127.0.0.1", function () { resolve(this); }));
       const ready = { endpoints: [], async [Symbol.asyncDispose]() {} };
       async function start(context) { ${body} }

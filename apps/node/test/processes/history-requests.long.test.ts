@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { whyNoStandbyVolumes } from "@revoada/standby";
-import type { HistoryRequestStatus } from "@revoada/workload/unstable/history";
+import { whyNoStandbyVolumes } from "@revoada/standby/internal";
+import type { HistoryRequestStatus } from "@revoada/workload/internal/objects";
 import { describe, expect, test } from "vitest";
 import { machine, obstacle, project, server, sharesComposeMachine } from "./compose-machine.ts";
 import { eventually } from "./waiting.ts";

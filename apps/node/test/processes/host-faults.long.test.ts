@@ -1,5 +1,6 @@
 import { testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
-import { isPodReady, type Node, type Pod } from "@revoada/workload/objects";
+import type { Node } from "@revoada/workload/internal/objects";
+import { isPodReady, type Pod } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
 import { addresses, ContainerCluster } from "./container-cluster.ts";
 import { sharesCluster } from "./shared-cluster.ts";

@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { HttpsReport } from "@revoada/https";
+import type { HttpsReport } from "@revoada/https/internal";
 import { whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
 import { describe, expect, test } from "vitest";
 import { ContainerCluster } from "./container-cluster.ts";

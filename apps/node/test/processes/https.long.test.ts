@@ -1,8 +1,9 @@
 import { X509Certificate } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { defaultPodRange } from "@revoada/host/client";
-import { certificatesOf, type HttpsReport } from "@revoada/https";
+import { defaultPodRange } from "@revoada/fabric/internal";
+import { certificatesOf } from "@revoada/https";
+import type { HttpsReport } from "@revoada/https/internal";
 import { whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
 import { describe, expect, test } from "vitest";
 import { addresses, ContainerCluster, type NodeName, routerAddress } from "./container-cluster.ts";

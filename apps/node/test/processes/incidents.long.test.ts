@@ -1,4 +1,4 @@
-import type { IncidentVerdict } from "@revoada/attest-blake3";
+import type { IncidentVerdict } from "@revoada/attest-blake3/verify";
 import type { Incident } from "@revoada/fabric";
 import { isPodReady, type Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";

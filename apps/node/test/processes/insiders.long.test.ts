@@ -3,8 +3,14 @@ import { connect } from "node:tls";
 import { ed25519Verifier } from "@revoada/attest-blake3";
 import { prescribedHomelab, type ClusterId, type Identity, type JoinToken, type NodeId } from "@revoada/fabric";
 import { seededRandom } from "@revoada/fabric/memory";
-import { gossipProtocol } from "@revoada/membership-gossip";
-import { decodeFrame, encodeFrame, GossipCore, limits, type Now } from "@revoada/membership-gossip/unstable/core";
+import {
+  decodeFrame,
+  encodeFrame,
+  GossipCore,
+  gossipProtocol,
+  limits,
+  type Now,
+} from "@revoada/membership-gossip/internal";
 import { expect, test } from "vitest";
 import { revoada } from "./cli.ts";
 import { type Daemon, formedCluster, workspace } from "./daemons.ts";

@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { publishArchive, registryCommand } from "@revoada/runtime-cri/unstable/testing";
-import { whyNoStandbyVolumes } from "@revoada/standby";
+import { whyNoStandbyVolumes } from "@revoada/standby/internal";
 import { builtImages } from "../images/built-images.ts";
 import { revoada } from "./cli.ts";
 import { type GuideMachines, routerAddress, whyNoGuideMachines } from "./guide-machines.ts";

@@ -4,7 +4,7 @@ import { get } from "node:https";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import type { Node } from "@revoada/workload/objects";
+import type { Node } from "@revoada/workload/internal/objects";
 import { expect, onTestFinished, test } from "vitest";
 import { Daemon, workspace } from "./daemons.ts";
 import { until } from "./waiting.ts";

@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type ImageRecipe, Visitor } from "@revoada/runtime-cri/unstable/testing";
-import { whyNoStandbyVolumes } from "@revoada/standby";
+import { whyNoStandbyVolumes } from "@revoada/standby/internal";
 import { describe, expect, test } from "vitest";
 import type { DebianGuest } from "./debian-guest.ts";
 import { GuideMachines, homeWiring, type, whyNoGuideMachines } from "./guide-machines.ts";

@@ -9,7 +9,7 @@ import {
   routerName,
   Visitor,
 } from "@revoada/runtime-cri/unstable/testing";
-import { whyNoStandbyVolumes } from "@revoada/standby";
+import { whyNoStandbyVolumes } from "@revoada/standby/internal";
 import { describe, expect, test } from "vitest";
 import type { DebianGuest } from "./debian-guest.ts";
 import { GuideMachines, whyNoGuideMachines } from "./guide-machines.ts";

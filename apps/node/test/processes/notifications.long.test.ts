@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { TargetLine } from "@revoada/notify";
+import type { TargetLine } from "@revoada/notify/internal";
 import { expect, test } from "vitest";
 import type { Daemon, Fleet } from "../../src/demo/fleet.ts";
 import { program } from "../program.ts";

@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { hash } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { unmountPools, whyNoStandbyVolumes } from "@revoada/standby";
+import { unmountPools, whyNoStandbyVolumes } from "@revoada/standby/internal";
 import { expect, onTestFinished, test } from "vitest";
 import { solo } from "./daemons.ts";
 import { canRunDatabase, DatabaseCluster } from "./database-cluster.ts";

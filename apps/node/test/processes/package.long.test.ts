@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { version } from "@revoada/host/client";
+import { version } from "@revoada/host/internal/client";
 import { describe, expect, test } from "vitest";
 import { DebianGuest, debianRoot } from "./debian-guest.ts";
 import { journalsOf } from "./journals.ts";

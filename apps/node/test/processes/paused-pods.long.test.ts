@@ -1,10 +1,10 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { VolumeLine } from "@revoada/host/client";
+import type { VolumeLine } from "@revoada/pod-host/internal/client";
 import { testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
-import { whyNoStandbyVolumes } from "@revoada/standby";
-import type { Event } from "@revoada/workload/objects";
+import { whyNoStandbyVolumes } from "@revoada/standby/internal";
+import type { Event } from "@revoada/workload/internal/objects";
 import { describe, expect, test } from "vitest";
 import { ContainerCluster, type NodeName } from "./container-cluster.ts";
 import { sharesCluster } from "./shared-cluster.ts";

@@ -1,7 +1,8 @@
 import { join } from "node:path";
-import type { AddressReport, NetworkReport } from "@revoada/host/client";
+import type { AddressReport, NetworkReport } from "@revoada/pod-host/internal/client";
 import { testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
-import type { Node, Pod } from "@revoada/workload/objects";
+import type { Node } from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { beforeEach, describe, expect, test } from "vitest";
 import { revoada } from "./cli.ts";
 import { addresses, ContainerCluster, type NodeName } from "./container-cluster.ts";

@@ -2,7 +2,7 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { type Machine, testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
-import type { Node, Service } from "@revoada/workload/objects";
+import type { Node, Service } from "@revoada/workload/internal/objects";
 import { describe, expect, test } from "vitest";
 import { addresses, ContainerCluster, type NodeName } from "./container-cluster.ts";
 import { sharesCluster } from "./shared-cluster.ts";

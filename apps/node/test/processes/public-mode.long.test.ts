@@ -2,7 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
-import { conditionOf, type Node } from "@revoada/workload/objects";
+import { conditionOf, type Node } from "@revoada/workload/internal/objects";
 import { describe, expect, test } from "vitest";
 import { whyNodeNotReady } from "../../src/readiness.ts";
 import { ContainerCluster, type NodeName } from "./container-cluster.ts";

@@ -2,9 +2,9 @@
 import { spawnSync } from "node:child_process";
 import { globSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { toPlain } from "@revoada/fabric/util";
-import type { VolumeLine } from "@revoada/host/client";
-import { unmountPools, whyNoStandbyVolumes } from "@revoada/standby";
+import type { VolumeLine } from "@revoada/pod-host/internal/client";
+import { unmountPools, whyNoStandbyVolumes } from "@revoada/standby/internal";
+import { toPlain } from "@revoada/utils";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { revoada } from "./cli.ts";
 import { canRunDatabase, DatabaseCluster, type Machine } from "./database-cluster.ts";

@@ -1,9 +1,9 @@
 import { spawnSync } from "node:child_process";
 import { globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { unmountBelow } from "@revoada/fabric/runtime";
-import type { VolumeLine } from "@revoada/host/client";
-import { unmountPools, whyNoStandbyVolumes } from "@revoada/standby";
+import type { VolumeLine } from "@revoada/pod-host/internal/client";
+import { unmountPools, whyNoStandbyVolumes } from "@revoada/standby/internal";
+import { unmountBelow } from "@revoada/utils/runtime";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { parse } from "yaml";
 import { revoada } from "./cli.ts";

@@ -1,5 +1,6 @@
 import { randomBytes } from "node:crypto";
-import { blake3Attestor, encodeCanonical, identityFromSeed } from "@revoada/attest-blake3";
+import { blake3Attestor, identityFromSeed } from "@revoada/attest-blake3";
+import { encodeCanonical } from "@revoada/attest-blake3/internal";
 import type { Attestor, Identity, JoinToken, NodeId, Transport } from "@revoada/fabric";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
 import { tlsTransport } from "@revoada/transport-tls";

@@ -1,5 +1,5 @@
 import { isFabricError } from "@revoada/fabric";
-import type { NodeStatus } from "@revoada/host/client";
+import type { NodeStatus } from "@revoada/host/internal/client";
 import { expect } from "vitest";
 import { connectNode, type NodeClient } from "../../src/client.ts";
 import { type Finished, revoada } from "./cli.ts";

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { promisify } from "node:util";
 import { isFabricError } from "@revoada/fabric";
-import { type NodeStatus, version } from "@revoada/host/client";
+import { type NodeStatus, version } from "@revoada/host/internal/client";
 import { describe, expect, test } from "vitest";
 import { connectNode, type NodeClient } from "../../src/client.ts";
 import { DebianGuest, guestFiles } from "./debian-guest.ts";

@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { VolumeLine } from "@revoada/host/client";
+import type { VolumeLine } from "@revoada/pod-host/internal/client";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { revoada, spawnRevoada } from "./cli.ts";
 import { canRunDatabase, DatabaseCluster, type Machine } from "./database-cluster.ts";

@@ -1,6 +1,6 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { unmountPools, whyNoStandbyVolumes } from "@revoada/standby";
+import { unmountPools, whyNoStandbyVolumes } from "@revoada/standby/internal";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { solo } from "./daemons.ts";
 import { canRunDatabase, DatabaseCluster } from "./database-cluster.ts";

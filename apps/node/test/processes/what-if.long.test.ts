@@ -1,7 +1,8 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Prediction } from "@revoada/what-if";
-import { isPodReady, type Node, type Pod } from "@revoada/workload/objects";
+import type { Node } from "@revoada/workload/internal/objects";
+import { isPodReady, type Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { type Daemon } from "../../src/demo/fleet.ts";
 import { revoada } from "./cli.ts";

@@ -7,7 +7,7 @@ const versionNumber = /^\d{1,4}(\.\d{1,4}){0,2}$/;
 const openProtocol = /^x-[a-z0-9][a-z0-9.-]{0,61}$/;
 
 /** The built-in protocols. All others start with `x-`. */
-export const knownProtocols: readonly string[] = [
+const knownProtocols: readonly string[] = [
   "kubernetes",
   "nomad",
   "systemd",

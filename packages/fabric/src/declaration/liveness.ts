@@ -4,7 +4,7 @@ import { autopilotNumbers } from "./strategy-parse.ts";
 import { quorumSizeOf, type FabricStrategy, type PlacementStrategy } from "./strategy.ts";
 
 /** A number in a strategy that is missing, negative, or not whole where it has to be. */
-export class StrategyNumberError extends FabricError {
+class StrategyNumberError extends FabricError {
   readonly path: string;
 
   constructor(path: string, value: unknown, expected: string) {
@@ -14,7 +14,7 @@ export class StrategyNumberError extends FabricError {
 }
 
 /** A cadence of zero, with which a loop would spin or never run. */
-export class ZeroCadenceError extends FabricError {
+class ZeroCadenceError extends FabricError {
   readonly path: string;
 
   constructor(path: string) {
@@ -24,7 +24,7 @@ export class ZeroCadenceError extends FabricError {
 }
 
 /** The failure detector is no faster than the loop that acts on it, so decisions would use stale information. */
-export class DetectorOutpacedError extends FabricError {
+class DetectorOutpacedError extends FabricError {
   constructor(failureDetectorTimeoutMs: number, reconciliationCadenceMs: number) {
     super(
       "STRATEGY_DETECTOR_OUTPACED",
@@ -34,7 +34,7 @@ export class DetectorOutpacedError extends FabricError {
 }
 
 /** Gossip is no faster than the failure detector, so one late round would cause a suspicion. */
-export class GossipTooSlowError extends FabricError {
+class GossipTooSlowError extends FabricError {
   constructor(gossipCadenceMs: number, failureDetectorTimeoutMs: number) {
     super(
       "STRATEGY_GOSSIP_TOO_SLOW",
@@ -44,7 +44,7 @@ export class GossipTooSlowError extends FabricError {
 }
 
 /** The suspicion is shorter than the detector's timeout: a suspect would be declared dead before it could answer. */
-export class SuspicionTooShortError extends FabricError {
+class SuspicionTooShortError extends FabricError {
   constructor(suspicionMs: number, failureDetectorTimeoutMs: number) {
     super(
       "STRATEGY_SUSPICION_TOO_SHORT",
@@ -54,21 +54,21 @@ export class SuspicionTooShortError extends FabricError {
 }
 
 /** An even number of voters tolerates no more losses than the odd number below it and can tie. */
-export class EvenQuorumError extends FabricError {
+class EvenQuorumError extends FabricError {
   constructor(quorumSize: number) {
     super("STRATEGY_EVEN_QUORUM", `${quorumSize} voters, expected an odd number`);
   }
 }
 
 /** Fewer than three voters survive no loss; a quorum of one must be requested explicitly. */
-export class QuorumTooSmallError extends FabricError {
+class QuorumTooSmallError extends FabricError {
   constructor(quorumSize: number) {
     super("STRATEGY_QUORUM_TOO_SMALL", `${quorumSize} voters, expected at least 3 (or protocol "standalone" for one)`);
   }
 }
 
 /** Session times with which a singleton could run twice, or would be stopped by an ordinary election. */
-export class UnsafeSessionsError extends FabricError {
+class UnsafeSessionsError extends FabricError {
   constructor(message: string) {
     super("STRATEGY_UNSAFE_SESSIONS", message);
   }

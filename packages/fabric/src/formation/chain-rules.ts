@@ -40,7 +40,7 @@ export interface AllowedCommand {
 }
 
 /** A command that the rules of the chain refuse, beyond those of the transition table. */
-export class ChainRuleError extends FabricError {}
+class ChainRuleError extends FabricError {}
 
 /** The state after genesis. */
 export function genesisRuleState(genesis: Genesis): ChainRuleState {

@@ -6,15 +6,7 @@ import { shortId, type Generation, type NodeId, type StoreId } from "../ids.ts";
 import { isOperatorStep, withOperator } from "./operators.ts";
 import { replicasOf } from "./replicas.ts";
 import { inherited, nextFormation, recovered, refuseTombstone, successor, successorsOf } from "./succession.ts";
-import {
-  FormationRefusedError,
-  IllegalTransitionError,
-  NotAnOperatorError,
-  notFrom,
-  UnapprovedShiftError,
-} from "./transition-errors.ts";
-
-export { FormationRefusedError, IllegalTransitionError, NotAnOperatorError, UnapprovedShiftError };
+import { FormationRefusedError, IllegalTransitionError, notFrom } from "./transition-errors.ts";
 
 /** Most transitions in one command. */
 export const maxTransitionsPerCommand = 256;

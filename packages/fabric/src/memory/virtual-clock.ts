@@ -3,7 +3,7 @@ import type { Clock } from "../seams/clock.ts";
 import { EventQueue, type QueuedEvent } from "./event-queue.ts";
 
 /** A condition was not met within the virtual timeout. */
-export class ConditionNotMetError extends FabricError {
+class ConditionNotMetError extends FabricError {
   constructor(what: string, withinMs: number) {
     super("CLOCK_CONDITION_NOT_MET", `${what} did not happen within ${withinMs} virtual milliseconds`);
   }

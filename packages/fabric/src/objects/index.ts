@@ -5,19 +5,5 @@
  */
 export { objectCatalog, type ObjectCodec } from "./object-catalog.ts";
 export { privateCatalog, privateKey } from "./private-keys.ts";
-export {
-  findResourceRef,
-  formatResourceRef,
-  matchesSelector,
-  maxNameLength,
-  nextMatchingKey,
-  parseResourceRef,
-  parseResourceSelector,
-  resourceKey,
-  resourceKeyMatcher,
-  resourcePrefixes,
-  resourceRange,
-  resourceRefOfKey,
-} from "./resource-key.ts";
+export { parseResourceRef, resourceKey } from "./resource-key.ts";
 export { updateObject } from "./update-object.ts";
-export { parseObjectValue } from "../seams/objects.ts";

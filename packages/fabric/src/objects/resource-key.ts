@@ -5,9 +5,6 @@ import type { ResourceRef, ResourceSelector } from "./resource.ts";
 
 const encoder = new TextEncoder();
 
-/** Longest part of a name, in bytes. */
-export const maxNameLength = 253;
-
 /** Creates the check of one part of a reference. It remembers the last valid value, because each layer checks a reference again. */
 function partCheck(field: string, pattern: RegExp, expected: string): (value: unknown, path: string) => string {
   let lastValid = "a";

@@ -23,11 +23,6 @@ export interface Metrics {
   beforeRead?(update: () => void): () => void;
 }
 
-/** @deprecated No layer takes a tracer. Use {@link Logger} and {@link Metrics}. */
-export interface Tracer {
-  span<T>(name: string, attributes: LogFields, body: () => Promise<T>): Promise<T>;
-}
-
 /** Discards all messages. */
 export const silentLogger: Logger = {
   debug() {},
@@ -41,10 +36,3 @@ export const silentLogger: Logger = {
 
 /** Measures nothing. */
 export const silentMetrics: Metrics = { count() {}, gauge() {}, observe() {} };
-
-/** @deprecated No layer takes a tracer. */
-export const silentTracer: Tracer = {
-  span(_name, _attributes, body) {
-    return body();
-  },
-};

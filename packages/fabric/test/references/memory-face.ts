@@ -15,17 +15,12 @@ import {
   type ResourceList,
   type ResourceRef,
   type ResourceSelector,
-  type ResourceWatchEvent,
   type Revision,
   type StoredResource,
 } from "@revoada/fabric";
-import {
-  matchesSelector,
-  parseResourceRef,
-  resourceKey,
-  resourceRange,
-  resourceRefOfKey,
-} from "@revoada/fabric/objects";
+import { parseResourceRef, resourceKey } from "@revoada/fabric/objects";
+import { matchesSelector, resourceRange, resourceRefOfKey } from "../../src/objects/resource-key.ts";
+import type { ResourceWatchEvent } from "../../src/objects/resource.ts";
 
 /** Ways in which the reference can be broken on purpose. */
 export type FaceDefect =

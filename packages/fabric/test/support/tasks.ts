@@ -1,5 +1,5 @@
 import { threadId } from "node:worker_threads";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "../../src/failures/handlers.ts";
 
 export const identify = (label: string): readonly [string, number] => [label, threadId];
 

@@ -11,16 +11,13 @@ import type { CatalogObject, ObjectChange, ObjectWrite } from "@revoada/fabric";
 import {
   admissionSelectors,
   admitFacePod,
-  cachedLister,
   type FaceControllerContext,
   Informer,
-  InvalidObjects,
-  isDecodable,
-  usableObject,
-  uuidOf,
   WorkQueue,
 } from "@revoada/workload/controller";
-import { afterDeletion, controllerOf, isPodFinished, objectOf, type Pod, timestamp } from "@revoada/workload/objects";
+import { cachedLister, InvalidObjects, isDecodable, usableObject, uuidOf } from "@revoada/workload/internal/controller";
+import { afterDeletion, controllerOf, isPodFinished, timestamp } from "@revoada/workload/internal/objects";
+import { objectOf, type Pod } from "@revoada/workload/objects";
 import type { Options } from "./config/ini.ts";
 import { processConfig } from "./config/process-config.ts";
 import { EventDispatcher } from "./events/dispatcher.ts";

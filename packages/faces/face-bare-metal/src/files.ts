@@ -8,7 +8,7 @@
  */
 import { basename } from "node:path";
 import type { CatalogObject, ListedKind as FaceKind, ObjectValue, ResourceRef, ResourceReview } from "@revoada/fabric";
-import { unknownFieldsError } from "@revoada/workload/admission";
+import { unknownFieldsError } from "@revoada/workload/internal/controller";
 import { type Environment, groupsOfConfig, unknownPartsOfConfig } from "./config/config-file.ts";
 import { groupNames, groupsOfProcfile } from "./config/procfile.ts";
 import { warningsOfGroup } from "./config/warnings.ts";

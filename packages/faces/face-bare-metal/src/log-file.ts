@@ -1,7 +1,7 @@
 import { statSync } from "node:fs";
 import { appendFile, open, writeFile } from "node:fs/promises";
 import { readJsonFile, replaceFile } from "@revoada/fabric/node";
-import { KeyedMutex, Notifier } from "@revoada/fabric/util";
+import { KeyedMutex, Notifier } from "@revoada/utils";
 
 const chunkBytes = 64 * 1024;
 

@@ -1,8 +1,15 @@
 /** The catalog objects of this face. A Program has one Process for each of its processes, and a Process has one Pod. */
 import { hash } from "node:crypto";
 import type { CatalogObject, ObjectWrite, ResourceRef } from "@revoada/fabric";
-import { type InvalidObjects, isDecodable, shapeFault, shapes, storedFault } from "@revoada/workload/controller";
-import { type KubernetesObject, objectOf, type Pod, refOf, valueOf } from "@revoada/workload/objects";
+import {
+  type InvalidObjects,
+  isDecodable,
+  shapeFault,
+  shapes,
+  storedFault,
+} from "@revoada/workload/internal/controller";
+import { refOf, valueOf } from "@revoada/workload/internal/objects";
+import { type KubernetesObject, objectOf, type Pod } from "@revoada/workload/objects";
 import { OptionError, type Options } from "./config/ini.ts";
 import { processConfig } from "./config/process-config.ts";
 import { processName } from "./config/values.ts";

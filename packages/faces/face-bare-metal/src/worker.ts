@@ -10,8 +10,11 @@ import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { type AgentFrame, type AgentStream, isFabricError, type RunStatus } from "@revoada/fabric";
 import { readJsonFile, replaceFile } from "@revoada/fabric/node";
-import { type FaceWorker, type FaceWorkerContext, retry } from "@revoada/workload/controller";
-import { controllerOf, type Pod, type PodStatus } from "@revoada/workload/objects";
+import { retry } from "@revoada/utils";
+import type { FaceWorker } from "@revoada/workload/controller";
+import type { FaceWorkerContext } from "@revoada/workload/internal/controller";
+import { controllerOf } from "@revoada/workload/internal/objects";
+import type { Pod, PodStatus } from "@revoada/workload/objects";
 import { processConfig, type ProcessConfig } from "./config/process-config.ts";
 import { ListenerProtocol } from "./events/protocol.ts";
 import {

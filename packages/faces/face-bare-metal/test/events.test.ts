@@ -1,6 +1,6 @@
 import { silentLogger } from "@revoada/fabric";
 import { virtualClock } from "@revoada/fabric/memory";
-import { FailureMonitor } from "@revoada/fabric/unstable/failures";
+import { FailureMonitor } from "@revoada/utils";
 import { expect, test, vi } from "vitest";
 import { keepCalling } from "../src/events/keep-calling.ts";
 import { EventPool } from "../src/events/pool.ts";

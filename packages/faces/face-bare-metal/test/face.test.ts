@@ -1,19 +1,19 @@
 import { statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { servedFace } from "@revoada/face-bare-metal";
-import { start as startController } from "@revoada/face-bare-metal/controller";
 import { objectsOfFile } from "@revoada/face-bare-metal/files";
-import { podWorker } from "@revoada/face-bare-metal/worker";
 import { FabricError, type FaceEndpoint } from "@revoada/fabric";
 import { realTime, servedFaceContract } from "@revoada/fabric/contract/served-face";
 import { memoryCatalog, memoryFaceContext, seededRandom } from "@revoada/fabric/memory";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
 import { defaultFormats } from "@revoada/format";
-import { refOf, valueOf } from "@revoada/workload/objects";
+import { refOf, valueOf } from "@revoada/workload/internal/objects";
 import { damageInTurn } from "@revoada/workload/testing";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { start as startController } from "../src/controller.ts";
 import { assignmentAnnotation, reportAnnotation } from "../src/objects.ts";
 import { initialReport } from "../src/process/state.ts";
+import { podWorker } from "../src/worker.ts";
 import { temporaryDirectory, testSignal } from "./support.ts";
 
 const urlOf = (endpoint?: FaceEndpoint) =>

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import type { RunStatus } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
 import { processRuntime } from "@revoada/workload/agent";
-import type { FaceWorkerContext, ProgramSpec } from "@revoada/workload/controller";
+import type { FaceWorkerContext, ProgramSpec } from "@revoada/workload/internal/controller";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { processConfig } from "../src/config/process-config.ts";
 import { programSpec } from "../src/process/command.ts";

@@ -5,7 +5,7 @@ import {
   type ServedFaceSettings,
   type StartedFace,
 } from "@revoada/fabric";
-import { formatAddress } from "@revoada/fabric/util";
+import { formatAddress } from "@revoada/utils";
 import { authMethods } from "./api/auth.ts";
 import { concurrencyMethods } from "./api/concurrency.ts";
 import { Health, healthMethods } from "./api/health.ts";

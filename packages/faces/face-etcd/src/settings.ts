@@ -1,6 +1,6 @@
 import { isIPv4 } from "node:net";
 import { InvalidValueError, type ServedFaceSettings } from "@revoada/fabric";
-import { FieldReader, parseAddress, parseQuantity, readDuration } from "@revoada/fabric/util";
+import { FieldReader, parseAddress, parseQuantity, readDuration } from "@revoada/utils";
 
 /** The checked form of `EtcdOptions`. */
 export interface Settings {

@@ -1,5 +1,5 @@
 import { FabricError } from "@revoada/fabric";
-import { sleep } from "@revoada/fabric/util";
+import { sleep } from "@revoada/utils";
 import { expect, test, vi } from "vitest";
 import { stale, Store } from "../src/store/store.ts";
 import { startFace, testCluster } from "./support/face.ts";

@@ -1,6 +1,6 @@
 import type { FaceControllerContext, ServedFaceContext } from "@revoada/fabric";
 import { spend } from "@revoada/format";
-import { Authorizer } from "@revoada/workload/rbac";
+import { Authorizer } from "@revoada/workload/internal/controller";
 import { livePolicy } from "./access/live-policy.ts";
 import type { AddressRange } from "./admission/service-addresses.ts";
 import type { KubeObject } from "./api/object.ts";

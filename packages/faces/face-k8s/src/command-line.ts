@@ -8,7 +8,7 @@ import {
   type ResourceRef,
   type ResourceReview,
 } from "@revoada/fabric";
-import { suggest } from "@revoada/fabric/util";
+import { suggest } from "@revoada/utils";
 import { at } from "./api/object.ts";
 import { builtinKinds, customKinds, type KubeObject, printerOf, reviewObject } from "./kinds.ts";
 import { apiVersionOf, type Kind, refOf } from "./kinds/kind.ts";

@@ -1,10 +1,9 @@
 import { setMaxListeners } from "node:events";
 import { resolve } from "node:path";
 import type { ServedFace, ServedFaceContext, ServedFaceSettings, StartedFace } from "@revoada/fabric";
-import { publicAddressOf } from "@revoada/fabric/unstable/paths";
-import { formatAddress, formatIpv4 } from "@revoada/fabric/util";
-import { kubernetesVersion } from "@revoada/workload/conventions";
-import { Authenticator, type OutsideIssuer } from "@revoada/workload/rbac";
+import { formatAddress, formatIpv4, publicAddressOf } from "@revoada/utils";
+import { Authenticator, type OutsideIssuer } from "@revoada/workload/internal/controller";
+import { kubernetesVersion } from "@revoada/workload/internal/objects";
 import { faceObjectGuard } from "./access/face-objects.ts";
 import type { OidcSettings } from "./access/oidc/settings.ts";
 import { clusterAdmission, dynamicAdmission } from "./admission/rules.ts";

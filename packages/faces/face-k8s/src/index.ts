@@ -3,6 +3,5 @@
  *
  * @packageDocumentation
  */
-export { FeedBehindError, StatusError } from "./errors.ts";
 export { servedFace } from "./face.ts";
 export { facePlugin, kubernetes, type KubernetesOptions } from "./plugin.ts";

@@ -17,8 +17,7 @@ export type { KubeObject } from "./api/object.ts";
 export { builtinKinds } from "./kinds/builtin.ts";
 export { customKinds } from "./kinds/custom-kinds.ts";
 export type { Kind } from "./kinds/kind.ts";
-export { formatSpan, since } from "./print/format.ts";
-export type { Column, Printer } from "./print/table.ts";
+export type { Printer } from "./print/table.ts";
 export type { Review } from "./write/review.ts";
 
 /** The table printer of a kind. */

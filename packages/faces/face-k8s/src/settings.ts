@@ -1,5 +1,5 @@
 import { InvalidValueError, type ServedFaceSettings } from "@revoada/fabric";
-import { FieldReader } from "@revoada/fabric/util";
+import { FieldReader } from "@revoada/utils";
 import { type OidcSettings, parseOidcSettings } from "./access/oidc/settings.ts";
 import { type AddressRange, parseAddressRange } from "./admission/service-addresses.ts";
 import { defaultLimits, type ServerLimits } from "./http/limits.ts";

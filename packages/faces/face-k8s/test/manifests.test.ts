@@ -1,5 +1,5 @@
 import type { PlainValue, ResourceDocument } from "@revoada/fabric";
-import { refOf } from "@revoada/workload/objects";
+import { refOf } from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
 import { at, copy, type Json, type KubeObject, listAt, mapAt, typed } from "../src/api/object.ts";
 import { faceKinds } from "../src/command-line.ts";

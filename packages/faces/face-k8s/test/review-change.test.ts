@@ -1,6 +1,7 @@
 import type { CatalogObject, ObjectValue } from "@revoada/fabric";
-import { completePod, defaultAccount, withJobSelector } from "@revoada/workload/admission";
-import { type KubernetesObject, type Pod, refOf } from "@revoada/workload/objects";
+import { completePod, defaultAccount, withJobSelector } from "@revoada/workload/internal/controller";
+import { refOf } from "@revoada/workload/internal/objects";
+import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { faceKinds } from "../src/command-line.ts";
 

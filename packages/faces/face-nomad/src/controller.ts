@@ -7,12 +7,11 @@
  * @packageDocumentation
  */
 import { type CatalogObject, isFabricError } from "@revoada/fabric";
-import { messageOf } from "@revoada/fabric/util";
-import { type FaceControllerContext, InvalidObjects, WorkQueue } from "@revoada/workload/controller";
-import { isPodFinished } from "@revoada/workload/objects";
-import type { ScheduledRun } from "@revoada/workload/unstable/dry-run";
-import { refusedRequests } from "@revoada/workload/unstable/images";
-import { networkTaint } from "@revoada/workload/unstable/paths";
+import { messageOf } from "@revoada/utils";
+import { type FaceControllerContext, WorkQueue } from "@revoada/workload/controller";
+import type { ScheduledRun } from "@revoada/workload/internal";
+import { InvalidObjects } from "@revoada/workload/internal/controller";
+import { isPodFinished, networkTaint, refusedRequests } from "@revoada/workload/internal/objects";
 import { isFields } from "./decode.ts";
 import { isSystem } from "./job/spec.ts";
 import { apiGroup, objectName, scoped } from "./names.ts";

@@ -1,5 +1,5 @@
 // Decoders for untrusted JSON. They follow Go: field names match in any case, unknown fields are ignored, and null means absent.
-import { describeValue } from "@revoada/fabric";
+import { describeValue } from "@revoada/fabric/internal";
 import { spend } from "@revoada/format";
 import { fail } from "./errors.ts";
 

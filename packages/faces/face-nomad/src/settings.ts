@@ -1,5 +1,5 @@
 import { InvalidValueError, type ServedFaceSettings } from "@revoada/fabric";
-import { FieldReader } from "@revoada/fabric/util";
+import { FieldReader } from "@revoada/utils";
 
 /** The settings of one entry of `faces:`. */
 export interface NomadSettings {

@@ -1,4 +1,4 @@
-import { readDuration, writeDuration } from "@revoada/fabric/util";
+import { readDuration, writeDuration } from "@revoada/utils";
 
 // Durations and most timestamps of the API are in nanoseconds.
 const millisecond = 1e6;

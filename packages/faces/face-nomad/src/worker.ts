@@ -7,9 +7,11 @@
  * @packageDocumentation
  */
 import type { AgentFrame, ReadOptions, RunStatus } from "@revoada/fabric";
-import { messageOf } from "@revoada/fabric/util";
-import { type FaceWorker, type FaceWorkerContext, type PodDirectory, retry } from "@revoada/workload/controller";
-import { type ContainerStatus, type Pod, type PodStatus, timestamp, withCondition } from "@revoada/workload/objects";
+import { messageOf, retry } from "@revoada/utils";
+import type { FaceWorker, PodDirectory } from "@revoada/workload/controller";
+import type { FaceWorkerContext } from "@revoada/workload/internal/controller";
+import { type ContainerStatus, timestamp, withCondition } from "@revoada/workload/internal/objects";
+import type { Pod, PodStatus } from "@revoada/workload/objects";
 import {
   addressAnnotation,
   clientStatusOf,

@@ -1,4 +1,4 @@
-import { admissionGate, refusalAnnotation } from "@revoada/workload/controller";
+import { admissionGate, refusalAnnotation } from "@revoada/workload/internal/controller";
 import { expect, test } from "vitest";
 import { job, task } from "./support/jobs.ts";
 import { cluster, type Simulated } from "./support/simulated.ts";

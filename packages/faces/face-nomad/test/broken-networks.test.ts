@@ -1,4 +1,4 @@
-import { networkTaint } from "@revoada/workload/unstable/paths";
+import { networkTaint } from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
 import { job, readyNode, task } from "./support/jobs.ts";
 import { cluster } from "./support/simulated.ts";

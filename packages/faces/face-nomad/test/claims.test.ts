@@ -1,6 +1,6 @@
-import { scheduledRuns } from "@revoada/face-nomad/controller";
-import { singletonGroupAnnotation } from "@revoada/workload/objects";
+import { singletonGroupAnnotation } from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
+import { scheduledRuns } from "../src/controller.ts";
 import { job, task } from "./support/jobs.ts";
 import { cluster, type Simulated } from "./support/simulated.ts";
 

@@ -1,4 +1,4 @@
-import { pinsOf } from "@revoada/workload/unstable/images";
+import { pinsOf } from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
 import { job, readyNode, second, task } from "./support/jobs.ts";
 import { cluster, nodeId, type Simulated } from "./support/simulated.ts";

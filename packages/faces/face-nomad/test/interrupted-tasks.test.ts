@@ -1,9 +1,9 @@
 import { join } from "node:path";
 import { PodRuntimeError, type RunStatus } from "@revoada/fabric";
-import { podWorker } from "@revoada/face-nomad/worker";
-import type { FaceWorkerContext } from "@revoada/workload/controller";
+import type { FaceWorkerContext } from "@revoada/workload/internal/controller";
 import { expect, test } from "vitest";
 import { reportAnnotation } from "../src/scheduler/pods.ts";
+import { podWorker } from "../src/worker.ts";
 import { job } from "./support/jobs.ts";
 import { cluster } from "./support/simulated.ts";
 

@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { unmountMemory } from "@revoada/fabric/runtime";
+import { unmountMemory } from "@revoada/utils/runtime";
 import { describe, expect, test } from "vitest";
 import { driverConfig } from "../src/job/driver-config.ts";
 import { containerSettings } from "../src/worker/isolation.ts";

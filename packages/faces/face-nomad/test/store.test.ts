@@ -1,7 +1,7 @@
 import { setImmediate } from "node:timers/promises";
 import type { ObjectTransaction } from "@revoada/fabric";
 import { virtualClock } from "@revoada/fabric/memory";
-import { BurstLimit } from "@revoada/workload/controller";
+import { BurstLimit } from "@revoada/workload/internal/controller";
 import { expect, test } from "vitest";
 import { oncePerTurn } from "../src/http/once-per-turn.ts";
 import { plain } from "../src/state/plain.ts";

@@ -1,6 +1,7 @@
 import { type CatalogEntry, type FaceComponents, isFabricError, type StoredResource } from "@revoada/fabric";
 import { TaskThread } from "@revoada/fabric/node";
-import { bytesToConvert, defaultFormats, ifBrief } from "@revoada/format";
+import { defaultFormats } from "@revoada/format";
+import { bytesToConvert, ifBrief } from "@revoada/format/internal";
 import { FaceInternalError } from "./errors.ts";
 import {
   type Body,

@@ -11,9 +11,9 @@ import {
   type Revision,
   type StoredResource,
 } from "@revoada/fabric";
+import { formatResourceRef } from "@revoada/fabric/internal";
 import { systemClock } from "@revoada/fabric/node";
-import { formatResourceRef } from "@revoada/fabric/objects";
-import { sleep } from "@revoada/fabric/util";
+import { sleep } from "@revoada/utils";
 import { FaceDuplicateResourceError } from "./errors.ts";
 
 type Store = Pick<Face, "apply" | "get" | "delete">;

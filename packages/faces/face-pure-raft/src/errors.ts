@@ -1,5 +1,5 @@
 import { FabricError, type ResourceRef } from "@revoada/fabric";
-import { formatResourceRef } from "@revoada/fabric/objects";
+import { formatResourceRef } from "@revoada/fabric/internal";
 
 /** A verb was called before `start` or after `shutdown`. */
 export class FaceNotRunningError extends FabricError {

@@ -14,11 +14,11 @@ import {
   type ResourceList,
   type ResourceRef,
   type ResourceSelector,
-  type ResourceWatchEvent,
   type Revision,
   type StoredResource,
 } from "@revoada/fabric";
-import { parseResourceRef, parseResourceSelector, resourceKey } from "@revoada/fabric/objects";
+import { parseResourceSelector, type ResourceWatchEvent } from "@revoada/fabric/internal";
+import { parseResourceRef, resourceKey } from "@revoada/fabric/objects";
 import { applyBody } from "./apply.ts";
 import { BodyReader } from "./body-reader.ts";
 import { FaceConflictError, FaceNotRunningError, FaceResourceNotFoundError } from "./errors.ts";

@@ -9,7 +9,8 @@ import {
   parseLeaseId,
   type ResourceRef,
 } from "@revoada/fabric";
-import { findResourceRef, resourceKey } from "@revoada/fabric/objects";
+import { findResourceRef } from "@revoada/fabric/internal";
+import { resourceKey } from "@revoada/fabric/objects";
 
 /** Most leases, or resources of one, that a page holds. */
 const pageLimit = 1_000;

@@ -1,4 +1,4 @@
-import { whenAborted } from "@revoada/fabric/util";
+import { whenAborted } from "@revoada/utils";
 
 /**
  * Returns a signal that aborts with any of the given ones. `release` removes the listeners, which would otherwise

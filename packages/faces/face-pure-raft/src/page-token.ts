@@ -1,5 +1,5 @@
 import { parseRevision, type Revision } from "@revoada/fabric";
-import { decodeCbor, encodeCbor } from "@revoada/fabric/cbor";
+import { decodeCbor, encodeCbor } from "@revoada/fabric/internal";
 import { FaceInvalidPageTokenError } from "./errors.ts";
 
 const tokenVersion = 1;

@@ -11,8 +11,8 @@ import {
   type Revision,
   type StoredResource,
 } from "@revoada/fabric";
-import { findResourceRef, matchesSelector, nextMatchingKey, resourceRange } from "@revoada/fabric/objects";
-import { compareBytes, keyAfter } from "@revoada/fabric/util";
+import { findResourceRef, matchesSelector, nextMatchingKey, resourceRange } from "@revoada/fabric/internal";
+import { compareBytes, keyAfter } from "@revoada/utils";
 import type { BodyReader } from "./body-reader.ts";
 import { FaceInvalidPageTokenError } from "./errors.ts";
 import { decodePageToken, encodePageToken } from "./page-token.ts";

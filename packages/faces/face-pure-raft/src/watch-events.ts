@@ -5,10 +5,15 @@ import {
   type ResourceFormat,
   type ResourceList,
   type ResourceSelector,
-  type ResourceWatchEvent,
   type Revision,
 } from "@revoada/fabric";
-import { findResourceRef, matchesSelector, resourceKeyMatcher, resourceRange } from "@revoada/fabric/objects";
+import {
+  findResourceRef,
+  matchesSelector,
+  resourceKeyMatcher,
+  resourceRange,
+  type ResourceWatchEvent,
+} from "@revoada/fabric/internal";
 import type { BodyReader } from "./body-reader.ts";
 
 /** Progress is not passed on, so it would only wake an idle watch. */

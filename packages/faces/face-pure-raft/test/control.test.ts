@@ -14,10 +14,10 @@ import {
   type ControlRegistry,
   controlServer,
   type ControlServer,
-  maxSocketPathBytes,
 } from "@revoada/face-pure-raft";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { FrameReader, maxFrameBytes, preface } from "../src/control/frame-reader.ts";
+import { maxSocketPathBytes } from "../src/control/socket-path.ts";
 import { encodeWire } from "../src/wire/encode.ts";
 import { faceFixture } from "./support/contract.ts";
 import {

@@ -1,4 +1,5 @@
-import { FabricError, type ResourceWatchEvent, type Revision } from "@revoada/fabric";
+import { FabricError, type Revision } from "@revoada/fabric";
+import type { ResourceWatchEvent } from "@revoada/fabric/internal";
 import { resourceKey } from "@revoada/fabric/objects";
 import { defaultFormats, encodeStored } from "@revoada/format";
 import * as fc from "fast-check";

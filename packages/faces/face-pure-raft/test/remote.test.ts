@@ -1,16 +1,10 @@
-import {
-  FabricError,
-  type Face,
-  type LeaseId,
-  type NodeId,
-  type ResourceWatchEvent,
-  type Revision,
-  type Transport,
-} from "@revoada/fabric";
+import { FabricError, type Face, type LeaseId, type NodeId, type Revision, type Transport } from "@revoada/fabric";
+import type { ResourceWatchEvent } from "@revoada/fabric/internal";
 import { memoryNetwork, type MemoryNetwork } from "@revoada/fabric/memory";
 import { systemClock } from "@revoada/fabric/node";
-import { faceProtocol, remoteFace, serveFace } from "@revoada/face-pure-raft";
+import { remoteFace, serveFace } from "@revoada/face-pure-raft";
 import { expect, test } from "vitest";
+import { faceProtocol } from "../src/peers/messages.ts";
 import { decodeWire } from "../src/wire/decode.ts";
 import { encodeWire } from "../src/wire/encode.ts";
 import { WatchPosition } from "../src/peers/watch-position.ts";

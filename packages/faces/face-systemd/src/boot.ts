@@ -6,7 +6,8 @@
  * @internal
  * @packageDocumentation
  */
-import { type Pod, workerAnnotation } from "@revoada/workload/objects";
+import { workerAnnotation } from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { graceSecondsOf } from "./controller/pods.ts";
 import { runsOnMachine, withAllFiles } from "./core/placement.ts";
 import { UnitTable } from "./core/unit-table.ts";

@@ -8,7 +8,7 @@ import type {
   ResourceDocument,
   ResourceReview,
 } from "@revoada/fabric";
-import { unknownFieldsError } from "@revoada/workload/admission";
+import { unknownFieldsError } from "@revoada/workload/internal/controller";
 import { isUnitFile, kinds, objectsOfFile, reviewFile } from "./files.ts";
 import { group } from "./names.ts";
 import type { SourceFile } from "./unit-file/definition.ts";

@@ -1,6 +1,6 @@
 import { isAbsolute, resolve } from "node:path";
 import { InvalidValueError, type ServedFace, type ServedFaceSettings } from "@revoada/fabric";
-import { FieldReader } from "@revoada/fabric/util";
+import { FieldReader } from "@revoada/utils";
 import { serveBus } from "./api/server.ts";
 
 /**

@@ -6,7 +6,8 @@ import type {
   ObjectWrite,
   ResourceRef,
 } from "@revoada/fabric";
-import { changedRef, type Informer, uuidOf, withoutNulls } from "@revoada/workload/controller";
+import { changedRef, type Informer } from "@revoada/workload/controller";
+import { uuidOf, withoutNulls } from "@revoada/workload/internal/controller";
 import type { ManagerState } from "./core/machine.ts";
 import type { Notice } from "./core/manager.ts";
 import type { QueuedJob } from "./core/requests.ts";

@@ -1,5 +1,5 @@
 import type { CatalogObject } from "@revoada/fabric";
-import { type Shape, shapeFault, shapes } from "@revoada/workload/controller";
+import { type Shape, shapeFault, shapes } from "@revoada/workload/internal/controller";
 import { group, maxFileBytes } from "./names.ts";
 import { inverseRelations } from "./unit-file/settings.ts";
 import { isUnitName } from "./unit-file/unit-name.ts";

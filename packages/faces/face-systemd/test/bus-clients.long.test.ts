@@ -1,11 +1,11 @@
 import { execFile, spawnSync } from "node:child_process";
 import { promisify } from "node:util";
 import { servedFace } from "@revoada/face-systemd";
-import { start } from "@revoada/face-systemd/controller";
 import { objectsOfFile } from "@revoada/face-systemd/files";
-import { refOf, valueOf } from "@revoada/workload/objects";
+import { refOf, valueOf } from "@revoada/workload/internal/objects";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { ClusterView } from "../src/api/cluster-view.ts";
+import { start } from "../src/controller.ts";
 import { newContext } from "./face-context.ts";
 
 describe.skipIf(spawnSync("systemctl", ["--version"]).status !== 0)("unmodified clients", { timeout: 30_000 }, () => {

@@ -5,9 +5,9 @@ import { text } from "node:stream/consumers";
 import { realTime, servedFaceContract } from "@revoada/fabric/contract/served-face";
 import { systemClock } from "@revoada/fabric/node";
 import { servedFace } from "@revoada/face-systemd";
-import { start } from "@revoada/face-systemd/controller";
 import { expect, test } from "vitest";
 import { decodeMessage, encodeMessage, messageLength } from "../src/bus/wire.ts";
+import { start } from "../src/controller.ts";
 import { newContext } from "./face-context.ts";
 
 const exchange = (path: string, input: string) => text(connect(path).end(input));

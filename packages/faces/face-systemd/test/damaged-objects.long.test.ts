@@ -1,13 +1,13 @@
 import { type FormatRegistry, silentLogger } from "@revoada/fabric";
 import { memoryCatalog, memoryFaceContext, seededRandom } from "@revoada/fabric/memory";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
-import { start } from "@revoada/face-systemd/controller";
 import { objectsOfFile } from "@revoada/face-systemd/files";
-import { refOf, valueOf } from "@revoada/workload/objects";
+import { refOf, valueOf } from "@revoada/workload/internal/objects";
 import { damageInTurn } from "@revoada/workload/testing";
 import { expect, onTestFinished, test } from "vitest";
 import { ClusterView } from "../src/api/cluster-view.ts";
 import type { FileMirror } from "../src/api/file-mirror.ts";
+import { start } from "../src/controller.ts";
 import { UnitTable } from "../src/core/unit-table.ts";
 import { readDefinition } from "../src/unit-file/definition.ts";
 import { fileSet, service } from "./support.ts";

@@ -1,6 +1,7 @@
 import { memoryFaceContext, seededRandom, virtualClock } from "@revoada/fabric/memory";
-import type { FaceWorkerContext } from "@revoada/workload/controller";
-import { objectOf, refOf, valueOf } from "@revoada/workload/objects";
+import type { FaceWorkerContext } from "@revoada/workload/internal/controller";
+import { refOf, valueOf } from "@revoada/workload/internal/objects";
+import { objectOf } from "@revoada/workload/objects";
 import { expect, onTestFinished, test } from "vitest";
 import { start } from "../src/controller.ts";
 import { shimConfigMap } from "../src/controller/pods.ts";

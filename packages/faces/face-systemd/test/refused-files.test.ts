@@ -2,10 +2,10 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { dirname, join } from "node:path";
 import { servedFace } from "@revoada/face-systemd";
-import { start } from "@revoada/face-systemd/controller";
 import { reviewFile } from "@revoada/face-systemd/files";
 import { expect, test } from "vitest";
 import { encodeMessage } from "../src/bus/wire.ts";
+import { start } from "../src/controller.ts";
 import { newContext } from "./face-context.ts";
 
 const unit = (lines: string): string => `[Service]\nExecStart=/bin/true\n${lines}\n`;

@@ -1,10 +1,10 @@
 import { parseResourceRef } from "@revoada/fabric/objects";
-import { dayMs, fromUtcParts, toUtcParts } from "@revoada/fabric/util";
-import { podsOfUnitFiles } from "@revoada/face-systemd/boot";
 import { isUnitFile, objectsOfFile, warningsOfFile } from "@revoada/face-systemd/files";
+import { dayMs, fromUtcParts, toUtcParts } from "@revoada/utils";
 import { describe, expect, test } from "vitest";
 import { renderProperties } from "../src/api/transient.ts";
 import { startTransient } from "../src/api/unit-methods.ts";
+import { podsOfUnitFiles } from "../src/boot.ts";
 import { formatCalendar, nextElapseMs, parseCalendar } from "../src/unit-file/calendar.ts";
 import { readDefinition } from "../src/unit-file/definition.ts";
 import { expandArguments, parseEnvironmentFile } from "../src/unit-file/environment.ts";

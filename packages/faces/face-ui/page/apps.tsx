@@ -1,5 +1,5 @@
 import type { AppBackup, AppSurvival } from "@revoada/fabric";
-import type { AppCertificate, AppLink, AppRow, Condition } from "../src/protocol.ts";
+import type { AppCertificate, AppLink, AppRow, RowState } from "../src/protocol.ts";
 import { AppHistory, HistoryLegend } from "./app-history.tsx";
 import { appTones, stateName, worstFirst } from "./app-states.ts";
 import { day, matches, sentence, when } from "./format.ts";
@@ -10,15 +10,15 @@ const pageApps = 50;
 /** A host that is a pattern cannot be opened. */
 const plainUrl = /^https?:\/\/[a-z\d.-]+(:\d+)?(\/|$)/;
 
-const survivals: Readonly<Record<AppSurvival["state"], Condition>> = {
+const survivals: Readonly<Record<AppSurvival["state"], RowState>> = {
   survives: { state: "survives", tone: "good" },
   doubtful: { state: "in doubt", tone: "warning" },
   "at-risk": { state: "at risk", tone: "warning" },
   unknown: { state: "not known", tone: "idle" },
 };
 
-function backupCondition({ state, atMs }: AppBackup): Condition {
-  const conditions: Record<AppBackup["state"], Condition> = {
+function backupCondition({ state, atMs }: AppBackup): RowState {
+  const conditions: Record<AppBackup["state"], RowState> = {
     saved: { state: when(atMs ?? 0) || "saved", tone: "good" },
     partial: { state: atMs ? `in part, ${when(atMs)}` : "in part", tone: "warning" },
     never: { state: "never", tone: "warning" },
@@ -54,7 +54,7 @@ function Link({ of: { url, address, status, certificate } }: { readonly of: AppL
   );
 }
 
-function Fact({ name, of: { state, tone, why } }: { readonly name: string; readonly of: Condition }) {
+function Fact({ name, of: { state, tone, why } }: { readonly name: string; readonly of: RowState }) {
   return (
     <div>
       <dt>{name}</dt>

@@ -2,18 +2,18 @@ import { type IncidentVerdict, portableVerifier, verifyIncident } from "@revoada
 import type { ClusterId, Incident } from "@revoada/fabric";
 import { describeIncident, type IncidentText } from "@revoada/fabric/formation";
 import { useState } from "preact/hooks";
-import type { Condition, Summary } from "../src/protocol.ts";
+import type { RowState, Summary } from "../src/protocol.ts";
 import { reasonOf, request } from "./client.ts";
 import { day, exactTime, sentence, timeOfDay, timeZone } from "./format.ts";
 import { useAttempts } from "./hooks.ts";
 import { Advice, type ClusterProps, Empty, Heading, State, usePaged, Why } from "./parts.tsx";
 
-type Proof = Condition & Pick<IncidentVerdict, "proven">;
+type Proof = RowState & Pick<IncidentVerdict, "proven">;
 
 const startOf = ({ lostMs, noticedMs, blocks }: Incident): number =>
   lostMs ?? noticedMs ?? blocks[0]?.timeMs ?? Date.now();
 
-function conditionOf({ state, needs }: Incident): Condition {
+function conditionOf({ state, needs }: Incident): RowState {
   return needs ? { state: "needs you", tone: "bad" } : { state, tone: state === "over" ? "idle" : "warning" };
 }
 

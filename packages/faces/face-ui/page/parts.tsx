@@ -1,6 +1,6 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import type { ClusterTables, Condition, Labels, Row, Summary, Tone } from "../src/protocol.ts";
+import type { ClusterTables, RowState, Labels, Row, Summary, Tone } from "../src/protocol.ts";
 import { linkTo } from "./format.ts";
 
 const pageRows = 100;
@@ -14,7 +14,7 @@ interface Parent {
   readonly children?: ComponentChildren;
 }
 
-export function State({ of: { state, tone } }: { readonly of: Condition }) {
+export function State({ of: { state, tone } }: { readonly of: RowState }) {
   return <span class={`state ${tone}`}>{state}</span>;
 }
 

@@ -1,5 +1,5 @@
 import type { RiskReport } from "@revoada/fabric";
-import type { Condition } from "../src/protocol.ts";
+import type { RowState } from "../src/protocol.ts";
 import { counted, sentence } from "./format.ts";
 import { Why } from "./parts.tsx";
 
@@ -12,7 +12,7 @@ interface Props {
   readonly isBrief?: boolean;
 }
 
-function verdictOf(open: number, accepted: number, doubts: number): Condition {
+function verdictOf(open: number, accepted: number, doubts: number): RowState {
   if (open > 0) return { state: `${counted(open, "risk")} if it is lost`, tone: "warning" };
   if (accepted > 0) return { state: `${counted(accepted, "accepted risk")} if it is lost`, tone: "idle" };
   if (doubts > 0) return { state: `The cluster may survive its loss: ${counted(doubts, "doubt")}`, tone: "warning" };

@@ -1,5 +1,5 @@
 import { useEffect, useRef } from "preact/hooks";
-import type { ClusterTables, Condition } from "../src/protocol.ts";
+import type { ClusterTables, RowState } from "../src/protocol.ts";
 import { Apps } from "./apps.tsx";
 import { logOut } from "./client.ts";
 import { linkTo } from "./format.ts";
@@ -21,7 +21,7 @@ const sections = [
   { name: "addresses", title: "Addresses", List: Addresses },
 ];
 
-function freshness(props: ClusterProps | undefined, isCut: boolean): Condition {
+function freshness(props: ClusterProps | undefined, isCut: boolean): RowState {
   if (isCut) return { state: "Disconnected", tone: "bad" };
   if (props === undefined) return { state: "Connecting", tone: "idle" };
   return props.summary.stale ? { state: "Stale", tone: "warning" } : { state: "Live", tone: "good" };

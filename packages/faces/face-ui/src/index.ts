@@ -4,5 +4,5 @@
  * @packageDocumentation
  */
 export { servedFace } from "./face.ts";
-export { type LoginLink, loginLink, type LoginLinkOptions } from "./login.ts";
+export { loginLink, type LoginLink, type LoginLinkOptions } from "./login.ts";
 export { ui, type UiOptions } from "./plugin.ts";

@@ -11,9 +11,9 @@ import type {
   ReplicaKind,
   RiskReport,
 } from "@revoada/fabric";
-import type { Condition, Instance, Labels, Program, ProgramName, Tone } from "@revoada/workload/unstable/programs";
+import type { RowState, Instance, Labels, Program, ProgramName, Tone } from "@revoada/workload/internal/objects";
 
-export type { Condition, Instance, Labels, Program, ProgramName, Tone };
+export type { RowState, Instance, Labels, Program, ProgramName, Tone };
 
 export interface Row {
   readonly id: string;
@@ -37,7 +37,7 @@ export interface Summary extends Row {
   readonly appsUnknown?: string | undefined;
 }
 
-export interface Machine extends Row, Condition {
+export interface Machine extends Row, RowState {
   readonly name: string;
   readonly zone: string;
   readonly role: string;
@@ -67,7 +67,7 @@ export interface ProgramEvent extends Row {
   readonly timeMs: number;
 }
 
-export interface AppCertificate extends Condition {
+export interface AppCertificate extends RowState {
   readonly issuer?: string | undefined;
   readonly expiresMs?: number | undefined;
 }

@@ -1,8 +1,7 @@
 import { join } from "node:path";
 import type { Consistency, ServedFaceContext } from "@revoada/fabric";
 import { readJsonFile, replaceFile } from "@revoada/fabric/node";
-import { Mutex } from "@revoada/fabric/unstable/failures";
-import { waitAtMost } from "@revoada/fabric/util";
+import { Mutex, waitAtMost } from "@revoada/utils";
 import { type Grant, revocationFile } from "./grant-files.ts";
 
 /** A node without a replica must ask another, and the page has to work without one. */

@@ -1,8 +1,7 @@
 import type { FaceUser, ServedFaceContext } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { sleep, waitAtMost } from "@revoada/fabric/util";
-import { machineClock } from "@revoada/fabric/unstable/time";
-import { apiAudience, authenticatedGroup, Authorizer, openRbac, type Rbac } from "@revoada/workload/rbac";
+import { ignore, machineClock, sleep, waitAtMost } from "@revoada/utils";
+import { apiAudience, authenticatedGroup, Authorizer } from "@revoada/workload/internal/controller";
+import { openRbac, type Rbac } from "@revoada/workload/rbac";
 import { type Grant, GrantFiles } from "./grant-files.ts";
 import { Refusal } from "./http/refusal.ts";
 import type { Revocations } from "./revocations.ts";

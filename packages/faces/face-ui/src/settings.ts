@@ -1,5 +1,5 @@
 import { InvalidValueError, type ServedFaceSettings } from "@revoada/fabric";
-import { FieldReader, formatAddress, type HostPort, parseAddress } from "@revoada/fabric/util";
+import { FieldReader, formatAddress, type HostPort, parseAddress } from "@revoada/utils";
 
 export interface UiSettings extends HostPort {
   readonly tls: boolean;

@@ -1,7 +1,7 @@
 import { createPublicKey, type KeyObject, verify } from "node:crypto";
 // Types alone: the threads that check signatures load this file and nothing else.
 import type { NodeId, SignatureVerifier } from "@revoada/fabric";
-import { setBounded } from "@revoada/fabric/util";
+import { setBounded } from "@revoada/utils";
 
 /** DER of SubjectPublicKeyInfo for ed25519 (RFC 8410), up to where the 32 bytes of the key begin. */
 export const spkiPrefix: Buffer = Buffer.from("302a300506032b6570032100", "hex");

@@ -3,7 +3,7 @@ import { type FileHandle, link, open, unlink } from "node:fs/promises";
 import { dirname } from "node:path";
 import { type Identity, isFabricError } from "@revoada/fabric";
 import { syncDirectory } from "@revoada/fabric/node";
-import { equalBytes } from "@revoada/fabric/util";
+import { equalBytes } from "@revoada/utils";
 import { copyBytes } from "./core/canonical.ts";
 import { hashBytes } from "./core/hash.ts";
 import { KeyInvalidError, KeyPermissionsError, KeyUnavailableError } from "./errors.ts";

@@ -2,7 +2,7 @@ import { ed25519 } from "@noble/curves/ed25519.js";
 import { bytesToNumberLE, concatBytes } from "@noble/curves/utils.js";
 import { sha512 } from "@noble/hashes/sha2.js";
 import type { NodeId, SignatureVerifier } from "@revoada/fabric";
-import { equalBytes } from "@revoada/fabric/util";
+import { equalBytes } from "@revoada/utils";
 import { idBytes } from "./core/hash.ts";
 
 const nodeIdPattern = /^[0-9a-f]{64}$/;

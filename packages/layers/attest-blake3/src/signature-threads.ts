@@ -1,6 +1,6 @@
 import { Worker } from "node:worker_threads";
 import type { NodeId, SignatureVerifier } from "@revoada/fabric";
-import { messageOf, Notifier } from "@revoada/fabric/util";
+import { messageOf, Notifier } from "@revoada/utils";
 import { CheckFailedError } from "./errors.ts";
 
 /** Checks on their way to a thread. */

@@ -13,13 +13,9 @@
  *
  * @packageDocumentation
  */
-export type { CheckpointVerdict, EvidenceKind } from "./core/evidence.ts";
-export { checkpointVerdict, claimedCluster, evidenceKind } from "./core/evidence.ts";
 export { exportFromJson, exportToJson } from "./core/export-json.ts";
-export type { ProofVerdict, ProvenShift } from "./core/proof.ts";
-export { timeBoundMs } from "./core/proof.ts";
-export type { ChainSpan, SequenceVerdict } from "./core/sequence.ts";
-export { verifySequenceWith } from "./core/sequence.ts";
+export type { ProofVerdict } from "./core/proof.ts";
+export { type SequenceVerdict, verifySequenceWith } from "./core/sequence.ts";
 export { verifyChainWith } from "./core/verify-chain.ts";
 export { type IncidentVerdict, verifyIncident } from "./core/verify-incident.ts";
 export type { VerifyOptions } from "./core/verify-options.ts";

@@ -1,3 +1,4 @@
+import { verifyProofWith } from "@revoada/attest-blake3/verify";
 import type { ChainBase, ChainRecord, NodeId, Transition } from "@revoada/fabric";
 import {
   ChainVerifier,
@@ -7,14 +8,13 @@ import {
   exportToJson,
   joinChain,
   proveNode,
-  spanOf,
   verifyChainWith,
-  verifyProofWith,
   verifySequenceWith,
 } from "@revoada/attest-blake3";
 import { describe, expect, test } from "vitest";
 import { encodeExport, readExport } from "../src/core/chain-export.ts";
 import { encodeHop, openHop } from "../src/core/hop.ts";
+import { spanOf } from "../src/core/sequence.ts";
 import {
   admit,
   ChainWriter,

@@ -5,9 +5,10 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { createContext, runInContext } from "node:vm";
 import { ed25519Verifier, exportChainOf, proveNode } from "@revoada/attest-blake3";
-import { evidenceKind, portableVerifier, verifyChainWith, verifyProofWith } from "@revoada/attest-blake3/verify";
+import { portableVerifier, verifyChainWith, verifyProofWith } from "@revoada/attest-blake3/verify";
 import { rolldown } from "rolldown";
 import { describe, expect, onTestFinished, test } from "vitest";
+import { evidenceKind } from "../src/core/evidence.ts";
 import { id, node, testGenesis, writeStory } from "./support.ts";
 
 const { clusterId } = testGenesis;

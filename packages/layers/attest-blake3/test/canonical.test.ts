@@ -1,7 +1,8 @@
-import { type CanonicalValue, decodeCanonical, encodeCanonical } from "@revoada/attest-blake3";
 import { decode } from "cborg";
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import type { CanonicalValue } from "../src/core/canonical-value.ts";
+import { decodeCanonical, encodeCanonical } from "../src/core/canonical.ts";
 
 const limits = { maxBytes: 1024 * 1024 };
 

@@ -1,10 +1,10 @@
 import type { ChainFault, ClusterId } from "@revoada/fabric";
-import { encodeCanonical, verifyChainWith } from "@revoada/attest-blake3";
+import { verifyChainWith } from "@revoada/attest-blake3";
 import { describe, expect, test } from "vitest";
 import { readBlock } from "../src/core/block.ts";
 import type { CanonicalValue } from "../src/core/canonical-value.ts";
 import { type ChainRecord, encodeChainFile } from "../src/core/chain-file.ts";
-import { decodeCanonical } from "../src/core/canonical.ts";
+import { decodeCanonical, encodeCanonical } from "../src/core/canonical.ts";
 import {
   admit,
   attestorOf,

@@ -1,21 +1,19 @@
 import type { ChainVerdict } from "@revoada/fabric";
 import {
   checkpointOf,
-  claimedCluster,
   ed25519Verifier,
-  evidenceKind,
   exportChainOf,
   exportFromJson,
   exportToJson,
   proveNode,
-  readChainFile,
   verifyChainInParallel,
   verifyChainWith,
 } from "@revoada/attest-blake3";
 import { decode } from "cborg";
 import { describe, expect, test } from "vitest";
 import { encodeExport, readExport, signExport } from "../src/core/chain-export.ts";
-import { encodeChainFile } from "../src/core/chain-file.ts";
+import { encodeChainFile, readChainFile } from "../src/core/chain-file.ts";
+import { claimedCluster, evidenceKind } from "../src/core/evidence.ts";
 import { admit, ChainWriter, id, node, rememberingVerifier, testGenesis, writeStory } from "./support.ts";
 
 const { clusterId } = testGenesis;

@@ -6,9 +6,10 @@ import { inspect } from "node:util";
 import { ed25519 } from "@noble/curves/ed25519.js";
 import { bytesToNumberLE, numberToBytesLE } from "@noble/curves/utils.js";
 import type { NodeId } from "@revoada/fabric";
-import { ed25519Verifier, identityFromSeed, loadIdentity, loadOrCreateIdentity } from "@revoada/attest-blake3";
+import { ed25519Verifier, identityFromSeed, loadOrCreateIdentity } from "@revoada/attest-blake3";
 import { portableVerifier } from "@revoada/attest-blake3/verify";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { loadIdentity } from "../src/key-file.ts";
 
 let folder: string;
 let path: string;

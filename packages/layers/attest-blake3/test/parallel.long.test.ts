@@ -1,6 +1,7 @@
 import type { ChainVerdict } from "@revoada/fabric";
-import { ed25519Verifier, readChainFile, verifyChainInParallel, verifyChainWith } from "@revoada/attest-blake3";
+import { ed25519Verifier, verifyChainInParallel, verifyChainWith } from "@revoada/attest-blake3";
 import { afterAll, describe, expect, test } from "vitest";
+import { readChainFile } from "../src/core/chain-file.ts";
 import { replayChain, type ReplayInput } from "../src/core/verify-chain.ts";
 import { SignatureThreads } from "../src/signature-threads.ts";
 import { type ChainWriter, id, node, testGenesis, trailerBytes, withFittingTrailer, writeStory } from "./support.ts";

@@ -1,5 +1,6 @@
+import { verifyProofWith } from "@revoada/attest-blake3/verify";
 import type { NodeId } from "@revoada/fabric";
-import { checkpointOf, ed25519Verifier, proveNode, verifyChainWith, verifyProofWith } from "@revoada/attest-blake3";
+import { checkpointOf, ed25519Verifier, proveNode, verifyChainWith } from "@revoada/attest-blake3";
 import { describe, expect, test } from "vitest";
 import { type ChainRecord, encodeChainFile } from "../src/core/chain-file.ts";
 import { encodeProof, readProof } from "../src/core/proof.ts";

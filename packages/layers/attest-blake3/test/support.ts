@@ -1,30 +1,26 @@
 import { crc32 } from "node:zlib";
-import type {
-  Attestor,
-  Block,
-  ChainHead,
-  ChainTip,
-  ClusterId,
-  Formation,
-  FormationCommand,
-  Generation,
-  Genesis,
-  Hash,
-  LogIndex,
-  NodeId,
-  SignatureVerifier,
-  StoreId,
-  Term,
-  Transition,
-} from "@revoada/fabric";
 import {
-  applyFormationCommand,
-  applyTransition,
-  genesisFormation,
-  isRecovery,
+  type Attestor,
+  type Block,
+  type ChainHead,
+  type ChainTip,
+  type ClusterId,
+  type Formation,
+  type FormationCommand,
+  type Generation,
+  type Genesis,
+  type Hash,
+  type LogIndex,
+  type NodeId,
   replicasOf,
-} from "@revoada/fabric/formation";
+  type SignatureVerifier,
+  type StoreId,
+  type Term,
+  type Transition,
+} from "@revoada/fabric";
+import { applyFormationCommand, applyTransition, genesisFormation } from "@revoada/fabric/formation";
 import { blake3Attestor, ed25519Verifier, identityFromSeed } from "@revoada/attest-blake3";
+import { isRecovery } from "@revoada/fabric/internal";
 import { type ChainRecord, encodeChainFile } from "../src/core/chain-file.ts";
 
 /** An attestor whose key follows from one letter. */

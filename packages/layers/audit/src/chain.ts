@@ -1,6 +1,6 @@
 /** Each line has a number and the hash of the line before it. A seal is a signed line. The head is a signed note of where the log begins and ends. */
 import { hash } from "node:crypto";
-import { isRecord } from "@revoada/fabric/util";
+import { isRecord } from "@revoada/utils";
 import { hasZeros, type Hole } from "./holes.ts";
 import { type AuditKey, signerOf, signLine } from "./key.ts";
 import type { AuditSink } from "./sink.ts";

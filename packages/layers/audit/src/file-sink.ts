@@ -1,7 +1,8 @@
 import { mkdir, open, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { makeDirectories, syncDirectory, writeDurably } from "@revoada/fabric/node";
-import { ignore, unlessMissing } from "@revoada/fabric/unstable/failures";
+import { makeDirectories, syncDirectory } from "@revoada/fabric/node";
+import { ignore, unlessMissing } from "@revoada/utils";
+import { writeDurably } from "@revoada/utils/node";
 import { bareLine, chunkBytes, chunksBackwards, fileName, headName, lineFeed, listFiles, readHead } from "./files.ts";
 import { type AuditBatch, type AuditSink, type AuditSinkState, checkSize } from "./sink.ts";
 

@@ -1,7 +1,7 @@
 /** A log's directory: files named after their first line's number, and the head. */
 import { type FileHandle, readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { unlessMissing } from "@revoada/fabric/unstable/failures";
+import { unlessMissing } from "@revoada/utils";
 
 export const headName = "head.json";
 /** Far longer than any line, and short enough to parse without holding up the thread. */

@@ -3,7 +3,7 @@
  *
  * The next start signs where it found such holes. Otherwise anybody could later hide records, and the seal after them, by zeroing them.
  */
-import { isRecord } from "@revoada/fabric/util";
+import { isRecord } from "@revoada/utils";
 
 export interface Hole {
   /** The number of the last whole line before the zeros. */

@@ -4,10 +4,8 @@
  * @packageDocumentation
  */
 export { fileSink } from "./file-sink.ts";
-export { type AuditKey, auditKey } from "./key.ts";
-export { type AuditLog, type AuditLogOptions, type AuditStatus, openAuditLog } from "./log.ts";
-export { type AuditQuery, parseAuditQuery } from "./query.ts";
-export { type AuditRecord, encodingAuditor, parseAuditRecord } from "./record.ts";
-export { type AuditBatch, type AuditSink, type AuditSinkState, ringSink } from "./sink.ts";
+export { auditKey, type AuditKey } from "./key.ts";
+export { type AuditLog, type AuditLogOptions, openAuditLog } from "./log.ts";
+export { type AuditSink, ringSink } from "./sink.ts";
 export type { AuditTrust, AuditVerdict } from "./verifier.ts";
 export { verifyAuditDirectory, verifyAuditLines } from "./verify.ts";

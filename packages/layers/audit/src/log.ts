@@ -1,7 +1,6 @@
 import { type Auditor, type Clock, FabricError, type Logger, type Metrics } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { messageOf, sleep, waitAtMost } from "@revoada/fabric/util";
+import { ignore, messageOf, sleep, waitAtMost } from "@revoada/utils";
 import { Backlog } from "./backlog.ts";
 import { type Chain, type Line, parseLine, resumeChain, type SealKind } from "./chain.ts";
 import { holesOfSeals } from "./holes.ts";

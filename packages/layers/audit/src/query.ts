@@ -1,5 +1,5 @@
 import { type AuditOutcome, InvalidValueError } from "@revoada/fabric";
-import { FieldReader } from "@revoada/fabric/util";
+import { FieldReader } from "@revoada/utils";
 import { type AuditRecord, isGap, outcomes } from "./record.ts";
 
 /** Selects records that meet all conditions. Gaps need to meet only those on time, because they may hide any call. */

@@ -1,5 +1,5 @@
 import type { AuditEvent, Auditor, AuditOutcome, Clock } from "@revoada/fabric";
-import { isRecord } from "@revoada/fabric/util";
+import { isRecord } from "@revoada/utils";
 
 /** A call as the log holds it. A gap has the face `audit`, the verb `gap` and its cause as `code`. */
 export interface AuditRecord extends AuditEvent {

@@ -1,8 +1,7 @@
 import { type FileHandle, open } from "node:fs/promises";
 import { join } from "node:path";
 import { FabricError, isFabricError } from "@revoada/fabric";
-import { unlessMissing } from "@revoada/fabric/unstable/failures";
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf, unlessMissing } from "@revoada/utils";
 import { bareLine, chunkBytes, listFiles, readHead } from "./files.ts";
 import { type AuditTrust, type AuditVerdict, Verifier } from "./verifier.ts";
 

@@ -1,7 +1,8 @@
 import { open as openFile } from "node:fs/promises";
-import { type AuditQuery, type AuditSink, openAuditLog, ringSink, verifyAuditLines } from "@revoada/audit";
+import { type AuditSink, openAuditLog, ringSink, verifyAuditLines } from "@revoada/audit";
 import { virtualClock } from "@revoada/fabric/memory";
 import { expect, onTestFinished, test, vi } from "vitest";
+import type { AuditQuery } from "../src/query.ts";
 import { key, place, put } from "./support.ts";
 
 function inMemory(before: () => unknown = () => undefined, maxBytes = 2 ** 26) {

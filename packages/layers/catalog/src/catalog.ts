@@ -29,7 +29,7 @@ import {
   type WaitOptions,
   type WatchBatch,
 } from "@revoada/fabric";
-import { pacedChunks, refuseUnknown, refuseUnknownToLayer } from "@revoada/fabric/util";
+import { pacedChunks, refuseUnknown, refuseUnknownToLayer } from "@revoada/utils";
 import { CompactionPacer, sweepBytes, sweepRecords } from "./compaction-pacer.ts";
 import { checkTransaction, writes } from "./core/check-transaction.ts";
 import { encodeCommand, usesLeases, type CatalogCommand } from "./core/command.ts";

@@ -1,5 +1,5 @@
 import type { Catalog, Clock, Leases, Logger, Messenger, NodeId, Revision, WatchBatch } from "@revoada/fabric";
-import { refuseUnknownToLayer, refuseAsync } from "@revoada/fabric/util";
+import { refuseAsync, refuseUnknownToLayer } from "@revoada/utils";
 import { SpacesUnsupportedError } from "./errors.ts";
 import { type RemoteCatalog, remoteCatalog } from "./peers/remote-catalog.ts";
 import { serveCatalog } from "./peers/serve-catalog.ts";

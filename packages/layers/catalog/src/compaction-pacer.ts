@@ -1,5 +1,5 @@
 import type { Clock } from "@revoada/fabric";
-import { sleep } from "@revoada/fabric/util";
+import { sleep } from "@revoada/utils";
 import type { RevisionEvents } from "./recent-revisions.ts";
 
 /** Records per compaction command. Every replica applies one without yielding to the event loop. */

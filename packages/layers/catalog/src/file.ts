@@ -4,4 +4,3 @@
  * @packageDocumentation
  */
 export { fileStore, type FileStoreOptions } from "./store/file-store.ts";
-export { discardFileStore } from "./store/open-file.ts";

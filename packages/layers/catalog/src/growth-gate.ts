@@ -1,6 +1,5 @@
 import type { CatalogTransaction, Clock, DiskRoom, Metrics, SpaceTransaction, StoreReader } from "@revoada/fabric";
-import { decodeSpaceRequest, isSpaceWrite } from "@revoada/fabric/key-space";
-import { findResourceRef } from "@revoada/fabric/objects";
+import { decodeSpaceRequest, findResourceRef, isSpaceWrite } from "@revoada/fabric/internal";
 import { checkTransaction } from "./core/check-transaction.ts";
 import { type Change, evaluate } from "./core/evaluate.ts";
 import { readEntry } from "./core/read.ts";

@@ -8,37 +8,9 @@
  */
 export { catalog, type CatalogFront, type CatalogOptions } from "./catalog.ts";
 export { clusterCatalog, type ClusterCatalog, type ClusterCatalogOptions } from "./cluster-catalog.ts";
-export {
-  CatalogCompactedError,
-  CatalogDutyHeldError,
-  CatalogFencedError,
-  CatalogFutureRevisionError,
-  CatalogInternalError,
-  CatalogInvalidCommandError,
-  CatalogInvalidResultError,
-  CatalogInvalidTransactionError,
-  CatalogLeaseLimitError,
-  CatalogLeaseNotFoundError,
-  CatalogNewerFormatError,
-  CatalogNoReplicaError,
-  CatalogOutcomeUnknownError,
-  CatalogProtocolError,
-  CatalogReadOnlyError,
-  CatalogRestoreSupersededError,
-  CatalogSnapshotInvalidError,
-  CatalogStoreBackpressureError,
-  CatalogStoreClosedError,
-  CatalogStoreCorruptError,
-  CatalogStoreFailedError,
-  CatalogTooLargeError,
-  LeaseNotLeaderError,
-  LeaseUndecidedError,
-} from "./errors.ts";
 export { catalogLimits } from "./core/limits.ts";
 export { localCatalog, type LocalCatalogOptions } from "./local-catalog.ts";
-export { catalogMachine, type CatalogMachine, type CatalogMachineListener, type LeaseChange } from "./machine.ts";
+export { catalogMachine, type CatalogMachine } from "./machine.ts";
 export { remoteCatalog, type RemoteCatalog, type RemoteCatalogOptions } from "./peers/remote-catalog.ts";
 export { serveCatalog, type ServeCatalogOptions } from "./peers/serve-catalog.ts";
-export type { RevisionEvents } from "./recent-revisions.ts";
 export { memoryStore } from "./store/memory-store.ts";
-export type { WatchLimits } from "./watch-hub.ts";

@@ -1,4 +1,4 @@
-import { compareBytes } from "@revoada/fabric/util";
+import { compareBytes } from "@revoada/utils";
 import { commonLength } from "./core/bytes.ts";
 import { catalogLimits } from "./core/limits.ts";
 import { keyOf, type RevisionEvents } from "./recent-revisions.ts";

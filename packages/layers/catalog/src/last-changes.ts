@@ -1,5 +1,5 @@
-import { resourcePrefixes } from "@revoada/fabric/objects";
-import { decodeUtf8 } from "@revoada/fabric/util";
+import { resourcePrefixes } from "@revoada/fabric/internal";
+import { decodeUtf8 } from "@revoada/utils";
 import { commonLength } from "./core/bytes.ts";
 import type { KeySpan } from "./key-span.ts";
 import { keyOf, type RevisionEvents } from "./recent-revisions.ts";

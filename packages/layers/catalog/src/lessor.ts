@@ -1,6 +1,5 @@
 import { type Clock, isFabricError, type Leadership, type Logger, type Term, type WaitOptions } from "@revoada/fabric";
-import { TaskFailures } from "@revoada/fabric/unstable/failures";
-import { sleep, waitAtMost } from "@revoada/fabric/util";
+import { sleep, TaskFailures, waitAtMost } from "@revoada/utils";
 import { catalogLimits } from "./core/limits.ts";
 import { CatalogLeaseNotFoundError, LeaseNotLeaderError, LeaseUndecidedError } from "./errors.ts";
 

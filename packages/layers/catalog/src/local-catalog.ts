@@ -1,6 +1,6 @@
 import type { ApplyContext, Clock, ClusterId, Leadership, Logger, LogIndex, MachineStore, Term } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
-import { refuseUnknownToLayer, refuseAsync } from "@revoada/fabric/util";
+import { refuseAsync, refuseUnknownToLayer } from "@revoada/utils";
 import { catalog, type CatalogFront } from "./catalog.ts";
 import { LeaseNotLeaderError } from "./errors.ts";
 import { catalogMachine } from "./machine.ts";

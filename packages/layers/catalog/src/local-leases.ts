@@ -17,7 +17,7 @@ import {
   type Revision,
   type StoreReader,
 } from "@revoada/fabric";
-import { sleep } from "@revoada/fabric/util";
+import { sleep } from "@revoada/utils";
 import { decodeCanonical, encodeCanonical, isCounter } from "./core/cbor.ts";
 import type { CatalogCommand } from "./core/command.ts";
 import { leaseNotFound, readDuties, readLease, readLeaseKeys, readLeases } from "./core/lease-records.ts";

@@ -1,5 +1,5 @@
 import type { Clock, StoreReader } from "@revoada/fabric";
-import { compareBytes, copyBytes } from "@revoada/fabric/util";
+import { compareBytes, copyBytes } from "@revoada/utils";
 import { readState } from "./core/read.ts";
 import { slotTrees } from "./core/store-keys.ts";
 import type { KeySpan } from "./key-span.ts";

@@ -1,5 +1,5 @@
 import type { Clock, ProposeOptions, Revision, TransactionResult } from "@revoada/fabric";
-import { onAbort } from "@revoada/fabric/util";
+import { onAbort } from "@revoada/utils";
 import type { ConditionalPut } from "./core/conditional-put.ts";
 import type { HintReader, PutHints } from "./core/put-hints.ts";
 import type { CommandOutcome } from "./core/result.ts";

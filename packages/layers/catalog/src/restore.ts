@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { type Clock, InvariantError, type MachineStore, type RestoreOptions, type Spool } from "@revoada/fabric";
-import { compareBytes } from "@revoada/fabric/util";
+import { compareBytes } from "@revoada/utils";
 import { encodeChunk, stageIdBytes, type CatalogCommand, type StagedEntry } from "./core/command.ts";
 import { catalogLimits } from "./core/limits.ts";
 import { firstDigest } from "./core/restoring.ts";

@@ -1,6 +1,6 @@
 import { createHash, type Hash } from "node:crypto";
 import type { CatalogEntry, ClusterId, StoreReader } from "@revoada/fabric";
-import { compareBytes, concatBytes, copyBytes, equalBytes, readUint32, writeUint32 } from "@revoada/fabric/util";
+import { compareBytes, concatBytes, copyBytes, equalBytes, readUint32, writeUint32 } from "@revoada/utils";
 import { decodeCanonical, encodeCanonical, isBytes, isCounter } from "./core/cbor.ts";
 import type { StagedEntry } from "./core/command.ts";
 import { keyFault } from "./core/limits.ts";

@@ -1,5 +1,5 @@
 import type { CatalogEntry, CatalogEvent, Clock, MachineStore, Metrics, Revision, WatchBatch } from "@revoada/fabric";
-import { copyBytes, type IndexedRange, RangeIndex } from "@revoada/fabric/util";
+import { copyBytes, type IndexedRange, RangeIndex } from "@revoada/utils";
 import type { KeyRange } from "./core/bytes.ts";
 import { mayHaveCompacted } from "./core/compacted-changes.ts";
 import { catalogLimits } from "./core/limits.ts";

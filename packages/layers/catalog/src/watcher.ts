@@ -1,5 +1,5 @@
 import type { CatalogEntry, CatalogEvent, Clock, Revision, WatchBatch } from "@revoada/fabric";
-import { compareBytes, type IndexedRange } from "@revoada/fabric/util";
+import { compareBytes, type IndexedRange } from "@revoada/utils";
 import { boundsOf, inRange, type KeyRange } from "./core/bytes.ts";
 import type { CatalogState } from "./core/records.ts";
 import type { KeySpan } from "./key-span.ts";

@@ -1,4 +1,4 @@
-import { readCounter, writeCounter } from "@revoada/fabric/util";
+import { readCounter, writeCounter } from "@revoada/utils";
 import { expect, test } from "vitest";
 
 test.each([0, 2 ** 31, 2 ** 32 - 1, 2 ** 32, 2 ** 32 + 1, 2 ** 33 - 1, 2 ** 48 + 2 ** 31, Number.MAX_SAFE_INTEGER])(

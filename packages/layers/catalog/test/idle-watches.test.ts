@@ -1,6 +1,7 @@
 import { localCatalog } from "@revoada/catalog";
 import { type Catalog, FabricError } from "@revoada/fabric";
-import { decodeSpaceRequest, encodeSpaceRequest, keySpace } from "@revoada/fabric/key-space";
+import { decodeSpaceRequest, encodeSpaceRequest } from "@revoada/fabric/internal";
+import { keySpace } from "@revoada/fabric/key-space";
 import { virtualClock } from "@revoada/fabric/memory";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { Watcher } from "../src/watcher.ts";

@@ -1,5 +1,6 @@
 import type { Revision } from "@revoada/fabric";
-import { resourceKey, resourceRange } from "@revoada/fabric/objects";
+import { resourceRange } from "@revoada/fabric/internal";
+import { resourceKey } from "@revoada/fabric/objects";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { spanOf } from "../src/key-span.ts";

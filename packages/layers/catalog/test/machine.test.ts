@@ -1,7 +1,7 @@
 import { catalogMachine, memoryStore } from "@revoada/catalog";
 import type { ApplyContext, MachineStore } from "@revoada/fabric";
+import { compareBytes } from "@revoada/utils";
 import * as fc from "fast-check";
-import { compareBytes } from "@revoada/fabric/util";
 import { describe, expect, test } from "vitest";
 import { encodeChunk, encodeCommand, type CatalogCommand } from "../src/core/command.ts";
 import { firstDigest } from "../src/core/restoring.ts";

@@ -1,7 +1,8 @@
 import { localCatalog, memoryStore } from "@revoada/catalog";
 import type { CatalogOperation, MachineStore, StoreReader } from "@revoada/fabric";
+import { resourceRange } from "@revoada/fabric/internal";
 import { virtualClock } from "@revoada/fabric/memory";
-import { resourceKey, resourceRange } from "@revoada/fabric/objects";
+import { resourceKey } from "@revoada/fabric/objects";
 import { expect, test } from "vitest";
 import { LastChanges } from "../src/last-changes.ts";
 

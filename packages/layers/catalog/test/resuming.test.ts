@@ -1,6 +1,7 @@
 import { catalogMachine, localCatalog, memoryStore } from "@revoada/catalog";
 import type { Catalog, MachineStore, ResourceSelector, Revision } from "@revoada/fabric";
-import { resourceKey, resourceKeyMatcher, resourceRange } from "@revoada/fabric/objects";
+import { resourceKeyMatcher, resourceRange } from "@revoada/fabric/internal";
+import { resourceKey } from "@revoada/fabric/objects";
 import { expect, test } from "vitest";
 import { text } from "./support.ts";
 

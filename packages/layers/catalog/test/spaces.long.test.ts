@@ -1,8 +1,9 @@
 import { buffer } from "node:stream/consumers";
 import { type KeySpace, keySpaceLimits, type SpaceOperation } from "@revoada/fabric";
-import { decodeSpaceAnswer, encodeSpaceRequest, keySpace } from "@revoada/fabric/key-space";
+import { decodeSpaceAnswer, encodeSpaceRequest } from "@revoada/fabric/internal";
+import { keySpace } from "@revoada/fabric/key-space";
 import { memorySpace, seededRandom } from "@revoada/fabric/memory";
-import { toHex } from "@revoada/fabric/util";
+import { toHex } from "@revoada/utils";
 import { expect, test, vi } from "vitest";
 import { all, history, put, type Replica, replica as upgradedReplica, write } from "./space-replica.ts";
 import { text } from "./support.ts";

@@ -1,5 +1,6 @@
-import { FabricError, type NodeId, shortId, type StoreId } from "@revoada/fabric";
-import { messageOf } from "@revoada/fabric/util";
+import { FabricError, type NodeId, type StoreId } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
+import { messageOf } from "@revoada/utils";
 
 /** This replica does not lead. Nothing was appended. */
 export class RaftNotLeaderError extends FabricError {

@@ -6,7 +6,7 @@ import {
   parseTerm,
   type StateMachine,
 } from "@revoada/fabric";
-import { concatBytes, isThenable } from "@revoada/fabric/util";
+import { concatBytes, isThenable } from "@revoada/utils";
 
 /** The part of a state machine that differs between applications. A method may return a promise: no other is called until it has settled. */
 export interface InMemoryState<Command, Result> {

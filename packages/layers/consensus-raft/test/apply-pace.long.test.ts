@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { seededRandom, virtualClock } from "@revoada/fabric/memory";
 import { ApplyPace } from "../src/driver/apply-pace.ts";
-import { walLogStore } from "../src/wal/index.ts";
+import { walLogStore } from "../src/wal/wal-log-store.ts";
 import { entry } from "./support/cluster.ts";
 import { ListMachine, World } from "./support/replicas.ts";
 

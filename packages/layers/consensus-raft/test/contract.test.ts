@@ -1,14 +1,8 @@
+import type { VirtualHost } from "@revoada/fabric/internal";
 import { test } from "vitest";
 import type { Configuration, Consensus, Generation, NodeId, ReplicaId, Transport } from "@revoada/fabric";
 import { consensusContract, virtualTime, type ConsensusFixture } from "@revoada/fabric/contract/consensus";
-import {
-  memoryDisk,
-  memoryNetwork,
-  seededRandom,
-  virtualClock,
-  type MemoryDisk,
-  type VirtualHost,
-} from "@revoada/fabric/memory";
+import { memoryDisk, type MemoryDisk, memoryNetwork, seededRandom, virtualClock } from "@revoada/fabric/memory";
 import { raft, walLogStore, type RaftCodec } from "@revoada/consensus-raft";
 import { nodeId, T } from "./support/replicas.ts";
 

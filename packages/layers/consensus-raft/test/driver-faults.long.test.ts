@@ -1,14 +1,12 @@
+import { shortId } from "@revoada/fabric/internal";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { shortId, silentLogger, silentMetrics, type Logger, type LogStore } from "@revoada/fabric";
+import { type Logger, type LogStore, silentLogger, silentMetrics } from "@revoada/fabric";
 import { memoryDisk, seededRandom, virtualClock, type MemoryDisk } from "@revoada/fabric/memory";
-import {
-  forwardProtocol,
-  raftProtocol,
-  snapshotProtocol,
-  walLogStore,
-  type WalLogStore,
-} from "@revoada/consensus-raft";
+import { walLogStore, type WalLogStore } from "@revoada/consensus-raft";
+import { forwardProtocol } from "../src/driver/forwarding.ts";
+import { raftProtocol } from "../src/driver/outbox.ts";
+import { snapshotProtocol } from "../src/driver/snapshot-frames.ts";
 import { decodeEntries, encodeEntries, EntriesEncoder } from "../src/wire/entries.ts";
 import { decodeForward, decodeOutcomes } from "../src/wire/forward.ts";
 import { decodeMessages, encodeMessages } from "../src/wire/messages.ts";

@@ -1,14 +1,8 @@
+import type { VirtualHost } from "@revoada/fabric/internal";
 import { test } from "vitest";
 import type { Configuration, Generation, NodeId, ReplicaId, StoreId, Transport } from "@revoada/fabric";
 import { consensusContract, virtualTime, type ConsensusFixture } from "@revoada/fabric/contract/consensus";
-import {
-  memoryDisk,
-  memoryNetwork,
-  seededRandom,
-  virtualClock,
-  type MemoryDisk,
-  type VirtualHost,
-} from "@revoada/fabric/memory";
+import { memoryDisk, type MemoryDisk, memoryNetwork, seededRandom, virtualClock } from "@revoada/fabric/memory";
 import { raftHost, sharedWal, type RaftCodec, type RaftHost } from "@revoada/consensus-raft";
 import { groupIdOf } from "./support/hosts.ts";
 import { ListMachine, nodeId, T, textCodec } from "./support/replicas.ts";

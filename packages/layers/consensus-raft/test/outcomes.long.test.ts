@@ -1,9 +1,11 @@
 import { expect, test } from "vitest";
 import { isFabricError, silentMetrics, type Consensus, type NodeId, type Transport } from "@revoada/fabric";
 import { memoryDisk, seededRandom, virtualClock } from "@revoada/fabric/memory";
-import { forwardProtocol, raft, type RaftNotLeaderError } from "@revoada/consensus-raft";
+import { raft } from "@revoada/consensus-raft";
+import { forwardProtocol } from "../src/driver/forwarding.ts";
 import { resolveOptions } from "../src/driver/options.ts";
 import { Proposals } from "../src/driver/proposals.ts";
+import type { RaftNotLeaderError } from "../src/errors.ts";
 import { encodeOutcomes, type ForwardedOutcome } from "../src/wire/forward.ts";
 import { ListMachine, nodeId, T, textCodec, World, type Member, type MemberOptions } from "./support/replicas.ts";
 

@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
 import type { Committed } from "@revoada/fabric";
 import { memoryDisk, memoryNetwork, seededRandom, virtualClock } from "@revoada/fabric/memory";
-import { forwardProtocol, raftHost, type Session, type SessionedConsensus } from "@revoada/consensus-raft";
+import { raftHost, type Session, type SessionedConsensus } from "@revoada/consensus-raft";
+import { forwardProtocol } from "../src/driver/forwarding.ts";
 import { encodeEnvelope, type CommandHeader } from "../src/sessions/core/envelope.ts";
 import { decodeOutcomes, encodeForward, type ForwardedOutcome } from "../src/wire/forward.ts";
 import { AnnexListMachine } from "./support/annex-machine.ts";

@@ -1,7 +1,7 @@
 /** Entries that take long to arrive hold up the heartbeats on their connection. */
 import type { Transport } from "@revoada/fabric";
 import { expect, test, vi } from "vitest";
-import { heartbeatProtocol } from "@revoada/consensus-raft";
+import { heartbeatProtocol } from "../src/driver/outbox.ts";
 import { T, World } from "./support/replicas.ts";
 
 const large = "x".repeat(100_000);

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { runsProtocol } from "@revoada/consensus-raft";
 import type { Transport } from "@revoada/fabric";
 import { memoryDisk, type MemoryDisk } from "@revoada/fabric/memory";
+import { runsProtocol } from "../src/driver/run-guard.ts";
 import { ListMachine, nodeId, T, World, type Member } from "./support/replicas.ts";
 
 const copyPort = 7401;

@@ -1,6 +1,7 @@
-import { encodeConfiguration, inspectWal, planWalRepair } from "@revoada/consensus-raft";
+import { inspectWal, planWalRepair } from "@revoada/consensus-raft";
 import type { Configuration, LogEntry } from "@revoada/fabric";
 import { describe, expect, test } from "vitest";
+import { encodeConfiguration } from "../src/core/configuration-codec.ts";
 import { base, batch, entries, entry, memoryDisk, openable, seededRandom, type MemoryDisk } from "./wal-support.ts";
 
 const members = (letters: string): Configuration["voters"] =>

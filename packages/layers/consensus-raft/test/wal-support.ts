@@ -1,16 +1,11 @@
 import type { HardState, LogBase, LogBatch, LogEntry, LogIndex, LogStore, Term } from "@revoada/fabric";
 import { memoryDisk, seededRandom, type MemoryDisk } from "@revoada/fabric/memory";
-import {
-  formatWalReport,
-  inspectWal,
-  sharedWal,
-  verifyWal,
-  walLogStore,
-  type SharedWal,
-  type SharedWalOptions,
-  type WalLogStore,
-  type WalOptions,
-} from "../src/wal/index.ts";
+import { inspectWal, verifyWal } from "../src/wal/inspect.ts";
+import type { WalOptions } from "../src/wal/options.ts";
+import { formatWalReport } from "../src/wal/report.ts";
+import { sharedWal, type SharedWal, type SharedWalOptions } from "../src/wal/shared-wal.ts";
+import type { WalLogStore } from "../src/wal/store.ts";
+import { walLogStore } from "../src/wal/wal-log-store.ts";
 
 export { formatWalReport, inspectWal, memoryDisk, seededRandom, sharedWal, verifyWal };
 export type { MemoryDisk, SharedWal, SharedWalOptions, WalLogStore };

@@ -1,5 +1,5 @@
 import type { Clock, ContentHash, ContentRouter, ContentStore, Logger, Metrics, NodeId, Random } from "@revoada/fabric";
-import type { ByteSource } from "@revoada/fabric/util";
+import type { ByteSource } from "@revoada/utils";
 import type { ContentTransport } from "./exchange/wire.ts";
 import type { BlobInfo } from "./store/blob-store.ts";
 import type { BlobRef, BlobWriter } from "./store/blob-writer.ts";

@@ -1,5 +1,5 @@
 import type { Clock } from "@revoada/fabric";
-import { type ByteSource, collectChunks } from "@revoada/fabric/util";
+import { type ByteSource, collectChunks } from "@revoada/utils";
 import { ContentError } from "./errors.ts";
 
 /** Reports `CONTENT_TIMEOUT` when it has not been fed for `timeoutMs`. */

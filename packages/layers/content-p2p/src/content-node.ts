@@ -1,16 +1,15 @@
 import { setMaxListeners } from "node:events";
 import {
-  contentProtocol,
+  type ContentHash,
   InvalidValueError,
+  type NodeId,
   parseContentHash,
   silentLogger,
   silentMetrics,
-  type ContentHash,
-  type NodeId,
 } from "@revoada/fabric";
+import { contentProtocol } from "@revoada/fabric/internal";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { type ByteSource, refuseUnknownToLayer, unlessAborted } from "@revoada/fabric/util";
+import { type ByteSource, ignore, refuseUnknownToLayer, unlessAborted } from "@revoada/utils";
 import type { ContentOptions, FetchOptions, PeerContent, Provider, PutOptions, RangeOptions } from "./api.ts";
 import { ContentError } from "./errors.ts";
 import { Bans } from "./exchange/bans.ts";

@@ -5,11 +5,6 @@
  *
  * @packageDocumentation
  */
-export type { ContentOptions, FetchOptions, PeerContent, Provider, PutOptions, RangeOptions } from "./api.ts";
-export type { ByteSource } from "@revoada/fabric/util";
+export type { ContentOptions, PeerContent } from "./api.ts";
 export { openContent } from "./content-node.ts";
-export { ContentError, type ContentErrorCode } from "./errors.ts";
-export type { ContentTransport } from "./exchange/wire.ts";
 export { contentHash } from "./hash/hasher.ts";
-export type { BlobInfo } from "./store/blob-store.ts";
-export type { BlobRef, BlobWriter } from "./store/blob-writer.ts";

@@ -2,10 +2,11 @@ import { hash } from "node:crypto";
 import { once } from "node:events";
 import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
-import { openClusterContent, type ClusterContentOptions, type RegistryAuth } from "@revoada/content-p2p/cluster";
+import { type ClusterContentOptions, openClusterContent } from "@revoada/content-p2p/cluster";
 import type { ContentHash, NodeId, Revision } from "@revoada/fabric";
 import { memoryCatalog } from "@revoada/fabric/memory";
 import { onTestFinished } from "vitest";
+import type { RegistryAuth } from "../src/registry/auth.ts";
 import { bytesOf, temporaryDirectory, testNetwork } from "./kit.ts";
 
 export const manifestType = "application/vnd.oci.image.manifest.v1+json";

@@ -1,10 +1,9 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { ContentTransport } from "@revoada/content-p2p";
 import type { Clock, Duplex, Transport } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
 import { expect, test } from "vitest";
 import { mergeValues } from "../src/hash/blake3.ts";
-import { decode, readPeers, withStream } from "../src/exchange/wire.ts";
+import { type ContentTransport, decode, readPeers, withStream } from "../src/exchange/wire.ts";
 import { bytesOf, code, flipBit, group, mebibyte, read, testNetwork } from "./kit.ts";
 
 const bytes = bytesOf(4 * mebibyte);

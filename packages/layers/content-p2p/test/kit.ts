@@ -4,11 +4,12 @@ import { open } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
-import { openContent, type ContentOptions, type PeerContent, type RangeOptions } from "@revoada/content-p2p";
+import { type ContentOptions, openContent, type PeerContent } from "@revoada/content-p2p";
 import { silentMetrics, type ContentHash, type NodeId } from "@revoada/fabric";
 import { memoryNetwork } from "@revoada/fabric/memory";
 import { systemClock } from "@revoada/fabric/node";
 import { onTestFinished } from "vitest";
+import type { RangeOptions } from "../src/api.ts";
 
 export const group = 65_536;
 export const mebibyte = 1_048_576;

@@ -1,4 +1,4 @@
-import { NodeRestrictedError } from "@revoada/fabric";
+import { NodeRestrictedError } from "@revoada/fabric/internal";
 import { virtualClock } from "@revoada/fabric/memory";
 import { expect, test, vi } from "vitest";
 import { digestOf, imageOf, manifestType, serve, testCluster } from "./cluster-kit.ts";

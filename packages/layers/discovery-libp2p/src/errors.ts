@@ -1,4 +1,5 @@
-import { describeValue, FabricError } from "@revoada/fabric";
+import { FabricError } from "@revoada/fabric";
+import { describeValue } from "@revoada/fabric/internal";
 
 /** An invalid option. */
 export class DiscoveryOptionsError extends FabricError {

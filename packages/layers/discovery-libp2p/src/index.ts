@@ -6,6 +6,5 @@
  *
  * @packageDocumentation
  */
-export { DiscoveryListenError, DiscoveryOptionsError } from "./errors.ts";
 export { libp2pDiscovery, type Libp2pDiscovery } from "./libp2p-discovery.ts";
-export type { Libp2pDiscoveryOptions, MdnsOptions } from "./options.ts";
+export type { Libp2pDiscoveryOptions } from "./options.ts";

@@ -6,14 +6,14 @@ import {
   type Discovery,
   type Logger,
   type Metrics,
-  shortId,
   silentLogger,
   silentMetrics,
 } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { shortId } from "@revoada/fabric/internal";
 import {
   formatAddress,
   HintFeed,
+  ignore,
   messageOf,
   parseAddress,
   refuseAsync,
@@ -21,7 +21,7 @@ import {
   refuseUnknownToLayer,
   requireBooleans,
   setBounded,
-} from "@revoada/fabric/util";
+} from "@revoada/utils";
 import type { CID } from "multiformats/cid";
 import { multiaddrOf } from "./core/endpoint.ts";
 import { groupLength, rendezvousOf, type Rendezvous } from "./core/rendezvous.ts";

@@ -1,6 +1,6 @@
 import { Resolver } from "node:dns/promises";
 import { FabricError, type Address, type AddressHint, type Discovery } from "@revoada/fabric";
-import { onAbort, refuseUnknown } from "@revoada/fabric/util";
+import { onAbort, refuseUnknown } from "@revoada/utils";
 import { addressesOf, maxAddresses, targetsOf } from "./core/answers.ts";
 import { parseDnsQuestion, type DnsQuestion } from "./core/dns-question.ts";
 import type { Pace } from "./core/pace.ts";

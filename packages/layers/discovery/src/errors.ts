@@ -1,4 +1,5 @@
-import { describeValue, FabricError } from "@revoada/fabric";
+import { FabricError } from "@revoada/fabric";
+import { describeValue } from "@revoada/fabric/internal";
 
 /** A seed, or the name of a source, that cannot be understood. */
 export class DiscoverySourceError extends FabricError {

@@ -7,11 +7,5 @@
  * @packageDocumentation
  */
 export { dnsDiscovery, type DnsDiscoveryOptions } from "./dns-discovery.ts";
-export { DiscoverySourceError } from "./errors.ts";
-export { PeerFinder, type Identified, type PeerFinderOptions } from "./peer-finder.ts";
+export { PeerFinder, type PeerFinderOptions } from "./peer-finder.ts";
 export { staticSeeds, type StaticSeedsOptions } from "./static-seeds.ts";
-export type { SourceOptions } from "./repeated-look.ts";
-export type { BookLimits } from "./core/hint-book.ts";
-export { parseSeed } from "./core/seed.ts";
-export { parseDnsQuestion, type DnsQuestion } from "./core/dns-question.ts";
-export type { Pace } from "./core/pace.ts";

@@ -1,14 +1,14 @@
 import {
-  shortId,
-  silentLogger,
-  silentMetrics,
   type Address,
   type Discovery,
   type Logger,
   type Metrics,
   type NodeId,
+  silentLogger,
+  silentMetrics,
 } from "@revoada/fabric";
-import { refuseUnknownToLayer, refuseUnknown } from "@revoada/fabric/util";
+import { shortId } from "@revoada/fabric/internal";
+import { refuseUnknown, refuseUnknownToLayer } from "@revoada/utils";
 import { HintBook, type BookLimits } from "./core/hint-book.ts";
 import { pauseMs, type Pace } from "./core/pace.ts";
 import type { SourceOptions } from "./repeated-look.ts";

@@ -8,7 +8,7 @@ import {
   silentLogger,
   silentMetrics,
 } from "@revoada/fabric";
-import { HintFeed, messageOf } from "@revoada/fabric/util";
+import { HintFeed, messageOf } from "@revoada/utils";
 import { pauseMs, type Pace } from "./core/pace.ts";
 
 /** Options shared by all sources. */

@@ -1,4 +1,4 @@
-import { refuseUnknownToLayer } from "@revoada/fabric/util";
+import { refuseUnknownToLayer } from "@revoada/utils";
 
 /** What a node gives each of its sources, and programs spread into their options. */
 const contextNames = new Set(["privateKey", "group", "listen", "addresses", "isKnown", "isWelcome"]);

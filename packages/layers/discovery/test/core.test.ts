@@ -1,11 +1,12 @@
 import { parseNodeId, type AddressHint, type NodeId } from "@revoada/fabric";
-import { parseDnsQuestion, parseSeed } from "@revoada/discovery";
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { isAddress, isUnicast } from "../src/core/addresses.ts";
 import { addressesOf, maxAddresses, maxTargets, targetsOf } from "../src/core/answers.ts";
+import { parseDnsQuestion } from "../src/core/dns-question.ts";
 import { HintBook } from "../src/core/hint-book.ts";
 import { pauseMs } from "../src/core/pace.ts";
+import { parseSeed } from "../src/core/seed.ts";
 
 const invalid = expect.objectContaining({ code: "DISCOVERY_INVALID_SOURCE" });
 const id = (letter: string): NodeId => parseNodeId(letter.repeat(64));

@@ -1,8 +1,9 @@
 import { type Address, type AddressHint, type Discovery, type NodeId, parseNodeId } from "@revoada/fabric";
 import { seededRandom, virtualClock, type VirtualClock } from "@revoada/fabric/memory";
-import { HintFeed } from "@revoada/fabric/util";
-import { PeerFinder, type Identified } from "@revoada/discovery";
+import { PeerFinder } from "@revoada/discovery";
+import { HintFeed } from "@revoada/utils";
 import { describe, expect, test } from "vitest";
+import type { Identified } from "../src/peer-finder.ts";
 import { Complaints } from "./complaints.ts";
 
 const id = (letter: string): NodeId => parseNodeId(letter.repeat(64));

@@ -1,4 +1,5 @@
-import { cborMajor, CborReader } from "@revoada/fabric/cbor";
+import { CborReader } from "@revoada/fabric/cbor";
+import { cborMajor } from "@revoada/fabric/internal";
 import { maxDepth, PlainFault } from "./plain.ts";
 
 /** An envelope is a list around the value: one level more than a value may have. */

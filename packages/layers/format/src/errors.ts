@@ -1,5 +1,5 @@
-import { describeValue, FabricError, isFabricError, type ResourceRef } from "@revoada/fabric";
-import { formatResourceRef } from "@revoada/fabric/objects";
+import { FabricError, isFabricError, type ResourceRef } from "@revoada/fabric";
+import { describeValue, formatResourceRef } from "@revoada/fabric/internal";
 
 /** A position in a text. Lines and columns start at 1; columns count UTF-16 units. */
 export interface TextPosition {

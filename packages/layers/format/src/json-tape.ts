@@ -5,8 +5,8 @@
  * A node is four words: its CBOR major type, its CBOR argument, the offset of its text or the node of its first child, and the node of its next
  * sibling. Node 0 means "none". The children of a map are its keys in canonical order, and each value is the node after its key.
  */
-import { encodeCbor } from "@revoada/fabric/cbor";
-import { copyBytes, decodeUtf8 } from "@revoada/fabric/util";
+import { encodeCbor } from "@revoada/fabric/internal";
+import { copyBytes, decodeUtf8 } from "@revoada/utils";
 import { maxDepth, PlainFault } from "./plain.ts";
 
 /** Longest input. */

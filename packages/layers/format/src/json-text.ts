@@ -1,4 +1,5 @@
-import { describeValue, type PlainValue } from "@revoada/fabric";
+import type { PlainValue } from "@revoada/fabric";
+import { describeValue } from "@revoada/fabric/internal";
 import { FormatInvalidError } from "./errors.ts";
 import { maxDepth, numberOfLiteral, setField, textFault } from "./plain.ts";
 import { positionOf } from "./text.ts";

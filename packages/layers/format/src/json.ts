@@ -1,6 +1,6 @@
 import type { FormatAdapter, PlainValue, ResourceDocument } from "@revoada/fabric";
-import { formatResourceRef } from "@revoada/fabric/objects";
-import { encodeUtf8, stringifyJson } from "@revoada/fabric/util";
+import { formatResourceRef } from "@revoada/fabric/internal";
+import { encodeUtf8, stringifyJson } from "@revoada/utils";
 import { FormatEmptyError, FormatInvalidError } from "./errors.ts";
 import { isNativeJson, parseJsonNatively } from "./json-native.ts";
 import { JsonReader } from "./json-text.ts";

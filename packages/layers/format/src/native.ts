@@ -1,12 +1,12 @@
 import {
-  describeValue,
   type FormatAdapter,
   InvalidValueError,
   type PlainValue,
   type ResourceDocument,
   type ResourceRef,
 } from "@revoada/fabric";
-import { formatResourceRef, parseResourceRef } from "@revoada/fabric/objects";
+import { describeValue, formatResourceRef } from "@revoada/fabric/internal";
+import { parseResourceRef } from "@revoada/fabric/objects";
 import { decode as decodeCbor, encode as encodeCbor } from "cborg";
 import { envelopeEnd } from "./cbor-shape.ts";
 import { FormatEmptyError, FormatInvalidError } from "./errors.ts";

@@ -1,5 +1,6 @@
 import type { FormatRegistry } from "@revoada/fabric";
-import { type ObjectCodec, parseObjectValue } from "@revoada/fabric/objects";
+import { parseObjectValue } from "@revoada/fabric/internal";
+import type { ObjectCodec } from "@revoada/fabric/objects";
 import { decodeStored, encodeStored, storedMayHaveField, storedValue } from "./stored.ts";
 
 /** The encoding of `revoada apply`, shared by all faces. */

@@ -1,4 +1,5 @@
-import { describeValue, type PlainValue } from "@revoada/fabric";
+import type { PlainValue } from "@revoada/fabric";
+import { describeValue } from "@revoada/fabric/internal";
 
 /** Largest text or sequence of envelopes that is decoded. */
 export const maxDocumentBytes: number = 12 * 1024 * 1024;

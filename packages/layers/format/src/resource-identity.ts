@@ -1,10 +1,5 @@
-import {
-  describeValue,
-  InvalidValueError,
-  type PlainValue,
-  type ResourceDocument,
-  type ResourceRef,
-} from "@revoada/fabric";
+import { InvalidValueError, type PlainValue, type ResourceDocument, type ResourceRef } from "@revoada/fabric";
+import { describeValue } from "@revoada/fabric/internal";
 import { parseResourceRef } from "@revoada/fabric/objects";
 import { isPlainObject, PlainFault } from "./plain.ts";
 

@@ -1,6 +1,5 @@
 import type { FormatRegistry, PlainValue, ResourceDocument, ResourceFormat, ResourceRef } from "@revoada/fabric";
-import { decodeCbor, encodeCbor } from "@revoada/fabric/cbor";
-import { formatResourceRef } from "@revoada/fabric/objects";
+import { decodeCbor, encodeCbor, formatResourceRef } from "@revoada/fabric/internal";
 import { deflateSync, inflateSync } from "fflate";
 import { FormatInvalidError, StoredEncryptedError, StoredInvalidError, StoredNewerError } from "./errors.ts";
 import { maxDocumentBytes, setField } from "./plain.ts";

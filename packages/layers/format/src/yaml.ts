@@ -1,5 +1,5 @@
 import type { FormatAdapter, ResourceDocument } from "@revoada/fabric";
-import { formatResourceRef } from "@revoada/fabric/objects";
+import { formatResourceRef } from "@revoada/fabric/internal";
 import { FormatEmptyError, FormatInvalidError } from "./errors.ts";
 import { checkCount, PlainFault, toPlain } from "./plain.ts";
 import { resourcesOf } from "./resource-identity.ts";

@@ -1,6 +1,8 @@
-import { Budget, BudgetExceededError, ifBrief, readYaml, spend } from "@revoada/format";
+import { Budget, spend } from "@revoada/format";
 import { hclToJson } from "@revoada/format/hcl";
 import { expect, test } from "vitest";
+import { BudgetExceededError, ifBrief } from "../src/budget.ts";
+import { readYaml } from "../src/yaml/reader.ts";
 
 test("stages share a budget, and work between them is free", () => {
   const budget = new Budget(10, "the test");

@@ -1,5 +1,5 @@
-import { decodeCbor, encodeCbor } from "@revoada/fabric/cbor";
-import { allocateBytes, encodeUtf8 } from "@revoada/fabric/util";
+import { decodeCbor, encodeCbor } from "@revoada/fabric/internal";
+import { allocateBytes, encodeUtf8 } from "@revoada/utils";
 import { encode, rfc8949EncodeOptions } from "cborg";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";

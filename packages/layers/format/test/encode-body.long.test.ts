@@ -1,10 +1,12 @@
-import { encodeCbor } from "@revoada/fabric/cbor";
+import { encodeCbor } from "@revoada/fabric/internal";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { encodeStored, encodeStoredBody, jsonFormat } from "../src/index.ts";
+import { encodeStoredBody } from "../src/encode-body.ts";
 import { encodeTape, maxTapeBytes, parseTape } from "../src/json-tape.ts";
 import { JsonReader } from "../src/json-text.ts";
+import { jsonFormat } from "../src/json.ts";
 import { PlainFault } from "../src/plain.ts";
+import { encodeStored } from "../src/stored.ts";
 
 const json = jsonFormat();
 const utf8 = (text: string) => new TextEncoder().encode(text);

@@ -1,7 +1,8 @@
 import type { PlainValue, ResourceDocument } from "@revoada/fabric";
-import { jsonFormat, maxDocumentBytes, writeJson } from "@revoada/format";
+import { jsonFormat, writeJson } from "@revoada/format";
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { maxDocumentBytes } from "../src/plain.ts";
 import { bytesOf, decodeText, expectRefused, plainDocument, textOf } from "./support.ts";
 
 const json = jsonFormat();

@@ -1,15 +1,8 @@
-import {
-  decodeStored,
-  defaultFormats,
-  encodeStored,
-  storedBody,
-  storedMayHaveField,
-  storedMayHaveText,
-  storedValue,
-} from "@revoada/format";
+import { decodeStored, defaultFormats, encodeStored, storedBody, storedValue } from "@revoada/format";
 import { encode } from "cborg";
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { storedMayHaveField, storedMayHaveText } from "../src/stored.ts";
 import { plainValue, textOf } from "./support.ts";
 
 const ref = { kind: "Machine", name: "a" } as const;

@@ -9,11 +9,11 @@ import {
   type NodeId,
   type PeerContext,
   type Protocol,
-  shortId,
   silentLogger,
   silentMetrics,
 } from "@revoada/fabric";
-import { alignedDelayMs, refusePromise, RepeatedLines, waitAtMost } from "@revoada/fabric/util";
+import { shortId } from "@revoada/fabric/internal";
+import { alignedDelayMs, refusePromise, RepeatedLines, waitAtMost } from "@revoada/utils";
 import { ChangeFeed } from "./change-feed.ts";
 import { GossipCore } from "./core/core.ts";
 import type { Effect } from "./core/effects.ts";

@@ -6,13 +6,6 @@
  *
  * @packageDocumentation
  */
-export {
-  MembershipBadFrameError,
-  MembershipInvalidValueError,
-  MembershipOptionsError,
-  MembershipQuotaError,
-  MembershipStoppedError,
-} from "./errors.ts";
-export { gossipMembership, gossipProtocol } from "./gossip-membership.ts";
-export { memberKeys, type MemberKey } from "./keys.ts";
-export type { GossipMembershipOptions, SeedHint } from "./options.ts";
+export { gossipMembership } from "./gossip-membership.ts";
+export { type MemberKey, memberKeys } from "./keys.ts";
+export type { GossipMembershipOptions } from "./options.ts";

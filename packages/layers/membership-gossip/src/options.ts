@@ -11,7 +11,7 @@ import type {
   SignatureVerifier,
   Transport,
 } from "@revoada/fabric";
-import { refuseAsync, refuseUnknownToLayer } from "@revoada/fabric/util";
+import { refuseAsync, refuseUnknownToLayer } from "@revoada/utils";
 import { MembershipOptionsError } from "./errors.ts";
 
 /** A possible address of a member. The handshake verifies its key. */

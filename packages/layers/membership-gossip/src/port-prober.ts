@@ -1,5 +1,5 @@
 import type { Clock, NodeId, Transport, TransportEvent } from "@revoada/fabric";
-import { sleep } from "@revoada/fabric/util";
+import { sleep } from "@revoada/utils";
 import type { GossipCore } from "./core/core.ts";
 import type { Life } from "./core/subject.ts";
 

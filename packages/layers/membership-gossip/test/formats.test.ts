@@ -1,4 +1,4 @@
-import { toHex } from "@revoada/fabric/util";
+import { toHex } from "@revoada/utils";
 import { expect, test } from "vitest";
 import { encodeFrame } from "../src/core/frames.ts";
 import { encodeRecord, encodeVerdict } from "../src/core/items.ts";

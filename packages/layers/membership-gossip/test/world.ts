@@ -1,14 +1,15 @@
 import type { MemberStatus, Membership, MembershipStrategy, NodeId, Transport } from "@revoada/fabric";
+import type { VirtualHost } from "@revoada/fabric/internal";
 import {
   memoryAddress,
   memoryNetwork,
   type MemoryNetwork,
   seededRandom,
-  type VirtualHost,
   virtualClock,
   type VirtualClock,
 } from "@revoada/fabric/memory";
-import { gossipMembership, type SeedHint } from "@revoada/membership-gossip";
+import { gossipMembership } from "@revoada/membership-gossip";
+import type { SeedHint } from "../src/options.ts";
 import { homelab } from "./cores.ts";
 import { clusterId, CountingVerifier, identityOf } from "./identities.ts";
 

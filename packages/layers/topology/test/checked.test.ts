@@ -1,5 +1,6 @@
-import { checkedTopology, quorum, topologyReactor, topologyByName } from "@revoada/topology";
+import { quorum, topologyByName, topologyReactor } from "@revoada/topology";
 import { expect, test } from "vitest";
+import { checkedTopology } from "../src/strategies/checked.ts";
 
 test("a topology whose methods give the wrong thing is told what was expected", () => {
   const wrong = { assign: () => ({ attic: "master" }), mayVote: async () => true, validate: () => undefined };

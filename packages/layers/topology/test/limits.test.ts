@@ -1,5 +1,4 @@
-import { type NodeId, prescribedHomelab } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
+import { type NodeId, prescribedHomelab, replicasOf } from "@revoada/fabric";
 import { cluster3mnw, meshAllPeers, quorum3m } from "@revoada/topology";
 import { describe, expect, test } from "vitest";
 import { FormationModel, modelNode as nodeId } from "@revoada/topology/testing";

@@ -1,9 +1,9 @@
-import { type FabricStrategy, prescribedDatacenter, prescribedHomelab } from "@revoada/fabric";
+import { type FabricStrategy, prescribedDatacenter, prescribedHomelab, replicasOf } from "@revoada/fabric";
 import { topologyStrategyContract } from "@revoada/fabric/contract/topology-strategy";
-import { replicasOf } from "@revoada/fabric/formation";
-import { cluster3mnw, placementFault, quorum, shapedTopology } from "@revoada/topology";
+import { cluster3mnw, quorum, shapedTopology } from "@revoada/topology";
 import { FormationModel, modelNode } from "@revoada/topology/testing";
 import { describe, expect, test } from "vitest";
+import { placementFault } from "../src/reactor/placement.ts";
 
 function placed(placement: FabricStrategy["placement"]): FabricStrategy {
   return { ...prescribedHomelab(), placement };

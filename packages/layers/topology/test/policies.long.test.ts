@@ -3,25 +3,25 @@ import {
   type NodeId,
   prescribedDatacenter,
   prescribedHomelab,
+  replicasOf,
   type ShiftDecision,
   type TopologyStrategy,
 } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
 import {
   cluster3mnw,
-  compareVersions,
   defaultPolicies,
   meshAllPeers,
   phalanx,
+  type Policy,
   quorum,
   quorum3m,
   reactorLimits,
-  topologyReactor,
-  type Policy,
   type ReactorLimits,
+  topologyReactor,
 } from "@revoada/topology";
 import { FormationModel, modelNode as nodeId } from "@revoada/topology/testing";
 import { describe, expect, test } from "vitest";
+import { compareVersions } from "../src/reactor/migration.ts";
 
 interface Wishes {
   readonly topology?: ConstructorParameters<typeof FormationModel>[0]["topology"];

@@ -5,11 +5,11 @@ import {
   prescribedDatacenter,
   prescribedHomelab,
   prescribedSolo,
+  replicasOf,
   type ShiftDecision,
   type TopologyStrategy,
   type Transition,
 } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
 import {
   cluster3mnw,
   meshAllPeers,

@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { type NodeId, prescribedDatacenter, prescribedHomelab, prescribedSolo } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
+import { type NodeId, prescribedDatacenter, prescribedHomelab, prescribedSolo, replicasOf } from "@revoada/fabric";
 import { cluster3mnw, meshAllPeers, pair, phalanx, quorum, quorum3m, solo } from "@revoada/topology";
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";

@@ -1,5 +1,4 @@
-import { type NodeId, prescribedDatacenter, prescribedHomelab, prescribedSolo } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
+import { type NodeId, prescribedDatacenter, prescribedHomelab, prescribedSolo, replicasOf } from "@revoada/fabric";
 import { cluster3mnw, meshAllPeers, pair, phalanx, quorum, quorum3m, shapedTopology, solo } from "@revoada/topology";
 import { describe, expect, test } from "vitest";
 import { FormationModel, modelNode as nodeId } from "@revoada/topology/testing";

@@ -1,7 +1,9 @@
 import { prescribedHomelab, type Generation, type LogIndex, type NodeId, type Term } from "@revoada/fabric";
-import { cluster3mnw, defaultReactorLimits, ReplicationObserver, type ReplicationStatus } from "@revoada/topology";
+import { cluster3mnw } from "@revoada/topology";
 import { FormationModel, modelNode } from "@revoada/topology/testing";
 import { expect, test } from "vitest";
+import { defaultReactorLimits } from "../src/reactor/limits.ts";
+import { ReplicationObserver, type ReplicationStatus } from "../src/reactor/replication-observer.ts";
 import { isCaughtUp } from "../src/reactor/situation.ts";
 
 const a = modelNode(1);

@@ -1,19 +1,9 @@
 import type { Candidate, NodeId, Role } from "@revoada/fabric";
 import { topologyStrategyContract } from "@revoada/fabric/contract/topology-strategy";
-import {
-  cluster3mnw,
-  meshAllPeers,
-  pair,
-  phalanx,
-  phalanxMasters,
-  quorum,
-  quorum3m,
-  solo,
-  topologyByName,
-  topologyNames,
-} from "@revoada/topology";
+import { cluster3mnw, meshAllPeers, pair, phalanx, quorum, quorum3m, solo, topologyByName } from "@revoada/topology";
 import { describe, expect, test } from "vitest";
 import { modelNode as nodeId } from "@revoada/topology/testing";
+import { phalanxMasters, topologyNames } from "../src/strategies/strategies.ts";
 
 function candidate(n: number, more: Partial<Candidate> = {}): Candidate {
   return { id: nodeId(n), zone: "z", replica: "none", caughtUp: false, ...more };

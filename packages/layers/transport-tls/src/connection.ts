@@ -9,7 +9,7 @@ import {
   type Protocol,
   type TransportChannel,
 } from "@revoada/fabric";
-import type { RepeatedLines } from "@revoada/fabric/util";
+import type { RepeatedLines } from "@revoada/utils";
 import {
   decodeFrame,
   encodeControl,

@@ -1,6 +1,7 @@
 import { connect, type SecureContext, type TLSSocket } from "node:tls";
-import { type Address, type Clock, type NodeId, shortId, type TransportChannel } from "@revoada/fabric";
-import { parseAddress } from "@revoada/fabric/util";
+import type { Address, Clock, NodeId, TransportChannel } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
+import { parseAddress } from "@revoada/utils";
 import { proofOf } from "./certificate.ts";
 import { systemCode, TimeoutError, UnreachableError, WrongPeerError } from "./errors.ts";
 import type { TransportLimits } from "./limits.ts";

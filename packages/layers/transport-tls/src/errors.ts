@@ -1,23 +1,5 @@
-import { type Address, FabricError, type NodeId, shortId, type TransportChannel } from "@revoada/fabric";
-
-/** Every code that this package raises itself; a remote handler's own codes pass through unchanged. */
-export type TransportErrorCode =
-  | "TRANSPORT_ADDRESS_IN_USE"
-  | "TRANSPORT_BACKPRESSURE"
-  | "TRANSPORT_CLOSED"
-  | "TRANSPORT_DUPLICATE_PROTOCOL"
-  | "TRANSPORT_HANDLER_FAILED"
-  | "TRANSPORT_LISTEN_FAILED"
-  | "TRANSPORT_NOT_ADMITTED"
-  | "TRANSPORT_NO_ADDRESS"
-  | "TRANSPORT_PROTOCOL_VIOLATION"
-  | "TRANSPORT_SELF_DIAL"
-  | "TRANSPORT_TIMEOUT"
-  | "TRANSPORT_TOO_LARGE"
-  | "TRANSPORT_UNREACHABLE"
-  | "TRANSPORT_UNSUPPORTED"
-  | "TRANSPORT_VERSION_MISMATCH"
-  | "TRANSPORT_WRONG_PEER";
+import { type Address, FabricError, type NodeId, type TransportChannel } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
 
 /** The listen address is in use. */
 export class AddressInUseError extends FabricError {

@@ -7,26 +7,5 @@
  *
  * @packageDocumentation
  */
+export { keyProbe, type KeyProbe, type KeyProbeOptions } from "./key-probe.ts";
 export { tlsTransport, type TlsTransportOptions } from "./transport.ts";
-export { keyProbe, type KeyAnswer, type KeyProbe, type KeyProbeOptions } from "./key-probe.ts";
-export { defaultLimits, type TransportLimits } from "./limits.ts";
-export {
-  AddressInUseError,
-  BackpressureError,
-  ClosedError,
-  DuplicateProtocolError,
-  HandlerFailedError,
-  ListenFailedError,
-  NoAddressError,
-  NotAdmittedError,
-  ProtocolViolationError,
-  RemoteError,
-  SelfDialError,
-  TimeoutError,
-  TooLargeError,
-  type TransportErrorCode,
-  UnreachableError,
-  UnsupportedError,
-  VersionMismatchError,
-  WrongPeerError,
-} from "./errors.ts";

@@ -1,7 +1,7 @@
 import type { KeyObject } from "node:crypto";
 import { connect } from "node:tls";
 import type { Address, Clock, NodeId, Random } from "@revoada/fabric";
-import { parseAddress, Settlement } from "@revoada/fabric/util";
+import { parseAddress, Settlement } from "@revoada/utils";
 import { loadPrivateKey, proofOf, selfSigned } from "./certificate.ts";
 import { systemCode } from "./errors.ts";
 import { alpnOfChannel } from "./wire.ts";

@@ -1,5 +1,5 @@
 import { InvalidValueError } from "@revoada/fabric";
-import { refuseUnknown } from "@revoada/fabric/util";
+import { refuseUnknown } from "@revoada/utils";
 import { maxPayloadBytes } from "./core/frame.ts";
 import { messageCost } from "./core/segment.ts";
 
@@ -63,7 +63,7 @@ export interface TransportLimits {
 }
 
 /** The default limits. */
-export const defaultLimits: TransportLimits = {
+const defaultLimits: TransportLimits = {
   queueBytes: 32 * 1024 * 1024,
   pendingRequests: 16_384,
   handledRequests: 4096,

@@ -1,7 +1,7 @@
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
 import { createServer as createTlsServer, type Server as TlsServer, type TLSSocket, type TlsOptions } from "node:tls";
 import type { Address, NodeId } from "@revoada/fabric";
-import { formatAddress, parseAddress } from "@revoada/fabric/util";
+import { formatAddress, parseAddress } from "@revoada/utils";
 import { sourceOf } from "./address.ts";
 import { proofOf } from "./certificate.ts";
 import type { ConnectionHost } from "./connection.ts";

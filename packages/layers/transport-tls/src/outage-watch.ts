@@ -1,7 +1,6 @@
 import { isIP } from "node:net";
 import type { Address, Clock, NodeId, ProbeResult } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { formatAddress, parseAddress } from "@revoada/fabric/util";
+import { formatAddress, ignore, parseAddress } from "@revoada/utils";
 
 /** One channel to a peer, as the watch sees it. */
 export interface WatchedChannel {

@@ -1,6 +1,6 @@
 import { connect } from "node:net";
 import type { Address, Clock, ProbeResult } from "@revoada/fabric";
-import { parseAddress, Settlement } from "@revoada/fabric/util";
+import { parseAddress, Settlement } from "@revoada/utils";
 import { systemCode } from "./errors.ts";
 import type { SocketSet } from "./socket-set.ts";
 

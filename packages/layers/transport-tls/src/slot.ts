@@ -1,5 +1,5 @@
 import type { AdmissionPolicy, NodeId, Protocol, TransportChannel, TransportEvent } from "@revoada/fabric";
-import { equalBytes, Settlement } from "@revoada/fabric/util";
+import { equalBytes, Settlement } from "@revoada/utils";
 import { Connection, type ConnectionHost } from "./connection.ts";
 import { backoffMs } from "./core/backoff.ts";
 import { maxPayloadBytes } from "./core/frame.ts";

@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import { Notifier } from "@revoada/fabric/util";
+import { Notifier } from "@revoada/utils";
 
 /** Every open socket of a transport, so that a shutdown can wait until the last one is gone. */
 export class SocketSet {

@@ -1,6 +1,5 @@
 import { type Duplex, isFabricError, type NodeId, type ReceiveOptions } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { Notifier } from "@revoada/fabric/util";
+import { ignore, Notifier } from "@revoada/utils";
 import { type Failure, maxPayloadBytes, type SegmentHead } from "./core/frame.ts";
 import { messageCost, segmentBytes, segmentCost } from "./core/segment.ts";
 import { ReceiveWindow, SendWindow } from "./core/window.ts";

@@ -22,15 +22,15 @@ import {
   type TransportEvent,
   type WaitOptions,
 } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
 import {
   alignedDelayMs,
+  ignore,
   parseAddress,
   refuseAsync,
   refusePromise,
   refuseUnknownToLayer,
   RepeatedLines,
-} from "@revoada/fabric/util";
+} from "@revoada/utils";
 import { loadPrivateKey, nodeIdOfKey, selfSigned } from "./certificate.ts";
 import { maxPayloadBytes } from "./core/frame.ts";
 import { sessionBytes } from "./core/greeting.ts";

@@ -6,7 +6,7 @@ import { fork, type ChildProcess } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { connect as connectTcp, createServer as createTcpServer, type AddressInfo, type Socket } from "node:net";
 import type { Address, NodeId, Transport } from "@revoada/fabric";
-import { writeUint32 } from "@revoada/fabric/util";
+import { writeUint32 } from "@revoada/utils";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { encodeControl, kinds } from "../src/core/frame.ts";
 import { encodeHello } from "../src/core/greeting.ts";

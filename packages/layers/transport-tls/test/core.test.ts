@@ -1,5 +1,5 @@
+import { formatAddress, parseAddress } from "@revoada/utils";
 import * as fc from "fast-check";
-import { formatAddress, parseAddress } from "@revoada/fabric/util";
 import { describe, expect, test } from "vitest";
 import { backoffMs } from "../src/core/backoff.ts";
 import {

@@ -2,7 +2,7 @@ import { connect as connectTcp, createServer as createTcpServer, type AddressInf
 import { randomBytes } from "node:crypto";
 import { fork } from "node:child_process";
 import type { NodeId, Transport } from "@revoada/fabric";
-import { writeUint32 } from "@revoada/fabric/util";
+import { writeUint32 } from "@revoada/utils";
 import { describe, expect, test } from "vitest";
 import { encodeControl, kinds } from "../src/core/frame.ts";
 import { decodeGreeting, encodeHello } from "../src/core/greeting.ts";

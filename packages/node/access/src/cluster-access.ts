@@ -15,8 +15,7 @@ import {
   type ServerCertificate,
 } from "@revoada/fabric";
 import { objectCatalog, type ObjectCodec, privateCatalog } from "@revoada/fabric/objects";
-import { TaskFailures } from "@revoada/fabric/unstable/failures";
-import { alignedDelayMs } from "@revoada/fabric/util";
+import { alignedDelayMs, TaskFailures } from "@revoada/utils";
 import { Credentials } from "./credentials.ts";
 import { accessOwner, type ValueCipher } from "./encrypted-catalog.ts";
 import { KeysUnavailableError, rotationAdvice } from "./errors.ts";

@@ -11,9 +11,9 @@ import {
   type RestoredEntry,
   type WatchBatch,
 } from "@revoada/fabric";
-import { privateKey, resourceRange } from "@revoada/fabric/objects";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { mapAsync } from "@revoada/fabric/util";
+import { resourceRange } from "@revoada/fabric/internal";
+import { privateKey } from "@revoada/fabric/objects";
+import { ignore, mapAsync } from "@revoada/utils";
 import { keyIdOfValue } from "./cipher.ts";
 
 /** Encrypts and decrypts the value of a catalog key. */

@@ -1,5 +1,5 @@
 import { FabricError } from "@revoada/fabric";
-import { findResourceRef, formatResourceRef } from "@revoada/fabric/objects";
+import { findResourceRef, formatResourceRef } from "@revoada/fabric/internal";
 
 /** No reachable node holds the cluster's encryption keys. */
 export class KeysUnavailableError extends FabricError {

@@ -4,17 +4,8 @@
  * @packageDocumentation
  */
 export { ClusterKeys } from "./cluster-access.ts";
-export {
-  followsKeysFact,
-  type CredentialLine,
-  type KeyReport,
-  type RevocationOrder,
-  type RevocationReport,
-} from "./credentials.ts";
-export { decryptWithKeyFile, Encryption, type EncryptionReport } from "./encryption.ts";
-export { rotationAdvice } from "./errors.ts";
-export { isKeyFile, lacksKeys } from "./keyring.ts";
-export { createKubeconfig, kubernetesEndpointKey } from "./kubeconfig.ts";
-export { kindsListedByNodes, nodePolicy, type PolicySources } from "./node-policy.ts";
+export type { CredentialLine, KeyReport, RevocationOrder, RevocationReport } from "./credentials.ts";
+export { Encryption, type EncryptionReport } from "./encryption.ts";
+export { createKubeconfig } from "./kubeconfig.ts";
+export { nodePolicy, type PolicySources } from "./node-policy.ts";
 export { podTokenIssuer } from "./pod-tokens.ts";
-export { dayMs, keyKinds } from "./signing-record.ts";

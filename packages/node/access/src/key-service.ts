@@ -1,16 +1,9 @@
 import { X509Certificate } from "node:crypto";
-import {
-  type Clock,
-  type ClusterNodes,
-  type Consistency,
-  type FaceUser,
-  type NodeId,
-  NodeRestrictedError,
-  type Random,
-} from "@revoada/fabric";
-import { findResourceRef } from "@revoada/fabric/objects";
+import type { Clock, ClusterNodes, Consistency, FaceUser, NodeId, Random } from "@revoada/fabric";
+import { findResourceRef, NodeRestrictedError } from "@revoada/fabric/internal";
+import { isMirrorPod, type PodUsesOptions, tokenLifetime } from "@revoada/workload/internal/controller";
 import { objectOf, type Pod } from "@revoada/workload/objects";
-import { isMirrorPod, PodUses, type PodUsesOptions, tokenLifetime } from "@revoada/workload/rights";
+import { PodUses } from "@revoada/workload/rights";
 import { decryptValue, encryptValue, keyIdOfValue } from "./cipher.ts";
 import { isSensitive } from "./encrypted-catalog.ts";
 import { AccessDeniedError, SecretUnreadableError } from "./errors.ts";

@@ -9,9 +9,10 @@ import {
   type PrivateCatalog,
   type Random,
 } from "@revoada/fabric";
-import { syncDirectory, writeDurably } from "@revoada/fabric/node";
+import { syncDirectory } from "@revoada/fabric/node";
 import { privateCatalog } from "@revoada/fabric/objects";
-import { Mutex } from "@revoada/fabric/unstable/failures";
+import { Mutex } from "@revoada/utils";
+import { writeDurably } from "@revoada/utils/node";
 import { keyId, keyLength } from "./cipher.ts";
 import { accessOwner } from "./encrypted-catalog.ts";
 import { KeysUnavailableError } from "./errors.ts";

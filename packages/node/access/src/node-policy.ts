@@ -1,13 +1,9 @@
-import {
-  customDnsRef,
-  type NodePolicy,
-  type ObjectCatalog,
-  type ResourceRef,
-  type ResourceSelector,
-} from "@revoada/fabric";
-import { formatResourceRef, type ObjectCodec, privateKey } from "@revoada/fabric/objects";
-import { storedMayHaveText } from "@revoada/format";
-import { type KeyRange, kindsOpenToNodes, nodeAuthorizer, type PodUses } from "@revoada/workload/rights";
+import type { NodePolicy, ObjectCatalog, ResourceRef, ResourceSelector } from "@revoada/fabric";
+import { customDnsRef, formatResourceRef } from "@revoada/fabric/internal";
+import { type ObjectCodec, privateKey } from "@revoada/fabric/objects";
+import { storedMayHaveText } from "@revoada/format/internal";
+import { type KeyRange, kindsOpenToNodes } from "@revoada/workload/internal/controller";
+import { nodeAuthorizer, type PodUses } from "@revoada/workload/rights";
 import { accessOwner } from "./encrypted-catalog.ts";
 
 const nomad = "nomad.revoada.dev";

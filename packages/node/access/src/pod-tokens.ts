@@ -1,5 +1,5 @@
 import type { Clock } from "@revoada/fabric";
-import { isFromFuture } from "@revoada/fabric/unstable/time";
+import { isFromFuture } from "@revoada/utils";
 import type { NodeAgentOptions } from "@revoada/workload/agent";
 import { durationMs } from "@revoada/workload/objects";
 import type { ClusterKeys } from "./cluster-access.ts";

@@ -9,8 +9,7 @@ import {
   type Revision,
   type WatchBatch,
 } from "@revoada/fabric";
-import { ignore, TaskFailures } from "@revoada/fabric/unstable/failures";
-import { sleep } from "@revoada/fabric/util";
+import { ignore, sleep, TaskFailures } from "@revoada/utils";
 import { decodeJson } from "./json-entry.ts";
 import {
   type Credential,

@@ -6,9 +6,9 @@ import {
   type ResourceFormat,
   type Revision,
 } from "@revoada/fabric";
-import { formatResourceRef } from "@revoada/fabric/objects";
-import { isRecord } from "@revoada/fabric/util";
+import { formatResourceRef } from "@revoada/fabric/internal";
 import { defaultFormats } from "@revoada/format";
+import { isRecord } from "@revoada/utils";
 import { ApplyIncompleteError, type FromMember, MemberError, StoppedApplyError } from "./errors.ts";
 import type { Members } from "./members.ts";
 import { checkOptions } from "./options.ts";

@@ -1,5 +1,5 @@
 import { type AppliedResource, FabricError, isFabricError } from "@revoada/fabric";
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf } from "@revoada/utils";
 
 /** A member's answer, with the member's name. */
 export type FromMember<Answer> = Answer & { readonly member: string };

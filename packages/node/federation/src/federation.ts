@@ -8,8 +8,9 @@ import {
   type Revision,
   type StoredResource,
 } from "@revoada/fabric";
+import { parseResourceSelector } from "@revoada/fabric/internal";
 import { systemClock } from "@revoada/fabric/node";
-import { parseResourceRef, parseResourceSelector } from "@revoada/fabric/objects";
+import { parseResourceRef } from "@revoada/fabric/objects";
 import { defaultFormats } from "@revoada/format";
 import { type ApplyInput, applyRouted } from "./apply.ts";
 import type { FromMember } from "./errors.ts";

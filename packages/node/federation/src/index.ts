@@ -3,12 +3,10 @@
  *
  * @packageDocumentation
  */
-export type { ApplyInput } from "./apply.ts";
-export { ApplyIncompleteError, type FromMember, MemberError } from "./errors.ts";
+export { type FromMember, MemberError } from "./errors.ts";
 export { federate, type Federation, type FederationOptions } from "./federation.ts";
-export type { FederatedList, ListOptions } from "./list.ts";
 export type { MemberEvent } from "./member-watch.ts";
 export type { Member } from "./members.ts";
 export { byNamespace, first, type RoutingPolicy, spread } from "./policies.ts";
 export { remoteCluster, type RemoteClusterOptions } from "./remote/remote-cluster.ts";
-export type { FederatedEvent, WatchCursor, WatchOptions } from "./watch.ts";
+export type { FederatedEvent, WatchCursor } from "./watch.ts";

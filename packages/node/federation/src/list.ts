@@ -5,7 +5,7 @@ import {
   type ResourceSelector,
   type StoredResource,
 } from "@revoada/fabric";
-import { FieldReader } from "@revoada/fabric/util";
+import { FieldReader } from "@revoada/utils";
 import { type FromMember, MemberError } from "./errors.ts";
 import type { Members } from "./members.ts";
 

@@ -3,11 +3,10 @@ import {
   type ResourceFormat,
   type ResourceList,
   type ResourceSelector,
-  type ResourceWatchEvent,
   type Revision,
 } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { sleep, sleepOrThrow, unlessAborted, whenAborted } from "@revoada/fabric/util";
+import type { ResourceWatchEvent } from "@revoada/fabric/internal";
+import { ignore, sleep, sleepOrThrow, unlessAborted, whenAborted } from "@revoada/utils";
 import { MemberError, unanswered } from "./errors.ts";
 import type { Members } from "./members.ts";
 

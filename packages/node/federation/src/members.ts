@@ -1,5 +1,5 @@
 import { type Clock, type Face, InvalidValueError, type ResourceRef, type Revision } from "@revoada/fabric";
-import { isRecord, onAbort, unlessAborted } from "@revoada/fabric/util";
+import { isRecord, onAbort, unlessAborted } from "@revoada/utils";
 import { MemberError, unanswered } from "./errors.ts";
 
 /** A cluster with the five verbs of a `Face`: a `Cluster`, a node's `cluster`, a `controlClient` or a {@link remoteCluster}. */

@@ -1,5 +1,5 @@
 import { InvalidValueError } from "@revoada/fabric";
-import { isRecord } from "@revoada/fabric/util";
+import { isRecord } from "@revoada/utils";
 
 /** Refuses options that would have no effect. The error quotes no value, since it may be a credential. */
 export function checkOptions(path: string, options: unknown, known: readonly string[]): void {

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { InvalidValueError, type ResourceRef } from "@revoada/fabric";
-import { parseResourceSelector } from "@revoada/fabric/objects";
-import { isRecord } from "@revoada/fabric/util";
+import { parseResourceSelector } from "@revoada/fabric/internal";
+import { isRecord } from "@revoada/utils";
 import { checkOptions } from "./options.ts";
 
 /** Chooses the member of a resource. It must give the same answer for the same reference, in every process. */

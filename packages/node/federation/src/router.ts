@@ -5,9 +5,9 @@ import {
   type ResourceRef,
   type StoredResource,
 } from "@revoada/fabric";
-import { formatResourceRef } from "@revoada/fabric/objects";
-import { isRecord } from "@revoada/fabric/util";
+import { formatResourceRef } from "@revoada/fabric/internal";
 import { defaultFormats } from "@revoada/format";
+import { isRecord } from "@revoada/utils";
 import { type FromMember, MemberError, unlessMissing } from "./errors.ts";
 import type { Member, Members } from "./members.ts";
 import type { RoutingPolicy } from "./policies.ts";

@@ -1,5 +1,5 @@
 import { InvalidValueError, parseRevision, type ResourceFormat, type ResourceSelector } from "@revoada/fabric";
-import { isRecord, Notifier, whenAborted } from "@revoada/fabric/util";
+import { isRecord, Notifier, whenAborted } from "@revoada/utils";
 import type { FromMember } from "./errors.ts";
 import { type MemberEvent, MemberWatch } from "./member-watch.ts";
 import type { Members } from "./members.ts";

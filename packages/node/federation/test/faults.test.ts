@@ -1,8 +1,12 @@
 // Scripted members in virtual time. The tests over real clusters are in examples/federation.
-import { FabricError, type ResourceWatchEvent, type Revision } from "@revoada/fabric";
+import { FabricError, type Revision } from "@revoada/fabric";
+import type { ResourceWatchEvent } from "@revoada/fabric/internal";
 import { virtualClock } from "@revoada/fabric/memory";
 import { expect, test, vi } from "vitest";
-import { byNamespace, federate, type FederatedEvent, first, type Member, type WatchOptions } from "../src/index.ts";
+import { federate } from "../src/federation.ts";
+import type { Member } from "../src/members.ts";
+import { byNamespace, first } from "../src/policies.ts";
+import type { FederatedEvent, WatchOptions } from "../src/watch.ts";
 
 const ref = { kind: "Lamp", name: "l" };
 const input = { format: "yaml", body: "kind: Lamp\nname: l\n" } as const;

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { byNamespace, spread } from "../src/index.ts";
+import { byNamespace, spread } from "../src/policies.ts";
 
 const refs = Array.from({ length: 900 }, (_, index) => ({
   group: "",

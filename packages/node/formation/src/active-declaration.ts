@@ -1,6 +1,6 @@
 import type { Declared, Logger, Signer, TopologyStrategy } from "@revoada/fabric";
-import { equalBytes, messageOf } from "@revoada/fabric/util";
 import { shapedTopology, topologyByName } from "@revoada/topology";
+import { equalBytes, messageOf } from "@revoada/utils";
 import { ClusterDeclaration } from "./declaration.ts";
 
 /** Decodes a committed declaration. Rejects if it names a topology that this node does not have. */

@@ -7,7 +7,7 @@ import {
   type Protocol,
   type Transport,
 } from "@revoada/fabric";
-import { sleepOrThrow } from "@revoada/fabric/util";
+import { sleepOrThrow } from "@revoada/utils";
 import { refusedForNow } from "./errors.ts";
 
 /** How a node reaches the leader. */

@@ -1,5 +1,4 @@
-import type { DiskRoom, Formation, MembershipView, NodeId } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
+import { type DiskRoom, type Formation, type MembershipView, type NodeId, replicasOf } from "@revoada/fabric";
 
 export type DiskLevel = DiskRoom["level"];
 

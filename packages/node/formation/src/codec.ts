@@ -1,8 +1,8 @@
 import { InvalidValueError } from "@revoada/fabric";
-import { decodeCbor } from "@revoada/fabric/cbor";
-import { FieldReader } from "@revoada/fabric/util";
+import { decodeCbor } from "@revoada/fabric/internal";
+import { FieldReader } from "@revoada/utils";
 
-export { encodeCbor as encodeCanonical } from "@revoada/fabric/cbor";
+export { encodeCbor as encodeCanonical } from "@revoada/fabric/internal";
 
 /** Decodes untrusted CBOR. Throws `FABRIC_INVALID_VALUE`, naming `path`. */
 export function decodeCanonical(bytes: Uint8Array, path: string): unknown {

@@ -1,5 +1,5 @@
 import type { Formation, MembershipView, NodeId } from "@revoada/fabric";
-import { compareVersions } from "@revoada/topology";
+import { compareVersions } from "@revoada/topology/internal";
 import { type CommandKind, commandKinds } from "./machine/envelope.ts";
 
 /** The gossip key under which a node publishes the highest command kind that it can apply. Releases up to kind 10 do not publish it. */

@@ -8,7 +8,7 @@ import {
   quorumSizeOf,
   type TopologyStrategy,
 } from "@revoada/fabric";
-import { FieldReader, refuseAsync, refusePromise } from "@revoada/fabric/util";
+import { FieldReader, refuseAsync, refusePromise } from "@revoada/utils";
 import { decodeCanonical, encodeCanonical } from "./codec.ts";
 import { SignaturePromiseError, StandaloneTopologyError, TopologyTooSmallError } from "./errors.ts";
 

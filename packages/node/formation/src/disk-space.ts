@@ -8,8 +8,7 @@ import type {
   Membership,
   MembershipView,
 } from "@revoada/fabric";
-import { TaskFailures } from "@revoada/fabric/unstable/failures";
-import { isDiskFull } from "@revoada/fabric/util";
+import { isDiskFull, TaskFailures } from "@revoada/utils";
 import { type ClusterDisks, type DiskLevel, diskKey, diskMark, judgeDisks } from "./cluster-disks.ts";
 import { diskReserveOf } from "./defaults.ts";
 import { publishKey } from "./gossip-keys.ts";

@@ -1,4 +1,5 @@
-import { FabricError, shortId, type NodeId } from "@revoada/fabric";
+import { FabricError, type NodeId } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
 
 /** A topology whose smallest shape cannot hold the voters that the strategy asks for. */
 export class TopologyTooSmallError extends FabricError {

@@ -5,8 +5,8 @@ import {
   type Membership,
   type MembershipView,
   type NodeId,
+  replicasOf,
 } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
 
 /**
  * Publishes a value in gossip if it has changed. Does nothing once the node has left, which is normal during shutdown.

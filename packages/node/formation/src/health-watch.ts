@@ -1,7 +1,15 @@
-import type { Clock, Consensus, Formation, Logger, Membership, MembershipView, NodeId } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
-import type { FailingTask } from "@revoada/fabric/unstable/failures";
+import {
+  type Clock,
+  type Consensus,
+  type Formation,
+  type Logger,
+  type Membership,
+  type MembershipView,
+  type NodeId,
+  replicasOf,
+} from "@revoada/fabric";
 import { memberKeys } from "@revoada/topology";
+import type { FailingTask } from "@revoada/utils";
 import { publishedDuties, publishKey } from "./gossip-keys.ts";
 
 export interface HealthWatchOptions {

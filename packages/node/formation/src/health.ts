@@ -8,10 +8,12 @@ import {
   type NodeId,
   type NodeState,
   quorumSizeOf,
-  shortId,
+  replicasOf,
 } from "@revoada/fabric";
-import { mayVote, replicasOf } from "@revoada/fabric/formation";
-import { memberKeys, placementFault } from "@revoada/topology";
+import { mayVote } from "@revoada/fabric/formation";
+import { shortId } from "@revoada/fabric/internal";
+import { memberKeys } from "@revoada/topology";
+import { placementFault } from "@revoada/topology/internal";
 import type { ClusterDeclaration } from "./declaration.ts";
 import { declarationId, type ActiveDeclaration } from "./active-declaration.ts";
 import { forgottenText } from "./chain/removal.ts";

@@ -1,6 +1,5 @@
 import type { FaceFactory } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { ReleaseStack } from "@revoada/fabric/util";
+import { ignore, ReleaseStack } from "@revoada/utils";
 import type { ClusterDeclaration } from "./declaration.ts";
 import { ClusterAlreadyStartedError, ClusterNotStartedError, UnknownFaceError } from "./errors.ts";
 import { ClusterOperations } from "./operations.ts";

@@ -1,30 +1,28 @@
-import {
-  shortId,
-  type AppliedResource,
-  type ApprovalStatement,
-  type ArchivedSegment,
-  type ArchiveOrder,
-  type Catalog,
-  type ChainHead,
-  type ChainRecord,
-  type Consensus,
-  type FabricStrategy,
-  type Face,
-  type Formation,
-  type FormationCommand,
-  type JoinToken,
-  type Membership,
-  type NodeId,
-  type OperatorSignature,
-  type ResourceList,
-  type ResourceWatchEvent,
-  type Revision,
-  type StoredResource,
-  type TokenRecord,
-  type TopologyStrategy,
+import type {
+  AppliedResource,
+  ApprovalStatement,
+  ArchivedSegment,
+  ArchiveOrder,
+  Catalog,
+  ChainHead,
+  ChainRecord,
+  Consensus,
+  FabricStrategy,
+  Face,
+  Formation,
+  FormationCommand,
+  JoinToken,
+  Membership,
+  NodeId,
+  OperatorSignature,
+  ResourceList,
+  Revision,
+  StoredResource,
+  TokenRecord,
+  TopologyStrategy,
 } from "@revoada/fabric";
-import { isVoteOnly } from "@revoada/fabric/formation";
-import { unlessAborted } from "@revoada/fabric/util";
+import { isVoteOnly, type ResourceWatchEvent, shortId } from "@revoada/fabric/internal";
+import { unlessAborted } from "@revoada/utils";
 import type { ActiveDeclaration } from "./active-declaration.ts";
 import type { FormationView } from "./chain/formation-view.ts";
 import type { Exclusion } from "./chain/removal.ts";

@@ -1,6 +1,7 @@
 /** Which release each member runs, and what an unfinished upgrade holds back. */
 import type { Formation, Member, MembershipView, NodeId, NodeRecord } from "@revoada/fabric";
-import { compareVersions, memberKeys } from "@revoada/topology";
+import { memberKeys } from "@revoada/topology";
+import { compareVersions } from "@revoada/topology/internal";
 import { commandsKey } from "./command-support.ts";
 import { type CommandKind, commandKinds } from "./machine/envelope.ts";
 import type { ClusterOrigin } from "./parts.ts";

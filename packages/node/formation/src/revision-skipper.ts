@@ -1,6 +1,5 @@
 import type { Clock, Consensus, Formation, Logger, MembershipView, NodeId, WaitOptions } from "@revoada/fabric";
-import { TaskFailures } from "@revoada/fabric/unstable/failures";
-import { sleep, waitAtMost } from "@revoada/fabric/util";
+import { sleep, TaskFailures, waitAtMost } from "@revoada/utils";
 import { commandsKey } from "./command-support.ts";
 import { refusedForNow } from "./errors.ts";
 import { commandKinds, sealEnvelope } from "./machine/envelope.ts";

@@ -1,7 +1,4 @@
 import {
-  NodeRestrictedError,
-  silentLogger,
-  silentMetrics,
   type Catalog,
   type Consensus,
   type ConsensusStatus,
@@ -12,13 +9,22 @@ import {
   type MachineStore,
   type Membership,
   type NodeId,
+  silentLogger,
+  silentMetrics,
   type Transport,
 } from "@revoada/fabric";
-import { voteOnlyKey } from "@revoada/fabric/formation";
-import { alignedDelayMs, isDiskFull, type ReleaseStack, sleep } from "@revoada/fabric/util";
-import { encodePaths, pathsKey } from "@revoada/fabric/unstable/paths";
-import { clockErrorKey, ClusterClock } from "@revoada/fabric/unstable/time";
+import { NodeRestrictedError, voteOnlyKey } from "@revoada/fabric/internal";
 import { memberKeys } from "@revoada/topology";
+import {
+  alignedDelayMs,
+  clockErrorKey,
+  ClusterClock,
+  encodePaths,
+  isDiskFull,
+  pathsKey,
+  type ReleaseStack,
+  sleep,
+} from "@revoada/utils";
 import { ActiveDeclaration, declaredKey, unadoptedSettings, understandBuiltIn } from "./active-declaration.ts";
 import { AdmissionProofs } from "./chain/admission-proofs.ts";
 import { ChainArchiver } from "./chain/archiver.ts";

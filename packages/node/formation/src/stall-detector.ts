@@ -1,6 +1,5 @@
 import type { Clock, Consensus, Logger } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { alignedDelayMs } from "@revoada/fabric/util";
+import { alignedDelayMs, ignore } from "@revoada/utils";
 
 export interface StallDetectorOptions {
   readonly consensus: Pick<Consensus<Uint8Array, Uint8Array>, "status" | "readBarrier">;

@@ -6,10 +6,10 @@ import {
   type Membership,
   type MembershipView,
   type NodeId,
-  shortId,
 } from "@revoada/fabric";
-import { TaskFailures } from "@revoada/fabric/unstable/failures";
+import { shortId } from "@revoada/fabric/internal";
 import { memberKeys } from "@revoada/topology";
+import { TaskFailures } from "@revoada/utils";
 import { publishKey } from "./gossip-keys.ts";
 import { hashMarker } from "./machine/envelope.ts";
 import type { ClusterMachine } from "./machine/machine.ts";

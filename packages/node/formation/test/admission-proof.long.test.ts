@@ -1,5 +1,4 @@
-import type { Protocol } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
+import { type Protocol, replicasOf } from "@revoada/fabric";
 import { memoryAddress } from "@revoada/fabric/memory";
 import { decode, encode } from "cborg";
 import { describe, expect, test } from "vitest";

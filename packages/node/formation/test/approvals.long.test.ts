@@ -1,9 +1,8 @@
-import type { PendingApprovals } from "@revoada/formation";
-import { type ApprovalStatement, type NodeId, prescribedHomelab, type Transition } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
+import { type ApprovalStatement, type NodeId, prescribedHomelab, replicasOf, type Transition } from "@revoada/fabric";
 import { quorum } from "@revoada/topology";
 import { encode } from "cborg";
 import { describe, expect, test } from "vitest";
+import type { PendingApprovals } from "../src/operator/approval-server.ts";
 import { ClusterKit, type TestNode } from "./doubles/cluster-kit.ts";
 import { nodeId } from "./doubles/keys.ts";
 import { testAttestor } from "./doubles/test-attestor.ts";

@@ -1,8 +1,8 @@
-import { fileArchive } from "@revoada/formation";
 import type { ArchivedSegment, ArchiveSink, Attestor, Hash, NodeId } from "@revoada/fabric";
 import { memoryDisk } from "@revoada/fabric/memory";
 import { describe, expect, test } from "vitest";
 import { ChainArchiver } from "../src/chain/archiver.ts";
+import { fileArchive } from "../src/chain/file-archive.ts";
 import { encodeDrop, segmentBlocks } from "../src/machine/drop.ts";
 import { formed, type TestNode } from "./doubles/cluster-kit.ts";
 import { digest, nodeId } from "./doubles/keys.ts";

@@ -1,11 +1,12 @@
-import type { FormationState } from "@revoada/formation";
+import type { VirtualHost } from "@revoada/fabric/internal";
 import type { ConsensusStatus, Logger, Metrics, Transport } from "@revoada/fabric";
-import { memoryNetwork, virtualClock, type VirtualClock, type VirtualHost } from "@revoada/fabric/memory";
-import { ClusterClock } from "@revoada/fabric/unstable/time";
+import { memoryNetwork, virtualClock, type VirtualClock } from "@revoada/fabric/memory";
+import { ClusterClock } from "@revoada/utils";
 import { expect, test } from "vitest";
 import { ClockSync } from "../src/clocks/clock-sync.ts";
 import { encodeCanonical } from "../src/codec.ts";
 import { ClockCheck } from "../src/loop/clock-check.ts";
+import type { FormationState } from "../src/machine/formation-state.ts";
 import { formed, TestNode, type ClusterKit } from "./doubles/cluster-kit.ts";
 import { nodeId } from "./doubles/keys.ts";
 

@@ -1,12 +1,8 @@
-import {
-  ClusterMember,
-  sealEnvelope,
-  type ClusterLayers,
-  type ServedCatalog,
-  type SharedCatalogParts,
-} from "@revoada/formation";
+import { type ClusterLayers, ClusterMember } from "@revoada/formation";
 import type { Catalog } from "@revoada/fabric";
 import { describe, expect, test } from "vitest";
+import { sealEnvelope } from "../src/machine/envelope.ts";
+import type { ServedCatalog, SharedCatalogParts } from "../src/parts.ts";
 import { protocols } from "../src/protocols.ts";
 import { ClusterKit } from "./doubles/cluster-kit.ts";
 import { CounterMachine } from "./doubles/counter-machine.ts";

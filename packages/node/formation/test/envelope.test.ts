@@ -1,5 +1,5 @@
-import { commandCodec, commandKinds, openEnvelope, sealEnvelope, type CommandKind } from "@revoada/formation";
 import { expect, test } from "vitest";
+import { commandCodec, type CommandKind, commandKinds, openEnvelope, sealEnvelope } from "../src/machine/envelope.ts";
 
 test.each(Object.entries(commandKinds))("a %s command is version 1 and kind %i on the wire", (kind, number) => {
   const bytes = sealEnvelope(kind as CommandKind, Uint8Array.of(7, 8));

@@ -1,5 +1,5 @@
 import { silentLogger } from "@revoada/fabric";
-import { FailureMonitor } from "@revoada/fabric/unstable/failures";
+import { FailureMonitor } from "@revoada/utils";
 import { afterEach, expect, test, vi } from "vitest";
 import { ClusterKit, formed, type TestNode } from "./doubles/cluster-kit.ts";
 import { nodeId } from "./doubles/keys.ts";

@@ -1,5 +1,4 @@
-import { type Formation, type Logger, type NodeId, silentLogger, type Transition } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
+import { type Formation, type Logger, type NodeId, replicasOf, silentLogger, type Transition } from "@revoada/fabric";
 import type { Policy } from "@revoada/topology";
 import { describe, expect, test, vi } from "vitest";
 import { ClusterKit, type TestNode } from "./doubles/cluster-kit.ts";

@@ -1,9 +1,11 @@
-import { joinCluster, sealEnvelope, type ConsensusParts } from "@revoada/formation";
+import { joinCluster } from "@revoada/formation";
 import type { JoinToken, NodeId, Protocol } from "@revoada/fabric";
 import { memoryAddress } from "@revoada/fabric/memory";
 import { decode, encode } from "cborg";
 import { describe, expect, test } from "vitest";
 import { decodeAnswer } from "../src/chain/formation-view.ts";
+import { sealEnvelope } from "../src/machine/envelope.ts";
+import type { ConsensusParts } from "../src/parts.ts";
 import { ClusterKit, TestNode } from "./doubles/cluster-kit.ts";
 import { digest, nodeId, storeId } from "./doubles/keys.ts";
 

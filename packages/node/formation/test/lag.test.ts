@@ -1,6 +1,6 @@
 import { type ConsensusStatus, FabricError } from "@revoada/fabric";
 import { virtualClock } from "@revoada/fabric/memory";
-import { sleep } from "@revoada/fabric/util";
+import { sleep } from "@revoada/utils";
 import { expect, test } from "vitest";
 import { reportingLag } from "../src/lag.ts";
 

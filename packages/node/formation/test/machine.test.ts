@@ -1,6 +1,7 @@
-import { commandKinds, type ClusterMachine } from "@revoada/formation";
 import { FabricError, type AppliedEntry, type LogIndex, type Term } from "@revoada/fabric";
 import { describe, expect, test } from "vitest";
+import { commandKinds } from "../src/machine/envelope.ts";
+import type { ClusterMachine } from "../src/machine/machine.ts";
 import { nodeId } from "./doubles/keys.ts";
 import { admit, creation, MachineKit, tokenRecord } from "./doubles/machine-kit.ts";
 import { ProcessDied, TestStore } from "./doubles/test-store.ts";

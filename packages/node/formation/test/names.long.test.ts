@@ -1,7 +1,8 @@
-import { sealEnvelope, takeoverAfterMs } from "@revoada/formation";
 import type { LimitedRole } from "@revoada/fabric";
 import { memoryAddress } from "@revoada/fabric/memory";
 import { describe, expect, test } from "vitest";
+import { takeoverAfterMs } from "../src/join/name-rules.ts";
+import { sealEnvelope } from "../src/machine/envelope.ts";
 import { encodeNameCommand, removedName } from "../src/machine/names.ts";
 import { openResult } from "../src/machine/result.ts";
 import { ClusterKit, formed, TestNode } from "./doubles/cluster-kit.ts";

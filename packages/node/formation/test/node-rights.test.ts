@@ -1,6 +1,8 @@
-import { ClusterMember, commandKinds, sealEnvelope, type CommandKind, type ConsensusParts } from "@revoada/formation";
+import { ClusterMember } from "@revoada/formation";
 import type { Catalog, LimitedPeer, LimitedRole } from "@revoada/fabric";
 import { describe, expect, test } from "vitest";
+import { type CommandKind, commandKinds, sealEnvelope } from "../src/machine/envelope.ts";
+import type { ConsensusParts } from "../src/parts.ts";
 import { protocols } from "../src/protocols.ts";
 import { ClusterKit, TestNode } from "./doubles/cluster-kit.ts";
 import { nodeId } from "./doubles/keys.ts";

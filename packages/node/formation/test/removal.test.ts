@@ -1,5 +1,4 @@
-import type { NodeId } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
+import { type NodeId, replicasOf } from "@revoada/fabric";
 import { memoryAddress } from "@revoada/fabric/memory";
 import { encode } from "cborg";
 import { describe, expect, test } from "vitest";

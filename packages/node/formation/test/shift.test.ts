@@ -1,8 +1,7 @@
-import { shiftVerbs, type ShiftOrder, type ShiftOutcome, type ShiftVerb } from "@revoada/formation";
-import type { NodeId, NodeRecord } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
+import { type NodeId, type NodeRecord, replicasOf } from "@revoada/fabric";
 import { encode } from "cborg";
 import { describe, expect, test, vi } from "vitest";
+import { type ShiftOrder, type ShiftOutcome, type ShiftVerb, shiftVerbs } from "../src/operator/shift.ts";
 import { formed, type ClusterKit, type TestNode } from "./doubles/cluster-kit.ts";
 import { nodeId } from "./doubles/keys.ts";
 

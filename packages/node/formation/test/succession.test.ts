@@ -1,5 +1,4 @@
-import type { NodeId, Protocol } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
+import { type NodeId, type Protocol, replicasOf } from "@revoada/fabric";
 import { encode } from "cborg";
 import { describe, expect, test } from "vitest";
 import { formed, TestNode, type ClusterKit } from "./doubles/cluster-kit.ts";

@@ -1,16 +1,17 @@
-import { ClusterDeclaration, openEnvelope } from "@revoada/formation";
+import { ClusterDeclaration } from "@revoada/formation";
 import {
   type FabricStrategy,
   prescribedDatacenter,
   prescribedHomelab,
   prescribedKubernetes,
   prescribedSolo,
+  replicasOf,
   type TopologyStrategy,
 } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
 import { cluster3mnw, pair, quorum, solo, topologyByName } from "@revoada/topology";
 import { decode, encode } from "cborg";
 import { describe, expect, test } from "vitest";
+import { openEnvelope } from "../src/machine/envelope.ts";
 import { formed, rawFace, type ClusterKit, type TestNode } from "./doubles/cluster-kit.ts";
 import { nodeId } from "./doubles/keys.ts";
 import { PlannedFailure } from "./doubles/ledger.ts";

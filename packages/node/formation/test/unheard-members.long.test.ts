@@ -1,4 +1,4 @@
-import { replicasOf } from "@revoada/fabric/formation";
+import { replicasOf } from "@revoada/fabric";
 import { expect, test } from "vitest";
 import { formed, type TestNode } from "./doubles/cluster-kit.ts";
 import { nodeId } from "./doubles/keys.ts";

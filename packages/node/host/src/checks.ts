@@ -1,4 +1,4 @@
-import { PackageMissingError } from "@revoada/fabric";
+import { PackageMissingError } from "@revoada/fabric/internal";
 
 /** Throws `NODE_PACKAGE_MISSING` unless an optional peer of this package is installed. Does not load it. */
 export function requirePackage(name: string, user: string): void {

@@ -1,6 +1,7 @@
 import { dirname } from "node:path";
-import { FabricError, shortId, type NodeId } from "@revoada/fabric";
-import { shellWord } from "@revoada/fabric/util";
+import { FabricError, type NodeId } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
+import { shellWord } from "@revoada/utils";
 
 /** `revoada reset` needs a stopped daemon, and never chooses the directory of the service by itself. */
 export function stopAndReset(directory: string): string {

@@ -20,7 +20,7 @@ import type {
   Random,
   Transport,
 } from "@revoada/fabric";
-import type { CatalogLayer, ConsensusParts, MembershipParts, SharedCatalogParts } from "@revoada/formation";
+import type { CatalogLayer, ConsensusParts, MembershipParts, SharedCatalogParts } from "@revoada/formation/internal";
 
 /** What every layer and service is given. */
 export interface NodeEnvironment {

@@ -8,9 +8,9 @@ import {
   type NodeId,
   type ReadOptions,
 } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { mapAsync, shellWord, sleepAligned, waitAtMost } from "@revoada/fabric/util";
-import { type ClusterMember, nameKey, NameLostError, takeoverAfterMs } from "@revoada/formation";
+import type { ClusterMember } from "@revoada/formation";
+import { nameKey, NameLostError, takeoverAfterMs } from "@revoada/formation/internal";
+import { ignore, mapAsync, shellWord, sleepAligned, waitAtMost } from "@revoada/utils";
 import type { DataDirectory } from "./data-directory/data-directory.ts";
 import { NameChangedError, NodeFailedError, stopAndReset } from "./errors.ts";
 import { defaultNodeName } from "./faces/cluster-nodes.ts";

@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
-import { loadIdentity, loadOrCreateIdentity } from "@revoada/attest-blake3";
+import { loadOrCreateIdentity } from "@revoada/attest-blake3";
+import { loadIdentity } from "@revoada/attest-blake3/internal";
 import type { AuditLog } from "@revoada/audit";
 import {
   type ClusterOverview,
@@ -8,12 +9,11 @@ import {
   type JoinToken,
   type NodeId,
   type ServiceKey,
-  shortId,
 } from "@revoada/fabric";
-import { ignore, Mutex } from "@revoada/fabric/unstable/failures";
-import { type ReleaseStack, sleep, sleepAligned } from "@revoada/fabric/util";
+import { shortId } from "@revoada/fabric/internal";
 import { controlRegistry, controlServer, type ControlServerOptions } from "@revoada/face-pure-raft";
 import type { ClusterDeclaration, ClusterMember, ClusterOperations } from "@revoada/formation";
+import { ignore, Mutex, type ReleaseStack, sleep, sleepAligned } from "@revoada/utils";
 import type { AuditNode, AuditReport, AuditSearch } from "./audit/report.ts";
 import { serveAudit } from "./audit/serve.ts";
 import { issueKubeconfig } from "./control/access-control.ts";

@@ -1,35 +1,28 @@
 import { hkdfSync } from "node:crypto";
 import { join } from "node:path";
-import {
-  type ClusterKeys,
-  decryptWithKeyFile,
-  Encryption,
-  followsKeysFact,
-  nodePolicy,
-  type PolicySources,
-} from "@revoada/access";
+import { type ClusterKeys, Encryption, nodePolicy, type PolicySources } from "@revoada/access";
+import { decryptWithKeyFile, followsKeysFact } from "@revoada/access/internal";
 import type { AuditLog } from "@revoada/audit";
 import {
   type Catalog,
   type ClusterNodes,
   type ClusterOverview,
   type Control,
-  defaultPodRange,
   type Duty,
   FabricError,
   type FacePlugin,
   type NodeId,
   type NodePolicy,
   overviewKey,
-  podAccessKey,
   type ServiceKey,
-  sessionTimings,
 } from "@revoada/fabric";
+import { defaultPodRange, podAccessKey, sessionTimings } from "@revoada/fabric/internal";
 import { objectCatalog } from "@revoada/fabric/objects";
-import { askWitness } from "@revoada/fabric/runtime";
-import { ReleaseStack } from "@revoada/fabric/util";
-import { defaultFormats, storedObjectCodec } from "@revoada/format";
+import { defaultFormats } from "@revoada/format";
+import { storedObjectCodec } from "@revoada/format/internal";
 import type { ClusterMember } from "@revoada/formation";
+import { ReleaseStack } from "@revoada/utils";
+import { askWitness } from "@revoada/utils/runtime";
 import { PodUses, WitnessedNodes } from "@revoada/workload/rights";
 import type { Composition } from "./composition.ts";
 import { ServiceMissingError } from "./errors.ts";

@@ -9,16 +9,10 @@ import {
   type TopologyStrategy,
 } from "@revoada/fabric";
 import { nodeDisk } from "@revoada/fabric/node";
-import { isVisitable } from "@revoada/fabric/unstable/paths";
-import { refuseAsync, refuseUnknown, requireBooleans } from "@revoada/fabric/util";
-import {
-  type ChainLimits,
-  checkDuty,
-  type ClusterDeclaration,
-  fileArchive,
-  type HistoryLimits,
-} from "@revoada/formation";
+import type { ChainLimits, ClusterDeclaration, HistoryLimits } from "@revoada/formation";
+import { checkDuty, fileArchive } from "@revoada/formation/internal";
 import { type Policy, topologyByName } from "@revoada/topology";
+import { isVisitable, refuseAsync, refuseUnknown, requireBooleans } from "@revoada/utils";
 import { type AuditOptions, checkAuditOptions } from "./audit/options.ts";
 import { nodeNamePattern } from "./checks.ts";
 import type { DiscoverySource } from "./peers/sources.ts";

@@ -1,6 +1,5 @@
 import {
   type Catalog,
-  describeShape,
   type Duty,
   InvalidValueError,
   isFabricError,
@@ -16,8 +15,10 @@ import {
   type ServiceStatus,
   type StopReason,
 } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { describeShape } from "@revoada/fabric/internal";
+import { checkDuty } from "@revoada/formation/internal";
 import {
+  ignore,
   mapAsync,
   messageOf,
   refuseAsync,
@@ -25,8 +26,7 @@ import {
   toPlain,
   unlessAborted,
   waitAtMost,
-} from "@revoada/fabric/util";
-import { checkDuty } from "@revoada/formation";
+} from "@revoada/utils";
 import { ServiceFailedError } from "./errors.ts";
 
 const startTimeoutMs = 60_000;

@@ -1,7 +1,8 @@
 import { type FacePlugin, silentLogger } from "@revoada/fabric";
 import { virtualClock } from "@revoada/fabric/memory";
 import { objectCatalog } from "@revoada/fabric/objects";
-import { defaultFormats, storedObjectCodec } from "@revoada/format";
+import { defaultFormats } from "@revoada/format";
+import { storedObjectCodec } from "@revoada/format/internal";
 import { Informer } from "@revoada/workload/controller";
 import { describe, expect, test, vi } from "vitest";
 import { runFaceControllers } from "../src/faces/face-controllers.ts";

@@ -1,7 +1,8 @@
 import type { App, AppsQuestion, AppsReport, IncidentProgram } from "@revoada/fabric";
 import { describeIncident } from "@revoada/fabric/formation";
 import { virtualClock } from "@revoada/fabric/memory";
-import { ifGone, type Pod } from "@revoada/workload/objects";
+import { ifGone } from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { AppChecks } from "../src/services/incidents/app-checks.ts";
 import { downSinceMs, type Finding, findingOf, withAnswers } from "../src/services/incidents/core/answers.ts";

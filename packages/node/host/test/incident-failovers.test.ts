@@ -1,8 +1,12 @@
 import type { ClusterId, IncidentBlock, NodeId } from "@revoada/fabric";
 import { describeIncident } from "@revoada/fabric/formation";
 import { memoryCatalog } from "@revoada/fabric/memory";
-import { asStandbyVolume, failoversAnnotation, withFailover } from "@revoada/workload/conventions";
-import type { PersistentVolume } from "@revoada/workload/objects";
+import {
+  asStandbyVolume,
+  failoversAnnotation,
+  type PersistentVolume,
+  withFailover,
+} from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
 import { type Entry, incidentOf } from "../src/services/incidents/core/entry.ts";
 import { withFailovers } from "../src/services/incidents/core/failovers.ts";

@@ -10,8 +10,10 @@ import {
 import { describeIncident } from "@revoada/fabric/formation";
 import { memoryCatalog } from "@revoada/fabric/memory";
 import { objectCatalog } from "@revoada/fabric/objects";
-import { defaultFormats, storedObjectCodec } from "@revoada/format";
-import { ifGone, type Pod, timestamp, toAcceptLoss, toRestore, valueOf } from "@revoada/workload/objects";
+import { defaultFormats } from "@revoada/format";
+import { storedObjectCodec } from "@revoada/format/internal";
+import { ifGone, timestamp, toAcceptLoss, toRestore, valueOf } from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { expect, test, vi } from "vitest";
 import { type Absence, withAbsence } from "../src/services/incidents/core/absence.ts";
 import { type Sighting, withBlocks, withVote } from "../src/services/incidents/core/blocks.ts";

@@ -1,6 +1,7 @@
-import { NameLostError, type ClusterMember } from "@revoada/formation";
+import type { ClusterMember } from "@revoada/formation";
 import { silentLogger, type Catalog, type NodeId } from "@revoada/fabric";
 import { memoryCatalog, virtualClock } from "@revoada/fabric/memory";
+import { NameLostError } from "@revoada/formation/internal";
 import { expect, onTestFinished, test } from "vitest";
 import { NameKeeper } from "../src/node-name.ts";
 import type { DataDirectory } from "../src/data-directory/data-directory.ts";

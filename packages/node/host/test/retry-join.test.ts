@@ -1,6 +1,6 @@
-import { JoinRefusedError, JoinUnreachableError, NameTakenError } from "@revoada/formation";
 import { isFabricError } from "@revoada/fabric";
 import { virtualClock } from "@revoada/fabric/memory";
+import { JoinRefusedError, JoinUnreachableError, NameTakenError } from "@revoada/formation/internal";
 import { expect, test } from "vitest";
 import { retryJoin } from "../src/start/retry-join.ts";
 

@@ -1,4 +1,4 @@
-import { clockErrorKey } from "@revoada/fabric/unstable/time";
+import { clockErrorKey } from "@revoada/utils";
 import { expect, test } from "vitest";
 import { clockService } from "../src/services/clocks.ts";
 

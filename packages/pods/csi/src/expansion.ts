@@ -1,5 +1,5 @@
 import type { VolumeRequest } from "@revoada/fabric";
-import { messageOf, parseQuantity } from "@revoada/fabric/util";
+import { messageOf, parseQuantity } from "@revoada/utils";
 import { type CsiContext, timestamp } from "./context.ts";
 import { type Claim, contentOf, type Strings } from "./core/objects.ts";
 import { awaitsNode, resized, withResizeError } from "./core/resize.ts";

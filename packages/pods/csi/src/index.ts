@@ -3,5 +3,4 @@
  *
  * @packageDocumentation
  */
-export { removeCsiMounts } from "./kubelet-directory.ts";
 export { csiMounter, type CsiOptions } from "./mounter.ts";

@@ -1,6 +1,6 @@
 import type { MountedVolume, VolumeContext, VolumeMounter, VolumeRequest } from "@revoada/fabric";
-import { isWithin } from "@revoada/fabric/runtime";
-import { KeyedMutex, retry, sleep, unlessAborted } from "@revoada/fabric/util";
+import { KeyedMutex, retry, sleep, unlessAborted } from "@revoada/utils";
+import { isWithin } from "@revoada/utils/runtime";
 import type { CsiContext } from "./context.ts";
 import { CsiError } from "./core/errors.ts";
 import { sourceOf } from "./core/requests.ts";

@@ -1,7 +1,7 @@
 import { lstat, mkdir, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { isFabricError, type MountedVolume, type VolumeRequest } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/utils";
 import { issueTokens, readAttachment, readDriverSpec, readSecret } from "./cluster-reads.ts";
 import type { CsiContext } from "./context.ts";
 import { CsiError } from "./core/errors.ts";

@@ -1,4 +1,4 @@
-import { type GrpcCall, GrpcChannel } from "@revoada/fabric/grpc";
+import { type GrpcCall, GrpcChannel } from "@revoada/utils/grpc";
 import protobuf from "protobufjs";
 import { CsiError } from "./core/errors.ts";
 import type { Strings } from "./core/objects.ts";

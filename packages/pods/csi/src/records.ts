@@ -1,6 +1,6 @@
 import { readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { writeDurably } from "@revoada/fabric/node";
+import { writeDurably } from "@revoada/utils/node";
 import { CsiError } from "./core/errors.ts";
 
 /** A path that a driver was asked to mount. It is recorded before the call. */

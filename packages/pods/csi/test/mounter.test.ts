@@ -11,14 +11,15 @@ import {
 import { createHash } from "node:crypto";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { csiMounter, removeCsiMounts } from "@revoada/csi";
+import { csiMounter } from "@revoada/csi";
 import { type DriverCall, type DriverOptions, DriverRefusal, serveDriver } from "@revoada/csi/unstable/testing";
 import { type ObjectCatalog, type ObjectValue, silentLogger, type VolumeRequest } from "@revoada/fabric";
 import { jsonObjectCodec, memoryCatalog } from "@revoada/fabric/memory";
 import { systemClock } from "@revoada/fabric/node";
 import { objectCatalog } from "@revoada/fabric/objects";
-import { Notifier } from "@revoada/fabric/util";
+import { Notifier } from "@revoada/utils";
 import { describe, expect, onTestFinished, test } from "vitest";
+import { removeCsiMounts } from "../src/kubelet-directory.ts";
 
 const group = "storage.k8s.io";
 const never = { signal: new AbortController().signal };

@@ -1,9 +1,8 @@
 import { realpath } from "node:fs/promises";
 import { join } from "node:path";
 import type { DeviceAllocator, DeviceContext, DeviceCount, DeviceGrant, DeviceRequest } from "@revoada/fabric";
-import { isWithin } from "@revoada/fabric/runtime";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { KeyedMutex, messageOf, retry, type TaskContext } from "@revoada/fabric/util";
+import { ignore, KeyedMutex, messageOf, retry, type TaskContext } from "@revoada/utils";
+import { isWithin } from "@revoada/utils/runtime";
 import { type Allocation, candidatesFor, choose, isHeldBy } from "./core/choice.ts";
 import { DeviceError } from "./core/errors.ts";
 import { grantOf } from "./core/grant.ts";

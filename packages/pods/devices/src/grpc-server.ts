@@ -2,9 +2,8 @@ import { once } from "node:events";
 import { createServer as createHttp2Server, type ServerHttp2Stream } from "node:http2";
 import { createServer, type Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import { decodeGrpcFrame, encodeGrpcFrame } from "@revoada/fabric/grpc";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { messageOf } from "@revoada/fabric/util";
+import { ignore, messageOf } from "@revoada/utils";
+import { decodeGrpcFrame, encodeGrpcFrame } from "@revoada/utils/grpc";
 import { type Method, methodOf, pathOf } from "./protocol.ts";
 
 const maxConnections = 256;

@@ -4,4 +4,3 @@
  * @packageDocumentation
  */
 export { deviceAllocator, type DeviceAllocatorOptions } from "./allocator.ts";
-export { removeDeviceSockets } from "./kubelet-sockets.ts";

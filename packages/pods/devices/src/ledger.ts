@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { writeDurably } from "@revoada/fabric/node";
-import { KeyedMutex, messageOf } from "@revoada/fabric/util";
+import { KeyedMutex, messageOf } from "@revoada/utils";
+import { writeDurably } from "@revoada/utils/node";
 import type { Allocation } from "./core/choice.ts";
 import { DeviceError } from "./core/errors.ts";
 

@@ -1,4 +1,4 @@
-import { GrpcChannel } from "@revoada/fabric/grpc";
+import { GrpcChannel } from "@revoada/utils/grpc";
 import type { Candidates } from "./core/choice.ts";
 import { DeviceError } from "./core/errors.ts";
 import type { ContainerSetup, Device, PluginOptions } from "./core/messages.ts";

@@ -1,4 +1,4 @@
-import type { GrpcCall } from "@revoada/fabric/grpc";
+import type { GrpcCall } from "@revoada/utils/grpc";
 import protobuf from "protobufjs";
 
 /** The fields in use of `deviceplugin/v1beta1` and `podresources/v1` in kubernetes/kubelet. Messages with the same wire format share one definition. */

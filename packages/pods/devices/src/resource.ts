@@ -1,5 +1,5 @@
 import { type DeviceCount, isFabricError } from "@revoada/fabric";
-import { keepWatching, type TaskContext } from "@revoada/fabric/util";
+import { keepWatching, type TaskContext } from "@revoada/utils";
 import { DeviceError } from "./core/errors.ts";
 import { type Device, isHealthy, type PluginOptions } from "./core/messages.ts";
 import { PluginClient } from "./plugin-client.ts";

@@ -3,12 +3,13 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync 
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { deviceAllocator, removeDeviceSockets } from "@revoada/devices";
+import { deviceAllocator } from "@revoada/devices";
 import { askPodResources, TestPlugin, type TestPluginOptions } from "@revoada/devices/unstable/testing";
 import { type Clock, type DeviceAllocator, silentLogger } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
-import { Notifier } from "@revoada/fabric/util";
+import { Notifier } from "@revoada/utils";
 import { expect, onTestFinished, test } from "vitest";
+import { removeDeviceSockets } from "../src/kubelet-sockets.ts";
 
 const stick = "example.org/stick";
 const { signal } = new AbortController();

@@ -1,6 +1,6 @@
 import { join, resolve } from "node:path";
 import { type DeviceSource, InvalidValueError, type NodeService, type VolumePlugin } from "@revoada/fabric";
-import { parseAddress, refuseUnknown, requireBooleans, requireOneOf } from "@revoada/fabric/util";
+import { parseAddress, refuseUnknown, requireBooleans, requireOneOf } from "@revoada/utils";
 import { checkAddressOptions } from "./addresses/options.ts";
 import type { PodHostNeeds } from "./needs.ts";
 import type { ProcessOptions } from "./pods/options.ts";
@@ -85,7 +85,7 @@ export function csi(options: { readonly kubeletDirectory?: string | undefined } 
     isEager: options.kubeletDirectory !== undefined,
     driverDirectory: root,
     open: async (context) => (await import("@revoada/csi")).csiMounter({ ...context, root }),
-    remove: async (directory) => (await import("@revoada/csi")).removeCsiMounts(directory),
+    remove: async (directory) => (await import("@revoada/csi/internal")).removeCsiMounts(directory),
   };
 }
 
@@ -103,7 +103,7 @@ export function devicePlugins(options: { readonly kubeletDirectory?: string | un
     // With the usual one, a plugin that looks in the wrong place is told so.
     driverDirectories: [...sockets, join(usualKubeletDirectory, "device-plugins")],
     open: async (context) => (await import("@revoada/devices")).deviceAllocator({ ...context, root }),
-    remove: async (directory) => (await import("@revoada/devices")).removeDeviceSockets(directory),
+    remove: async (directory) => (await import("@revoada/devices/internal")).removeDeviceSockets(directory),
   };
 }
 

@@ -1,5 +1,6 @@
-import { archiveFilesKey, backupVolumesKey } from "@revoada/backup/service";
-import { podAccessKey, type ServiceInstance } from "@revoada/fabric";
+import { archiveFilesKey, backupVolumesKey } from "@revoada/backup/internal/service";
+import type { ServiceInstance } from "@revoada/fabric";
+import { podAccessKey } from "@revoada/fabric/internal";
 import { programsKey } from "./keys.ts";
 import type { NodePrograms } from "./programs.ts";
 

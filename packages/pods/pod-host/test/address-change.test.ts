@@ -1,4 +1,4 @@
-import { type AddressPool, readAddressOffer, readAddressPool } from "@revoada/workload/conventions";
+import { type AddressPool, readAddressOffer, readAddressPool } from "@revoada/workload/internal/objects";
 import { describe, expect, test } from "vitest";
 import { checkPoolFit, type NodeFit } from "../src/addresses/core/fit.ts";
 import { type Balancer, changePool, type PoolOrder } from "../src/addresses/core/pool-change.ts";

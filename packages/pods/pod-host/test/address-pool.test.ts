@@ -1,5 +1,5 @@
-import { checkAddressPool } from "@revoada/pod-host/client";
 import { expect, test } from "vitest";
+import { checkAddressPool } from "../src/addresses/core/pool.ts";
 
 const check = (pool: string) =>
   checkAddressPool(pool.split(","), { nodeAddresses: ["192.0.2.11/24", "::1", "node.example"] });

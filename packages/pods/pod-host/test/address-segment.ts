@@ -1,12 +1,7 @@
 import type { LeaseId } from "@revoada/fabric";
-import {
-  type SeededRandom,
-  seededRandom,
-  type VirtualClock,
-  virtualClock,
-  type VirtualHost,
-} from "@revoada/fabric/memory";
-import { sleep } from "@revoada/fabric/util";
+import type { VirtualHost } from "@revoada/fabric/internal";
+import { type SeededRandom, seededRandom, type VirtualClock, virtualClock } from "@revoada/fabric/memory";
+import { sleep } from "@revoada/utils";
 import { AddressKeeper } from "../src/addresses/address-keeper.ts";
 import type { Claim } from "../src/addresses/core/claim.ts";
 import { probeMs } from "../src/addresses/core/tenure.ts";

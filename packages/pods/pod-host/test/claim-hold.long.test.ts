@@ -13,7 +13,7 @@ import {
 import { jsonObjectCodec, memoryCatalog, memoryNetwork } from "@revoada/fabric/memory";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
 import { objectCatalog } from "@revoada/fabric/objects";
-import { holdRef, selectedNodeAnnotation } from "@revoada/workload/conventions";
+import { holdRef, selectedNodeAnnotation } from "@revoada/workload/internal/objects";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { callNode } from "../src/volumes/answers.ts";
 import { holdClaims } from "../src/volumes/claim-hold.ts";

@@ -4,8 +4,14 @@ import { silentLogger } from "@revoada/fabric";
 import { jsonObjectCodec, memoryCatalog } from "@revoada/fabric/memory";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
 import { objectCatalog } from "@revoada/fabric/objects";
-import { localVolume, type PersistentVolume, selectedNodeAnnotation } from "@revoada/workload/conventions";
-import { type KubernetesObject, refOf, valueOf } from "@revoada/workload/objects";
+import {
+  localVolume,
+  type PersistentVolume,
+  refOf,
+  selectedNodeAnnotation,
+  valueOf,
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import { expect, onTestFinished, test } from "vitest";
 import { claimDirectory, keepVolumes, reclaimVolumes, stagedMarks } from "../src/pods/local-volumes.ts";
 import { temporaryDirectory } from "./helpers.ts";

@@ -1,4 +1,4 @@
-import { agentStartedKey } from "@revoada/workload/objects";
+import { agentStartedKey } from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
 import { earlierNodesOf, modeFact, type ModeSource, shouldEncrypt as decide } from "../src/pods/network-mode.ts";
 

@@ -1,4 +1,5 @@
-import { NodeRestrictedError, type RunPod, silentLogger, silentMetrics } from "@revoada/fabric";
+import { type RunPod, silentLogger, silentMetrics } from "@revoada/fabric";
+import { NodeRestrictedError } from "@revoada/fabric/internal";
 import { virtualClock } from "@revoada/fabric/memory";
 import { expect, onTestFinished, test } from "vitest";
 import { NodePolicies, type NodePoliciesOptions } from "../src/policies/node-policies.ts";

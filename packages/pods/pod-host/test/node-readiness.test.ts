@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Formation, type NodeId, silentLogger } from "@revoada/fabric";
 import { virtualClock } from "@revoada/fabric/memory";
-import { shuttingDown } from "@revoada/workload/objects";
+import { shuttingDown } from "@revoada/workload/internal/objects";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { FileSystems } from "../src/pods/file-systems.ts";
 import { announcedProblems, gossipText } from "../src/pods/node-problems.ts";

@@ -1,5 +1,5 @@
 import type { ClusterNode, Formation } from "@revoada/fabric";
-import { encodePathReport, type PathOutcome, PodPaths, podPathsKey } from "@revoada/workload/unstable/paths";
+import { encodePathReport, type PathOutcome, PodPaths, podPathsKey } from "@revoada/workload/internal/objects";
 import { describe, expect, test } from "vitest";
 import { pathCost, PathMoves } from "../src/addresses/core/path-moves.ts";
 import { encodeProbes, failedAskers, probesKey } from "../src/addresses/core/probes.ts";

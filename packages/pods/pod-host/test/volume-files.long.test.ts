@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
-import type { FileOrder } from "@revoada/backup";
+import type { FileOrder } from "@revoada/backup/internal";
 import { describe, expect, test } from "vitest";
 import { pack } from "../src/volumes/archive.ts";
 import { archiveEnd, entriesOf, type Entry, entryBytes } from "../src/volumes/files/entries.ts";

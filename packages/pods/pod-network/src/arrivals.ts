@@ -1,4 +1,4 @@
-import { arrivalAddressOf } from "@revoada/fabric/node";
+import { arrivalAddressOf } from "@revoada/utils/node";
 import type { Arrivals } from "./core/own-addresses.ts";
 
 /** Finds where the packets for those of this machine's addresses arrive that no link has. */

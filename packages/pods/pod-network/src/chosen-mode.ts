@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { writeDurably } from "@revoada/fabric/node";
+import { writeDurably } from "@revoada/utils/node";
 
 const fileName = "chose-wireguard";
 

@@ -1,7 +1,7 @@
 import { readdir, rm, stat } from "node:fs/promises";
 import { isIPv4 } from "node:net";
 import { join } from "node:path";
-import { unlessCode, unlessMissing } from "@revoada/fabric/unstable/failures";
+import { unlessCode, unlessMissing } from "@revoada/utils";
 import { formatCidr } from "./core/ipv4.ts";
 import { bridgeName } from "./core/nft-table.ts";
 import { keepFile } from "./keep-file.ts";

@@ -1,7 +1,6 @@
 import { FabricError } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { launch, type Outcome } from "@revoada/fabric/unstable/launcher";
-import { messageOf } from "@revoada/fabric/util";
+import { ignore, messageOf } from "@revoada/utils";
+import { launch, type Outcome } from "@revoada/utils/node";
 
 const notInstalled = 127;
 

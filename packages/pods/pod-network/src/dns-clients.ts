@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { FabricError } from "@revoada/fabric";
-import { KeyedMutex, setBounded } from "@revoada/fabric/util";
+import { KeyedMutex, setBounded } from "@revoada/utils";
 import { addressAt, contains } from "./core/ipv4.ts";
 import { gatewayOf, type NetworkNode, readNodes } from "./core/nodes.ts";
 import { encloses, isEnclosed } from "./core/policies/enclosure.ts";

@@ -1,7 +1,7 @@
 import { createSocket } from "node:dgram";
 import { on } from "node:events";
 import { connect, isIPv6, type Socket } from "node:net";
-import { firstSuccess } from "@revoada/fabric/unstable/outgoing";
+import { firstSuccess } from "@revoada/utils/node";
 
 const upstreamTimeoutMs = 2_000;
 /** How long a query waits for a silent server before the next is asked too. Enough for a router to answer for the LAN. */

@@ -1,5 +1,4 @@
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { messageOf } from "@revoada/fabric/util";
+import { ignore, messageOf } from "@revoada/utils";
 import { chooseWireGuard, forgetChoice, hasChosenWireGuard } from "./chosen-mode.ts";
 import { run, succeeds } from "./command.ts";
 import { hasTestedKey, hasTunnel, isTunnelled, type NetworkNode, type RoutingMode } from "./core/nodes.ts";

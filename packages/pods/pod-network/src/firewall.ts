@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/utils";
 import { run, succeeds } from "./command.ts";
 import { attemptFilter, staleAttempts } from "./core/attempts.ts";
 import { deleteTableScript, type Table, tableName, updateScript } from "./core/nft-table.ts";

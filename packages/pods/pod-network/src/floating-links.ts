@@ -1,6 +1,6 @@
 import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
 import { setImmediate } from "node:timers/promises";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/utils";
 import { attempt, commandFailure, run, succeeds } from "./command.ts";
 import { contains, isAddress, parseCidr } from "./core/ipv4.ts";
 import { readWildcardPorts } from "./host-listeners.ts";

@@ -1,5 +1,5 @@
 import { release } from "node:os";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/utils";
 import { run, succeeds } from "./command.ts";
 import { parseIptables } from "./core/host-firewall/iptables.ts";
 import { type Packet, tableDropping } from "./core/host-firewall/packet-filter.ts";
@@ -64,14 +64,6 @@ export async function droppingFirewall(range: string, device = ""): Promise<stri
   const followed = new Set(tables.map(({ name }) => `${name} FORWARD`));
   const others = (await listChains()).filter(({ family, table, name }) => !followed.has(`${family} ${table} ${name}`));
   return firstDropping(others, "forward", [bridgeName, range]);
-}
-
-/** The first nftables table that drops IPv4 packets at a hook by default, and whose rules mention none of `exceptions`. */
-export async function droppingTable(
-  at: "forward" | "input",
-  exceptions: readonly string[],
-): Promise<string | undefined> {
-  return firstDropping(await listChains(), at, exceptions);
 }
 
 async function listChains(): Promise<readonly ListedChain[]> {

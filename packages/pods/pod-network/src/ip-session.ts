@@ -1,7 +1,7 @@
 import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { FabricError } from "@revoada/fabric";
-import { Mutex } from "@revoada/fabric/unstable/failures";
+import { Mutex } from "@revoada/utils";
 import { commandEnvironment } from "./command.ts";
 
 /** Counted in ticks, so that a pause of this process is not taken for a command that hangs. */

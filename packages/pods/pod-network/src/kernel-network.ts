@@ -5,7 +5,7 @@ import { isIPv4 } from "node:net";
 import { join, resolve } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { type DnsRules, InvalidValueError } from "@revoada/fabric";
-import { ignore, unlessMissing } from "@revoada/fabric/unstable/failures";
+import { ignore, unlessMissing } from "@revoada/utils";
 import { findArrivals } from "./arrivals.ts";
 import { attachPods, podMtuBesideTunnel } from "./bridge-ports.ts";
 import { cniFileName, removeEmptyLeases, removeEmptyResults, writeCniConfig } from "./cni-config.ts";

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { FabricError } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/utils";
 import { run, succeeds } from "./command.ts";
 import { tunnelBit } from "./core/host-endpoints.ts";
 import { addressAt, type Cidr, formatCidr, overlaps, parseCidr } from "./core/ipv4.ts";

@@ -1,5 +1,5 @@
 import { rm, writeFile } from "node:fs/promises";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/utils";
 import { run } from "./command.ts";
 
 /** Some shells read their commands byte by byte, and a script can have megabytes. */

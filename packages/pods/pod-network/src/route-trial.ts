@@ -1,6 +1,6 @@
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { unlessMissing } from "@revoada/fabric/unstable/failures";
+import { unlessMissing } from "@revoada/utils";
 import { keepFile } from "./keep-file.ts";
 
 /**

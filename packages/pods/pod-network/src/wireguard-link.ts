@@ -1,6 +1,6 @@
 import { connect, type Socket } from "node:net";
 import { FabricError } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/utils";
 import { run, succeeds } from "./command.ts";
 import { addressAt } from "./core/ipv4.ts";
 import type { NetworkNode } from "./core/nodes.ts";

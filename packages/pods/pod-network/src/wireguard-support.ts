@@ -1,5 +1,5 @@
 import { open } from "node:fs/promises";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/utils";
 import { succeeds } from "./command.ts";
 import { isLoopback } from "./core/ipv4.ts";
 import { wireGuardName } from "./core/wireguard.ts";

@@ -6,16 +6,10 @@ import { Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { DnsRules } from "@revoada/fabric";
-import {
-  DnsServer,
-  type NetworkObject,
-  readResolvConf,
-  readUpstreams,
-  readServices,
-  type SocketAddress,
-} from "@revoada/pod-network";
+import { DnsServer, type NetworkObject, readServices, type SocketAddress } from "@revoada/pod-network";
 import dns from "dns-packet";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { readResolvConf, readUpstreams } from "../src/resolv-conf.ts";
 import { service } from "./objects.ts";
 
 const host = "127.0.0.1";

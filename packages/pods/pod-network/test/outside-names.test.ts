@@ -1,9 +1,10 @@
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { connect } from "node:net";
-import { DnsClients, type DnsClientsOptions, DnsServer, readServices, type StoredPolicy } from "@revoada/pod-network";
+import { DnsClients, type DnsClientsOptions, DnsServer, readServices } from "@revoada/pod-network";
 import dns, { type RecordType } from "dns-packet";
 import { expect, onTestFinished, test } from "vitest";
+import type { StoredPolicy } from "../src/core/policies/policy.ts";
 import { framed, messagesOf } from "../src/dns-forwarder.ts";
 import { service } from "./objects.ts";
 

@@ -1,7 +1,8 @@
-import { readServices, serviceEnvironment } from "@revoada/pod-network";
+import { readServices } from "@revoada/pod-network";
 import { expect, test } from "vitest";
 import { updateScript } from "../src/core/nft-table.ts";
 import { RuleCache } from "../src/core/port-rules.ts";
+import { serviceEnvironment } from "../src/core/service-environment.ts";
 import { serviceRules, shadowedHostPorts, staleFlows } from "../src/core/service-rules.ts";
 import { backendsOf } from "../src/core/services.ts";
 import { service } from "./objects.ts";

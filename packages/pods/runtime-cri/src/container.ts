@@ -12,8 +12,8 @@ import {
   type RunLogOptions,
   type RunStatus,
 } from "@revoada/fabric";
-import { isGroupPaused, readLog, resumeGroup, type RunEnd } from "@revoada/fabric/runtime";
-import { ignore, unlessMissing } from "@revoada/fabric/unstable/failures";
+import { ignore, unlessMissing } from "@revoada/utils";
+import { isGroupPaused, readLog, resumeGroup, type RunEnd } from "@revoada/utils/runtime";
 import {
   findingsAnnotation,
   resourcesOf,

@@ -1,6 +1,6 @@
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/utils";
 import { emulates } from "./core/architectures.ts";
 
 /** True if the kernel runs programs of this architecture through an emulator, such as qemu-user-static. */

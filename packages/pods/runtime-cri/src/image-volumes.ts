@@ -1,7 +1,7 @@
 import { mkdir, readdir, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { PodRuntimeError, type RunImageMount, type RunMount } from "@revoada/fabric";
-import { unlessMissing } from "@revoada/fabric/unstable/failures";
+import { unlessMissing } from "@revoada/utils";
 import { shortenLayerPaths } from "./core/layer-paths.ts";
 import type { Image, SnapshotMount } from "./core/messages.ts";
 import { type CriClient, ignoreNotFound } from "./cri/client.ts";

@@ -7,9 +7,9 @@ import {
   type RunStartOptions,
   type StockedImage,
 } from "@revoada/fabric";
-import { download, readJsonFile, replaceFile, writeDurably } from "@revoada/fabric/node";
-import { ignore, Mutex, unlessCode } from "@revoada/fabric/unstable/failures";
-import { unlessFromFuture } from "@revoada/fabric/unstable/time";
+import { download, readJsonFile, replaceFile } from "@revoada/fabric/node";
+import { ignore, Mutex, unlessCode, unlessFromFuture } from "@revoada/utils";
+import { writeDurably } from "@revoada/utils/node";
 import { isNative } from "./core/architectures.ts";
 import {
   addedDigest,

@@ -4,7 +4,7 @@ import { chmod, copyFile, mkdir, rm, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { promisify } from "node:util";
 import type { RunMount, RunSpec } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/utils";
 
 const timeoutMs = 30_000;
 /** Prints the program's path, and then its libraries. */

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { pipeline } from "node:stream/promises";
-import { unlessCode } from "@revoada/fabric/unstable/failures";
+import { unlessCode } from "@revoada/utils";
 import type { CriClient } from "./cri/client.ts";
 
 /** An image by the digest of its manifest or index, for the pods of one namespace. */

@@ -13,7 +13,7 @@ import {
 import { readdir, readlink, rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import type { Logger } from "@revoada/fabric";
-import { unlessCode, unlessMissing } from "@revoada/fabric/unstable/failures";
+import { unlessCode, unlessMissing } from "@revoada/utils";
 import { containerLogName, type LoggedPod, podLogName } from "./core/log-names.ts";
 
 const directoryMode = 0o750;

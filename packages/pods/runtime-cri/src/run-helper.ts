@@ -1,5 +1,5 @@
 import { extname, join } from "node:path";
-import { runTool } from "@revoada/fabric/runtime";
+import { runTool } from "@revoada/utils/runtime";
 
 /** Runs a module of this package as a process, which is all that a hung volume can block. Resolves with its output. */
 export function runHelper(

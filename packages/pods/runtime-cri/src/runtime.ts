@@ -22,9 +22,8 @@ import {
   silentLogger,
 } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
-import { mountMemory, removeTree, unmountMemory, type WitnessedNode } from "@revoada/fabric/runtime";
-import { unlessMissing } from "@revoada/fabric/unstable/failures";
-import { sleepAligned } from "@revoada/fabric/util";
+import { sleepAligned, unlessMissing } from "@revoada/utils";
+import { mountMemory, removeTree, unmountMemory, type WitnessedNode } from "@revoada/utils/runtime";
 import type { Container } from "./container.ts";
 import { containerState, type SandboxItem, sandboxReady } from "./core/messages.ts";
 import { ownerLabel, podAnnotation, type PodDns, type PortMapping, portMappings } from "./core/sandbox-config.ts";

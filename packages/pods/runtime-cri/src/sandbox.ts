@@ -9,8 +9,7 @@ import {
   type RunStartOptions,
   type RunStatus,
 } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { KeyedMutex } from "@revoada/fabric/util";
+import { ignore, KeyedMutex } from "@revoada/utils";
 import { Container, type ContainerContext } from "./container.ts";
 import { containerConfig } from "./core/container-config.ts";
 import { type ContainerItem, type Message, type SandboxItem, sandboxReady } from "./core/messages.ts";

@@ -3,8 +3,8 @@ import { mkdir, readdir, readFile, rmdir, stat, symlink, unlink, writeFile } fro
 import { basename, dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { PodRuntimeError, type RunMount } from "@revoada/fabric";
-import { parseMountTable, pinPath, resolveMountSource } from "@revoada/fabric/runtime";
-import { unlessCode, unlessMissing } from "@revoada/fabric/unstable/failures";
+import { unlessCode, unlessMissing } from "@revoada/utils";
+import { parseMountTable, pinPath, resolveMountSource } from "@revoada/utils/runtime";
 import { runHelper } from "./run-helper.ts";
 
 const toolTimeoutMs = 30_000;

@@ -1,6 +1,6 @@
 import { readdir } from "node:fs/promises";
 import { join, normalize } from "node:path";
-import { removeTree } from "@revoada/fabric/runtime";
+import { removeTree } from "@revoada/utils/runtime";
 import type { CriClient } from "./cri/client.ts";
 
 /**

@@ -5,12 +5,9 @@
  *
  * @packageDocumentation
  */
-export { workloadKeys } from "./contract/session.ts";
 export { foundWorkloads } from "./driver/activation.ts";
+export type { WorkloadDutyOptions } from "./driver/options.ts";
 export { WitnessedNodes, type WitnessedNodesOptions } from "./driver/witnessed-nodes.ts";
 export { workloadDuty } from "./driver/workload-duty.ts";
-export type { WorkloadDutyOptions } from "./driver/options.ts";
 export { nodeAuthorizer } from "./node-rights/authorizer.ts";
-export type { KeyRange, NodeAuthorizerOptions } from "./node-rights/scope.ts";
-
-export * from "./deprecated.ts";
+export type { NodeAuthorizerOptions } from "./node-rights/scope.ts";

@@ -8,8 +8,6 @@
  * @packageDocumentation
  */
 export { WitnessedNodes, type WitnessedNodesOptions } from "./driver/witnessed-nodes.ts";
-export { tokenLifetime } from "./helpers/token-lifetime.ts";
 export { nodeAuthorizer } from "./node-rights/authorizer.ts";
-export { isMirrorPod, PodUses, type PodUsesOptions } from "./node-rights/pod-uses.ts";
-export { kindsOpenToNodes } from "./node-rights/reads.ts";
-export type { KeyRange, NodeAuthorizerOptions } from "./node-rights/scope.ts";
+export { PodUses } from "./node-rights/pod-uses.ts";
+export type { NodeAuthorizerOptions } from "./node-rights/scope.ts";

@@ -9,8 +9,10 @@ import {
 import { memoryNetwork } from "@revoada/fabric/memory";
 import { systemClock } from "@revoada/fabric/node";
 import { agentAccess, serveAgentCalls, type ServedAgentCalls } from "@revoada/workload/agent";
-import { isPodReady, type PodUsage, reachedPort } from "@revoada/workload/objects";
+import { isPodReady } from "@revoada/workload/objects";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { reachedPort } from "../src/contract/pod-marks.ts";
+import type { PodUsage } from "../src/contract/pod-usage.ts";
 import { AgentFixture } from "./support/agent-fixture.ts";
 import { processesWith, nodeForPods, SharedRuntime } from "./support/process-fixture.ts";
 

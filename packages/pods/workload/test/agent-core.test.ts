@@ -1,5 +1,5 @@
 import type { PodNetwork } from "@revoada/fabric";
-import { type Container, type Pod, type PodSpec, withDefaults } from "@revoada/workload/objects";
+import type { Pod, PodSpec } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
 import { defaultBackOff, nextPauseMs } from "../src/core/agent/back-off.ts";
 import { sandboxOf } from "../src/core/agent/container-spec.ts";
@@ -12,6 +12,8 @@ import { resourceText } from "../src/core/agent/fields.ts";
 import { runSpecOf } from "../src/core/agent/run-spec.ts";
 import { defaultUserPolicy, resolveUser } from "../src/core/agent/user-policy.ts";
 import { volumeFiles } from "../src/core/agent/volume-files.ts";
+import { withDefaults } from "../src/defaults/with-defaults.ts";
+import type { Container } from "../src/types/container.ts";
 
 describe("back-off", () => {
   test("the first restart is immediate, and pauses double up to five minutes", () => {

@@ -1,19 +1,14 @@
-import { nodeOfClaim } from "@revoada/workload/conventions";
-import {
-  conditionOf,
-  type DaemonSet,
-  type Deployment,
-  type Event,
-  isPodActive,
-  isPodReady,
-  type Node,
-  type Pod,
-  workerAnnotation,
-} from "@revoada/workload/objects";
-import { foreignImage, refusedRequests } from "@revoada/workload/unstable/images";
-import { stateOfPod } from "@revoada/workload/unstable/programs";
-import { whyNotOn } from "@revoada/workload/unstable/volumes";
+import { isPodReady, type Pod } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
+import { nodeOfClaim } from "../src/contract/local-volume.ts";
+import { workerAnnotation } from "../src/contract/pod-marks.ts";
+import { foreignImage, refusedRequests } from "../src/core/images/platforms.ts";
+import { whyNotOn } from "../src/core/scheduler/fit.ts";
+import { conditionOf } from "../src/helpers/conditions.ts";
+import { isPodActive } from "../src/helpers/pods.ts";
+import { stateOfPod } from "../src/programs/pod-state.ts";
+import type { DaemonSet, Deployment } from "../src/types/apps.ts";
+import type { Event, Node } from "../src/types/core.ts";
 import { deployment, refOfDeployment, type TestNode } from "./support.ts";
 import { claim, volumes } from "./support/storage.ts";
 import { VirtualRegistry } from "./support/virtual-images.ts";

@@ -1,6 +1,9 @@
-import { autoscale, type AutoscalerMemory, type MetricReading, type PodLoad } from "@revoada/workload/metrics";
-import type { HorizontalPodAutoscalerSpec, MetricSpec, Pod } from "@revoada/workload/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
+import { autoscale, type AutoscalerMemory } from "../src/core/autoscaling/autoscale.ts";
+import type { MetricReading } from "../src/core/autoscaling/custom-metrics.ts";
+import type { PodLoad } from "../src/core/autoscaling/metric-replicas.ts";
+import type { HorizontalPodAutoscalerSpec, MetricSpec } from "../src/types/autoscaling.ts";
 
 const nothing: AutoscalerMemory = { recommendations: [], changes: [] };
 

@@ -1,7 +1,9 @@
 import { createServer } from "node:net";
 import type { ProcessRuntime } from "@revoada/workload/agent";
-import { type Container, isPodReady, type Pod, reachedPort } from "@revoada/workload/objects";
+import { isPodReady, type Pod } from "@revoada/workload/objects";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+import { reachedPort } from "../src/contract/pod-marks.ts";
+import type { Container } from "../src/types/container.ts";
 import { AgentFixture } from "./support/agent-fixture.ts";
 import { processesWith, SharedRuntime } from "./support/process-fixture.ts";
 

@@ -1,6 +1,8 @@
 import { PodRuntimeError } from "@revoada/fabric";
-import { type Job, nodeProblemKeys, type Pod } from "@revoada/workload/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { expect, test, vi } from "vitest";
+import { nodeProblemKeys } from "../src/contract/node-problems.ts";
+import type { Job } from "../src/types/batch.ts";
 import { deployment, statefulSet } from "./support.ts";
 import { VirtualMachines } from "./support/virtual-machines.ts";
 

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import { virtualClock } from "@revoada/fabric/memory";
-import { exitFrame, FrameQueue, queuedStream } from "@revoada/fabric/runtime";
+import { exitFrame, FrameQueue, queuedStream } from "@revoada/utils/runtime";
 import { expect, test } from "vitest";
 import { runAction } from "../src/agent/probes/container-actions.ts";
 

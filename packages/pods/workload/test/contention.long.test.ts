@@ -1,5 +1,8 @@
-import { type Deployment, type Pod, type Service, singletonAnnotation } from "@revoada/workload/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { expect, test, vi } from "vitest";
+import { singletonAnnotation } from "../src/contract/pod-marks.ts";
+import type { Deployment } from "../src/types/apps.ts";
+import type { Service } from "../src/types/service.ts";
 import { deployment, refOfDeployment, TestCluster } from "./support.ts";
 
 test.each([1, 20])(

@@ -1,15 +1,10 @@
-import {
-  afterDeletion,
-  controllerReference,
-  type KubernetesObject,
-  type Node,
-  objectOf,
-  type Pod,
-  refOf,
-} from "@revoada/workload/objects";
+import { controllerReference, type KubernetesObject, objectOf, type Pod } from "@revoada/workload/objects";
 import * as fc from "fast-check";
 import { expect, test, vi } from "vitest";
+import { afterDeletion } from "../src/core/controllers/lifecycle.ts";
 import { controllers } from "../src/core/engine/controllers.ts";
+import { refOf } from "../src/helpers/objects.ts";
+import type { Node } from "../src/types/core.ts";
 import { deployment, startedCluster, type TestCluster } from "./support.ts";
 
 /** Far more than the few objects of a run need in one step. */

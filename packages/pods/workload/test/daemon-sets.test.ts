@@ -1,5 +1,7 @@
-import { type DaemonSet, type Pod, refOf } from "@revoada/workload/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
+import { refOf } from "../src/helpers/objects.ts";
+import type { DaemonSet } from "../src/types/apps.ts";
 import { deployment, startedCluster, type TestCluster } from "./support.ts";
 
 function daemonSet(command: string, pod = {}): DaemonSet {

@@ -1,10 +1,14 @@
 import type { CatalogObject, ObjectValue } from "@revoada/fabric";
 import { resourceKey } from "@revoada/fabric/objects";
-import { faultOf } from "@revoada/workload/admission";
-import { type Endpoints, type Event, type Job, type Pod, refOf } from "@revoada/workload/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { mutantsOf } from "@revoada/workload/testing";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
+import { faultOf } from "../src/core/engine/check-object.ts";
+import { refOf } from "../src/helpers/objects.ts";
+import type { Job } from "../src/types/batch.ts";
+import type { Event } from "../src/types/core.ts";
+import type { Endpoints } from "../src/types/service.ts";
 import { deployment, startedCluster, statefulSet, type TestCluster } from "./support.ts";
 import { everyKind } from "./support/every-kind.ts";
 import { VirtualMachines } from "./support/virtual-machines.ts";

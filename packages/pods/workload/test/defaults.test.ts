@@ -1,13 +1,10 @@
-import {
-  type Container,
-  type Deployment,
-  type Pod,
-  type Service,
-  type StatefulSet,
-  withDefaults,
-} from "@revoada/workload/objects";
+import type { Pod } from "@revoada/workload/objects";
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { withDefaults } from "../src/defaults/with-defaults.ts";
+import type { Deployment, StatefulSet } from "../src/types/apps.ts";
+import type { Container } from "../src/types/container.ts";
+import type { Service } from "../src/types/service.ts";
 
 const metadata = { name: "web", namespace: "shop" };
 

@@ -1,6 +1,6 @@
 import type { CatalogObject } from "@revoada/fabric";
-import { derivedUid } from "@revoada/workload/controller";
 import { expect, test } from "vitest";
+import { derivedUid } from "../src/driver/derived-uid.ts";
 
 test.each([
   [1, "041d76d9-b3bb-8b2c-8204-da8406784091"],

@@ -1,6 +1,8 @@
-import { judgeEviction } from "@revoada/workload/admission";
-import { controllerReference, type Pod, type PodDisruptionBudget, refOf } from "@revoada/workload/objects";
+import { controllerReference, type Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
+import { judgeEviction } from "../src/core/controllers/disruption-budget.ts";
+import { refOf } from "../src/helpers/objects.ts";
+import type { PodDisruptionBudget } from "../src/types/policy.ts";
 import { deployment, startedCluster } from "./support.ts";
 
 const ref = { group: "policy", kind: "PodDisruptionBudget", namespace: "default", name: "web" };

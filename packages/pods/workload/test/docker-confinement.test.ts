@@ -1,7 +1,8 @@
-import { dockerOptionsAnnotation } from "@revoada/workload/conventions";
-import type { Container, Pod } from "@revoada/workload/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
+import { dockerOptionsAnnotation } from "../src/contract/docker-options.ts";
 import { dockerOptionsOf, mustExist } from "../src/core/agent/docker-options.ts";
+import type { Container } from "../src/types/container.ts";
 
 function podWith(options: object, more: Partial<Container> = {}, volume: object = { emptyDir: {} }): Pod {
   const container = { name: "main", volumeMounts: [{ name: "a", mountPath: "/a" }], ...more };

@@ -3,14 +3,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { RunStatus } from "@revoada/fabric";
 import { virtualClock } from "@revoada/fabric/memory";
+import type { Pod } from "@revoada/workload/objects";
+import { expect, onTestFinished, test } from "vitest";
 import {
   dockerOptionsAnnotation,
   healthTimingsAnnotation,
   publishStartedAnnotation,
   startAfterAnnotation,
-} from "@revoada/workload/conventions";
-import type { Node, Pod } from "@revoada/workload/objects";
-import { expect, onTestFinished, test } from "vitest";
+} from "../src/contract/docker-options.ts";
 import { maxEagerPauseMs } from "../src/core/agent/probe.ts";
 import { getsServiceVariables } from "../src/core/agent/compose-pods.ts";
 import { sandboxOf } from "../src/core/agent/container-spec.ts";
@@ -18,6 +18,7 @@ import { dockerExecOf } from "../src/core/agent/docker-exec.ts";
 import { dockerOptionsOf, withHealthCheck, withHostDevices } from "../src/core/agent/docker-options.ts";
 import { Backends } from "../src/core/controllers/endpoints/backends.ts";
 import { hasRuntimeFor } from "../src/core/scheduler/runtimes.ts";
+import type { Node } from "../src/types/core.ts";
 import { AgentFixture } from "./support/agent-fixture.ts";
 import { VirtualRuntime } from "./support/virtual-runtime.ts";
 

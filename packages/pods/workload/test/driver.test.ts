@@ -1,13 +1,8 @@
 import { foundWorkloads } from "@revoada/workload";
-import {
-  type Deployment,
-  type Event,
-  isPodReady,
-  type Node,
-  type Pod,
-  type ReplicaSet,
-} from "@revoada/workload/objects";
+import { isPodReady, type Pod } from "@revoada/workload/objects";
 import { expect, test, vi } from "vitest";
+import type { Deployment, ReplicaSet } from "../src/types/apps.ts";
+import type { Event, Node } from "../src/types/core.ts";
 import { deployment, refOfDeployment, TestCluster } from "./support.ts";
 
 const threeNodes = [{ name: "one" }, { name: "two" }, { name: "three" }];

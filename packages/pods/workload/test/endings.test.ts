@@ -1,15 +1,13 @@
-import { endedAnnotation, endingsOf, restartAnnotation, startAfterAnnotation } from "@revoada/workload/conventions";
-import {
-  afterDeletion,
-  type Deployment,
-  isPodActive,
-  type Pod,
-  refOf,
-  type ReplicaSet,
-  singletonAnnotation,
-} from "@revoada/workload/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
+import { startAfterAnnotation } from "../src/contract/docker-options.ts";
+import { endedAnnotation, endingsOf, restartAnnotation } from "../src/contract/endings.ts";
+import { singletonAnnotation } from "../src/contract/pod-marks.ts";
 import { hasEnded } from "../src/core/agent/restart-policy.ts";
+import { afterDeletion } from "../src/core/controllers/lifecycle.ts";
+import { refOf } from "../src/helpers/objects.ts";
+import { isPodActive } from "../src/helpers/pods.ts";
+import type { Deployment, ReplicaSet } from "../src/types/apps.ts";
 import { deployment, refOfDeployment } from "./support.ts";
 import { VirtualRegistry } from "./support/virtual-images.ts";
 import { VirtualMachines } from "./support/virtual-machines.ts";

@@ -1,5 +1,6 @@
-import { type Endpoints, type EndpointSlice, refOf, type Service } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
+import { refOf } from "../src/helpers/objects.ts";
+import type { Endpoints, EndpointSlice, Service } from "../src/types/service.ts";
 import { deployment, startedCluster, type TestCluster } from "./support.ts";
 
 const metadata = { name: "web", namespace: "default" };

@@ -2,9 +2,11 @@ import { existsSync, mkdirSync, promises, readdirSync, symlinkSync, writeFileSyn
 import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
 import { systemClock } from "@revoada/fabric/node";
-import { conditionOf, isPodFinished, isPodReady, type Pod } from "@revoada/workload/objects";
+import { isPodReady, type Pod } from "@revoada/workload/objects";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { chooseVictim, exceededLimit } from "../src/core/agent/eviction.ts";
+import { conditionOf } from "../src/helpers/conditions.ts";
+import { isPodFinished } from "../src/helpers/pods.ts";
 import { AgentFixture } from "./support/agent-fixture.ts";
 import { SharedRuntime } from "./support/process-fixture.ts";
 

@@ -1,6 +1,9 @@
-import type { Node, Service } from "@revoada/workload/objects";
-import { forwardAuthFault, ownMiddlewaresAnnotation, withGuard } from "@revoada/workload/unstable/guards";
 import { expect, test } from "vitest";
+import { ownMiddlewaresAnnotation } from "../src/contract/access-record.ts";
+import { forwardAuthFault } from "../src/contract/forward-auth.ts";
+import { withGuard } from "../src/contract/guards.ts";
+import type { Node } from "../src/types/core.ts";
+import type { Service } from "../src/types/service.ts";
 
 const service = (namespace: string, name: string, spec: NonNullable<Service["spec"]>): Service => ({
   apiVersion: "v1",

@@ -1,5 +1,5 @@
 import { virtualClock } from "@revoada/fabric/memory";
-import { sleep } from "@revoada/fabric/util";
+import { sleep } from "@revoada/utils";
 import { expect, test, vi } from "vitest";
 import { ContainerProbes } from "../src/agent/probes/container-probes.ts";
 

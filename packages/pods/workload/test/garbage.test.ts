@@ -1,5 +1,6 @@
-import { controllerReference, type KubernetesObject, refOf } from "@revoada/workload/objects";
+import { controllerReference, type KubernetesObject } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
+import { refOf } from "../src/helpers/objects.ts";
 import { deployment, startedCluster, statefulSet, type TestCluster } from "./support.ts";
 
 function object(apiVersion: string, kind: string, path: string, fields = {}): KubernetesObject {

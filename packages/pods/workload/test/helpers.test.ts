@@ -1,20 +1,11 @@
-import {
-  countedEvent,
-  eventName,
-  type EventRecord,
-  isSingletonPod,
-  type LabelSelector,
-  matchesLabels,
-  objectOf,
-  parseQuantity,
-  type Pod,
-  reachedPort,
-  resolveIntOrPercent,
-  timeOf,
-  timestamp,
-} from "@revoada/workload/objects";
+import { parseQuantity } from "@revoada/utils";
+import { type LabelSelector, matchesLabels, objectOf, type Pod } from "@revoada/workload/objects";
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { isSingletonPod, reachedPort } from "../src/contract/pod-marks.ts";
+import { countedEvent, eventName, type EventRecord } from "../src/events/event-record.ts";
+import { resolveIntOrPercent } from "../src/helpers/int-or-string.ts";
+import { timeOf, timestamp } from "../src/helpers/time.ts";
 
 const pod: Pod = {
   apiVersion: "v1",

@@ -1,13 +1,7 @@
-import {
-  choosePoint,
-  chooseRollback,
-  describeSetAside,
-  type History,
-  type HistoryPoint,
-  pointTable,
-  undoFlags,
-} from "@revoada/workload/unstable/history";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { choosePoint, chooseRollback } from "../src/contract/history-choice.ts";
+import { describeSetAside, pointTable, undoFlags } from "../src/contract/history-text.ts";
+import type { History, HistoryPoint } from "../src/contract/history.ts";
 
 const at = (time: string): number => Date.parse(`2027-01-04T${time}Z`);
 const nowMs = at("15:00:00");

@@ -1,17 +1,15 @@
-import { asStandbyVolume } from "@revoada/workload/conventions";
-import {
-  afterDeletion,
-  conditionOf,
-  type Deployment,
-  isPodActive,
-  isPodReady,
-  type Node,
-  type Pod,
-  refOf,
-} from "@revoada/workload/objects";
-import { missingImages, pinsOf, withPins } from "@revoada/workload/unstable/images";
-import { displacedPod } from "@revoada/workload/unstable/volumes";
+import { isPodReady, type Pod } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
+import { pinsOf, withPins } from "../src/contract/image-pins.ts";
+import { asStandbyVolume } from "../src/contract/standby-volume.ts";
+import { displacedPod } from "../src/core/controllers/displaced-pods.ts";
+import { afterDeletion } from "../src/core/controllers/lifecycle.ts";
+import { missingImages } from "../src/core/images/availability.ts";
+import { conditionOf } from "../src/helpers/conditions.ts";
+import { refOf } from "../src/helpers/objects.ts";
+import { isPodActive } from "../src/helpers/pods.ts";
+import type { Deployment } from "../src/types/apps.ts";
+import type { Node } from "../src/types/core.ts";
 import { deployment, refOfDeployment, statefulSet, TestCluster } from "./support.ts";
 import { claim, volume, volumes } from "./support/storage.ts";
 import { VirtualRegistry } from "./support/virtual-images.ts";

@@ -1,6 +1,9 @@
-import { isPodActive, type Job, type JobSpec, type Pod, refOf } from "@revoada/workload/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { indexOf } from "../src/core/controllers/job/indexes.ts";
+import { refOf } from "../src/helpers/objects.ts";
+import { isPodActive } from "../src/helpers/pods.ts";
+import type { Job, JobSpec } from "../src/types/batch.ts";
 import { TestCluster } from "./support.ts";
 
 async function runJob(spec: Partial<JobSpec>) {

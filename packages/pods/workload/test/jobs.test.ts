@@ -1,25 +1,17 @@
-import {
-  type Condition,
-  type CronJob,
-  type DaemonSet,
-  type Event,
-  isPodActive,
-  type Job,
-  type JobSpec,
-  type Node,
-  type Pod,
-  refOf,
-  timestamp,
-} from "@revoada/workload/objects";
-import {
-  asStandbyVolume,
-  matchesBothDaysAnnotation,
-  resumeAfterAnnotation,
-  skipsOverlapsAnnotation,
-} from "@revoada/workload/conventions";
-import { writesCopiedCondition } from "@revoada/workload/unstable/volumes";
+import type { Pod } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
+import { matchesBothDaysAnnotation, skipsOverlapsAnnotation } from "../src/contract/cron-options.ts";
+import { resumeAfterAnnotation } from "../src/contract/delayed-job.ts";
+import { writesCopiedCondition } from "../src/contract/job-copies.ts";
+import { asStandbyVolume } from "../src/contract/standby-volume.ts";
 import { nextTime } from "../src/driver/next-time.ts";
+import { refOf } from "../src/helpers/objects.ts";
+import { isPodActive } from "../src/helpers/pods.ts";
+import { timestamp } from "../src/helpers/time.ts";
+import type { DaemonSet } from "../src/types/apps.ts";
+import type { CronJob, Job, JobSpec } from "../src/types/batch.ts";
+import type { Event, Node } from "../src/types/core.ts";
+import type { Condition } from "../src/types/meta.ts";
 import { TestCluster } from "./support.ts";
 
 const nodes = [{ name: "one", isVoter: true }, { name: "two" }, { name: "three" }];

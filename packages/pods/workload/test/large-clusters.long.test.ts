@@ -1,10 +1,12 @@
 /** Counts the work of a failover, which must not grow with the rest of the cluster. */
-import { findResourceRef } from "@revoada/fabric/objects";
-import { type Event, isPodReady, type Node, type Pod, refOf } from "@revoada/workload/objects";
+import { findResourceRef } from "@revoada/fabric/internal";
+import { isPodReady, type Pod } from "@revoada/workload/objects";
 import { afterEach, expect, test, vi } from "vitest";
 import { imageResultsAnnotation } from "../src/contract/image-requests.ts";
 import { controllers } from "../src/core/engine/controllers.ts";
 import type { Controller } from "../src/core/engine/tasks.ts";
+import { refOf } from "../src/helpers/objects.ts";
+import type { Event, Node } from "../src/types/core.ts";
 import { deployment, refOfDeployment, TestCluster } from "./support.ts";
 
 const podsPerNode = 10;

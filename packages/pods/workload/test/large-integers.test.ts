@@ -1,5 +1,8 @@
-import { type Event, type Job, type Node, type Pod, refOf } from "@revoada/workload/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
+import { refOf } from "../src/helpers/objects.ts";
+import type { Job } from "../src/types/batch.ts";
+import type { Event, Node } from "../src/types/core.ts";
 import { deployment, refOfDeployment, startedCluster } from "./support.ts";
 import { VirtualMachines } from "./support/virtual-machines.ts";
 

@@ -1,12 +1,9 @@
-import {
-  type Job,
-  type KubernetesObject,
-  type Node,
-  type Pod,
-  refOf,
-  type ReplicaSet,
-} from "@revoada/workload/objects";
+import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
+import { refOf } from "../src/helpers/objects.ts";
+import type { ReplicaSet } from "../src/types/apps.ts";
+import type { Job } from "../src/types/batch.ts";
+import type { Node } from "../src/types/core.ts";
 import { deployment, statefulSet, TestCluster } from "./support.ts";
 
 /** More objects than one transaction can change. */

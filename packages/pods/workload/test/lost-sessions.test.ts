@@ -1,6 +1,10 @@
 import type { MembershipView } from "@revoada/fabric";
-import { agentStartedKey, conditionOf, isPodActive, type Node, type Pod } from "@revoada/workload/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { expect, test, vi } from "vitest";
+import { agentStartedKey } from "../src/contract/lost-session.ts";
+import { conditionOf } from "../src/helpers/conditions.ts";
+import { isPodActive } from "../src/helpers/pods.ts";
+import type { Node } from "../src/types/core.ts";
 import { deployment, statefulSet, TestCluster } from "./support.ts";
 
 const names = ["a", "b", "c"];

@@ -1,8 +1,8 @@
 import { existsSync, mkdirSync, readFileSync, statfsSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { PodRuntime } from "@revoada/fabric";
-import { isMemoryMount, unmountMemory } from "@revoada/fabric/runtime";
 import { systemClock } from "@revoada/fabric/node";
+import { isMemoryMount, unmountMemory } from "@revoada/utils/runtime";
 import { isPodReady, type Pod, type PodSpec } from "@revoada/workload/objects";
 import { afterAll, describe, expect, onTestFinished, test } from "vitest";
 import { unenforcedOnNode } from "../src/agent/processes/isolator.ts";

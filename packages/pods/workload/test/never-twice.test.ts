@@ -1,7 +1,11 @@
 import { seededRandom } from "@revoada/fabric/memory";
-import { claimRange } from "@revoada/workload/conventions";
-import { afterDeletion, type Event, fencingTokenVariable, type Pod, type StatefulSet } from "@revoada/workload/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { describe, expect, test, vi } from "vitest";
+import { fencingTokenVariable } from "../src/contract/pod-marks.ts";
+import { claimRange } from "../src/contract/session.ts";
+import { afterDeletion } from "../src/core/controllers/lifecycle.ts";
+import type { StatefulSet } from "../src/types/apps.ts";
+import type { Event } from "../src/types/core.ts";
 import type { VirtualRun } from "./support/virtual-runtime.ts";
 import { VirtualMachines } from "./support/virtual-machines.ts";
 

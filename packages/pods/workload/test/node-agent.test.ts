@@ -1,15 +1,11 @@
 import type { ProcessRuntime } from "@revoada/workload/agent";
-import {
-  conditionOf,
-  type Container,
-  isPodReady,
-  type Pod,
-  portsAnnotation,
-  reachedPort,
-} from "@revoada/workload/objects";
+import { isPodReady, type Pod } from "@revoada/workload/objects";
 import { afterAll, afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { RunLogOptions } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
+import { portsAnnotation, reachedPort } from "../src/contract/pod-marks.ts";
+import { conditionOf } from "../src/helpers/conditions.ts";
+import type { Container } from "../src/types/container.ts";
 import { VirtualRuntime } from "./support/virtual-runtime.ts";
 import { AgentFixture } from "./support/agent-fixture.ts";
 import { processesWith, nodeForPods, SharedRuntime } from "./support/process-fixture.ts";

@@ -1,5 +1,6 @@
-import { isConditionTrue, type Node } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
+import { isConditionTrue } from "../src/helpers/conditions.ts";
+import type { Node } from "../src/types/core.ts";
 import { TestCluster } from "./support.ts";
 
 /** Makes gossip report the only node as `name`, or under a placeholder if it has no name yet. */

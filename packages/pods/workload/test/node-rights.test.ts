@@ -13,17 +13,14 @@ import { jsonObjectCodec, memoryCatalog } from "@revoada/fabric/memory";
 import { systemClock } from "@revoada/fabric/node";
 import { objectCatalog, privateKey, resourceKey, updateObject } from "@revoada/fabric/objects";
 import { nodeAuthorizer } from "@revoada/workload";
-import {
-  encodeClaim,
-  encodeSession,
-  localVolume,
-  policyViewRanges,
-  servedPolicyView,
-  registeredNode,
-} from "@revoada/workload/conventions";
 import { PodUses } from "@revoada/workload/rights";
-import { countedEvent, refOf } from "@revoada/workload/objects";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { localVolume } from "../src/contract/local-volume.ts";
+import { registeredNode } from "../src/contract/registered-node.ts";
+import { encodeClaim, encodeSession } from "../src/contract/session.ts";
+import { countedEvent } from "../src/events/event-record.ts";
+import { refOf } from "../src/helpers/objects.ts";
+import { policyViewRanges, servedPolicyView } from "../src/node-rights/policy-view.ts";
 import { csiDriver, csiNode, driverName, storage } from "./support/storage.ts";
 
 const id = parseNodeId("ab".repeat(32));

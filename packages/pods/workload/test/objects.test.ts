@@ -1,20 +1,12 @@
 import type { ResourceRef } from "@revoada/fabric";
 import { foundWorkloads } from "@revoada/workload";
-import {
-  type ConfigMap,
-  type Endpoints,
-  type EndpointSlice,
-  type KubernetesObject,
-  type Namespace,
-  type ObjectMeta,
-  type OwnerReference,
-  type Pod,
-  refOf,
-  type ReplicaSet,
-  type Service,
-  valueOf,
-} from "@revoada/workload/objects";
+import type { KubernetesObject, OwnerReference, Pod } from "@revoada/workload/objects";
 import { expect, test, vi } from "vitest";
+import { refOf, valueOf } from "../src/helpers/objects.ts";
+import type { ReplicaSet } from "../src/types/apps.ts";
+import type { ConfigMap, Namespace } from "../src/types/core.ts";
+import type { ObjectMeta } from "../src/types/meta.ts";
+import type { Endpoints, EndpointSlice, Service } from "../src/types/service.ts";
 import { deployment, refOfDeployment, TestCluster } from "./support.ts";
 
 const nodes = [{ name: "one" }, { name: "two" }];

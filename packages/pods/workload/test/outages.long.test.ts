@@ -1,8 +1,13 @@
 import { privateKey } from "@revoada/fabric/objects";
-import { workloadKeys } from "@revoada/workload";
 import { sessionKey } from "@revoada/workload/conventions";
-import { afterDeletion, conditionOf, type Job, type Node, type Pod, refOf } from "@revoada/workload/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
+import { workloadKeys } from "../src/contract/session.ts";
+import { afterDeletion } from "../src/core/controllers/lifecycle.ts";
+import { conditionOf } from "../src/helpers/conditions.ts";
+import { refOf } from "../src/helpers/objects.ts";
+import type { Job } from "../src/types/batch.ts";
+import type { Node } from "../src/types/core.ts";
 import { deployment, statefulSet } from "./support.ts";
 import { VirtualMachines } from "./support/virtual-machines.ts";
 

@@ -1,19 +1,17 @@
-import { claimRange, withRuntimeProblem } from "@revoada/workload/conventions";
 import {
   controllerReference,
-  type Deployment,
-  type Event,
   isPodReady,
   type KubernetesObject,
-  type Node,
-  nodeProblemKeys,
-  notReadyRuntimeKey,
   type Pod,
   type PodSpec,
-  refOf,
-  valueOf,
 } from "@revoada/workload/objects";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { nodeProblemKeys, notReadyRuntimeKey } from "../src/contract/node-problems.ts";
+import { withRuntimeProblem } from "../src/contract/registered-node.ts";
+import { claimRange } from "../src/contract/session.ts";
+import { refOf, valueOf } from "../src/helpers/objects.ts";
+import type { Deployment } from "../src/types/apps.ts";
+import type { Event, Node } from "../src/types/core.ts";
 import { deployment, refOfDeployment, TestCluster } from "./support.ts";
 
 let cluster: TestCluster;

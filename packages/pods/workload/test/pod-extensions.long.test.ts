@@ -3,16 +3,12 @@ import { createServer } from "node:http2";
 import type { AddressInfo } from "node:net";
 import type { AgentCall } from "@revoada/fabric";
 import type { ProcessRuntime } from "@revoada/workload/agent";
-import type { FaceWorkerModule } from "@revoada/workload/controller";
-import {
-  isPodFinished,
-  isPodReady,
-  type Pod,
-  processAnnotation,
-  refOf,
-  workerAnnotation,
-} from "@revoada/workload/objects";
+import { isPodReady, type Pod } from "@revoada/workload/objects";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { processAnnotation, workerAnnotation } from "../src/contract/pod-marks.ts";
+import type { FaceWorkerModule } from "../src/faces/worker.ts";
+import { refOf } from "../src/helpers/objects.ts";
+import { isPodFinished } from "../src/helpers/pods.ts";
 import { AgentFixture } from "./support/agent-fixture.ts";
 import { isRoot, processesWith, SharedRuntime } from "./support/process-fixture.ts";
 

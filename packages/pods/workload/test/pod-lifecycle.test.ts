@@ -3,10 +3,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { PodRuntime } from "@revoada/fabric";
 import { virtualClock } from "@revoada/fabric/memory";
-import { exitFrame, FrameQueue, queuedStream } from "@revoada/fabric/runtime";
+import { exitFrame, FrameQueue, queuedStream } from "@revoada/utils/runtime";
 import type { NodeAgentOptions } from "@revoada/workload/agent";
-import { type Container, isPodReady, type PodSpec, refOf } from "@revoada/workload/objects";
+import { isPodReady, type PodSpec } from "@revoada/workload/objects";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { refOf } from "../src/helpers/objects.ts";
+import type { Container } from "../src/types/container.ts";
 import { AgentFixture } from "./support/agent-fixture.ts";
 import { VirtualRuntime } from "./support/virtual-runtime.ts";
 

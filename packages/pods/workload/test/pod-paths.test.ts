@@ -1,6 +1,10 @@
-import { type Job, isPodActive, type Node, type Pod, type PodSpec } from "@revoada/workload/objects";
-import { encodePathReport, type PathOutcome, PodPaths, podPathsKey } from "@revoada/workload/unstable/paths";
+import type { Pod, PodSpec } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
+import { encodePathReport, type PathOutcome, podPathsKey } from "../src/contract/path-report.ts";
+import { PodPaths } from "../src/contract/pod-paths.ts";
+import { isPodActive } from "../src/helpers/pods.ts";
+import type { Job } from "../src/types/batch.ts";
+import type { Node } from "../src/types/core.ts";
 import { deployment, TestCluster, TestNodes } from "./support.ts";
 
 const responderOf = (name: string) => `10.244.${name.codePointAt(0)}.254`;

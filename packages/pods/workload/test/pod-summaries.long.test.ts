@@ -1,19 +1,15 @@
 import { seededRandom } from "@revoada/fabric/memory";
-import {
-  type Endpoints,
-  type EndpointSlice,
-  type Job,
-  type KubernetesObject,
-  type Pod,
-  refOf,
-  timestamp,
-} from "@revoada/workload/objects";
+import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { reconcileJob } from "../src/core/controllers/job/job.ts";
 import type { Moment, Plan } from "../src/core/controllers/plan.ts";
 import { ClusterState } from "../src/core/engine/cluster-state.ts";
 import type { ClusterMember } from "../src/core/engine/cluster-view.ts";
 import { controllers } from "../src/core/engine/controllers.ts";
+import { refOf } from "../src/helpers/objects.ts";
+import { timestamp } from "../src/helpers/time.ts";
+import type { Job } from "../src/types/batch.ts";
+import type { Endpoints, EndpointSlice } from "../src/types/service.ts";
 
 const labels = { app: "web" };
 const selector = { matchLabels: labels };

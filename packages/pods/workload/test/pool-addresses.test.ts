@@ -1,9 +1,12 @@
 import type { NodeId } from "@revoada/fabric";
-import { addressOfferKey, addressPoolRef, apiAddressReason } from "@revoada/workload/conventions";
-import type { KubernetesObject, Node, Service } from "@revoada/workload/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
+import { addressOfferKey } from "../src/contract/address-offer.ts";
+import { addressPoolRef, apiAddressReason } from "../src/contract/address-pool.ts";
 import { ingressOf } from "../src/core/controllers/load-balancer.ts";
 import { floatingAddressRule } from "../src/node-rights/address-rule.ts";
+import type { Node } from "../src/types/core.ts";
+import type { Service } from "../src/types/service.ts";
 import { TestCluster } from "./support.ts";
 
 const own = "192.0.2.11";

@@ -1,8 +1,9 @@
 import { readdirSync, readFileSync, truncateSync } from "node:fs";
 import { join } from "node:path";
-import { runtimeProblemOf, withRuntimeProblem } from "@revoada/workload/conventions";
-import { isPodReady, type Node, objectOf } from "@revoada/workload/objects";
+import { isPodReady, objectOf } from "@revoada/workload/objects";
 import { expect, onTestFinished, test } from "vitest";
+import { runtimeProblemOf, withRuntimeProblem } from "../src/contract/registered-node.ts";
+import type { Node } from "../src/types/core.ts";
 import { AgentFixture } from "./support/agent-fixture.ts";
 import { SharedRuntime } from "./support/process-fixture.ts";
 

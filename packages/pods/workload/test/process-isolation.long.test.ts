@@ -2,7 +2,7 @@ import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { AgentFrame, RunIsolation, RunMount, RunSpec } from "@revoada/fabric";
-import { isMemoryMount, removeTree } from "@revoada/fabric/runtime";
+import { isMemoryMount, removeTree } from "@revoada/utils/runtime";
 import type { ProcessRuntime } from "@revoada/workload/agent";
 import { afterAll, beforeEach, describe, expect, test } from "vitest";
 import { isolate, unenforcedOnNode } from "../src/agent/processes/isolator.ts";

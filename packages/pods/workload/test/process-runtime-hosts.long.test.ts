@@ -4,9 +4,9 @@ import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { AgentFrame, RunPod, RunSpec, RunStatus } from "@revoada/fabric";
+import { askWitness } from "@revoada/utils/runtime";
 import type { ProcessRuntime } from "@revoada/workload/agent";
 import { afterAll, describe, expect, test } from "vitest";
-import { askWitness } from "@revoada/fabric/runtime";
 import { startTicksOf } from "../src/supervisor/process-table.ts";
 import { isRoot, processesWith, SharedRuntime, shell } from "./support/process-fixture.ts";
 

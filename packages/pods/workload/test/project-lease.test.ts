@@ -1,14 +1,9 @@
 import { jsonObjectCodec, memoryCatalog, seededRandom, virtualClock } from "@revoada/fabric/memory";
 import { objectCatalog } from "@revoada/fabric/objects";
-import {
-  catalogLeases,
-  fencedObjects,
-  HeldLease,
-  holdProject,
-  takeLease,
-  type Turn,
-} from "@revoada/workload/unstable/operations";
 import { expect, test } from "vitest";
+import { catalogLeases, fencedObjects, holdProject } from "../src/operations/catalog-leases.ts";
+import { HeldLease } from "../src/operations/held-lease.ts";
+import { takeLease, type Turn } from "../src/operations/take-lease.ts";
 
 const { signal } = new AbortController();
 const write = {

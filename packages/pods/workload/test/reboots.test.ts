@@ -1,6 +1,8 @@
-import { leavingAnnotation, rebootingAnnotation } from "@revoada/workload/conventions";
-import type { Deployment, KubernetesObject, Node, Pod, PodSpec } from "@revoada/workload/objects";
+import type { KubernetesObject, Pod, PodSpec } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
+import { leavingAnnotation, rebootingAnnotation } from "../src/contract/planned-reboot.ts";
+import type { Deployment } from "../src/types/apps.ts";
+import type { Node } from "../src/types/core.ts";
 import { VirtualMachines } from "./support/virtual-machines.ts";
 
 const nodes = [{ name: "one" }, { name: "two" }, { name: "three" }];

@@ -1,7 +1,7 @@
 import type { NodeId } from "@revoada/fabric";
-import { firstIdOf, registeredNode } from "@revoada/workload/conventions";
-import type { Node } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
+import { firstIdOf, registeredNode } from "../src/contract/registered-node.ts";
+import type { Node } from "../src/types/core.ts";
 
 function register(node: Node | undefined, id: string, ...formerIds: string[]): Node {
   const ids = { id: id as NodeId, formerIds: formerIds as NodeId[] };

@@ -1,30 +1,24 @@
-import { asStandbyVolume } from "@revoada/workload/conventions";
+import { isPodReady, type KubernetesObject, type Pod } from "@revoada/workload/objects";
+import { describe, expect, test } from "vitest";
+import { restoredDigestsOf } from "../src/contract/restored-images.ts";
+import { asStandbyVolume } from "../src/contract/standby-volume.ts";
+import { displacedPod } from "../src/core/controllers/displaced-pods.ts";
+import { afterDeletion } from "../src/core/controllers/lifecycle.ts";
+import { describePulls, imageNeeds } from "../src/core/images/needs.ts";
 import {
-  afterDeletion,
-  type Deployment,
-  isPodActive,
-  isPodReady,
-  type KubernetesObject,
-  type Node,
-  type PersistentVolume,
-  type Pod,
-  refOf,
-} from "@revoada/workload/objects";
-import {
-  describePulls,
-  fetchImages,
-  type FetchOrder,
-  imageNeeds,
-  imageSourceKinds,
   imagesOfWorkloads,
-  keepImages,
-  restoredDigestsOf,
+  imageSourceKinds,
   restoredHandover,
   withRestoredImages,
   type WorkloadImages,
-} from "@revoada/workload/unstable/images";
-import { displacedPod } from "@revoada/workload/unstable/volumes";
-import { describe, expect, test } from "vitest";
+} from "../src/core/images/workload-images.ts";
+import { refOf } from "../src/helpers/objects.ts";
+import { isPodActive } from "../src/helpers/pods.ts";
+import { fetchImages, type FetchOrder } from "../src/images/fetch-images.ts";
+import { keepImages } from "../src/images/keep-images.ts";
+import type { Deployment } from "../src/types/apps.ts";
+import type { Node } from "../src/types/core.ts";
+import type { PersistentVolume } from "../src/types/storage.ts";
 import { deployment, refOfDeployment, statefulSet } from "./support.ts";
 import { claim, volume } from "./support/storage.ts";
 import { VirtualRegistry } from "./support/virtual-images.ts";

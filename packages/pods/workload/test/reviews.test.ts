@@ -1,6 +1,9 @@
-import type { ControllerWrite, WriteOutcome } from "@revoada/workload/controller";
-import { conditionOf, type Event, isPodReady, type Pod, type ReplicaSet } from "@revoada/workload/objects";
+import { isPodReady, type Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
+import type { ControllerWrite, WriteOutcome } from "../src/contract/controller-writes.ts";
+import { conditionOf } from "../src/helpers/conditions.ts";
+import type { ReplicaSet } from "../src/types/apps.ts";
+import type { Event } from "../src/types/core.ts";
 import { deployment, statefulSet, TestCluster } from "./support.ts";
 
 const everything = { operations: ["*"], apiGroups: ["*"], resources: ["*/*"] };

@@ -1,14 +1,9 @@
-import {
-  type Deployment,
-  isPodActive,
-  isPodReady,
-  type KubernetesObject,
-  type Pod,
-  type ReplicaSet,
-  resolveIntOrPercent,
-} from "@revoada/workload/objects";
+import { isPodReady, type KubernetesObject, type Pod } from "@revoada/workload/objects";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
+import { resolveIntOrPercent } from "../src/helpers/int-or-string.ts";
+import { isPodActive } from "../src/helpers/pods.ts";
+import type { Deployment, ReplicaSet } from "../src/types/apps.ts";
 import { deployment, refOfDeployment, TestCluster } from "./support.ts";
 
 const nodes = [{ name: "one" }, { name: "two" }, { name: "three" }];

@@ -1,6 +1,6 @@
 import type { NodeId, NodeRecord, PlacementStrategy, Random } from "@revoada/fabric";
 import { seededRandom } from "@revoada/fabric/memory";
-import { type KubernetesObject, type Node, type Pod, type PodAffinityTerm, refOf } from "@revoada/workload/objects";
+import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import type { Moment, Plan } from "../src/core/controllers/plan.ts";
 import { ClusterState } from "../src/core/engine/cluster-state.ts";
@@ -12,6 +12,9 @@ import { Census } from "../src/core/scheduler/census.ts";
 import { NodeState } from "../src/core/scheduler/node-state.ts";
 import { antiAffinityOf, labelKeys } from "../src/core/scheduler/pod-search.ts";
 import { schedule } from "../src/core/scheduler/schedule.ts";
+import { refOf } from "../src/helpers/objects.ts";
+import type { Node } from "../src/types/core.ts";
+import type { PodAffinityTerm } from "../src/types/pod.ts";
 
 const moment: Moment = { wallMs: 0, uid: () => "uid", suffix: () => "x", nextTime: () => undefined, sha256: String };
 const names = ["a", "b", "c", "d", "e", "f"];

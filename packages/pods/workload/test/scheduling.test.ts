@@ -1,19 +1,12 @@
-import {
-  afterDeletion,
-  conditionOf,
-  type DaemonSet,
-  type Deployment,
-  type EndpointSlice,
-  type Event,
-  type KubernetesObject,
-  type Node,
-  nodeProblemKeys,
-  type Pod,
-  type PodSpec,
-  refOf,
-  type StatefulSet,
-} from "@revoada/workload/objects";
+import type { KubernetesObject, Pod, PodSpec } from "@revoada/workload/objects";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { nodeProblemKeys } from "../src/contract/node-problems.ts";
+import { afterDeletion } from "../src/core/controllers/lifecycle.ts";
+import { conditionOf } from "../src/helpers/conditions.ts";
+import { refOf } from "../src/helpers/objects.ts";
+import type { DaemonSet, Deployment, StatefulSet } from "../src/types/apps.ts";
+import type { Event, Node } from "../src/types/core.ts";
+import type { EndpointSlice } from "../src/types/service.ts";
 import { deployment, refOfDeployment, statefulSet, TestCluster } from "./support.ts";
 
 const stopMs = 5_000;

@@ -1,15 +1,12 @@
-import { localVolume, type PersistentVolume } from "@revoada/workload/conventions";
-import {
-  type KubernetesObject,
-  type Node,
-  type PersistentVolumeClaim,
-  type Pod,
-  refOf,
-  type Secret,
-  type Service,
-} from "@revoada/workload/objects";
+import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
+import { localVolume } from "../src/contract/local-volume.ts";
 import { containerOf } from "../src/core/agent/container-spec.ts";
+import { refOf } from "../src/helpers/objects.ts";
+import type { Node, Secret } from "../src/types/core.ts";
+import type { Service } from "../src/types/service.ts";
+import type { PersistentVolume } from "../src/types/storage.ts";
+import type { PersistentVolumeClaim } from "../src/types/volume.ts";
 import { TestCluster } from "./support.ts";
 
 const object = (kind: string, name: string, spec: object) => ({

@@ -1,6 +1,7 @@
-import { type NodeId, type ReadOptions, sessionTimings, silentLogger } from "@revoada/fabric";
+import { type NodeId, type ReadOptions, silentLogger } from "@revoada/fabric";
+import { sessionTimings } from "@revoada/fabric/internal";
 import { virtualClock } from "@revoada/fabric/memory";
-import { FailureMonitor } from "@revoada/fabric/unstable/failures";
+import { FailureMonitor } from "@revoada/utils";
 import { expect, test } from "vitest";
 import { SessionLease } from "../src/agent/session-lease.ts";
 import { encodeSession } from "../src/contract/session.ts";

@@ -1,7 +1,9 @@
 import type { Lease } from "@revoada/fabric";
-import { claimKey, epochKey, sessionKey, sessionRestartTtlMs, sessionTtlMs } from "@revoada/workload/conventions";
-import { type Event, isPodReady, type Pod } from "@revoada/workload/objects";
+import { claimKey, epochKey, sessionKey } from "@revoada/workload/conventions";
+import { isPodReady, type Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
+import { sessionRestartTtlMs, sessionTtlMs } from "../src/contract/session.ts";
+import type { Event } from "../src/types/core.ts";
 import { deployment, statefulSet, TestCluster } from "./support.ts";
 
 const nodes = [{ name: "one" }, { name: "two" }, { name: "three" }];

@@ -1,6 +1,6 @@
-import type { EndpointSlice } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { layOut } from "../src/core/controllers/endpoints/slice-layout.ts";
+import type { EndpointSlice } from "../src/types/service.ts";
 
 const range = (from: number, length: number): number[] => Array.from({ length }, (_, at) => from + at);
 

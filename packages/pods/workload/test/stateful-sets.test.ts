@@ -1,13 +1,9 @@
-import {
-  type ControllerRevision,
-  type Event,
-  isPodReady,
-  type PersistentVolumeClaim,
-  type Pod,
-  refOf,
-  type StatefulSet,
-} from "@revoada/workload/objects";
+import { isPodReady, type Pod } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
+import { refOf } from "../src/helpers/objects.ts";
+import type { ControllerRevision, StatefulSet } from "../src/types/apps.ts";
+import type { Event } from "../src/types/core.ts";
+import type { PersistentVolumeClaim } from "../src/types/volume.ts";
 import { startedCluster, statefulSet, TestCluster } from "./support.ts";
 
 const nodes = [{ name: "one" }, { name: "two" }, { name: "three" }];

@@ -2,7 +2,6 @@ import { setImmediate } from "node:timers/promises";
 import {
   type ClusterNode,
   type ClusterNodes,
-  compareTokens,
   type DutyCatalog,
   type DutyContext,
   FabricError,
@@ -26,26 +25,21 @@ import {
   type StoreId,
   type Term,
 } from "@revoada/fabric";
+import { compareTokens } from "@revoada/fabric/internal";
 import { jsonObjectCodec, memoryCatalog, seededRandom, virtualClock, type VirtualClock } from "@revoada/fabric/memory";
 import { objectCatalog, privateCatalog, updateObject } from "@revoada/fabric/objects";
-import { workloadDuty, workloadKeys } from "@revoada/workload";
-import type { WriteReviewer } from "@revoada/workload/controller";
-import { claimKey, encodeSession, registeredNode, sessionKey } from "@revoada/workload/conventions";
-import {
-  type Condition,
-  type Deployment,
-  isPodActive,
-  type KubernetesObject,
-  type Node,
-  objectOf,
-  type Pod,
-  type PodSpec,
-  refOf,
-  refText,
-  type StatefulSet,
-  timestamp,
-  valueOf,
-} from "@revoada/workload/objects";
+import { workloadDuty } from "@revoada/workload";
+import { claimKey, sessionKey } from "@revoada/workload/conventions";
+import { type KubernetesObject, objectOf, type Pod, type PodSpec } from "@revoada/workload/objects";
+import { registeredNode } from "../src/contract/registered-node.ts";
+import { encodeSession, workloadKeys } from "../src/contract/session.ts";
+import type { WriteReviewer } from "../src/faces/write-reviewer.ts";
+import { refOf, refText, valueOf } from "../src/helpers/objects.ts";
+import { isPodActive } from "../src/helpers/pods.ts";
+import { timestamp } from "../src/helpers/time.ts";
+import type { Deployment, StatefulSet } from "../src/types/apps.ts";
+import type { Node } from "../src/types/core.ts";
+import type { Condition } from "../src/types/meta.ts";
 
 export interface TestNode {
   readonly name: string;

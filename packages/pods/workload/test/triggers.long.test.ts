@@ -1,7 +1,10 @@
 import type { Random } from "@revoada/fabric";
 import { seededRandom } from "@revoada/fabric/memory";
-import { type Endpoints, type KubernetesObject, type Node, type Pod, refOf, refText } from "@revoada/workload/objects";
+import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
+import { refOf, refText } from "../src/helpers/objects.ts";
+import type { Node } from "../src/types/core.ts";
+import type { Endpoints } from "../src/types/service.ts";
 import { deployment, statefulSet, TestCluster } from "./support.ts";
 
 const containers = [{ name: "main", command: ["serve"] }];

@@ -1,7 +1,8 @@
 import type { NodeId } from "@revoada/fabric";
-import { entrancesOf, registeredNode, suitsPool } from "@revoada/workload/conventions";
-import type { Node } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
+import { registeredNode } from "../src/contract/registered-node.ts";
+import { entrancesOf, suitsPool } from "../src/contract/visitor-addresses.ts";
+import type { Node } from "../src/types/core.ts";
 
 function node(name: string, underlay: string, external?: string): Node {
   const annotations = { "revoada.dev/pod-network": "auto", "revoada.dev/underlay": underlay };

@@ -1,5 +1,7 @@
-import { type PersistentVolumeClaim, type Pod, refOf } from "@revoada/workload/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
+import { refOf } from "../src/helpers/objects.ts";
+import type { PersistentVolumeClaim } from "../src/types/volume.ts";
 import { deployment, startedCluster, statefulSet, type TestCluster } from "./support.ts";
 
 const hostname = "kubernetes.io/hostname";

@@ -1,10 +1,14 @@
 import { hash } from "node:crypto";
 import type { NodeId } from "@revoada/fabric";
 import { seededRandom } from "@revoada/fabric/memory";
-import { afterDeletion, isSingletonPod, type Node, type Pod, refOf } from "@revoada/workload/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
 import { encodePatience, patienceKey } from "../src/contract/patience.ts";
+import { isSingletonPod } from "../src/contract/pod-marks.ts";
 import { registeredNode } from "../src/contract/registered-node.ts";
+import { afterDeletion } from "../src/core/controllers/lifecycle.ts";
+import { refOf } from "../src/helpers/objects.ts";
+import type { Node } from "../src/types/core.ts";
 import { deployment, statefulSet } from "./support.ts";
 import {
   claim,

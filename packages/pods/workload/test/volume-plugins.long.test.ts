@@ -4,8 +4,11 @@ import { join } from "node:path";
 import type { NodeId, VolumePlugin } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
 import { updateObject } from "@revoada/fabric/objects";
-import { isPodReady, type Node, objectOf, type Pod, refOf, workerAnnotation } from "@revoada/workload/objects";
+import { isPodReady, objectOf, type Pod } from "@revoada/workload/objects";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { workerAnnotation } from "../src/contract/pod-marks.ts";
+import { refOf } from "../src/helpers/objects.ts";
+import type { Node } from "../src/types/core.ts";
 import { AgentFixture } from "./support/agent-fixture.ts";
 import { VirtualRuntime } from "./support/virtual-runtime.ts";
 

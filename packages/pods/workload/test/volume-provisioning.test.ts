@@ -1,5 +1,7 @@
-import { afterDeletion, type Pod, referenceTo, refOf } from "@revoada/workload/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
+import { afterDeletion } from "../src/core/controllers/lifecycle.ts";
+import { referenceTo, refOf } from "../src/helpers/objects.ts";
 import { statefulSet } from "./support.ts";
 import {
   claim,

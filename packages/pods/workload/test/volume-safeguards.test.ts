@@ -1,6 +1,8 @@
-import { selectedNodeAnnotation } from "@revoada/workload/conventions";
-import { afterDeletion, type Pod, refOf } from "@revoada/workload/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
+import { selectedNodeAnnotation } from "../src/contract/local-volume.ts";
+import { afterDeletion } from "../src/core/controllers/lifecycle.ts";
+import { refOf } from "../src/helpers/objects.ts";
 import { claim, pod, storage, storageClass, StorageCluster, volume } from "./support/storage.ts";
 
 const hostname = "kubernetes.io/hostname";

@@ -1,5 +1,5 @@
 import { virtualClock } from "@revoada/fabric/memory";
-import type { WitnessAnswer } from "@revoada/fabric/runtime";
+import type { WitnessAnswer } from "@revoada/utils/runtime";
 import { WitnessedNodes } from "@revoada/workload";
 import { expect, test } from "vitest";
 import { TestNodes } from "./support.ts";

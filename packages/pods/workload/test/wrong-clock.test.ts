@@ -1,13 +1,9 @@
-import {
-  type CronJob,
-  isPodActive,
-  type Job,
-  type JobSpec,
-  type Pod,
-  refOf,
-  timestamp,
-} from "@revoada/workload/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
+import { refOf } from "../src/helpers/objects.ts";
+import { isPodActive } from "../src/helpers/pods.ts";
+import { timestamp } from "../src/helpers/time.ts";
+import type { CronJob, Job, JobSpec } from "../src/types/batch.ts";
 import { TestCluster } from "./support.ts";
 
 const monthMs = 30 * 86_400_000;

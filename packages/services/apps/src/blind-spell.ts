@@ -1,8 +1,7 @@
 /** Finds the time in which nobody checked, because there was no quorum or all machines were off. Nothing can be committed then, so each replica notes it. */
 import { mkdir, stat, utimes, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { ignore, unlessMissing } from "@revoada/fabric/unstable/failures";
-import { keepWatching, sleepAligned, whenAborted } from "@revoada/fabric/util";
+import { ignore, keepWatching, sleepAligned, unlessMissing, whenAborted } from "@revoada/utils";
 import { type AppsHost, serviceName } from "./host.ts";
 
 /** A power cut is dated up to this much too early. */

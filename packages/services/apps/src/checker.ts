@@ -1,9 +1,9 @@
 /** Checks all apps for as long as this node leads. */
 import { type App, type AppChange, type CatalogObject, rebootsKey } from "@revoada/fabric";
-import { TaskFailures } from "@revoada/fabric/unstable/failures";
-import { Notifier, sleep, sleepAligned, waitAtMost, whenAborted } from "@revoada/fabric/util";
-import { Informer, isDecodable, storedFault } from "@revoada/workload/controller";
-import { PodPaths } from "@revoada/workload/unstable/paths";
+import { Notifier, sleep, sleepAligned, TaskFailures, waitAtMost, whenAborted } from "@revoada/utils";
+import { Informer } from "@revoada/workload/controller";
+import { isDecodable, storedFault } from "@revoada/workload/internal/controller";
+import { PodPaths } from "@revoada/workload/internal/objects";
 import { type Addresses, readAddresses } from "./ask/addresses.ts";
 import { EntranceLog } from "./ask/entrance-log.ts";
 import { nodeKind } from "./ask/entrances.ts";

@@ -1,6 +1,6 @@
 /** The rows of a report. */
 import type { App, AppUrl } from "@revoada/fabric";
-import { copyLabel } from "@revoada/workload/conventions";
+import { copyLabel } from "@revoada/workload/internal/objects";
 import type { UrlResult } from "./ask/url-log.ts";
 import type { Standing } from "./judge/tracker.ts";
 import type { Identity, Surveyed } from "./survey/survey.ts";

@@ -1,5 +1,5 @@
 import type { App, AppState } from "@revoada/fabric";
-import { whenAborted } from "@revoada/fabric/util";
+import { whenAborted } from "@revoada/utils";
 import type { AppsHost } from "./host.ts";
 
 const states: readonly AppState[] = ["up", "running", "starting", "failing", "down", "stopped", "unknown"];

@@ -1,15 +1,7 @@
 /** One node's access to the apps. The leader checks them, and the others ask it. */
-import {
-  type App,
-  type AppsReport,
-  FabricError,
-  InvalidValueError,
-  isFabricError,
-  type NodeId,
-  NodeRestrictedError,
-} from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { hint, keepWatching, messageOf, Notifier, sleep, waitAtMost, whenAborted } from "@revoada/fabric/util";
+import { type App, type AppsReport, FabricError, InvalidValueError, isFabricError, type NodeId } from "@revoada/fabric";
+import { NodeRestrictedError } from "@revoada/fabric/internal";
+import { hint, ignore, keepWatching, messageOf, Notifier, sleep, waitAtMost, whenAborted } from "@revoada/utils";
 import type { Errand, Result } from "./ask/sender.ts";
 import type { BlindSpells } from "./blind-spell.ts";
 import type { Checker } from "./checker.ts";

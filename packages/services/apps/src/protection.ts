@@ -1,6 +1,6 @@
 /** Each app's last backup, and whether it would survive the loss of a machine. */
 import { type App, type AppBackup, overviewKey, risksKey, type ServiceHost } from "@revoada/fabric";
-import { messageOf, waitAtMost } from "@revoada/fabric/util";
+import { messageOf, waitAtMost } from "@revoada/utils";
 import { backupOf } from "./protection/backup.ts";
 import { readOutsideData } from "./protection/outside-data.ts";
 import { survivalOf } from "./protection/survival.ts";

@@ -1,5 +1,5 @@
 import { type AppsQuestion, InvalidValueError, type Protocol } from "@revoada/fabric";
-import { FieldReader } from "@revoada/fabric/util";
+import { FieldReader } from "@revoada/utils";
 
 /** Asks the leader, which checks for all. An `AppsQuestion` gets an `AppsReport` without backups and survival, both in JSON. */
 export const reportProtocol: Protocol = { name: "/revoada/apps/report/1", channel: "bulk" };

@@ -1,8 +1,7 @@
 /** Stores the changes of the apps' states. While no state changes, it writes nothing. */
 import { isDeepStrictEqual } from "node:util";
 import type { AppChange } from "@revoada/fabric";
-import { TaskFailures } from "@revoada/fabric/unstable/failures";
-import { Notifier, sleep } from "@revoada/fabric/util";
+import { Notifier, sleep, TaskFailures } from "@revoada/utils";
 import type { EntranceRecord } from "./ask/entrance-log.ts";
 import type { AppsHost } from "./host.ts";
 import { withChange } from "./judge/history.ts";

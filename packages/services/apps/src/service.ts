@@ -4,12 +4,12 @@ import {
   type ClusterApps,
   InvalidValueError,
   type NodeId,
-  NodeRestrictedError,
   type NodeService,
   type ServiceInstance,
   type ServiceMethod,
 } from "@revoada/fabric";
-import { auditFields, dayMs, fieldOf, FieldReader, whenAborted } from "@revoada/fabric/util";
+import { NodeRestrictedError } from "@revoada/fabric/internal";
+import { auditFields, dayMs, fieldOf, FieldReader, whenAborted } from "@revoada/utils";
 import { type Errand, errandProtocol, parseErrand, type Result, Sender } from "./ask/sender.ts";
 import { BlindSpells } from "./blind-spell.ts";
 import { type AppsHost, isLimited, serviceName } from "./host.ts";

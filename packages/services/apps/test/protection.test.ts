@@ -9,7 +9,8 @@ import {
 } from "@revoada/fabric";
 import { jsonObjectCodec, memoryCatalog, virtualClock } from "@revoada/fabric/memory";
 import { objectCatalog } from "@revoada/fabric/objects";
-import { type KubernetesObject, refOf, valueOf } from "@revoada/workload/objects";
+import { refOf, valueOf } from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { protectionOf } from "../src/protection.ts";
 

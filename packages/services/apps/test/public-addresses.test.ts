@@ -1,4 +1,4 @@
-import { addressPoolRef } from "@revoada/workload/conventions";
+import { addressPoolRef } from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
 import type { Errand } from "../src/ask/sender.ts";
 import { World } from "./world.ts";

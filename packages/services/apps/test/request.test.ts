@@ -1,9 +1,9 @@
 import { once } from "node:events";
 import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
-import { send } from "@revoada/apps/unstable/visit";
 import { expect, onTestFinished, test } from "vitest";
 import { parseErrand, Sender } from "../src/ask/sender.ts";
+import { send } from "../src/visit/request.ts";
 
 const { signal } = new AbortController();
 

@@ -1,5 +1,5 @@
 import type { AppChange } from "@revoada/fabric";
-import { nodeProblemKeys, shuttingDown } from "@revoada/workload/objects";
+import { nodeProblemKeys, shuttingDown } from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
 import { withChange } from "../src/judge/history.ts";
 import { Store } from "../src/store.ts";

@@ -3,18 +3,18 @@ import {
   type App,
   type AppsQuestion,
   type NodeId,
-  type PresentReboot,
-  rebootsKey,
   type ObjectValue,
   type OverviewAddress,
   overviewKey,
-  podAccessKey,
+  type PresentReboot,
+  rebootsKey,
   type ResourceRef,
   silentLogger,
 } from "@revoada/fabric";
+import { podAccessKey } from "@revoada/fabric/internal";
 import { jsonObjectCodec, memoryCatalog, virtualClock } from "@revoada/fabric/memory";
 import { objectCatalog } from "@revoada/fabric/objects";
-import { addressPoolRef } from "@revoada/workload/conventions";
+import { addressPoolRef } from "@revoada/workload/internal/objects";
 import { expect, onTestFinished, vi } from "vitest";
 import type { Errand } from "../src/ask/sender.ts";
 import type { AppsHost } from "../src/host.ts";

@@ -1,8 +1,8 @@
 /** Lists all that apps write, and what backups do with it. */
 import type { CatalogObject } from "@revoada/fabric";
-import { storedFault, usableObject } from "@revoada/workload/controller";
-import { copyLabel, isMemberNode } from "@revoada/workload/conventions";
-import type { KubernetesObject, Node } from "@revoada/workload/objects";
+import { storedFault, usableObject } from "@revoada/workload/internal/controller";
+import { copyLabel, isMemberNode, type Node } from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import { byNamespace, chosenVolume } from "./core/choices.ts";
 import { projectRecordName } from "./core/compose-project.ts";
 import { selectorOf } from "./core/kinds.ts";

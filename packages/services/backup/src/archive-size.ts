@@ -1,5 +1,5 @@
+import { archiveLimitOf } from "@revoada/workload/internal/agent";
 import { objectOf } from "@revoada/workload/objects";
-import { archiveLimitOf } from "@revoada/workload/unstable/volumes";
 import { quoted } from "./core/data-names.ts";
 import { isPathEntry, type VolumeEntry } from "./core/manifest.ts";
 import { maxUnchosenBytes } from "./core/paths/entries.ts";

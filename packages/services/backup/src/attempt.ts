@@ -1,7 +1,6 @@
 /** Makes a backup, records its outcome in the catalog, and deletes the backups that it replaces. */
 import { isFabricError } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { messageOf, toHex } from "@revoada/fabric/util";
+import { ignore, messageOf, toHex } from "@revoada/utils";
 import { copiesIn } from "./core/listing.ts";
 import { gapsOf, lacksOnlyChoices, reportOf } from "./core/manifest.ts";
 import type { BackupReport, BackupState } from "./core/types.ts";

@@ -1,7 +1,7 @@
 /** Answers the requests of this node and of its peers. */
-import { type Duplex, InvalidValueError, isFabricError, NodeRestrictedError } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { KeyedMutex, unlessAborted, waitAtMost } from "@revoada/fabric/util";
+import { type Duplex, InvalidValueError, isFabricError } from "@revoada/fabric";
+import { NodeRestrictedError } from "@revoada/fabric/internal";
+import { ignore, KeyedMutex, unlessAborted, waitAtMost } from "@revoada/utils";
 import { attemptBackup } from "./attempt.ts";
 import { answerOver, type Call, callOver, type Request } from "./calls.ts";
 import { notConfigured } from "./configure.ts";

@@ -1,7 +1,7 @@
 import { PassThrough } from "node:stream";
-import { type Duplex, isFabricError, NodeRestrictedError, type OverviewRepository } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { messageOf, sleep, unlessAborted, waitAtMost } from "@revoada/fabric/util";
+import { type Duplex, isFabricError, type OverviewRepository } from "@revoada/fabric";
+import { NodeRestrictedError } from "@revoada/fabric/internal";
+import { ignore, messageOf, sleep, unlessAborted, waitAtMost } from "@revoada/utils";
 import { BackupNode, pathsAnswer } from "./backup-node.ts";
 import type { Call } from "./calls.ts";
 import { configure, notConfigured, removeSettings } from "./configure.ts";

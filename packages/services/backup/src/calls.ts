@@ -2,8 +2,7 @@
 import { once } from "node:events";
 import { PassThrough } from "node:stream";
 import { type Duplex, FabricError, isFabricError } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { messageOf, whenAborted } from "@revoada/fabric/util";
+import { ignore, messageOf, whenAborted } from "@revoada/utils";
 import { BackupError } from "./errors.ts";
 
 const kinds = { bytes: 0, json: 1, end: 2, error: 3 } as const;

@@ -1,11 +1,10 @@
 /** The commit of a restore in one namespace. It switches objects and volumes, and ends the pods, in one transaction. */
 import { type CatalogObject, FabricError, isFabricError } from "@revoada/fabric";
 import { updateObject } from "@revoada/fabric/objects";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { messageOf, sleep } from "@revoada/fabric/util";
-import { usableObject } from "@revoada/workload/controller";
-import { volumeHoldKind, whyHeld } from "@revoada/workload/conventions";
-import { isPodFinished, objectOf, type Pod, refOf, valueOf } from "@revoada/workload/objects";
+import { ignore, messageOf, sleep } from "@revoada/utils";
+import { usableObject } from "@revoada/workload/internal/controller";
+import { isPodFinished, refOf, valueOf, volumeHoldKind, whyHeld } from "@revoada/workload/internal/objects";
+import { objectOf, type Pod } from "@revoada/workload/objects";
 import { mustEnd, restartedPod } from "./core/ending-pods.ts";
 import { kindOf, nameOf } from "./core/kinds.ts";
 import { idOf, type NamespacePlan } from "./core/namespace-plan.ts";

@@ -1,6 +1,6 @@
 import { InvalidValueError } from "@revoada/fabric";
-import { nextTime } from "@revoada/workload/unstable/next-time";
-import { parseCronSchedule } from "@revoada/workload/objects";
+import { nextTime } from "@revoada/workload/internal";
+import { parseCronSchedule } from "@revoada/workload/internal/objects";
 import { listAppData } from "./app-data.ts";
 import { changedChoices } from "./core/choices.ts";
 import { defaultSchedule, defaultVerifySchedule, withDefaultSchedules } from "./core/default-schedules.ts";

@@ -1,6 +1,6 @@
 /** Which data the backups hold. */
 import type { OverviewClaimBackup, OverviewPathBackup } from "@revoada/fabric";
-import type { PersistentVolume, PersistentVolumeClaim } from "@revoada/workload/objects";
+import type { PersistentVolume, PersistentVolumeClaim } from "@revoada/workload/internal/objects";
 import { listAppData } from "./app-data.ts";
 import { claimBackups, pathBackups } from "./core/coverage.ts";
 import { volumeEntries } from "./core/volumes.ts";

@@ -1,11 +1,10 @@
 /** Writes one backup: resources, volumes, content, and last the manifest, without which it does not count. */
 import { isDeepStrictEqual } from "node:util";
 import { type ContentHash, isFabricError } from "@revoada/fabric";
-import { ByteReader } from "@revoada/fabric/node";
-import { unlessCode } from "@revoada/fabric/unstable/failures";
-import { messageOf, toHex, unlessAborted, waitAtMost } from "@revoada/fabric/util";
-import { isMemberNode } from "@revoada/workload/conventions";
-import type { Node, Pod } from "@revoada/workload/objects";
+import { messageOf, toHex, unlessAborted, unlessCode, waitAtMost } from "@revoada/utils";
+import { ByteReader } from "@revoada/utils/node";
+import { isMemberNode, type Node } from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { listAppData } from "./app-data.ts";
 import { sizeCheck } from "./archive-size.ts";
 import type { Call } from "./calls.ts";

@@ -1,5 +1,5 @@
 /** Deletes backups, by retention or by name. */
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf } from "@revoada/utils";
 import { listAppData } from "./app-data.ts";
 import { hadLaterSettings, snapshotOf, type StoredBackup } from "./core/listing.ts";
 import { entriesOf, manifestFile } from "./core/manifest.ts";

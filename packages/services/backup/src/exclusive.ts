@@ -1,7 +1,6 @@
 /** Work under the cluster's lock, and how any node ends it. */
 import { isFabricError, type LeaseId } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { ReleaseStack, sleepOrThrow, waitAtMost, whenAborted } from "@revoada/fabric/util";
+import { ignore, ReleaseStack, sleepOrThrow, waitAtMost, whenAborted } from "@revoada/utils";
 import type { Call, Request } from "./calls.ts";
 import { BackupError } from "./errors.ts";
 import type { BackupHost } from "./host.ts";

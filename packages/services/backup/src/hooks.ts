@@ -1,6 +1,7 @@
 import { type AgentAccess, type AgentStream, type FaceUser, isFabricError } from "@revoada/fabric";
-import { messageOf, ReleaseStack, sleep, waitAtMost } from "@revoada/fabric/util";
-import { containerStatusOf, type Pod } from "@revoada/workload/objects";
+import { messageOf, ReleaseStack, sleep, waitAtMost } from "@revoada/utils";
+import { containerStatusOf } from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { hookAnnotations } from "./core/volumes.ts";
 import { BackupError } from "./errors.ts";
 import type { BackupHost } from "./host.ts";

@@ -13,7 +13,7 @@ import type {
   Random,
   RestoredEntry,
 } from "@revoada/fabric";
-import type { ByteSource } from "@revoada/fabric/util";
+import type { ByteSource } from "@revoada/utils";
 import type { NodeAgent } from "@revoada/workload/agent";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import type { FileOrder } from "./core/types.ts";

@@ -11,39 +11,16 @@ export {
   openBackups,
 } from "./backups.ts";
 export type {
-  BackupFileOrder,
   BackupOrder,
-  BackupProgress,
   BackupReport,
-  BackupRepository,
-  BackupRetention,
-  BackupSettings,
   BackupState,
-  BackupStatus,
   BackupSummary,
   ConfigureOrder,
   DeleteOrder,
-  FileAnswer,
-  FileOrder,
-  FileSource,
   ListedBackup,
-  PoolRoom,
   RepositoryOrder,
   RestoreOrder,
 } from "./core/types.ts";
-export { expiringSooner } from "./core/retention.ts";
-export { readClaimBackups } from "./coverage.ts";
-export type { PoolOrder, RestoredPools } from "./pools.ts";
-export type {
-  AppPointSource,
-  ArchiveFiles,
-  ReadAppPoint,
-  BackupContent,
-  LostImage,
-  BackupHost,
-  BackupKeys,
-  BackupVolumes,
-  ClaimName,
-} from "./host.ts";
+export type { ArchiveFiles, BackupContent, BackupHost, BackupKeys, BackupVolumes, ReadAppPoint } from "./host.ts";
 export { readSnapshotNotes, restoreSnapshot } from "./restore-snapshot.ts";
 export { readBackupState } from "./store.ts";

@@ -1,7 +1,6 @@
 /** What the backups of a repository hold. */
 import { isFabricError } from "@revoada/fabric";
-import { unlessCode } from "@revoada/fabric/unstable/failures";
-import { setBounded } from "@revoada/fabric/util";
+import { setBounded, unlessCode } from "@revoada/utils";
 import { listAppData } from "./app-data.ts";
 import { earlierGaps, isUnchosenGap } from "./core/earlier-gaps.ts";
 import {

@@ -1,7 +1,7 @@
 /** What a restore of the whole cluster keeps of who may visit its Compose projects. */
 import type { Catalog, RestoredEntry } from "@revoada/fabric";
-import { resourceRange } from "@revoada/fabric/objects";
-import { accessLabel, isAccessRecord } from "@revoada/workload/unstable/guards";
+import { resourceRange } from "@revoada/fabric/internal";
+import { accessLabel, isAccessRecord } from "@revoada/workload/internal/objects";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import { kindOf, selectorOf } from "./core/kinds.ts";
 import { idOf } from "./core/namespace-plan.ts";

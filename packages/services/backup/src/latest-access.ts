@@ -1,6 +1,6 @@
 /** A new cluster knows nothing of who may visit. So a restore of an earlier backup takes that from the newest one of the lost cluster. */
 import { isFabricError, type RestoredEntry } from "@revoada/fabric";
-import { findResourceRef } from "@revoada/fabric/objects";
+import { findResourceRef } from "@revoada/fabric/internal";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import { kindOfRef } from "./core/kinds.ts";
 import { resourcesPart } from "./core/manifest.ts";

@@ -1,7 +1,7 @@
 /** A directory that backups leave out of a volume keeps its present files through a restore. */
 import { PassThrough } from "node:stream";
-import { unlessAborted } from "@revoada/fabric/util";
-import { standbyIdAt } from "@revoada/workload/conventions";
+import { unlessAborted } from "@revoada/utils";
+import { standbyIdAt } from "@revoada/workload/internal/objects";
 import type { VolumeEntry } from "./core/manifest.ts";
 import type { Job } from "./job.ts";
 import { listVolumes } from "./objects.ts";

@@ -1,6 +1,5 @@
 import { type Fence, isFabricError, type LeaseId } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { sleep } from "@revoada/fabric/util";
+import { ignore, sleep } from "@revoada/utils";
 import { BackupError } from "./errors.ts";
 import type { BackupHost } from "./host.ts";
 

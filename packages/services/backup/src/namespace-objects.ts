@@ -10,12 +10,12 @@ import {
   type ResourceSelector,
   type RestoredEntry,
 } from "@revoada/fabric";
-import { findResourceRef, formatResourceRef, objectCatalog, resourceKey, updateObject } from "@revoada/fabric/objects";
-import { toHex } from "@revoada/fabric/util";
-import { storedFault, usableObject } from "@revoada/workload/controller";
-import { type KubernetesObject, objectOf, refOf, refTo, valueOf } from "@revoada/workload/objects";
-import { accessRecordName } from "@revoada/workload/unstable/guards";
-import type { Condition } from "@revoada/workload/unstable/operations";
+import { findResourceRef, formatResourceRef } from "@revoada/fabric/internal";
+import { objectCatalog, resourceKey, updateObject } from "@revoada/fabric/objects";
+import { toHex } from "@revoada/utils";
+import { storedFault, usableObject } from "@revoada/workload/internal/controller";
+import { accessRecordName, type RevisionCondition, refOf, refTo, valueOf } from "@revoada/workload/internal/objects";
+import { type KubernetesObject, objectOf } from "@revoada/workload/objects";
 import { kindOfRef, selectorOf } from "./core/kinds.ts";
 import { resourcesPart } from "./core/manifest.ts";
 import { idOf, type NamespacePlan, needsOf, relatedKinds, withOwners } from "./core/namespace-plan.ts";
@@ -170,7 +170,7 @@ interface Writing {
   readonly present: Present;
   readonly fence: Fence;
   /** Called just before each transaction, for what else it expects. */
-  readonly conditions: () => Promise<readonly Condition[]>;
+  readonly conditions: () => Promise<readonly RevisionCondition[]>;
 }
 
 /** Returns the last revision, or undefined if a claim, a volume, the namespace, what is stopped or a condition has changed since it was read. */

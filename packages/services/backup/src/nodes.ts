@@ -1,5 +1,5 @@
 import type { ClusterNode, NodeId } from "@revoada/fabric";
-import { voteOnlyKey } from "@revoada/fabric/formation";
+import { voteOnlyKey } from "@revoada/fabric/internal";
 import type { BackupHost } from "./host.ts";
 
 export function isTrusted({ nodes }: BackupHost, node: NodeId): boolean {

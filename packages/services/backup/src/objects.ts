@@ -1,5 +1,5 @@
 import type { CatalogObject, ObjectListOptions } from "@revoada/fabric";
-import { storedFault, usableObject } from "@revoada/workload/controller";
+import { storedFault, usableObject } from "@revoada/workload/internal/controller";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import type { VolumeEntry } from "./core/manifest.ts";
 import { volumeEntries } from "./core/volumes.ts";

@@ -1,4 +1,4 @@
-import { isFromFuture } from "@revoada/fabric/unstable/time";
+import { isFromFuture } from "@revoada/utils";
 import { isPathName, quoted } from "./core/data-names.ts";
 import { isFaultless, snapshotOf, type StoredBackup, type StoredCopy } from "./core/listing.ts";
 import type { Manifest, Part, PathEntry } from "./core/manifest.ts";

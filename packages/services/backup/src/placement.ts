@@ -1,4 +1,4 @@
-import { ifGone, type Node } from "@revoada/workload/objects";
+import { ifGone, type Node } from "@revoada/workload/internal/objects";
 import type { Manifest, VolumeEntry } from "./core/manifest.ts";
 import { mapNodes } from "./core/node-map.ts";
 import type { RestoreOrder } from "./core/types.ts";

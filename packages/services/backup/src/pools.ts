@@ -1,5 +1,5 @@
 import type { LeaseId } from "@revoada/fabric";
-import type { ByteSource } from "@revoada/fabric/util";
+import type { ByteSource } from "@revoada/utils";
 import type { PoolRoom } from "./core/types.ts";
 
 /** A pool that a restore needs. */

@@ -1,8 +1,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { writeFile } from "node:fs/promises";
 import type { Clock } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { collectChunks, unlessAborted, whenAborted } from "@revoada/fabric/util";
+import { collectChunks, ignore, unlessAborted, whenAborted } from "@revoada/utils";
 import { BackupError } from "./errors.ts";
 
 const defaultIdleMs = 30 * 60_000;

@@ -1,17 +1,17 @@
 /** A restore is one of the operations of each Compose project that it writes to, and holds their leases from its consent to its end. */
 import type { ObjectCatalog } from "@revoada/fabric";
-import { whenAborted } from "@revoada/fabric/util";
+import { whenAborted } from "@revoada/utils";
 import {
   awaitTurn,
   catalogLeases,
-  type Condition,
+  type RevisionCondition,
   describeOperation,
   fencedObjects,
   type HeldProject,
   holdProject,
   isProject,
   runningOperation,
-} from "@revoada/workload/unstable/operations";
+} from "@revoada/workload/internal/objects";
 import type { RestoreOrder } from "./core/types.ts";
 import type { Job } from "./job.ts";
 import type { Lock } from "./lock.ts";
@@ -97,7 +97,7 @@ export class ProjectLeases implements AsyncDisposable {
   }
 
   /** Returns what a commit must expect. Rejects once the restore is displaced or given up. */
-  async conditions(): Promise<readonly Condition[]> {
+  async conditions(): Promise<readonly RevisionCondition[]> {
     const conditions = await Promise.all(Array.from(this.#held.values(), ({ fence }) => fence()));
     this.#givenUp.signal.throwIfAborted();
     return conditions;

@@ -1,6 +1,6 @@
 /** Finds out whether the next backup can work, on the master that would run it. */
 import { isDeepStrictEqual } from "node:util";
-import { messageOf, unlessAborted, waitAtMost } from "@revoada/fabric/util";
+import { messageOf, unlessAborted, waitAtMost } from "@revoada/utils";
 import { listAppData } from "./app-data.ts";
 import { entriesOf, isPathEntry } from "./core/manifest.ts";
 import { recordedCopies, recordedSuccess } from "./core/retention.ts";

@@ -3,7 +3,7 @@ import { hash } from "node:crypto";
 import { access, constants, cp, mkdir, readdir, readFile, realpath, rm, stat, statfs, symlink } from "node:fs/promises";
 import { join } from "node:path";
 import { freeBytesAt } from "@revoada/fabric/node";
-import { ignore, unlessMissing } from "@revoada/fabric/unstable/failures";
+import { ignore, unlessMissing } from "@revoada/utils";
 import { fileServerOf } from "./core/file-server.ts";
 import type { BackupSettings } from "./core/types.ts";
 import { BackupError } from "./errors.ts";

@@ -1,8 +1,7 @@
 import { access, open, readdir, rm } from "node:fs/promises";
 import { isFabricError } from "@revoada/fabric";
-import { isWithin } from "@revoada/fabric/runtime";
-import { ignore, unlessMissing } from "@revoada/fabric/unstable/failures";
-import { waitAtMost } from "@revoada/fabric/util";
+import { ignore, unlessMissing, waitAtMost } from "@revoada/utils";
+import { isWithin } from "@revoada/utils/runtime";
 import { backupsOf, ownTag, type Snapshot, type StoredBackup } from "./core/listing.ts";
 import { finalLines, isAccessFailure, noRoom, retryJudge, withoutSecrets } from "./core/restic-errors.ts";
 import type { BackupRepository } from "./core/types.ts";

@@ -1,5 +1,5 @@
-import { uuidOf } from "@revoada/workload/controller";
-import { nodeOfClaim } from "@revoada/workload/conventions";
+import { uuidOf } from "@revoada/workload/internal/controller";
+import { nodeOfClaim } from "@revoada/workload/internal/objects";
 import { objectOf } from "@revoada/workload/objects";
 import { commitPlan } from "./commit.ts";
 import { requireReplace } from "./consent.ts";

@@ -1,11 +1,19 @@
 /** Restores a whole cluster. All data is first put where nothing uses it; then one commit replaces the catalog. */
 import { privateKey } from "@revoada/fabric/objects";
-import { toHex } from "@revoada/fabric/util";
-import { workloadKeys } from "@revoada/workload";
-import { uuidOf } from "@revoada/workload/controller";
-import { claimRange, patienceRange } from "@revoada/workload/conventions";
-import { ifGone, isPodFinished, type KubernetesObject, mirrorAnnotation, type Pod } from "@revoada/workload/objects";
-import { imagesOfWorkloads, withRestoredImages, type WorkloadImages } from "@revoada/workload/unstable/images";
+import { toHex } from "@revoada/utils";
+import { uuidOf } from "@revoada/workload/internal/controller";
+import {
+  claimRange,
+  ifGone,
+  imagesOfWorkloads,
+  isPodFinished,
+  mirrorAnnotation,
+  patienceRange,
+  withRestoredImages,
+  type WorkloadImages,
+  workloadKeys,
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import { requireReplace } from "./consent.ts";
 import { adapt, type Adaptation, adaptedKinds } from "./core/adaptation.ts";
 import { isProjectRecord, withClaimSettings, withRenamedNodes } from "./core/compose-project.ts";

@@ -1,11 +1,19 @@
 /** Restores a namespace under another name. To the rest of the restore, the copy looks like a namespace that was saved under that name. */
 import { InvalidValueError } from "@revoada/fabric";
 import { privateKey, updateObject } from "@revoada/fabric/objects";
-import { sleepOrThrow } from "@revoada/fabric/util";
-import { uuidOf } from "@revoada/workload/controller";
-import { copyLabel, policyModeKey, workloadKeys } from "@revoada/workload/conventions";
-import { type Namespace, type Node, objectOf, timestamp, valueOf } from "@revoada/workload/objects";
-import { isProjectLease } from "@revoada/workload/unstable/operations";
+import { sleepOrThrow } from "@revoada/utils";
+import { uuidOf } from "@revoada/workload/internal/controller";
+import {
+  copyLabel,
+  isProjectLease,
+  type Namespace,
+  type Node,
+  policyModeKey,
+  timestamp,
+  valueOf,
+  workloadKeys,
+} from "@revoada/workload/internal/objects";
+import { objectOf } from "@revoada/workload/objects";
 import { type Copy, copyOf } from "./core/copy/copy.ts";
 import { pinNote } from "./core/images.ts";
 import { volumePart, withoutVolumes } from "./core/manifest.ts";

@@ -1,16 +1,18 @@
 /** Has the images of a backup at hand before a restore stops anything. */
 import { isFabricError, type RestoredEntry } from "@revoada/fabric";
-import { findResourceRef } from "@revoada/fabric/objects";
-import { messageOf } from "@revoada/fabric/util";
-import type { KubernetesObject, Node, Secret } from "@revoada/workload/objects";
+import { findResourceRef } from "@revoada/fabric/internal";
+import { messageOf } from "@revoada/utils";
 import {
   describePulls,
   fetchImages,
   type ImageNeed,
   imageNeeds,
   imagesOfWorkloads,
+  type Node,
+  type Secret,
   type WorkloadImages,
-} from "@revoada/workload/unstable/images";
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import { changedImageWarnings, movedTags, pinNotes, unknownImageWarnings, withoutUnusedImages } from "./core/images.ts";
 import { selectorOf, someOf } from "./core/kinds.ts";
 import { resourcesPart, type VolumeEntry } from "./core/manifest.ts";

@@ -1,7 +1,7 @@
 import type { Catalog, RestoreOptions, Revision } from "@revoada/fabric";
 import { privateKey } from "@revoada/fabric/objects";
-import { compareBytes } from "@revoada/fabric/util";
-import { uuidOf } from "@revoada/workload/controller";
+import { compareBytes } from "@revoada/utils";
+import { uuidOf } from "@revoada/workload/internal/controller";
 import { adaptedKinds } from "./core/adaptation.ts";
 import { adaptSnapshot } from "./core/snapshot-adaptation.ts";
 import type { BackupState } from "./core/types.ts";

@@ -2,8 +2,9 @@
 import { randomUUID } from "node:crypto";
 import type { FileHandle } from "node:fs/promises";
 import type { Catalog, RestoredEntry, RestoreOptions } from "@revoada/fabric";
-import { findResourceRef, privateKey, resourceRange } from "@revoada/fabric/objects";
-import { compareBytes, mapAsync, toHex } from "@revoada/fabric/util";
+import { findResourceRef, resourceRange } from "@revoada/fabric/internal";
+import { privateKey } from "@revoada/fabric/objects";
+import { compareBytes, mapAsync, toHex } from "@revoada/utils";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import { type Adaptation, adaptedKinds } from "./core/adaptation.ts";
 import { projectRecordName } from "./core/compose-project.ts";

@@ -1,10 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
 import { isFabricError, type Revision } from "@revoada/fabric";
 import { privateCatalog } from "@revoada/fabric/objects";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { messageOf, Notifier, sleep } from "@revoada/fabric/util";
-import { keepWatching, type TaskContext } from "@revoada/workload/controller";
-import { nextTime } from "@revoada/workload/unstable/next-time";
+import { ignore, keepWatching, messageOf, Notifier, sleep, type TaskContext } from "@revoada/utils";
+import { nextTime } from "@revoada/workload/internal";
 import { failed, nextAttempt } from "./attempt.ts";
 import { withDefaultSchedules } from "./core/default-schedules.ts";
 import { statusOf } from "./core/status.ts";

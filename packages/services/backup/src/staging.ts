@@ -2,10 +2,10 @@
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { FabricError, isFabricError } from "@revoada/fabric";
-import { freeBytesAt, writeDurably } from "@revoada/fabric/node";
-import { mapAsync, messageOf } from "@revoada/fabric/util";
-import { standbyIdAt, standbyKind, standbyPlace } from "@revoada/workload/conventions";
-import { unsoundMark } from "@revoada/workload/objects";
+import { freeBytesAt } from "@revoada/fabric/node";
+import { mapAsync, messageOf } from "@revoada/utils";
+import { writeDurably } from "@revoada/utils/node";
+import { standbyIdAt, standbyKind, standbyPlace, unsoundMark } from "@revoada/workload/internal/objects";
 import { isUnsound, type VolumeEntry, volumePart } from "./core/manifest.ts";
 import type { Place } from "./core/relocation.ts";
 import { replicationStep, type Storage } from "./core/storage.ts";

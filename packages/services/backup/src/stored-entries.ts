@@ -1,11 +1,13 @@
 /** The entries of a catalog or a snapshot, and the objects in them. */
 import { isDeepStrictEqual } from "node:util";
 import type { Catalog, CatalogEntry, CatalogObject, RestoredEntry } from "@revoada/fabric";
-import { findResourceRef, type ObjectCodec, resourceKey } from "@revoada/fabric/objects";
-import { defaultFormats, storedObjectCodec } from "@revoada/format";
-import { faultOf } from "@revoada/workload/admission";
-import { usableObject } from "@revoada/workload/controller";
-import { type KubernetesObject, refOf, valueOf } from "@revoada/workload/objects";
+import { findResourceRef } from "@revoada/fabric/internal";
+import { type ObjectCodec, resourceKey } from "@revoada/fabric/objects";
+import { defaultFormats } from "@revoada/format";
+import { storedObjectCodec } from "@revoada/format/internal";
+import { faultOf, usableObject } from "@revoada/workload/internal/controller";
+import { refOf, valueOf } from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 
 export const codec: ObjectCodec = storedObjectCodec(defaultFormats());
 

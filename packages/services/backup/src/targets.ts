@@ -1,6 +1,6 @@
 /** Decides how each volume of a restore is prepared, and checks that all fit. Changes nothing. */
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { parseStandbySettings } from "@revoada/workload/conventions";
+import { ignore } from "@revoada/utils";
+import { parseStandbySettings } from "@revoada/workload/internal/objects";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import { isUnsound, type VolumeEntry } from "./core/manifest.ts";
 import { bytesNeeded, type Need, type NodeRoom, overfullNotes, whyNoRoom } from "./core/room.ts";

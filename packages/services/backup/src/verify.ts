@@ -1,9 +1,8 @@
 /** Does what a restore does, short of using the result. */
 import { FabricError, isFabricError, type RestoredEntry } from "@revoada/fabric";
-import { findResourceRef } from "@revoada/fabric/objects";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { messageOf } from "@revoada/fabric/util";
-import { standbyIdAt } from "@revoada/workload/conventions";
+import { findResourceRef } from "@revoada/fabric/internal";
+import { ignore, messageOf } from "@revoada/utils";
+import { standbyIdAt } from "@revoada/workload/internal/objects";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import { isPathName } from "./core/data-names.ts";
 import { kindOfRef } from "./core/kinds.ts";

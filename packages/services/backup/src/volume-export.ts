@@ -2,8 +2,8 @@
 import { basename, dirname } from "node:path";
 import { isFabricError } from "@revoada/fabric";
 import { freeBytesAt } from "@revoada/fabric/node";
-import { dayMs, ReleaseStack } from "@revoada/fabric/util";
-import { standbyIdAt } from "@revoada/workload/conventions";
+import { dayMs, ReleaseStack } from "@revoada/utils";
+import { standbyIdAt } from "@revoada/workload/internal/objects";
 import type { Pod } from "@revoada/workload/objects";
 import type { Call } from "./calls.ts";
 import { isPathEntry, notFrozen, type VolumeEntry } from "./core/manifest.ts";

@@ -2,8 +2,8 @@
 import { createHash } from "node:crypto";
 import { access, lstat, opendir } from "node:fs/promises";
 import { join } from "node:path";
-import { unlessMissing } from "@revoada/fabric/unstable/failures";
-import { unsoundMark } from "@revoada/workload/objects";
+import { unlessMissing } from "@revoada/utils";
+import { unsoundMark } from "@revoada/workload/internal/objects";
 import { BackupError } from "./errors.ts";
 import type { BackupHost } from "./host.ts";
 import { Program, run } from "./program.ts";

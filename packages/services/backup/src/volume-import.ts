@@ -1,11 +1,11 @@
 /** Unpacks volumes on the node that gets them, into directories that nothing refers to yet. */
 import { chmod, mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { freeBytesAt, syncDirectory, writeDurably } from "@revoada/fabric/node";
-import { removeTree } from "@revoada/fabric/runtime";
-import { unlessMissing } from "@revoada/fabric/unstable/failures";
-import { toHex } from "@revoada/fabric/util";
-import { unsoundMark } from "@revoada/workload/objects";
+import { freeBytesAt, syncDirectory } from "@revoada/fabric/node";
+import { toHex, unlessMissing } from "@revoada/utils";
+import { writeDurably } from "@revoada/utils/node";
+import { removeTree } from "@revoada/utils/runtime";
+import { unsoundMark } from "@revoada/workload/internal/objects";
 import type { Call } from "./calls.ts";
 import type { PoolRoom } from "./core/types.ts";
 import { BackupError } from "./errors.ts";

@@ -2,8 +2,8 @@
 import { constants } from "node:fs";
 import { chmod, chown, link, lstat, mkdir, open, readdir } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { unlessCode, unlessMissing } from "@revoada/fabric/unstable/failures";
-import { standbyIdAt } from "@revoada/workload/conventions";
+import { unlessCode, unlessMissing } from "@revoada/utils";
+import { standbyIdAt } from "@revoada/workload/internal/objects";
 import type { Call } from "./calls.ts";
 import { BackupError } from "./errors.ts";
 import type { BackupHost } from "./host.ts";

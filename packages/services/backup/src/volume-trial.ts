@@ -1,8 +1,8 @@
 /** Tries out, on the node of a volume, what a backup or a restore will do there. */
 import { access, mkdir } from "node:fs/promises";
 import { join } from "node:path";
-import { removeTree } from "@revoada/fabric/runtime";
-import { standbyIdAt } from "@revoada/workload/conventions";
+import { removeTree } from "@revoada/utils/runtime";
+import { standbyIdAt } from "@revoada/workload/internal/objects";
 import type { Call } from "./calls.ts";
 import type { VolumeEntry } from "./core/manifest.ts";
 import { mayFreeze, usesAny } from "./core/volumes.ts";

@@ -1,6 +1,7 @@
 import { InvalidValueError } from "@revoada/fabric";
-import { dayMs } from "@revoada/fabric/util";
-import { type KubernetesObject, type Pod, refOf, valueOf } from "@revoada/workload/objects";
+import { dayMs } from "@revoada/utils";
+import { refOf, valueOf } from "@revoada/workload/internal/objects";
+import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { listAppData } from "../src/app-data.ts";
 import { changedChoices } from "../src/core/choices.ts";

@@ -1,9 +1,8 @@
 import { type Catalog, FabricError, silentLogger } from "@revoada/fabric";
 import { memoryCatalog, seededRandom, virtualClock } from "@revoada/fabric/memory";
 import { objectCatalog } from "@revoada/fabric/objects";
-import { localVolume } from "@revoada/workload/conventions";
-import { type KubernetesObject, refOf, valueOf } from "@revoada/workload/objects";
-import { holdProject } from "@revoada/workload/unstable/operations";
+import { holdProject, localVolume, refOf, valueOf } from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { commitPlan } from "../src/commit.ts";
 import { planNamespace } from "../src/core/namespace-plan.ts";

@@ -2,10 +2,16 @@ import { randomBytes } from "node:crypto";
 import { openBackups } from "@revoada/backup";
 import { FabricError } from "@revoada/fabric";
 import { privateKey } from "@revoada/fabric/objects";
-import { workloadKeys } from "@revoada/workload";
-import { faultOf } from "@revoada/workload/admission";
-import { asStandbyVolume, localVolume, policyModeKey } from "@revoada/workload/conventions";
-import { type KubernetesObject, refOf, valueOf } from "@revoada/workload/objects";
+import { faultOf } from "@revoada/workload/internal/controller";
+import {
+  asStandbyVolume,
+  localVolume,
+  policyModeKey,
+  refOf,
+  valueOf,
+  workloadKeys,
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import { expect, test, vi } from "vitest";
 import { copyOf } from "../src/core/copy/copy.ts";
 import { kindOf, selectorOf } from "../src/core/kinds.ts";

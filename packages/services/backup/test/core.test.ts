@@ -1,6 +1,6 @@
-import { dayMs } from "@revoada/fabric/util";
-import { localVolume } from "@revoada/workload/conventions";
-import type { Node, Pod } from "@revoada/workload/objects";
+import { dayMs } from "@revoada/utils";
+import { localVolume, type Node } from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { backupsOf, copyTags, manifestTags, partTags, type Snapshot } from "../src/core/listing.ts";
 import { mapNodes } from "../src/core/node-map.ts";

@@ -1,4 +1,4 @@
-import type { PersistentVolume, PersistentVolumeClaim } from "@revoada/workload/objects";
+import type { PersistentVolume, PersistentVolumeClaim } from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
 import { claimBackups } from "../src/core/coverage.ts";
 import { fileServerOf, holdersOf } from "../src/core/file-server.ts";

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { jsonObjectCodec, memoryCatalog, virtualClock } from "@revoada/fabric/memory";
 import { objectCatalog } from "@revoada/fabric/objects";
-import { removeTree } from "@revoada/fabric/runtime";
+import { removeTree } from "@revoada/utils/runtime";
 import { onTestFinished } from "vitest";
 import type { BackupHost } from "../src/host.ts";
 

@@ -1,7 +1,7 @@
 import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { virtualClock } from "@revoada/fabric/memory";
-import { dayMs } from "@revoada/fabric/util";
+import { dayMs } from "@revoada/utils";
 import { expect, test, vi } from "vitest";
 import { backupsOf, copyTags, manifestTags } from "../src/core/listing.ts";
 import { gapsOf, type Manifest, withoutVolumes } from "../src/core/manifest.ts";

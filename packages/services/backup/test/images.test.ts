@@ -1,6 +1,6 @@
 import { InvalidValueError } from "@revoada/fabric";
-import { type KubernetesObject, type Pod, refOf, valueOf } from "@revoada/workload/objects";
-import { imagesOfWorkloads, pinsOf } from "@revoada/workload/unstable/images";
+import { imagesOfWorkloads, pinsOf, refOf, valueOf } from "@revoada/workload/internal/objects";
+import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { changedImageWarnings, unknownImageWarnings } from "../src/core/images.ts";
 import { planNamespace } from "../src/core/namespace-plan.ts";

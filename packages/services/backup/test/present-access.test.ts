@@ -1,4 +1,3 @@
-import type { KubernetesObject, Service } from "@revoada/workload/objects";
 import {
   type AccessEntry,
   accessObject,
@@ -7,9 +6,11 @@ import {
   type GuardStep,
   openEntry,
   parseAccess,
+  type Service,
   withGuard,
   withPortList,
-} from "@revoada/workload/unstable/guards";
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { withPresentAccess } from "../src/core/present-access.ts";
 

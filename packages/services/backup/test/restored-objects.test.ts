@@ -1,7 +1,7 @@
 import { memoryCatalog } from "@revoada/fabric/memory";
 import { objectCatalog, resourceKey } from "@revoada/fabric/objects";
-import { localVolume } from "@revoada/workload/conventions";
-import { type KubernetesObject, refOf } from "@revoada/workload/objects";
+import { localVolume, refOf } from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
 import { kindOf } from "../src/core/kinds.ts";
 import { idOf, planNamespace } from "../src/core/namespace-plan.ts";

@@ -1,6 +1,6 @@
 import { InvalidValueError } from "@revoada/fabric";
-import { asStandbyVolume, localVolume, standbyIdOf } from "@revoada/workload/conventions";
-import type { ConfigMap, KubernetesObject } from "@revoada/workload/objects";
+import { asStandbyVolume, type ConfigMap, localVolume, standbyIdOf } from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
 import { planClaim } from "../src/core/claim-plan.ts";
 import { planNamespace } from "../src/core/namespace-plan.ts";

@@ -1,5 +1,5 @@
 /** Keys that are harmless with some values. With others they protect something or change a result, so those are refused. */
-import { isRecord } from "@revoada/fabric/util";
+import { isRecord } from "@revoada/utils";
 import type { Context } from "./context.ts";
 import type { Fields } from "./fields.ts";
 import { networksOf } from "./network/networks.ts";

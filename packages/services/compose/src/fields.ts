@@ -1,4 +1,4 @@
-import { isRecord, readDuration } from "@revoada/fabric/util";
+import { isRecord, readDuration } from "@revoada/utils";
 import type { Report } from "./report.ts";
 
 const isScalar = (value: unknown): value is string | number | boolean =>

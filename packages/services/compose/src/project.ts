@@ -1,4 +1,4 @@
-import type { ObjectMeta } from "@revoada/workload/objects";
+import type { ObjectMeta } from "@revoada/workload/internal/objects";
 import { Fields } from "./fields.ts";
 import { namespaceOf, projectLabel, serviceLabel, serviceLabelValue, serviceObjectName } from "./names.ts";
 import { Report } from "./report.ts";

@@ -1,6 +1,6 @@
 /** What one `up` leaves for the next, in a ConfigMap. */
-import { isRecord, messageOf } from "@revoada/fabric/util";
-import type { ConfigMap } from "@revoada/workload/objects";
+import { isRecord, messageOf } from "@revoada/utils";
+import type { ConfigMap } from "@revoada/workload/internal/objects";
 import { recordName } from "./names.ts";
 import { metadataOf, type Project } from "./project.ts";
 

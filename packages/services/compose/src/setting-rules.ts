@@ -1,6 +1,6 @@
 /** The settings that exist, and their values. */
 import { isIP, isIPv4 } from "node:net";
-import { hint, parseQuantity, readDuration } from "@revoada/fabric/util";
+import { hint, parseQuantity, readDuration } from "@revoada/utils";
 import { loginFault, networksFault } from "./access/values.ts";
 import { isDomain } from "./names.ts";
 

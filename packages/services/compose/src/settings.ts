@@ -1,6 +1,6 @@
 /** Merges `x-revoada` keys, the flags of earlier runs and those of this one. */
 import { posix } from "node:path";
-import { hint, isRecord, suggest } from "@revoada/fabric/util";
+import { hint, isRecord, suggest } from "@revoada/utils";
 import type { Fields } from "./fields.ts";
 import type { Project } from "./project.ts";
 import { isSetting, type Scope, settingFault } from "./setting-rules.ts";

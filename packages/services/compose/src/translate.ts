@@ -1,5 +1,5 @@
+import { withPortList } from "@revoada/workload/internal/objects";
 import type { KubernetesObject } from "@revoada/workload/objects";
-import { withPortList } from "@revoada/workload/unstable/guards";
 import { planAccess } from "./access/access.ts";
 import { labelledHostPaths } from "./access/label-hosts.ts";
 import { readTraefikLabels } from "./access/traefik-labels.ts";

@@ -1,4 +1,5 @@
-import type { KubernetesObject, Node } from "@revoada/workload/objects";
+import type { Node } from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 
 /** A project, as Compose has resolved it. */
 export interface ComposeProject {

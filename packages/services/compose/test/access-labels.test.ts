@@ -1,4 +1,4 @@
-import type { ConfigMap } from "@revoada/workload/objects";
+import type { ConfigMap } from "@revoada/workload/internal/objects";
 import { describe, expect, test } from "vitest";
 import { optionsOf, publishedOf, running, stepsOf, user } from "./access-world.ts";
 import { after, allOf, bind, convert, podOf, port, refusals, secretValue, warningsOf } from "./projects.ts";

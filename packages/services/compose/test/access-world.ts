@@ -1,6 +1,7 @@
-import { type ClusterFacts, type Translation } from "@revoada/compose";
-import type { KubernetesObject, Node, Service } from "@revoada/workload/objects";
-import { guardOf, guardsFeature, isAccessRecord } from "@revoada/workload/unstable/guards";
+import type { Translation } from "@revoada/compose";
+import { guardOf, guardsFeature, isAccessRecord, type Node, type Service } from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
+import type { ClusterFacts } from "../src/types.ts";
 import { after, allOf, find } from "./projects.ts";
 
 export const user = "me:{SHA}W6ph5Mm5Pz8GgiULbPgzG37mj9g=";

@@ -1,11 +1,13 @@
-import { type Flags, publishedName, type Translation } from "@revoada/compose";
+import type { Translation } from "@revoada/compose";
 import type { ClusterClient } from "@revoada/compose/deploy";
 import { FabricError } from "@revoada/fabric";
-import type { KubernetesObject, Node } from "@revoada/workload/objects";
-import { admittedNetworks, parseAccess } from "@revoada/workload/unstable/guards";
+import { admittedNetworks, type Node, parseAccess } from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
 import { ProjectApi } from "../src/deploy/project-api.ts";
 import { checkGuards } from "../src/deploy/reach/guards.ts";
+import { publishedName } from "../src/names.ts";
+import type { Flags } from "../src/types.ts";
 import { deleted, node, optionsOf, publishedOf, running, stepsOf, user } from "./access-world.ts";
 import { callerWith } from "./callers.ts";
 import { allOf, convert, find, port, refusals } from "./projects.ts";

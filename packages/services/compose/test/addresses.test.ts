@@ -1,7 +1,7 @@
-import { publishedName, type Translation } from "@revoada/compose";
-import { addressOfAnnotation } from "@revoada/workload/conventions";
-import type { ConfigMap, Service } from "@revoada/workload/objects";
+import type { Translation } from "@revoada/compose";
+import { addressOfAnnotation, type ConfigMap, type Service } from "@revoada/workload/internal/objects";
 import { describe, expect, test } from "vitest";
+import { publishedName } from "../src/names.ts";
 import { after, allOf, containerOf, convert, find, podOf, port, refusals, volume, warningsOf } from "./projects.ts";
 
 const data = { volumes: [volume("rows")] };

@@ -1,6 +1,6 @@
 import type { ApiCall, ClusterClient } from "@revoada/compose/deploy";
-import { lostWritesAnnotation } from "@revoada/workload/conventions";
-import { lostJobsAnnotation, writesCopiedCondition } from "@revoada/workload/unstable/volumes";
+import { lostJobsAnnotation, writesCopiedCondition } from "@revoada/workload/internal/agent";
+import { lostWritesAnnotation } from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
 import { awaitCopies, warnOfLostImports } from "../src/deploy/data/await-copies.ts";
 import { apiOf } from "../src/deploy/project-api.ts";

@@ -1,5 +1,5 @@
 import type { Translation } from "@revoada/compose";
-import type { ConfigMap } from "@revoada/workload/objects";
+import type { ConfigMap } from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
 import { after, bind, convert, podOf, refusals, volume } from "./projects.ts";
 

@@ -1,6 +1,6 @@
 /** A key that limits, protects or changes a result reaches the node, or is refused. */
-import { startAfterAnnotation, umaskHandler } from "@revoada/workload/conventions";
-import { confinementHandler } from "@revoada/workload/pods";
+import { confinementHandler } from "@revoada/workload/internal/controller";
+import { startAfterAnnotation, umaskHandler } from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
 import { checkNewerKeys } from "../src/deploy/life/node-support.ts";
 import { node } from "./access-world.ts";

@@ -1,8 +1,10 @@
-import { type ClusterClient, restartProject, stopProject } from "@revoada/compose/deploy";
+import type { ClusterClient } from "@revoada/compose/deploy";
 import { FabricError } from "@revoada/fabric";
 import { expect, test } from "vitest";
 import { checkReplacedCopies } from "../src/deploy/data/shared-copies.ts";
 import { checkUnfinishedImport } from "../src/deploy/data/unfinished-import.ts";
+import { restartProject } from "../src/deploy/life/start.ts";
+import { stopProject } from "../src/deploy/life/stop.ts";
 import { apiOf } from "../src/deploy/project-api.ts";
 import { serviceLabel } from "../src/names.ts";
 import { callerWith } from "./callers.ts";

@@ -3,23 +3,21 @@ import { execFileSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { existsSync, readdirSync, readFileSync, realpathSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
-import { type Flags, recordName, type Translation } from "@revoada/compose";
-import {
-  type ApiCall,
-  checkDirectory,
-  type ClusterClient,
-  type ComposeProgram,
-  translateProject,
-} from "@revoada/compose/deploy";
+import type { Translation } from "@revoada/compose";
+import type { ApiCall, ClusterClient, ComposeProgram } from "@revoada/compose/deploy";
 import { FabricError } from "@revoada/fabric";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import { deployedServices } from "../src/deploy/data/hand-over.ts";
 import { writeRecord } from "../src/deploy/identity/leave-marks.ts";
 import { localDirectoriesOf } from "../src/deploy/identity/local-directories.ts";
+import { checkDirectory } from "../src/deploy/identity/own-directory.ts";
 import { nameBeforeRename } from "../src/deploy/local/marks.ts";
+import { translateProject } from "../src/deploy/local/translation.ts";
 import { apiOf } from "../src/deploy/project-api.ts";
 import { checkLocalData, checkOwnDirectory } from "../src/deploy/up/data-identity.ts";
 import { isWorkload } from "../src/deploy/workloads.ts";
+import { recordName } from "../src/names.ts";
+import type { Flags } from "../src/types.ts";
 import { callerWith } from "./callers.ts";
 
 /** Its volumes are in Compose's short syntax. */

@@ -1,6 +1,6 @@
 import type { ApiCall, ClusterClient } from "@revoada/compose/deploy";
-import type { ConfigMap, Job } from "@revoada/workload/objects";
-import { backupNotice } from "@revoada/workload/unstable/volumes";
+import { backupNotice } from "@revoada/workload/internal/agent";
+import type { ConfigMap, Job } from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
 import { chooseVolumes, forgetVolumes, recallVolumes, volumesInTheWay } from "../src/deploy/deleted/choice.ts";
 import { begunMsOf, type DeletionPart } from "../src/deploy/deleted/deletions.ts";

@@ -1,8 +1,8 @@
-import { publishedName, type Translation } from "@revoada/compose";
+import type { Translation } from "@revoada/compose";
 import type { ClusterClient } from "@revoada/compose/deploy";
 import { FabricError } from "@revoada/fabric";
-import { addressOfAnnotation, apiAddressReason, endingsHandler } from "@revoada/workload/conventions";
-import type { KubernetesObject, Node, Pod } from "@revoada/workload/objects";
+import { addressOfAnnotation, apiAddressReason, endingsHandler, type Node } from "@revoada/workload/internal/objects";
+import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { checkStableAddresses } from "../src/deploy/life/node-support.ts";
 import { ProjectApi } from "../src/deploy/project-api.ts";
@@ -13,6 +13,7 @@ import { whyPartial } from "../src/deploy/reach/visit.ts";
 import { unstableDependenciesOf } from "../src/deploy/up/early-pods.ts";
 import { withFollowers } from "../src/deploy/up/plan.ts";
 import type { Workload } from "../src/deploy/workloads.ts";
+import { publishedName } from "../src/names.ts";
 import { callerWith } from "./callers.ts";
 import { after, convert, find, podOf, port, volume, warningsOf } from "./projects.ts";
 

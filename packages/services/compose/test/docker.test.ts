@@ -3,9 +3,9 @@ import { once } from "node:events";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { join } from "node:path";
-import type { ClusterFacts, Flags } from "@revoada/compose";
 import { expect, onTestFinished, test } from "vitest";
 import { type ClusterState, openDocker } from "../src/deploy/docker/docker-source.ts";
+import type { ClusterFacts, Flags } from "../src/types.ts";
 import { callerWith } from "./callers.ts";
 import { after, convert, volume, warningsOf } from "./projects.ts";
 

@@ -1,8 +1,9 @@
-import type { LocalPath, Translation } from "@revoada/compose";
+import type { Translation } from "@revoada/compose";
 import { expect, test } from "vitest";
 import { type Followed, withVersions } from "../src/deploy/followed/versions.ts";
 import { editedPaths } from "../src/deploy/life/edited-files.ts";
 import type { Workload } from "../src/deploy/workloads.ts";
+import type { LocalPath } from "../src/types.ts";
 import { bind, convert, directory, file, find, volume } from "./projects.ts";
 
 function projectWith(content: LocalPath, { isReadOnly = true, variable = "1" } = {}): Translation {

@@ -1,6 +1,6 @@
 import type { ApiCall } from "@revoada/compose/deploy";
 import { FabricError } from "@revoada/fabric";
-import type { ProjectLease } from "@revoada/workload/unstable/operations";
+import type { ProjectLease } from "@revoada/workload/internal/objects";
 
 /** Answers the calls for one project's lease. Like an API of an earlier release, it fences no other write. */
 export class FakeLeases {

@@ -1,5 +1,4 @@
-import { dockerOptionsHandler } from "@revoada/workload/conventions";
-import type { Node } from "@revoada/workload/objects";
+import { dockerOptionsHandler, type Node } from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
 import { checkNodes } from "../src/deploy/up/preflight.ts";
 import type { Translation } from "../src/types.ts";

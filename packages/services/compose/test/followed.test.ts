@@ -1,6 +1,7 @@
-import { recordName, type Translation } from "@revoada/compose";
-import type { ConfigMap } from "@revoada/workload/objects";
+import type { Translation } from "@revoada/compose";
+import type { ConfigMap } from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
+import { recordName } from "../src/names.ts";
 import { after, bind, containerOf, convert, directory, file, find, refusals, volume, warningsOf } from "./projects.ts";
 
 const reader = { volumes: [bind("/shop/site", "/site", { read_only: true })] };

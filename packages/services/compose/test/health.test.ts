@@ -1,6 +1,6 @@
 import type { ClusterClient } from "@revoada/compose/deploy";
-import { healthTimingsAnnotation, imageTimingsCondition } from "@revoada/workload/conventions";
-import type { Deployment, Pod } from "@revoada/workload/objects";
+import { type Deployment, healthTimingsAnnotation, imageTimingsCondition } from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { apiOf } from "../src/deploy/project-api.ts";
 import { unhealthyAfterMs } from "../src/deploy/up/health.ts";

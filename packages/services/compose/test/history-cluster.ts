@@ -1,9 +1,15 @@
 /** A cluster that stores the objects of the project `shop`, and answers the requests to its history at once. */
-import { type Flags, recordName } from "@revoada/compose";
 import type { ApiCall, ClusterClient, DeployOptions, ProjectTarget } from "@revoada/compose/deploy";
 import { FabricError } from "@revoada/fabric";
-import type { ConfigMap, Deployment, KubernetesObject } from "@revoada/workload/objects";
-import type { AppPoint, HistoryRequest, HistoryRequestStatus, PastRollback } from "@revoada/workload/unstable/history";
+import type {
+  AppPoint,
+  ConfigMap,
+  Deployment,
+  HistoryRequest,
+  HistoryRequestStatus,
+  PastRollback,
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import { withHistory } from "../src/deploy/history/project-history.ts";
 import { WayBack } from "../src/deploy/history/way-back.ts";
 import { fingerprintOf, withOrigin } from "../src/deploy/identity/origin.ts";
@@ -13,6 +19,8 @@ import { isRecordObject } from "../src/deploy/removal.ts";
 import { plan, supportingObjects } from "../src/deploy/up/plan.ts";
 import type { Survey } from "../src/deploy/up/survey.ts";
 import { containersIn, isWorkload, readRunning } from "../src/deploy/workloads.ts";
+import { recordName } from "../src/names.ts";
+import type { Flags } from "../src/types.ts";
 import { callerWith } from "./callers.ts";
 import { FakeLeases } from "./fake-leases.ts";
 import { convert, type Services, volume } from "./projects.ts";

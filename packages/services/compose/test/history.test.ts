@@ -1,17 +1,12 @@
-import {
-  listVolumePaths,
-  planRollback,
-  readHistory,
-  removeServices,
-  stopProject,
-  takeDown,
-} from "@revoada/compose/deploy";
+import { planRollback, readHistory } from "@revoada/compose/deploy";
 import { FabricError } from "@revoada/fabric";
-import { dockerOptionsHandler } from "@revoada/workload/conventions";
-import type { ConfigMap, Node, StorageClass } from "@revoada/workload/objects";
+import { type ConfigMap, dockerOptionsHandler, type Node, type StorageClass } from "@revoada/workload/internal/objects";
 import { describe, expect, test } from "vitest";
 import { placesOf } from "../src/deploy/copy/at-point.ts";
+import { listVolumePaths } from "../src/deploy/copy/list.ts";
 import { unconverted } from "../src/deploy/data/claims.ts";
+import { takeDown } from "../src/deploy/lease/operations.ts";
+import { removeServices, stopProject } from "../src/deploy/life/stop.ts";
 import { apiOf } from "../src/deploy/project-api.ts";
 import { checkNodes } from "../src/deploy/up/preflight.ts";
 import { World } from "./data-world.ts";

@@ -5,7 +5,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { createServer } from "node:https";
 import { type AddressInfo, createServer as createListener } from "node:net";
 import { Readable } from "node:stream";
-import { answerOf } from "@revoada/apps/unstable/visit";
+import { answerOf } from "@revoada/apps/internal";
 import type { ClusterClient } from "@revoada/compose/deploy";
 import { FabricError } from "@revoada/fabric";
 import { describe, expect, onTestFinished, test, vi } from "vitest";

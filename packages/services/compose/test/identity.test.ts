@@ -1,11 +1,11 @@
 import { text as textOf } from "node:stream/consumers";
-import { recordName } from "@revoada/compose";
-import type { ConfigMap } from "@revoada/workload/objects";
+import type { ConfigMap } from "@revoada/workload/internal/objects";
 import { describe, expect, test } from "vitest";
 import { handingOver } from "../src/deploy/data/hand-over.ts";
 import { archiveOf } from "../src/deploy/local/tar.ts";
 import { refusal } from "../src/deploy/refusal.ts";
 import { isWorkload } from "../src/deploy/workloads.ts";
+import { recordName } from "../src/names.ts";
 import { Cluster, type Run, type ServiceText, World } from "./data-world.ts";
 
 type Seen = Record<string, string>;

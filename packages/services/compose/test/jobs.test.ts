@@ -1,11 +1,11 @@
 import {
+  type CronJob,
   endingsHandler,
   matchesBothDaysAnnotation,
   skipsOverlapsAnnotation,
   startAfterAnnotation,
   umaskHandler,
-} from "@revoada/workload/conventions";
-import type { CronJob } from "@revoada/workload/objects";
+} from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
 import { checkNewerKeys } from "../src/deploy/life/node-support.ts";
 import { ComposeProgram } from "../src/deploy/local/compose-program.ts";

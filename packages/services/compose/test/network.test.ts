@@ -1,6 +1,6 @@
-import { publishedName } from "@revoada/compose";
-import { dnsAliasesAnnotation } from "@revoada/workload/conventions";
+import { dnsAliasesAnnotation } from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
+import { publishedName } from "../src/names.ts";
 import { allOf, containerOf, convert, find, podOf, port, refusals } from "./projects.ts";
 
 const inNetwork = (name: string) => ({

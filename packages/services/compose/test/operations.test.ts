@@ -1,12 +1,8 @@
-import {
-  type ClusterClient,
-  discardDeleted,
-  removeFromProject,
-  takeDown,
-  undeleteVolumes,
-} from "@revoada/compose/deploy";
-import { ifGone, type Pod } from "@revoada/workload/objects";
+import { type ClusterClient, removeFromProject, undeleteVolumes } from "@revoada/compose/deploy";
+import { ifGone } from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
+import { discardDeleted, takeDown } from "../src/deploy/lease/operations.ts";
 import { projectLabel, serviceLabel } from "../src/names.ts";
 import { HistoryCluster } from "./history-cluster.ts";
 

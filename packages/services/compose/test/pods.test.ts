@@ -1,4 +1,4 @@
-import { restartAnnotation, startAfterAnnotation } from "@revoada/workload/conventions";
+import { restartAnnotation, startAfterAnnotation } from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
 import { containerOf, convert, dockerOptionsOf, find, podOf, secretValue, refusals } from "./projects.ts";
 

@@ -1,16 +1,17 @@
+import { translate, type TranslateOptions, type Translation } from "@revoada/compose";
 import {
-  ComposeRefusedError,
-  type LocalFile,
-  type LocalPath,
-  needsOf,
-  type Problem,
-  recordName,
-  translate,
-  type TranslateOptions,
-  type Translation,
-} from "@revoada/compose";
-import { dockerOptionsAnnotation, type DockerOptions } from "@revoada/workload/conventions";
-import type { Container, Deployment, KubernetesObject, PodTemplateSpec, Secret } from "@revoada/workload/objects";
+  type Container,
+  type Deployment,
+  type DockerOptions,
+  dockerOptionsAnnotation,
+  type PodTemplateSpec,
+  type Secret,
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
+import { ComposeRefusedError } from "../src/errors.ts";
+import { recordName } from "../src/names.ts";
+import { needsOf } from "../src/translate.ts";
+import type { LocalFile, LocalPath, Problem } from "../src/types.ts";
 
 export type Services = Readonly<Record<string, object>>;
 

@@ -1,7 +1,7 @@
 import type { ApiCall, Caller, ClusterClient } from "@revoada/compose/deploy";
 import { FabricError } from "@revoada/fabric";
+import { currentTagsAnnotation } from "@revoada/workload/internal/objects";
 import type { Pod } from "@revoada/workload/objects";
-import { currentTagsAnnotation } from "@revoada/workload/unstable/images";
 import { expect, test, vi } from "vitest";
 import { apiOf } from "../src/deploy/project-api.ts";
 import type { Step } from "../src/deploy/up/plan.ts";

@@ -1,7 +1,7 @@
 import type { ApiCall, ClusterClient } from "@revoada/compose/deploy";
 import { FabricError } from "@revoada/fabric";
+import { restoredImagesAnnotation } from "@revoada/workload/internal/objects";
 import type { KubernetesObject } from "@revoada/workload/objects";
-import { restoredImagesAnnotation } from "@revoada/workload/unstable/images";
 import { expect, test } from "vitest";
 import { restartStep } from "../src/deploy/life/steps.ts";
 import { apiOf } from "../src/deploy/project-api.ts";

@@ -1,12 +1,14 @@
-import { recordName, translate } from "@revoada/compose";
-import { type ClusterClient, execInService, type RunOptions } from "@revoada/compose/deploy";
-import { healthTimingsAnnotation } from "@revoada/workload/conventions";
-import { type Container, controllerOf } from "@revoada/workload/objects";
+import { translate } from "@revoada/compose";
+import type { ClusterClient } from "@revoada/compose/deploy";
+import { type Container, controllerOf, healthTimingsAnnotation } from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
 import { startVolumePod } from "../src/deploy/copy/volume-pod.ts";
+import { execInService } from "../src/deploy/exec.ts";
 import { apiOf } from "../src/deploy/project-api.ts";
 import { oneOffObjects } from "../src/deploy/run/one-off-pod.ts";
+import type { RunOptions } from "../src/deploy/run/options.ts";
 import { isWorkload, type Workload } from "../src/deploy/workloads.ts";
+import { recordName } from "../src/names.ts";
 import { callerWith } from "./callers.ts";
 
 function translated(service: object) {

@@ -1,6 +1,10 @@
 import type { Translation } from "@revoada/compose";
-import { dnsAliasesAnnotation, dnsScopesAnnotation, endingsHandler } from "@revoada/workload/conventions";
-import type { Node } from "@revoada/workload/objects";
+import {
+  dnsAliasesAnnotation,
+  dnsScopesAnnotation,
+  endingsHandler,
+  type Node,
+} from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
 import { warnOfOlderNames } from "../src/deploy/up/older-names.ts";
 import { callerWith } from "./callers.ts";

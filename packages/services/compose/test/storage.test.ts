@@ -1,5 +1,6 @@
-import { shippingLimits, type Translation } from "@revoada/compose";
+import type { Translation } from "@revoada/compose";
 import { expect, test } from "vitest";
+import { shippingLimits } from "../src/limits.ts";
 import {
   after,
   allOf,

@@ -1,11 +1,18 @@
 /** A rollback writes to the catalog, past the API. So it asks the admission of today about the objects of then, before anything stops. */
-import { codec, idOf } from "@revoada/backup/unstable/namespace-plan";
-import { type CatalogObject, type FaceControllerContext, podAccessKey } from "@revoada/fabric";
-import { matchesSelector, objectCatalog } from "@revoada/fabric/objects";
-import { admissionGroup, admitPod, type ObjectLister } from "@revoada/workload/admission";
-import { type AdmissionModule, cachedLister, type ControllerWrite } from "@revoada/workload/controller";
+import { codec, idOf } from "@revoada/backup/internal";
+import type { CatalogObject, FaceControllerContext } from "@revoada/fabric";
+import { matchesSelector, podAccessKey } from "@revoada/fabric/internal";
+import { objectCatalog } from "@revoada/fabric/objects";
+import {
+  admissionGroup,
+  type AdmissionModule,
+  admitPod,
+  cachedLister,
+  type ControllerWrite,
+  type ObjectLister,
+} from "@revoada/workload/internal/controller";
+import type { Requester } from "@revoada/workload/internal/objects";
 import { controllerReference, type KubernetesObject, type Pod } from "@revoada/workload/objects";
-import type { Requester } from "@revoada/workload/unstable/history";
 import { isPod, isWorkload, type Objects } from "./core/kinds.ts";
 import { keyOf, serviceOf } from "./core/names.ts";
 import type { Plan } from "./core/plan.ts";

@@ -1,9 +1,9 @@
 /** Gives a point of a project to the backup service, which makes a copy of the app from it. */
-import type { AppPointSource, ClaimName } from "@revoada/backup";
+import type { AppPointSource, ClaimName } from "@revoada/backup/internal";
 import type { ServiceHost } from "@revoada/fabric";
-import { standbyKey } from "@revoada/pod-host";
-import { readPointFiles } from "@revoada/pod-host/volumes";
-import { withRestoredImages } from "@revoada/workload/unstable/images";
+import { standbyKey } from "@revoada/pod-host/internal";
+import { readPointFiles } from "@revoada/pod-host/internal/volumes";
+import { withRestoredImages } from "@revoada/workload/internal/objects";
 import { refuse } from "./core/refusal.ts";
 import { manifestsOf, obstacleOf } from "./points.ts";
 import { readSource } from "./project.ts";

@@ -1,10 +1,9 @@
 /** Watches the projects on the leader. While nothing changes, it neither reads nor writes. */
 import type { CatalogObject, ObjectChange, ResourceRef, Revision } from "@revoada/fabric";
-import { keepWatching, Notifier } from "@revoada/fabric/util";
-import { recordOf } from "@revoada/standby/unstable/reports";
+import { recordOf } from "@revoada/standby/internal";
+import { keepWatching, Notifier } from "@revoada/utils";
 import { changedRef, WorkQueue } from "@revoada/workload/controller";
-import { standbyKind } from "@revoada/workload/conventions";
-import { historyGroup } from "@revoada/workload/unstable/history";
+import { historyGroup, standbyKind } from "@revoada/workload/internal/objects";
 import { namespaceKinds } from "./core/kinds.ts";
 import { Timeline } from "./core/timeline.ts";
 import { findNamespaces, marksProject } from "./first-use.ts";

@@ -1,8 +1,9 @@
 /** Finds the namespaces that concern the service. It reads only keys, so a cluster without projects pays next to nothing. */
 import type { CatalogObject, ResourceRef, Revision } from "@revoada/fabric";
-import { findResourceRef, privateCatalog, resourceRange } from "@revoada/fabric/objects";
-import { keyAfter } from "@revoada/fabric/util";
-import { historyGroup } from "@revoada/workload/unstable/history";
+import { findResourceRef, resourceRange } from "@revoada/fabric/internal";
+import { privateCatalog } from "@revoada/fabric/objects";
+import { keyAfter } from "@revoada/utils";
+import { historyGroup } from "@revoada/workload/internal/objects";
 import { recordName } from "./core/names.ts";
 import { type HistoryHost, serviceName } from "./host.ts";
 

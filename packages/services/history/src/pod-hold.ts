@@ -1,12 +1,17 @@
 /** Stops a project's pods and keeps new ones from starting. It changes no workload, so the app starts again by itself if this node dies. */
 import { type CatalogObject, FabricError, type LeaseId, type ResourceRef, type Revision } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { sleep, sleepOrThrow } from "@revoada/fabric/util";
-import { storedFault, usableObject } from "@revoada/workload/controller";
-import { afterDeletion, controllerOf, durationMs, isPodFinished, type Pod, valueOf } from "@revoada/workload/objects";
-import { startDependenciesOf } from "@revoada/workload/pods";
-import { isHeldWithProject, projectHoldRef } from "@revoada/workload/unstable/history";
-import { displacedPod } from "@revoada/workload/unstable/volumes";
+import { ignore, sleep, sleepOrThrow } from "@revoada/utils";
+import { displacedPod } from "@revoada/workload/internal/agent";
+import { startDependenciesOf, storedFault, usableObject } from "@revoada/workload/internal/controller";
+import {
+  afterDeletion,
+  controllerOf,
+  isHeldWithProject,
+  isPodFinished,
+  projectHoldRef,
+  valueOf,
+} from "@revoada/workload/internal/objects";
+import { durationMs, type Pod } from "@revoada/workload/objects";
 import { isOfProject, serviceOf } from "./core/names.ts";
 import { refuse } from "./core/refusal.ts";
 import type { HistoryHost } from "./host.ts";

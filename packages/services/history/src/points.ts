@@ -1,17 +1,18 @@
 /** Keeps a project's objects at each of its points, and shows the points in its `AppHistory`. */
 import { updateObject } from "@revoada/fabric/objects";
-import { unlessCode } from "@revoada/fabric/unstable/failures";
-import { toPlain } from "@revoada/fabric/util";
-import { uuidOf } from "@revoada/workload/controller";
-import { isSame, objectOf, timestamp } from "@revoada/workload/objects";
+import { toPlain, unlessCode } from "@revoada/utils";
+import { uuidOf } from "@revoada/workload/internal/controller";
 import {
   type AppHistory,
   type AppPoint,
   type History,
   historyGroup,
   type HistoryPoint,
-} from "@revoada/workload/unstable/history";
-import { keepImages } from "@revoada/workload/unstable/images";
+  isSame,
+  keepImages,
+  timestamp,
+} from "@revoada/workload/internal/objects";
+import { objectOf } from "@revoada/workload/objects";
 import { captureOf } from "./core/capture.ts";
 import { type Absence, type Job, readSource, readState, type Source, type State } from "./project.ts";
 import { readObject } from "./reader.ts";

@@ -1,10 +1,14 @@
 /** Reads a project: whose points it has, and its objects. */
 import { type CatalogObject, isFabricError } from "@revoada/fabric";
-import { historiesKey, type VolumeHistories } from "@revoada/standby/unstable/history";
-import { recordOf } from "@revoada/standby/unstable/reports";
-import { standbyIdOf, standbyKind } from "@revoada/workload/conventions";
-import type { PersistentVolume, PersistentVolumeClaim } from "@revoada/workload/objects";
-import { filesRollbackPrefix, type History } from "@revoada/workload/unstable/history";
+import { historiesKey, recordOf, type VolumeHistories } from "@revoada/standby/internal";
+import {
+  filesRollbackPrefix,
+  type History,
+  type PersistentVolume,
+  type PersistentVolumeClaim,
+  standbyIdOf,
+  standbyKind,
+} from "@revoada/workload/internal/objects";
 import { namespaceKinds, type Objects } from "./core/kinds.ts";
 import { isOfProject, recordName } from "./core/names.ts";
 import { chooseClaim, whyNoHistory } from "./core/source.ts";

@@ -1,8 +1,8 @@
 /** Reads objects with their revisions. Unlike the host's own lists, these decrypt Secrets. */
-import { codec } from "@revoada/backup/unstable/namespace-plan";
+import { codec } from "@revoada/backup/internal";
 import type { CatalogObject, ObjectListOptions, ResourceRef, ResourceSelector, Revision } from "@revoada/fabric";
 import { objectCatalog } from "@revoada/fabric/objects";
-import { storedFault, usableObject } from "@revoada/workload/controller";
+import { storedFault, usableObject } from "@revoada/workload/internal/controller";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import type { HistoryHost } from "./host.ts";
 

@@ -1,23 +1,23 @@
 /** Ties a request to the lease of its project, so that one that was displaced or given up can no longer commit. */
 import { FabricError, type Revision } from "@revoada/fabric";
-import { ignore, unlessCode } from "@revoada/fabric/unstable/failures";
-import { sleep, sleepOrThrow } from "@revoada/fabric/util";
-import { objectOf, refOf } from "@revoada/workload/objects";
-import type { HistoryRequest } from "@revoada/workload/unstable/history";
+import { ignore, sleep, sleepOrThrow, unlessCode } from "@revoada/utils";
 import {
   catalogLeases,
-  type Condition,
+  type RevisionCondition,
   describeOperation,
   HeldLease,
+  type HistoryRequest,
   type LeaseStore,
   leaseTimings,
   operationAnnotation,
   operationOf,
   type ProjectLease,
   projectLeaseRef,
+  refOf,
   runningOperation,
   takeLease,
-} from "@revoada/workload/unstable/operations";
+} from "@revoada/workload/internal/objects";
+import { objectOf } from "@revoada/workload/objects";
 import type { Job } from "./project.ts";
 
 const pollMs = 250;
@@ -82,7 +82,7 @@ export class RequestLease implements AsyncDisposable {
   }
 
   /** Returns what a commit must expect. A renewal also fails that commit. Rejects with `HISTORY_EXPIRED`. */
-  readonly fence = async (): Promise<Condition> => {
+  readonly fence = async (): Promise<RevisionCondition> => {
     const { host, namespace } = this.#job;
     const { clock } = host;
     for (; ; await sleepOrThrow(pollMs, { clock, signal: this.signal })) {

@@ -1,14 +1,14 @@
 /** Carries out a project's requests, one at a time. The journal, and not a status, says which one has begun. */
 import { FabricError, isFabricError } from "@revoada/fabric";
-import { isDefect } from "@revoada/fabric/unstable/failures";
-import { FieldReader, isRecord, messageOf, sleep } from "@revoada/fabric/util";
-import { refOf, timeOf } from "@revoada/workload/objects";
+import { FieldReader, isDefect, isRecord, messageOf, sleep } from "@revoada/utils";
 import {
   historyGroup,
   type HistoryOrder,
   type HistoryRequest,
   type HistoryRequestStatus,
-} from "@revoada/workload/unstable/history";
+  refOf,
+  timeOf,
+} from "@revoada/workload/internal/objects";
 import { refuse } from "./core/refusal.ts";
 import { type RevisionAt, syncPoints, takePoint } from "./points.ts";
 import { type Job, readSource, type Source } from "./project.ts";

@@ -1,16 +1,25 @@
 /** One attempt at a rollback. Only its last transaction changes the app, so it can end at any step. */
-import { idOf } from "@revoada/backup/unstable/namespace-plan";
+import { idOf } from "@revoada/backup/internal";
 import { FabricError } from "@revoada/fabric";
-import { sleepOrThrow } from "@revoada/fabric/util";
 import { enabledRef, ownerOfHost } from "@revoada/https";
-import type { Transaction } from "@revoada/standby/unstable/history";
-import { uuidOf } from "@revoada/workload/controller";
-import { nodeOfClaim } from "@revoada/workload/conventions";
-import type { ConfigMap, KubernetesObject } from "@revoada/workload/objects";
-import { accessRecordName } from "@revoada/workload/unstable/guards";
-import type { HistoryPoint, HistoryRequestStatus, Requester } from "@revoada/workload/unstable/history";
-import { describePulls, fetchImages, type ImageNeed, imageNeeds } from "@revoada/workload/unstable/images";
-import { type Condition, fencedObjects } from "@revoada/workload/unstable/operations";
+import type { Transaction } from "@revoada/standby/internal";
+import { sleepOrThrow } from "@revoada/utils";
+import { uuidOf } from "@revoada/workload/internal/controller";
+import {
+  accessRecordName,
+  type RevisionCondition,
+  type ConfigMap,
+  describePulls,
+  fencedObjects,
+  fetchImages,
+  type HistoryPoint,
+  type HistoryRequestStatus,
+  type ImageNeed,
+  imageNeeds,
+  nodeOfClaim,
+  type Requester,
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import { admit } from "./admission.ts";
 import { type Capture, captureOf } from "./core/capture.ts";
 import { isPod, type Objects } from "./core/kinds.ts";
@@ -38,7 +47,7 @@ export interface RollbackOrder {
   readonly user: Requester | undefined;
   readonly report: (progress: Partial<HistoryRequestStatus>) => void;
   /** Returns the project's lease, which each write expects. Rejects once the rollback is displaced or given up. */
-  readonly fence: () => Promise<Condition>;
+  readonly fence: () => Promise<RevisionCondition>;
 }
 
 /** An earlier release would start pods during the rollback, and could not finish it. */

@@ -1,7 +1,7 @@
 /** The service. It works on the leader, which needs no lease, and loads the rest of the package once there is a project. */
-import { appPointKey } from "@revoada/backup/service";
+import { appPointKey } from "@revoada/backup/internal/service";
 import type { NodeService, ServiceHost, ServiceInstance } from "@revoada/fabric";
-import { keepWatching, Notifier, sleep, whenAborted } from "@revoada/fabric/util";
+import { keepWatching, Notifier, sleep, whenAborted } from "@revoada/utils";
 import { untilFirstUse } from "./first-use.ts";
 import { type HistoryHost, serviceName } from "./host.ts";
 

@@ -1,9 +1,8 @@
 import type { ResourceRef } from "@revoada/fabric";
 import { updateObject } from "@revoada/fabric/objects";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { toPlain } from "@revoada/fabric/util";
-import { objectOf, refOf } from "@revoada/workload/objects";
-import type { HistoryRequest, HistoryRequestStatus } from "@revoada/workload/unstable/history";
+import { ignore, toPlain } from "@revoada/utils";
+import { type HistoryRequest, type HistoryRequestStatus, refOf } from "@revoada/workload/internal/objects";
+import { objectOf } from "@revoada/workload/objects";
 import type { HistoryHost } from "./host.ts";
 
 export function hasEnded({ status }: HistoryRequest): boolean {

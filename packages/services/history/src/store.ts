@@ -1,10 +1,10 @@
 /** One project's points in private keys of the catalog, which no API serves. Objects are encrypted, and each version is stored once. */
 import { hash } from "node:crypto";
-import { codec } from "@revoada/backup/unstable/namespace-plan";
+import { codec } from "@revoada/backup/internal";
 import { type CatalogOperation, FabricError, type PrivateCatalog, type ResourceRef } from "@revoada/fabric";
 import { privateCatalog, privateKey } from "@revoada/fabric/objects";
-import { objectOf, refOf, valueOf } from "@revoada/workload/objects";
-import type { History, HistoryPoint } from "@revoada/workload/unstable/history";
+import { type History, type HistoryPoint, refOf, valueOf } from "@revoada/workload/internal/objects";
+import { objectOf } from "@revoada/workload/objects";
 import { type Capture, imagesByService, mountsOf } from "./core/capture.ts";
 import { refuse } from "./core/refusal.ts";
 import { keysIn } from "./first-use.ts";

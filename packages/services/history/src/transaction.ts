@@ -1,10 +1,19 @@
 /** Turns a plan into one transaction. Only new Secrets are written ahead of it: nothing uses them until it commits. */
-import { codec } from "@revoada/backup/unstable/namespace-plan";
+import { codec } from "@revoada/backup/internal";
 import type { CatalogOperation, Compare, ObjectWrite, ResourceRef, Revision } from "@revoada/fabric";
-import { formatResourceRef, resourceKey } from "@revoada/fabric/objects";
-import type { Transaction } from "@revoada/standby/unstable/history";
-import { afterDeletion, type KubernetesObject, refOf, valueOf } from "@revoada/workload/objects";
-import { catalogLeases, type Condition, operationOf, projectLeaseRef } from "@revoada/workload/unstable/operations";
+import { formatResourceRef } from "@revoada/fabric/internal";
+import { resourceKey } from "@revoada/fabric/objects";
+import type { Transaction } from "@revoada/standby/internal";
+import {
+  afterDeletion,
+  catalogLeases,
+  type RevisionCondition,
+  operationOf,
+  projectLeaseRef,
+  refOf,
+  valueOf,
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import { isPart } from "./core/capture.ts";
 import { isProgram, type Objects } from "./core/kinds.ts";
 import type { Plan } from "./core/plan.ts";
@@ -96,7 +105,7 @@ export async function unstage(job: Job, names: readonly string[], operationId: s
   }
 }
 
-async function removeUnused(job: Job, names: readonly string[], condition: Condition): Promise<boolean> {
+async function removeUnused(job: Job, names: readonly string[], condition: RevisionCondition): Promise<boolean> {
   const { host, namespace } = job;
   const programs = JSON.stringify((await readState(job)).objects.filter(isProgram));
   const unused = names.filter((name) => !programs.includes(`"${name}"`));

@@ -1,7 +1,7 @@
 import type { CatalogObject, Clock, ObjectCatalog } from "@revoada/fabric";
 import { updateObject } from "@revoada/fabric/objects";
-import { type Container, type Node, objectOf, type Pod, valueOf } from "@revoada/workload/objects";
-import { type ImageRequest, pinsOf } from "@revoada/workload/unstable/images";
+import { type Container, type ImageRequest, type Node, pinsOf, valueOf } from "@revoada/workload/internal/objects";
+import { objectOf, type Pod } from "@revoada/workload/objects";
 
 /** The digest of an image whose tag names this build. */
 export const digestOf = (build: number): string => `@sha256:${String(build).repeat(64)}`;

@@ -1,10 +1,8 @@
 import { type Clock, FabricError, type ObjectCatalog, type ObjectWrite } from "@revoada/fabric";
-import { sleep, toPlain } from "@revoada/fabric/util";
-import type { RollbackOrder, VolumeHistories } from "@revoada/standby/unstable/history";
-import type { VolumeRecord } from "@revoada/standby/unstable/reports";
-import { standbyKind } from "@revoada/workload/conventions";
+import type { RollbackOrder, VolumeHistories, VolumeRecord } from "@revoada/standby/internal";
+import { sleep, toPlain } from "@revoada/utils";
+import { type HistoryPoint, standbyKind } from "@revoada/workload/internal/objects";
 import type { KubernetesObject } from "@revoada/workload/objects";
-import type { HistoryPoint } from "@revoada/workload/unstable/history";
 import { namespace, own } from "./project.ts";
 
 /** The claim `data` with its volume: a standby volume with this id, or else a local one. */

@@ -1,8 +1,8 @@
-import { codec } from "@revoada/backup/unstable/namespace-plan";
+import { codec } from "@revoada/backup/internal";
 import { memoryCatalog } from "@revoada/fabric/memory";
 import { objectCatalog } from "@revoada/fabric/objects";
-import { mapAsync } from "@revoada/fabric/util";
-import { historyGroup } from "@revoada/workload/unstable/history";
+import { mapAsync } from "@revoada/utils";
+import { historyGroup } from "@revoada/workload/internal/objects";
 import { expect, test, vi } from "vitest";
 import { recordName } from "../src/core/names.ts";
 import { untilFirstUse } from "../src/first-use.ts";

@@ -1,7 +1,8 @@
 import { randomBytes } from "node:crypto";
 import type { CatalogObject } from "@revoada/fabric";
 import { privateCatalog } from "@revoada/fabric/objects";
-import { afterDeletion, type KubernetesObject, type Node, objectOf } from "@revoada/workload/objects";
+import { afterDeletion, type Node } from "@revoada/workload/internal/objects";
+import { type KubernetesObject, objectOf } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { digestOf } from "./fake-agent.ts";
 import { claim } from "./fake-pool.ts";

@@ -1,5 +1,6 @@
 /** The objects of the project `shop`, as `revoada compose up` writes them. */
-import { type KubernetesObject, withDefaults } from "@revoada/workload/objects";
+import { withDefaults } from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 
 export const namespace = "shop";
 

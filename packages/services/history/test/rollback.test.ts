@@ -1,17 +1,21 @@
 import { randomBytes } from "node:crypto";
 import { FabricError } from "@revoada/fabric";
-import type { ControllerWrite } from "@revoada/workload/controller";
+import type { ControllerWrite } from "@revoada/workload/internal/controller";
 import {
+  accessObject,
   type ConfigMap,
   type Deployment,
+  emptyAccess,
+  guardOf,
+  type HistoryRequest,
+  holdProject,
   type Job,
-  type KubernetesObject,
-  type Pod,
+  leaseOf,
+  openEntry,
   type Service,
-} from "@revoada/workload/objects";
-import { accessObject, emptyAccess, guardOf, openEntry, withGuard } from "@revoada/workload/unstable/guards";
-import type { HistoryRequest } from "@revoada/workload/unstable/history";
-import { holdProject, leaseOf } from "@revoada/workload/unstable/operations";
+  withGuard,
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { claim } from "./fake-pool.ts";
 import { ingress, job, namespace, own, record, secret, service } from "./project.ts";

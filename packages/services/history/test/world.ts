@@ -1,5 +1,5 @@
 /** One node in memory, on a virtual clock. The service and the controllers are real; the test plays the agent and the pool. */
-import { codec } from "@revoada/backup/unstable/namespace-plan";
+import { codec } from "@revoada/backup/internal";
 import {
   type CatalogEvent,
   type LeaseId,
@@ -13,13 +13,24 @@ import {
 } from "@revoada/fabric";
 import { memoryCatalog, seededRandom, virtualClock } from "@revoada/fabric/memory";
 import { objectCatalog, privateCatalog, updateObject } from "@revoada/fabric/objects";
-import { mapAsync, messageOf } from "@revoada/fabric/util";
-import { historiesKey } from "@revoada/standby/unstable/history";
-import { foundWorkloads, workloadDuty, workloadKeys } from "@revoada/workload";
-import { uuidOf } from "@revoada/workload/controller";
-import { encodeSession, registeredNode, sessionKey } from "@revoada/workload/conventions";
-import { type KubernetesObject, objectOf, refOf, timestamp, valueOf } from "@revoada/workload/objects";
-import { type AppHistory, historyGroup, type HistoryRequest, projectHoldRef } from "@revoada/workload/unstable/history";
+import { historiesKey } from "@revoada/standby/internal";
+import { mapAsync, messageOf } from "@revoada/utils";
+import { foundWorkloads, workloadDuty } from "@revoada/workload";
+import { sessionKey } from "@revoada/workload/conventions";
+import { uuidOf } from "@revoada/workload/internal/controller";
+import {
+  type AppHistory,
+  encodeSession,
+  historyGroup,
+  type HistoryRequest,
+  projectHoldRef,
+  refOf,
+  registeredNode,
+  timestamp,
+  valueOf,
+  workloadKeys,
+} from "@revoada/workload/internal/objects";
+import { type KubernetesObject, objectOf } from "@revoada/workload/objects";
 import { expect, onTestFinished } from "vitest";
 import { runController } from "../src/controller.ts";
 import type { HistoryHost } from "../src/host.ts";

@@ -1,5 +1,4 @@
-import { isDefect } from "@revoada/fabric/unstable/failures";
-import { dayMs, sleep } from "@revoada/fabric/util";
+import { dayMs, isDefect, sleep } from "@revoada/utils";
 import type { IssuerContext } from "./attempt.ts";
 import { chooseTimeMs } from "./core/advice.ts";
 import { secretId } from "./core/facts.ts";

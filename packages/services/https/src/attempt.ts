@@ -2,8 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { type Fence, isFabricError } from "@revoada/fabric";
 import { updateObject } from "@revoada/fabric/objects";
-import { isDefect } from "@revoada/fabric/unstable/failures";
-import { messageOf, retry } from "@revoada/fabric/util";
+import { isDefect, messageOf, retry } from "@revoada/utils";
 import type { Authority, Order } from "./authority.ts";
 import { type History, secretId } from "./core/facts.ts";
 import { type Failure, withCertificate, withFailure, withOrder } from "./core/history.ts";

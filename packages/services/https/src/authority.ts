@@ -1,6 +1,6 @@
 /** All that reaches beyond the cluster. */
 import { type Fence, isFabricError, type ObjectValue } from "@revoada/fabric";
-import { toHex } from "@revoada/fabric/util";
+import { toHex } from "@revoada/utils";
 import { responderAddress, serveChallenges } from "./challenge/responder.ts";
 import { addRoute } from "./challenge/route.ts";
 import { SelfCheck } from "./challenge/self-check.ts";

@@ -1,4 +1,4 @@
-import { Notifier, sleep, type TaskContext } from "@revoada/fabric/util";
+import { Notifier, sleep, type TaskContext } from "@revoada/utils";
 
 /** Bounds the work that a burst of changes causes. */
 const pauseMs = 250;

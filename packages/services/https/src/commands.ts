@@ -1,6 +1,7 @@
 /** The methods behind `revoada https`. */
-import { type Consistency, NodeRestrictedError } from "@revoada/fabric";
-import { unlessCode } from "@revoada/fabric/unstable/failures";
+import type { Consistency } from "@revoada/fabric";
+import { NodeRestrictedError } from "@revoada/fabric/internal";
+import { unlessCode } from "@revoada/utils";
 import { removeRoute } from "./challenge/route.ts";
 import { enableCommand } from "./conventions.ts";
 import { covers, normalizeHost } from "./core/hosts.ts";

@@ -1,7 +1,7 @@
 /** What a Kubernetes client can see of the service. */
 import { hash } from "node:crypto";
 import type { ResourceRef } from "@revoada/fabric";
-import { isRecord } from "@revoada/fabric/util";
+import { isRecord } from "@revoada/utils";
 
 export const statusAnnotation = "revoada.dev/https";
 export const managerLabel = "app.kubernetes.io/managed-by";

@@ -1,7 +1,7 @@
 /** What the service needs of its node, and which nodes take part. */
 import { join } from "node:path";
 import type { NodeId, ServiceHost } from "@revoada/fabric";
-import { isVoteOnly } from "@revoada/fabric/formation";
+import { isVoteOnly } from "@revoada/fabric/internal";
 
 export type HttpsHost = Pick<
   ServiceHost,

@@ -3,13 +3,5 @@
  *
  * @packageDocumentation
  */
-export {
-  certificatesOf,
-  type CertificateStatus,
-  enableCommand,
-  enabledRef,
-  marksOfIssuedSecret,
-  ownerOfHost,
-} from "./conventions.ts";
-export type { HttpsReport } from "./report.ts";
+export { certificatesOf, type CertificateStatus, enabledRef, marksOfIssuedSecret, ownerOfHost } from "./conventions.ts";
 export { automaticHttps } from "./service.ts";

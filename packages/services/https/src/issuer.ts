@@ -1,6 +1,5 @@
 import { isFabricError } from "@revoada/fabric";
-import { TaskFailures } from "@revoada/fabric/unstable/failures";
-import { isClockSet } from "@revoada/fabric/unstable/time";
+import { isClockSet, TaskFailures } from "@revoada/utils";
 import type { Advisor } from "./advisor.ts";
 import { attempt, type IssuerContext } from "./attempt.ts";
 import { removeRoute } from "./challenge/route.ts";

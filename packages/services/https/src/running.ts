@@ -1,7 +1,6 @@
 import type { ResourceRef, ResourceSelector, Revision, ServiceProblem, ServiceStatus } from "@revoada/fabric";
 import { privateKey } from "@revoada/fabric/objects";
-import { isClockSet } from "@revoada/fabric/unstable/time";
-import { alignedDelayMs, keepWatching, sleep } from "@revoada/fabric/util";
+import { alignedDelayMs, isClockSet, keepWatching, sleep } from "@revoada/utils";
 import { Advisor } from "./advisor.ts";
 import { type Authority, legoAuthority } from "./authority.ts";
 import { Changes } from "./changes.ts";

@@ -2,7 +2,7 @@
 import { rm } from "node:fs/promises";
 import type { NodeService, Revision, ServiceInstance, ServiceMethod } from "@revoada/fabric";
 import { privateKey } from "@revoada/fabric/objects";
-import { auditFields, keepWatching, Notifier, retry, waitAtMost, whenAborted } from "@revoada/fabric/util";
+import { auditFields, keepWatching, Notifier, retry, waitAtMost, whenAborted } from "@revoada/utils";
 import {
   gossipReadiness,
   type HttpsHost,

@@ -1,7 +1,7 @@
 /** The parameters of `revoada https enable`. */
 import { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
-import { FieldReader, formatAddress, isRecord, messageOf, parseAddress } from "@revoada/fabric/util";
+import { FieldReader, formatAddress, isRecord, messageOf, parseAddress } from "@revoada/utils";
 import { isDnsName, normalizeHost } from "./core/hosts.ts";
 import { HttpsError } from "./errors.ts";
 

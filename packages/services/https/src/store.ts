@@ -2,7 +2,7 @@
 import { hash } from "node:crypto";
 import type { CatalogEntry, CatalogOperation, Compare, Consistency, Fence, PrivateCatalog } from "@revoada/fabric";
 import { privateCatalog } from "@revoada/fabric/objects";
-import { keyAfter } from "@revoada/fabric/util";
+import { keyAfter } from "@revoada/utils";
 import { type Advice, type Claim, type History, historyId } from "./core/facts.ts";
 import { withRetry } from "./core/history.ts";
 import { type HttpsHost, serviceName, settingsKey } from "./host.ts";

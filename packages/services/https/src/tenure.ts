@@ -1,7 +1,6 @@
 /** The lease of the master that orders. A singleton duty would renew one while the service is off, and could not prefer masters with lego. */
 import { type Fence, isFabricError } from "@revoada/fabric";
-import { ignore, unlessCode } from "@revoada/fabric/unstable/failures";
-import { sleepAligned } from "@revoada/fabric/util";
+import { ignore, sleepAligned, unlessCode } from "@revoada/utils";
 import { dutyName, type HttpsHost } from "./host.ts";
 
 const ttlMs = 15_000;

@@ -1,5 +1,5 @@
 import { FabricError } from "@revoada/fabric";
-import { dayMs } from "@revoada/fabric/util";
+import { dayMs } from "@revoada/utils";
 import { expect, test } from "vitest";
 import { hourMs, minuteMs } from "../src/core/history.ts";
 import { keyPairIn, parseCertificate } from "../src/objects/secret.ts";

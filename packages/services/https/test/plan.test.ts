@@ -1,4 +1,4 @@
-import { dayMs } from "@revoada/fabric/util";
+import { dayMs } from "@revoada/utils";
 import { expect, test } from "vitest";
 import { type History, historyId, type Policy, type SecretContent, secretId } from "../src/core/facts.ts";
 import {

@@ -9,8 +9,8 @@ import {
 } from "@revoada/fabric";
 import { jsonObjectCodec, memoryCatalog, seededRandom, virtualClock } from "@revoada/fabric/memory";
 import { objectCatalog } from "@revoada/fabric/objects";
-import { dayMs, sleepOrThrow } from "@revoada/fabric/util";
 import { certificatesOf } from "@revoada/https";
+import { dayMs, sleepOrThrow } from "@revoada/utils";
 import { expect, onTestFinished } from "vitest";
 import type { Authority } from "../src/authority.ts";
 import type { Failure } from "../src/core/history.ts";

@@ -1,6 +1,7 @@
 /** The methods behind `revoada notify`. */
-import { isFabricError, NodeRestrictedError } from "@revoada/fabric";
-import { fieldOf } from "@revoada/fabric/util";
+import { isFabricError } from "@revoada/fabric";
+import { NodeRestrictedError } from "@revoada/fabric/internal";
+import { fieldOf } from "@revoada/utils";
 import { queuedFor, withFailure } from "./core/journal.ts";
 import { testDraft } from "./delivery-queue.ts";
 import { NotifyError } from "./errors.ts";

@@ -1,7 +1,6 @@
 /** Delivers to each target on its own, so that one that hangs delays no other. */
 import { isFabricError } from "@revoada/fabric";
-import { isDefect } from "@revoada/fabric/unstable/failures";
-import { messageOf } from "@revoada/fabric/util";
+import { isDefect, messageOf } from "@revoada/utils";
 import { type Journal, queuedFor, withDelivered, withFailure, withPause } from "./core/journal.ts";
 import type { Draft, Message } from "./core/message.ts";
 import { retryAfterOf } from "./errors.ts";

@@ -1,6 +1,5 @@
 /** What the service needs of its node, and which node sends. */
-import type { ClusterNode, NodeId, Protocol, ServiceHost } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
+import { type ClusterNode, type NodeId, type Protocol, replicasOf, type ServiceHost } from "@revoada/fabric";
 
 export type NotifyHost = Pick<
   ServiceHost,

@@ -3,7 +3,4 @@
  *
  * @packageDocumentation
  */
-export type { TargetLine } from "./commands.ts";
-export type { Message } from "./core/message.ts";
 export { notifications } from "./service.ts";
-export type { TargetKind } from "./target.ts";

@@ -1,7 +1,8 @@
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { makeDirectories, writeDurably } from "@revoada/fabric/node";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { makeDirectories } from "@revoada/fabric/node";
+import { ignore } from "@revoada/utils";
+import { writeDurably } from "@revoada/utils/node";
 import { type Outage, parseOutage } from "./peers.ts";
 
 /** Carries an outage over a restart. It holds no secret. */

@@ -1,7 +1,6 @@
 /** Asks other nodes for their problems, and for what they know of a lost quorum. */
 import { type ClusterNode, healthChecksKey, InvalidValueError, type ServiceProblem } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { FieldReader } from "@revoada/fabric/util";
+import { FieldReader, ignore } from "@revoada/utils";
 import { maxLineLength } from "./core/message.ts";
 import { oneLine } from "./core/text.ts";
 import { hasQuorum, type NotifyHost, peerProtocol } from "./host.ts";

@@ -2,9 +2,8 @@
  * Reports a lost quorum. Nothing can be committed then, so the replicas that reach each other agree on one sender, and each keeps in a file
  * what was sent.
  */
-import { overviewKey, rebootsKey } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
-import { unlessFromFuture } from "@revoada/fabric/unstable/time";
+import { overviewKey, rebootsKey, replicasOf } from "@revoada/fabric";
+import { unlessFromFuture } from "@revoada/utils";
 import { rebootMs, startOf } from "./core/incidents.ts";
 import type { Draft } from "./core/message.ts";
 import { formatTime } from "./core/text.ts";

@@ -1,7 +1,6 @@
 /** Sends a message from this node or, if that fails, through another. Only one node tries at a time, so the target gets it once. */
 import { type ClusterNode, InvalidValueError, isFabricError, type NodeId } from "@revoada/fabric";
-import { ignore, isDefect } from "@revoada/fabric/unstable/failures";
-import { FieldReader, messageOf, setBounded } from "@revoada/fabric/util";
+import { FieldReader, ignore, isDefect, messageOf, setBounded } from "@revoada/utils";
 import { maxLineLength, type Message } from "./core/message.ts";
 import { oneLine } from "./core/text.ts";
 import { NotifyError, retryAfterOf } from "./errors.ts";

@@ -1,6 +1,6 @@
 /** Looks for events and queues their messages. A node has a new one each time that it becomes the sender. */
 import { appsKey, healthChecksKey, overviewKey, rebootsKey, risksKey } from "@revoada/fabric";
-import { unlessFromFuture } from "@revoada/fabric/unstable/time";
+import { unlessFromFuture } from "@revoada/utils";
 import { AppTracker } from "./core/apps.ts";
 import { asReported, ConditionTracker } from "./core/conditions.ts";
 import {

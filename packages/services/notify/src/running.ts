@@ -1,8 +1,7 @@
 /** The loops of a replica while the cluster has targets. */
 import { join } from "node:path";
 import { isFabricError, type ServiceProblem } from "@revoada/fabric";
-import { TaskFailures } from "@revoada/fabric/unstable/failures";
-import { sleepAligned } from "@revoada/fabric/util";
+import { sleepAligned, TaskFailures } from "@revoada/utils";
 import { DeliveryQueue } from "./delivery-queue.ts";
 import { hasReplica, isSender, type NotifyHost, serviceName } from "./host.ts";
 import { outageFile, type OutageFile } from "./outage-file.ts";

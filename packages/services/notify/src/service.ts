@@ -1,13 +1,8 @@
 /** The service. Until the cluster has a target, it watches one key and loads nothing more. */
-import {
-  NodeRestrictedError,
-  type NodeService,
-  type Revision,
-  type ServiceInstance,
-  type ServiceMethod,
-} from "@revoada/fabric";
+import type { NodeService, Revision, ServiceInstance, ServiceMethod } from "@revoada/fabric";
+import { NodeRestrictedError } from "@revoada/fabric/internal";
 import { privateKey } from "@revoada/fabric/objects";
-import { fieldOf, joinWords, keepWatching, Notifier, waitAtMost, whenAborted } from "@revoada/fabric/util";
+import { fieldOf, joinWords, keepWatching, Notifier, waitAtMost, whenAborted } from "@revoada/utils";
 import { NotifyError } from "./errors.ts";
 import {
   hasReplica,

@@ -1,9 +1,7 @@
 /** Targets and the journal in the catalog. Private keys are served by no face, and those below `secret/` are encrypted before they reach the log. */
 import type { CatalogEntry, CatalogOperation, Compare, Consistency, PrivateCatalog } from "@revoada/fabric";
 import { privateCatalog } from "@revoada/fabric/objects";
-import { Mutex } from "@revoada/fabric/unstable/failures";
-import { unlessFromFuture } from "@revoada/fabric/unstable/time";
-import { toHex } from "@revoada/fabric/util";
+import { Mutex, toHex, unlessFromFuture } from "@revoada/utils";
 import { emptyJournal, type Journal, pruned } from "./core/journal.ts";
 import { type Draft, merge, type Message, toMessage } from "./core/message.ts";
 import { NotifyError } from "./errors.ts";

@@ -1,6 +1,6 @@
 /** Where messages go. No error here quotes a URL. */
 import { isIP } from "node:net";
-import { FieldReader } from "@revoada/fabric/util";
+import { FieldReader } from "@revoada/utils";
 import { NotifyError } from "./errors.ts";
 
 const maxUrlLength = 2_048;

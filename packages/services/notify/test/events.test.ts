@@ -1,5 +1,5 @@
 import type { Risk } from "@revoada/fabric";
-import { dayMs } from "@revoada/fabric/util";
+import { dayMs } from "@revoada/utils";
 import { describe, expect, test } from "vitest";
 import { Store } from "../src/store.ts";
 import { World } from "./world.ts";

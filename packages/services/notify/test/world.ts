@@ -18,8 +18,8 @@ import {
   silentLogger,
 } from "@revoada/fabric";
 import { memoryCatalog, seededRandom, virtualClock } from "@revoada/fabric/memory";
-import type { Message } from "@revoada/notify";
 import { expect, onTestFinished } from "vitest";
+import type { Message } from "../src/core/message.ts";
 import { NotifyError } from "../src/errors.ts";
 import { type NotifyHost, relayProtocol, serviceVersion } from "../src/host.ts";
 import { type Outage, ownReport } from "../src/peers.ts";

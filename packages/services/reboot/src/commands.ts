@@ -1,8 +1,7 @@
 /** The methods of the control socket. They are the only way to order a run or to set the window. */
-import { InvalidValueError, NodeRestrictedError } from "@revoada/fabric";
-import { maxRebootMs } from "@revoada/fabric/formation";
-import { formatSpan } from "@revoada/fabric/unstable/commands";
-import { FieldReader, hint, toHex } from "@revoada/fabric/util";
+import { InvalidValueError } from "@revoada/fabric";
+import { maxRebootMs, NodeRestrictedError } from "@revoada/fabric/internal";
+import { FieldReader, formatSpan, hint, toHex } from "@revoada/utils";
 import { cancel, isRunning, newRun, presentName } from "./core/run.ts";
 import { parseDays, parseHours, type RebootWindow } from "./core/window.ts";
 import { RebootError } from "./errors.ts";

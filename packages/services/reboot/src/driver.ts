@@ -1,5 +1,5 @@
 /** Takes a run through its steps, on the leader. */
-import { messageOf, sleep } from "@revoada/fabric/util";
+import { messageOf, sleep } from "@revoada/utils";
 import { advance, isRunning, mayHaveCordon, type Result, type Run, type Step, withProgress } from "./core/run.ts";
 import type { Mirror } from "./mirror.ts";
 import type { Moves } from "./moves/moves.ts";

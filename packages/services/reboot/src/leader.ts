@@ -1,5 +1,5 @@
 /** The leader's work. It is loaded once there is some. */
-import { waitAtMost } from "@revoada/fabric/util";
+import { waitAtMost } from "@revoada/utils";
 import { Driver } from "./driver.ts";
 import { needsReboot } from "./host.ts";
 import type { Mirror } from "./mirror.ts";

@@ -1,7 +1,7 @@
 /** A replica's copy of the stored state, for answers from memory. */
 import type { Revision, ServiceHost } from "@revoada/fabric";
 import { privateCatalog } from "@revoada/fabric/objects";
-import { keepWatching, Notifier } from "@revoada/fabric/util";
+import { keepWatching, Notifier } from "@revoada/utils";
 import { hasReplica, serviceName } from "./host.ts";
 import { allKeys, Store, type Stored } from "./store.ts";
 

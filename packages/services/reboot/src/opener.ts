@@ -1,6 +1,5 @@
 /** Begins a run when the window is open and machines need a reboot, on the leader. */
-import { isClockSet } from "@revoada/fabric/unstable/time";
-import { joinWords, toHex } from "@revoada/fabric/util";
+import { isClockSet, joinWords, toHex } from "@revoada/utils";
 import { newRun, type Target } from "./core/run.ts";
 import type { RebootWindow, WindowProgress } from "./core/window.ts";
 import { needsReboot } from "./host.ts";

@@ -1,11 +1,10 @@
 /** Asks the machines and `what-if` about reboots, and changes nothing. */
 import type { ClusterNode, ServiceHost } from "@revoada/fabric";
-import { announcedRebootMs } from "@revoada/fabric/formation";
-import { messageOf } from "@revoada/fabric/util";
-import { recordOf } from "@revoada/standby/unstable/reports";
-import { whatIfKey } from "@revoada/what-if";
-import { standbyKind, volumeHoldKind } from "@revoada/workload/conventions";
-import { nodeProblemKeys, shuttingDown } from "@revoada/workload/objects";
+import { announcedRebootMs } from "@revoada/fabric/internal";
+import { recordOf } from "@revoada/standby/internal";
+import { messageOf } from "@revoada/utils";
+import { whatIfKey } from "@revoada/what-if/internal";
+import { nodeProblemKeys, shuttingDown, standbyKind, volumeHoldKind } from "@revoada/workload/internal/objects";
 import { downtimeOf, quorumObstacle, volumeObstacle } from "./core/judge.ts";
 import { RebootError } from "./errors.ts";
 import { hasReplica, serviceName } from "./host.ts";

@@ -2,13 +2,13 @@
 import { join } from "node:path";
 import {
   type MethodAudit,
-  NodeRestrictedError,
   type NodeService,
   rebootsKey,
   type ServiceHost,
   type ServiceInstance,
   type ServiceMethod,
 } from "@revoada/fabric";
+import { NodeRestrictedError } from "@revoada/fabric/internal";
 import {
   auditFields,
   fieldOf,
@@ -18,7 +18,7 @@ import {
   requireBooleans,
   toPlain,
   whenAborted,
-} from "@revoada/fabric/util";
+} from "@revoada/utils";
 import { isLimited, peerProtocol, serviceName } from "./host.ts";
 import { Agent } from "./machine/agent.ts";
 import { machineAsker, parseRequest } from "./machine/messages.ts";

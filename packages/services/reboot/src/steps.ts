@@ -1,6 +1,6 @@
 /** One attempt at each step of a run. All are idempotent, since a leader can die between an attempt and the write of its result. */
 import { isFabricError } from "@revoada/fabric";
-import { formatSpan } from "@revoada/fabric/unstable/commands";
+import { formatSpan } from "@revoada/utils";
 import { presentName, type Result, type Run } from "./core/run.ts";
 import type { RebootWindow } from "./core/window.ts";
 import { openingOf } from "./local-time.ts";

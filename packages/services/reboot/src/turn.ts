@@ -1,6 +1,6 @@
 /** Keeps package upgrades from restarting daemons during a run. They take turns under a lease, in all releases, and a run takes the same one. */
 import { isFabricError, type Lease, type LeaseId, type ServiceHost } from "@revoada/fabric";
-import { unlessCode } from "@revoada/fabric/unstable/failures";
+import { unlessCode } from "@revoada/utils";
 
 const duty = "upgrade";
 /** An upgrade prints it after "it is the turn of". */

@@ -10,18 +10,18 @@ import {
 } from "@revoada/fabric";
 import { jsonObjectCodec, memoryCatalog, seededRandom, virtualClock } from "@revoada/fabric/memory";
 import { objectCatalog, privateCatalog, updateObject } from "@revoada/fabric/objects";
-import { reportsKey } from "@revoada/standby/unstable/reports";
-import { workloadDuty, workloadKeys } from "@revoada/workload";
-import { claimKey, encodeSession, registeredNode, sessionKey } from "@revoada/workload/conventions";
+import { reportsKey } from "@revoada/standby/internal";
+import { workloadDuty } from "@revoada/workload";
+import { claimKey, sessionKey } from "@revoada/workload/conventions";
 import {
-  isPodReady,
-  type KubernetesObject,
+  encodeSession,
   type Node,
-  objectOf,
-  type Pod,
   refOf,
+  registeredNode,
   valueOf,
-} from "@revoada/workload/objects";
+  workloadKeys,
+} from "@revoada/workload/internal/objects";
+import { isPodReady, type KubernetesObject, objectOf, type Pod } from "@revoada/workload/objects";
 import { clusterMoves } from "../src/moves/cluster-moves.ts";
 import type { Moves, StepOptions } from "../src/moves/moves.ts";
 import type { MovesHost } from "../src/moves/step.ts";

@@ -1,4 +1,4 @@
-import type { VolumeRecord } from "@revoada/standby/unstable/reports";
+import type { VolumeRecord } from "@revoada/standby/internal";
 import type { Prediction } from "@revoada/what-if";
 import { expect, test } from "vitest";
 import { downtimeOf, quorumObstacle, volumeObstacle } from "../src/core/judge.ts";

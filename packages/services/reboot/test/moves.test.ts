@@ -1,4 +1,4 @@
-import { standbyKind } from "@revoada/workload/conventions";
+import { standbyKind } from "@revoada/workload/internal/objects";
 import type { KubernetesObject, Pod, PodSpec } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
 import type { Layout } from "../src/moves/moves.ts";

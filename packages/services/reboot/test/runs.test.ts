@@ -1,5 +1,5 @@
 import { FabricError } from "@revoada/fabric";
-import { sleepOrThrow } from "@revoada/fabric/util";
+import { sleepOrThrow } from "@revoada/utils";
 import { describe, expect, test } from "vitest";
 import { World } from "./world.ts";
 

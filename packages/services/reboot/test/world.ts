@@ -10,10 +10,10 @@ import {
   silentLogger,
 } from "@revoada/fabric";
 import { memoryCatalog, seededRandom, virtualClock } from "@revoada/fabric/memory";
-import { isDefect } from "@revoada/fabric/unstable/failures";
-import { sleepOrThrow } from "@revoada/fabric/util";
 import type { RebootPlan, RebootReport } from "@revoada/reboot";
-import type { Outage, Prediction } from "@revoada/what-if";
+import { isDefect, sleepOrThrow } from "@revoada/utils";
+import type { Prediction } from "@revoada/what-if";
+import type { Outage } from "@revoada/what-if/internal";
 import { expect, onTestFinished, vi } from "vitest";
 import type { Followed, System } from "../src/machine/system.ts";
 import type { Moves } from "../src/moves/moves.ts";

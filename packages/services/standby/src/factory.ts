@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
 import { FabricError, InvalidValueError, type NodeService, type VolumePlugin } from "@revoada/fabric";
-import { refuseUnknown, whenAborted } from "@revoada/fabric/util";
+import { refuseUnknown, whenAborted } from "@revoada/utils";
 import type { StandbyOptions } from "./options.ts";
 import type { StandbyService } from "./service.ts";
 

@@ -1,8 +1,7 @@
 /** Notices that a cluster has begun to use standby volumes. Until then none of their code is loaded. */
 import { type CatalogObject, type Revision, type ServiceHost } from "@revoada/fabric";
-import { isDefect } from "@revoada/fabric/unstable/failures";
-import { fieldOf, keepWatching, Notifier } from "@revoada/fabric/util";
-import { standbyKind, standbyProvisioner } from "@revoada/workload/conventions";
+import { fieldOf, isDefect, keepWatching, Notifier } from "@revoada/utils";
+import { standbyKind, standbyProvisioner } from "@revoada/workload/internal/objects";
 
 const selectors = [
   standbyKind,

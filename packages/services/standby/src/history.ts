@@ -4,10 +4,8 @@
  * @packageDocumentation
  */
 import { type ObjectWrite, type ResourceRef, type Revision, type ServiceKey, serviceKey } from "@revoada/fabric";
-import type { ClaimName } from "@revoada/pod-host/volumes";
-import type { History, HistoryPoint } from "@revoada/workload/unstable/history";
-
-export { defaultTiers } from "./core/retention.ts";
+import type { ClaimName } from "@revoada/pod-host/internal/volumes";
+import type { History, HistoryPoint } from "@revoada/workload/internal/objects";
 
 /** Writes that are committed only if each expected object still has its revision, or is absent for 0. */
 export interface Transaction {

@@ -3,6 +3,5 @@
  *
  * @packageDocumentation
  */
-export { canReservePoolBlocks, standbyVolumes, type StandbyVolumes, whyNoStandbyVolumes } from "./factory.ts";
+export { standbyVolumes, type StandbyVolumes } from "./factory.ts";
 export type { StandbyOptions } from "./options.ts";
-export { unmountPools } from "./unmount.ts";

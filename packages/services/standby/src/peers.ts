@@ -1,8 +1,7 @@
 /** Requests to the holders of volumes, this node included. */
 import { isFabricError } from "@revoada/fabric";
-import { isDefect } from "@revoada/fabric/unstable/failures";
-import { waitAtMost } from "@revoada/fabric/util";
-import { VolumeError } from "@revoada/pod-host/volumes";
+import { VolumeError } from "@revoada/pod-host/internal/volumes";
+import { isDefect, waitAtMost } from "@revoada/utils";
 import { amount, fieldsOf, type Parser, volumeId } from "./core/parsers.ts";
 import { parseCause, type PointCause } from "./core/points.ts";
 import { noPool, parseReport, type Report } from "./core/report.ts";

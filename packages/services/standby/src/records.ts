@@ -1,8 +1,7 @@
 /** Records as objects of the catalog. */
 import type { CatalogObject, ObjectCatalog, ObjectValue, ResourceRef } from "@revoada/fabric";
-import { isDefect } from "@revoada/fabric/unstable/failures";
-import { toPlain } from "@revoada/fabric/util";
-import { standbyKind } from "@revoada/workload/conventions";
+import { isDefect, toPlain } from "@revoada/utils";
+import { standbyKind } from "@revoada/workload/internal/objects";
 import { withBoundMarker } from "./core/loss-bound.ts";
 import { parseRecord, type VolumeRecord } from "./core/record.ts";
 

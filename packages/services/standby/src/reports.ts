@@ -4,12 +4,9 @@
  * @packageDocumentation
  */
 import { type ObjectCatalog, type ServiceKey, serviceKey } from "@revoada/fabric";
-import { standbyKind } from "@revoada/workload/conventions";
+import { standbyKind } from "@revoada/workload/internal/objects";
 import type { Report } from "./core/report.ts";
 import { recordOf } from "./records.ts";
-
-export type { VolumeRecord } from "./core/record.ts";
-export { recordOf };
 
 /** Asks nodes about one volume, and leaves out those that do not answer. */
 export type AskReports = (

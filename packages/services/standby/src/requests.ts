@@ -1,7 +1,13 @@
 /** What a claim and a class must be like to get a standby volume, and what the cluster must run. */
-import { VolumeError } from "@revoada/pod-host/volumes";
-import { parseStandbySettings, type StandbySettings, type StorageClass } from "@revoada/workload/conventions";
-import { parseQuantity, type PersistentVolume, type PersistentVolumeClaim } from "@revoada/workload/objects";
+import { VolumeError } from "@revoada/pod-host/internal/volumes";
+import { parseQuantity } from "@revoada/utils";
+import {
+  parseStandbySettings,
+  type PersistentVolume,
+  type PersistentVolumeClaim,
+  type StandbySettings,
+  type StorageClass,
+} from "@revoada/workload/internal/objects";
 import { defaultTiers } from "./core/retention.ts";
 import type { StandbyHost } from "./host.ts";
 import { type Peers, unsupported } from "./peers.ts";

@@ -1,23 +1,12 @@
 import { join } from "node:path";
-import {
-  NodeRestrictedError,
-  type PlainValue,
-  type ServiceHost,
-  type ServiceStatus,
-  sessionTimings,
-  type VolumeMounter,
-} from "@revoada/fabric";
-import { FieldReader, waitAtMost, whenAborted } from "@revoada/fabric/util";
-import { programsKey, type RestoredPools, type StandbyAccess, type StandbyMoveOptions } from "@revoada/pod-host";
-import {
-  type ClaimName,
-  claimText,
-  isTrusted,
-  type MoveProgress,
-  parseClaimName,
-  type VolumeLine,
-} from "@revoada/pod-host/volumes";
-import type { History, HistoryPoint } from "@revoada/workload/unstable/history";
+import type { RestoredPools } from "@revoada/backup/internal";
+import type { PlainValue, ServiceHost, ServiceStatus, VolumeMounter } from "@revoada/fabric";
+import { NodeRestrictedError, sessionTimings } from "@revoada/fabric/internal";
+import { programsKey, type StandbyAccess, type StandbyMoveOptions } from "@revoada/pod-host/internal";
+import type { MoveProgress, VolumeLine } from "@revoada/pod-host/internal/client";
+import { type ClaimName, claimText, isTrusted, parseClaimName } from "@revoada/pod-host/internal/volumes";
+import { FieldReader, waitAtMost, whenAborted } from "@revoada/utils";
+import type { History, HistoryPoint } from "@revoada/workload/internal/objects";
 import { btrfsInspectors } from "./btrfs/btrfs-inspector.ts";
 import { btrfsPools } from "./btrfs/btrfs-pools.ts";
 import { type CommandContext, requireRecord } from "./commands/context.ts";

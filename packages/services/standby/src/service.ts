@@ -7,9 +7,8 @@ import {
   type ServiceMethod,
   type VolumeMounter,
 } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { auditedName, fieldOf, joinWords, retry, whenAborted } from "@revoada/fabric/util";
-import { standbyKey } from "@revoada/pod-host";
+import { standbyKey } from "@revoada/pod-host/internal";
+import { auditedName, fieldOf, ignore, joinWords, retry, whenAborted } from "@revoada/utils";
 import { untilFirstUse } from "./first-use.ts";
 import { historiesKey } from "./history.ts";
 import { standbyFolder, type StandbyOptions } from "./options.ts";

@@ -1,6 +1,7 @@
-import { type NodeId, NodeRestrictedError, type ServiceProblem } from "@revoada/fabric";
-import { whenAborted } from "@revoada/fabric/util";
-import { isTrusted } from "@revoada/pod-host/volumes";
+import type { NodeId, ServiceProblem } from "@revoada/fabric";
+import { NodeRestrictedError } from "@revoada/fabric/internal";
+import { isTrusted } from "@revoada/pod-host/internal/volumes";
+import { whenAborted } from "@revoada/utils";
 import type { ControllerContext } from "./controller/context.ts";
 import { Controller } from "./controller/controller.ts";
 import { unrecordedDamage } from "./core/damage.ts";

@@ -7,7 +7,7 @@ import { standbyFolder } from "./options.ts";
 export async function unmountPools(dataDirectory: string): Promise<void> {
   const pools = join(dataDirectory, standbyFolder, "pools");
   if (!existsSync(pools)) return;
-  const { mountsBelow, unmountBelow } = await import("@revoada/fabric/runtime");
+  const { mountsBelow, unmountBelow } = await import("@revoada/utils/runtime");
   const { setDiscards } = await import("./btrfs/sysfs.ts");
   const directory = await realpath(pools);
   // The directory itself may be an operator's disk.

@@ -1,5 +1,4 @@
-import { failoversOf } from "@revoada/workload/conventions";
-import { type PersistentVolume, splitRemedy } from "@revoada/workload/objects";
+import { failoversOf, type PersistentVolume, splitRemedy } from "@revoada/workload/internal/objects";
 import { describe, expect, test } from "vitest";
 import type { ClusterCache } from "../src/controller/cluster-cache.ts";
 import { storageChanges, type Subject } from "../src/controller/effects.ts";

@@ -1,7 +1,7 @@
 import { setImmediate } from "node:timers/promises";
 import { silentLogger } from "@revoada/fabric";
 import { virtualClock } from "@revoada/fabric/memory";
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf } from "@revoada/utils";
 import { expect, test } from "vitest";
 import type { CommandContext } from "../src/commands/context.ts";
 import { untilFilled } from "../src/commands/filling.ts";

@@ -1,6 +1,6 @@
 import { statfsSync } from "node:fs";
 import { dirname } from "node:path";
-import { dayMs } from "@revoada/fabric/util";
+import { dayMs } from "@revoada/utils";
 import { describe, expect, test } from "vitest";
 import type { VolumeRecord } from "../src/core/record.ts";
 import { mebibyte } from "../src/core/space.ts";

@@ -1,5 +1,5 @@
-import type { PersistentVolumeClaim } from "@revoada/workload/objects";
-import { lostJobsAnnotation } from "@revoada/workload/unstable/volumes";
+import { lostJobsAnnotation } from "@revoada/workload/internal/agent";
+import type { PersistentVolumeClaim } from "@revoada/workload/internal/objects";
 import { describe, expect, test } from "vitest";
 import type { ClusterCache } from "../src/controller/cluster-cache.ts";
 import { outlivingJobs, withLostJobs } from "../src/controller/jobs.ts";

@@ -1,8 +1,7 @@
 import { FabricError, type LeaseId, silentLogger } from "@revoada/fabric";
 import { jsonObjectCodec, memoryCatalog, virtualClock } from "@revoada/fabric/memory";
 import { objectCatalog } from "@revoada/fabric/objects";
-import { asStandbyVolume } from "@revoada/workload/conventions";
-import { refOf, valueOf } from "@revoada/workload/objects";
+import { asStandbyVolume, refOf, valueOf } from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
 import type { CommandContext } from "../src/commands/context.ts";
 import { discardPool } from "../src/commands/discard.ts";

@@ -1,5 +1,4 @@
-import { rebootingAnnotation } from "@revoada/workload/conventions";
-import type { PersistentVolume } from "@revoada/workload/objects";
+import { type PersistentVolume, rebootingAnnotation } from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
 import type { ControllerContext } from "../src/controller/context.ts";
 import { membersFor } from "../src/controller/members.ts";

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { pack } from "@revoada/pod-host/volumes";
+import { pack } from "@revoada/pod-host/internal/volumes";
 import { describe, expect, test } from "vitest";
 import { unpackIntoPool } from "../src/node/restored-pool.ts";
 import { backings, canRun, machine, shell, signal, sizeBytes } from "./real-pools.ts";

@@ -4,7 +4,7 @@ import {
   parseStandbySettings,
   standbyParametersOf,
   withStandbyParameters,
-} from "@revoada/workload/conventions";
+} from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
 import { parseRecord } from "../src/core/record.ts";
 import { parseReport } from "../src/core/report.ts";

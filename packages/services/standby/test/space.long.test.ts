@@ -1,9 +1,9 @@
 import { statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { Readable } from "node:stream";
-import { canReservePoolBlocks } from "@revoada/standby";
 import { describe, expect, test } from "vitest";
 import { mebibyte, poolBytesFor } from "../src/core/space.ts";
+import { canReservePoolBlocks } from "../src/factory.ts";
 import type { Pool } from "../src/node/pool.ts";
 import { StandbySpace } from "../src/node/standby-space.ts";
 import { backings, canRun, contextOf, copy, machine, primaryOf, shell, signal, sizeBytes } from "./real-pools.ts";

@@ -1,4 +1,5 @@
-import type { Node, Pod } from "@revoada/workload/objects";
+import type { Node } from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
 import { VolumeHistory } from "../src/controller/volume-history.ts";
 import { decide, type Decision } from "../src/core/decide.ts";

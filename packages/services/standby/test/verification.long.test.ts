@@ -1,7 +1,7 @@
-import { dayMs } from "@revoada/fabric/util";
-import { whyNoStandbyVolumes } from "@revoada/standby";
+import { dayMs } from "@revoada/utils";
 import { describe, expect, test, vi } from "vitest";
 import { fileSystemAt } from "../src/btrfs/scrub.ts";
+import { whyNoStandbyVolumes } from "../src/factory.ts";
 import { damage, holderPair, shell, verifyRate } from "./holder-pair.ts";
 
 const canRun = process.getuid?.() === 0 && (await whyNoStandbyVolumes()) === undefined;

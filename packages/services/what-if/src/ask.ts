@@ -1,7 +1,8 @@
-import { type FacePlugin, NodeRestrictedError, overviewKey, type ServiceHost } from "@revoada/fabric";
+import { type FacePlugin, overviewKey, type ServiceHost } from "@revoada/fabric";
+import { NodeRestrictedError } from "@revoada/fabric/internal";
 import { TaskThread } from "@revoada/fabric/node";
-import { unlessAborted } from "@revoada/fabric/util";
-import { reportsKey } from "@revoada/standby/unstable/reports";
+import { reportsKey } from "@revoada/standby/internal";
+import { unlessAborted } from "@revoada/utils";
 import type { Prediction } from "./prediction.ts";
 import { lossesOf } from "./question.ts";
 import { type Snapshot, takeSnapshot } from "./snapshot.ts";

@@ -1,6 +1,5 @@
 import type { NodeService, ServiceHost, ServiceInstance } from "@revoada/fabric";
-import { Mutex } from "@revoada/fabric/unstable/failures";
-import { whenAborted } from "@revoada/fabric/util";
+import { Mutex, whenAborted } from "@revoada/utils";
 import { whatIfKey } from "./key.ts";
 import type { Prediction } from "./prediction.ts";
 import { ownWeakness, voteProtocol } from "./voters.ts";

@@ -4,16 +4,6 @@
  * @packageDocumentation
  */
 export { whatIf } from "./factory.ts";
-export { type Question, type WhatIf, whatIfKey } from "./key.ts";
-export type {
-  DeadRecord,
-  Doubt,
-  Forecast,
-  Outage,
-  OutageReason,
-  Prediction,
-  ProgramForecast,
-  QuorumForecast,
-  VolumeForecast,
-} from "./prediction.ts";
+export type { Question, WhatIf } from "./key.ts";
+export type { Prediction } from "./prediction.ts";
 export { risks } from "./risks/service.ts";

@@ -1,5 +1,5 @@
 import { type ClusterNodes, InvalidValueError } from "@revoada/fabric";
-import { FieldReader } from "@revoada/fabric/util";
+import { FieldReader } from "@revoada/utils";
 
 function readNames(fields: FieldReader, field: string, known: readonly string[]): readonly string[] {
   const names = fields.take(field) ?? [];

@@ -1,5 +1,5 @@
 import type { CatalogObject, ResourceSelector } from "@revoada/fabric";
-import { fieldOf } from "@revoada/fabric/util";
+import { fieldOf } from "@revoada/utils";
 
 /**
  * The API group of each face whose controller runs in a dry run, by the face's name. These act through the catalog alone. That of systemd talks to

@@ -1,7 +1,8 @@
 /** Tells whether a server that programs rely on is a part of the cluster. No name is resolved. */
 import type { ClusterNode } from "@revoada/fabric";
-import { fieldOf, hostOf } from "@revoada/fabric/util";
-import type { KubernetesObject, Service } from "@revoada/workload/objects";
+import { fieldOf, hostOf } from "@revoada/utils";
+import type { Service } from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 
 export const ingressKind = { group: "networking.k8s.io", kind: "Ingress" } as const;
 

@@ -16,10 +16,11 @@ import type {
   Revision,
   TopologyStrategy,
 } from "@revoada/fabric";
-import { privateKey, resourceRange } from "@revoada/fabric/objects";
-import { keyAfter } from "@revoada/fabric/util";
-import { type AskReports, readReports, type StandbyReports } from "@revoada/standby/unstable/reports";
-import { activeSelectors, standbyKind, workloadKeys } from "@revoada/workload/conventions";
+import { resourceRange } from "@revoada/fabric/internal";
+import { privateKey } from "@revoada/fabric/objects";
+import { type AskReports, readReports, type StandbyReports } from "@revoada/standby/internal";
+import { keyAfter } from "@revoada/utils";
+import { activeSelectors, standbyKind, workloadKeys } from "@revoada/workload/internal/objects";
 import { rehearsedFaces, unitSelectors } from "./rehearsed-faces.ts";
 import { readDataKeys } from "./sources.ts";
 

@@ -1,8 +1,9 @@
 /** The Secrets and ConfigMaps that pods need in order to start. */
 import type { CatalogObject, Clock, ObjectCatalog, ResourceRef, Revision } from "@revoada/fabric";
-import { unlessCode } from "@revoada/fabric/unstable/failures";
-import { storedFault, usableObject } from "@revoada/workload/controller";
-import { containersOf, type Pod, refText } from "@revoada/workload/objects";
+import { unlessCode } from "@revoada/utils";
+import { storedFault, usableObject } from "@revoada/workload/internal/controller";
+import { containersOf, refText } from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 
 interface Reference {
   readonly name?: string | undefined;

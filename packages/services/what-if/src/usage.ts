@@ -1,8 +1,8 @@
 /** Asks the agents how much memory their machines have free, and their pods use. */
-import { type AgentAccess, type NodeId, podAccessKey, type ServiceHost } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { fieldOf, waitAtMost } from "@revoada/fabric/util";
-import { askAgent } from "@revoada/workload/metrics";
+import type { AgentAccess, NodeId, ServiceHost } from "@revoada/fabric";
+import { podAccessKey } from "@revoada/fabric/internal";
+import { fieldOf, ignore, waitAtMost } from "@revoada/utils";
+import { askAgent } from "@revoada/workload/internal/controller";
 import type { MemoryUsage } from "./snapshot.ts";
 
 const timeoutMs = 2_000;

@@ -3,10 +3,15 @@
  *
  * @packageDocumentation
  */
-import { isFabricError, type NodeId, type Protocol, type ServiceCluster, type ServiceHost } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
-import { unlessCode } from "@revoada/fabric/unstable/failures";
-import { cutPairs } from "@revoada/fabric/unstable/paths";
+import {
+  isFabricError,
+  type NodeId,
+  type Protocol,
+  replicasOf,
+  type ServiceCluster,
+  type ServiceHost,
+} from "@revoada/fabric";
+import { cutPairs, unlessCode } from "@revoada/utils";
 
 /** An empty request. The answer is a key of {@link weaknesses} in UTF-8, or empty. */
 export const voteProtocol: Protocol = { name: "/revoada/can-vote/1", channel: "gossip" };

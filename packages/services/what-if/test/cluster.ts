@@ -12,18 +12,20 @@ import {
 import { jsonObjectCodec, memoryCatalog, seededRandom, virtualClock } from "@revoada/fabric/memory";
 import { objectCatalog, privateCatalog } from "@revoada/fabric/objects";
 import type { Prediction } from "@revoada/what-if";
-import { predict, type Snapshot, type SnapshotSource, takeSnapshot } from "@revoada/what-if/unstable/engine";
-import { workloadDuty, workloadKeys } from "@revoada/workload";
-import { encodeSession, registeredNode, sessionKey, sessionVersion } from "@revoada/workload/conventions";
+import { workloadDuty } from "@revoada/workload";
+import { sessionKey } from "@revoada/workload/conventions";
 import {
-  isPodReady,
-  type KubernetesObject,
+  encodeSession,
   type Node,
-  objectOf,
-  type Pod,
   refOf,
+  registeredNode,
+  sessionVersion,
   valueOf,
-} from "@revoada/workload/objects";
+  workloadKeys,
+} from "@revoada/workload/internal/objects";
+import { isPodReady, type KubernetesObject, objectOf, type Pod } from "@revoada/workload/objects";
+import { predict } from "../src/engine/predict.ts";
+import { type Snapshot, type SnapshotSource, takeSnapshot } from "../src/snapshot.ts";
 
 export const codec = jsonObjectCodec();
 export const idOf = (name: string): NodeId => Buffer.from(name).toString("hex").padStart(64, "0") as NodeId;

@@ -1,4 +1,4 @@
-import { encodePathReport, type PathOutcome, podPathsKey } from "@revoada/workload/unstable/paths";
+import { encodePathReport, type PathOutcome, podPathsKey } from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
 import { app, downIn, idOf, TestCluster } from "./cluster.ts";
 

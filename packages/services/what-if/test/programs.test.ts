@@ -1,6 +1,7 @@
-import { predict } from "@revoada/what-if/unstable/engine";
-import type { Node, Pod } from "@revoada/workload/objects";
+import type { Node } from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
+import { predict } from "../src/engine/predict.ts";
 import { app, codec, downIn, TestCluster } from "./cluster.ts";
 
 const web = "program/deployment/default/web";

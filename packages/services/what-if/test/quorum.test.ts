@@ -1,4 +1,4 @@
-import { encodePaths, pathsKey } from "@revoada/fabric/unstable/paths";
+import { encodePaths, pathsKey } from "@revoada/utils";
 import { expect, test } from "vitest";
 import { assess, reportOf } from "../src/risks/report.ts";
 import { app, downIn, idOf, TestCluster } from "./cluster.ts";

@@ -1,4 +1,4 @@
-import type { VolumeRecord } from "@revoada/standby/unstable/reports";
+import type { VolumeRecord } from "@revoada/standby/internal";
 import { expect, test } from "vitest";
 import { digestOf } from "../src/risks/digest.ts";
 import type { Snapshot } from "../src/snapshot.ts";

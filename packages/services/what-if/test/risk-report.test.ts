@@ -1,5 +1,5 @@
-import type { Outage } from "@revoada/what-if";
 import { expect, test } from "vitest";
+import type { Outage } from "../src/prediction.ts";
 import { assess, type Assessment, reportOf } from "../src/risks/report.ts";
 
 const volume: Outage = {

@@ -1,5 +1,5 @@
 import { virtualClock } from "@revoada/fabric/memory";
-import { sleep } from "@revoada/fabric/util";
+import { sleep } from "@revoada/utils";
 import { expect, test } from "vitest";
 import { StandingAnswer } from "../src/risks/standing-answer.ts";
 

@@ -1,5 +1,5 @@
 import type { AgentCall, ServiceHost } from "@revoada/fabric";
-import { sleep } from "@revoada/fabric/util";
+import { sleep } from "@revoada/utils";
 import { expect, test } from "vitest";
 import { measureMemory } from "../src/usage.ts";
 import { TestCluster } from "./cluster.ts";

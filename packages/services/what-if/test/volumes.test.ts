@@ -1,7 +1,14 @@
-import type { SnapshotSource } from "@revoada/what-if/unstable/engine";
-import { asStandbyVolume, parseStandbySettings, standbyKind, standbyProvisioner } from "@revoada/workload/conventions";
-import { type PersistentVolume, refOf, type VolumeAttachment } from "@revoada/workload/objects";
+import {
+  asStandbyVolume,
+  parseStandbySettings,
+  type PersistentVolume,
+  refOf,
+  standbyKind,
+  standbyProvisioner,
+  type VolumeAttachment,
+} from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
+import type { SnapshotSource } from "../src/snapshot.ts";
 import { app, downIn, TestCluster } from "./cluster.ts";
 
 const db = app("db", {

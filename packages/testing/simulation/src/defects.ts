@@ -1,5 +1,5 @@
 import { type Logger, silentLogger } from "@revoada/fabric";
-import { FailureMonitor, onIgnoredDefect } from "@revoada/fabric/unstable/failures";
+import { FailureMonitor, onIgnoredDefect } from "@revoada/utils";
 import { type Outcome, stackOf, type Violation } from "./outcome.ts";
 
 /** A logger that calls `fail` for each defect, so that a run also finds the bugs which a retry hides. */

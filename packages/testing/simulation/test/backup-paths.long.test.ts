@@ -12,9 +12,9 @@ import {
 import { dirname, join } from "node:path";
 import { readBackupState } from "@revoada/backup";
 import { privateCatalog } from "@revoada/fabric/objects";
-import { dayMs } from "@revoada/fabric/util";
-import { type KubernetesObject, objectOf, type Pod, refOf, valueOf } from "@revoada/workload/objects";
-import { projectLeaseRef } from "@revoada/workload/unstable/operations";
+import { dayMs } from "@revoada/utils";
+import { projectLeaseRef, refOf, valueOf } from "@revoada/workload/internal/objects";
+import { type KubernetesObject, objectOf, type Pod } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
 import { BackupWorld } from "../src/backups/world.ts";
 

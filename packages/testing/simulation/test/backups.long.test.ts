@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { PodRuntimeError } from "@revoada/fabric";
-import { dayMs } from "@revoada/fabric/util";
+import { dayMs } from "@revoada/utils";
 import { describe, expect, test } from "vitest";
 import { stateIn } from "../src/backups/program.ts";
 import { runBackupSeed } from "../src/backups/run.ts";

@@ -1,3 +1,4 @@
+import { shortId } from "@revoada/fabric/internal";
 import { ClusterDeclaration } from "@revoada/formation";
 import {
   type FabricStrategy,
@@ -5,12 +6,11 @@ import {
   prescribedDatacenter,
   prescribedHomelab,
   quorumSizeOf,
-  shortId,
 } from "@revoada/fabric";
 import { memoryNetwork, seededRandom, virtualClock } from "@revoada/fabric/memory";
-import { cutPairs, voterPaths } from "@revoada/fabric/unstable/paths";
 import { emptyTotals, Monitor, SimulatedNode } from "@revoada/simulation";
 import { cluster3mnw, meshAllPeers } from "@revoada/topology";
+import { cutPairs, voterPaths } from "@revoada/utils";
 import { describe, expect, test } from "vitest";
 import { cutAll } from "../src/cluster/weather.ts";
 import { Trace } from "../src/trace.ts";

@@ -1,5 +1,5 @@
 import { judge, runWhatIfSeed } from "@revoada/simulation";
-import type { Outage, OutageReason } from "@revoada/what-if";
+import type { Outage, OutageReason } from "@revoada/what-if/internal";
 import { expect, test } from "vitest";
 import { whatIf } from "../src/cli/what-if.ts";
 

@@ -2,14 +2,8 @@ import { chmod, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { until, type Daemon } from "@revoada/node/unstable/fleet";
-import {
-  isConditionTrue,
-  type Job,
-  type KubernetesObject,
-  type Node,
-  type Pod,
-  refOf,
-} from "@revoada/workload/objects";
+import { isConditionTrue, type Job, type Node, refOf } from "@revoada/workload/internal/objects";
+import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import { isSchedulable, list } from "../../workloads/objects.ts";
 import { postgresDirectory } from "../host.ts";
 import type { Scenario } from "../scenario.ts";

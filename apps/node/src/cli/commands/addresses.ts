@@ -1,5 +1,6 @@
 import { FabricError } from "@revoada/fabric";
-import { type AddressOrder, type AddressReport, toPlain } from "@revoada/host/client";
+import type { AddressOrder, AddressReport } from "@revoada/pod-host/internal/client";
+import { toPlain } from "@revoada/utils";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { type Cell, type Paint, renderTable } from "../output.ts";
 import { clientFlags, onNode, show } from "./common.ts";

@@ -1,5 +1,5 @@
 import { type App, type AppsReport, FabricError } from "@revoada/fabric";
-import { hint, toPlain } from "@revoada/fabric/util";
+import { hint, toPlain } from "@revoada/utils";
 import type { NodeClient } from "../../client.ts";
 import { askApps, isFaulty } from "../app-report.ts";
 import { renderApp, renderApps } from "../app-table.ts";

@@ -1,8 +1,11 @@
 import { existsSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
 import type { AuditTrust, AuditVerdict } from "@revoada/audit";
-import { readFormerIds, readNodeFile } from "@revoada/host";
-import { type AuditReport, dataPaths, NotInitialisedError, toPlain } from "@revoada/host/client";
+import { readNodeFile } from "@revoada/host";
+import { dataPaths } from "@revoada/host/client";
+import { readFormerIds } from "@revoada/host/internal";
+import { type AuditReport, NotInitialisedError } from "@revoada/host/internal/client";
+import { toPlain } from "@revoada/utils";
 import { CliValueError } from "../../errors.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";

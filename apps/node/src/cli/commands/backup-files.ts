@@ -1,6 +1,6 @@
 /** `revoada backup files` and `fetch`. */
 import { posix } from "node:path";
-import type { FileSource } from "@revoada/backup";
+import type { FileSource } from "@revoada/backup/internal";
 import { CliValueError } from "../../errors.ts";
 import { readBackupFiles, repositoryFlags } from "../backup-client.ts";
 import { timeText } from "../backup-report.ts";

@@ -1,6 +1,6 @@
 /** Lower `--keep` counts delete backups, if only after the next one. */
-import type { BackupRetention } from "@revoada/backup";
-import { unlessCode } from "@revoada/fabric/unstable/failures";
+import type { BackupRetention } from "@revoada/backup/internal";
+import { unlessCode } from "@revoada/utils";
 import { callBackups } from "../backup-client.ts";
 import { timeText } from "../backup-report.ts";
 import type { Invocation } from "../command.ts";
@@ -20,7 +20,7 @@ export async function confirmRetention(
   // Then it is a new one, or the command fails anyway.
   if (all === undefined && invocation.has("repository")) return;
   const { cluster } = await withNode(invocation, (node) => node.status());
-  const { expiringSooner } = await import("@revoada/backup");
+  const { expiringSooner } = await import("@revoada/backup/internal");
   const own = all?.filter((one) => one.cluster === cluster);
   const expiring = own && expiringSooner(own, before, { ...before, ...Object.fromEntries(given) }, Date.now());
   const losses = expiring?.map(({ id, startedMs }) => ({ what: `backup ${id} of ${timeText(startedMs)}` })) ?? [

@@ -1,5 +1,5 @@
 import type { BackupOverview, ListedBackup } from "@revoada/backup";
-import { formatBytes, formatSpan } from "@revoada/fabric/unstable/commands";
+import { formatBytes, formatSpan } from "@revoada/utils";
 import { CliValueError } from "../../errors.ts";
 import { callBackups, repositoryFlags } from "../backup-client.ts";
 import { showReport, timeText } from "../backup-report.ts";

@@ -1,6 +1,6 @@
 import type { PlainValue } from "@revoada/fabric";
-import { hint } from "@revoada/fabric/util";
-import type { MethodReport } from "@revoada/host/client";
+import type { MethodReport } from "@revoada/host/internal/client";
+import { hint } from "@revoada/utils";
 import type { NodeClient } from "../../client.ts";
 import { CliValueError } from "../../errors.ts";
 import type { CommandSpec, Invocation } from "../command.ts";

@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
 import type { ArchivedSegment } from "@revoada/fabric";
-import type { ArchiveReport } from "@revoada/host/client";
+import type { ArchiveReport } from "@revoada/host/internal/client";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { clientFlags, numberFlag, show, withNode } from "./common.ts";
 

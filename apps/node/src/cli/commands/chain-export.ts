@@ -1,5 +1,6 @@
-import { exportForm, exportFromJson, exportToJson } from "@revoada/attest-blake3";
-import { shellWord } from "@revoada/fabric/util";
+import { exportFromJson, exportToJson } from "@revoada/attest-blake3";
+import { exportForm } from "@revoada/attest-blake3/internal";
+import { shellWord } from "@revoada/utils";
 import { dataDirectoryFlag } from "../../config/settings.ts";
 import { CliUsageError, CliValueError } from "../../errors.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";

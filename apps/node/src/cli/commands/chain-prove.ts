@@ -1,6 +1,7 @@
-import { checkpointOf, ed25519Verifier, joinChain, proveNode, verifyProofWith } from "@revoada/attest-blake3";
+import { checkpointOf, ed25519Verifier, joinChain, proveNode } from "@revoada/attest-blake3";
+import { verifyProofWith } from "@revoada/attest-blake3/verify";
 import { parseClusterId, parseNodeId, type ClusterId, type NodeId } from "@revoada/fabric";
-import { shellWord } from "@revoada/fabric/util";
+import { shellWord } from "@revoada/utils";
 import { dataDirectoryFlag } from "../../config/settings.ts";
 import { CliUsageError, CliValueError } from "../../errors.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";

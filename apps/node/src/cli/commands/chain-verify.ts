@@ -1,27 +1,23 @@
 import { availableParallelism } from "node:os";
+import { ed25519Verifier, verifyChainInParallel, type VerifyOptions, verifySequenceWith } from "@revoada/attest-blake3";
 import {
+  type ChainSpan,
   checkpointVerdict,
+  type CheckpointVerdict,
   claimedCluster,
-  ed25519Verifier,
   evidenceKind,
   timeBoundMs,
-  verifyChainInParallel,
-  verifyProofWith,
-  verifySequenceWith,
-  type ChainSpan,
-  type CheckpointVerdict,
-  type ProofVerdict,
-  type VerifyOptions,
-} from "@revoada/attest-blake3";
+} from "@revoada/attest-blake3/internal";
+import { type ProofVerdict, verifyProofWith } from "@revoada/attest-blake3/verify";
 import {
-  parseClusterId,
-  parseNodeId,
-  shortId,
   type ChainFault,
   type ChainRecovery,
   type ChainVerdict,
   type ClusterId,
+  parseClusterId,
+  parseNodeId,
 } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
 import { CliUsageError, CliValueError } from "../../errors.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";

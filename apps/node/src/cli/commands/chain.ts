@@ -1,4 +1,4 @@
-import { shortId } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
 import type { CommandSpec } from "../command.ts";
 import { renderTable, type Cell } from "../output.ts";
 import { clientFlags, onNode, show } from "./common.ts";

@@ -1,9 +1,7 @@
 import { existsSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { FabricError, isFabricError, parseFence, parseLeaseId, type Fence, type LeaseId } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { shellWord } from "@revoada/fabric/util";
-import { toPlain } from "@revoada/host/client";
+import { ignore, shellWord, toPlain } from "@revoada/utils";
 import { connectNode, type NodeClient } from "../../client.ts";
 import { type ConfigSources, dataDirectoryOf, namedDirectoryOf } from "../../config/config.ts";
 import { dataDirectoryFlag, serviceDataDirectory } from "../../config/settings.ts";

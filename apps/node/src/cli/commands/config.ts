@@ -1,6 +1,7 @@
 import type { ClusterDeclaration } from "@revoada/cluster";
 import { FabricError, isFabricError } from "@revoada/fabric";
-import { dataPaths, toPlain } from "@revoada/host/client";
+import { dataPaths } from "@revoada/host/client";
+import { toPlain } from "@revoada/utils";
 import { type ConfigSources, explainConfig, type ExplainedSetting, loadConfig } from "../../config/config.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { configSchema } from "../../config/schema.ts";
@@ -111,7 +112,7 @@ async function checkServices(sources: ConfigSources): Promise<void> {
 
 /** The checks with which `up` begins. Tokens and keys may be on the node's machine only, so a missing file is a warning. */
 async function checkStart({ io }: Invocation, config: NodeConfig): Promise<void> {
-  const { checkExpectation, parseJoinToken, readNodeFile } = await import("@revoada/host");
+  const { checkExpectation, parseJoinToken, readNodeFile } = await import("@revoada/host/internal");
   const { checkCombination, checkMember } = await import("../../daemon/check-settings.ts");
   const { discoveryOf, entranceOf } = await import("../../daemon/node-options.ts");
   checkCombination(config);

@@ -1,11 +1,11 @@
 import { realpath, stat, writeFile } from "node:fs/promises";
 import { basename, resolve } from "node:path";
-import type { NamedFile } from "@revoada/content-p2p/cluster";
-import { isFabricError, shortId } from "@revoada/fabric";
-import { writeDurably } from "@revoada/fabric/node";
-import { formatBytes, formatSpan } from "@revoada/fabric/unstable/commands";
-import { unlessMissing } from "@revoada/fabric/unstable/failures";
-import { CliFileError, type BlobLine, type ProviderLine, type Removal } from "@revoada/host/client";
+import type { NamedFile } from "@revoada/content-p2p/internal";
+import { isFabricError } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
+import { type BlobLine, CliFileError, type ProviderLine, type Removal } from "@revoada/host/internal/client";
+import { formatBytes, formatSpan, unlessMissing } from "@revoada/utils";
+import { writeDurably } from "@revoada/utils/node";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { withContent, type ContentClient } from "../content-client.ts";
 import { askLastBackups } from "../last-backups.ts";

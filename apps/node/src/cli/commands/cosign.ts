@@ -1,6 +1,7 @@
 import { resolve } from "node:path";
-import type { DroppedShift, WaitingShift } from "@revoada/cluster";
-import { type ApprovalAttestor, type ClusterId, parseClusterId, shortId, type Transition } from "@revoada/fabric";
+import { type ApprovalAttestor, type ClusterId, parseClusterId, type Transition } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
+import type { DroppedShift, WaitingShift } from "@revoada/formation/internal";
 import { CliUsageError, CliValueError } from "../../errors.ts";
 import { operatorAttestor } from "../../operator/keys.ts";
 import {

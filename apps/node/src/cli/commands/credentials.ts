@@ -1,7 +1,7 @@
 import { join } from "node:path";
-import { dayMs, keyKinds, type CredentialLine, type KeyReport, type RevocationReport } from "@revoada/access";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { toPlain } from "@revoada/host/client";
+import type { CredentialLine, KeyReport, RevocationReport } from "@revoada/access";
+import { dayMs, keyKinds } from "@revoada/access/internal";
+import { ignore, toPlain } from "@revoada/utils";
 import type { NodeClient } from "../../client.ts";
 import { textOf } from "../../config/text-file.ts";
 import { CliUsageError, CliValueError } from "../../errors.ts";
@@ -79,7 +79,7 @@ function createCertificate(invocation: Invocation, directory: string, order: obj
   return withNode(invocation, async (node) => {
     const { signal } = invocation.io;
     await makeOutputDirectory(invocation, directory);
-    const { createRequest } = await import("@revoada/access/certificates");
+    const { createRequest } = await import("@revoada/access/internal");
     const { privateKey, request } = await createRequest();
     const signed = await node.control.call("credential.sign", toPlain({ ...order, request }), {
       signal,

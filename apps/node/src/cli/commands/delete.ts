@@ -1,5 +1,5 @@
 import { isFabricError, type ResourceDocument, type ResourceRef, type Revision } from "@revoada/fabric";
-import { formatResourceRef } from "@revoada/fabric/objects";
+import { formatResourceRef } from "@revoada/fabric/internal";
 import type { NodeClient } from "../../client.ts";
 import { CliUsageError } from "../../errors.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";

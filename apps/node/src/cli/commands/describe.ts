@@ -1,7 +1,8 @@
 import { type ResourceRef, type StoredResource } from "@revoada/fabric";
 import { writeYaml } from "@revoada/format";
-import { toPlain } from "@revoada/host/client";
-import { type Condition, type ContainerStatus, type Event, objectOf, type Pod } from "@revoada/workload/objects";
+import { toPlain } from "@revoada/utils";
+import type { Condition, ContainerStatus, Event } from "@revoada/workload/internal/objects";
+import { objectOf, type Pod } from "@revoada/workload/objects";
 import type { NodeClient } from "../../client.ts";
 import { dataDirectoryFlag } from "../../config/settings.ts";
 import { CliUsageError } from "../../errors.ts";

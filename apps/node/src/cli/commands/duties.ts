@@ -1,5 +1,5 @@
-import type { DutyReport } from "@revoada/formation";
-import { shortId } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
+import type { DutyReport } from "@revoada/formation/internal";
 import type { CommandSpec } from "../command.ts";
 import { type Cell, type Paint, renderTable } from "../output.ts";
 import { clientFlags, onNode, show } from "./common.ts";

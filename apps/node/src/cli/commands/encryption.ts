@@ -1,6 +1,6 @@
 import type { EncryptionReport } from "@revoada/access";
 import type { PlainValue } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/utils";
 import type { NodeClient } from "../../client.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { readInput } from "../files.ts";

@@ -1,5 +1,6 @@
-import { type ApprovalAttestor, shortId } from "@revoada/fabric";
-import type { BlockLine, ShiftReport } from "@revoada/host/client";
+import type { ApprovalAttestor } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
+import type { BlockLine, ShiftReport } from "@revoada/host/internal/client";
 import type { NodeClient } from "../../client.ts";
 import type { CommandSpec } from "../command.ts";
 import { renderTable, type Cell } from "../output.ts";

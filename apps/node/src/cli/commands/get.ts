@@ -1,5 +1,5 @@
 import type { ResourceFormat, Revision, StoredResource } from "@revoada/fabric";
-import { formatResourceRef } from "@revoada/fabric/objects";
+import { formatResourceRef } from "@revoada/fabric/internal";
 import type { NodeClient } from "../../client.ts";
 import { dataDirectoryFlag } from "../../config/settings.ts";
 import { CliValueError } from "../../errors.ts";

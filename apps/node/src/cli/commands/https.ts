@@ -1,5 +1,5 @@
-import { toPlain } from "@revoada/host/client";
-import { enableCommand, type HttpsReport } from "@revoada/https";
+import { enableCommand, type HttpsReport } from "@revoada/https/internal";
+import { toPlain } from "@revoada/utils";
 import { textOf } from "../../config/text-file.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { readInput } from "../files.ts";

@@ -1,7 +1,6 @@
-import type { ImageInfo, ImportedImage } from "@revoada/content-p2p/cluster";
+import type { ImageInfo, ImportedImage } from "@revoada/content-p2p/internal";
 import { FabricError } from "@revoada/fabric";
-import { formatBytes, formatSpan } from "@revoada/fabric/unstable/commands";
-import { dayMs } from "@revoada/fabric/util";
+import { dayMs, formatBytes, formatSpan } from "@revoada/utils";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { withContent } from "../content-client.ts";
 import { askLastBackups } from "../last-backups.ts";
@@ -68,7 +67,7 @@ async function lostByRemoval(
   all: readonly ImageInfo[],
   given: string,
 ): Promise<readonly Pick<ImageInfo, "name" | "pushedMs">[]> {
-  const name = (await import("@revoada/workload/unstable/images")).fullImageName(given);
+  const name = (await import("@revoada/workload/internal/objects")).fullImageName(given);
   const [repository, digest] = name.split("@");
   if (digest !== undefined) {
     const named = all.filter((one) => one.digest === digest && one.name.replace(/[:@][^/]*$/, "") === repository);

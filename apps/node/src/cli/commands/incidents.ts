@@ -1,4 +1,5 @@
-import { ed25519Verifier, type IncidentVerdict, verifyIncident } from "@revoada/attest-blake3";
+import { ed25519Verifier } from "@revoada/attest-blake3";
+import { type IncidentVerdict, verifyIncident } from "@revoada/attest-blake3/verify";
 import { FabricError, type Incident, parseClusterId } from "@revoada/fabric";
 import { describeIncident } from "@revoada/fabric/formation";
 import type { CommandSpec } from "../command.ts";

@@ -1,8 +1,9 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { loadOrCreateIdentity } from "@revoada/attest-blake3";
-import { isFabricError, shortId } from "@revoada/fabric";
-import { DataDirectory } from "@revoada/host";
-import { NodeFailedError } from "@revoada/host/client";
+import { isFabricError } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
+import { DataDirectory } from "@revoada/host/internal";
+import { NodeFailedError } from "@revoada/host/internal/client";
 import { connectNode } from "../../client.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { clientFlags, daemonDirectoryOf, directoryOf, durationFlag, show, stoppedDirectoryOf } from "./common.ts";

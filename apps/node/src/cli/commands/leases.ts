@@ -1,5 +1,5 @@
 import { isFabricError, type Lease, type LeaseId, type ResourceRef } from "@revoada/fabric";
-import { formatResourceRef } from "@revoada/fabric/objects";
+import { formatResourceRef } from "@revoada/fabric/internal";
 import type { NodeClient } from "../../client.ts";
 import { CliValueError } from "../../errors.ts";
 import type { ArgumentSpec, CommandSpec, Invocation } from "../command.ts";

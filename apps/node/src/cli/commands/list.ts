@@ -1,7 +1,7 @@
-import type { PlainValue, ResourceSelector, ResourceWatchEvent, Revision, StoredResource } from "@revoada/fabric";
-import { formatResourceRef, parseResourceSelector } from "@revoada/fabric/objects";
+import type { PlainValue, ResourceSelector, Revision, StoredResource } from "@revoada/fabric";
+import { formatResourceRef, parseResourceSelector, type ResourceWatchEvent } from "@revoada/fabric/internal";
 import { writeJson } from "@revoada/format";
-import { toPlain } from "@revoada/host/client";
+import { toPlain } from "@revoada/utils";
 import type { NodeClient } from "../../client.ts";
 import { CliValueError } from "../../errors.ts";
 import type { CommandSpec, Invocation } from "../command.ts";

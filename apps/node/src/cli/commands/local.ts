@@ -1,7 +1,8 @@
-import { loadIdentity } from "@revoada/attest-blake3";
+import { loadIdentity } from "@revoada/attest-blake3/internal";
 import { ClusterDeclaration } from "@revoada/cluster";
 import { readNodeFile } from "@revoada/host";
-import { dataPaths, NotInitialisedError, version } from "@revoada/host/client";
+import { dataPaths } from "@revoada/host/client";
+import { NotInitialisedError, version } from "@revoada/host/internal/client";
 import { namedOnly } from "../../daemon/topologies.ts";
 import { unsignedAttestor } from "../../operator/keys.ts";
 import type { CommandSpec } from "../command.ts";

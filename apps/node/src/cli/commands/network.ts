@@ -1,4 +1,4 @@
-import type { NetworkReport, PathLine } from "@revoada/host/client";
+import type { NetworkReport, PathLine } from "@revoada/pod-host/internal/client";
 import type { CommandSpec } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type Cell, type Paint, renderTable } from "../output.ts";

@@ -1,5 +1,7 @@
-import { FabricError, type FormationCommand, isFabricError, shortId } from "@revoada/fabric";
-import { type LostVolume, type RemovalPlan, toPlain } from "@revoada/host/client";
+import { FabricError, type FormationCommand, isFabricError } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
+import type { LostVolume, RemovalPlan } from "@revoada/host/internal/client";
+import { toPlain } from "@revoada/utils";
 import type { NodeClient } from "../../client.ts";
 import { CliValueError } from "../../errors.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";

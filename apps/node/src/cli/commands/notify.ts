@@ -1,5 +1,5 @@
 import type { PlainValue } from "@revoada/fabric";
-import type { TargetLine } from "@revoada/notify";
+import type { TargetLine } from "@revoada/notify/internal";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { readInput, readStdin } from "../files.ts";

@@ -1,6 +1,7 @@
 import { resolve } from "node:path";
 import { loadOrCreateIdentity } from "@revoada/attest-blake3";
-import { isFabricError, shortId, type NodeId, type Transition } from "@revoada/fabric";
+import { isFabricError, type NodeId, type Transition } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
 import { CliUsageError } from "../../errors.ts";
 import { givenOperatorKey, operatorAttestor, publicFileOf } from "../../operator/keys.ts";
 import { approveTransitions } from "../../operator/sign-off.ts";

@@ -1,5 +1,5 @@
-import { shortId } from "@revoada/fabric";
-import type { BlockLine } from "@revoada/host/client";
+import { shortId } from "@revoada/fabric/internal";
+import type { BlockLine } from "@revoada/host/internal/client";
 import type { Cell } from "../output.ts";
 
 /** Summarizes the role or seat that a change assigned, or `-`. */

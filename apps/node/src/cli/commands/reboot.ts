@@ -1,7 +1,6 @@
 import { FabricError } from "@revoada/fabric";
-import { formatSpan } from "@revoada/fabric/unstable/commands";
-import { toPlain } from "@revoada/fabric/util";
 import type { RebootPlan, RebootReport, RebootWindow } from "@revoada/reboot";
+import { formatSpan, toPlain } from "@revoada/utils";
 import { CliUsageError, CliValueError } from "../../errors.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";

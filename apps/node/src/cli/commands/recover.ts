@@ -1,5 +1,5 @@
-import { rotationAdvice } from "@revoada/access";
-import { shortId } from "@revoada/fabric";
+import { rotationAdvice } from "@revoada/access/internal";
+import { shortId } from "@revoada/fabric/internal";
 import { CliUsageError } from "../../errors.ts";
 import type { RecoveryReport } from "../../offline/recovery.ts";
 import type { CommandSpec, Invocation } from "../command.ts";

@@ -1,7 +1,6 @@
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { messageOf } from "@revoada/fabric/util";
+import { ignore, messageOf } from "@revoada/utils";
 import { connectNode } from "../../client.ts";
 import { loadConfig } from "../../config/config.ts";
 import type { NodeConfig } from "../../config/node-config.ts";

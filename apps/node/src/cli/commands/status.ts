@@ -1,13 +1,7 @@
-import { isFabricError, shortId, type NodeId, type RiskReport } from "@revoada/fabric";
-import { formatSpan } from "@revoada/fabric/unstable/commands";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import {
-  type FormationReport,
-  type HealthReport,
-  type NodeStatus,
-  type ServiceProblem,
-  version,
-} from "@revoada/host/client";
+import { isFabricError, type NodeId, type RiskReport, type ServiceProblem } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
+import { type FormationReport, type HealthReport, type NodeStatus, version } from "@revoada/host/internal/client";
+import { formatSpan, ignore } from "@revoada/utils";
 import type { NodeClient } from "../../client.ts";
 import { appFacts, type AppsSummary, summarizeApps } from "../app-report.ts";
 import type { CommandSpec, Invocation } from "../command.ts";

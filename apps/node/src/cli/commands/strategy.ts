@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
 import { prescribedStrategies, proveLiveness, type FabricStrategy } from "@revoada/fabric";
-import type { DeclarationReport } from "@revoada/host/client";
+import type { DeclarationReport } from "@revoada/host/internal/client";
 import { looksLikeFile } from "../../config/parsers.ts";
 import { askedStrategy, defaultTopology, strategyInFile } from "../../daemon/declare.ts";
 import { CliUsageError } from "../../errors.ts";

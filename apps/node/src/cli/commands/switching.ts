@@ -1,5 +1,6 @@
-import { type ApprovalAttestor, FabricError, shortId } from "@revoada/fabric";
-import type { ProgressReport, ShiftLine, SwitchReport } from "@revoada/host/client";
+import { type ApprovalAttestor, FabricError } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
+import type { ProgressReport, ShiftLine, SwitchReport } from "@revoada/host/internal/client";
 import type { NodeClient } from "../../client.ts";
 import { SwitchUnfinishedError } from "../../errors.ts";
 import type { FlagSpec, Invocation } from "../command.ts";

@@ -5,7 +5,7 @@ import { constants } from "node:os";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { FabricError } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/utils";
 import { dataDirectoryFlag } from "../../config/settings.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { withNode } from "./common.ts";

@@ -1,4 +1,4 @@
-import type { TokenLine } from "@revoada/host/client";
+import type { TokenLine } from "@revoada/host/internal/client";
 import type { CommandSpec } from "../command.ts";
 import { renderTable, type Cell } from "../output.ts";
 import { clientFlags, durationFlag, numberFlag, onNode, show } from "./common.ts";

@@ -1,4 +1,4 @@
-import { describePoint } from "@revoada/workload/unstable/history";
+import { describePoint } from "@revoada/workload/internal/objects";
 import { CliValueError } from "../../errors.ts";
 import type { CommandSpec } from "../command.ts";
 import { restoreAfterAsking } from "../confirmed-restore.ts";

@@ -1,6 +1,6 @@
 /** `revoada volume files` and `fetch`. */
-import { toPlain } from "@revoada/host/client";
-import { choosePoint, describePoint, type History, type HistoryPoint } from "@revoada/workload/unstable/history";
+import { toPlain } from "@revoada/utils";
+import { choosePoint, describePoint, type History, type HistoryPoint } from "@revoada/workload/internal/objects";
 import type { NodeClient } from "../../client.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
 import {

@@ -1,8 +1,7 @@
 /** The commands for the history of a claim's files. */
 import { FabricError } from "@revoada/fabric";
 import { parseResourceRef } from "@revoada/fabric/objects";
-import { fieldOf } from "@revoada/fabric/util";
-import { toPlain } from "@revoada/host/client";
+import { fieldOf, toPlain } from "@revoada/utils";
 import {
   chooseRollback,
   describeEmpty,
@@ -15,7 +14,7 @@ import {
   type PastRollback,
   pointTable,
   undoFlags,
-} from "@revoada/workload/unstable/history";
+} from "@revoada/workload/internal/objects";
 import type { NodeClient } from "../../client.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { askLastBackups, backupOfClaim } from "../last-backups.ts";
@@ -93,7 +92,7 @@ const snapshotCommand: CommandSpec = {
 
 /** Files without the images and settings of their time may be ruined again at once. */
 async function composeWarnings({ node, claim, name }: Session): Promise<readonly string[]> {
-  const { projectLabel } = await import("@revoada/compose");
+  const { projectLabel } = await import("@revoada/compose/internal");
   const stored = await node.face.get(parseResourceRef({ kind: "PersistentVolumeClaim", ...claim }), { format: "json" });
   const project = fieldOf(fieldOf(fieldOf(valueOf(stored), "metadata"), "labels"), projectLabel);
   if (typeof project !== "string") return [];

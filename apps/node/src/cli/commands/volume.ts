@@ -1,5 +1,5 @@
-import { formatBytes, formatSpan } from "@revoada/fabric/unstable/commands";
-import type { MoveProgress, VolumeLine } from "@revoada/host/client";
+import type { MoveProgress, VolumeLine } from "@revoada/pod-host/internal/client";
+import { formatBytes, formatSpan } from "@revoada/utils";
 import { CliValueError } from "../../errors.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
 import { type Cell, renderTable } from "../output.ts";

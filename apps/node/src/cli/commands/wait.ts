@@ -1,7 +1,7 @@
 import { FabricError, isFabricError } from "@revoada/fabric";
-import { messageOf } from "@revoada/fabric/util";
-import type { NodeStatus } from "@revoada/host/client";
-import type { Node } from "@revoada/workload/objects";
+import type { NodeStatus } from "@revoada/host/internal/client";
+import { messageOf } from "@revoada/utils";
+import type { Node } from "@revoada/workload/internal/objects";
 import { isAccessDenied, type NodeClient } from "../../client.ts";
 import { expectedMembers, whyFormationNotReady, whyNodeNotReady, whyNodesNotReady } from "../../readiness.ts";
 import type { CommandSpec, Invocation } from "../command.ts";

@@ -1,4 +1,4 @@
-import { loadIdentity } from "@revoada/attest-blake3";
+import { loadIdentity } from "@revoada/attest-blake3/internal";
 import {
   formatWalReport,
   planWalRepair,
@@ -9,9 +9,11 @@ import {
 } from "@revoada/consensus-raft";
 import type { Disk, NodeId } from "@revoada/fabric";
 import { lockDirectory, nodeDisk, systemClock, systemRandom } from "@revoada/fabric/node";
-import { toHex } from "@revoada/fabric/util";
-import { auditOffline, markRolledBack, readNodeFile } from "@revoada/host";
-import { dataPaths, NotInitialisedError } from "@revoada/host/client";
+import { readNodeFile } from "@revoada/host";
+import { dataPaths } from "@revoada/host/client";
+import { auditOffline, markRolledBack } from "@revoada/host/internal";
+import { NotInitialisedError } from "@revoada/host/internal/client";
+import { toHex } from "@revoada/utils";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { confirmLoss, hasConsent, yesFlag } from "../losses.ts";

@@ -1,13 +1,13 @@
-import { formatSpan } from "@revoada/fabric/unstable/commands";
+import { formatSpan } from "@revoada/utils";
+import type { Prediction } from "@revoada/what-if";
 import type {
   DeadRecord,
   Forecast,
   Outage,
-  Prediction,
   ProgramForecast,
   QuorumForecast,
   VolumeForecast,
-} from "@revoada/what-if";
+} from "@revoada/what-if/internal";
 import type { CommandSpec } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type Cell, counted, oneLine, type Paint, renderFacts, renderTable } from "../output.ts";

@@ -6,7 +6,7 @@ import {
   type Table,
   tableDropping,
   withDockerRules,
-} from "@revoada/pod-network/unstable/host-firewall";
+} from "@revoada/pod-network/internal";
 import { hasProgram, outputOf } from "../../service/system.ts";
 import { contains, type HostAddress, hostAddresses } from "../../setup/host-address.ts";
 import { failed, type Finding, needsRoot, orOk, warning } from "../finding.ts";

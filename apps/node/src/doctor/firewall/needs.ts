@@ -1,7 +1,8 @@
 /** The connections that a node must accept. */
-import { isPublicIpv4, splitAddress } from "@revoada/fabric/util";
-import { defaultListen, defaultPodRange } from "@revoada/host/client";
-import type { Packet } from "@revoada/pod-network/unstable/host-firewall";
+import { defaultPodRange } from "@revoada/fabric/internal";
+import { defaultListen } from "@revoada/host/internal/client";
+import type { Packet } from "@revoada/pod-network/internal";
+import { isPublicIpv4, splitAddress } from "@revoada/utils";
 import { chooseAddress, contains, type HostAddress, networkOf } from "../../setup/host-address.ts";
 import { dnsPort, portsOf } from "../ports.ts";
 import { httpsOf, type Subject, usesPodNetwork } from "../subject.ts";

@@ -1,5 +1,4 @@
 /** Reads what `nft --json list ruleset` prints; see libnftables-json(5). */
-import { ipv4Number } from "@revoada/fabric/util";
 import {
   type Chain,
   type Condition,
@@ -8,7 +7,8 @@ import {
   type Rule,
   type Table,
   type Verdict,
-} from "@revoada/pod-network/unstable/host-firewall";
+} from "@revoada/pod-network/internal";
+import { ipv4Number } from "@revoada/utils";
 
 /** What a rule reads of a packet. */
 interface Selector {

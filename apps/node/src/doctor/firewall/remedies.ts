@@ -1,5 +1,5 @@
 /** Remedies in the words of the tool that manages the rules. Each outlasts a reboot. */
-import { masqueradeBit } from "@revoada/pod-network/unstable/host-firewall";
+import { masqueradeBit } from "@revoada/pod-network/internal";
 import type { Need } from "./needs.ts";
 
 const atBoot = "also in the file that restores your rules at boot, such as /etc/iptables/rules.v4";

@@ -1,6 +1,6 @@
 /** Lists a cluster's nodes over the peer port, with the key in a file or else a new one. Arguments: node id, address, key file. */
 import { randomBytes } from "node:crypto";
-import { loadIdentity } from "@revoada/attest-blake3";
+import { loadIdentity } from "@revoada/attest-blake3/internal";
 import type { NodeId } from "@revoada/fabric";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
 import { remoteFace } from "@revoada/face-pure-raft";

@@ -1,6 +1,6 @@
 import type { ServedFaceContext } from "@revoada/fabric";
 import { updateObject } from "@revoada/fabric/objects";
-import { refOf, valueOf } from "@revoada/workload/objects";
+import { refOf, valueOf } from "@revoada/workload/internal/objects";
 import { processConfig } from "../config/process-config.ts";
 import { findSignal } from "../config/values.ts";
 import { fullName, type Process, storedProcess } from "../objects.ts";

@@ -2,7 +2,7 @@ import { EventEmitter, once } from "node:events";
 import { isDeepStrictEqual } from "node:util";
 import type { CatalogObject, ObjectTransaction, ResourceRef, ServedFaceContext } from "@revoada/fabric";
 import { changedRef, Informer } from "@revoada/workload/controller";
-import { refOf, refText } from "@revoada/workload/objects";
+import { refOf, refText } from "@revoada/workload/internal/objects";
 import {
   apiGroup,
   fullName,

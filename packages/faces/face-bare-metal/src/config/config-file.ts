@@ -1,6 +1,6 @@
 import { globSync, readFileSync } from "node:fs";
 import { dirname, resolve } from "node:path";
-import { decodeText } from "@revoada/format";
+import { decodeText } from "@revoada/format/internal";
 import { maxGroupSize, parseGroup, type ProcessGroup } from "../objects.ts";
 import { expand, inSection, OptionError, type Options, parseIni, type Section } from "./ini.ts";
 import { hostPlaceholder, option, processConfig } from "./process-config.ts";

@@ -1,6 +1,7 @@
 import { StringDecoder } from "node:string_decoder";
 import type { ObjectChange } from "@revoada/fabric";
-import { changedRef, type FaceControllerContext, type Informer, sleep } from "@revoada/workload/controller";
+import { sleep } from "@revoada/utils";
+import { changedRef, type FaceControllerContext, type Informer } from "@revoada/workload/controller";
 import { type Channel, channels, processConfig } from "../config/process-config.ts";
 import {
   newTransitions,

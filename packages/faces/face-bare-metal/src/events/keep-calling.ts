@@ -1,6 +1,5 @@
 import { FabricError } from "@revoada/fabric";
-import { isDefect } from "@revoada/fabric/unstable/failures";
-import { keepWatching, messageOf, type TaskContext } from "@revoada/fabric/util";
+import { isDefect, keepWatching, messageOf, type TaskContext } from "@revoada/utils";
 
 /** Repeats a call to a user's process. A listener may reject events for as long as it likes, so only a defect counts against the cluster's health. */
 export function keepCalling(message: string, context: TaskContext, call: () => Promise<void>): Promise<void> {

@@ -1,5 +1,5 @@
 import type { Logger } from "@revoada/fabric";
-import { Notifier } from "@revoada/fabric/util";
+import { Notifier } from "@revoada/utils";
 import type { ProcessConfig } from "../config/process-config.ts";
 
 /** Events arrive in batches from a whole cluster, which would overflow supervisord's default of 10. */

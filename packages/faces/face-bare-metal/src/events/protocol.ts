@@ -1,4 +1,4 @@
-import { Notifier } from "@revoada/fabric/util";
+import { Notifier } from "@revoada/utils";
 
 const maxResultBytes = 64 * 1024;
 

@@ -1,7 +1,7 @@
 /** Requests from the API and the controller to the worker of a process, on whichever node it runs. */
 import { buffer } from "node:stream/consumers";
 import type { ServedFaceContext } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/utils";
 import type { Channel } from "../config/process-config.ts";
 import type { Log } from "../log-file.ts";
 import { podNamespace, type Process } from "../objects.ts";

@@ -1,6 +1,6 @@
 import { statSync } from "node:fs";
 import { resolve } from "node:path";
-import type { ProgramSpec } from "@revoada/workload/controller";
+import type { ProgramSpec } from "@revoada/workload/internal/controller";
 import { hostPlaceholder, type ProcessConfig } from "../config/process-config.ts";
 import { containerName } from "../objects.ts";
 import { CommandError } from "./machine.ts";

@@ -1,7 +1,6 @@
 import type { AgentStream } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { messageOf } from "@revoada/fabric/util";
-import type { FaceWorkerContext, ProgramSpec } from "@revoada/workload/controller";
+import { ignore, messageOf } from "@revoada/utils";
+import type { FaceWorkerContext, ProgramSpec } from "@revoada/workload/internal/controller";
 import { type Channel, hostPlaceholder, type ProcessConfig } from "../config/process-config.ts";
 
 /** Appends its input to a file and rotates it as supervisord does. `dd` passes each read on at once, and returns before the file can be much too large. */

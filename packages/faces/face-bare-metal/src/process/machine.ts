@@ -1,6 +1,5 @@
 import { isFabricError, type RunStatus } from "@revoada/fabric";
-import { fromMachineTime } from "@revoada/fabric/unstable/time";
-import type { TaskContext } from "@revoada/workload/controller";
+import { fromMachineTime, type TaskContext } from "@revoada/utils";
 import { processConfig, type ProcessConfig } from "../config/process-config.ts";
 import { type ProcessReport, type ProcessSpec, type ProcessState, shouldRun } from "./state.ts";
 

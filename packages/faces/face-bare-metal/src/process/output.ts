@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import type { RunStatus } from "@revoada/fabric";
 import { readJsonFile, replaceFile } from "@revoada/fabric/node";
-import { machineClock } from "@revoada/fabric/unstable/time";
-import type { FaceWorkerContext } from "@revoada/workload/controller";
+import { machineClock } from "@revoada/utils";
+import type { FaceWorkerContext } from "@revoada/workload/internal/controller";
 import type { Channel, ProcessConfig } from "../config/process-config.ts";
 import { LogFile } from "../log-file.ts";
 import { containerName } from "../objects.ts";

@@ -1,13 +1,11 @@
-import { admissionRefusalOf } from "@revoada/workload/controller";
+import { admissionRefusalOf } from "@revoada/workload/internal/controller";
 import {
-  controllerReference,
-  pendingPod,
-  type Pod,
   processAnnotation,
   singletonAnnotation,
   timestamp,
   workerAnnotation,
-} from "@revoada/workload/objects";
+} from "@revoada/workload/internal/objects";
+import { controllerReference, pendingPod, type Pod } from "@revoada/workload/objects";
 import { processConfig } from "../config/process-config.ts";
 import {
   apiGroup,

@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/utils";
 import { etcdVersion } from "../core/limits.ts";
 import { StatusError } from "../core/status.ts";
 import type { Store } from "../store/store.ts";

@@ -1,7 +1,7 @@
 /** The Cluster and Maintenance services. */
 import { crc32 } from "node:zlib";
 import { keySpaceLimits, type SpaceEntry, type SpaceStatus } from "@revoada/fabric";
-import { spaceHistoryLimit } from "@revoada/fabric/key-space";
+import { spaceHistoryLimit } from "@revoada/fabric/internal";
 import { bigintOf, type Int64, numberOf } from "../core/int64.ts";
 import { allKeys, spaceRange } from "../core/key-range.ts";
 import { etcdVersion } from "../core/limits.ts";

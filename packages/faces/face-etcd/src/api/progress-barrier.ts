@@ -1,4 +1,4 @@
-import { Notifier, waitAtMost, type WaitContext } from "@revoada/fabric/util";
+import { Notifier, waitAtMost, type WaitContext } from "@revoada/utils";
 
 /** etcd does not answer a progress request while a watcher catches up. Clients ask again. */
 const catchUpMs = 1_000;

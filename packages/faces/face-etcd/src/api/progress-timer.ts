@@ -1,5 +1,4 @@
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { sleep } from "@revoada/fabric/util";
+import { ignore, sleep } from "@revoada/utils";
 import type { Store } from "../store/store.ts";
 import type { Watcher } from "./watcher.ts";
 

@@ -1,5 +1,5 @@
 import type { SpaceEntry, SpaceEvent, SpaceOperation, SpaceRange, SpaceTransaction } from "@revoada/fabric";
-import { concatBytes, encodeUtf8, equalBytes } from "@revoada/fabric/util";
+import { concatBytes, encodeUtf8, equalBytes } from "@revoada/utils";
 import { spaceRange, withPrefix } from "../core/key-range.ts";
 import { errors, StatusError } from "../core/status.ts";
 import type { Store } from "../store/store.ts";

@@ -1,5 +1,5 @@
 import { isFabricError, type SpaceEntry, type SpaceResult } from "@revoada/fabric";
-import { whenAborted } from "@revoada/fabric/util";
+import { whenAborted } from "@revoada/utils";
 import { numberOf } from "../core/int64.ts";
 import { spaceRange } from "../core/key-range.ts";
 import { keyValueOf, type RangeRequest } from "../core/messages.ts";

@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { compareBytes } from "@revoada/fabric/util";
+import { compareBytes } from "@revoada/utils";
 import { bigintOf, type Int64, int64, numberOf } from "../core/int64.ts";
 import { isOpenEnded } from "../core/key-range.ts";
 import { watchBytes } from "../core/limits.ts";

@@ -1,6 +1,5 @@
 import type { SpaceBatch, SpaceEvent, SpaceWatch } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { waitAtMost, whenAborted } from "@revoada/fabric/util";
+import { ignore, waitAtMost, whenAborted } from "@revoada/utils";
 import type { Int64 } from "../core/int64.ts";
 import { spaceRange } from "../core/key-range.ts";
 import { maxMessageBytes } from "../core/limits.ts";

@@ -1,5 +1,5 @@
 /** What etcd refuses before it looks at the store, in the same order, and the caller's rights. */
-import { toHex } from "@revoada/fabric/util";
+import { toHex } from "@revoada/utils";
 import type { Caller } from "./caller.ts";
 import { numberOf } from "./int64.ts";
 import { contains, isOpenEnded, oneKey } from "./key-range.ts";

@@ -1,5 +1,5 @@
 import type { SpaceRange } from "@revoada/fabric";
-import { compareBytes, encodeUtf8, equalBytes } from "@revoada/fabric/util";
+import { compareBytes, encodeUtf8, equalBytes } from "@revoada/utils";
 import type { KeyRange } from "./messages.ts";
 
 export const noBytes: Uint8Array = new Uint8Array();

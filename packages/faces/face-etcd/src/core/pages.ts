@@ -1,4 +1,4 @@
-import { mapAsync } from "@revoada/fabric/util";
+import { mapAsync } from "@revoada/utils";
 
 /** The items of a repeated field that are too many to hold or to encode at once. Each call of `read` yields the same ones. */
 export class Pages<Item> {

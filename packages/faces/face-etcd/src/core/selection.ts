@@ -1,5 +1,5 @@
 import type { SpaceEntry } from "@revoada/fabric";
-import { compareBytes } from "@revoada/fabric/util";
+import { compareBytes } from "@revoada/utils";
 import { type Int64, numberOf } from "./int64.ts";
 import { heldEntryBytes, pageBytes } from "./limits.ts";
 import { type KeyValue, keyValueOf, type RangeRequest, sizeOf } from "./messages.ts";

@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
 import type { ServedFaceContext } from "@revoada/fabric";
-import { setBounded } from "@revoada/fabric/util";
+import { setBounded } from "@revoada/utils";
 import { Caller } from "../core/caller.ts";
 import { errors } from "../core/status.ts";
 import type { Exchange } from "../wire/exchange.ts";

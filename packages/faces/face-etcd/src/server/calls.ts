@@ -1,5 +1,5 @@
 import type { ServedFaceContext } from "@revoada/fabric";
-import { sleep, unlessAborted, whenAborted } from "@revoada/fabric/util";
+import { sleep, unlessAborted, whenAborted } from "@revoada/utils";
 import { Caller } from "../core/caller.ts";
 import { capacityOf, maxAnonymousBytes, maxAnonymousCalls } from "../core/limits.ts";
 import { errors, StatusError } from "../core/status.ts";

@@ -5,7 +5,7 @@ import {
   type PrivateCatalog,
   type ReadOptions,
 } from "@revoada/fabric";
-import { encodeUtf8 } from "@revoada/fabric/util";
+import { encodeUtf8 } from "@revoada/utils";
 import { errors } from "../core/status.ts";
 
 const key = encodeUtf8("compaction");

@@ -1,6 +1,5 @@
 import type { Clock, KeySpace, SpaceReadOptions } from "@revoada/fabric";
-import { unlessCode } from "@revoada/fabric/unstable/failures";
-import { setBounded } from "@revoada/fabric/util";
+import { setBounded, unlessCode } from "@revoada/utils";
 import type { Caller } from "../core/caller.ts";
 import { allKeys, oneKey } from "../core/key-range.ts";
 import { errors } from "../core/status.ts";

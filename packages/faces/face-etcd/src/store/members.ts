@@ -1,5 +1,5 @@
 import type { ClusterNode, ReadOptions, Revision, ServedFaceContext } from "@revoada/fabric";
-import { encodeUtf8, keepWatching } from "@revoada/fabric/util";
+import { encodeUtf8, keepWatching } from "@revoada/utils";
 import { withPrefix } from "../core/key-range.ts";
 import { hostOf, isLoopback, type Settings } from "../settings.ts";
 

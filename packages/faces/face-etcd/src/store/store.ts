@@ -11,8 +11,7 @@ import {
   type SpaceStatus,
   type SpaceTransaction,
 } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { keyAfter, waitAtMost, whenAborted } from "@revoada/fabric/util";
+import { ignore, keyAfter, waitAtMost, whenAborted } from "@revoada/utils";
 import { type Int64, int64 } from "../core/int64.ts";
 import { type Capacity, capacityOf, pageBytes, pageEntries } from "../core/limits.ts";
 import type { Header } from "../core/messages.ts";

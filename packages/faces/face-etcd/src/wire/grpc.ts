@@ -1,5 +1,5 @@
 import type { OutgoingHttpHeaders } from "node:http";
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf } from "@revoada/utils";
 import protobuf from "protobufjs";
 import type { Reply } from "../core/messages.ts";
 import { statusCodes, StatusError } from "../core/status.ts";

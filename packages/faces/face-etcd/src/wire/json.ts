@@ -1,5 +1,5 @@
 /** The JSON mapping of proto3. The conversions of protobufjs would turn a malformed value into zero, and so into another request. */
-import { isRecord, messageOf } from "@revoada/fabric/util";
+import { isRecord, messageOf } from "@revoada/utils";
 import protobuf from "protobufjs";
 import { bigintOf, type Int64, int64 } from "../core/int64.ts";
 import { StatusError } from "../core/status.ts";

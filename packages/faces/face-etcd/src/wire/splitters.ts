@@ -1,5 +1,5 @@
 import { gunzipSync } from "node:zlib";
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf } from "@revoada/utils";
 import { maxMessageBytes } from "../core/limits.ts";
 import { errors, StatusError } from "../core/status.ts";
 

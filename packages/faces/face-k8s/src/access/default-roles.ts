@@ -1,4 +1,4 @@
-import type { PolicyRule } from "@revoada/workload/rbac";
+import type { PolicyRule } from "@revoada/workload/internal/controller";
 import type { KubeObject } from "../api/object.ts";
 
 const rbac = "rbac.authorization.k8s.io";

@@ -1,6 +1,12 @@
 /** Other faces keep pods, Secrets and ConfigMaps in namespaces. Rights in a namespace do not extend to them; rights in the whole cluster do. */
-import { faceOfName, faceOfPod } from "@revoada/workload/admission";
-import { type Authorizer, describeDenial, type ResourceAttributes, type User } from "@revoada/workload/rbac";
+import {
+  type Authorizer,
+  describeDenial,
+  faceOfName,
+  faceOfPod,
+  type ResourceAttributes,
+  type User,
+} from "@revoada/workload/internal/controller";
 import { type KubeObject, typed } from "../api/object.ts";
 import { forbiddenStatus } from "../api/status.ts";
 import type { Kind } from "../kinds/kind.ts";

@@ -1,6 +1,6 @@
 import type { FaceUser } from "@revoada/fabric";
 import { spend } from "@revoada/format";
-import type { PolicyRule } from "@revoada/workload/rbac";
+import type { PolicyRule } from "@revoada/workload/internal/controller";
 import { maxListed } from "../api/status.ts";
 
 /** Expands a rule into one rule per verb and resource or path. */

@@ -8,7 +8,7 @@ import {
   serviceAccountUser,
   unauthenticatedGroup,
   type User,
-} from "@revoada/workload/rbac";
+} from "@revoada/workload/internal/controller";
 import type { Exchange } from "../http/exchange.ts";
 import { badRequest, forbiddenStatus } from "../api/status.ts";
 

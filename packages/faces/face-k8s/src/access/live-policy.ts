@@ -1,4 +1,4 @@
-import type { Policy } from "@revoada/workload/rbac";
+import type { Policy } from "@revoada/workload/internal/controller";
 import type { Informer } from "../store/informer.ts";
 
 export interface PolicyInformers {

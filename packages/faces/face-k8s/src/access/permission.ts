@@ -1,4 +1,4 @@
-import { type Attributes, type Authorizer, describeDenial, type User } from "@revoada/workload/rbac";
+import { type Attributes, type Authorizer, describeDenial, type User } from "@revoada/workload/internal/controller";
 import { forbiddenStatus } from "../api/status.ts";
 
 /** Throws a 403 unless the user is authorized. */

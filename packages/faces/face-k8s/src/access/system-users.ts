@@ -1,4 +1,4 @@
-import { mastersGroup, type User } from "@revoada/workload/rbac";
+import { mastersGroup, type User } from "@revoada/workload/internal/controller";
 
 /** The API server itself, when it calls agents. */
 export const apiServerUser: User = { name: "system:apiserver", groups: [mastersGroup] };

@@ -1,5 +1,5 @@
 import type { ResourceRef } from "@revoada/fabric";
-import { refOf } from "@revoada/workload/objects";
+import { refOf } from "@revoada/workload/internal/objects";
 import { type Json, type KubeObject, mapAt, typed } from "../api/object.ts";
 import type { WriteOptions } from "../api/options.ts";
 import { revisionOfVersion } from "../api/resource-version.ts";

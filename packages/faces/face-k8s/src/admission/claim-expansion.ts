@@ -1,4 +1,4 @@
-import { storageClassRef, uniqueVolumeName } from "@revoada/workload/conventions";
+import { storageClassRef, uniqueVolumeName } from "@revoada/workload/internal/objects";
 import { at, scalarText, textAt, typed } from "../api/object.ts";
 import type { Cluster } from "../cluster.ts";
 import { builtinKind } from "../kinds/builtin.ts";

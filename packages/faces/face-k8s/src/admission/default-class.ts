@@ -1,4 +1,4 @@
-import { choosesVolume, isDefaultClass, localClass, statedClassOf } from "@revoada/workload/conventions";
+import { choosesVolume, isDefaultClass, localClass, statedClassOf } from "@revoada/workload/internal/objects";
 import { type KubeObject, mapAt, typed } from "../api/object.ts";
 import { builtinKind } from "../kinds/builtin.ts";
 import type { Kind } from "../kinds/kind.ts";

@@ -1,7 +1,6 @@
-import { faceMarksOf, userPodRefusals } from "@revoada/workload/admission";
-import { type Pod, processAnnotation } from "@revoada/workload/objects";
-import type { Authorizer } from "@revoada/workload/rbac";
-import { historyPointAnnotation } from "@revoada/workload/unstable/history";
+import { type Authorizer, faceMarksOf, userPodRefusals } from "@revoada/workload/internal/controller";
+import { historyPointAnnotation, processAnnotation } from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { faceOf, requireClusterWide } from "../access/face-objects.ts";
 import { at, isMap, type KubeObject, typed } from "../api/object.ts";
 import type { Kind } from "../kinds/kind.ts";

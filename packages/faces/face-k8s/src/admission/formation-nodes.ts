@@ -1,6 +1,11 @@
 import { isFabricError, type ClusterAccess, type ClusterNodes, type NodeId } from "@revoada/fabric";
-import { nodeOfVolume, type PersistentVolume, placeOfVolume, providerPrefix } from "@revoada/workload/conventions";
-import { ifGone } from "@revoada/workload/objects";
+import {
+  ifGone,
+  nodeOfVolume,
+  type PersistentVolume,
+  placeOfVolume,
+  providerPrefix,
+} from "@revoada/workload/internal/objects";
 import { at, type KubeObject, textAt } from "../api/object.ts";
 import { conflict } from "../api/status.ts";
 import type { AdmissionPlugin } from "./admission.ts";

@@ -1,4 +1,4 @@
-import { historyGroup } from "@revoada/workload/unstable/history";
+import { historyGroup } from "@revoada/workload/internal/objects";
 import { mapAt } from "../api/object.ts";
 import type { AdmissionPlugin } from "./admission.ts";
 

@@ -1,7 +1,6 @@
 import type { Random, Revision } from "@revoada/fabric";
-import { KeyedMutex } from "@revoada/fabric/util";
-import { nodePortBlock, nodePortRange } from "@revoada/workload/conventions";
-import { refOf } from "@revoada/workload/objects";
+import { KeyedMutex } from "@revoada/utils";
+import { nodePortBlock, nodePortRange, refOf } from "@revoada/workload/internal/objects";
 import { type FieldError, invalid } from "../api/field-error.ts";
 import { at, isMap, type Json, type KubeObject, listAt, textAt, untyped } from "../api/object.ts";
 import { internalError, invalidObject } from "../api/status.ts";

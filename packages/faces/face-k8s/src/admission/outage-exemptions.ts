@@ -1,9 +1,9 @@
 /** Which writes of controllers go on while a webhook cannot be called. The requests of users never do. */
 import type { Clock } from "@revoada/fabric";
-import { setBounded } from "@revoada/fabric/util";
-import type { ControllerWrite } from "@revoada/workload/controller";
-import { hasLabels, type KubernetesObject, type Pod } from "@revoada/workload/objects";
-import { claimRefsOf } from "@revoada/workload/pods";
+import { setBounded } from "@revoada/utils";
+import { claimRefsOf, type ControllerWrite } from "@revoada/workload/internal/controller";
+import { hasLabels } from "@revoada/workload/internal/objects";
+import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import { listAt, mapAt, textAt, typed } from "../api/object.ts";
 import type { Cluster } from "../cluster.ts";
 import { builtinKind } from "../kinds/builtin.ts";

@@ -1,5 +1,4 @@
-import { podSecurityViolation } from "@revoada/workload/admission";
-import { admissionGate } from "@revoada/workload/controller";
+import { admissionGate, podSecurityViolation } from "@revoada/workload/internal/controller";
 import type { Pod, PodSpec } from "@revoada/workload/objects";
 import { at, equal, isMap, type KubeObject, typed } from "../api/object.ts";
 import type { Cluster } from "../cluster.ts";

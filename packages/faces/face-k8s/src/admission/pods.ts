@@ -1,13 +1,13 @@
 import {
+  admissionGate,
   completePod,
   defaultAccount,
   limitRangeRefusal,
   type RuntimeChoice,
   serviceAccountNameOf,
-} from "@revoada/workload/admission";
-import { admissionGate } from "@revoada/workload/controller";
-import { isBuiltInRuntime, type Pod } from "@revoada/workload/objects";
-import { historyPointAnnotation } from "@revoada/workload/unstable/history";
+} from "@revoada/workload/internal/controller";
+import { historyPointAnnotation, isBuiltInRuntime } from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { at, copy, equal, type KubeObject, listAt, textAt, typed, untyped } from "../api/object.ts";
 import { forbiddenStatus } from "../api/status.ts";
 import type { Cluster } from "../cluster.ts";

@@ -1,4 +1,4 @@
-import { microTime, projectLeaseRef } from "@revoada/workload/unstable/operations";
+import { microTime, projectLeaseRef } from "@revoada/workload/internal/objects";
 import { mapAt, textAt } from "../api/object.ts";
 import type { AdmissionPlugin } from "./admission.ts";
 

@@ -1,6 +1,6 @@
 import type { CatalogObject, Clock, Revision } from "@revoada/fabric";
-import { chargeQuotas, quotaResource, type ResourceQuota } from "@revoada/workload/admission";
-import { sleep } from "@revoada/workload/controller";
+import { sleep } from "@revoada/utils";
+import { chargeQuotas, quotaResource, type ResourceQuota } from "@revoada/workload/internal/controller";
 import { objectOf } from "@revoada/workload/objects";
 import { type KubeObject, mapAt, typed, untyped } from "../api/object.ts";
 import { forbiddenStatus } from "../api/status.ts";

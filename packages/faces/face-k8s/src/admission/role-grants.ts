@@ -1,4 +1,4 @@
-import { type Authorizer, type PolicyRule, rulesOf } from "@revoada/workload/rbac";
+import { type Authorizer, type PolicyRule, rulesOf } from "@revoada/workload/internal/controller";
 import { describeGrant, missingRules } from "../access/grants.ts";
 import { equal, type KubeObject, textAt } from "../api/object.ts";
 import { forbiddenStatus, notFound } from "../api/status.ts";

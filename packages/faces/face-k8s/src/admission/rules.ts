@@ -1,5 +1,5 @@
 import type { Random, ServedFaceContext } from "@revoada/fabric";
-import { serviceAccountUser } from "@revoada/workload/rbac";
+import { serviceAccountUser } from "@revoada/workload/internal/controller";
 import type { Cluster } from "../cluster.ts";
 import { type KubeObject, mapAt, textAt, typed } from "../api/object.ts";
 import { builtinKind } from "../kinds/builtin.ts";

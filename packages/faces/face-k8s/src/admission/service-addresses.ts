@@ -1,6 +1,6 @@
 import { isIP } from "node:net";
 import type { Random } from "@revoada/fabric";
-import { formatIpv4, ipv4Number } from "@revoada/fabric/util";
+import { formatIpv4, ipv4Number } from "@revoada/utils";
 import { invalid } from "../api/field-error.ts";
 import { at, isMap, type Json, type KubeObject, listAt, textAt } from "../api/object.ts";
 import { internalError, invalidObject } from "../api/status.ts";

@@ -1,5 +1,5 @@
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { type Authorizer, mastersGroup } from "@revoada/workload/rbac";
+import { ignore } from "@revoada/utils";
+import { type Authorizer, mastersGroup } from "@revoada/workload/internal/controller";
 import { frontProxyName } from "../access/system-users.ts";
 import { at, equal, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
 import { forbiddenStatus } from "../api/status.ts";

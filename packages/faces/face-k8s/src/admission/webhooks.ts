@@ -1,6 +1,6 @@
 import { isFabricError, type Logger } from "@revoada/fabric";
-import { messageOf } from "@revoada/fabric/util";
 import { readJson } from "@revoada/format";
+import { messageOf } from "@revoada/utils";
 import { equal, isMap, type Json, type KubeObject, listAt, mapAt, numberAt, textAt } from "../api/object.ts";
 import { jsonPatch } from "../api/patch-json.ts";
 import { badRequest, internalError, StatusError } from "../api/status.ts";

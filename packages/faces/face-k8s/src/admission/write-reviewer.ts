@@ -6,8 +6,9 @@ import {
   type WriteOutcome,
   type WriteReviewer,
   type WriteStep,
-} from "@revoada/workload/controller";
-import { type KubernetesObject, refOf, valueOf } from "@revoada/workload/objects";
+} from "@revoada/workload/internal/controller";
+import { refOf, valueOf } from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import { at, copy, equal, type KubeObject, mapAt, textAt, typed } from "../api/object.ts";
 import { invalidObject, StatusError } from "../api/status.ts";
 import { Cluster } from "../cluster.ts";

@@ -1,5 +1,5 @@
-import { stringifyJson } from "@revoada/fabric/util";
 import { spend } from "@revoada/format";
+import { stringifyJson } from "@revoada/utils";
 
 /** Kubernetes' types of field errors. */
 export type FieldErrorType =

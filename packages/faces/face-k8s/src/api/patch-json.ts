@@ -1,5 +1,5 @@
-import { stringifyJson } from "@revoada/fabric/util";
 import { spend } from "@revoada/format";
+import { stringifyJson } from "@revoada/utils";
 import { checkDepth } from "../write/body.ts";
 import { copy, equal, isMap, type Json } from "./object.ts";
 import { badRequest, StatusError } from "./status.ts";

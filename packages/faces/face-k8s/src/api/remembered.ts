@@ -1,4 +1,4 @@
-import { setBounded } from "@revoada/fabric/util";
+import { setBounded } from "@revoada/utils";
 
 const maxTexts = 64;
 const maxTextLength = 512;

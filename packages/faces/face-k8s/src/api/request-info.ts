@@ -1,4 +1,4 @@
-import type { ResourceAttributes } from "@revoada/workload/rbac";
+import type { ResourceAttributes } from "@revoada/workload/internal/controller";
 import { parseFieldSelector } from "./field-selector.ts";
 
 /** A resource request, parsed from method, path and query. */

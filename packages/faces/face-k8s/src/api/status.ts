@@ -1,5 +1,5 @@
 import { FabricError, isFabricError } from "@revoada/fabric";
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf } from "@revoada/utils";
 import { causeReason, type FieldError } from "./field-error.ts";
 
 /** A short body can have tens of thousands of errors. */

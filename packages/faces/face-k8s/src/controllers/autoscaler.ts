@@ -1,24 +1,22 @@
 import type { CatalogObject, ObjectWrite } from "@revoada/fabric";
+import { changedRef, type FaceControllerContext, Informer, WorkQueue } from "@revoada/workload/controller";
 import {
-  changedRef,
-  type FaceControllerContext,
-  Informer,
+  autoscale,
+  type AutoscalerMemory,
   isDecodable,
+  type MetricReading,
+  type PodLoad,
   storedFault,
-  WorkQueue,
-} from "@revoada/workload/controller";
-import { autoscale, type AutoscalerMemory, type MetricReading, type PodLoad } from "@revoada/workload/metrics";
+} from "@revoada/workload/internal/controller";
 import {
   type Condition,
-  counterOf,
   groupOf,
   type HorizontalPodAutoscaler,
-  objectOf,
-  type Pod,
   timestamp,
   valueOf,
   withCondition,
-} from "@revoada/workload/objects";
+} from "@revoada/workload/internal/objects";
+import { counterOf, objectOf, type Pod } from "@revoada/workload/objects";
 import { parseLabelSelector } from "../api/label-selector.ts";
 import { at, equal, numberAt, textAt, typed, untyped } from "../api/object.ts";
 import { StatusError } from "../api/status.ts";

@@ -1,6 +1,5 @@
-import { formatIpv4 } from "@revoada/fabric/util";
-import { isDefaultClass, localStorageClass } from "@revoada/workload/conventions";
-import { timestamp } from "@revoada/workload/objects";
+import { formatIpv4 } from "@revoada/utils";
+import { isDefaultClass, localStorageClass, timestamp } from "@revoada/workload/internal/objects";
 import type { ServedFaceContext } from "@revoada/fabric";
 import { defaultBindings, defaultRoles } from "../access/default-roles.ts";
 import { addressObject, type AddressRange } from "../admission/service-addresses.ts";

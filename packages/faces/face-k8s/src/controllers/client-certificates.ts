@@ -1,7 +1,7 @@
 import type { ClusterAccess, FaceUser } from "@revoada/fabric";
-import { messageOf } from "@revoada/fabric/util";
-import { type TaskContext, WorkQueue } from "@revoada/workload/controller";
-import { timestamp } from "@revoada/workload/objects";
+import { messageOf, type TaskContext } from "@revoada/utils";
+import { WorkQueue } from "@revoada/workload/controller";
+import { timestamp } from "@revoada/workload/internal/objects";
 import { copy, type KubeObject, listAt, mapAt, numberAt, textAt } from "../api/object.ts";
 import type { Informer } from "../store/informer.ts";
 import { ignoreGone, type Writer } from "../write/writer.ts";

@@ -1,6 +1,6 @@
-import { KeyedMutex } from "@revoada/fabric/util";
-import { type TaskContext, WorkQueue } from "@revoada/workload/controller";
-import { timestamp } from "@revoada/workload/objects";
+import { KeyedMutex, type TaskContext } from "@revoada/utils";
+import { WorkQueue } from "@revoada/workload/controller";
+import { timestamp } from "@revoada/workload/internal/objects";
 import { equal, type Json, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
 import { cleanupFinalizer, isEstablished } from "../kinds/custom-kinds.ts";
 import { groupOfDefinition, registerDefinitions } from "../kinds/register-definitions.ts";

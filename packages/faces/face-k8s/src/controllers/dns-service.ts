@@ -1,5 +1,5 @@
 import type { ServedFaceContext } from "@revoada/fabric";
-import { formatIpv4 } from "@revoada/fabric/util";
+import { formatIpv4 } from "@revoada/utils";
 import { addressObject, type AddressRange, dnsOffset } from "../admission/service-addresses.ts";
 import type { KubeObject } from "../api/object.ts";
 import type { Cluster } from "../cluster.ts";

@@ -6,9 +6,9 @@ import {
   eventName,
   eventNamespace,
   type EventRecord,
-  objectOf,
   valueOf,
-} from "@revoada/workload/objects";
+} from "@revoada/workload/internal/objects";
+import { objectOf } from "@revoada/workload/objects";
 
 /** Writes an Event, or increments the count of an equal one. */
 export async function recordEvent(

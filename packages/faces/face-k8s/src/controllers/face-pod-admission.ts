@@ -1,7 +1,7 @@
 import type { Revision } from "@revoada/fabric";
-import { faceMarksOf } from "@revoada/workload/admission";
-import { refusalAnnotation } from "@revoada/workload/controller";
-import { type Pod, processAnnotation } from "@revoada/workload/objects";
+import { faceMarksOf, refusalAnnotation } from "@revoada/workload/internal/controller";
+import { processAnnotation } from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import type { Admission } from "../admission/admission.ts";
 import { copy, type KubeObject, typed } from "../api/object.ts";
 import type { Found, Store } from "../store/store.ts";

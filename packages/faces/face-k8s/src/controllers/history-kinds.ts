@@ -1,4 +1,4 @@
-import { historyGroup } from "@revoada/workload/unstable/history";
+import { historyGroup } from "@revoada/workload/internal/objects";
 import type { Json, KubeObject } from "../api/object.ts";
 import { definition, fields, text, whole } from "./builtin-definition.ts";
 

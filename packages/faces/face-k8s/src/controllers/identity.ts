@@ -1,5 +1,5 @@
 import type { ServedFaceContext } from "@revoada/fabric";
-import { timestamp } from "@revoada/workload/objects";
+import { timestamp } from "@revoada/workload/internal/objects";
 import type { KubeObject } from "../api/object.ts";
 import { randomUid } from "../write/random-names.ts";
 

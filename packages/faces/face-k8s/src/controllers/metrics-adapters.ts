@@ -1,8 +1,7 @@
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf, parseQuantity } from "@revoada/utils";
 import type { FaceControllerContext } from "@revoada/workload/controller";
-import type { MetricReading } from "@revoada/workload/metrics";
-import { type CustomMetricSource, formatSelector, type MetricSpec, parseQuantity } from "@revoada/workload/objects";
-import { mastersGroup, type User } from "@revoada/workload/rbac";
+import { mastersGroup, type MetricReading, type User } from "@revoada/workload/internal/controller";
+import { type CustomMetricSource, formatSelector, type MetricSpec } from "@revoada/workload/internal/objects";
 import { at, isMap, type Json, listAt, mapAt, scalarText, textAt } from "../api/object.ts";
 import { requestJson, type ServiceResolver } from "../http/backend.ts";
 import { FrontProxy, identityHeaders } from "../http/front-proxy.ts";

@@ -1,7 +1,7 @@
 /** The Lease and the CSINode that a kubelet keeps beside its Node. Only clients of the API read them, so an API server writes them. */
 import type { ServedFaceContext } from "@revoada/fabric";
 import { WorkQueue } from "@revoada/workload/controller";
-import { isMemberNode } from "@revoada/workload/conventions";
+import { isMemberNode } from "@revoada/workload/internal/objects";
 import { at, equal, type KubeObject, listAt, textAt, typed } from "../api/object.ts";
 import type { Cluster } from "../cluster.ts";
 import { builtinKind } from "../kinds/builtin.ts";

@@ -1,5 +1,6 @@
 import type { CatalogObject, FaceControllerContext, Revision } from "@revoada/fabric";
-import { keepWatching, WorkQueue } from "@revoada/workload/controller";
+import { keepWatching } from "@revoada/utils";
+import { WorkQueue } from "@revoada/workload/controller";
 import type { Kind } from "../kinds/kind.ts";
 import type { Found, Store } from "../store/store.ts";
 

@@ -1,9 +1,12 @@
 import type { FaceControllerContext } from "@revoada/fabric";
-import { TaskFailures } from "@revoada/fabric/unstable/failures";
-import { faceOfPod } from "@revoada/workload/admission";
-import { admissionGate, type ControllerWrite } from "@revoada/workload/controller";
-import { controllerOf } from "@revoada/workload/objects";
-import { serviceAccountUser } from "@revoada/workload/rbac";
+import { TaskFailures } from "@revoada/utils";
+import {
+  admissionGate,
+  type ControllerWrite,
+  faceOfPod,
+  serviceAccountUser,
+} from "@revoada/workload/internal/controller";
+import { controllerOf } from "@revoada/workload/internal/objects";
 import { OutageExemptions } from "../admission/outage-exemptions.ts";
 import { awaitsAdmission } from "../admission/pods.ts";
 import { isWebhookOutage } from "../admission/webhooks.ts";

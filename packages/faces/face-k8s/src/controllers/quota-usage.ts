@@ -1,21 +1,17 @@
 import type { CatalogObject, ResourceRef, ResourceSelector, Revision } from "@revoada/fabric";
+import { keepWatching, sleep } from "@revoada/utils";
+import { changedRef, type FaceControllerContext, WorkQueue } from "@revoada/workload/controller";
 import {
   isCountedOnly,
   quotaResource,
   quotaStatus,
   type ResourceQuota,
-  withLaterCharges,
-} from "@revoada/workload/admission";
-import {
-  changedRef,
-  type FaceControllerContext,
-  keepWatching,
-  sleep,
   storedFault,
   usableObject,
-  WorkQueue,
-} from "@revoada/workload/controller";
-import { type KubernetesObject, objectOf, valueOf } from "@revoada/workload/objects";
+  withLaterCharges,
+} from "@revoada/workload/internal/controller";
+import { valueOf } from "@revoada/workload/internal/objects";
+import { type KubernetesObject, objectOf } from "@revoada/workload/objects";
 import { equal, textAt } from "../api/object.ts";
 import { checkSubdomainName } from "../api/names.ts";
 import { builtinKinds } from "../kinds/builtin.ts";

@@ -1,13 +1,13 @@
 import type { CatalogObject } from "@revoada/fabric";
-import { admissionGroup, AdmissionRules } from "@revoada/workload/admission";
+import { type FaceControllerContext, Informer } from "@revoada/workload/controller";
 import {
+  admissionGroup,
+  AdmissionRules,
   type ControllerWrite,
-  type FaceControllerContext,
-  Informer,
   storedFault,
   usableObject,
   type WriteReviewer,
-} from "@revoada/workload/controller";
+} from "@revoada/workload/internal/controller";
 import { type KubernetesObject, objectOf } from "@revoada/workload/objects";
 
 /** An update of a subresource by one of the face's controllers. */

@@ -1,4 +1,5 @@
-import { type TaskContext, WorkQueue } from "@revoada/workload/controller";
+import type { TaskContext } from "@revoada/utils";
+import { WorkQueue } from "@revoada/workload/controller";
 import { type LabelSelector, matchesLabels } from "@revoada/workload/objects";
 import { equal, type KubeObject, listAt } from "../api/object.ts";
 import type { Informer } from "../store/informer.ts";

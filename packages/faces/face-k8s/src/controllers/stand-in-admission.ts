@@ -1,5 +1,5 @@
 import type { FaceControllerContext } from "@revoada/fabric";
-import { faceOfPod } from "@revoada/workload/admission";
+import { faceOfPod } from "@revoada/workload/internal/controller";
 import { dynamicAdmission } from "../admission/rules.ts";
 import { type KubeObject, typed } from "../api/object.ts";
 import { Cluster } from "../cluster.ts";

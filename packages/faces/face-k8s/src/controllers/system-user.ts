@@ -1,4 +1,4 @@
-import { serviceAccountUser, type User } from "@revoada/workload/rbac";
+import { serviceAccountUser, type User } from "@revoada/workload/internal/controller";
 import type { WriteOptions } from "../api/options.ts";
 import type { Kind } from "../kinds/kind.ts";
 import type { WriteTarget } from "../write/target.ts";

@@ -1,6 +1,6 @@
 import type { ClusterAccess, ServedFaceContext } from "@revoada/fabric";
 import { WorkQueue } from "@revoada/workload/controller";
-import { serviceAccountUser, tokenIssuer } from "@revoada/workload/rbac";
+import { serviceAccountUser, tokenIssuer } from "@revoada/workload/internal/controller";
 import { copy, equal, type Json, mapAt, textAt } from "../api/object.ts";
 import type { Cluster } from "../cluster.ts";
 import { builtinKind } from "../kinds/builtin.ts";

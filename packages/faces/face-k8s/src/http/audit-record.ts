@@ -1,5 +1,5 @@
 import type { Auditor, AuditOutcome } from "@revoada/fabric";
-import { anonymous } from "@revoada/workload/rbac";
+import { anonymous } from "@revoada/workload/internal/controller";
 import { revisionOfVersion } from "../api/resource-version.ts";
 import type { Exchange } from "./exchange.ts";
 

@@ -1,6 +1,6 @@
 import { createWriteStream, type WriteStream } from "node:fs";
 import type { Logger } from "@revoada/fabric";
-import { dockerExecCommand } from "@revoada/workload/conventions";
+import { dockerExecCommand } from "@revoada/workload/internal/objects";
 import type { Exchange } from "./exchange.ts";
 
 /** The write buffer's limit. Further events are dropped and counted in the log. */

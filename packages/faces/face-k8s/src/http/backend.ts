@@ -1,6 +1,8 @@
 /** HTTP requests from the API server to webhooks, extension servers and pods. */
 import type { IncomingMessage, RequestOptions } from "node:http";
 import { addAbortSignal, type Duplex } from "node:stream";
+import { readJson } from "@revoada/format";
+import { collectChunks, formatAddress, messageOf, stringifyJson } from "@revoada/utils";
 import {
   addressesOf,
   connectHost,
@@ -8,9 +10,7 @@ import {
   RecentFailures,
   startTls,
   type StartTlsOptions,
-} from "@revoada/fabric/unstable/outgoing";
-import { collectChunks, formatAddress, messageOf, stringifyJson } from "@revoada/fabric/util";
-import { readJson } from "@revoada/format";
+} from "@revoada/utils/node";
 import { isMap, type Json, numberAt, textAt } from "../api/object.ts";
 import { nodeHttp } from "./node-http.ts";
 

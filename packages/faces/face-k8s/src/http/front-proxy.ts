@@ -1,6 +1,6 @@
 import { KeyObject, X509Certificate } from "node:crypto";
 import type { Clock, ClusterAccess } from "@revoada/fabric";
-import type { User } from "@revoada/workload/rbac";
+import type { User } from "@revoada/workload/internal/controller";
 import { frontProxyName } from "../access/system-users.ts";
 import type { Json } from "../api/object.ts";
 import { type Backend, backendUrl, configuredBackends, type ServiceResolver } from "./backend.ts";

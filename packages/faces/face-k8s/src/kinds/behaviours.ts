@@ -1,5 +1,5 @@
-import { withJobSelector, withDataSources } from "@revoada/workload/admission";
-import { qosClassOf } from "@revoada/workload/objects";
+import { withDataSources, withJobSelector } from "@revoada/workload/internal/controller";
+import { qosClassOf } from "@revoada/workload/internal/objects";
 import { at, copy, equal, isMap, type KubeObject, listAt, mapAt, textAt, scalarText, typed } from "../api/object.ts";
 import type { FieldReader } from "../api/field-selector.ts";
 import { cleanupFinalizer } from "./custom-kinds.ts";

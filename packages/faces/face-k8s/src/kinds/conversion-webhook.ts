@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf } from "@revoada/utils";
 import { at, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
 import { StatusError } from "../api/status.ts";
 import { callWebhook, type ServiceResolver } from "../http/backend.ts";

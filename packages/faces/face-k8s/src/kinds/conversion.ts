@@ -1,4 +1,4 @@
-import { stringifyJson } from "@revoada/fabric/util";
+import { stringifyJson } from "@revoada/utils";
 import { at, copy, isMap, type Json, type KubeObject, listAt, textAt } from "../api/object.ts";
 import { apiVersionOf, type Kind } from "./kind.ts";
 

@@ -1,4 +1,5 @@
-import { type KubernetesObject, withDefaults } from "@revoada/workload/objects";
+import { withDefaults } from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import { at, isMap, type Json, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
 
 /** Sets defaults in place. */

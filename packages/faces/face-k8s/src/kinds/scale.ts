@@ -1,4 +1,4 @@
-import { formatSelector } from "@revoada/workload/objects";
+import { formatSelector } from "@revoada/workload/internal/objects";
 import { invalid } from "../api/field-error.ts";
 import { at, copy, isMap, type Json, type KubeObject, mapAt, scalarText } from "../api/object.ts";
 import { badRequest, invalidObject } from "../api/status.ts";

@@ -2,8 +2,8 @@
  * Strategic merge patch, with the directives `$patch`, `$retainKeys`, `$setElementOrder` and
  * `$deleteFromPrimitiveList`.
  */
-import { stringifyJson } from "@revoada/fabric/util";
 import { spend } from "@revoada/format";
+import { stringifyJson } from "@revoada/utils";
 import { apiTypes } from "../schema/api-types.ts";
 import { isMap, type Json } from "../api/object.ts";
 import type { FieldSchema, TypeReference } from "../schema/type-table.ts";

@@ -1,5 +1,5 @@
-import { stringifyJson } from "@revoada/fabric/util";
-import { ifBrief } from "@revoada/format";
+import { ifBrief } from "@revoada/format/internal";
+import { stringifyJson } from "@revoada/utils";
 import type { CustomKind, PrinterColumn } from "../kinds/kind.ts";
 import { isNumeric, type KubeObject } from "../api/object.ts";
 import { since } from "./format.ts";

@@ -1,4 +1,4 @@
-import { formatSelector } from "@revoada/workload/objects";
+import { formatSelector } from "@revoada/workload/internal/objects";
 import { at, isNumeric, type KubeObject, listAt, mapAt, numberAt, scalarText, textAt } from "../api/object.ts";
 import { autoscalerTargets } from "./autoscaler.ts";
 import {

@@ -3,6 +3,7 @@
  *
  * Types are named as in the tables, such as `apps.v1.Deployment`.
  */
+export { compareQuantities, readQuantity } from "@revoada/workload/internal/objects";
 export { applyConfiguration } from "../patch/apply/apply.ts";
 export { customMergeShape } from "../patch/apply/custom-shape.ts";
 export { shapeConfiguration, shapeCustomConfiguration } from "../patch/apply/configuration.ts";
@@ -21,6 +22,5 @@ export { completeCustomValue, pruneStored, shapeCustomResource } from "./custom/
 export { openApiV2, openApiV3 } from "./openapi/document.ts";
 export { encodeOpenApiV2 } from "./openapi/protobuf.ts";
 export { decodeProtobuf } from "./protobuf-decode.ts";
-export { compareQuantities, readQuantity } from "@revoada/workload/objects";
 export { completeShape } from "./complete-shape.ts";
 export { shapeBody } from "./shape.ts";

@@ -1,8 +1,8 @@
 /**
  * Reads the bodies that kubectl and client-go send as `application/vnd.kubernetes.protobuf`.
  */
-import { writeDuration } from "@revoada/fabric/util";
 import { integerOf, readJson, spend } from "@revoada/format";
+import { writeDuration } from "@revoada/utils";
 import { typeOfKind } from "./api-resources.ts";
 import { apiTypes } from "./api-types.ts";
 import { BodyInvalidError } from "./errors.ts";

@@ -1,5 +1,5 @@
 /** Encodes responses for clients that accept only protobuf. */
-import { readDuration, stringifyJson } from "@revoada/fabric/util";
+import { readDuration, stringifyJson } from "@revoada/utils";
 import { typeOfKind } from "./api-resources.ts";
 import { apiTypes } from "./api-types.ts";
 import { isMap, type Json } from "../api/object.ts";

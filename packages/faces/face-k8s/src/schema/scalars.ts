@@ -1,9 +1,9 @@
 /** Parsing and normalization of scalar types. */
-import { readDuration, stringifyJson, writeDuration } from "@revoada/fabric/util";
 import { doubleOf } from "@revoada/format";
+import { readDuration, stringifyJson, writeDuration } from "@revoada/utils";
+import { readQuantity, writeQuantity } from "@revoada/workload/internal/objects";
 import { BodyInvalidError } from "./errors.ts";
 import { isMap, isNumeric } from "../api/object.ts";
-import { readQuantity, writeQuantity } from "@revoada/workload/objects";
 import { normalMicroTime, normalTime } from "./times.ts";
 import type { ScalarName } from "./type-table.ts";
 

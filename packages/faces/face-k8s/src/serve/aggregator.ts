@@ -1,7 +1,7 @@
-import { messageOf } from "@revoada/fabric/util";
-import { type TaskContext, WorkQueue } from "@revoada/workload/controller";
-import { type Condition, timestamp, withCondition } from "@revoada/workload/objects";
-import { mastersGroup, type User } from "@revoada/workload/rbac";
+import { messageOf, type TaskContext } from "@revoada/utils";
+import { WorkQueue } from "@revoada/workload/controller";
+import { mastersGroup, type User } from "@revoada/workload/internal/controller";
+import { type Condition, timestamp, withCondition } from "@revoada/workload/internal/objects";
 import { at, equal, isMap, type Json, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
 import { StatusError } from "../api/status.ts";
 import { controllerOptions, controllerTarget } from "../controllers/system-user.ts";

@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import type { Authenticator, Authorizer } from "@revoada/workload/rbac";
+import { ignore } from "@revoada/utils";
+import type { Authenticator, Authorizer } from "@revoada/workload/internal/controller";
 import { nodeHttp } from "../http/node-http.ts";
 import type { Socket } from "node:net";
 import { setImmediate } from "node:timers/promises";

@@ -1,4 +1,4 @@
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf } from "@revoada/utils";
 import type { Exchange } from "../http/exchange.ts";
 import type { Kind } from "../kinds/kind.ts";
 import type { Store } from "../store/store.ts";

@@ -1,5 +1,5 @@
 import type { CatalogObject, ResourceRef, Revision } from "@revoada/fabric";
-import { stringifyJson } from "@revoada/fabric/util";
+import { stringifyJson } from "@revoada/utils";
 import type { KubeObject } from "../api/object.ts";
 import type { Kind } from "../kinds/kind.ts";
 

@@ -1,6 +1,6 @@
 import type { PlainValue } from "@revoada/fabric";
-import { stringifyJson } from "@revoada/fabric/util";
 import { writeYaml } from "@revoada/format";
+import { stringifyJson } from "@revoada/utils";
 import { copy, type Json } from "../api/object.ts";
 import type { Exchange } from "../http/exchange.ts";
 import type { Presentation } from "./presentation.ts";

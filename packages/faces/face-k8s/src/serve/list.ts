@@ -1,5 +1,5 @@
 import { type CatalogObject, isFabricError, type Revision } from "@revoada/fabric";
-import { formatResourceRef } from "@revoada/fabric/objects";
+import { formatResourceRef } from "@revoada/fabric/internal";
 import { decodeContinuation, encodeContinuation } from "../api/continue-token.ts";
 import type { LabelMatcher } from "../api/label-selector.ts";
 import type { Json, KubeObject } from "../api/object.ts";

@@ -1,6 +1,6 @@
 import type { Clock } from "@revoada/fabric";
-import { waitAtMost } from "@revoada/fabric/util";
-import { MetricsText, metricsType } from "@revoada/workload/metrics";
+import { waitAtMost } from "@revoada/utils";
+import { MetricsText, metricsType } from "@revoada/workload/internal/controller";
 import type { Exchange } from "../http/exchange.ts";
 import type { HealthCheck } from "./health.ts";
 import type { RequestMetrics } from "./request-metrics.ts";

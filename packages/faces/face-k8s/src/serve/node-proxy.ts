@@ -1,6 +1,6 @@
 import { isFabricError, type ServedFaceContext } from "@revoada/fabric";
-import { messageOf, parseAddress } from "@revoada/fabric/util";
-import { askAgent, kubeletPort, metricsFact, nodePages } from "@revoada/workload/metrics";
+import { messageOf, parseAddress } from "@revoada/utils";
+import { askAgent, kubeletPort, metricsFact, nodePages } from "@revoada/workload/internal/controller";
 import { badRequest, methodNotAllowed, notFound, StatusError } from "../api/status.ts";
 import { resourceName } from "../kinds/kind.ts";
 import { targetOf } from "./proxy.ts";

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
-import { stringifyJson } from "@revoada/fabric/util";
-import { kubernetesVersion } from "@revoada/workload/conventions";
+import { stringifyJson } from "@revoada/utils";
+import { kubernetesVersion } from "@revoada/workload/internal/objects";
 import { mediaRanges } from "../api/accept.ts";
 import type { Json } from "../api/object.ts";
 import type { Exchange } from "../http/exchange.ts";

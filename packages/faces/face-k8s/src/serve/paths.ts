@@ -1,5 +1,5 @@
 import type { ClusterAccess } from "@revoada/fabric";
-import { tokenIssuer } from "@revoada/workload/rbac";
+import { tokenIssuer } from "@revoada/workload/internal/controller";
 import { negotiate } from "../api/accept.ts";
 import type { Exchange } from "../http/exchange.ts";
 import type { Discovery } from "./discovery.ts";

@@ -1,5 +1,6 @@
-import { judgeEviction } from "@revoada/workload/admission";
-import { type LabelSelector, matchesLabels, timestamp } from "@revoada/workload/objects";
+import { judgeEviction } from "@revoada/workload/internal/controller";
+import { timestamp } from "@revoada/workload/internal/objects";
+import { type LabelSelector, matchesLabels } from "@revoada/workload/objects";
 import { negotiate } from "../api/accept.ts";
 import { at, copy, isMap, type Json, type KubeObject, listAt, mapAt, textAt, typed } from "../api/object.ts";
 import { deleteOptions } from "../api/options.ts";

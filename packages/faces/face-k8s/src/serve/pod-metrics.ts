@@ -1,6 +1,6 @@
 import type { Clock, ClusterNodes, ServedFaceContext } from "@revoada/fabric";
-import { MachineLoads } from "@revoada/workload/controller";
-import { timestamp } from "@revoada/workload/objects";
+import { MachineLoads } from "@revoada/workload/internal/controller";
+import { timestamp } from "@revoada/workload/internal/objects";
 import type { Json, KubeObject } from "../api/object.ts";
 import { listOptions } from "../api/options.ts";
 import { methodNotAllowed, notFound } from "../api/status.ts";

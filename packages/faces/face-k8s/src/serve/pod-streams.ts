@@ -1,7 +1,6 @@
 import { type AgentAccess, type AgentCall, type AgentStream, type ClusterNodes, isFabricError } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { messageOf } from "@revoada/fabric/util";
-import type { User } from "@revoada/workload/rbac";
+import { ignore, messageOf } from "@revoada/utils";
+import type { User } from "@revoada/workload/internal/controller";
 import { listAt, type KubeObject, textAt } from "../api/object.ts";
 import { flag } from "../api/request-info.ts";
 import { badRequest, forbiddenStatus, internalError, notFound, StatusError } from "../api/status.ts";

@@ -1,5 +1,5 @@
 import type { ClusterNodes } from "@revoada/fabric";
-import { setBounded } from "@revoada/fabric/util";
+import { setBounded } from "@revoada/utils";
 import { matchesLabels } from "@revoada/workload/objects";
 import { apiServerUser } from "../access/system-users.ts";
 import { at, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";

@@ -1,4 +1,4 @@
-import type { MetricsText } from "@revoada/workload/metrics";
+import type { MetricsText } from "@revoada/workload/internal/controller";
 import type { RequestInfo } from "../api/request-info.ts";
 import type { KindRegistry } from "../kinds/registry.ts";
 

@@ -1,6 +1,6 @@
 import type { ClusterAccess, ResourceRef, Revision } from "@revoada/fabric";
-import { timestamp } from "@revoada/workload/objects";
-import type { Authenticator, Authorizer } from "@revoada/workload/rbac";
+import type { Authenticator, Authorizer } from "@revoada/workload/internal/controller";
+import { timestamp } from "@revoada/workload/internal/objects";
 import type { Admission } from "../admission/admission.ts";
 import { negotiate } from "../api/accept.ts";
 import { jsonPatch, mergePatch } from "../api/patch-json.ts";

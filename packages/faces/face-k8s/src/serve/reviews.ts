@@ -1,4 +1,10 @@
-import { apiAudience, type Attributes, type Authenticator, type Authorizer, type User } from "@revoada/workload/rbac";
+import {
+  apiAudience,
+  type Attributes,
+  type Authenticator,
+  type Authorizer,
+  type User,
+} from "@revoada/workload/internal/controller";
 import { negotiate } from "../api/accept.ts";
 import { invalid, type FieldError } from "../api/field-error.ts";
 import { at, isMap, type Json, listAt, mapAt, textAt } from "../api/object.ts";

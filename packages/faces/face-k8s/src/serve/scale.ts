@@ -1,4 +1,4 @@
-import { timestamp } from "@revoada/workload/objects";
+import { timestamp } from "@revoada/workload/internal/objects";
 import { negotiate } from "../api/accept.ts";
 import { at, type KubeObject } from "../api/object.ts";
 import { jsonPatch, mergePatch } from "../api/patch-json.ts";

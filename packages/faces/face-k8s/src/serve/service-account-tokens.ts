@@ -1,6 +1,5 @@
-import { tokenLifetime } from "@revoada/workload/rights";
-import { timestamp } from "@revoada/workload/objects";
-import { apiAudience, serviceAccountUser, tokenIssuer } from "@revoada/workload/rbac";
+import { apiAudience, serviceAccountUser, tokenIssuer, tokenLifetime } from "@revoada/workload/internal/controller";
+import { timestamp } from "@revoada/workload/internal/objects";
 import { negotiate } from "../api/accept.ts";
 import { forbidden, invalid } from "../api/field-error.ts";
 import { isMap, type Json, listAt, mapAt, numberAt, textAt } from "../api/object.ts";

@@ -1,4 +1,4 @@
-import { gitVersionOf, kubernetesVersion } from "@revoada/workload/conventions";
+import { gitVersionOf, kubernetesVersion } from "@revoada/workload/internal/objects";
 
 /** The response of `/version`. */
 export function versionDocument(nodeVersion: string): Readonly<Record<string, string>> {

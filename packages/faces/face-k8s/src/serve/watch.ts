@@ -1,6 +1,6 @@
 import type { Clock, ObjectChange, Random, Revision } from "@revoada/fabric";
-import { stringifyJson } from "@revoada/fabric/util";
-import { changedRef, sleep } from "@revoada/workload/controller";
+import { sleep, stringifyJson } from "@revoada/utils";
+import { changedRef } from "@revoada/workload/controller";
 import type { Json, KubeObject } from "../api/object.ts";
 import type { ListOptions } from "../api/options.ts";
 import {

@@ -1,13 +1,7 @@
 import type { CatalogObject, Logger, ObjectChange, ObjectValue, ResourceRef, Revision } from "@revoada/fabric";
-import { formatResourceRef } from "@revoada/fabric/objects";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { mapAsync } from "@revoada/fabric/util";
-import {
-  changedRef,
-  type InformerSource,
-  Informer as ObjectInformer,
-  type TaskContext,
-} from "@revoada/workload/controller";
+import { formatResourceRef } from "@revoada/fabric/internal";
+import { ignore, mapAsync, type TaskContext } from "@revoada/utils";
+import { changedRef, Informer as ObjectInformer, type InformerSource } from "@revoada/workload/controller";
 import type { KubeObject } from "../api/object.ts";
 import type { Kind } from "../kinds/kind.ts";
 import type { Store } from "./store.ts";

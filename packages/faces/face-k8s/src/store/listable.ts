@@ -1,6 +1,6 @@
 import { type CatalogObject, isFabricError, type Revision } from "@revoada/fabric";
-import { messageOf } from "@revoada/fabric/util";
-import { InvalidObjects } from "@revoada/workload/controller";
+import { messageOf } from "@revoada/utils";
+import { InvalidObjects } from "@revoada/workload/internal/controller";
 import type { KubeObject } from "../api/object.ts";
 import type { Kind } from "../kinds/kind.ts";
 import { checkTypes } from "../schema/type-check.ts";

@@ -13,7 +13,8 @@ import {
   type ResourceSelector,
   type Revision,
 } from "@revoada/fabric";
-import { derivedUid, isDecodable, type TaskContext } from "@revoada/workload/controller";
+import type { TaskContext } from "@revoada/utils";
+import { derivedUid, isDecodable } from "@revoada/workload/internal/controller";
 import { isMap, type Json, type KubeObject, sorted } from "../api/object.ts";
 import { notFound, tooLargeVersion } from "../api/status.ts";
 import { inStoredVersion, inVersion } from "../kinds/conversion.ts";

@@ -1,5 +1,5 @@
 import type { ClusterNodes, ResourceRef, Revision, ServedFaceContext } from "@revoada/fabric";
-import { retry, sleep } from "@revoada/workload/controller";
+import { retry, sleep } from "@revoada/utils";
 import { endOfRevision, formatVersion, positionOf } from "../api/resource-version.ts";
 
 /** The revision that created this key is the first whose versions have a position. */

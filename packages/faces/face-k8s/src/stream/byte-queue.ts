@@ -1,4 +1,4 @@
-import { Notifier } from "@revoada/fabric/util";
+import { Notifier } from "@revoada/utils";
 
 /** A single-reader byte queue that blocks writers above `limitBytes`. */
 export class ByteQueue {

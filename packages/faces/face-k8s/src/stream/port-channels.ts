@@ -1,6 +1,5 @@
 import type { AgentStream } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { messageOf } from "@revoada/fabric/util";
+import { ignore, messageOf } from "@revoada/utils";
 import { badRequest } from "../api/status.ts";
 import type { Channels } from "./channels.ts";
 

@@ -1,4 +1,4 @@
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/utils";
 import type { Exchange } from "../http/exchange.ts";
 import { type Channels, channelsOf } from "./channels.ts";
 import { SpdyConnection, type SpdyStream } from "./spdy-connection.ts";

@@ -1,4 +1,4 @@
-import { uint32Bytes } from "@revoada/fabric/util";
+import { uint32Bytes } from "@revoada/utils";
 import { ByteQueue } from "./byte-queue.ts";
 import { SpdyHeaderCodec, type SpdyHeaders } from "./spdy-headers.ts";
 import type { Wire } from "./wire.ts";

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from "node:http";
+import { withoutToken } from "@revoada/workload/internal/controller";
 import { type WebSocket, WebSocketServer } from "ws";
-import { withoutToken } from "@revoada/workload/rbac";
 import { badRequest } from "../api/status.ts";
 import type { Exchange } from "../http/exchange.ts";
 import { socketWire, type Wire } from "./wire.ts";

@@ -1,6 +1,6 @@
 import type { ClusterNode, ServedFaceContext } from "@revoada/fabric";
-import { AgentSampler, type SamplePair } from "@revoada/workload/metrics";
-import type { PodUsage } from "@revoada/workload/objects";
+import { AgentSampler, type SamplePair } from "@revoada/workload/internal/controller";
+import type { PodUsage } from "@revoada/workload/internal/objects";
 
 export interface Usage {
   /** In nanocores. */

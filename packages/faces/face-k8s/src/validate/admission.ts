@@ -1,5 +1,5 @@
 /** Validates webhook configurations, admission policies and APIServices. */
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf } from "@revoada/utils";
 import { duplicate, type FieldError, forbidden, invalid, required, tooMany, unsupported } from "../api/field-error.ts";
 import { checkDns1035Name, checkPathSegment, checkQualifiedName, checkSubdomainName } from "../api/names.ts";
 import { at, isMap, type KubeObject, listAt, textAt } from "../api/object.ts";

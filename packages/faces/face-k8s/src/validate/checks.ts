@@ -1,5 +1,5 @@
 import { isIP } from "node:net";
-import { compareQuantities } from "@revoada/workload/objects";
+import { compareQuantities } from "@revoada/workload/internal/objects";
 import { forbidden, invalid, required, unsupported, type FieldError } from "../api/field-error.ts";
 import { at, equal, isMap, isNumeric, type Json, listAt, mapAt, scalarText, textAt } from "../api/object.ts";
 import { checkLabelValue, checkQualifiedName, type NameCheck } from "../api/names.ts";

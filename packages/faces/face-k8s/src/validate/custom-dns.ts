@@ -1,5 +1,5 @@
 /** The ConfigMaps by which CoreDNS is configured elsewhere. Cluster DNS reads one of them. */
-import { customDnsRef } from "@revoada/fabric";
+import { customDnsRef } from "@revoada/fabric/internal";
 import { type CustomDns, readCustomDns } from "@revoada/format/corefile";
 import { fieldError } from "../api/field-error.ts";
 import { type KubeObject, mapAt } from "../api/object.ts";

@@ -1,6 +1,7 @@
 /** The fields of a pod that this cluster does not honour. Writing one is refused, unless nobody could miss its effect: that is a warning. */
-import { type Pod, runtimeOfPod } from "@revoada/workload/objects";
-import { unenforcedFields } from "@revoada/workload/pods";
+import { unenforcedFields } from "@revoada/workload/internal/controller";
+import { runtimeOfPod } from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { forbidden } from "../api/field-error.ts";
 import { at, isMap, type KubeObject, listAt, mapAt, typed } from "../api/object.ts";
 import type { FieldErrors } from "./checks.ts";

@@ -1,4 +1,4 @@
-import { parseCronSchedule } from "@revoada/workload/objects";
+import { parseCronSchedule } from "@revoada/workload/internal/objects";
 import { duplicate, invalid, required, tooMany, unsupported, type FieldError } from "../api/field-error.ts";
 import { at, copy, isMap, type Json, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
 import { checkQualifiedName } from "../api/names.ts";

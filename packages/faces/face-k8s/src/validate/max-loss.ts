@@ -1,11 +1,12 @@
 /** Warns of a class of standby volumes whose `maxLoss` rules out a failover after a power cut. The limit depends on the cluster's sessions. */
-import { isFabricError, sessionTimings } from "@revoada/fabric";
+import { isFabricError } from "@revoada/fabric";
+import { sessionTimings } from "@revoada/fabric/internal";
 import {
   maxLossWarning,
   parseStandbySettings,
   standbyProvisioner,
   type StandbySettings,
-} from "@revoada/workload/conventions";
+} from "@revoada/workload/internal/objects";
 import { type KubeObject, textAt } from "../api/object.ts";
 import type { Kind } from "../kinds/kind.ts";
 

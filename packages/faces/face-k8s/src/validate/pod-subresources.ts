@@ -1,4 +1,5 @@
-import { type Pod, qosClassOf } from "@revoada/workload/objects";
+import { qosClassOf } from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { forbidden, invalid, type FieldError } from "../api/field-error.ts";
 import { at, copy, equal, type Json, type KubeObject, listAt, mapAt, textAt, typed } from "../api/object.ts";
 import type { FieldErrors } from "./checks.ts";

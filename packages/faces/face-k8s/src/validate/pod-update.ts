@@ -1,4 +1,4 @@
-import { pinsAnnotation } from "@revoada/workload/unstable/images";
+import { pinsAnnotation } from "@revoada/workload/internal/objects";
 import { forbidden, invalid, required, type FieldError } from "../api/field-error.ts";
 import {
   at,

@@ -1,4 +1,4 @@
-import { isResolverWord } from "@revoada/fabric/util";
+import { isResolverWord } from "@revoada/utils";
 import { duplicate, forbidden, invalid, required, unsupported, type FieldError } from "../api/field-error.ts";
 import { at, isMap, isNumeric, type KubeObject, listAt, textAt } from "../api/object.ts";
 import { checkLabelName, checkQualifiedName, checkSubdomainName, type NameCheck } from "../api/names.ts";

@@ -1,6 +1,6 @@
 /** The table of validators by kind. */
 import type { ObjectValue } from "@revoada/fabric";
-import { faultOf } from "@revoada/workload/admission";
+import { faultOf } from "@revoada/workload/internal/controller";
 import { checkLabelName, checkPathSegment, checkSubdomainName, type NameCheck } from "../api/names.ts";
 import { at, equal, type KubeObject } from "../api/object.ts";
 import type { Kind } from "../kinds/kind.ts";

@@ -1,11 +1,11 @@
 /** The kinds of `storage.k8s.io`, and the sources of PersistentVolumes that can be mounted. */
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf } from "@revoada/utils";
 import {
   fencingAnnotation,
   fencingModes,
   parseStandbySettings,
   standbyProvisioner,
-} from "@revoada/workload/conventions";
+} from "@revoada/workload/internal/objects";
 import { type FieldError, forbidden, invalid, required } from "../api/field-error.ts";
 import { checkLabelName, checkQualifiedName, checkSubdomainName } from "../api/names.ts";
 import { at, equal, isMap, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";

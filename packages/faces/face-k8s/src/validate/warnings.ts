@@ -1,5 +1,5 @@
 /** Warnings about deprecated or ineffective fields. */
-import { unenforcedFields } from "@revoada/workload/pods";
+import { unenforcedFields } from "@revoada/workload/internal/controller";
 import type { PodSpec } from "@revoada/workload/objects";
 import { readQuantity } from "../schema/index.ts";
 import { at, isMap, isNumeric, type KubeObject, listAt, mapAt, scalarText, textAt } from "../api/object.ts";

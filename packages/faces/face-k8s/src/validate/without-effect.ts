@@ -1,5 +1,5 @@
 /** The kinds and fields that are accepted, as Kubernetes accepts them, but have no effect here. Those of pod specs are in `@revoada/workload`. */
-import { isLocalClass, standbyIdOf } from "@revoada/workload/conventions";
+import { isLocalClass, standbyIdOf } from "@revoada/workload/internal/objects";
 import { at, isMap, type KubeObject, typed } from "../api/object.ts";
 import type { Kind } from "../kinds/kind.ts";
 

@@ -1,5 +1,5 @@
 /** What the cluster has given to an object, which a manifest that replaces it does not take away. */
-import { withJobSelector, withServerFields } from "@revoada/workload/admission";
+import { withJobSelector, withServerFields } from "@revoada/workload/internal/controller";
 import { inheritedPort } from "../admission/node-ports.ts";
 import { dropUnusedFields, fillFamilies, isExposed } from "../admission/service-addresses.ts";
 import { at, isMap, type KubeObject, listAt, mapAt, textAt, typed, untyped } from "../api/object.ts";

@@ -1,5 +1,6 @@
-import { messageOf } from "@revoada/fabric/util";
-import { decodeText, readJson, readYaml, spend } from "@revoada/format";
+import { readJson, spend } from "@revoada/format";
+import { decodeText, readYaml } from "@revoada/format/internal";
+import { messageOf } from "@revoada/utils";
 import { mediaRanges } from "../api/accept.ts";
 import { duplicateFields, fieldFinding, maxFindings } from "../api/duplicate-fields.ts";
 import { isMap, type Json, jsonValue } from "../api/object.ts";

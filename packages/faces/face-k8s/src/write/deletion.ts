@@ -1,4 +1,5 @@
-import { counterOf, durationMs, timestamp } from "@revoada/workload/objects";
+import { timestamp } from "@revoada/workload/internal/objects";
+import { counterOf, durationMs } from "@revoada/workload/objects";
 import { at, copy, isNumeric, type KubeObject, listAt, textAt } from "../api/object.ts";
 import type { DeleteOptions } from "../api/options.ts";
 import { behaviourOf, namespaceFinalizers } from "../kinds/behaviours.ts";

@@ -1,10 +1,9 @@
 /** Makes of a manifest what `kubectl apply` and the API would, for `revoada apply` and the library, which need no server. */
 import { randomUUID } from "node:crypto";
 import { type FaceKindsContext, type PlainValue, type ResourceDocument, type ResourceRef } from "@revoada/fabric";
-import { stringifyJson } from "@revoada/fabric/util";
 import { readJson } from "@revoada/format";
-import { dormantAnnotation } from "@revoada/workload/conventions";
-import { timestamp } from "@revoada/workload/objects";
+import { stringifyJson } from "@revoada/utils";
+import { dormantAnnotation, timestamp } from "@revoada/workload/internal/objects";
 import { setDefaultClass } from "../admission/default-class.ts";
 import { at, copy, equal, isMap, type Json, jsonValue, type KubeObject, mapAt, sorted, textAt } from "../api/object.ts";
 import { StatusError } from "../api/status.ts";

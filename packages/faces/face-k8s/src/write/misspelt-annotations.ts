@@ -1,5 +1,5 @@
 /** A misspelt annotation of ours would be ignored, and its owner would rely on it. */
-import { isRecord, suggest } from "@revoada/fabric/util";
+import { isRecord, suggest } from "@revoada/utils";
 import { at, type KubeObject } from "../api/object.ts";
 
 const prefix = "revoada.dev/";

@@ -1,7 +1,7 @@
 /** Lets a request take effect only while its operation has the lease of a Compose project. */
 import type { Revision } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { fenceParameter, projectLeaseRef } from "@revoada/workload/unstable/operations";
+import { ignore } from "@revoada/utils";
+import { fenceParameter, projectLeaseRef } from "@revoada/workload/internal/objects";
 import { textAt } from "../api/object.ts";
 import { badRequest, conflict } from "../api/status.ts";
 import type { Exchange } from "../http/exchange.ts";

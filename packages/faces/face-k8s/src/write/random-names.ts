@@ -1,5 +1,5 @@
 import type { Random } from "@revoada/fabric";
-import { uuidOf } from "@revoada/workload/controller";
+import { uuidOf } from "@revoada/workload/internal/controller";
 
 /** No vowels or look-alike characters, so that names spell no words. */
 const letters = "bcdfghjklmnpqrstvwxz2456789";

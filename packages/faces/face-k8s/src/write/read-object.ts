@@ -1,4 +1,4 @@
-import { stringifyJson } from "@revoada/fabric/util";
+import { stringifyJson } from "@revoada/utils";
 import { fieldFinding, inTextOrder } from "../api/duplicate-fields.ts";
 import { invalid } from "../api/field-error.ts";
 import { isMap, type Json, type KubeObject, textAt } from "../api/object.ts";

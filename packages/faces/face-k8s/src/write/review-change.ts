@@ -4,8 +4,8 @@
  * The API's rules about immutable fields apply, except where the cluster follows the change: that was always possible, and misleads nobody.
  */
 import { isFabricError, type ResourceReader, type ResourceRef } from "@revoada/fabric";
-import { admissionGroup, withJobSelector } from "@revoada/workload/admission";
-import { nodeOfClaim, standbyProvisioner, storageClassRef } from "@revoada/workload/conventions";
+import { admissionGroup, withJobSelector } from "@revoada/workload/internal/controller";
+import { nodeOfClaim, standbyProvisioner, storageClassRef } from "@revoada/workload/internal/objects";
 import { at, copy, type Json, type KubeObject, listAt, mapAt, scalarText, textAt, typed } from "../api/object.ts";
 import { invalidObject, StatusError } from "../api/status.ts";
 import { behaviourOf } from "../kinds/behaviours.ts";

@@ -1,5 +1,5 @@
 /** Judges an object as a creation through the API would, without a server. */
-import { podSecurityViolation, userPodRefusals } from "@revoada/workload/admission";
+import { podSecurityViolation, userPodRefusals } from "@revoada/workload/internal/controller";
 import { podOf } from "../admission/face-objects.ts";
 import { copy, type KubeObject, typed } from "../api/object.ts";
 import { invalidObject, StatusError } from "../api/status.ts";

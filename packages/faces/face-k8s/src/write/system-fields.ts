@@ -1,6 +1,6 @@
 /** The fields that a write sets whatever the client has sent. */
+import { restoredImagesAnnotation } from "@revoada/workload/internal/objects";
 import { counterOf } from "@revoada/workload/objects";
-import { restoredImagesAnnotation } from "@revoada/workload/unstable/images";
 import { equal, type KubeObject } from "../api/object.ts";
 import { behaviourOf } from "../kinds/behaviours.ts";
 import { hasSubresource, type Kind } from "../kinds/kind.ts";

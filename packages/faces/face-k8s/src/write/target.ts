@@ -1,4 +1,4 @@
-import type { User } from "@revoada/workload/rbac";
+import type { User } from "@revoada/workload/internal/controller";
 import type { Json } from "../api/object.ts";
 import type { Kind } from "../kinds/kind.ts";
 import type { Payer } from "./metered.ts";

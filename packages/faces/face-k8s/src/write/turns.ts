@@ -1,6 +1,6 @@
 import type { Clock } from "@revoada/fabric";
-import { KeyedMutex } from "@revoada/fabric/util";
-import { type Burst, BurstLimit } from "@revoada/workload/controller";
+import { KeyedMutex } from "@revoada/utils";
+import { type Burst, BurstLimit } from "@revoada/workload/internal/controller";
 
 /** Runs this server's compare-and-swaps of one object in order, and pauses between bursts. */
 export class Turns {

@@ -1,8 +1,8 @@
 import type { Clock, ClusterOverview, Random, ResourceRef, Revision } from "@revoada/fabric";
-import { timestamp } from "@revoada/workload/objects";
-import type { Authorizer } from "@revoada/workload/rbac";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { backupNotice } from "@revoada/workload/unstable/volumes";
+import { ignore } from "@revoada/utils";
+import { backupNotice } from "@revoada/workload/internal/agent";
+import type { Authorizer } from "@revoada/workload/internal/controller";
+import { timestamp } from "@revoada/workload/internal/objects";
 import { invalid } from "../api/field-error.ts";
 import { copy, type KubeObject } from "../api/object.ts";
 import type { DeleteOptions, WriteOptions } from "../api/options.ts";

@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { AuditEvent } from "@revoada/fabric";
-import { dockerExecCommand } from "@revoada/workload/conventions";
+import { dockerExecCommand } from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
 import { adminClient, clientWith, created, watch } from "../support/client.ts";
 import { startTestFace } from "../support/test-face.ts";

@@ -3,7 +3,7 @@ import { createServer } from "node:https";
 import type { AddressInfo, Server } from "node:net";
 import { text } from "node:stream/consumers";
 import type { AgentAccess } from "@revoada/fabric";
-import { forwardTo } from "@revoada/fabric/runtime";
+import { forwardTo } from "@revoada/utils/runtime";
 import { afterAll, expect, onTestFinished, test, vi } from "vitest";
 import { at } from "../../src/api/object.ts";
 import { adminClient, created, eventually, mergePatch } from "../support/client.ts";

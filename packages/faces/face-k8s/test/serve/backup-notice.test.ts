@@ -1,5 +1,5 @@
 import type { ClusterOverview } from "@revoada/fabric";
-import { readBackupNotice } from "@revoada/workload/unstable/volumes";
+import { readBackupNotice } from "@revoada/workload/internal/agent";
 import { expect, test } from "vitest";
 import { adminClient } from "../support/client.ts";
 import { startTestFace } from "../support/test-face.ts";

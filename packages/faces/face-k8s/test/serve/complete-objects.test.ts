@@ -1,5 +1,5 @@
 import { systemClock } from "@revoada/fabric/node";
-import { refOf, valueOf } from "@revoada/workload/objects";
+import { refOf, valueOf } from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
 import { adminClient, created, eventually, mergePatch } from "../support/client.ts";
 import { startTestFace, type TestFace } from "../support/test-face.ts";

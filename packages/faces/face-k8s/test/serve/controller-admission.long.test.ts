@@ -1,4 +1,4 @@
-import { admissionGate } from "@revoada/workload/controller";
+import { admissionGate } from "@revoada/workload/internal/controller";
 import { afterAll, expect, onTestFinished, test } from "vitest";
 import { adminClient, created, eventually, mergePatch } from "../support/client.ts";
 import { startControllers } from "../support/test-controllers.ts";

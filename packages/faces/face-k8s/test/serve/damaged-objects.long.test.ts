@@ -1,6 +1,6 @@
 import { silentLogger } from "@revoada/fabric";
 import { seededRandom } from "@revoada/fabric/memory";
-import { refOf, valueOf } from "@revoada/workload/objects";
+import { refOf, valueOf } from "@revoada/workload/internal/objects";
 import { damageInTurn } from "@revoada/workload/testing";
 import { expect, test } from "vitest";
 import type { Json } from "../../src/api/object.ts";

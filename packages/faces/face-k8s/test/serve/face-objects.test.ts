@@ -1,5 +1,6 @@
-import { admissionGate, refusalAnnotation } from "@revoada/workload/controller";
-import { pendingPod, refOf, valueOf } from "@revoada/workload/objects";
+import { admissionGate, refusalAnnotation } from "@revoada/workload/internal/controller";
+import { refOf, valueOf } from "@revoada/workload/internal/objects";
+import { pendingPod } from "@revoada/workload/objects";
 import { afterAll, expect, test, vi } from "vitest";
 import { adminClient, type Call, clientOf, created, eventually, mergePatch } from "../support/client.ts";
 import { startTestFace } from "../support/test-face.ts";

@@ -3,7 +3,7 @@ import { connect } from "node:http2";
 import { buffer } from "node:stream/consumers";
 import { TLSSocket } from "node:tls";
 import { gunzipSync } from "node:zlib";
-import { readYaml } from "@revoada/format";
+import { readYaml } from "@revoada/format/internal";
 import { afterAll, expect, onTestFinished, test } from "vitest";
 import { adminClient, created } from "../support/client.ts";
 import { startTestFace } from "../support/test-face.ts";

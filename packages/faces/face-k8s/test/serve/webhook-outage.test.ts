@@ -1,6 +1,6 @@
 import { silentLogger } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
-import { admissionGate, type ControllerWrite, type WriteStep } from "@revoada/workload/controller";
+import { admissionGate, type ControllerWrite, type WriteStep } from "@revoada/workload/internal/controller";
 import { afterAll, expect, test, vi } from "vitest";
 import { dynamicAdmission } from "../../src/admission/rules.ts";
 import { writeReviewer } from "../../src/admission/write-reviewer.ts";

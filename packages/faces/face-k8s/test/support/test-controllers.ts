@@ -8,7 +8,8 @@ import {
 } from "@revoada/fabric";
 import { jsonObjectCodec, type MemoryCatalog } from "@revoada/fabric/memory";
 import { privateCatalog } from "@revoada/fabric/objects";
-import { foundWorkloads, workloadDuty, workloadKeys } from "@revoada/workload";
+import { foundWorkloads, workloadDuty } from "@revoada/workload";
+import { workloadKeys } from "@revoada/workload/internal/objects";
 import { writeReviewer } from "../../src/admission/write-reviewer.ts";
 import { start } from "../../src/controller.ts";
 

@@ -5,7 +5,7 @@ import type { AgentAccess, Clock, Logger, ServedFaceContext, ServedFaceSettings 
 import { memoryCatalog, memoryFaceContext, type MemoryCatalog } from "@revoada/fabric/memory";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
 import { defaultFormats } from "@revoada/format";
-import { servedFace } from "../../src/index.ts";
+import { servedFace } from "../../src/face.ts";
 import { TestAccess } from "./test-access.ts";
 import { startControllers } from "./test-controllers.ts";
 import { frozenObjects } from "./frozen-objects.ts";

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { messageOf } from "@revoada/fabric/util";
-import { uuidOf } from "@revoada/workload/controller";
+import { messageOf } from "@revoada/utils";
+import { uuidOf } from "@revoada/workload/internal/controller";
 import { denied } from "../acl/authorize.ts";
 import { parseRules } from "../acl/policy.ts";
 import { type Decoder, flag, integer, list, omit, optional, pick, struct, text, texts } from "../decode.ts";

@@ -1,6 +1,6 @@
 // The agent, status and metrics endpoints. The voters of the cluster appear as Nomad's servers.
 import type { ClusterNode } from "@revoada/fabric";
-import { messageOf, splitAddress } from "@revoada/fabric/util";
+import { messageOf, splitAddress } from "@revoada/utils";
 import type { Fields } from "../decode.ts";
 import { fail } from "../errors.ts";
 import type { Api, Request, Routes } from "../http/request.ts";

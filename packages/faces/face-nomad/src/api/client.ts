@@ -2,8 +2,9 @@
 import { statfs } from "node:fs/promises";
 import { cpus, freemem, totalmem, uptime } from "node:os";
 import { json } from "node:stream/consumers";
-import { MachineLoads, sleep } from "@revoada/workload/controller";
-import type { PodUsage } from "@revoada/workload/objects";
+import { sleep } from "@revoada/utils";
+import { MachineLoads } from "@revoada/workload/internal/controller";
+import type { PodUsage } from "@revoada/workload/internal/objects";
 import { flag, text } from "../decode.ts";
 import { fail, quote } from "../errors.ts";
 import type { Request, Routes } from "../http/request.ts";

@@ -1,6 +1,7 @@
 // The event stream is read from the catalog's history, so it is the same on every node and needs no buffer of its own.
 import { type CatalogObject, isFabricError, type ObjectChange, type Revision } from "@revoada/fabric";
-import { changedRef, sleep } from "@revoada/workload/controller";
+import { sleep } from "@revoada/utils";
+import { changedRef } from "@revoada/workload/controller";
 import { denied, type Rights } from "../acl/authorize.ts";
 import { fail } from "../errors.ts";
 import type { Request, Routes } from "../http/request.ts";

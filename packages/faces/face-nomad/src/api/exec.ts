@@ -2,7 +2,7 @@
 import { on, once } from "node:events";
 import { constants } from "node:os";
 import type { AgentFrame, AgentStream } from "@revoada/fabric";
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf } from "@revoada/utils";
 import { type WebSocket, WebSocketServer } from "ws";
 import { base64, flag, integer, optional, own, struct, text, texts } from "../decode.ts";
 import { ApiError, fail, quote } from "../errors.ts";

@@ -1,5 +1,5 @@
-import { messageOf } from "@revoada/fabric/util";
 import { HclError } from "@revoada/format/hcl";
+import { messageOf } from "@revoada/utils";
 import {
   base64,
   type Fields,

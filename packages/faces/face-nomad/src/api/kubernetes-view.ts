@@ -1,14 +1,13 @@
 // Shows each Kubernetes Deployment as a read-only service job, and its pods as allocations.
-import { demandOf } from "@revoada/workload/pods";
+import { demandOf } from "@revoada/workload/internal/controller";
 import {
   type Container,
   type ContainerStatus,
   type Deployment,
-  type KubernetesObject,
-  type Pod,
   runtimeOfPod,
   timeOf,
-} from "@revoada/workload/objects";
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import { ApiError, fail, quote } from "../errors.ts";
 import { canonicalize } from "../job/canonicalize.ts";
 import { compareText } from "../names.ts";

@@ -1,5 +1,5 @@
 import type { NodeId } from "@revoada/fabric";
-import { providerPrefix } from "@revoada/workload/conventions";
+import { providerPrefix } from "@revoada/workload/internal/objects";
 import { flag, integer, map, omit, optional, struct, text, textMap } from "../decode.ts";
 import { fail, quote } from "../errors.ts";
 import { blocking, checkedUuid, checkUuidPrefix, page, sortedById } from "../http/query.ts";

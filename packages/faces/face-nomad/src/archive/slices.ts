@@ -1,6 +1,6 @@
 // Passes over hundreds of megabytes that let other work run in between.
 import { setImmediate } from "node:timers/promises";
-import { collectChunks } from "@revoada/fabric/util";
+import { collectChunks } from "@revoada/utils";
 
 const sliceBytes = 2 * 1024 * 1024;
 

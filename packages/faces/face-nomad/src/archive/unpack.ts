@@ -1,7 +1,7 @@
 import { posix } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { crc32, createGunzip, createInflateRaw } from "node:zlib";
-import { ByteReader, readTar } from "@revoada/fabric/node";
+import { ByteReader, readTar } from "@revoada/utils/node";
 import { collect, slices } from "./slices.ts";
 
 /** A regular file of an archive. `path` is relative and stays inside the destination. */

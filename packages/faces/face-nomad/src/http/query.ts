@@ -1,5 +1,5 @@
 // What the read endpoints share: blocking, prefixes, filters and pagination.
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf } from "@revoada/utils";
 import { withKubernetes } from "../api/kubernetes-view.ts";
 import { ApiError, fail } from "../errors.ts";
 import { compileFilter } from "../filter/filter.ts";

@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { ServedFaceContext } from "@revoada/fabric";
-import { messageOf } from "@revoada/fabric/util";
 import { Budget } from "@revoada/format";
+import { messageOf } from "@revoada/utils";
 import { authenticate, type Rights, unrestricted } from "../acl/authorize.ts";
 import { type Decoder, struct } from "../decode.ts";
 import { fail, quote } from "../errors.ts";

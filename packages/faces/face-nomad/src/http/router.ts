@@ -2,7 +2,7 @@ import { unescape } from "node:querystring";
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import { isFabricError } from "@revoada/fabric";
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf } from "@revoada/utils";
 import { denied } from "../acl/authorize.ts";
 import type { Rule } from "../acl/policy.ts";
 import { aclRoutes } from "../api/acl.ts";

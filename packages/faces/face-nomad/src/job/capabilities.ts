@@ -1,4 +1,4 @@
-import { capabilityName } from "@revoada/workload/pods";
+import { capabilityName } from "@revoada/workload/internal/controller";
 import type { DriverConfig } from "./driver-config.ts";
 
 /** Nomad's default capabilities, which are also all that its default `allow_caps` lets a task add: Docker's without `NET_RAW`. */

@@ -1,6 +1,6 @@
-import { messageOf } from "@revoada/fabric/util";
 import { Budget, spend } from "@revoada/format";
-import { MeteredRegex } from "@revoada/format/hcl";
+import { MeteredRegex } from "@revoada/format/internal";
+import { messageOf } from "@revoada/utils";
 import { type Fields, own } from "../decode.ts";
 import { quote } from "../errors.ts";
 import { compareText } from "../names.ts";

@@ -1,7 +1,7 @@
 // What the controller will say to a manifest, for `revoada apply`.
 import type { CatalogObject, ResourceReview, ResourceSelector } from "@revoada/fabric";
 import { systemRandom } from "@revoada/fabric/node";
-import { unknownFieldsError } from "@revoada/workload/admission";
+import { unknownFieldsError } from "@revoada/workload/internal/controller";
 import { ApiError } from "../errors.ts";
 import { objectName } from "../names.ts";
 import { obstaclesOf, specOfManifest } from "../scheduler/jobs.ts";

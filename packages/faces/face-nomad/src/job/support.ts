@@ -1,6 +1,6 @@
 // What Nomad can run and Revoada cannot is refused. Settings whose effect nobody could miss cause a warning.
-import { isResolverWord, messageOf } from "@revoada/fabric/util";
-import { capabilityName, capabilityNames, harmlessCapability } from "@revoada/workload/pods";
+import { isResolverWord, messageOf } from "@revoada/utils";
+import { capabilityName, capabilityNames, harmlessCapability } from "@revoada/workload/internal/controller";
 import { isFields, own } from "../decode.ts";
 import { errorList, fail, quote } from "../errors.ts";
 import { region } from "../names.ts";

@@ -1,7 +1,7 @@
 // The rules that make a job invalid in Nomad, with its messages and their nesting.
 import { constants } from "node:os";
 import { posix } from "node:path";
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf } from "@revoada/utils";
 import { errorList, quote } from "../errors.ts";
 import { formatDuration, second } from "../time.ts";
 import { constraintErrors } from "./constraints.ts";

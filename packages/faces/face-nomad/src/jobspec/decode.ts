@@ -6,9 +6,9 @@ import {
   type HclBodySchema,
   HclError,
   type HclExpression,
-  requiredArgument,
   type ScopedBlock,
 } from "@revoada/format/hcl";
+import { requiredArgument } from "@revoada/format/internal";
 import { anyMap, type ApiObject, type Field, type Schema, type ValueType } from "./schema.ts";
 
 /** Evaluates a block to the API object that its schema describes. */

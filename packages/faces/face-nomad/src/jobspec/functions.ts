@@ -3,8 +3,7 @@ import { globSync, readFileSync, statSync } from "node:fs";
 import { homedir } from "node:os";
 import { basename, dirname, resolve } from "node:path";
 import type { PlainValue } from "@revoada/fabric";
-import { maxDocumentBytes } from "@revoada/format";
-import { asString, hclFunction, type HclFunction, HclValueError } from "@revoada/format/hcl";
+import { asString, hclFunction, type HclFunction, HclValueError, maxDocumentBytes } from "@revoada/format/internal";
 
 /** RFC 9562, section 6.6. */
 const uuidNamespaces = new Map([

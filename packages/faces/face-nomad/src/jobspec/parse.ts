@@ -1,4 +1,5 @@
-import { checkBody, declarationBlocks, fileScope, type HclBody, HclError, parseHcl } from "@revoada/format/hcl";
+import { checkBody, fileScope, type HclBody, HclError, parseHcl } from "@revoada/format/hcl";
+import { declarationBlocks } from "@revoada/format/internal";
 import { ApiError } from "../errors.ts";
 import { checkJobSize } from "../job/limits.ts";
 import { atMostOne, decodeBlock } from "./decode.ts";

@@ -1,4 +1,5 @@
 import type { PlainValue } from "@revoada/fabric";
+import type { ScopedBlock } from "@revoada/format/hcl";
 import {
   asBool,
   asInteger,
@@ -7,8 +8,7 @@ import {
   asString,
   HclValueError,
   parseDurationNs,
-  type ScopedBlock,
-} from "@revoada/format/hcl";
+} from "@revoada/format/internal";
 
 /** An object of Nomad's JSON API. */
 export type ApiObject = Record<string, PlainValue>;

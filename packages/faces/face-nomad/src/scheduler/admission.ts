@@ -1,8 +1,8 @@
 // The pods of allocations obey the Pod Security level, LimitRanges, quotas, policies and webhooks of their namespace.
-import type { ObjectLister } from "@revoada/workload/admission";
-import { admissionRefusalOf, admitFacePod, type FacePodVerdict } from "@revoada/workload/controller";
+import { admitFacePod, type FacePodVerdict } from "@revoada/workload/controller";
+import { admissionRefusalOf, type ObjectLister } from "@revoada/workload/internal/controller";
+import { withPins } from "@revoada/workload/internal/objects";
 import type { KubernetesObject, Pod } from "@revoada/workload/objects";
-import { withPins } from "@revoada/workload/unstable/images";
 import { quote } from "../errors.ts";
 import { portsOf } from "../job/spec.ts";
 import type { JobSpec } from "../job/types.ts";

@@ -1,4 +1,4 @@
-import { hasLastingNetworkFault, networkTaint } from "@revoada/workload/unstable/paths";
+import { hasLastingNetworkFault, networkTaint } from "@revoada/workload/internal/objects";
 import { findGroup } from "../job/spec.ts";
 import { type Allocation, isLive } from "../state/records.ts";
 import { ownerKey } from "../state/tables.ts";

@@ -1,6 +1,7 @@
 // Which nodes can have the claims of a group.
-import { isSingleWriter, volumeFilter } from "@revoada/workload/pods";
-import { isPodFinished, type Pod } from "@revoada/workload/objects";
+import { isSingleWriter, volumeFilter } from "@revoada/workload/internal/controller";
+import { isPodFinished } from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { quote } from "../errors.ts";
 import type { TaskGroup, VolumeRequest } from "../job/types.ts";
 import { claimName, claimRequests, isSingleNode, isSoleWriter } from "../job/volumes.ts";

@@ -1,5 +1,6 @@
 // What becomes of an allocation whose node is lost. Its pod tolerates the loss, so the decision is made here.
-import { conditionOf, ifGone, type Pod } from "@revoada/workload/objects";
+import { conditionOf, ifGone } from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { disconnectOf } from "../job/disconnect.ts";
 import { isBatch } from "../job/spec.ts";
 import { scoped } from "../names.ts";

@@ -1,4 +1,4 @@
-import { formatAddress } from "@revoada/fabric/util";
+import { formatAddress } from "@revoada/utils";
 import { type Fields, mapValues } from "../decode.ts";
 import { region } from "../names.ts";
 import { propertiesOf } from "./nodes.ts";

@@ -1,5 +1,5 @@
 /** Times that a clock in the future has stored would hold up launches, deadlines and garbage collection. They are moved to the present. */
-import { isFromFuture } from "@revoada/fabric/unstable/time";
+import { isFromFuture } from "@revoada/utils";
 import type { Allocation } from "../state/records.ts";
 import type { Rows, TableName } from "../state/tables.ts";
 import type { Transaction } from "../state/transaction.ts";

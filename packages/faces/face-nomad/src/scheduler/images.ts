@@ -1,12 +1,12 @@
 // An allocation that replaces a lost, drained or failed one runs the same bytes.
-import type { Pod } from "@revoada/workload/objects";
 import {
   architectureOf,
   hasPinnedImages,
   type ImagePins,
   pinsOf,
   refusedRequests,
-} from "@revoada/workload/unstable/images";
+} from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { driverConfig } from "../job/driver-config.ts";
 import type { TaskGroup } from "../job/types.ts";
 import type { Allocation, ClientNode, Job } from "../state/records.ts";

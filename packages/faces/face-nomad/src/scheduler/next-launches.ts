@@ -1,6 +1,6 @@
 // Where the next launches of periodic jobs could run.
+import type { ScheduledRun } from "@revoada/workload/internal";
 import type { Pod } from "@revoada/workload/objects";
-import type { ScheduledRun } from "@revoada/workload/unstable/dry-run";
 import { own } from "../decode.ts";
 import type { TaskGroup } from "../job/types.ts";
 import { isClaim } from "../job/volumes.ts";

@@ -1,13 +1,14 @@
-import { firstIdOf, providerPrefix } from "@revoada/workload/conventions";
+import { parseQuantity } from "@revoada/utils";
 import {
   conditionOf,
   diskPressureTaint,
+  firstIdOf,
+  networkTaint,
   type Node,
   notReadyTaint,
-  parseQuantity,
+  providerPrefix,
   unreachableTaint,
-} from "@revoada/workload/objects";
-import { networkTaint } from "@revoada/workload/unstable/paths";
+} from "@revoada/workload/internal/objects";
 import { type Fields, mapValues } from "../decode.ts";
 import { apiGroup, formatUuid, nomadVersion, region } from "../names.ts";
 import { type ClientNode, isLive, newRecord } from "../state/records.ts";

@@ -1,6 +1,7 @@
 // Follows the pods of a job: the status, health and service registrations of its allocations.
-import { hasAdmissionGate } from "@revoada/workload/controller";
-import { type Pod, unreachableTaint } from "@revoada/workload/objects";
+import { hasAdmissionGate } from "@revoada/workload/internal/controller";
+import { unreachableTaint } from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { recordImages } from "./images.ts";
 import { type Fields, own } from "../decode.ts";
 import { taskVariables } from "./environment.ts";

@@ -1,7 +1,6 @@
 // Chooses the node for one allocation: filter by constraints, check capacity, then score.
-import { demandOf } from "@revoada/workload/pods";
-import { isPodFinished, notReadyTaint, reachedPort } from "@revoada/workload/objects";
-import { networkTaint } from "@revoada/workload/unstable/paths";
+import { demandOf } from "@revoada/workload/internal/controller";
+import { isPodFinished, networkTaint, notReadyTaint, reachedPort } from "@revoada/workload/internal/objects";
 import { imageScore, wrongArchitecture } from "./images.ts";
 import { type Fields, mapValues, own } from "../decode.ts";
 import { resolveTarget, satisfies } from "../job/constraints.ts";

@@ -1,17 +1,14 @@
 // The pod of an allocation, and the annotations through which the controller and the pod's worker talk.
 import { posix } from "node:path";
-import { shapeFault } from "@revoada/workload/controller";
-import { capabilityName } from "@revoada/workload/pods";
+import { capabilityName, shapeFault } from "@revoada/workload/internal/controller";
 import {
   type Container,
-  pendingPod,
-  type Pod,
-  type PodSpec,
   singletonAnnotation,
   singletonGroupAnnotation,
   unreachableTaint,
   workerAnnotation,
-} from "@revoada/workload/objects";
+} from "@revoada/workload/internal/objects";
+import { pendingPod, type Pod, type PodSpec } from "@revoada/workload/objects";
 import { type Fields, own } from "../decode.ts";
 import { disconnectOf } from "../job/disconnect.ts";
 import { driverConfig } from "../job/driver-config.ts";

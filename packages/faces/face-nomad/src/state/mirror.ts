@@ -1,7 +1,7 @@
 import type { CatalogObject, ObjectChange, ResourceRef } from "@revoada/fabric";
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf } from "@revoada/utils";
 import { changedRef, Informer, type InformerContext } from "@revoada/workload/controller";
-import { refText } from "@revoada/workload/objects";
+import { refText } from "@revoada/workload/internal/objects";
 import { pick } from "../decode.ts";
 import { decodeRow } from "./row-shapes.ts";
 import { MemoryState, observedState, rowScope, type State } from "./state.ts";

@@ -1,5 +1,5 @@
-import { Mutex } from "@revoada/fabric/unstable/failures";
-import type { Burst, BurstLimit } from "@revoada/workload/controller";
+import { Mutex } from "@revoada/utils";
+import type { Burst, BurstLimit } from "@revoada/workload/internal/controller";
 import { observedState, scopesOf, type State } from "./state.ts";
 import { schemas, type TableName } from "./tables.ts";
 import type { Operation } from "./transaction.ts";

@@ -1,5 +1,5 @@
 // The records behind the API. Capitalized fields are served as they are; the others are internal.
-import type { ImagePins } from "@revoada/workload/unstable/images";
+import type { ImagePins } from "@revoada/workload/internal/objects";
 import type { Fields } from "../decode.ts";
 import type { JobSpec } from "../job/types.ts";
 

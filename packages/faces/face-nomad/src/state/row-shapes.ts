@@ -1,7 +1,7 @@
 // What the scheduler and the lists rely on in a stored row. Fields that an earlier release did not write are optional.
 import type { CatalogObject, ObjectValue } from "@revoada/fabric";
-import { type Shape, shapeFault, shapes } from "@revoada/workload/controller";
-import { refText } from "@revoada/workload/objects";
+import { type Shape, shapeFault, shapes } from "@revoada/workload/internal/controller";
+import { refText } from "@revoada/workload/internal/objects";
 import { type Fields, isFields } from "../decode.ts";
 import { decodeJob } from "../job/canonicalize.ts";
 import { type Rows, schemas, type TableName } from "./tables.ts";

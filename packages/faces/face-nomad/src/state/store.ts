@@ -1,5 +1,6 @@
 import type { ObjectCatalog, ObjectTransaction, ObjectWrite, Random, Revision } from "@revoada/fabric";
-import { type BurstLimit, sleep, type TaskContext } from "@revoada/workload/controller";
+import { sleep, type TaskContext } from "@revoada/utils";
+import type { BurstLimit } from "@revoada/workload/internal/controller";
 import { fail } from "../errors.ts";
 import { apiVersion } from "../names.ts";
 import { deriveJobRows } from "./derive.ts";

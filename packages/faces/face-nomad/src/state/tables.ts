@@ -1,19 +1,16 @@
 // How each kind of row is keyed, indexed and stored as an object of the catalog.
 import type { CatalogObject, ObjectValue, ResourceRef } from "@revoada/fabric";
-import { faultOf, type ResourceQuota } from "@revoada/workload/admission";
-import { isDecodable, usableObject } from "@revoada/workload/controller";
-import { volumeHoldKind } from "@revoada/workload/conventions";
+import { faultOf, isDecodable, type ResourceQuota, usableObject } from "@revoada/workload/internal/controller";
 import {
   controllerOf,
   type Deployment as KubeDeployment,
-  type KubernetesObject,
   type Node,
-  objectOf,
   type PersistentVolumeClaim,
-  type Pod,
   refOf,
   type Secret,
-} from "@revoada/workload/objects";
+  volumeHoldKind,
+} from "@revoada/workload/internal/objects";
+import { type KubernetesObject, objectOf, type Pod } from "@revoada/workload/objects";
 import { isFields } from "../decode.ts";
 
 import type { JobManifest } from "../job/manifest.ts";

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Random } from "@revoada/fabric";
-import { uuidOf } from "@revoada/workload/controller";
+import { uuidOf } from "@revoada/workload/internal/controller";
 import { toNs } from "../time.ts";
 import { MemoryState, rowScope, type State } from "./state.ts";
 import { type IndexName, type Rows, schemas, type TableName } from "./tables.ts";

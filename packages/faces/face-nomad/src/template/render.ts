@@ -1,4 +1,4 @@
-import type { Spend } from "@revoada/format/hcl";
+import type { Spend } from "@revoada/format/internal";
 import { builtins } from "./builtins.ts";
 import { Execution } from "./execute.ts";
 import { helpers } from "./helpers.ts";

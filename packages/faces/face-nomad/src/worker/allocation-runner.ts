@@ -1,5 +1,5 @@
-import { unmountMemory } from "@revoada/fabric/runtime";
-import { sleep } from "@revoada/workload/controller";
+import { sleep } from "@revoada/utils";
+import { unmountMemory } from "@revoada/utils/runtime";
 import { quote } from "../errors.ts";
 import type { Assignment } from "../scheduler/environment.ts";
 import type { Report } from "../scheduler/pods.ts";

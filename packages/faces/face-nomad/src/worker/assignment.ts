@@ -2,7 +2,8 @@
 import { existsSync, renameSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import type { ReadOptions } from "@revoada/fabric";
-import { type FaceWorkerContext, sleep } from "@revoada/workload/controller";
+import { sleep } from "@revoada/utils";
+import type { FaceWorkerContext } from "@revoada/workload/internal/controller";
 import { findGroup } from "../job/spec.ts";
 import { objectName } from "../names.ts";
 import type { Assignment } from "../scheduler/environment.ts";

@@ -2,7 +2,7 @@
 import { closeSync, lstatSync, openSync, read, readdirSync, type Stats, statSync } from "node:fs";
 import { basename, join } from "node:path";
 import { promisify } from "node:util";
-import { sleep, type TaskContext } from "@revoada/workload/controller";
+import { sleep, type TaskContext } from "@revoada/utils";
 import { quote } from "../errors.ts";
 import type { FileInfo, WorkerCall } from "./calls.ts";
 import type { AllocationDirectory } from "./directory.ts";

@@ -1,8 +1,6 @@
 import { type IncomingMessage, request } from "node:http";
-import { connectHost, startTls } from "@revoada/fabric/unstable/outgoing";
-import { messageOf } from "@revoada/fabric/util";
-import { unlessFromFuture } from "@revoada/fabric/unstable/time";
-import { sleep } from "@revoada/workload/controller";
+import { messageOf, sleep, unlessFromFuture } from "@revoada/utils";
+import { connectHost, startTls } from "@revoada/utils/node";
 import { type Fields, mapValues } from "../decode.ts";
 import { quote } from "../errors.ts";
 import { interpolate, servicesOf } from "../job/spec.ts";

@@ -1,5 +1,5 @@
 import type { RunContainer, RunIsolation } from "@revoada/fabric";
-import { capabilityName, harmlessCapability } from "@revoada/workload/pods";
+import { capabilityName, harmlessCapability } from "@revoada/workload/internal/controller";
 import { capabilitiesOf } from "../job/capabilities.ts";
 import type { DriverConfig } from "../job/driver-config.ts";
 

@@ -1,8 +1,8 @@
 import { existsSync, readdirSync } from "node:fs";
 import { join, posix } from "node:path";
 import type { RunMount } from "@revoada/fabric";
-import { isMemoryMount } from "@revoada/fabric/runtime";
-import { type FaceWorkerContext, keepInMemory, type ProgramSpec } from "@revoada/workload/controller";
+import { isMemoryMount } from "@revoada/utils/runtime";
+import { type FaceWorkerContext, keepInMemory, type ProgramSpec } from "@revoada/workload/internal/controller";
 import { type Fields, own } from "../decode.ts";
 import { quote } from "../errors.ts";
 import { driverConfig } from "../job/driver-config.ts";

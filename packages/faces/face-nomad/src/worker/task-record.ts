@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { readJsonFile, replaceFile } from "@revoada/fabric/node";
-import type { FaceWorkerContext } from "@revoada/workload/controller";
+import type { FaceWorkerContext } from "@revoada/workload/internal/controller";
 import { reportOf } from "../scheduler/pods.ts";
 import { own } from "../decode.ts";
 import { objectName } from "../names.ts";

@@ -1,9 +1,7 @@
 import { constants } from "node:os";
 import { isFabricError, type RunStatus } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { messageOf } from "@revoada/fabric/util";
-import { fromMachineTime } from "@revoada/fabric/unstable/time";
-import { type FaceWorkerContext, retry, sleep } from "@revoada/workload/controller";
+import { fromMachineTime, ignore, messageOf, retry, sleep } from "@revoada/utils";
+import type { FaceWorkerContext } from "@revoada/workload/internal/controller";
 import { quote } from "../errors.ts";
 import { driverConfig } from "../job/driver-config.ts";
 import { isBatch } from "../job/spec.ts";

@@ -7,11 +7,12 @@ import { type Clock, silentLogger } from "@revoada/fabric";
 import { memoryCatalog, memoryFaceContext, seededRandom } from "@revoada/fabric/memory";
 import { systemClock } from "@revoada/fabric/node";
 import { servedFace } from "@revoada/face-nomad";
-import { start } from "@revoada/face-nomad/controller";
 import { defaultFormats } from "@revoada/format";
 import { nodeAgent, type NodeAgent, type NodeAgentOptions, processRuntime } from "@revoada/workload/agent";
-import { objectOf, refOf, valueOf } from "@revoada/workload/objects";
+import { refOf, valueOf } from "@revoada/workload/internal/objects";
+import { objectOf } from "@revoada/workload/objects";
 import { expect, onTestFinished } from "vitest";
+import { start } from "../../src/controller.ts";
 import { readyNode } from "./jobs.ts";
 
 /** The face and its controller over a catalog in memory. Everything stops with the test. */
@@ -82,7 +83,7 @@ export class Cluster {
         runtimes: [runtime],
         directory: join(this.directory, "pods"),
         runsAsNodeUser,
-        loadWorker: () => import("@revoada/face-nomad/worker"),
+        loadWorker: () => import("../../src/worker.ts"),
         ...options,
       });
     };

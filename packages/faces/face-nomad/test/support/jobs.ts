@@ -1,6 +1,5 @@
 import type { NodeId } from "@revoada/fabric";
-import { registeredNode } from "@revoada/workload/conventions";
-import type { Node } from "@revoada/workload/objects";
+import { type Node, registeredNode } from "@revoada/workload/internal/objects";
 
 export const second = 1e9;
 

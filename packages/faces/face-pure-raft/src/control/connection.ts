@@ -1,6 +1,6 @@
 import { connect, type Socket } from "node:net";
 import { type Clock, InvalidValueError } from "@revoada/fabric";
-import { onAbort, SerialMap, Settlement } from "@revoada/fabric/util";
+import { onAbort, SerialMap, Settlement } from "@revoada/utils";
 import { OutcomeUnknownError } from "../errors.ts";
 import { carriedError } from "../wire/failure.ts";
 import { writeVerbs } from "../wire/answer.ts";

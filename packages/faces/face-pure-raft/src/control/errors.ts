@@ -1,4 +1,5 @@
-import { describeValue, FabricError } from "@revoada/fabric";
+import { FabricError } from "@revoada/fabric";
+import { describeValue } from "@revoada/fabric/internal";
 
 /** No daemon answers at the socket. */
 export class ControlUnreachableError extends FabricError {

@@ -1,4 +1,4 @@
-import { readUint32, viewBytes } from "@revoada/fabric/util";
+import { readUint32, viewBytes } from "@revoada/utils";
 import { ControlProtocolError } from "./errors.ts";
 
 /** Magic and version, sent first by both sides. */

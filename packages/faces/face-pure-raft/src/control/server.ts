@@ -1,7 +1,7 @@
 import { createServer, type Server, type Socket } from "node:net";
 import type { Clock, Face, Logger } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
-import { waitAtMost } from "@revoada/fabric/util";
+import { waitAtMost } from "@revoada/utils";
 import { ControlBusyError } from "./errors.ts";
 import { FramedSocket, type FramedSocketEvents } from "./framed-socket.ts";
 import type { ControlRegistry } from "./registry.ts";

@@ -1,5 +1,6 @@
-import type { ControlHandler, Face, Logger, PlainValue, ResourceWatchEvent } from "@revoada/fabric";
-import { reusableAbortController, SerialMap } from "@revoada/fabric/util";
+import type { ControlHandler, Face, Logger, PlainValue } from "@revoada/fabric";
+import type { ResourceWatchEvent } from "@revoada/fabric/internal";
+import { reusableAbortController, SerialMap } from "@revoada/utils";
 import { writeVerbs } from "../wire/answer.ts";
 import { failureOf } from "../wire/failure.ts";
 import { inPieces, runUnary, runWatch, type UnaryVerb, unaryVerbNames } from "../wire/verbs.ts";

@@ -8,12 +8,10 @@ import {
   parseRevision,
   type ResourceFormat,
   type ResourceSelector,
-  type ResourceWatchEvent,
   type Revision,
 } from "@revoada/fabric";
-import { parseResourceSelector } from "@revoada/fabric/objects";
-import { urgentMessenger } from "@revoada/fabric/unstable/urgent";
-import { mapAsync, type ReplicaPool } from "@revoada/fabric/util";
+import { parseResourceSelector, type ResourceWatchEvent } from "@revoada/fabric/internal";
+import { mapAsync, type ReplicaPool, urgentMessenger } from "@revoada/utils";
 import { FaceLifecycle } from "../face-lifecycle.ts";
 import { linkSignals } from "../link-signals.ts";
 import { compact, encodeWire } from "../wire/encode.ts";

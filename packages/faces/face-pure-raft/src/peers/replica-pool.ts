@@ -1,5 +1,5 @@
 import type { Messenger, NodeId } from "@revoada/fabric";
-import { ReplicaPool } from "@revoada/fabric/util";
+import { ReplicaPool } from "@revoada/utils";
 import { FaceNoReplicaError, FaceProtocolError, OutcomeUnknownError } from "../errors.ts";
 import { encodeWire } from "../wire/encode.ts";
 import { carriedError } from "../wire/failure.ts";

@@ -7,8 +7,7 @@ import {
   type PeerContext,
   silentLogger,
 } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { handleWithUrgent } from "@revoada/fabric/unstable/urgent";
+import { handleWithUrgent, ignore } from "@revoada/utils";
 import { FaceBusyError, FaceInternalError, FaceProtocolError } from "../errors.ts";
 import { linkSignals } from "../link-signals.ts";
 import { encodeWire } from "../wire/encode.ts";

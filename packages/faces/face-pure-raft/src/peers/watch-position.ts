@@ -1,5 +1,5 @@
-import type { ResourceWatchEvent, Revision } from "@revoada/fabric";
-import { formatResourceRef } from "@revoada/fabric/objects";
+import type { Revision } from "@revoada/fabric";
+import { formatResourceRef, type ResourceWatchEvent } from "@revoada/fabric/internal";
 import type { ResetEvent } from "../watch-events.ts";
 
 /** How far a watch has got. When it goes on at another replica, no event is repeated or missed. */

@@ -1,4 +1,5 @@
-import { cborMajor, CborReader, cborSimple } from "@revoada/fabric/cbor";
+import { CborReader } from "@revoada/fabric/cbor";
+import { cborMajor, cborSimple } from "@revoada/fabric/internal";
 
 /** A document's 64 levels plus those of the response and the frame. */
 const maxDepth = 72;

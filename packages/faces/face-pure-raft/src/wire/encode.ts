@@ -1,5 +1,6 @@
-import { cborMajor, cborSimple, CborWriter } from "@revoada/fabric/cbor";
-import { allocateBytes, writeUint32 } from "@revoada/fabric/util";
+import { CborWriter } from "@revoada/fabric/cbor";
+import { cborMajor, cborSimple } from "@revoada/fabric/internal";
+import { allocateBytes, writeUint32 } from "@revoada/utils";
 
 const firstBytes = 1_024;
 /** A larger buffer is released after use. */

@@ -13,7 +13,7 @@ import {
   parseTerm,
 } from "@revoada/fabric";
 import { parseResourceRef } from "@revoada/fabric/objects";
-import { FieldReader } from "@revoada/fabric/util";
+import { FieldReader } from "@revoada/utils";
 import { parseAnswer, parseItems } from "./answer.ts";
 import { compact } from "./encode.ts";
 

@@ -7,12 +7,12 @@ import {
   parseRevision,
   type ResourceFormat,
   type ResourceList,
-  type ResourceWatchEvent,
   type Revision,
   type StoredResource,
 } from "@revoada/fabric";
-import { parseResourceRef, parseResourceSelector } from "@revoada/fabric/objects";
-import { copyBytes, FieldReader } from "@revoada/fabric/util";
+import { parseResourceSelector, type ResourceWatchEvent } from "@revoada/fabric/internal";
+import { parseResourceRef } from "@revoada/fabric/objects";
+import { copyBytes, FieldReader } from "@revoada/utils";
 import { parseAnswer, parseItems } from "./answer.ts";
 import { compact } from "./encode.ts";
 import { isLeaseVerb, type LeaseVerb, leaseVerbNames, leaseVerbs, runLease, takeLimit } from "./leases.ts";

@@ -1,8 +1,9 @@
 import { EventEmitter, once } from "node:events";
 import type { ObjectChange, ObjectWrite, ServedFaceContext } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { changedRef, Informer, retry, storedFault } from "@revoada/workload/controller";
-import { valueOf } from "@revoada/workload/objects";
+import { ignore, retry } from "@revoada/utils";
+import { changedRef, Informer } from "@revoada/workload/controller";
+import { storedFault } from "@revoada/workload/internal/controller";
+import { valueOf } from "@revoada/workload/internal/objects";
 import { relayTo } from "../controller/pods.ts";
 import { busError, CallError } from "../core/errors.ts";
 import type { ManagerState } from "../core/machine.ts";

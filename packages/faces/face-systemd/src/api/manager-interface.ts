@@ -1,5 +1,5 @@
 import { readFile } from "node:fs/promises";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/utils";
 import type { BusInterface, Methods, Properties } from "../bus/objects.ts";
 import { systemdError } from "../core/errors.ts";
 import { blockersOf } from "../core/transaction.ts";

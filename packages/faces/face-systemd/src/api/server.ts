@@ -5,8 +5,7 @@ import { connect, createServer, type Server, type Socket } from "node:net";
 import { dirname, join } from "node:path";
 import { FabricError, type ServedFaceContext, type StartedFace } from "@revoada/fabric";
 
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { machineClock } from "@revoada/fabric/unstable/time";
+import { ignore, machineClock } from "@revoada/utils";
 import { BusConnection } from "../bus/connection.ts";
 import { auditEventOf } from "./audit.ts";
 import { type Client, ClusterView, type Update } from "./cluster-view.ts";

@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
 import type { Logger } from "@revoada/fabric";
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf } from "@revoada/utils";
 import { busError, CallError } from "../core/errors.ts";
 import { type BusObject, callMethod, type Methods } from "./objects.ts";
 import { decodeMessage, encodeMessage, type Message, messageLength, messageTypes } from "./wire.ts";

@@ -1,34 +1,34 @@
 import { isDeepStrictEqual } from "node:util";
 import { FabricError, isFabricError, type ObjectWrite, type Revision } from "@revoada/fabric";
 import { updateObject } from "@revoada/fabric/objects";
-import type { ResourceQuota } from "@revoada/workload/admission";
 import {
-  admissionRefusalOf,
   admissionSelectors,
   admitFacePod,
-  cachedLister,
   changedRef,
   type FaceControllerContext,
   Informer,
-  InvalidObjects,
-  refusedPod,
-  usableObject,
   WorkQueue,
 } from "@revoada/workload/controller";
+import {
+  admissionRefusalOf,
+  cachedLister,
+  InvalidObjects,
+  refusedPod,
+  type ResourceQuota,
+  usableObject,
+} from "@revoada/workload/internal/controller";
 import {
   afterDeletion,
   conditionOf,
   type ConfigMap,
   controllerOf,
   isPodFinished,
-  isPodReady,
   type Node,
-  objectOf,
-  type Pod,
   refOf,
   timeOf,
   valueOf,
-} from "@revoada/workload/objects";
+} from "@revoada/workload/internal/objects";
+import { isPodReady, objectOf, type Pod } from "@revoada/workload/objects";
 import { CallError } from "../core/errors.ts";
 import { initialState, Manager } from "../core/manager.ts";
 import { withAllFiles } from "../core/placement.ts";

@@ -1,19 +1,16 @@
 import type { AgentAccess, ClusterNodes, RunLimits, RunProcess } from "@revoada/fabric";
-import { isRefusedPod, uuidOf } from "@revoada/workload/controller";
-import { isolationAnnotation } from "@revoada/workload/pods";
+import { isolationAnnotation, isRefusedPod, uuidOf } from "@revoada/workload/internal/controller";
 import {
   conditionOf,
   type ConfigMap,
   isPodFinished,
   type NodeSelectorRequirement,
-  pendingPod,
-  type Pod,
   type PodAffinityTerm,
-  type PodSpec,
   processAnnotation,
   singletonAnnotation,
   timestamp,
-} from "@revoada/workload/objects";
+} from "@revoada/workload/internal/objects";
+import { pendingPod, type Pod, type PodSpec } from "@revoada/workload/objects";
 import { companionsOf, ownerOf } from "../core/placement.ts";
 import type { PodEnd } from "../core/pod-events.ts";
 import type { ShimLink } from "../core/shim-link.ts";

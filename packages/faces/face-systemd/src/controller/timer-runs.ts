@@ -1,5 +1,5 @@
 import { type FaceControllerContext, Informer } from "@revoada/workload/controller";
-import type { ScheduledRun } from "@revoada/workload/unstable/dry-run";
+import type { ScheduledRun } from "@revoada/workload/internal";
 import { runsOnMachine, withAllFiles } from "../core/placement.ts";
 import { UnitTable } from "../core/unit-table.ts";
 import { group, objectRef } from "../names.ts";

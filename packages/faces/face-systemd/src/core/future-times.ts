@@ -1,4 +1,4 @@
-import { isFromFuture } from "@revoada/fabric/unstable/time";
+import { isFromFuture } from "@revoada/utils";
 import type { ManagerState } from "./machine.ts";
 import type { Timestamp, UnitState } from "./unit.ts";
 

@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type { AgentStream } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { sleep, type TaskContext } from "@revoada/workload/controller";
+import { ignore, sleep, type TaskContext } from "@revoada/utils";
 import type { Manager } from "../core/manager.ts";
 import { applyShimEvent } from "../core/pod-events.ts";
 import type { ShimCommand, ShimEvent, ShimLink } from "../core/shim-link.ts";

@@ -1,4 +1,4 @@
-import { capabilityName, capabilityNames } from "@revoada/workload/pods";
+import { capabilityName, capabilityNames } from "@revoada/workload/internal/controller";
 import { entriesGlob, matchesGlob } from "../unit-file/glob.ts";
 import type { Condition } from "../unit-file/settings.ts";
 import { parseBoolean, parseSize } from "../unit-file/values.ts";

@@ -1,4 +1,4 @@
-import { userDirectories } from "@revoada/workload/pods";
+import { userDirectories } from "@revoada/workload/internal/controller";
 import { directories, type Settings } from "../unit-file/settings.ts";
 
 const lasting = ["StateDirectory", "LogsDirectory", "ConfigurationDirectory"] as const;

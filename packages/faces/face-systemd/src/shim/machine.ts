@@ -1,5 +1,5 @@
 import { constants } from "node:fs";
-import { scratchDirectoryOf, userDirectories } from "@revoada/workload/pods";
+import { scratchDirectoryOf, userDirectories } from "@revoada/workload/internal/controller";
 import { parseEnvironmentFile, toVariables } from "../unit-file/environment.ts";
 import type { MachineFacts } from "../unit-file/specifiers.ts";
 import type { ShimChannel } from "./channel.ts";

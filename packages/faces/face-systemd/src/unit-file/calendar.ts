@@ -1,4 +1,4 @@
-import { dayMs, fromUtcParts, toUtcParts } from "@revoada/fabric/util";
+import { dayMs, fromUtcParts, toUtcParts } from "@revoada/utils";
 import { SettingError } from "./words.ts";
 
 /** `from`, `from..to`, `from/step` or `from..to/step`. */

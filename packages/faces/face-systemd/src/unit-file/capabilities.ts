@@ -1,4 +1,4 @@
-import { capabilityName, capabilityNames } from "@revoada/workload/pods";
+import { capabilityName, capabilityNames } from "@revoada/workload/internal/controller";
 import { rawWords, SettingError } from "./words.ts";
 
 /** The defaults of the settings that hold a set of capabilities. */

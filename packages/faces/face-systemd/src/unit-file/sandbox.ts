@@ -1,5 +1,5 @@
 import type { RunIsolation, RunPathRule } from "@revoada/fabric";
-import { capabilityNames, harmlessCapability } from "@revoada/workload/pods";
+import { capabilityNames, harmlessCapability } from "@revoada/workload/internal/controller";
 import { commandKeys, directories, type Settings } from "./settings.ts";
 import type { MachineFacts } from "./specifiers.ts";
 

@@ -1,4 +1,4 @@
-import { dayMs } from "@revoada/fabric/util";
+import { dayMs } from "@revoada/utils";
 import { SettingError } from "./words.ts";
 
 export function parseBoolean(text: string): boolean {

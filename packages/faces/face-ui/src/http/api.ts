@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { AuditOutcome, ServedFaceContext } from "@revoada/fabric";
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf } from "@revoada/utils";
 import type { Message } from "../protocol.ts";
 import type { Revocations } from "../revocations.ts";
 import { Sessions } from "../sessions.ts";

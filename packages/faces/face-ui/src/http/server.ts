@@ -1,9 +1,9 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { NodeRestrictedError, type ServedFaceContext, type StartedFace } from "@revoada/fabric";
+import type { ServedFaceContext, StartedFace } from "@revoada/fabric";
+import { NodeRestrictedError } from "@revoada/fabric/internal";
 import { replaceFile, serveHttp } from "@revoada/fabric/node";
-import { publicAddressOf } from "@revoada/fabric/unstable/paths";
-import { formatAddress, splitAddress } from "@revoada/fabric/util";
+import { formatAddress, publicAddressOf, splitAddress } from "@revoada/utils";
 import { endpointFile } from "../grant-files.ts";
 import { Revocations } from "../revocations.ts";
 import type { UiSettings } from "../settings.ts";

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import type { ServerResponse } from "node:http";
 import type { ServedFaceContext } from "@revoada/fabric";
-import { messageOf, sleep, waitAtMost } from "@revoada/fabric/util";
+import { messageOf, sleep, waitAtMost } from "@revoada/utils";
 import type { Message, Row } from "../protocol.ts";
 import type { Observer } from "../view/observer.ts";
 import type { UserView } from "../view/user-view.ts";

@@ -1,11 +1,18 @@
-import { type ClusterNode, type ClusterNodes, type MemberStatus, type NodeRecord, shortId } from "@revoada/fabric";
-import { isVoteOnly } from "@revoada/fabric/formation";
-import { publicAddressOf } from "@revoada/fabric/unstable/paths";
-import { ifGone, lostSessionOf, type Node, nodeProblemKeys, objectOf } from "@revoada/workload/objects";
-import { type Cache, labelsOf } from "@revoada/workload/unstable/programs";
-import type { Condition, Machine } from "../protocol.ts";
+import type { ClusterNode, ClusterNodes, MemberStatus, NodeRecord } from "@revoada/fabric";
+import { isVoteOnly, shortId } from "@revoada/fabric/internal";
+import { publicAddressOf } from "@revoada/utils";
+import {
+  type Cache,
+  ifGone,
+  labelsOf,
+  lostSessionOf,
+  type Node,
+  nodeProblemKeys,
+} from "@revoada/workload/internal/objects";
+import { objectOf } from "@revoada/workload/objects";
+import type { RowState, Machine } from "../protocol.ts";
 
-function conditionOf(node: ClusterNode, record: NodeRecord | undefined, status: MemberStatus | undefined): Condition {
+function conditionOf(node: ClusterNode, record: NodeRecord | undefined, status: MemberStatus | undefined): RowState {
   if (node.silence === "restarting") return { state: "restarting", tone: "warning", why: "its programs keep running" };
   if (!node.isAlive) return { state: status === "left" ? "stopped" : "lost", tone: "bad", why: ifGone(node.name) };
   if (status === "suspect") return { state: status, tone: "warning", why: "its heartbeats are late" };
@@ -17,13 +24,13 @@ function conditionOf(node: ClusterNode, record: NodeRecord | undefined, status: 
 }
 
 /** For a node that gossip holds alive. */
-function lostSession({ name, isAlive }: ClusterNode, cache: Cache): Condition | undefined {
+function lostSession({ name, isAlive }: ClusterNode, cache: Cache): RowState | undefined {
   const stored = isAlive ? cache.get({ kind: "Node", name }) : undefined;
   const ready = lostSessionOf(stored && objectOf<Node>(stored));
   return ready && { state: "lost", tone: "bad", why: ready.message ?? "" };
 }
 
-const removed: Condition = { state: "removed", tone: "bad", why: "Join another machine to take its vote." };
+const removed: RowState = { state: "removed", tone: "bad", why: "Join another machine to take its vote." };
 
 /** Removed voters are no members, but count towards the quorum until their seats have moved. */
 function removedVoters(nodes: ClusterNodes): readonly ClusterNode[] {

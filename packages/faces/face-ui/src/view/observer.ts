@@ -9,9 +9,10 @@ import type {
   RiskReport,
   ServedFaceContext,
 } from "@revoada/fabric";
-import { sleep, waitAtMost } from "@revoada/fabric/util";
-import { changedRef, Informer, type InformerContext, MachineLoads, storedFault } from "@revoada/workload/controller";
-import { type Programs, programSelectors, readPrograms, routesOf } from "@revoada/workload/unstable/programs";
+import { sleep, waitAtMost } from "@revoada/utils";
+import { changedRef, Informer, type InformerContext } from "@revoada/workload/controller";
+import { MachineLoads, storedFault } from "@revoada/workload/internal/controller";
+import { type Programs, programSelectors, readPrograms, routesOf } from "@revoada/workload/internal/objects";
 import type { Load, Machine } from "../protocol.ts";
 import { readCertificates, type StoredCertificate } from "./apps/certificates.ts";
 import { joinReports } from "./apps/reports.ts";

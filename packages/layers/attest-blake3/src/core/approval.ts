@@ -6,7 +6,7 @@ import type {
   OperatorSignature,
   SignatureVerifier,
 } from "@revoada/fabric";
-import { maxTransitionsPerCommand } from "@revoada/fabric/formation";
+import { maxTransitionsPerCommand } from "@revoada/fabric/internal";
 import { encodeCanonical } from "./canonical.ts";
 import { encodeTransition, readTransition } from "./command.ts";
 import { decodingAt } from "./faults.ts";

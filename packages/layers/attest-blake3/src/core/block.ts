@@ -1,5 +1,5 @@
 import type { Block, BlockInput, FormationCommand, Generation, Hash, LogIndex, Term } from "@revoada/fabric";
-import { equalBytes } from "@revoada/fabric/util";
+import { equalBytes } from "@revoada/utils";
 import { copyBytes, decodeViews, encodeCanonical } from "./canonical.ts";
 import { stateCommitter, type StateCommitter } from "./chain-state.ts";
 import { readCommand } from "./command.ts";

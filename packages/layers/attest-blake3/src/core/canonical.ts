@@ -1,5 +1,4 @@
-import { describeValue } from "@revoada/fabric";
-import { encodeCbor } from "@revoada/fabric/cbor";
+import { describeValue, encodeCbor } from "@revoada/fabric/internal";
 import { NotCanonicalError } from "../errors.ts";
 import type { CanonicalValue } from "./canonical-value.ts";
 import { decodeStrictly } from "./decode-strictly.ts";

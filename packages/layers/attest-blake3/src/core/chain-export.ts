@@ -1,4 +1,5 @@
-import { type ClusterId, type Identity, type NodeId, shortId, type SignatureVerifier } from "@revoada/fabric";
+import type { ClusterId, Identity, NodeId, SignatureVerifier } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
 import type { CanonicalValue } from "./canonical-value.ts";
 import { copyBytes, encodeCanonical } from "./canonical.ts";
 import { type ChainRecord, type ChainRecordKind, maxBytesOf } from "./chain-file.ts";

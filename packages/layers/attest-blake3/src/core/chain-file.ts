@@ -1,6 +1,6 @@
 import type { ChainFault } from "@revoada/fabric";
+import { equalBytes } from "@revoada/utils";
 import crc32 from "crc/calculators/crc32";
-import { equalBytes } from "@revoada/fabric/util";
 import { refuse } from "./faults.ts";
 import {
   maxBlockBytes,

@@ -1,5 +1,13 @@
-import type { ChainHead, ChainState, Declared, Formation, Hash, NodeId, NodeRecord } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
+import {
+  type ChainHead,
+  type ChainState,
+  type Declared,
+  type Formation,
+  type Hash,
+  type NodeId,
+  type NodeRecord,
+  replicasOf,
+} from "@revoada/fabric";
 import type { CanonicalValue } from "./canonical-value.ts";
 import { encodeCanonical } from "./canonical.ts";
 import { domainOf } from "./fields.ts";

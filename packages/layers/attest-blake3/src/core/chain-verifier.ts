@@ -1,22 +1,22 @@
-import {
-  type ChainHead,
-  type ChainRecovery,
-  type ClusterId,
-  type Cosignature,
-  type FollowOptions,
-  type Formation,
-  type FormationCommand,
-  type Genesis,
-  type LogIndex,
-  type NodeId,
-  type Seal,
-  shortId,
-  type SignatureVerifier,
-  type Term,
-  type Transition,
+import type {
+  ChainHead,
+  ChainRecovery,
+  ClusterId,
+  Cosignature,
+  FollowOptions,
+  Formation,
+  FormationCommand,
+  Genesis,
+  LogIndex,
+  NodeId,
+  Seal,
+  SignatureVerifier,
+  Term,
+  Transition,
 } from "@revoada/fabric";
-import { afterBlock, afterSeal, applyTransition, type FormationStep, isRecovery } from "@revoada/fabric/formation";
-import { refusePromise } from "@revoada/fabric/util";
+import { applyTransition, type FormationStep } from "@revoada/fabric/formation";
+import { afterBlock, afterSeal, isRecovery, shortId } from "@revoada/fabric/internal";
+import { refusePromise } from "@revoada/utils";
 import { type BlockFields, readBlock } from "./block.ts";
 import { copyBytes } from "./canonical.ts";
 import type { ChainRecord } from "./chain-file.ts";

@@ -11,7 +11,7 @@ import type {
   Seal,
   SignatureVerifier,
 } from "@revoada/fabric";
-import { maxOperators } from "@revoada/fabric/formation";
+import { maxOperators } from "@revoada/fabric/internal";
 import { NotCanonicalError } from "../errors.ts";
 import { type HeaderFields, readHeader } from "./block.ts";
 import type { CanonicalValue } from "./canonical-value.ts";

@@ -9,14 +9,13 @@ import {
   type NodeId,
   type ReplicaKind,
   type Role,
-  shortId,
   type SignatureVerifier,
   type StoreId,
   type Term,
   type Transition,
   type TransitionVerb,
 } from "@revoada/fabric";
-import { maxTransitionsPerCommand } from "@revoada/fabric/formation";
+import { maxTransitionsPerCommand, shortId } from "@revoada/fabric/internal";
 import type { CanonicalValue } from "./canonical-value.ts";
 import { encodeCanonical } from "./canonical.ts";
 import { decodingAt, refuse } from "./faults.ts";

@@ -1,12 +1,5 @@
-import {
-  type ChainHead,
-  type ClusterId,
-  type Cosignature,
-  type Hash,
-  type Identity,
-  shortId,
-  type SignatureVerifier,
-} from "@revoada/fabric";
+import type { ChainHead, ClusterId, Cosignature, Hash, Identity, SignatureVerifier } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
 import { encodeCanonical } from "./canonical.ts";
 import { decodingAt, refuse } from "./faults.ts";
 import { domainOf, openRecord } from "./fields.ts";

@@ -1,5 +1,6 @@
-import { cborMajor, CborReader, cborSimple } from "@revoada/fabric/cbor";
-import { compareBytes } from "@revoada/fabric/util";
+import { CborReader } from "@revoada/fabric/cbor";
+import { cborMajor, cborSimple } from "@revoada/fabric/internal";
+import { compareBytes } from "@revoada/utils";
 import { NotCanonicalError } from "../errors.ts";
 import type { CanonicalValue } from "./canonical-value.ts";
 

@@ -1,5 +1,11 @@
-import type { ChainFault, ChainHead, ClusterId, NodeId, SignatureVerifier } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
+import {
+  type ChainFault,
+  type ChainHead,
+  type ClusterId,
+  type NodeId,
+  replicasOf,
+  type SignatureVerifier,
+} from "@revoada/fabric";
 import { decodeViews } from "./canonical.ts";
 import { beginsAsExport } from "./chain-export.ts";
 import { beginsAsJson } from "./export-json.ts";

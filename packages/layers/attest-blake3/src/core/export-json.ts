@@ -1,4 +1,4 @@
-import { describeValue } from "@revoada/fabric";
+import { describeValue } from "@revoada/fabric/internal";
 import { fromBase64url, toBase64url } from "./base64url.ts";
 import { readBlock } from "./block.ts";
 import { type ChainExport, encodeExport, readExport, recordKinds } from "./chain-export.ts";

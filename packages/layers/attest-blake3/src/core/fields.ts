@@ -1,4 +1,4 @@
-import { describeValue } from "@revoada/fabric";
+import { describeValue } from "@revoada/fabric/internal";
 import { NotCanonicalError, UnknownVersionError } from "../errors.ts";
 import type { CanonicalValue } from "./canonical-value.ts";
 import { type CanonicalLimits, copyBytes, decodeViews } from "./canonical.ts";

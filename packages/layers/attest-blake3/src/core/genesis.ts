@@ -1,5 +1,5 @@
 import type { ClusterId, Genesis, GenesisInput, Identity, NodeId, SignatureVerifier, StoreId } from "@revoada/fabric";
-import { maxOperators } from "@revoada/fabric/formation";
+import { maxOperators } from "@revoada/fabric/internal";
 import { copyBytes, encodeCanonical } from "./canonical.ts";
 import { NotCanonicalError } from "../errors.ts";
 import { decodingAt, refuse } from "./faults.ts";

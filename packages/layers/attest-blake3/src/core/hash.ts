@@ -1,6 +1,7 @@
 import { blake3 } from "@noble/hashes/blake3.js";
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
-import { describeValue, type Hash } from "@revoada/fabric";
+import type { Hash } from "@revoada/fabric";
+import { describeValue } from "@revoada/fabric/internal";
 import { NotCanonicalError } from "../errors.ts";
 
 type Blake3 = ReturnType<typeof blake3.create>;

@@ -1,11 +1,5 @@
-import {
-  type ChainHead,
-  type ClusterId,
-  type NodeId,
-  type Seal,
-  shortId,
-  type SignatureVerifier,
-} from "@revoada/fabric";
+import type { ChainHead, ClusterId, NodeId, Seal, SignatureVerifier } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
 import { type HeaderFields, readHeader } from "./block.ts";
 import { encodeCanonical } from "./canonical.ts";
 import type { StateFields } from "./chain-state.ts";

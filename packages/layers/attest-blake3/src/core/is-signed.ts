@@ -1,5 +1,5 @@
 import type { NodeId, SignatureVerifier } from "@revoada/fabric";
-import { refusePromise } from "@revoada/fabric/util";
+import { refusePromise } from "@revoada/utils";
 
 /** Checks a signature with a caller's verifier. Throws `FABRIC_INVALID_VALUE` for an asynchronous one, whose promise would pass every signature. */
 export function isSigned(

@@ -1,4 +1,4 @@
-import { equalBytes } from "@revoada/fabric/util";
+import { equalBytes } from "@revoada/utils";
 import type { ChainRecord } from "./chain-file.ts";
 import type { ChainVerifier } from "./chain-verifier.ts";
 import { refuse } from "./faults.ts";

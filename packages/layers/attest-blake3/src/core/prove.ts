@@ -1,6 +1,13 @@
-import { type ClusterId, type FormationCommand, type Hash, isFabricError, type NodeId } from "@revoada/fabric";
-import { genesisFormation, replicasOf } from "@revoada/fabric/formation";
-import { equalBytes } from "@revoada/fabric/util";
+import {
+  type ClusterId,
+  type FormationCommand,
+  type Hash,
+  isFabricError,
+  type NodeId,
+  replicasOf,
+} from "@revoada/fabric";
+import { genesisFormation } from "@revoada/fabric/formation";
+import { equalBytes } from "@revoada/utils";
 import { ChainInvalidError } from "../errors.ts";
 import { splitBlock } from "./block.ts";
 import type { ChainRecord } from "./chain-file.ts";

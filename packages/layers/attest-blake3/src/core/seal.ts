@@ -1,14 +1,14 @@
-import {
-  type ChainHead,
-  type ClusterId,
-  type Hash,
-  type Identity,
-  type NodeId,
-  type Seal,
-  type SealSignature,
-  shortId,
-  type SignatureVerifier,
+import type {
+  ChainHead,
+  ClusterId,
+  Hash,
+  Identity,
+  NodeId,
+  Seal,
+  SealSignature,
+  SignatureVerifier,
 } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
 import { NotCanonicalError } from "../errors.ts";
 import { encodeCanonical } from "./canonical.ts";
 import { decodingAt, refuse } from "./faults.ts";

@@ -1,12 +1,6 @@
-import {
-  type ChainFault,
-  type ChainVerdict,
-  type ClusterId,
-  type Hash,
-  shortId,
-  type SignatureVerifier,
-} from "@revoada/fabric";
-import { equalBytes } from "@revoada/fabric/util";
+import type { ChainFault, ChainVerdict, ClusterId, Hash, SignatureVerifier } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
+import { equalBytes } from "@revoada/utils";
 import { ChainInvalidError } from "../errors.ts";
 import { readBlock } from "./block.ts";
 import { type ChainRecord, encodeChainFile } from "./chain-file.ts";

@@ -10,7 +10,7 @@ import {
   type TokenInput,
   type TokenRecord,
 } from "@revoada/fabric";
-import { equalBytes } from "@revoada/fabric/util";
+import { equalBytes } from "@revoada/utils";
 import { NotCanonicalError, TokenInvalidError } from "../errors.ts";
 import { fromBase64url, toBase64url } from "./base64url.ts";
 import { copyBytes, encodeCanonical } from "./canonical.ts";

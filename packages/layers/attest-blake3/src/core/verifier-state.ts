@@ -1,15 +1,17 @@
-import type {
-  ChainHead,
-  ChainRecovery,
-  Formation,
-  Genesis,
-  Hash,
-  LogIndex,
-  NodeId,
-  Term,
-  Transition,
+import {
+  type ChainHead,
+  type ChainRecovery,
+  type Formation,
+  type Genesis,
+  type Hash,
+  type LogIndex,
+  type NodeId,
+  replicasOf,
+  type Term,
+  type Transition,
 } from "@revoada/fabric";
-import { type AllowedCommand, type ChainRuleState, genesisRuleState, replicasOf } from "@revoada/fabric/formation";
+import type { AllowedCommand, ChainRuleState } from "@revoada/fabric/formation";
+import { genesisRuleState } from "@revoada/fabric/internal";
 import type { CommittedState } from "./chain-state.ts";
 import type { CheckpointParts, OpenedCheckpoint } from "./checkpoint.ts";
 

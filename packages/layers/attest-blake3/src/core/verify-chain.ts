@@ -1,17 +1,17 @@
-import {
-  type Attestor,
-  type ChainRecovery,
-  type ChainVerdict,
-  type ClusterId,
-  type ExportVerdict,
-  type Hash,
-  type NodeId,
-  type OperatorVerdict,
-  type Seal,
-  shortId,
-  type SignatureVerifier,
+import type {
+  Attestor,
+  ChainRecovery,
+  ChainVerdict,
+  ClusterId,
+  ExportVerdict,
+  Hash,
+  NodeId,
+  OperatorVerdict,
+  Seal,
+  SignatureVerifier,
 } from "@revoada/fabric";
-import { equalBytes } from "@revoada/fabric/util";
+import { shortId } from "@revoada/fabric/internal";
+import { equalBytes } from "@revoada/utils";
 import { openCheckpoint, type OpenedCheckpoint, readCheckpoint } from "./checkpoint.ts";
 import { type ChainRecord, encodeChainFile } from "./chain-file.ts";
 import { checkExport } from "./chain-export.ts";

@@ -1,13 +1,7 @@
-import {
-  type ClusterId,
-  type Hash,
-  type NodeId,
-  type NodeRecord,
-  shortId,
-  type SignatureVerifier,
-} from "@revoada/fabric";
+import type { ClusterId, Hash, NodeId, NodeRecord, SignatureVerifier } from "@revoada/fabric";
 import { genesisFormation } from "@revoada/fabric/formation";
-import { equalBytes } from "@revoada/fabric/util";
+import { shortId } from "@revoada/fabric/internal";
+import { equalBytes } from "@revoada/utils";
 import { type HeaderFields, readHeader } from "./block.ts";
 import { stateCommitter, type StateFields } from "./chain-state.ts";
 import { openCheckpoint } from "./checkpoint.ts";

@@ -1,4 +1,4 @@
-import { compareBytes, equalBytes, keyAfter } from "@revoada/fabric/util";
+import { compareBytes, equalBytes, keyAfter } from "@revoada/utils";
 
 /** The length of the longest common prefix. */
 export function commonLength(left: Uint8Array, right: Uint8Array): number {

@@ -1,7 +1,7 @@
 import { InvalidValueError } from "@revoada/fabric";
-import { decodeCbor } from "@revoada/fabric/cbor";
+import { decodeCbor } from "@revoada/fabric/internal";
 
-export { encodeCbor as encodeCanonical } from "@revoada/fabric/cbor";
+export { encodeCbor as encodeCanonical } from "@revoada/fabric/internal";
 
 /** Decodes exactly one value. Returns undefined for malformed bytes. */
 export function decodeCanonical(bytes: Uint8Array, decode: typeof decodeCbor = decodeCbor): unknown {

@@ -5,7 +5,7 @@ import {
   type CatalogTransaction,
   type Compare,
 } from "@revoada/fabric";
-import { compareBytes } from "@revoada/fabric/util";
+import { compareBytes } from "@revoada/utils";
 import { inRange } from "./bytes.ts";
 import { catalogLimits, keyFault, rangeFault } from "./limits.ts";
 import type { Refusal } from "./result.ts";

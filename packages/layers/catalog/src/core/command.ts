@@ -1,5 +1,5 @@
 import type { CatalogOperation, CatalogTransaction, Compare, Fence, LeaseId, LogIndex, Term } from "@revoada/fabric";
-import { decodeCborInPlace } from "@revoada/fabric/cbor";
+import { decodeCborInPlace } from "@revoada/fabric/internal";
 import { decodeCanonical, decodeList, encodeCanonical, isBytes, isCounter } from "./cbor.ts";
 import { type ConditionalPut, validPut } from "./conditional-put.ts";
 import { catalogLimits } from "./limits.ts";

@@ -5,8 +5,8 @@
  * it belongs to, so whatever else moves the floor makes it void.
  */
 import type { StoreReader, StoreTransaction } from "@revoada/fabric";
-import { resourcePrefixes } from "@revoada/fabric/objects";
-import { concatBytes } from "@revoada/fabric/util";
+import { resourcePrefixes } from "@revoada/fabric/internal";
+import { concatBytes } from "@revoada/utils";
 import { commonLength } from "./bytes.ts";
 import { decodeCanonical, encodeCanonical } from "./cbor.ts";
 import { type CatalogState, historyKeyOf } from "./records.ts";

@@ -1,5 +1,5 @@
 import type { CatalogTransaction } from "@revoada/fabric";
-import { equalBytes } from "@revoada/fabric/util";
+import { equalBytes } from "@revoada/utils";
 import { isBytes, isCounter } from "./cbor.ts";
 import { catalogLimits, keyFault } from "./limits.ts";
 

@@ -6,7 +6,7 @@ import type {
   OperationResult,
   StoreReader,
 } from "@revoada/fabric";
-import { compareBytes, equalBytes } from "@revoada/fabric/util";
+import { compareBytes, equalBytes } from "@revoada/utils";
 import { boundsOf, type KeyRange } from "./bytes.ts";
 import type { ConditionalPut } from "./conditional-put.ts";
 import { fenceRefusal, leaseNotFound, readLease } from "./lease-records.ts";

@@ -8,7 +8,7 @@ import {
   type StoreReader,
   type StoreTransaction,
 } from "@revoada/fabric";
-import { copyBytes, readCounter, writeCounter } from "@revoada/fabric/util";
+import { copyBytes, readCounter, writeCounter } from "@revoada/utils";
 import { decodeCanonical, encodeCanonical, isCounter } from "./cbor.ts";
 import { decodeLease, leaseFields, type Refusal } from "./result.ts";
 import { dutiesTree, leaseKeysTree, leasesKey, leasesTree, metaTree } from "./store-keys.ts";

@@ -1,5 +1,5 @@
 import { InvariantError } from "@revoada/fabric";
-import { allocateBytes, readCounter, readUint32, writeCounter, writeUint32 } from "@revoada/fabric/util";
+import { allocateBytes, readCounter, readUint32, writeCounter, writeUint32 } from "@revoada/utils";
 import { decodeCanonical, encodeCanonical, isBytes, isCounter } from "./cbor.ts";
 import type { Slot } from "./store-keys.ts";
 

@@ -1,5 +1,5 @@
 import type { StoreTransaction } from "@revoada/fabric";
-import { compareBytes, equalBytes } from "@revoada/fabric/util";
+import { compareBytes, equalBytes } from "@revoada/utils";
 import { type CatalogCommand, decodeChunk, digestBytes, type StagedEntry } from "./command.ts";
 import { fingerprintOf } from "./fingerprint.ts";
 import { catalogLimits, keyFault } from "./limits.ts";

@@ -8,7 +8,7 @@ import type {
   Term,
   TransactionResult,
 } from "@revoada/fabric";
-import { decodeCborInPlace } from "@revoada/fabric/cbor";
+import { decodeCborInPlace } from "@revoada/fabric/internal";
 import { decodeCanonical, decodeList, encodeCanonical, isBytes, isCounter } from "./cbor.ts";
 
 /** Why a command was refused. `numbers` are the arguments of the caller's error. */

@@ -1,4 +1,4 @@
-import { compareBytes } from "@revoada/fabric/util";
+import { compareBytes } from "@revoada/utils";
 
 /** Only the map that owns a node may mutate it. Other maps copy it first. */
 type Owner = object;

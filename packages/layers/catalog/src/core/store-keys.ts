@@ -1,4 +1,4 @@
-import { allocateBytes, copyBytes, readCounter, readUint32, writeCounter, writeUint32 } from "@revoada/fabric/util";
+import { allocateBytes, copyBytes, readCounter, readUint32, writeCounter, writeUint32 } from "@revoada/utils";
 import { countZeros } from "./bytes.ts";
 
 /**

@@ -1,5 +1,5 @@
 import type { StoreRange, StoreReader, StoreTransaction } from "@revoada/fabric";
-import { copyBytes } from "@revoada/fabric/util";
+import { copyBytes } from "@revoada/utils";
 
 /** The first key above all with a prefix, which must have a byte below 255. */
 export function prefixEnd(prefix: Uint8Array): Uint8Array {

@@ -5,7 +5,7 @@
  * every 16th version, because an entry in the versions tree is a random write. A version without a link always has its predecessor in the tree.
  */
 import { InvariantError, type StoreRange, type StoreReader } from "@revoada/fabric";
-import { compareBytes, equalBytes, keyAfter } from "@revoada/fabric/util";
+import { compareBytes, equalBytes, keyAfter } from "@revoada/utils";
 import {
   type CatalogState,
   type CurrentRecord,

@@ -1,5 +1,5 @@
 import { InvariantError, type StoreTransaction } from "@revoada/fabric";
-import { allocateBytes } from "@revoada/fabric/util";
+import { allocateBytes } from "@revoada/utils";
 import type { Change, PutChange } from "./evaluate.ts";
 import { fingerprintOf } from "./fingerprint.ts";
 import { attachKey, readLease, writeLease } from "./lease-records.ts";

@@ -18,10 +18,9 @@ import {
   type TransactionResult,
   type WatchBatch,
 } from "@revoada/fabric";
-import { isSpaceRenewal } from "@revoada/fabric/key-space";
+import { isSpaceRenewal } from "@revoada/fabric/internal";
 import { systemClock } from "@revoada/fabric/node";
-import { urgentMessenger } from "@revoada/fabric/unstable/urgent";
-import { keyAfter, mapAsync, refuseUnknownToLayer, sleep } from "@revoada/fabric/util";
+import { keyAfter, mapAsync, refuseUnknownToLayer, sleep, urgentMessenger } from "@revoada/utils";
 import { encodeCanonical } from "../core/cbor.ts";
 import { checkTransaction, writes } from "../core/check-transaction.ts";
 import { encodeCommand } from "../core/command.ts";

@@ -1,5 +1,5 @@
 import { isFabricError, type WaitOptions } from "@revoada/fabric";
-import { isSpaceWrite } from "@revoada/fabric/key-space";
+import { isSpaceWrite } from "@revoada/fabric/internal";
 import { CatalogNoReplicaError, SpacesUnsupportedError } from "../errors.ts";
 import { bytesOf } from "./messages.ts";
 import type { CatalogPool } from "./replica-pool.ts";

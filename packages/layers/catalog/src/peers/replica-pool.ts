@@ -1,5 +1,5 @@
 import type { Messenger, NodeId } from "@revoada/fabric";
-import { ReplicaPool } from "@revoada/fabric/util";
+import { ReplicaPool } from "@revoada/utils";
 import { encodeCanonical } from "../core/cbor.ts";
 import { CatalogNoReplicaError, CatalogOutcomeUnknownError, CatalogProtocolError } from "../errors.ts";
 import { type CatalogCounters, catalogProtocol, decodeReply } from "./messages.ts";

@@ -1,5 +1,5 @@
 import { type Clock, isFabricError } from "@revoada/fabric";
-import { sleep } from "@revoada/fabric/util";
+import { sleep } from "@revoada/utils";
 import type { CatalogPool } from "./replica-pool.ts";
 
 const firstPauseMs = 20;

@@ -11,9 +11,7 @@ import {
   silentLogger,
 } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { handleWithUrgent } from "@revoada/fabric/unstable/urgent";
-import { refuseAsync, refuseUnknownToLayer, waitAtMost, whenAborted } from "@revoada/fabric/util";
+import { handleWithUrgent, ignore, refuseAsync, refuseUnknownToLayer, waitAtMost, whenAborted } from "@revoada/utils";
 import { decodeCanonical } from "../core/cbor.ts";
 import { CatalogNoReplicaError, CatalogProtocolError } from "../errors.ts";
 import { ReadPacer } from "../read-pacer.ts";

@@ -1,6 +1,6 @@
 import type { Clock } from "@revoada/fabric";
-import type { SpaceChanges } from "@revoada/fabric/key-space";
-import { waitAtMost } from "@revoada/fabric/util";
+import type { SpaceChanges } from "@revoada/fabric/internal";
+import { waitAtMost } from "@revoada/utils";
 import { readEvents } from "../core/space-trees/read-events.ts";
 import type { SpaceEffects } from "../core/spaces/apply.ts";
 import { type ChangesRequest, readChanges } from "../core/spaces/history.ts";

@@ -15,8 +15,8 @@ import {
   isSpaceWrite,
   missingLease,
   type SpaceRequest,
-} from "@revoada/fabric/key-space";
-import { sleep } from "@revoada/fabric/util";
+} from "@revoada/fabric/internal";
+import { sleep } from "@revoada/utils";
 import type { CatalogCommand } from "../core/command.ts";
 import type { CatalogState } from "../core/records.ts";
 import type { CommandOutcome } from "../core/result.ts";

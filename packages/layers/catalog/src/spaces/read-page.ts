@@ -1,5 +1,5 @@
 import type { SpacePage } from "@revoada/fabric";
-import { spaceEntryBytes, type SpaceRequest } from "@revoada/fabric/key-space";
+import { spaceEntryBytes, type SpaceRequest } from "@revoada/fabric/internal";
 import { rangeSteps } from "../core/read.ts";
 import { pageSteps } from "../core/space-trees/read-range.ts";
 import type { TreeSpace } from "../core/space-trees/tree-space.ts";

@@ -1,10 +1,5 @@
 import { InvalidValueError } from "@revoada/fabric";
-import {
-  checkSpaceTransaction,
-  encodeSpaceAnswer,
-  planTransaction,
-  type SpaceRequest,
-} from "@revoada/fabric/key-space";
+import { checkSpaceTransaction, encodeSpaceAnswer, planTransaction, type SpaceRequest } from "@revoada/fabric/internal";
 import { Postponed } from "../core/space-trees/cost.ts";
 import { Planner } from "../core/space-trees/planner.ts";
 import { rangeConditions, tallySteps } from "../core/space-trees/tallies.ts";

@@ -1,5 +1,5 @@
 import type { Clock, MachineStore } from "@revoada/fabric";
-import { Notifier } from "@revoada/fabric/util";
+import { Notifier } from "@revoada/utils";
 import type { CatalogState } from "../core/records.ts";
 import { TreeSpace } from "../core/space-trees/tree-space.ts";
 import { SpaceLayout } from "../core/spaces/layout.ts";

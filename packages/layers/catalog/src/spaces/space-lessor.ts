@@ -1,5 +1,5 @@
 import { isFabricError, type Metrics, type Term, type WaitOptions } from "@revoada/fabric";
-import { decodeSpaceAnswer, encodeSpaceRequest } from "@revoada/fabric/key-space";
+import { decodeSpaceAnswer, encodeSpaceRequest } from "@revoada/fabric/internal";
 import type { CatalogState } from "../core/records.ts";
 import type { StoredSpace } from "../core/spaces/stored-space.ts";
 import { type LeaseAct, Lessor, type LessorOptions, type TimedLease } from "../lessor.ts";

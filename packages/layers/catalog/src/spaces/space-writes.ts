@@ -6,7 +6,7 @@ import {
   encodeSpaceRequest,
   isSpaceCompaction,
   type SpaceTallies,
-} from "@revoada/fabric/key-space";
+} from "@revoada/fabric/internal";
 import { decodeCanonical } from "../core/cbor.ts";
 import { isOverflowing } from "../core/space-trees/sweep.ts";
 import { rangeConditions, tallySteps, updateSteps } from "../core/space-trees/tallies.ts";

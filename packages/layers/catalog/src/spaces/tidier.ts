@@ -1,6 +1,5 @@
 import type { Clock, Leadership, Logger } from "@revoada/fabric";
-import { TaskFailures } from "@revoada/fabric/unstable/failures";
-import { sleep } from "@revoada/fabric/util";
+import { sleep, TaskFailures } from "@revoada/utils";
 import { canSweep } from "../core/space-trees/sweep.ts";
 import type { ReplicaSpace } from "./replica-space.ts";
 

@@ -1,5 +1,5 @@
 import type { WaitOptions } from "@revoada/fabric";
-import { onAbort } from "@revoada/fabric/util";
+import { onAbort } from "@revoada/utils";
 import { CatalogOutcomeUnknownError } from "../errors.ts";
 
 /** Commits requests as one command. It may answer only the first ones; the others have had no effect. */

@@ -17,8 +17,7 @@ import {
   type StoreView,
 } from "@revoada/fabric";
 import { type DirectoryLock, lockDirectory, makeDirectories } from "@revoada/fabric/node";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { copyBytes, refuseUnknownToLayer, requireOneOf } from "@revoada/fabric/util";
+import { copyBytes, ignore, refuseUnknownToLayer, requireOneOf } from "@revoada/utils";
 import type { SortedEntry } from "../core/sorted-map.ts";
 import { CatalogStoreBackpressureError, CatalogStoreClosedError, CatalogStoreCorruptError } from "../errors.ts";
 import { FileReplacement } from "./file-replacement.ts";

@@ -1,5 +1,5 @@
 import type { StoreRange, StoreReader } from "@revoada/fabric";
-import { compareBytes } from "@revoada/fabric/util";
+import { compareBytes } from "@revoada/utils";
 import type { SortedEntry, SortedRange } from "../core/sorted-map.ts";
 
 /** `null` marks a deletion. */

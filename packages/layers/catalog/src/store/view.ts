@@ -1,5 +1,5 @@
 import type { StoreRange, StoreReader, StoreView } from "@revoada/fabric";
-import { copyBytes } from "@revoada/fabric/util";
+import { copyBytes } from "@revoada/utils";
 import type { SortedEntry } from "../core/sorted-map.ts";
 import { CatalogStoreClosedError } from "../errors.ts";
 import { countOf, countStepsOf } from "./layer.ts";

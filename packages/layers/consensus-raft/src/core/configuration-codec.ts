@@ -6,7 +6,7 @@ import {
   type ReplicaId,
   type StoreId,
 } from "@revoada/fabric";
-import { toHex, writeHex } from "@revoada/fabric/util";
+import { toHex, writeHex } from "@revoada/utils";
 import { checkConfiguration, maxReplicas } from "./configuration.ts";
 
 /*

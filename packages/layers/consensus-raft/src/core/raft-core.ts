@@ -6,9 +6,9 @@ import {
   type NodeId,
   type ReplicaId,
   type ReplicaProgress,
-  shortId,
   type StoreId,
 } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
 import { isLearner, membersOf } from "./configuration.ts";
 import { handleVoteRequest, handleVoteResponse, mayCampaign, ownVoteDurable, preCampaign } from "./election.ts";
 import {

@@ -1,5 +1,5 @@
 import { InvalidValueError } from "@revoada/fabric";
-import { isRecord, refuseAsync, refusePromise, refuseUnknownToLayer, requireBooleans } from "@revoada/fabric/util";
+import { isRecord, refuseAsync, refusePromise, refuseUnknownToLayer, requireBooleans } from "@revoada/utils";
 import type { RaftCodec, RaftOptions } from "./options.ts";
 
 const optionNames: readonly (keyof RaftOptions<never, never>)[] = [

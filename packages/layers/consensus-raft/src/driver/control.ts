@@ -1,5 +1,5 @@
 import type { Clock, Configuration, NodeId } from "@revoada/fabric";
-import { onAbort, Settlement } from "@revoada/fabric/util";
+import { onAbort, Settlement } from "@revoada/utils";
 import type { Effect, Event } from "../core/types.ts";
 import {
   RaftBackpressureError,

@@ -1,5 +1,6 @@
-import { isFabricError, type NodeId, type Protocol, shortId } from "@revoada/fabric";
-import { messageOf } from "@revoada/fabric/util";
+import { isFabricError, type NodeId, type Protocol } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
+import { messageOf } from "@revoada/utils";
 import { RaftBadCommandError, RaftOutcomeUnknownError } from "../errors.ts";
 import {
   answerAheadMs,

@@ -5,10 +5,10 @@ import {
   type NodeId,
   type Protocol,
   type ReplicaId,
-  shortId,
   type StoreId,
 } from "@revoada/fabric";
-import { setBounded } from "@revoada/fabric/util";
+import { shortId } from "@revoada/fabric/internal";
+import { setBounded } from "@revoada/utils";
 import { maxReplicas, membersOf, voteResult } from "../core/configuration.ts";
 import { type Affiliation, areKin, includesReplica } from "../core/kinship.ts";
 import type { RaftCore } from "../core/raft-core.ts";
@@ -28,7 +28,7 @@ import type { ResolvedOptions } from "./options.ts";
 import type { OwnIdentity } from "./own-identity.ts";
 
 /** Asks a replica which group it belongs to. */
-export const identityProtocol: Protocol = { name: "/revoada/raft-identity/1", channel: "consensus" };
+const identityProtocol: Protocol = { name: "/revoada/raft-identity/1", channel: "consensus" };
 
 type Options = Pick<
   ResolvedOptions<never, never>,

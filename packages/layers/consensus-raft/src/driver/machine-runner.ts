@@ -8,8 +8,7 @@ import {
   type StateMachine,
   type Term,
 } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { isThenable, refuseAsync, refusePromise, requireBooleans } from "@revoada/fabric/util";
+import { ignore, isThenable, refuseAsync, refusePromise, requireBooleans } from "@revoada/utils";
 import { decodeConfiguration } from "../core/configuration-codec.ts";
 import { RaftMachineFailedError, RaftStoppedError } from "../errors.ts";
 import type { ApplyPace } from "./apply-pace.ts";

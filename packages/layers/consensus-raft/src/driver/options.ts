@@ -13,10 +13,10 @@ import {
   silentLogger,
   silentMetrics,
 } from "@revoada/fabric";
-import { refuseUnknown } from "@revoada/fabric/util";
+import { refuseUnknown } from "@revoada/utils";
 import type { SessionLimits } from "../sessions/core/limits.ts";
 import { defaultCoreLimits, type CoreLimits } from "../core/types.ts";
-import { walLogStore } from "../wal/index.ts";
+import { walLogStore } from "../wal/wal-log-store.ts";
 import type { HostLink } from "./host-link.ts";
 import { maxChunkBytes } from "./snapshot-files.ts";
 import { maxGroupBytes } from "../wire/cbor.ts";

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import type { Configuration, ReplicaId } from "@revoada/fabric";
-import { TaskFailures } from "@revoada/fabric/unstable/failures";
+import { TaskFailures } from "@revoada/utils";
 import { membersOf } from "../core/configuration.ts";
 import { includesReplica } from "../core/kinship.ts";
 import { identityLength, type Stamp, stampOf } from "../wire/identity.ts";

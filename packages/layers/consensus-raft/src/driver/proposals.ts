@@ -9,7 +9,7 @@ import {
   type ResultDetail,
   type Term,
 } from "@revoada/fabric";
-import { onAbort, SerialMap } from "@revoada/fabric/util";
+import { onAbort, SerialMap } from "@revoada/utils";
 import type { Effect, Event } from "../core/types.ts";
 import {
   RaftBackpressureError,

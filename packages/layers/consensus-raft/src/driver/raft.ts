@@ -3,7 +3,6 @@ import {
   type Configuration,
   type Consensus,
   type ConsensusStatus,
-  describeValue,
   type Generation,
   isFabricError,
   type LogIndex,
@@ -15,7 +14,8 @@ import {
   type Term,
   type WaitOptions,
 } from "@revoada/fabric";
-import { messageOf } from "@revoada/fabric/util";
+import { describeValue } from "@revoada/fabric/internal";
+import { messageOf } from "@revoada/utils";
 import { checkConfiguration } from "../core/configuration.ts";
 import { RaftBadCommandError, RaftNotLeaderError, RaftStoppedError } from "../errors.ts";
 import type { HostLink } from "./host-link.ts";

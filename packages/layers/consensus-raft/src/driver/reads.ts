@@ -1,5 +1,5 @@
 import { isFabricError, type LogIndex, type NodeId } from "@revoada/fabric";
-import { onAbort, SerialMap } from "@revoada/fabric/util";
+import { onAbort, SerialMap } from "@revoada/utils";
 import type { Effect } from "../core/types.ts";
 import { RaftBackpressureError, RaftNoQuorumError, type RaftStoppedError } from "../errors.ts";
 import type { LeaderCallDependencies } from "./proposals.ts";

@@ -1,19 +1,18 @@
-import {
-  shortId,
-  type ConsensusStatus,
-  type LogBase,
-  type LogEntry,
-  type LogIndex,
-  type LogStore,
-  type NodeId,
-  type PeerContext,
-  type ReplicaId,
-  type StoreId,
-  type Term,
-  type TransportEvent,
+import type {
+  ConsensusStatus,
+  LogBase,
+  LogEntry,
+  LogIndex,
+  LogStore,
+  NodeId,
+  PeerContext,
+  ReplicaId,
+  StoreId,
+  Term,
+  TransportEvent,
 } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { sleep } from "@revoada/fabric/util";
+import { shortId } from "@revoada/fabric/internal";
+import { ignore, sleep } from "@revoada/utils";
 import { RaftCore } from "../core/raft-core.ts";
 import type { Effect, Event, MessageBody } from "../core/types.ts";
 import {

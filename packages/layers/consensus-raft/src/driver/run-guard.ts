@@ -1,15 +1,14 @@
 import {
-  isFabricError,
-  shortId,
   type Configuration,
+  isFabricError,
   type NodeId,
   type PeerContext,
   type Protocol,
   type ReplicaId,
   type StoreId,
 } from "@revoada/fabric";
-import { ignore, TaskFailures } from "@revoada/fabric/unstable/failures";
-import { waitAtMost } from "@revoada/fabric/util";
+import { shortId } from "@revoada/fabric/internal";
+import { ignore, TaskFailures, waitAtMost } from "@revoada/utils";
 import { replicasOf, voteResult } from "../core/configuration.ts";
 import { renewTimeouts, RunRegister, type Run, type RunAnswer, type RunClaim } from "../core/runs.ts";
 import type { TermStart } from "../core/types.ts";

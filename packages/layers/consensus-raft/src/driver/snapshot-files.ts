@@ -1,7 +1,7 @@
 import { createHash, type Hash } from "node:crypto";
 import { crc32 } from "node:zlib";
 import { type Clock, type Disk, type DiskFile, isFabricError, type LogBase } from "@revoada/fabric";
-import { pacedChunks } from "@revoada/fabric/util";
+import { pacedChunks } from "@revoada/utils";
 import { decodeConfiguration, encodeConfiguration } from "../core/configuration-codec.ts";
 import { asIndex, asTerm } from "../core/types.ts";
 import { RaftBadSnapshotError } from "../errors.ts";

@@ -1,6 +1,5 @@
 import type { Clock, LogBase, MachineSnapshot } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { Notifier } from "@revoada/fabric/util";
+import { ignore, Notifier } from "@revoada/utils";
 import { RaftBadSnapshotError, RaftStoppedError } from "../errors.ts";
 import { SnapshotFile, type SnapshotPlace } from "./snapshot-files.ts";
 

@@ -1,15 +1,7 @@
 import { crc32 } from "node:zlib";
-import {
-  shortId,
-  type Clock,
-  type LogBase,
-  type Logger,
-  type Metrics,
-  type NodeId,
-  type PeerContext,
-  type StoreId,
-} from "@revoada/fabric";
-import { Mutex } from "@revoada/fabric/unstable/failures";
+import type { Clock, LogBase, Logger, Metrics, NodeId, PeerContext, StoreId } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
+import { Mutex } from "@revoada/utils";
 import { RaftBackpressureError, RaftBadSnapshotError } from "../errors.ts";
 import type { RaftLimits } from "./options.ts";
 import { maxChunkBytes, SnapshotFile, type SnapshotPlace } from "./snapshot-files.ts";

@@ -9,8 +9,7 @@ import {
   type ReplicaId,
   type StoreId,
 } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { sleepOrThrow } from "@revoada/fabric/util";
+import { ignore, sleepOrThrow } from "@revoada/utils";
 import type { Effect, Event } from "../core/types.ts";
 import { RaftBadSnapshotError } from "../errors.ts";
 import type { RaftLimits } from "./options.ts";

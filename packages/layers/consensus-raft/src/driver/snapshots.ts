@@ -1,7 +1,6 @@
-import { ignore, Mutex, TaskFailures } from "@revoada/fabric/unstable/failures";
+import { ignore, Mutex, pacedChunks, TaskFailures } from "@revoada/utils";
 import type { Effect } from "../core/types.ts";
 import type { LogBase, LogStore, NodeId, PeerContext, Random } from "@revoada/fabric";
-import { pacedChunks } from "@revoada/fabric/util";
 import { RaftBadFrameError } from "../errors.ts";
 import type { MachineRunner } from "./machine-runner.ts";
 import { bytesPerTurn, readSnapshot, removeOldSnapshots, removeUnfinished } from "./snapshot-files.ts";

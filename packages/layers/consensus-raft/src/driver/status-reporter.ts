@@ -1,13 +1,6 @@
-import {
-  type ConsensusStatus,
-  type Generation,
-  type LogIndex,
-  type NodeId,
-  shortId,
-  type StoreId,
-  type Term,
-} from "@revoada/fabric";
-import { toHex } from "@revoada/fabric/util";
+import type { ConsensusStatus, Generation, LogIndex, NodeId, StoreId, Term } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
+import { toHex } from "@revoada/utils";
 import type { RaftCore } from "../core/raft-core.ts";
 import type { IdentityGuard } from "./identity-guard.ts";
 import type { ResolvedOptions } from "./options.ts";

@@ -7,7 +7,7 @@ import {
   type LogStore,
   type Metrics,
 } from "@revoada/fabric";
-import { sleep } from "@revoada/fabric/util";
+import { sleep } from "@revoada/utils";
 import type { Effect } from "../core/types.ts";
 import { RaftStoppedError } from "../errors.ts";
 

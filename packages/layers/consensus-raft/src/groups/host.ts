@@ -12,7 +12,7 @@ import {
   silentLogger,
   silentMetrics,
 } from "@revoada/fabric";
-import { refuseUnknownToLayer } from "@revoada/fabric/util";
+import { refuseUnknownToLayer } from "@revoada/utils";
 import type { HostedReplica, HostLink, Ticks } from "../driver/host-link.ts";
 import type { RaftLimits, RaftOptions } from "../driver/options.ts";
 import { raftProtocol } from "../driver/outbox.ts";
@@ -21,7 +21,7 @@ import type { TickerTarget } from "../driver/ticker.ts";
 import { RaftDuplicateGroupError, RaftStoppedError } from "../errors.ts";
 import type { SessionLimits } from "../sessions/core/limits.ts";
 import type { SessionedConsensus } from "../sessions/sessioned-raft.ts";
-import { sharedWal, type SharedWal } from "../wal/index.ts";
+import { sharedWal, type SharedWal } from "../wal/shared-wal.ts";
 import { maxGroupBytes } from "../wire/cbor.ts";
 import { GroupTicks } from "./group-ticks.ts";
 import { HostClock, type HostClockOwner } from "./host-clock.ts";

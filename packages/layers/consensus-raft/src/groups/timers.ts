@@ -1,4 +1,4 @@
-import { Heap } from "@revoada/fabric/util";
+import { Heap } from "@revoada/utils";
 
 /** A scheduled callback. */
 export interface Timer {

@@ -1,5 +1,5 @@
 import type { AnnexRecord } from "@revoada/fabric";
-import { writeCounter } from "@revoada/fabric/util";
+import { writeCounter } from "@revoada/utils";
 import { RaftBadSnapshotError } from "../errors.ts";
 import { counterBytes } from "./core/bytes.ts";
 import { defaultSessionLimits } from "./core/limits.ts";

@@ -1,5 +1,5 @@
-import { describeValue } from "@revoada/fabric";
-import { writeCounter } from "@revoada/fabric/util";
+import { describeValue } from "@revoada/fabric/internal";
+import { writeCounter } from "@revoada/utils";
 import { RaftBadCommandError, RaftBadFrameError } from "../errors.ts";
 import type { RaftCodec } from "../driver/options.ts";
 import { ByteReader, counterBytes } from "./core/bytes.ts";

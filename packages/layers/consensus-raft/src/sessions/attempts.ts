@@ -1,5 +1,5 @@
 import { isFabricError, type Clock, type Committed } from "@revoada/fabric";
-import { sleep } from "@revoada/fabric/util";
+import { sleep } from "@revoada/utils";
 import { RaftNoQuorumError, RaftOutcomeUnknownError, RaftSessionSequenceError } from "../errors.ts";
 import type { Answer } from "./answer.ts";
 import type { Envelope } from "./core/envelope.ts";

@@ -10,7 +10,7 @@ import {
   type Metrics,
   type StateMachine,
 } from "@revoada/fabric";
-import { isThenable } from "@revoada/fabric/util";
+import { isThenable } from "@revoada/utils";
 import { checkMachine, refusePending } from "../driver/machine-runner.ts";
 import type { RaftCodec } from "../driver/options.ts";
 import { done, type Answer } from "./answer.ts";

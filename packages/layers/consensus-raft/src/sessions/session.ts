@@ -1,5 +1,5 @@
 import { isFabricError, type Committed, type LogIndex, type Term } from "@revoada/fabric";
-import { Notifier, Settlement, waitAtMost } from "@revoada/fabric/util";
+import { Notifier, Settlement, waitAtMost } from "@revoada/utils";
 import { checkTimeout } from "../driver/options.ts";
 import {
   RaftBackpressureError,

@@ -8,7 +8,7 @@ import type {
   StateMachine,
   WaitOptions,
 } from "@revoada/fabric";
-import { refuseUnknown } from "@revoada/fabric/util";
+import { refuseUnknown } from "@revoada/utils";
 import { RaftOutcomeUnknownError } from "../errors.ts";
 import type { RaftOptions, ResolvedOptions } from "../driver/options.ts";
 import { envelopeCodec, type Answer } from "./answer.ts";

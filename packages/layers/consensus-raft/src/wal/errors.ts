@@ -1,5 +1,5 @@
 import { FabricError } from "@revoada/fabric";
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf } from "@revoada/utils";
 
 /** A write or sync failed, and the log must be reopened. A failed sync is never retried. */
 export class LogFailedError extends FabricError {

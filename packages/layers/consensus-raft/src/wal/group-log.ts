@@ -8,7 +8,7 @@ import {
   type RecoveredLog,
   type Term,
 } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/utils";
 import { stepBytes, type WalStep } from "./batch-encoder.ts";
 import { checkBase, checkEntries, checkHardState } from "./check-batch.ts";
 import { EntryCache } from "./entry-cache.ts";

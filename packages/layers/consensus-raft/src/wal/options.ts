@@ -1,5 +1,5 @@
 import { type Clock, type Disk, InvalidValueError, type Logger, type Metrics, type Random } from "@revoada/fabric";
-import { refuseUnknownToLayer } from "@revoada/fabric/util";
+import { refuseUnknownToLayer } from "@revoada/utils";
 import { maxGroupIdBytes, maxSegmentBytes } from "./format.ts";
 
 const minSegmentBytes = 4096;

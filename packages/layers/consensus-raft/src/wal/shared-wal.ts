@@ -1,5 +1,5 @@
 import { InvalidValueError, type RecoveredLog, type StoreId } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/utils";
 import { LogClosedError, LogForgottenError, LogTooManyGroupsError } from "./errors.ts";
 import { maxGroupIdBytes } from "./format.ts";
 import { GroupLog } from "./group-log.ts";

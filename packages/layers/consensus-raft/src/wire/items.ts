@@ -2,7 +2,8 @@
  * The CBOR subset of Raft messages: lists of counters, booleans, ASCII text and bytes, with the same encoding as cbor-x. Every commit and read sends
  * and receives several messages, and this builds no intermediate values.
  */
-import { cborMajor, CborReader, cborSimple } from "@revoada/fabric/cbor";
+import { CborReader } from "@revoada/fabric/cbor";
+import { cborMajor, cborSimple } from "@revoada/fabric/internal";
 import { RaftBadFrameError } from "../errors.ts";
 
 const fault = (reason: string, { offset }: CborReader): Error => new RaftBadFrameError(`${reason} at byte ${offset}`);

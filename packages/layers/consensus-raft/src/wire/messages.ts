@@ -1,5 +1,6 @@
 import { type NodeId, parseStoreId, type StoreId } from "@revoada/fabric";
-import { cborMajor, CborWriter, maxHeadBytes } from "@revoada/fabric/cbor";
+import { CborWriter } from "@revoada/fabric/cbor";
+import { cborMajor, maxHeadBytes } from "@revoada/fabric/internal";
 import type { Message, MessageBody, RepairState } from "../core/types.ts";
 import { RaftBadFrameError } from "../errors.ts";
 import { checkVersion, ForeignFrameError, frameVersion } from "./cbor.ts";

@@ -8,17 +8,18 @@ import type {
   StoreId,
   Transport,
 } from "@revoada/fabric";
+import type { VirtualHost } from "@revoada/fabric/internal";
 import {
   memoryDisk,
+  type MemoryDisk,
   memoryNetwork,
+  type MemoryNetwork,
   seededRandom,
   virtualClock,
-  type MemoryDisk,
-  type MemoryNetwork,
   type VirtualClock,
-  type VirtualHost,
 } from "@revoada/fabric/memory";
-import { raftHost, type GroupOptions, type RaftHost, type RaftHostOptions } from "@revoada/consensus-raft";
+import { raftHost, type RaftHost, type RaftHostOptions } from "@revoada/consensus-raft";
+import type { GroupOptions } from "../../src/groups/host.ts";
 import { ListMachine, nodeId, T, textCodec } from "./replicas.ts";
 
 export type HostOptions = Partial<Omit<RaftHostOptions, "disk">> & { readonly disk?: MemoryDisk };

@@ -11,15 +11,15 @@ import {
   type Term,
   type Transport,
 } from "@revoada/fabric";
+import type { VirtualHost } from "@revoada/fabric/internal";
 import {
   memoryDisk,
+  type MemoryDisk,
   memoryNetwork,
+  type MemoryNetwork,
   seededRandom,
   virtualClock,
-  type MemoryDisk,
-  type MemoryNetwork,
   type VirtualClock,
-  type VirtualHost,
 } from "@revoada/fabric/memory";
 import { raft, type RaftCodec, type RaftOptions } from "@revoada/consensus-raft";
 

@@ -1,8 +1,7 @@
 import type { RequestListener } from "node:http";
 import type { Catalog, PrivateCatalog, Revision } from "@revoada/fabric";
 import { privateCatalog } from "@revoada/fabric/objects";
-import { TaskFailures } from "@revoada/fabric/unstable/failures";
-import { refuseUnknownToLayer, sleepOrThrow } from "@revoada/fabric/util";
+import { refuseUnknownToLayer, sleepOrThrow, TaskFailures } from "@revoada/utils";
 import type { ContentOptions, PeerContent } from "../api.ts";
 import { ContentNode, storeOptionNames } from "../content-node.ts";
 import type { ValueBlobs } from "../large-values/reference.ts";

@@ -1,5 +1,6 @@
-import { type ContentHash, type NodeId, parseContentHash, shortId } from "@revoada/fabric";
-import { type FieldReader, messageOf, sleepOrThrow, unlessAborted } from "@revoada/fabric/util";
+import { type ContentHash, type NodeId, parseContentHash } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
+import { type FieldReader, messageOf, sleepOrThrow, unlessAborted } from "@revoada/utils";
 import type { ContentNode } from "../content-node.ts";
 import { ContentError } from "../errors.ts";
 import { encode, withStream, type MessageStream } from "../exchange/wire.ts";

@@ -1,7 +1,6 @@
 import { setMaxListeners } from "node:events";
 import type { ContentHash, NodeId } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { type FieldReader, unlessAborted } from "@revoada/fabric/util";
+import { type FieldReader, ignore, unlessAborted } from "@revoada/utils";
 import { ContentError } from "../errors.ts";
 import { maxBlobBytes } from "../hash/tree.ts";
 import type { BlobFile } from "../store/blob-file.ts";

@@ -1,5 +1,5 @@
 import type { ContentHash } from "@revoada/fabric";
-import { unlessAborted } from "@revoada/fabric/util";
+import { unlessAborted } from "@revoada/utils";
 import type { FetchOptions } from "../api.ts";
 import { ContentError } from "../errors.ts";
 import type { BlobFile } from "../store/blob-file.ts";

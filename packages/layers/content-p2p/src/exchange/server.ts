@@ -1,5 +1,5 @@
 import { type ContentHash, type Duplex, type NodeId, parseContentHash, type PeerContext } from "@revoada/fabric";
-import { type FieldReader, sleepOrThrow } from "@revoada/fabric/util";
+import { type FieldReader, sleepOrThrow } from "@revoada/utils";
 import { ContentError } from "../errors.ts";
 import { groupBytes } from "../hash/blake3.ts";
 import type { BlobFile } from "../store/blob-file.ts";

@@ -1,6 +1,6 @@
-import { contentProtocol, isFabricError, shortId, type ContentHash, type NodeId } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { messageOf } from "@revoada/fabric/util";
+import { type ContentHash, isFabricError, type NodeId } from "@revoada/fabric";
+import { contentProtocol, shortId } from "@revoada/fabric/internal";
+import { ignore, messageOf } from "@revoada/utils";
 import { ContentError } from "../errors.ts";
 import type { FetchContext } from "./context.ts";
 import { Source } from "./source.ts";

@@ -14,7 +14,6 @@
 import {
   type Clock,
   type ContentHash,
-  contentProtocol,
   type Duplex,
   InvalidValueError,
   isFabricError,
@@ -22,7 +21,8 @@ import {
   parseNodeId,
   type Transport,
 } from "@revoada/fabric";
-import { FieldReader, whenAborted } from "@revoada/fabric/util";
+import { contentProtocol } from "@revoada/fabric/internal";
+import { FieldReader, whenAborted } from "@revoada/utils";
 import { Watchdog } from "../async.ts";
 import { ContentError } from "../errors.ts";
 import type { BlobFile } from "../store/blob-file.ts";

@@ -1,5 +1,5 @@
 import type { ContentHash } from "@revoada/fabric";
-import type { ByteSource } from "@revoada/fabric/util";
+import type { ByteSource } from "@revoada/utils";
 import { ContentError } from "../errors.ts";
 import { groupBytes, hashGroup } from "./blake3.ts";
 import { HashTree, maxBlobBytes } from "./tree.ts";

@@ -1,5 +1,5 @@
 import { TaskThread } from "@revoada/fabric/node";
-import { KeyedMutex } from "@revoada/fabric/util";
+import { KeyedMutex } from "@revoada/utils";
 import { groupBytes, hashGroups } from "./blake3.ts";
 import type * as tasks from "./worker-main.ts";
 

@@ -11,8 +11,7 @@ import {
   type WatchBatch,
 } from "@revoada/fabric";
 import { privateKey } from "@revoada/fabric/objects";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { mapAsync } from "@revoada/fabric/util";
+import { ignore, mapAsync } from "@revoada/utils";
 import { recordOwner } from "../cluster/records.ts";
 import type { BlobRef } from "../store/blob-writer.ts";
 import {

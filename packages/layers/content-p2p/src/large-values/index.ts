@@ -6,6 +6,5 @@
  * @internal
  * @packageDocumentation
  */
-export type { BlobRef } from "../store/blob-writer.ts";
-export { withLargeValues, withLargeWrites } from "./catalog.ts";
-export { maxLargeValueBytes, mayBeLarge, type ValueBlobs, valueBytes } from "./reference.ts";
+export { withLargeValues } from "./catalog.ts";
+export type { ValueBlobs } from "./reference.ts";

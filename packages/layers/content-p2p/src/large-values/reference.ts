@@ -1,6 +1,6 @@
 import type { CatalogEntry, ContentHash } from "@revoada/fabric";
-import { findResourceRef } from "@revoada/fabric/objects";
-import type { ByteSource } from "@revoada/fabric/util";
+import { findResourceRef } from "@revoada/fabric/internal";
+import type { ByteSource } from "@revoada/utils";
 import { holdKey } from "../cluster/records.ts";
 import type { BlobRef } from "../store/blob-writer.ts";
 

@@ -4,9 +4,9 @@
  */
 import { hash } from "node:crypto";
 import { type Catalog, FabricError, type Revision } from "@revoada/fabric";
-import { ByteReader } from "@revoada/fabric/node";
 import { privateCatalog } from "@revoada/fabric/objects";
-import { uint32Bytes } from "@revoada/fabric/util";
+import { uint32Bytes } from "@revoada/utils";
+import { ByteReader } from "@revoada/utils/node";
 import { recordOwner, Records } from "../cluster/records.ts";
 import { maxLargeValueBytes, parseValueHold, type ValueBlobs } from "./reference.ts";
 

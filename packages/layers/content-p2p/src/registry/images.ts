@@ -1,4 +1,4 @@
-import type { ByteSource } from "@revoada/fabric/util";
+import type { ByteSource } from "@revoada/utils";
 import { ContentError } from "../errors.ts";
 import { selectImage, selectUntagged } from "./garbage.ts";
 import type { Backend } from "./http.ts";

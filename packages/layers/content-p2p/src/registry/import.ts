@@ -1,6 +1,6 @@
 /** Imports the archives of `docker save`, `podman save`, `ctr image export` and `skopeo copy`. */
 import type { ContentHash } from "@revoada/fabric";
-import type { ByteSource } from "@revoada/fabric/util";
+import type { ByteSource } from "@revoada/utils";
 import { readAll } from "../async.ts";
 import { ContentError } from "../errors.ts";
 import type { Backend } from "./http.ts";

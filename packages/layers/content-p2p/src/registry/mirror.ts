@@ -1,6 +1,5 @@
 import { isFabricError, parseContentHash, parseNodeId, type NodeId } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { KeyedMutex, setBounded } from "@revoada/fabric/util";
+import { ignore, KeyedMutex, setBounded } from "@revoada/utils";
 import { readAll } from "../async.ts";
 import { placement, type ContentMember } from "../cluster/placement.ts";
 import type { Records } from "../cluster/records.ts";

@@ -1,7 +1,7 @@
 /** Names, digests, manifests and error codes of the OCI distribution and image specifications. */
 import { createHash } from "node:crypto";
-import { describeValue } from "@revoada/fabric";
-import type { ByteSource } from "@revoada/fabric/util";
+import { describeValue } from "@revoada/fabric/internal";
+import type { ByteSource } from "@revoada/utils";
 import { ContentError } from "../errors.ts";
 
 export const manifestType = "application/vnd.oci.image.manifest.v1+json";

@@ -1,7 +1,7 @@
 import type { IncomingMessage, RequestListener, ServerResponse } from "node:http";
 import { unescape } from "node:querystring";
 import { isFabricError } from "@revoada/fabric";
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf } from "@revoada/utils";
 import { authorize, challengeOf, type RegistryAuth } from "./auth.ts";
 import { replyJson, type Backend, type Call } from "./http.ts";
 import { parseRepository, RegistryError, repositoryOf } from "./oci.ts";

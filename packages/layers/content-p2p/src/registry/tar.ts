@@ -1,8 +1,8 @@
 import { posix } from "node:path";
 import { pipeline, Readable } from "node:stream";
 import { createGunzip, createZstdDecompress } from "node:zlib";
-import { ByteReader, readTar } from "@revoada/fabric/node";
-import type { ByteSource } from "@revoada/fabric/util";
+import type { ByteSource } from "@revoada/utils";
+import { ByteReader, readTar } from "@revoada/utils/node";
 import { ContentError } from "../errors.ts";
 
 /** A file or link of an archive. A file's body must be read to its end before the next entry. */

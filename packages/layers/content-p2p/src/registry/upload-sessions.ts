@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { isFabricError } from "@revoada/fabric";
-import { KeyedMutex } from "@revoada/fabric/util";
+import { KeyedMutex } from "@revoada/utils";
 import { bodyOf, reply, type Backend, type Call } from "./http.ts";
 import { parseDigest, parseRepository, RegistryError } from "./oci.ts";
 import { Upload, withUpload } from "./upload.ts";

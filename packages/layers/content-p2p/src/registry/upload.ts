@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import type { ByteSource } from "@revoada/fabric/util";
+import type { ByteSource } from "@revoada/utils";
 import type { PeerContent } from "../api.ts";
 import type { BlobRef, BlobWriter } from "../store/blob-writer.ts";
 import { checkDigest, digestOf } from "./oci.ts";

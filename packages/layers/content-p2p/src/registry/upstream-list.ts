@@ -1,5 +1,5 @@
 import { type Clock, isFabricError } from "@revoada/fabric";
-import { RecentFailures } from "@revoada/fabric/unstable/outgoing";
+import { RecentFailures } from "@revoada/utils/node";
 import { RateLimitError, Upstream, type UpstreamRequest, type UpstreamResponse } from "./upstream.ts";
 
 const avoidMs = 30_000;

@@ -1,6 +1,6 @@
 import type { Clock } from "@revoada/fabric";
 import { type Download, download } from "@revoada/fabric/node";
-import { messageOf, setBounded } from "@revoada/fabric/util";
+import { messageOf, setBounded } from "@revoada/utils";
 import { readAll, Watchdog } from "../async.ts";
 import { ContentError } from "../errors.ts";
 import { manifestTypes, RegistryError } from "./oci.ts";

@@ -5,7 +5,7 @@
  */
 import { open, rm, type FileHandle } from "node:fs/promises";
 import type { ContentHash } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/utils";
 import { throwStorageError } from "../errors.ts";
 import { groupBytes, hashBytes } from "../hash/blake3.ts";
 import { groupCount, HashTree } from "../hash/tree.ts";

@@ -3,7 +3,7 @@ import { open, readdir, rename, rm, stat, utimes } from "node:fs/promises";
 import { join } from "node:path";
 import type { Clock, ContentHash, Logger, Metrics } from "@revoada/fabric";
 import { type DirectoryLock, freeBytesAt, lockDirectory, makeDirectories, syncDirectory } from "@revoada/fabric/node";
-import { KeyedMutex } from "@revoada/fabric/util";
+import { KeyedMutex } from "@revoada/utils";
 import { ContentError, throwStorageError } from "../errors.ts";
 import type { HashTree } from "../hash/tree.ts";
 import { BlobFile, blobSizeOf } from "./blob-file.ts";

@@ -1,6 +1,5 @@
 import type { Clock, ContentHash, Logger } from "@revoada/fabric";
-import { sleepOrThrow } from "@revoada/fabric/util";
-import { isFromFuture } from "@revoada/fabric/unstable/time";
+import { isFromFuture, sleepOrThrow } from "@revoada/utils";
 import type { BlobStore } from "./blob-store.ts";
 
 export interface ScrubberOptions {

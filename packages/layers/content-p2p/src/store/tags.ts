@@ -1,7 +1,7 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { parseContentHash, type ContentHash } from "@revoada/fabric";
-import { replaceDurably } from "@revoada/fabric/node";
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf } from "@revoada/utils";
+import { replaceDurably } from "@revoada/utils/node";
 import { ContentError } from "../errors.ts";
 
 const version = 1;

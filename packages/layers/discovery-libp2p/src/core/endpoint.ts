@@ -1,4 +1,4 @@
-import { parseAddress } from "@revoada/fabric/util";
+import { parseAddress } from "@revoada/utils";
 import { DiscoveryOptionsError } from "../errors.ts";
 
 const multiaddrOverTcp =

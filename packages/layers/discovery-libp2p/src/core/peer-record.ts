@@ -1,6 +1,6 @@
 import { type Address, InvalidValueError, type NodeId, parseNodeId } from "@revoada/fabric";
-import { decodeCbor, encodeCbor } from "@revoada/fabric/cbor";
-import { FieldReader, parseAddress } from "@revoada/fabric/util";
+import { decodeCbor, encodeCbor } from "@revoada/fabric/internal";
+import { FieldReader, parseAddress } from "@revoada/utils";
 
 /** The addresses that a node publishes. */
 export interface PeerRecord {

@@ -1,5 +1,5 @@
 import type { Address } from "@revoada/fabric";
-import { parseAddress } from "@revoada/fabric/util";
+import { parseAddress } from "@revoada/utils";
 
 /** `host:port` or `[v6]:port`, with a port that can be dialled. */
 export function isAddress(value: unknown): value is Address {

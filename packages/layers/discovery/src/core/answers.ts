@@ -1,5 +1,5 @@
 import type { Address } from "@revoada/fabric";
-import { formatAddress } from "@revoada/fabric/util";
+import { formatAddress } from "@revoada/utils";
 import { isUnicast } from "./addresses.ts";
 
 /** The most addresses that one lookup returns; further ones are ignored. */

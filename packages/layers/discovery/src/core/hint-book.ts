@@ -1,5 +1,5 @@
 import type { Address, AddressHint, NodeId } from "@revoada/fabric";
-import { setBounded } from "@revoada/fabric/util";
+import { setBounded } from "@revoada/utils";
 import { isAddress } from "./addresses.ts";
 
 /** The limits of a book. Each source has its own, so a flooded one does not affect the others. */

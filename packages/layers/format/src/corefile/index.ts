@@ -6,4 +6,4 @@
  * @internal
  * @packageDocumentation
  */
-export { type CustomDns, type CustomDnsNote, readCustomDns } from "./custom-dns.ts";
+export { type CustomDns, readCustomDns } from "./custom-dns.ts";

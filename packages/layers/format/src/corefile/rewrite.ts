@@ -1,5 +1,5 @@
 import type { DnsRewrite } from "@revoada/fabric";
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf } from "@revoada/utils";
 import { RE2JS } from "re2js";
 import { CorefileError, type Directive } from "./syntax.ts";
 import { type Ignore, isInZone, isName, nameOf, normalized } from "./values.ts";

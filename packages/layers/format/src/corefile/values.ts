@@ -1,4 +1,4 @@
-import { parseAddress } from "@revoada/fabric/util";
+import { parseAddress } from "@revoada/utils";
 import { CorefileError, type Directive } from "./syntax.ts";
 
 /** Reports something that CoreDNS knows, and that has no effect here. `refusal` says why it must not be written anew. */

@@ -4,15 +4,13 @@
  * @packageDocumentation
  */
 export { hclFormat } from "./adapter.ts";
-export { checkBody, expandBlocks, type HclBodySchema, requiredArgument, type ScopedBlock } from "./body.ts";
-export { HclError, HclValueError } from "./errors.ts";
-export { evaluateAs, evaluateHcl } from "./evaluate.ts";
-export { MeteredRegex, regexReplace } from "./functions/regex.ts";
-export { parseDurationNs } from "./functions/time.ts";
+export { checkBody, expandBlocks, type HclBodySchema, type ScopedBlock } from "./body.ts";
+export { HclError } from "./errors.ts";
+export { evaluateAs } from "./evaluate.ts";
 export { hclToJson } from "./json.ts";
-export { parseHcl, parseHclExpression } from "./parse.ts";
+export { parseHcl } from "./parse.ts";
 export { writeHcl } from "./print.ts";
-export { type HclBudget, hclFunction, type HclFunction, type HclScope, type Spend } from "./scope.ts";
-export type { HclAttribute, HclBlock, HclBody, HclExpression, HclLoop, HclRange, HclStep } from "./syntax.ts";
-export { asBool, asInteger, asList, asObject, asString, type HclObject } from "./values.ts";
-export { declarationBlocks, fileScope, type HclOptions } from "./variables.ts";
+export type { HclScope } from "./scope.ts";
+export type { HclBody, HclExpression, HclRange } from "./syntax.ts";
+export type { HclObject } from "./values.ts";
+export { fileScope, type HclOptions } from "./variables.ts";

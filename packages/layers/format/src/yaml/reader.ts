@@ -1,4 +1,5 @@
-import { describeValue, type PlainValue } from "@revoada/fabric";
+import type { PlainValue } from "@revoada/fabric";
+import { describeValue } from "@revoada/fabric/internal";
 import { spend } from "../budget.ts";
 import { maxDepth } from "../plain.ts";
 import { YamlFault } from "./fault.ts";

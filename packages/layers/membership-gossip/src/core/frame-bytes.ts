@@ -1,5 +1,6 @@
-import { cborMajor, CborReader, type CborWriter } from "@revoada/fabric/cbor";
-import { readUint32, toHex, writeHex, writeUint32 } from "@revoada/fabric/util";
+import { CborReader, type CborWriter } from "@revoada/fabric/cbor";
+import { cborMajor } from "@revoada/fabric/internal";
+import { readUint32, toHex, writeHex, writeUint32 } from "@revoada/utils";
 import { Refusal } from "./refusal.ts";
 
 // The subset of CBOR (RFC 8949) used by frames: unsigned integers, byte strings and definite-length lists, each in its

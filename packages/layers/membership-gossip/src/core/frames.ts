@@ -1,6 +1,6 @@
 import type { ClusterId } from "@revoada/fabric";
 import { CborWriter } from "@revoada/fabric/cbor";
-import { fromHex } from "@revoada/fabric/util";
+import { fromHex } from "@revoada/utils";
 import { FrameReader, writeEight, writePrefix } from "./frame-bytes.ts";
 import type { ItemSpan } from "./item-memory.ts";
 import type { SignedItem } from "./items.ts";

@@ -1,4 +1,4 @@
-import { setBounded } from "@revoada/fabric/util";
+import { setBounded } from "@revoada/utils";
 import type { Item, SignedItem } from "./items.ts";
 import { KnownItem } from "./subject.ts";
 import { tagHighOf, wordAt } from "./tags.ts";

@@ -1,6 +1,6 @@
-import { encodeCbor } from "@revoada/fabric/cbor";
-import { equalBytes, fromHex } from "@revoada/fabric/util";
+import { encodeCbor } from "@revoada/fabric/internal";
 import type { Address, ClusterId, NodeId } from "@revoada/fabric";
+import { equalBytes, fromHex } from "@revoada/utils";
 import { utf8Length } from "./bytes.ts";
 import { limits } from "./limits.ts";
 import { Refusal } from "./refusal.ts";

@@ -1,4 +1,5 @@
-import { type Address, type ClusterId, describeValue, type Identity } from "@revoada/fabric";
+import type { Address, ClusterId, Identity } from "@revoada/fabric";
+import { describeValue } from "@revoada/fabric/internal";
 import { MembershipQuotaError } from "../errors.ts";
 import { utf8Length } from "./bytes.ts";
 import { encodePage, encodeRecord, type GossipRecord, keyPattern, type Page, type SignedItem } from "./items.ts";

@@ -1,6 +1,6 @@
-import { decodeCbor } from "@revoada/fabric/cbor";
-import { toHex } from "@revoada/fabric/util";
+import { decodeCbor } from "@revoada/fabric/internal";
 import type { NodeId } from "@revoada/fabric";
+import { toHex } from "@revoada/utils";
 import { Refusal } from "./refusal.ts";
 
 /** Decodes untrusted bytes, with memory use bounded by the input size. */

@@ -1,5 +1,5 @@
 import type { ClusterId, NodeId, SignatureVerifier } from "@revoada/fabric";
-import { compareBytes } from "@revoada/fabric/util";
+import { compareBytes } from "@revoada/utils";
 import { Tombstones } from "./tombstones.ts";
 import {
   accuses,

@@ -1,5 +1,6 @@
-import { type NodeId, shortId } from "@revoada/fabric";
-import { mayVote, replicasOf } from "@revoada/fabric/formation";
+import { type NodeId, replicasOf } from "@revoada/fabric";
+import { mayVote } from "@revoada/fabric/formation";
+import { shortId } from "@revoada/fabric/internal";
 import { isFormed } from "../reactor/desired-shape.ts";
 import { dropLearners, giveUpLearners, keepLearners } from "../reactor/learners.ts";
 import { nextMove } from "../reactor/moves.ts";

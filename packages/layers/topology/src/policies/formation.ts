@@ -1,5 +1,5 @@
-import { type Candidate, type NodeId, quorumSizeOf, type Role, shortId, type Transition } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
+import { type Candidate, type NodeId, quorumSizeOf, replicasOf, type Role, type Transition } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
 import { desiredShape, isFormed, recordOf, withLimited } from "../reactor/desired-shape.ts";
 import { giveRole } from "../reactor/draft.ts";
 import { failureDomainOf, placementFault } from "../reactor/placement.ts";

@@ -1,5 +1,5 @@
-import { type Candidate, type NodeId, shortId, type Transition } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
+import { type Candidate, type NodeId, replicasOf, type Transition } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
 import { isFormed, recordOf } from "../reactor/desired-shape.ts";
 import { departLeft, evictLost, readmit } from "../reactor/losses.ts";
 import {

@@ -1,5 +1,13 @@
-import type { Assignment, Candidate, Formation, NodeId, NodeRecord, Role, TopologyStrategy } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
+import {
+  type Assignment,
+  type Candidate,
+  type Formation,
+  type NodeId,
+  type NodeRecord,
+  replicasOf,
+  type Role,
+  type TopologyStrategy,
+} from "@revoada/fabric";
 import type { PolicyContext } from "../policies/policy.ts";
 import { ranked } from "./ranking.ts";
 import { candidateOf, candidatesOf, isSettled, unlimited } from "./situation.ts";

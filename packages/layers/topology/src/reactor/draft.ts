@@ -5,10 +5,11 @@ import {
   type NodeId,
   type NodeRecord,
   quorumSizeOf,
+  replicasOf,
   type ShiftDecision,
   type Transition,
 } from "@revoada/fabric";
-import { applyTransition, needsApproval, replicasOf } from "@revoada/fabric/formation";
+import { applyTransition, needsApproval } from "@revoada/fabric/formation";
 import type { PolicyDecision, PolicyDraft } from "../policies/policy.ts";
 import type { ReactorLimits } from "./limits.ts";
 import { configurationFollows, isReachable, type Observation } from "./situation.ts";

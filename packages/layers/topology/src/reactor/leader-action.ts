@@ -1,5 +1,5 @@
 import type { Configuration, NodeId, ShiftDecision } from "@revoada/fabric";
-import { configurationOf } from "@revoada/fabric/formation";
+import { configurationOf } from "@revoada/fabric/internal";
 import type { TopologyReactor } from "./reactor.ts";
 import { memberKeys, type Observation } from "./situation.ts";
 

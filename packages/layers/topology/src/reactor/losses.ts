@@ -1,4 +1,5 @@
-import { shortId, type Member, type NodeId, type NodeRecord } from "@revoada/fabric";
+import type { Member, NodeId, NodeRecord } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
 import type { PolicyContext } from "../policies/policy.ts";
 import { concerns, isRestarting, memberKeys, storeOf, type Observation } from "./situation.ts";
 

@@ -1,5 +1,5 @@
 import type { Candidate, NodeId } from "@revoada/fabric";
-import { isVoteOnly } from "@revoada/fabric/formation";
+import { isVoteOnly } from "@revoada/fabric/internal";
 import type { PolicyContext } from "../policies/policy.ts";
 import { compareVersions, migrationOf, versionOf } from "./migration.ts";
 import { failureDomainOf } from "./placement.ts";

@@ -1,5 +1,5 @@
 import type { ShiftDecision, TopologyStrategy } from "@revoada/fabric";
-import { refuseAsync, refusePromise, refuseUnknown } from "@revoada/fabric/util";
+import { refuseAsync, refusePromise, refuseUnknown } from "@revoada/utils";
 import { autopilotPolicy } from "../policies/autopilot.ts";
 import { formationPolicy } from "../policies/formation.ts";
 import type { Policy } from "../policies/policy.ts";

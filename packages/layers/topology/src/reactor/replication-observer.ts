@@ -6,7 +6,7 @@ import type {
   ReplicaProgress,
   ReplicationView,
 } from "@revoada/fabric";
-import { hasFollowed } from "@revoada/fabric/formation";
+import { hasFollowed } from "@revoada/fabric/internal";
 import { reactorLimits } from "./limits.ts";
 import { isWithinBound } from "./situation.ts";
 

@@ -1,15 +1,15 @@
 import {
-  quorumSizeOf,
-  shortId,
   type Assignment,
   type Candidate,
   type FabricStrategy,
   type NodeId,
+  quorumSizeOf,
   type ReplicaKind,
   type Role,
   type TopologyStrategy,
   type Transition,
 } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
 import type { PolicyContext, PolicyDecision } from "../policies/policy.ts";
 import { desiredShape, recordOf, type DesiredShape } from "./desired-shape.ts";
 import { giveRole } from "./draft.ts";

@@ -12,7 +12,7 @@ import {
   type Role,
   type StoreId,
 } from "@revoada/fabric";
-import { announcedRebootMs } from "@revoada/fabric/formation";
+import { announcedRebootMs } from "@revoada/fabric/internal";
 import type { ReactorLimits } from "./limits.ts";
 
 /** The inputs of a decision. */

@@ -1,4 +1,5 @@
-import { shortId, type NodeId, type NodeRecord } from "@revoada/fabric";
+import type { NodeId, NodeRecord } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
 import type { PolicyContext } from "../policies/policy.ts";
 import { isAlive, isCaughtUp } from "./situation.ts";
 

@@ -1,4 +1,5 @@
-import { shortId, type Candidate, type NodeId, type Transition } from "@revoada/fabric";
+import type { Candidate, NodeId, Transition } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
 import type { PolicyContext } from "../policies/policy.ts";
 import { canGiveUpSeat, lostVoters, type SeatPlan } from "./seats.ts";
 import { isSettled, unlimited } from "./situation.ts";

@@ -1,16 +1,9 @@
-import {
-  describeShape,
-  FabricError,
-  type Assignment,
-  type Candidate,
-  type Role,
-  type TopologyStrategy,
-} from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { isThenable } from "@revoada/fabric/util";
+import { type Assignment, type Candidate, FabricError, type Role, type TopologyStrategy } from "@revoada/fabric";
+import { describeShape } from "@revoada/fabric/internal";
+import { ignore, isThenable } from "@revoada/utils";
 
 /** A topology threw, or gave an invalid answer; nothing was decided. */
-export class BrokenTopologyError extends FabricError {
+class BrokenTopologyError extends FabricError {
   constructor(topology: string, what: string, cause?: unknown) {
     super("TOPOLOGY_BROKEN", `topology ${topology} ${what}`, { cause });
   }

@@ -1,5 +1,5 @@
 import { FabricError, InvalidValueError, type TopologyPackageOptions, type TopologyStrategy } from "@revoada/fabric";
-import { refuseUnknown, requireBooleans } from "@revoada/fabric/util";
+import { refuseUnknown, requireBooleans } from "@revoada/utils";
 import { shapedTopology } from "./shape.ts";
 
 /** Options of the topologies whose smallest shape is a choice. */
@@ -9,7 +9,7 @@ export interface MinNodesOptions {
 }
 
 /** An unknown topology; the message lists the known ones. */
-export class UnknownTopologyError extends FabricError {
+class UnknownTopologyError extends FabricError {
   constructor(name: string, known: readonly string[]) {
     super("TOPOLOGY_UNKNOWN", `unknown topology ${JSON.stringify(name)} (known: ${known.join(", ")})`);
   }

@@ -10,6 +10,7 @@ import {
   type Member,
   type MemberStatus,
   type NodeId,
+  replicasOf,
   type ReplicationView,
   type Role,
   type ShiftDecision,
@@ -18,7 +19,7 @@ import {
   type TopologyStrategy,
   type Transition,
 } from "@revoada/fabric";
-import { applyFormationCommand, genesisFormation, replicasOf } from "@revoada/fabric/formation";
+import { applyFormationCommand, genesisFormation } from "@revoada/fabric/formation";
 import type { Policy } from "../policies/policy.ts";
 import type { ReactorLimits } from "../reactor/limits.ts";
 import { nextLeaderAction } from "../reactor/leader-action.ts";
@@ -27,7 +28,7 @@ import { givenUpBy } from "../reactor/given-up.ts";
 import { memberKeys, type Observation } from "../reactor/situation.ts";
 
 /** A formation that never settled: decisions followed each other without end. */
-export class UnsettledFormationError extends FabricError {
+class UnsettledFormationError extends FabricError {
   constructor(latest: readonly ShiftDecision[]) {
     const last = latest.map(({ kind, reason }) => `${kind} ${reason}`).join("; ");
     super("TOPOLOGY_UNSETTLED", `the formation never settles, last: ${last}`);

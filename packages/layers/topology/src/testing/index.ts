@@ -3,5 +3,5 @@
  *
  * @packageDocumentation
  */
-export { FormationModel, modelNode, UnsettledFormationError, type FormationModelOptions } from "./formation-model.ts";
-export { BrokenPromiseError, ReactorPromises } from "./promises.ts";
+export { FormationModel, type FormationModelOptions, modelNode } from "./formation-model.ts";
+export { ReactorPromises } from "./promises.ts";

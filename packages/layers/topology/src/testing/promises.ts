@@ -1,5 +1,12 @@
-import { FabricError, type Formation, type NodeId, quorumSizeOf, type ShiftDecision } from "@revoada/fabric";
-import { applyTransition, mayVote, replicasOf } from "@revoada/fabric/formation";
+import {
+  FabricError,
+  type Formation,
+  type NodeId,
+  quorumSizeOf,
+  replicasOf,
+  type ShiftDecision,
+} from "@revoada/fabric";
+import { applyTransition, mayVote } from "@revoada/fabric/formation";
 import { reactorLimits, type ReactorLimits } from "../reactor/limits.ts";
 import type { Observation } from "../reactor/situation.ts";
 

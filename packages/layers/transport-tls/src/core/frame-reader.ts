@@ -1,4 +1,4 @@
-import { readUint32 } from "@revoada/fabric/util";
+import { readUint32 } from "@revoada/utils";
 import { ProtocolViolationError } from "../errors.ts";
 import { prefixBytes, segmentHeadBytes } from "./frame.ts";
 

@@ -7,7 +7,7 @@
  *
  * Integers are big-endian. A payload is never copied here: decoding gives views, encoding writes the header only.
  */
-import { readUint32, writeUint32 } from "@revoada/fabric/util";
+import { readUint32, writeUint32 } from "@revoada/utils";
 import { ProtocolViolationError } from "../errors.ts";
 
 /** The largest payload of a request, response, one-way message or stream message. */

@@ -9,7 +9,7 @@
  *
  * The session is random per start of a transport: another one tells that the peer has restarted.
  */
-import { writeUint32 } from "@revoada/fabric/util";
+import { writeUint32 } from "@revoada/utils";
 import { ProtocolViolationError } from "../errors.ts";
 import { prefixBytes } from "./frame.ts";
 

@@ -1,6 +1,6 @@
 import { InvalidValueError, type PlainValue } from "@revoada/fabric";
-import { isRecord } from "@revoada/fabric/util";
 import { readJson } from "@revoada/format";
+import { isRecord } from "@revoada/utils";
 
 export function parseJson(text: string): PlainValue {
   return readJson(text) as PlainValue;

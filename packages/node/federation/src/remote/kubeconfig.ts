@@ -1,5 +1,5 @@
 import { FabricError, InvalidValueError } from "@revoada/fabric";
-import { readYaml } from "@revoada/format";
+import { readYaml } from "@revoada/format/internal";
 import { checkOptions } from "../options.ts";
 import { at, listAt, textAt } from "./json.ts";
 

@@ -10,14 +10,14 @@ import {
   type ResourceList,
   type ResourceRef,
   type ResourceSelector,
-  type ResourceWatchEvent,
   type Revision,
   type StoredResource,
 } from "@revoada/fabric";
+import { formatResourceRef, matchesSelector, type ResourceWatchEvent } from "@revoada/fabric/internal";
 import { systemClock } from "@revoada/fabric/node";
-import { formatResourceRef, matchesSelector, parseResourceRef } from "@revoada/fabric/objects";
-import { sleep, sleepOrThrow } from "@revoada/fabric/util";
+import { parseResourceRef } from "@revoada/fabric/objects";
 import { defaultFormats } from "@revoada/format";
+import { sleep, sleepOrThrow } from "@revoada/utils";
 import { StoppedApplyError, unlessMissing } from "../errors.ts";
 import type { Member } from "../members.ts";
 import { checkOptions } from "../options.ts";

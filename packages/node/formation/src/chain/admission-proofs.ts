@@ -8,9 +8,9 @@ import {
   type NodeId,
   parseClusterId,
   type Random,
-  shortId,
 } from "@revoada/fabric";
-import { alignedDelayMs, messageOf, RepeatedLines, unlessAborted } from "@revoada/fabric/util";
+import { shortId } from "@revoada/fabric/internal";
+import { alignedDelayMs, messageOf, RepeatedLines, unlessAborted } from "@revoada/utils";
 import { encodeCanonical, openMessage } from "../codec.ts";
 import { withDeadline } from "../deadline.ts";
 import { type CommandRefusedError, refusedForNow } from "../errors.ts";

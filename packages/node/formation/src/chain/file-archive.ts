@@ -1,5 +1,5 @@
 import type { ArchiveSink, Disk } from "@revoada/fabric";
-import { equalBytes } from "@revoada/fabric/util";
+import { equalBytes } from "@revoada/utils";
 import { ArchiveExistsError } from "../errors.ts";
 
 const namePattern = /^[A-Za-z0-9][A-Za-z0-9._-]{0,199}$/;

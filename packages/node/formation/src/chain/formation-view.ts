@@ -15,8 +15,7 @@ import {
   type NodeId,
   type Random,
 } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { alignedDelayMs, FieldReader } from "@revoada/fabric/util";
+import { alignedDelayMs, FieldReader, ignore } from "@revoada/utils";
 import { decodeCanonical, encodeCanonical } from "../codec.ts";
 import { refusedForNow } from "../errors.ts";
 import { sealedRecords, type KnownUpTo } from "../machine/kept-chain.ts";

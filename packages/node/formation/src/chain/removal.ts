@@ -1,4 +1,5 @@
-import { type Formation, type Logger, type Messenger, type NodeId, shortId } from "@revoada/fabric";
+import type { Formation, Logger, Messenger, NodeId } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
 import { encodeCanonical, openMessage } from "../codec.ts";
 import { toResetService } from "../errors.ts";
 import { protocols } from "../protocols.ts";

@@ -12,8 +12,7 @@ import {
   type SealAttestor,
   type SealSignature,
 } from "@revoada/fabric";
-import { TaskFailures } from "@revoada/fabric/unstable/failures";
-import { alignedDelayMs, FieldReader, sleepOrThrow, unlessAborted } from "@revoada/fabric/util";
+import { alignedDelayMs, FieldReader, sleepOrThrow, TaskFailures, unlessAborted } from "@revoada/utils";
 import { decodeCanonical, encodeCanonical } from "../codec.ts";
 import { CommandRefusedError, refusedForNow, SealIncompleteError } from "../errors.ts";
 import { sealEnvelope } from "../machine/envelope.ts";

@@ -1,6 +1,5 @@
 import type { Logger, Messenger, Metrics, NodeId } from "@revoada/fabric";
-import { type ClusterClock, isClockSet } from "@revoada/fabric/unstable/time";
-import { alignedDelayMs, Notifier } from "@revoada/fabric/util";
+import { alignedDelayMs, type ClusterClock, isClockSet, Notifier } from "@revoada/utils";
 import { type ClockReading, knownTime, medianTime } from "./median.ts";
 import { askClock, serveClock } from "./protocol.ts";
 import type { TimeSources } from "./sources.ts";

@@ -1,4 +1,4 @@
-import { isClockSet } from "@revoada/fabric/unstable/time";
+import { isClockSet } from "@revoada/utils";
 
 /** What one node says about the time. */
 export interface ClockReading {

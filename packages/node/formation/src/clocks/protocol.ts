@@ -1,5 +1,5 @@
 import { InvalidValueError, isFabricError, type Messenger, type NodeId, type WaitOptions } from "@revoada/fabric";
-import { FieldReader } from "@revoada/fabric/util";
+import { FieldReader } from "@revoada/utils";
 import { decodeCanonical, encodeCanonical } from "../codec.ts";
 import { protocols } from "../protocols.ts";
 import { maxTimeMs } from "../time.ts";

@@ -1,5 +1,4 @@
-import type { ConsensusStatus, Formation, NodeId } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
+import { type ConsensusStatus, type Formation, type NodeId, replicasOf } from "@revoada/fabric";
 
 /** The nodes whose clocks make the cluster's time. */
 export interface TimeSources {

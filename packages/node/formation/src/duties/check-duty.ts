@@ -1,5 +1,5 @@
 import { type Duty, type DutyKind, InvalidValueError, parseDutyName } from "@revoada/fabric";
-import { requireBooleans, requireOneOf } from "@revoada/fabric/util";
+import { requireBooleans, requireOneOf } from "@revoada/utils";
 
 const kinds: readonly DutyKind[] = ["singleton", "everywhere-on-masters"];
 

@@ -7,8 +7,7 @@ import {
   type DutyContext,
   type Revision,
 } from "@revoada/fabric";
-import { TaskFailures } from "@revoada/fabric/unstable/failures";
-import { alignedDelayMs } from "@revoada/fabric/util";
+import { alignedDelayMs, TaskFailures } from "@revoada/utils";
 import { defaultHistoryLimits, defaultKeepBlocks } from "../defaults.ts";
 
 /** Retention of catalog history. A revision is kept while `keepRevisions` or `keepMs` covers it, within `maxBytes`. */

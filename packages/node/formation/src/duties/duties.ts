@@ -1,19 +1,19 @@
 import {
-  InvalidValueError,
-  LeasesUnsupportedError,
-  silentMetrics,
   type Catalog,
   type Clock,
   type Duty,
   type DutyKind,
   type FencingToken,
   type Formation,
+  InvalidValueError,
+  LeasesUnsupportedError,
   type Logger,
   type Membership,
   type Metrics,
   type NodeId,
+  replicasOf,
+  silentMetrics,
 } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
 import type { ChainArchiver } from "../chain/archiver.ts";
 import { publishDuties, publishedDuties } from "../gossip-keys.ts";
 import { checkDuty } from "./check-duty.ts";

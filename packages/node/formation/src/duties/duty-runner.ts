@@ -9,8 +9,7 @@ import {
   type Metrics,
   type NodeId,
 } from "@revoada/fabric";
-import { TaskFailures } from "@revoada/fabric/unstable/failures";
-import { alignedDelayMs } from "@revoada/fabric/util";
+import { alignedDelayMs, TaskFailures } from "@revoada/utils";
 import type { ChainArchiver } from "../chain/archiver.ts";
 import { DutyLostError } from "../errors.ts";
 import { dutyCatalog } from "./duty-catalog.ts";

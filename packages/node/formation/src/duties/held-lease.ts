@@ -1,6 +1,5 @@
 import { isFabricError, type Clock, type FencingToken, type Lease, type Leases, type Logger } from "@revoada/fabric";
-import { alignedDelayMs } from "@revoada/fabric/util";
-import { machineClock } from "@revoada/fabric/unstable/time";
+import { alignedDelayMs, machineClock } from "@revoada/utils";
 import { DutyLostError } from "../errors.ts";
 
 export interface HeldLeaseOptions {

@@ -1,5 +1,5 @@
 import type { Consensus, FabricError, Leadership, LeaseOptions, Term } from "@revoada/fabric";
-import { onAbort } from "@revoada/fabric/util";
+import { onAbort } from "@revoada/utils";
 import { askLeader, type LeaderLink } from "../ask-leader.ts";
 import { refusedForNow } from "../errors.ts";
 import { protocols } from "../protocols.ts";

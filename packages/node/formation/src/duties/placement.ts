@@ -1,5 +1,5 @@
 import type { Formation, MembershipView, NodeId, NodeRecord } from "@revoada/fabric";
-import { isVoteOnly } from "@revoada/fabric/formation";
+import { isVoteOnly } from "@revoada/fabric/internal";
 
 /** `none`: may do no duty. `keeps`: continues its duties and takes no new singleton. `takes`: may do all. */
 export type DutyStanding = "none" | "keeps" | "takes";

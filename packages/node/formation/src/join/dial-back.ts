@@ -1,6 +1,6 @@
 /** The leader connects to a newcomer before it admits it. A member that nobody can dial would get no entries of the log. */
 import { type Address, FabricError, type NodeId } from "@revoada/fabric";
-import { isLoopback } from "@revoada/fabric/util";
+import { isLoopback } from "@revoada/utils";
 import type { ClusterLayers } from "../parts.ts";
 
 /** `always` also refuses a worker or observer, which can do without being dialled; `unlimited` refuses only the others. */

@@ -5,9 +5,9 @@ import {
   InvalidValueError,
   isFabricError,
   type MachineStore,
-  shortId,
 } from "@revoada/fabric";
-import { RepeatedLines } from "@revoada/fabric/util";
+import { shortId } from "@revoada/fabric/internal";
+import { RepeatedLines } from "@revoada/utils";
 import { askLeader } from "../ask-leader.ts";
 import { decodeCanonical, encodeCanonical } from "../codec.ts";
 import { withDeadline } from "../deadline.ts";

@@ -1,18 +1,18 @@
 import {
-  InvalidValueError,
-  isFabricError,
-  shortId,
   type Address,
   type Attestor,
   type Duplex,
   type Genesis,
   type Hash,
+  InvalidValueError,
+  isFabricError,
   type JoinToken,
   type NodeId,
   type Protocol,
   type StoreId,
   type Transport,
 } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
 import { decodeAnswer } from "../chain/formation-view.ts";
 import { JoinRefusedError, JoinUnreachableError, NameTakenError } from "../errors.ts";
 import { protocols } from "../protocols.ts";

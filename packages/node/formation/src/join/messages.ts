@@ -8,7 +8,7 @@ import {
   parseStoreId,
   type StoreId,
 } from "@revoada/fabric";
-import { FieldReader } from "@revoada/fabric/util";
+import { FieldReader } from "@revoada/utils";
 import { decodeCanonical, encodeCanonical } from "../codec.ts";
 import { parseNodeName } from "../machine/names.ts";
 import type { DialBack, DialFailure } from "./dial-back.ts";

@@ -1,4 +1,5 @@
-import { shortId, type Formation, type LimitedRole, type MembershipView, type NodeId } from "@revoada/fabric";
+import type { Formation, LimitedRole, MembershipView, NodeId } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
 import { NameLostError, NameTakenError } from "../errors.ts";
 import { displaced, isRemovedName, isSameNode, type Names } from "../machine/names.ts";
 

@@ -1,12 +1,12 @@
 import {
   InvalidValueError,
   isFabricError,
-  parseNodeId,
-  shortId,
   type LimitedRole,
   type NodeId,
   type NodeRecord,
+  parseNodeId,
 } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
 import { askLeader, pause, retryWhileRetryable } from "../ask-leader.ts";
 import { encodeCanonical, openMessage } from "../codec.ts";
 import { commandSupport } from "../command-support.ts";

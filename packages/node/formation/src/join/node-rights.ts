@@ -1,4 +1,5 @@
-import { shortId, type Catalog, type LimitedPeer, type NodeId, type NodePolicy } from "@revoada/fabric";
+import type { Catalog, LimitedPeer, NodeId, NodePolicy } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
 import { pause } from "../ask-leader.ts";
 import { commandsKey, commandsOf } from "../command-support.ts";
 import { CommandRefusedError } from "../errors.ts";

@@ -1,5 +1,12 @@
-import type { Clock, JoinToken, LimitedRole, Random, TokenAttestor, TokenRecord } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
+import {
+  type Clock,
+  type JoinToken,
+  type LimitedRole,
+  type Random,
+  replicasOf,
+  type TokenAttestor,
+  type TokenRecord,
+} from "@revoada/fabric";
 import { sealEnvelope } from "../machine/envelope.ts";
 import { openResult } from "../machine/result.ts";
 import { checkLabel, encodeTokenCommand, type TokenCommand } from "../machine/token-machine.ts";

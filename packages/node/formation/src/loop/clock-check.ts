@@ -1,5 +1,5 @@
 import type { Consensus } from "@revoada/fabric";
-import type { ClusterClock } from "@revoada/fabric/unstable/time";
+import type { ClusterClock } from "@revoada/utils";
 import type { ClockSync } from "../clocks/clock-sync.ts";
 import { maxTimeMs } from "../time.ts";
 

@@ -13,20 +13,13 @@ import {
   type NodeId,
   type OperatorSignature,
   type ShiftDecision,
-  shortId,
   type TopologyStrategy,
   type Transition,
 } from "@revoada/fabric";
-import { TaskFailures } from "@revoada/fabric/unstable/failures";
-import { alignedDelayMs } from "@revoada/fabric/util";
-import {
-  nextLeaderAction,
-  ReplicationObserver,
-  topologyReactor,
-  type LeaderSituation,
-  type Policy,
-  type TopologyReactor,
-} from "@revoada/topology";
+import { shortId } from "@revoada/fabric/internal";
+import { type Policy, topologyReactor, type TopologyReactor } from "@revoada/topology";
+import { type LeaderSituation, nextLeaderAction, ReplicationObserver } from "@revoada/topology/internal";
+import { alignedDelayMs, TaskFailures } from "@revoada/utils";
 import type { Sealer } from "../chain/sealer.ts";
 import { membersWithout } from "../command-support.ts";
 import { CommandRefusedError } from "../errors.ts";

@@ -1,5 +1,5 @@
 import type { MachineStore, NodeId } from "@revoada/fabric";
-import { givenUpBy } from "@revoada/topology";
+import { givenUpBy } from "@revoada/topology/internal";
 import { recentDecisions } from "../machine/decision.ts";
 
 /** How many generations of the formation back a node is remembered as given up. */

@@ -5,12 +5,12 @@ import {
   type Formation,
   type NodeId,
   quorumSizeOf,
+  replicasOf,
   type Role,
   type ShiftDecision,
   type Transition,
 } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
-import { checkedTopology, isFormed } from "@revoada/topology";
+import { checkedTopology, isFormed } from "@revoada/topology/internal";
 import type { ClusterDeclaration } from "../declaration.ts";
 import { declarationId, type ActiveDeclaration } from "../active-declaration.ts";
 import type { FormationState } from "../machine/formation-state.ts";

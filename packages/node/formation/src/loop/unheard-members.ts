@@ -1,5 +1,5 @@
 import type { Formation, Member, MembershipView, NodeId } from "@revoada/fabric";
-import { rebootingKey } from "@revoada/fabric/formation";
+import { rebootingKey } from "@revoada/fabric/internal";
 
 /** A server may need minutes to boot. The primary of a standby volume gets as long. */
 const bootMs = 180_000;

@@ -7,7 +7,7 @@ import {
   type StoreTransaction,
   type Transition,
 } from "@revoada/fabric";
-import { FieldReader } from "@revoada/fabric/util";
+import { FieldReader } from "@revoada/utils";
 import { decodeCanonical, encodeCanonical, orderedKey } from "../codec.ts";
 import { trees } from "./trees.ts";
 

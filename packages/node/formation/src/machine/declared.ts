@@ -1,5 +1,6 @@
-import { type Formation, type FormationCommand, isFabricError, quorumSizeOf } from "@revoada/fabric";
-import { dealsRolesOrSeats, type FormationStep, replicasOf } from "@revoada/fabric/formation";
+import { type Formation, type FormationCommand, isFabricError, quorumSizeOf, replicasOf } from "@revoada/fabric";
+import type { FormationStep } from "@revoada/fabric/formation";
+import { dealsRolesOrSeats } from "@revoada/fabric/internal";
 import type { ClusterDeclaration } from "../declaration.ts";
 import { readDeclaration } from "../active-declaration.ts";
 import { MachineRefusal } from "./result.ts";

@@ -12,7 +12,7 @@ import {
   type Signer,
   type StoreReader,
 } from "@revoada/fabric";
-import { FieldReader } from "@revoada/fabric/util";
+import { FieldReader } from "@revoada/utils";
 import { decodeCanonical, encodeCanonical } from "../codec.ts";
 import type { FormationState } from "./formation-state.ts";
 import { dropBlocks, keptBase, keptRecords, sealedHeights } from "./kept-chain.ts";

@@ -1,4 +1,4 @@
-import { allocateBytes } from "@revoada/fabric/util";
+import { allocateBytes } from "@revoada/utils";
 import { NewerCommandError } from "../errors.ts";
 
 /**

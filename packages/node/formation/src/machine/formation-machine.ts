@@ -12,14 +12,9 @@ import type {
   StoreTransaction,
   SubMachine,
 } from "@revoada/fabric";
-import {
-  afterBlock,
-  allowCommand,
-  type AllowedCommand,
-  type ChainRuleState,
-  isRecovery,
-} from "@revoada/fabric/formation";
-import { isFormed } from "@revoada/topology";
+import { allowCommand, type AllowedCommand, type ChainRuleState } from "@revoada/fabric/formation";
+import { afterBlock, isRecovery } from "@revoada/fabric/internal";
+import { isFormed } from "@revoada/topology/internal";
 import { orderedKey } from "../codec.ts";
 import { checkTime } from "../time.ts";
 import { decodeDecided, keepDecision } from "./decision.ts";

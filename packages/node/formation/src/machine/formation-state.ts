@@ -10,7 +10,8 @@ import type {
   StoreReader,
   StoreTransaction,
 } from "@revoada/fabric";
-import { type ChainRuleState, genesisRuleState, type SealingVoters } from "@revoada/fabric/formation";
+import type { ChainRuleState, SealingVoters } from "@revoada/fabric/formation";
+import { genesisRuleState } from "@revoada/fabric/internal";
 import { decodeCanonical, encodeCanonical, textKey, textOfKey } from "../codec.ts";
 import type { FullRights } from "./full-rights.ts";
 import { baseHead } from "./kept-chain.ts";

@@ -1,13 +1,7 @@
-import {
-  type Formation,
-  InvalidValueError,
-  type NodeId,
-  parseNodeId,
-  shortId,
-  type TokenRecord,
-} from "@revoada/fabric";
+import { type Formation, InvalidValueError, type NodeId, parseNodeId, type TokenRecord } from "@revoada/fabric";
 import type { FormationStep } from "@revoada/fabric/formation";
-import { FieldReader } from "@revoada/fabric/util";
+import { shortId } from "@revoada/fabric/internal";
+import { FieldReader } from "@revoada/utils";
 import { decodeCanonical, encodeCanonical } from "../codec.ts";
 import { isSameNode } from "./names.ts";
 import { MachineRefusal } from "./result.ts";

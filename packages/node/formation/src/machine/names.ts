@@ -3,12 +3,12 @@ import {
   InvalidValueError,
   type NodeId,
   parseNodeId,
-  shortId,
   type StoreReader,
   type StoreTransaction,
 } from "@revoada/fabric";
 import type { FormationStep } from "@revoada/fabric/formation";
-import { FieldReader } from "@revoada/fabric/util";
+import { shortId } from "@revoada/fabric/internal";
+import { FieldReader } from "@revoada/utils";
 import { decodeCanonical, encodeCanonical, textKey, textOfKey } from "../codec.ts";
 import { MachineRefusal } from "./result.ts";
 import { trees } from "./trees.ts";

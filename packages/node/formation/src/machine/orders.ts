@@ -9,7 +9,7 @@ import {
   type Transition,
 } from "@revoada/fabric";
 import { applyTransition, type FormationStep } from "@revoada/fabric/formation";
-import type { FieldReader } from "@revoada/fabric/util";
+import type { FieldReader } from "@revoada/utils";
 import { encodeCanonical, openMessage } from "../codec.ts";
 import { checkTime } from "../time.ts";
 import { MachineRefusal } from "./result.ts";

@@ -1,12 +1,5 @@
-import {
-  type ApprovalAttestor,
-  type BlockAttestor,
-  type Hash,
-  type SealAttestor,
-  shortId,
-  type StoreReader,
-} from "@revoada/fabric";
-import { afterSeal } from "@revoada/fabric/formation";
+import type { ApprovalAttestor, BlockAttestor, Hash, SealAttestor, StoreReader } from "@revoada/fabric";
+import { afterSeal, shortId } from "@revoada/fabric/internal";
 import { orderedKey } from "../codec.ts";
 import type { FormationState } from "./formation-state.ts";
 import { MachineRefusal, type StateChange } from "./result.ts";

@@ -11,7 +11,7 @@ import {
   type ReplicaKind,
   type Role,
 } from "@revoada/fabric";
-import { allocateBytes, FieldReader } from "@revoada/fabric/util";
+import { allocateBytes, FieldReader } from "@revoada/utils";
 import { decodeCanonical, encodeCanonical } from "../codec.ts";
 
 const roles: readonly Role[] = ["master", "worker", "observer", "arbiter", "bootstrap"];

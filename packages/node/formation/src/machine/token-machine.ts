@@ -14,7 +14,7 @@ import { MachineRefusal, readStored, settle, type CheckedCommand } from "./resul
 import { trees } from "./trees.ts";
 
 /** A token is unknown, expired, or used up. The joining node only sees `JOIN_REFUSED`. */
-export class TokenRefusedError extends MachineRefusal {
+class TokenRefusedError extends MachineRefusal {
   constructor(why: string) {
     super("TOKEN_REFUSED", why);
   }

@@ -4,9 +4,9 @@ import {
   type Generation,
   type LogBatch,
   type NodeId,
-  shortId,
+  replicasOf,
 } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
+import { shortId } from "@revoada/fabric/internal";
 import { encodeTimedSkip } from "../machine/skip.ts";
 import { isAlone, OfflineLog, refusal, type OfflineOptions } from "./offline-log.ts";
 

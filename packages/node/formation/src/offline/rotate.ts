@@ -1,5 +1,5 @@
-import { type LogBatch, type NodeId, shortId } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
+import { type LogBatch, type NodeId, replicasOf } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
 import { isAlone, OfflineLog, refusal, type OfflineOptions } from "./offline-log.ts";
 
 /**

@@ -3,13 +3,12 @@ import {
   type ChainHead,
   InvalidValueError,
   type NodeId,
-  NodeRestrictedError,
   type OperatorSignature,
   parseHash,
   parseNodeId,
-  shortId,
 } from "@revoada/fabric";
-import { FieldReader } from "@revoada/fabric/util";
+import { NodeRestrictedError, shortId } from "@revoada/fabric/internal";
+import { FieldReader } from "@revoada/utils";
 import { askLeader, retryWhileRetryable } from "../ask-leader.ts";
 import { decodeCanonical, encodeCanonical, openMessage } from "../codec.ts";
 import { withDeadline } from "../deadline.ts";

@@ -1,6 +1,6 @@
-import { isFabricError, type NodeId, parseNodeId, shortId } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
-import { unlessAborted } from "@revoada/fabric/util";
+import { isFabricError, type NodeId, parseNodeId, replicasOf } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
+import { unlessAborted } from "@revoada/utils";
 import { askLeader, pause } from "../ask-leader.ts";
 import { decodeCanonical, encodeCanonical } from "../codec.ts";
 import { CommandRefusedError } from "../errors.ts";

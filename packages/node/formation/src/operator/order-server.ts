@@ -1,6 +1,6 @@
-import { InvalidValueError, type NodeId, parseNodeId, shortId, type Transition } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
-import { FieldReader } from "@revoada/fabric/util";
+import { InvalidValueError, type NodeId, parseNodeId, replicasOf, type Transition } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
+import { FieldReader } from "@revoada/utils";
 import { askLeader, retryWhileRetryable } from "../ask-leader.ts";
 import { decodeCanonical, encodeCanonical, openMessage } from "../codec.ts";
 import { withDeadline } from "../deadline.ts";

@@ -1,5 +1,6 @@
-import { isFabricError, shortId, type NodeId } from "@revoada/fabric";
-import { TaskFailures } from "@revoada/fabric/unstable/failures";
+import { isFabricError, type NodeId } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
+import { TaskFailures } from "@revoada/utils";
 import { pause } from "../ask-leader.ts";
 import { CommandRefusedError, refusedForNow } from "../errors.ts";
 import type { NodeNames } from "../join/node-names.ts";

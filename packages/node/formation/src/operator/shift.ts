@@ -1,4 +1,5 @@
-import { shortId, type NodeId, type Transition } from "@revoada/fabric";
+import type { NodeId, Transition } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
 import { CommandRefusedError } from "../errors.ts";
 import type { FormationState } from "../machine/formation-state.ts";
 import { stepsOf } from "../machine/orders.ts";

@@ -1,5 +1,5 @@
-import { type NodeId, parseNodeId, shortId } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
+import { type NodeId, parseNodeId, replicasOf } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
 import { askLeader, retryWhileRetryable } from "../ask-leader.ts";
 import { encodeCanonical, openMessage } from "../codec.ts";
 import { withDeadline } from "../deadline.ts";

@@ -1,6 +1,6 @@
 import type { NodeId, Transition } from "@revoada/fabric";
 import { mayVote } from "@revoada/fabric/formation";
-import { equalBytes } from "@revoada/fabric/util";
+import { equalBytes } from "@revoada/utils";
 import type { ClusterDeclaration } from "../declaration.ts";
 import { CommandRefusedError } from "../errors.ts";
 import { declarationId, readDeclaration } from "../active-declaration.ts";

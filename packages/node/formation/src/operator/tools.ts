@@ -7,11 +7,12 @@ import {
   type Membership,
   type NodeId,
   type NodeRecord,
-  shortId,
+  replicasOf,
   type Transition,
   type Transport,
 } from "@revoada/fabric";
-import { mayVote, replicasOf } from "@revoada/fabric/formation";
+import { mayVote } from "@revoada/fabric/formation";
+import { shortId } from "@revoada/fabric/internal";
 import type { LeaderLink } from "../ask-leader.ts";
 import type { FormationView } from "../chain/formation-view.ts";
 import type { Sealer } from "../chain/sealer.ts";

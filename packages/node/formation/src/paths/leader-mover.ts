@@ -1,18 +1,16 @@
-import {
-  type Clock,
-  type Consensus,
-  type ConsensusStatus,
-  type Formation,
-  type Logger,
-  type Membership,
-  type Messenger,
-  type NodeId,
-  shortId,
+import type {
+  Clock,
+  Consensus,
+  ConsensusStatus,
+  Formation,
+  Logger,
+  Membership,
+  Messenger,
+  NodeId,
 } from "@revoada/fabric";
-import { isVoteOnly } from "@revoada/fabric/formation";
-import { TaskFailures } from "@revoada/fabric/unstable/failures";
-import { alignedDelayMs } from "@revoada/fabric/util";
+import { isVoteOnly, shortId } from "@revoada/fabric/internal";
 import { memberKeys } from "@revoada/topology";
+import { alignedDelayMs, TaskFailures } from "@revoada/utils";
 import { askReach, reachedOf, serveReach } from "./reach.ts";
 
 export interface LeaderMoverOptions {

@@ -5,13 +5,11 @@ import {
   type Logger,
   type Membership,
   type NodeId,
-  shortId,
+  replicasOf,
   type Transport,
 } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { encodePaths, pathsKey, type ProbeOutcome } from "@revoada/fabric/unstable/paths";
-import { alignedDelayMs } from "@revoada/fabric/util";
+import { shortId } from "@revoada/fabric/internal";
+import { alignedDelayMs, encodePaths, ignore, pathsKey, type ProbeOutcome } from "@revoada/utils";
 import { publishKey } from "../gossip-keys.ts";
 import { protocols } from "../protocols.ts";
 

@@ -1,7 +1,6 @@
 /** The question by which a leader learns which nodes another voter reaches at this moment. */
 import { InvalidValueError, isFabricError, type Messenger, type NodeId, parseNodeId } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { FieldReader } from "@revoada/fabric/util";
+import { FieldReader, ignore } from "@revoada/utils";
 import { decodeCanonical, encodeCanonical } from "../codec.ts";
 import { protocols } from "../protocols.ts";
 

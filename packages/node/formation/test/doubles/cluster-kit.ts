@@ -1,12 +1,5 @@
-import {
-  ClusterMember,
-  ClusterDeclaration,
-  joinCluster,
-  type ClusterLayers,
-  type ClusterOrigin,
-  type Joined,
-  type ServedCatalog,
-} from "@revoada/formation";
+import type { VirtualHost } from "@revoada/fabric/internal";
+import { ClusterDeclaration, type ClusterLayers, ClusterMember, joinCluster, type Joined } from "@revoada/formation";
 import {
   type Attestor,
   type FabricFace,
@@ -14,9 +7,9 @@ import {
   type Genesis,
   type JoinToken,
   prescribedHomelab,
+  replicasOf,
   type Transport,
 } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
 import {
   memoryAddress,
   memoryNetwork,
@@ -24,9 +17,9 @@ import {
   seededRandom,
   virtualClock,
   type VirtualClock,
-  type VirtualHost,
 } from "@revoada/fabric/memory";
 import { cluster3mnw, topologyByName } from "@revoada/topology";
+import type { ClusterOrigin, ServedCatalog } from "../../src/parts.ts";
 import { CounterMachine } from "./counter-machine.ts";
 import { nodeId, storeId } from "./keys.ts";
 import { Ledger } from "./ledger.ts";

@@ -21,7 +21,8 @@ import {
   type Term,
   silentLogger,
 } from "@revoada/fabric";
-import { virtualClock, type VirtualClock, type VirtualHost } from "@revoada/fabric/memory";
+import type { VirtualHost } from "@revoada/fabric/internal";
+import { virtualClock, type VirtualClock } from "@revoada/fabric/memory";
 import { Duties } from "../../src/duties/duties.ts";
 import { nodeId, storeId } from "./keys.ts";
 

@@ -1,4 +1,3 @@
-import { ClusterMachine, sealEnvelope, type CommandKind, type FormationState } from "@revoada/formation";
 import type {
   AppliedEntry,
   Attestor,
@@ -15,6 +14,9 @@ import type {
 } from "@revoada/fabric";
 import { decode, encode } from "cborg";
 import { expect } from "vitest";
+import { type CommandKind, sealEnvelope } from "../../src/machine/envelope.ts";
+import type { FormationState } from "../../src/machine/formation-state.ts";
+import { ClusterMachine } from "../../src/machine/machine.ts";
 import { CounterMachine } from "./counter-machine.ts";
 import { digest, nodeId, storeId } from "./keys.ts";
 import { testAttestor } from "./test-attestor.ts";

@@ -4,10 +4,10 @@ import {
   type FaceComponents,
   type FaceManifest,
   noFaceLeases,
-  type ResourceWatchEvent,
   type Revision,
   type StoredResource,
 } from "@revoada/fabric";
+import type { ResourceWatchEvent } from "@revoada/fabric/internal";
 import type { Ledger } from "./ledger.ts";
 
 class NotRunning extends FabricError {}

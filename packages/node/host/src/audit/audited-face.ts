@@ -1,4 +1,4 @@
-import { encodingAuditor } from "@revoada/audit";
+import { encodingAuditor } from "@revoada/audit/internal";
 import type { ServedFace, ServedFaceContext, StartedFace } from "@revoada/fabric";
 
 /** Starts a face whose calls go to `append`, encoded in this thread. */

@@ -9,7 +9,7 @@ import type {
   ServedFaceContext,
   StartedFace,
 } from "@revoada/fabric";
-import { auditAgentCall, auditFields, fieldOf, joinWords } from "@revoada/fabric/util";
+import { auditAgentCall, auditFields, fieldOf, joinWords } from "@revoada/utils";
 import type { Recorder, Rule } from "./call.ts";
 import { faceRules, keyRules, leaseRules, ofName, ofRef, refNames, revisionOf } from "./facts.ts";
 import { HttpRequests } from "./http-requests.ts";

@@ -1,6 +1,6 @@
 import type { MethodAudit } from "@revoada/fabric";
-import { auditFields, auditVerb, fieldOf, joinWords } from "@revoada/fabric/util";
 import type { ControlServerOptions } from "@revoada/face-pure-raft";
+import { auditFields, auditVerb, fieldOf, joinWords } from "@revoada/utils";
 import { AuditedCall, type Facts, type Recorder, type Rule } from "./call.ts";
 import { faceRules, leaseRules } from "./facts.ts";
 

@@ -1,7 +1,7 @@
 /** Picks names and numbers out of input that has not been validated. Nothing here throws. */
 import type { ResourceFormat } from "@revoada/fabric";
-import { auditFields, auditedName, fieldOf, joinWords } from "@revoada/fabric/util";
 import { defaultFormats } from "@revoada/format";
+import { auditedName, auditFields, fieldOf, joinWords } from "@revoada/utils";
 import type { Facts, Rule } from "./call.ts";
 
 const maxNames = 64;

@@ -1,13 +1,6 @@
 import { join } from "node:path";
-import {
-  type AuditLog,
-  type AuditLogOptions,
-  type AuditRecord,
-  encodingAuditor,
-  fileSink,
-  openAuditLog,
-  parseAuditQuery,
-} from "@revoada/audit";
+import { type AuditLog, type AuditLogOptions, fileSink, openAuditLog } from "@revoada/audit";
+import { type AuditRecord, encodingAuditor, parseAuditQuery } from "@revoada/audit/internal";
 import type { AuditEvent, Clock } from "@revoada/fabric";
 
 /** Commands that scripts poll. An unknown verb counts as a change. */

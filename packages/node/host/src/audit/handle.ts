@@ -1,6 +1,6 @@
 import type { Catalog, Face } from "@revoada/fabric";
-import { auditFields, fieldOf, joinWords } from "@revoada/fabric/util";
 import type { ClusterOperations } from "@revoada/formation";
+import { auditFields, fieldOf, joinWords } from "@revoada/utils";
 import type { CoreNode } from "../node-process.ts";
 import type { Recorder, Rule } from "./call.ts";
 import type { Recorders } from "./control-calls.ts";

@@ -2,7 +2,7 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { Auditor, AuditOutcome, FaceEndpoint } from "@revoada/fabric";
-import { whenAborted } from "@revoada/fabric/util";
+import { whenAborted } from "@revoada/utils";
 
 interface Scope {
   readonly request: IncomingMessage;

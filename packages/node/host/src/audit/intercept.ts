@@ -1,4 +1,4 @@
-import { mapAsync } from "@revoada/fabric/util";
+import { mapAsync } from "@revoada/utils";
 import { AuditedCall, type Recorder, type Rule } from "./call.ts";
 
 type Method = (...input: unknown[]) => unknown;

@@ -1,8 +1,8 @@
 import { existsSync } from "node:fs";
 import { stat } from "node:fs/promises";
-import { loadIdentity } from "@revoada/attest-blake3";
+import { loadIdentity } from "@revoada/attest-blake3/internal";
 import { systemClock } from "@revoada/fabric/node";
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf } from "@revoada/utils";
 import { readFormerIds, readNodeFile } from "../data-directory/data-directory.ts";
 import type { DataPaths } from "../data-directory/paths.ts";
 

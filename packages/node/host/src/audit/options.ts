@@ -1,6 +1,6 @@
 import type { AuditSink } from "@revoada/audit";
 import { InvalidValueError } from "@revoada/fabric";
-import { refuseUnknown } from "@revoada/fabric/util";
+import { refuseUnknown } from "@revoada/utils";
 
 /** A node's audit log. */
 export interface AuditOptions {

@@ -1,4 +1,5 @@
-import type { AuditLog, AuditQuery, AuditRecord, AuditStatus } from "@revoada/audit";
+import type { AuditLog } from "@revoada/audit";
+import type { AuditQuery, AuditRecord, AuditStatus } from "@revoada/audit/internal";
 import type { Protocol } from "@revoada/fabric";
 import type { CoreContext } from "../service.ts";
 

@@ -1,13 +1,7 @@
-import { type AuditRecord, type AuditStatus, parseAuditQuery, parseAuditRecord } from "@revoada/audit";
-import {
-  type ClusterNode,
-  type Duplex,
-  InvalidValueError,
-  isFabricError,
-  type NodeId,
-  NodeRestrictedError,
-} from "@revoada/fabric";
-import { FieldReader, isRecord, messageOf, unlessAborted, whenAborted } from "@revoada/fabric/util";
+import { type AuditRecord, type AuditStatus, parseAuditQuery, parseAuditRecord } from "@revoada/audit/internal";
+import { type ClusterNode, type Duplex, InvalidValueError, isFabricError, type NodeId } from "@revoada/fabric";
+import { NodeRestrictedError } from "@revoada/fabric/internal";
+import { FieldReader, isRecord, messageOf, unlessAborted, whenAborted } from "@revoada/utils";
 import { resolveNode } from "../control/operator-control.ts";
 import { type AuditNode, auditProtocol, type AuditReport } from "./report.ts";
 

@@ -1,5 +1,5 @@
 import type { Control } from "@revoada/fabric";
-import { toPlain, whenAborted } from "@revoada/fabric/util";
+import { toPlain, whenAborted } from "@revoada/utils";
 import { type AuditNode, auditProtocol } from "./report.ts";
 
 /** Answers searches of other nodes and of the control socket, until the node stops. Loads the code on first use. */

@@ -1,5 +1,6 @@
-import { createKubeconfig, kubernetesEndpointKey } from "@revoada/access";
-import { FieldReader } from "@revoada/fabric/util";
+import { createKubeconfig } from "@revoada/access";
+import { kubernetesEndpointKey } from "@revoada/access/internal";
+import { FieldReader } from "@revoada/utils";
 import { NoKubernetesError } from "../errors.ts";
 import type { NodeServices } from "../node-services.ts";
 import { apiProbeKey } from "../service.ts";

@@ -1,6 +1,7 @@
-import type { ClusterMember, DroppedShift, WaitingShift } from "@revoada/formation";
+import type { ClusterMember } from "@revoada/formation";
 import { type ApprovalAttestor, type NodeId, type OperatorSignature, parseNodeId } from "@revoada/fabric";
-import { FieldReader } from "@revoada/fabric/util";
+import type { DroppedShift, WaitingShift } from "@revoada/formation/internal";
+import { FieldReader } from "@revoada/utils";
 import type { Answer } from "./plain.ts";
 
 /** The result of `chain.pending`. Statements are canonical bytes. */

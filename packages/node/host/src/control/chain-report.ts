@@ -1,6 +1,7 @@
 import { ChainVerifier, ed25519Verifier } from "@revoada/attest-blake3";
-import { type ClusterMember, type Decision, declarationId } from "@revoada/formation";
+import type { ClusterMember } from "@revoada/formation";
 import type { ClusterId, FormationCommand, NodeId, SealAttestor, Transition } from "@revoada/fabric";
+import { type Decision, declarationId } from "@revoada/formation/internal";
 
 /** A row of `chain show`. */
 export interface BlockLine {

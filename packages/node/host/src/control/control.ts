@@ -5,21 +5,17 @@ import {
   type Attestor,
   type Control,
   InvalidValueError,
-  type LimitedRole,
   type JoinToken,
+  type LimitedRole,
   type NodeId,
   type PlainValue,
   type ServiceProblem,
-  shortId,
 } from "@revoada/fabric";
-import { FieldReader } from "@revoada/fabric/util";
-import {
-  type BrokenInvariant,
-  type ChainLimits,
-  type ClusterHealth,
-  type ClusterMember,
-  defaultKeepBlocks,
-} from "@revoada/formation";
+import { shortId } from "@revoada/fabric/internal";
+import type { ChainLimits, ClusterMember } from "@revoada/formation";
+import type { BrokenInvariant, ClusterHealth } from "@revoada/formation/internal";
+import { defaultKeepBlocks } from "@revoada/formation/internal/defaults";
+import { FieldReader } from "@revoada/utils";
 import { tokenDefaults } from "../defaults.ts";
 import { problemFields } from "../monitoring/problems.ts";
 import { type CoreStatus, describeFormation } from "../monitoring/status.ts";

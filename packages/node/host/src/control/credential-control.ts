@@ -1,6 +1,7 @@
-import { dayMs, keyKinds, type RevocationOrder } from "@revoada/access";
+import type { RevocationOrder } from "@revoada/access";
+import { dayMs, keyKinds } from "@revoada/access/internal";
 import { InvalidValueError } from "@revoada/fabric";
-import { FieldReader } from "@revoada/fabric/util";
+import { FieldReader } from "@revoada/utils";
 import type { NodeServices } from "../node-services.ts";
 import type { Answer } from "./plain.ts";
 

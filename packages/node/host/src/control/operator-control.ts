@@ -3,17 +3,19 @@ import {
   FabricError,
   InvalidValueError,
   type NodeId,
-  NodeRestrictedError,
   type PlainValue,
   type TokenRecord,
   type Transition,
-  UnknownIdError,
 } from "@revoada/fabric";
+import { NodeRestrictedError, UnknownIdError } from "@revoada/fabric/internal";
 import { objectCatalog } from "@revoada/fabric/objects";
-import { FieldReader } from "@revoada/fabric/util";
-import { defaultFormats, storedObjectCodec } from "@revoada/format";
-import { type ClusterMember, type ClusterOperations, shiftRoles, shiftVerbs } from "@revoada/formation";
-import { type Node, objectOf } from "@revoada/workload/objects";
+import { defaultFormats } from "@revoada/format";
+import { storedObjectCodec } from "@revoada/format/internal";
+import type { ClusterMember, ClusterOperations } from "@revoada/formation";
+import { shiftRoles, shiftVerbs } from "@revoada/formation/internal";
+import { FieldReader } from "@revoada/utils";
+import type { Node } from "@revoada/workload/internal/objects";
+import { objectOf } from "@revoada/workload/objects";
 import { listNodes } from "../faces/cluster-nodes.ts";
 import { type Answer, wholeNumber } from "./plain.ts";
 

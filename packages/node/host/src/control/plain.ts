@@ -1,5 +1,5 @@
 import { type Control, InvalidValueError, type PlainValue } from "@revoada/fabric";
-import { type FieldReader, toPlain } from "@revoada/fabric/util";
+import { type FieldReader, toPlain } from "@revoada/utils";
 
 /** Registers a control method whose result is a report. */
 export type Answer = (method: string, work: (parameters: PlainValue, signal: AbortSignal) => unknown) => void;

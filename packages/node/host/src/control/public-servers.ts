@@ -2,8 +2,7 @@
 import { once } from "node:events";
 import { connect } from "node:net";
 import type { ClusterNodes } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { publicAddressOf } from "@revoada/fabric/unstable/paths";
+import { ignore, publicAddressOf } from "@revoada/utils";
 
 const connectMs = 1_000;
 

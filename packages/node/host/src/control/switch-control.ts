@@ -1,4 +1,5 @@
-import { declarationId, type ClusterMember, type ClusterHealth } from "@revoada/formation";
+import { maxSwitchMs } from "@revoada/fabric/internal";
+import type { ClusterMember } from "@revoada/formation";
 import {
   type FabricStrategy,
   InvalidValueError,
@@ -7,8 +8,8 @@ import {
   type TopologyStrategy,
   type Transition,
 } from "@revoada/fabric";
-import { maxSwitchMs } from "@revoada/fabric/formation";
-import { FieldReader } from "@revoada/fabric/util";
+import { type ClusterHealth, declarationId } from "@revoada/formation/internal";
+import { FieldReader } from "@revoada/utils";
 import { type Answer, wholeNumber } from "./plain.ts";
 
 /** The result of a declaration switch, or of its dry run. */

@@ -2,16 +2,10 @@ import { chmod, mkdtemp, readdir, readFile, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { FabricError, isFabricError, type NodeId, parseNodeId } from "@revoada/fabric";
-import {
-  freeBytesAt,
-  lockDirectory,
-  makeDirectories,
-  replaceDurably,
-  writeDurably,
-  type DirectoryLock,
-} from "@revoada/fabric/node";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { maxSocketPathBytes } from "@revoada/face-pure-raft";
+import { type DirectoryLock, freeBytesAt, lockDirectory, makeDirectories } from "@revoada/fabric/node";
+import { maxSocketPathBytes } from "@revoada/face-pure-raft/internal";
+import { ignore } from "@revoada/utils";
+import { replaceDurably, writeDurably } from "@revoada/utils/node";
 import { nodeNamePattern } from "../checks.ts";
 import { DataUnavailableError, NodeFileCorruptError } from "../errors.ts";
 import { eraseSealedKeys } from "./erase-keys.ts";

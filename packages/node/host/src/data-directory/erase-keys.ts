@@ -1,6 +1,6 @@
 import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { unlessMissing } from "@revoada/fabric/unstable/failures";
+import { unlessMissing } from "@revoada/utils";
 import type { DataPaths } from "./paths.ts";
 
 const namesIn = async (directory: string): Promise<readonly string[]> =>

@@ -1,4 +1,4 @@
-import { decodeCanonical, encodeCanonical } from "@revoada/attest-blake3";
+import { decodeCanonical, encodeCanonical } from "@revoada/attest-blake3/internal";
 import {
   type ClusterId,
   type Hash,
@@ -11,7 +11,7 @@ import {
   parseStoreId,
   type StoreId,
 } from "@revoada/fabric";
-import { FieldReader } from "@revoada/fabric/util";
+import { FieldReader } from "@revoada/utils";
 import { NodeFileCorruptError } from "../errors.ts";
 import { maxBodyBytes, openFile, sealFile, type FileFormat } from "./sealed-file.ts";
 

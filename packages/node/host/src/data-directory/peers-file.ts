@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import type { Address, NodeId } from "@revoada/fabric";
-import { writeDurably } from "@revoada/fabric/node";
+import { writeDurably } from "@revoada/utils/node";
 
 const maxPeers = 4096;
 const maxAddresses = 16;

@@ -1,9 +1,9 @@
 import { open, readFile, rename, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import type { Logger } from "@revoada/fabric";
-import { writeDurably } from "@revoada/fabric/node";
-import { ignore } from "@revoada/fabric/unstable/failures";
 import type { ClusterLayers } from "@revoada/formation";
+import { ignore } from "@revoada/utils";
+import { writeDurably } from "@revoada/utils/node";
 import { DataUnavailableError } from "../errors.ts";
 import type { DataPaths } from "./paths.ts";
 

@@ -2,16 +2,15 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import type { Server } from "node:net";
-import {
-  describeShape,
-  type FaceControllerModule,
-  type FaceEndpoint,
-  FacePackageError,
-  type FacePlugin,
-  type ServedFace,
-  type ServedFaceContext,
-  type StartedFace,
+import type {
+  FaceControllerModule,
+  FaceEndpoint,
+  FacePlugin,
+  ServedFace,
+  ServedFaceContext,
+  StartedFace,
 } from "@revoada/fabric";
+import { describeShape, FacePackageError } from "@revoada/fabric/internal";
 
 const listenChannel = "tracing:net.server.listen:asyncStart";
 const startedShape = "{ endpoints, [Symbol.asyncDispose] }";

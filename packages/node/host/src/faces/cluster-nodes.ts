@@ -1,4 +1,4 @@
-import { nameKey, releaseOf, type ClusterMember, type NodeNames } from "@revoada/formation";
+import type { ClusterMember } from "@revoada/formation";
 import {
   isFabricError,
   type Clock,
@@ -10,7 +10,8 @@ import {
   type NodeId,
   type NodeRecord,
 } from "@revoada/fabric";
-import { alignedDelayMs } from "@revoada/fabric/util";
+import { nameKey, type NodeNames, releaseOf } from "@revoada/formation/internal";
+import { alignedDelayMs } from "@revoada/utils";
 
 export { nameKey };
 

@@ -1,7 +1,8 @@
 import type { Encryption } from "@revoada/access";
+import { FaceNotRunningError } from "@revoada/face-pure-raft/internal";
 import type { ClusterLayers } from "@revoada/formation";
 import { type Catalog, type Face, type FaceComponents, type FaceFactory, type NodeId } from "@revoada/fabric";
-import { FaceNotRunningError, serveFace } from "@revoada/face-pure-raft";
+import { serveFace } from "@revoada/face-pure-raft";
 import { restrictedFace } from "./restricted-face.ts";
 
 /** The native face over the encrypting catalog. Each peer with a limited role is served by an instance of its own, which does not decrypt. */

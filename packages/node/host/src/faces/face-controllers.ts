@@ -1,5 +1,5 @@
 import type { FacePlugin } from "@revoada/fabric";
-import { retry } from "@revoada/fabric/util";
+import { retry } from "@revoada/utils";
 import type { TaskRunner } from "../thread/task-runner.ts";
 import type { TaskServices } from "../thread/task.ts";
 import { untilExists } from "./triggers.ts";

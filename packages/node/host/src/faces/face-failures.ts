@@ -1,5 +1,5 @@
 import { type Clock, isFabricError } from "@revoada/fabric";
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf } from "@revoada/utils";
 import { ThreadFailedError } from "../thread/thread.ts";
 
 /** How long a face must serve after a crash to count as healthy. */

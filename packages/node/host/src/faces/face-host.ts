@@ -7,8 +7,7 @@ import {
   type PrivateCatalog,
   type ServedFaceManifest,
 } from "@revoada/fabric";
-import { isDefect } from "@revoada/fabric/unstable/failures";
-import { messageOf, sleep, waitAtMost } from "@revoada/fabric/util";
+import { isDefect, messageOf, sleep, waitAtMost } from "@revoada/utils";
 import type { TaskRunner } from "../thread/task-runner.ts";
 import type { TaskServices } from "../thread/task.ts";
 import { FaceFailures } from "./face-failures.ts";

@@ -1,6 +1,6 @@
-import { kindsListedByNodes } from "@revoada/access";
-import { FabricError, type Face, isFabricError, NodeRestrictedError, type ResourceSelector } from "@revoada/fabric";
-import { formatResourceRef } from "@revoada/fabric/objects";
+import { kindsListedByNodes } from "@revoada/access/internal";
+import { FabricError, type Face, isFabricError, type ResourceSelector } from "@revoada/fabric";
+import { formatResourceRef, NodeRestrictedError } from "@revoada/fabric/internal";
 
 function refusal(action: string): () => never {
   return () => {

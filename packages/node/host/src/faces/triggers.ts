@@ -1,6 +1,7 @@
 import type { PrivateCatalog, ResourceSelector, Revision } from "@revoada/fabric";
 import { objectCatalog } from "@revoada/fabric/objects";
-import { defaultFormats, storedObjectCodec } from "@revoada/format";
+import { defaultFormats } from "@revoada/format";
+import { storedObjectCodec } from "@revoada/format/internal";
 
 /** Resolves once an object matches one of the selectors, and calls `onNone` if it has to wait for one. Decodes no object. */
 export async function untilExists(

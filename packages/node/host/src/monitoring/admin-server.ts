@@ -1,6 +1,6 @@
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
-import { formatAddress, splitAddress } from "@revoada/fabric/util";
+import { formatAddress, splitAddress } from "@revoada/utils";
 import { AdminListenError } from "../errors.ts";
 
 /** The body of `/healthz`. */

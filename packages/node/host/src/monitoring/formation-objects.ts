@@ -1,5 +1,5 @@
 import type { ChainVerifier } from "@revoada/attest-blake3";
-import { storedObjectCodec } from "@revoada/format";
+import { storedObjectCodec } from "@revoada/format/internal";
 import type { ClusterMember } from "@revoada/formation";
 import {
   type ClusterNodes,
@@ -14,9 +14,8 @@ import {
   type ResourceRef,
 } from "@revoada/fabric";
 import { objectCatalog } from "@revoada/fabric/objects";
-import { TaskFailures } from "@revoada/fabric/unstable/failures";
-import { alignedDelayMs } from "@revoada/fabric/util";
-import { timestamp } from "@revoada/workload/objects";
+import { alignedDelayMs, TaskFailures } from "@revoada/utils";
+import { timestamp } from "@revoada/workload/internal/objects";
 import { verifierAtBase } from "../control/chain-report.ts";
 
 const group = "revoada.dev";

@@ -1,6 +1,6 @@
 import { createHistogram, type RecordableHistogram } from "node:perf_hooks";
 import type { Clock } from "@revoada/fabric";
-import { alignedDelayMs } from "@revoada/fabric/util";
+import { alignedDelayMs } from "@revoada/utils";
 import type { MetricsRegistry } from "./metrics.ts";
 
 const delaySampleMs = 100;

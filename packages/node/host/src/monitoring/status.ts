@@ -1,15 +1,15 @@
-import type { AuditStatus } from "@revoada/audit";
+import type { AuditStatus } from "@revoada/audit/internal";
 import type { Formation, Member, NodeId, NodeRecord, ServiceProblem } from "@revoada/fabric";
-import { isVoteOnly } from "@revoada/fabric/formation";
+import { isVoteOnly } from "@revoada/fabric/internal";
+import type { ClusterMember } from "@revoada/formation";
 import {
   type ClusterHealth,
-  type ClusterMember,
   type DutyReport,
   type FullRightsReason,
   type NodeNames,
   releaseOf,
   withheldReasons,
-} from "@revoada/formation";
+} from "@revoada/formation/internal";
 import { nameKey } from "../faces/cluster-nodes.ts";
 import type { FaceReport } from "../faces/face-host.ts";
 import type { ServiceReport } from "../service-set.ts";

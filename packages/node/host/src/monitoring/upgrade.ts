@@ -1,6 +1,8 @@
 /** An unfinished upgrade, for people and for Prometheus. */
-import { type NodeId, shortId } from "@revoada/fabric";
-import { type ClusterOperations, type PendingUpgrade, pendingUpgrade, releaseOf } from "@revoada/formation";
+import type { NodeId } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
+import type { ClusterOperations } from "@revoada/formation";
+import { type PendingUpgrade, pendingUpgrade, releaseOf } from "@revoada/formation/internal";
 import { nameKey } from "../faces/cluster-nodes.ts";
 import type { MetricsRegistry } from "./metrics.ts";
 

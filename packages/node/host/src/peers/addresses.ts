@@ -1,6 +1,6 @@
 import type { Address, Clock } from "@revoada/fabric";
-import { ownInterfaces } from "@revoada/fabric/node";
-import { splitAddress } from "@revoada/fabric/util";
+import { splitAddress } from "@revoada/utils";
+import { ownInterfaces } from "@revoada/utils/node";
 
 const maxAddresses = 16;
 

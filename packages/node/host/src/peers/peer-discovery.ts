@@ -1,16 +1,8 @@
 import { Readable } from "node:stream";
 import { PeerFinder } from "@revoada/discovery";
-import {
-  shortId,
-  type Address,
-  type ContentHash,
-  type ContentRouter,
-  type Discovery,
-  type Membership,
-  type NodeId,
-  type Transport,
-} from "@revoada/fabric";
-import { Mutex } from "@revoada/fabric/unstable/failures";
+import type { Address, ContentHash, ContentRouter, Discovery, Membership, NodeId, Transport } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
+import { Mutex } from "@revoada/utils";
 import { defaultListen } from "../defaults.ts";
 import type { NodeEnvironment, NodeLayers } from "../layers.ts";
 import { advertisedAddresses } from "./addresses.ts";

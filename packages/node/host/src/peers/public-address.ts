@@ -1,6 +1,6 @@
 import type { Membership } from "@revoada/fabric";
-import { isLocalAddress } from "@revoada/fabric/node";
-import { encodePublicAddress, publicAddressKey } from "@revoada/fabric/unstable/paths";
+import { encodePublicAddress, publicAddressKey } from "@revoada/utils";
+import { isLocalAddress } from "@revoada/utils/node";
 
 /** Tells faces and other nodes where visitors reach this one. */
 export function announcePublicAddress(gossip: Membership, address: string | undefined): void {

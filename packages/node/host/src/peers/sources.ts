@@ -1,5 +1,5 @@
 import type { Address, ContentRouter, Discovery, NodeId } from "@revoada/fabric";
-import { isLoopback, refuseUnknown, requireBooleans } from "@revoada/fabric/util";
+import { isLoopback, refuseUnknown, requireBooleans } from "@revoada/utils";
 import { requirePackage } from "../checks.ts";
 import { defaultPort } from "../defaults.ts";
 import type { NodeEnvironment } from "../layers.ts";

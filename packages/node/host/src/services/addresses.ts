@@ -1,11 +1,11 @@
 import { BlockList } from "node:net";
-import { linkCheckKey } from "@revoada/backup/service";
+import { linkCheckKey } from "@revoada/backup/internal/service";
 import { type NodeService, type ServiceHost, type ServiceInstance, type ServiceKey, serviceKey } from "@revoada/fabric";
-import { ownInterfaces } from "@revoada/fabric/node";
-import { onAbort } from "@revoada/fabric/util";
-import { addressFitProtocol, programsKey } from "@revoada/pod-host";
-import type { AddressReport } from "@revoada/pod-host/client";
-import { addressOfferKey } from "@revoada/workload/conventions";
+import { addressFitProtocol, programsKey } from "@revoada/pod-host/internal";
+import type { AddressReport } from "@revoada/pod-host/internal/client";
+import { onAbort } from "@revoada/utils";
+import { ownInterfaces } from "@revoada/utils/node";
+import { addressOfferKey } from "@revoada/workload/internal/objects";
 import { apiProbeKey } from "../service.ts";
 
 type Needs = Pick<ServiceHost, "objects" | "nodes" | "service" | "clock" | "signal" | "node" | "transport" | "cluster">;
@@ -17,7 +17,7 @@ interface AddressPool {
 
 export const addressesKey: ServiceKey<AddressPool> = serviceKey("revoada.addresses");
 
-const load = () => import("@revoada/pod-host/addresses");
+const load = () => import("@revoada/pod-host/internal/addresses");
 
 /** A node that was given its link holds any address there. */
 function isOnLink(host: Needs | undefined, address: string): boolean {

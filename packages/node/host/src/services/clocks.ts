@@ -1,5 +1,5 @@
 import type { NodeService, ServiceProblem } from "@revoada/fabric";
-import { clockErrorKey } from "@revoada/fabric/unstable/time";
+import { clockErrorKey } from "@revoada/utils";
 import type { CoreContext } from "../service.ts";
 
 type Needs = Pick<CoreContext, "cluster" | "nodes">;

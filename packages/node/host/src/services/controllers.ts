@@ -1,20 +1,13 @@
 import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import {
-  type Duty,
-  type FacePlugin,
-  isFabricError,
-  type NodeService,
-  podAccessKey,
-  type ResourceSelector,
-} from "@revoada/fabric";
-import { isVoteOnly } from "@revoada/fabric/formation";
+import { type Duty, type FacePlugin, isFabricError, type NodeService, type ResourceSelector } from "@revoada/fabric";
+import { isVoteOnly, podAccessKey } from "@revoada/fabric/internal";
 import { privateCatalog } from "@revoada/fabric/objects";
-import { quietLogger } from "@revoada/fabric/unstable/failures";
-import { onAbort, retry, sleep } from "@revoada/fabric/util";
-import { foundedKey } from "@revoada/pod-host";
-import { foundWorkloads, workloadKeys } from "@revoada/workload";
+import { foundedKey } from "@revoada/pod-host/internal";
+import { onAbort, quietLogger, retry, sleep } from "@revoada/utils";
+import { foundWorkloads } from "@revoada/workload";
+import { workloadKeys } from "@revoada/workload/internal/objects";
 import { foundedMark } from "../data-directory/paths.ts";
 import { ServiceMissingError } from "../errors.ts";
 import { runFaceControllers } from "../faces/face-controllers.ts";

@@ -1,6 +1,6 @@
 import { backups as backupService } from "@revoada/backup/service";
-import { refuseUnknown } from "@revoada/fabric/util";
 import { workloads as podService } from "@revoada/pod-host";
+import { refuseUnknown } from "@revoada/utils";
 import { requirePackage } from "../checks.ts";
 import type { ContentOptions } from "./content/options.ts";
 import type { NodeService, WorkloadOptions } from "./released/types.ts";

@@ -1,5 +1,5 @@
 import type { NodeService, ServiceInstance, ServiceProblem } from "@revoada/fabric";
-import { retry, sleepAligned } from "@revoada/fabric/util";
+import { retry, sleepAligned } from "@revoada/utils";
 import type { CoreContext } from "../service.ts";
 
 type Needs = Pick<CoreContext, "cluster" | "node" | "nodes" | "faces" | "faceReports" | "clock" | "logger" | "signal">;

@@ -1,8 +1,9 @@
 /** The list of services that every node has, over the core. */
 import { join } from "node:path";
-import { InvalidValueError, podAccessKey, type ServiceHost } from "@revoada/fabric";
-import { refuseUnknown } from "@revoada/fabric/util";
-import { programsKey } from "@revoada/pod-host";
+import { InvalidValueError, type ServiceHost } from "@revoada/fabric";
+import { podAccessKey } from "@revoada/fabric/internal";
+import { programsKey } from "@revoada/pod-host/internal";
+import { refuseUnknown } from "@revoada/utils";
 import type { Composition } from "../composition.ts";
 import { ballastName } from "../data-directory/paths.ts";
 import { retentionDefaults } from "../defaults.ts";

@@ -1,5 +1,5 @@
 import type { NodeService, ServiceProblem } from "@revoada/fabric";
-import { cutPairs } from "@revoada/fabric/unstable/paths";
+import { cutPairs } from "@revoada/utils";
 import type { CoreContext } from "../service.ts";
 
 function problemsOf({ cluster, nodes }: CoreContext): readonly ServiceProblem[] {

@@ -8,9 +8,10 @@ import {
   type ResourceDocument,
   type ResourceReader,
 } from "@revoada/fabric";
-import { formatResourceRef, objectCatalog, parseResourceRef } from "@revoada/fabric/objects";
-import { applyCompleted } from "@revoada/face-pure-raft/client";
-import { inNamespace, storedObjectCodec } from "@revoada/format";
+import { formatResourceRef } from "@revoada/fabric/internal";
+import { objectCatalog, parseResourceRef } from "@revoada/fabric/objects";
+import { applyCompleted } from "@revoada/face-pure-raft/internal/client";
+import { inNamespace, storedObjectCodec } from "@revoada/format/internal";
 import type { ClusterLayers } from "@revoada/formation";
 
 /** Treats a body as the faces' own clients would: objects that name no namespace go to `default`, invalid ones are refused with `FORMAT_INVALID`, and the others are completed. */

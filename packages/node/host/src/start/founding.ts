@@ -1,5 +1,6 @@
 import type { Genesis } from "@revoada/fabric";
-import { OperatorKeysError, type ClusterDeclaration } from "@revoada/formation";
+import type { ClusterDeclaration } from "@revoada/formation";
+import { OperatorKeysError } from "@revoada/formation/internal";
 import type { NodeFile } from "../data-directory/node-file.ts";
 import { version } from "../version.ts";
 import type { Expectation } from "./expect/expectation.ts";

@@ -1,4 +1,5 @@
-import { shortId, type JoinToken } from "@revoada/fabric";
+import type { JoinToken } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
 import { joinCluster, type Joined, type JoinOptions } from "@revoada/formation";
 import type { NodeFile } from "../data-directory/node-file.ts";
 import { advertisedAddresses } from "../peers/addresses.ts";

@@ -1,6 +1,7 @@
 import type { Consensus, FabricError, FaceFactory, LogStore } from "@revoada/fabric";
 import { remoteFace } from "@revoada/face-pure-raft";
-import { ClusterDeclaration, type ClusterLayers, type ConsensusParts, controllersDuty } from "@revoada/formation";
+import { ClusterDeclaration, type ClusterLayers, controllersDuty } from "@revoada/formation";
+import type { ConsensusParts } from "@revoada/formation/internal";
 import type { DiskGauge } from "../composition.ts";
 import { encryptedFace } from "../faces/encrypted-face.ts";
 import type { NodeServices } from "../node-services.ts";

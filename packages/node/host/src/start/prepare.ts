@@ -1,14 +1,9 @@
 import { existsSync } from "node:fs";
-import {
-  blake3Attestor,
-  identityFromSeed,
-  loadIdentity,
-  loadOrCreateIdentity,
-  seedLength,
-  type StoredIdentity,
-} from "@revoada/attest-blake3";
+import { blake3Attestor, identityFromSeed, loadOrCreateIdentity, type StoredIdentity } from "@revoada/attest-blake3";
+import { loadIdentity, seedLength } from "@revoada/attest-blake3/internal";
+import { shortId } from "@revoada/fabric/internal";
 import type { ClusterDeclaration } from "@revoada/formation";
-import { type Address, FabricError, type JoinToken, type NodeId, shortId, type Transport } from "@revoada/fabric";
+import { type Address, FabricError, type JoinToken, type NodeId, type Transport } from "@revoada/fabric";
 import type { DataDirectory } from "../data-directory/data-directory.ts";
 import type { NodeFile } from "../data-directory/node-file.ts";
 import { defaultListen } from "../defaults.ts";

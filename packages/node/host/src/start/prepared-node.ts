@@ -12,8 +12,9 @@ import type {
   StoreId,
   Transport,
 } from "@revoada/fabric";
-import { isDiskFull } from "@revoada/fabric/util";
-import { ClusterDeclaration, type ClusterOrigin, DeclarationMismatchError } from "@revoada/formation";
+import { ClusterDeclaration } from "@revoada/formation";
+import { type ClusterOrigin, DeclarationMismatchError } from "@revoada/formation/internal";
+import { isDiskFull } from "@revoada/utils";
 import type { DataDirectory } from "../data-directory/data-directory.ts";
 import type { NodeFile } from "../data-directory/node-file.ts";
 import { OtherStoreError } from "../errors.ts";

@@ -1,7 +1,7 @@
 import { isFabricError, type JoinToken } from "@revoada/fabric";
-import { Mutex } from "@revoada/fabric/unstable/failures";
-import { sleep, sleepOrThrow } from "@revoada/fabric/util";
-import { type ClusterMember, joinCluster, JoinRefusedError } from "@revoada/formation";
+import { type ClusterMember, joinCluster } from "@revoada/formation";
+import { JoinRefusedError } from "@revoada/formation/internal";
+import { Mutex, sleep, sleepOrThrow } from "@revoada/utils";
 import type { NodeFile } from "../data-directory/node-file.ts";
 import { OtherClusterError, stopAndReset } from "../errors.ts";
 import { advertisedAddresses } from "../peers/addresses.ts";

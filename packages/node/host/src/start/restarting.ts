@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
-import { shortId } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
 import type { DataDirectory } from "../data-directory/data-directory.ts";
 import type { NodeFile } from "../data-directory/node-file.ts";
 import { OtherClusterError, OtherStoreError } from "../errors.ts";

@@ -1,6 +1,6 @@
-import { sleep } from "@revoada/fabric/util";
-import { takeoverAfterMs } from "@revoada/formation";
 import { isFabricError, type Clock, type Logger } from "@revoada/fabric";
+import { takeoverAfterMs } from "@revoada/formation/internal";
+import { sleep } from "@revoada/utils";
 
 /** The delay between join attempts. */
 const joinRetryMs = 500;

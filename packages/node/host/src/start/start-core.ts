@@ -1,10 +1,8 @@
 import { resolve } from "node:path";
 import { type FabricError, type FabricFace, type FacePlugin, silentLogger } from "@revoada/fabric";
 import { nodeDisk } from "@revoada/fabric/node";
-import { FailureMonitor, onIgnoredDefect } from "@revoada/fabric/unstable/failures";
-import { ReleaseStack, RepeatedLines } from "@revoada/fabric/util";
-import { ClusterClock } from "@revoada/fabric/unstable/time";
 import { type ClusterDeclaration, ClusterMember } from "@revoada/formation";
+import { ClusterClock, FailureMonitor, onIgnoredDefect, ReleaseStack, RepeatedLines } from "@revoada/utils";
 import type { Recorder } from "../audit/call.ts";
 import type { Composition } from "../composition.ts";
 import { DataDirectory, readNodeFile } from "../data-directory/data-directory.ts";

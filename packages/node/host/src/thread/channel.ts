@@ -1,6 +1,6 @@
 import { setMaxListeners } from "node:events";
 import type { MessagePort } from "node:worker_threads";
-import { onAbort, reusableAbortController } from "@revoada/fabric/util";
+import { onAbort, reusableAbortController } from "@revoada/utils";
 import { pack } from "./pack.ts";
 import { fromPortable, type Portable, toPortable } from "./portable.ts";
 

@@ -1,5 +1,5 @@
 import type { FaceControllerContext, FacePlugin } from "@revoada/fabric";
-import type { WriteReviewer } from "@revoada/workload/controller";
+import type { WriteReviewer } from "@revoada/workload/internal/controller";
 
 /** The plugin's reviewer, which is imported for the first review, and again if that fails. Undefined if it has none. */
 export function lazyReviewer(

@@ -1,7 +1,7 @@
 /** The entry of a thread that runs tasks. */
 import { type MessagePort, parentPort, workerData } from "node:worker_threads";
 import type { FacePlugin, FacePluginModule } from "@revoada/fabric";
-import { onIgnoredDefect } from "@revoada/fabric/unstable/failures";
+import { onIgnoredDefect } from "@revoada/utils";
 import { Channel } from "./channel.ts";
 import { toPortable } from "./portable.ts";
 import type { PluginSource, TaskPort, ThreadApi, ThreadOwnerApi } from "./protocol.ts";

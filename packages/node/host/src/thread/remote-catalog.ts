@@ -10,7 +10,7 @@ import type {
   TransactionResult,
   WatchBatch,
 } from "@revoada/fabric";
-import { onAbort } from "@revoada/fabric/util";
+import { onAbort } from "@revoada/utils";
 import type { Channel } from "./channel.ts";
 import { type NodeApi, type TaskApi, watchWindowBytes } from "./protocol.ts";
 

@@ -1,8 +1,6 @@
 import type { AgentAccess, ClusterAccess, LogFields, Logger } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { onAbort } from "@revoada/fabric/util";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
-import { ClusterClock } from "@revoada/fabric/unstable/time";
+import { ClusterClock, ignore, onAbort } from "@revoada/utils";
 import { forwardedOverview } from "./forwarded-overview.ts";
 import { Channel } from "./channel.ts";
 import { toPortableFields } from "./portable.ts";

@@ -1,8 +1,6 @@
 import { MessageChannel } from "node:worker_threads";
 import { type AgentFrame, type AgentStream, FabricError, type WatchBatch } from "@revoada/fabric";
-import { FailureMonitor } from "@revoada/fabric/unstable/failures";
-import { onAbort } from "@revoada/fabric/util";
-import { ClusterClock } from "@revoada/fabric/unstable/time";
+import { ClusterClock, FailureMonitor, onAbort } from "@revoada/utils";
 import { Channel, type Handlers } from "./channel.ts";
 import { callOverview } from "./forwarded-overview.ts";
 import { fromPortableFields } from "./portable.ts";

@@ -1,7 +1,8 @@
 import type { ObjectValue, ResourceRef } from "@revoada/fabric";
-import { formatResourceRef, type ObjectCodec } from "@revoada/fabric/objects";
-import { isRecord } from "@revoada/fabric/util";
-import { storedAsValue } from "@revoada/format";
+import { formatResourceRef } from "@revoada/fabric/internal";
+import type { ObjectCodec } from "@revoada/fabric/objects";
+import { storedAsValue } from "@revoada/format/internal";
+import { isRecord } from "@revoada/utils";
 import { asDecoded, detached, frozen, sharedBytesOf } from "./shared-values.ts";
 
 interface Version {

@@ -1,5 +1,5 @@
 // Makes plain data fit to be shared. In each function, `like` is a value that is shared already, and probably has equal parts.
-import { cborKeys } from "@revoada/fabric/cbor";
+import { cborKeys } from "@revoada/fabric/internal";
 
 type Fields = Record<string, unknown>;
 

@@ -1,6 +1,6 @@
 import { totalmem } from "node:os";
 import type { FacePlugin, Logger, Metrics } from "@revoada/fabric";
-import { isDefect } from "@revoada/fabric/unstable/failures";
+import { isDefect } from "@revoada/utils";
 import { loadFace } from "../faces/checked-face.ts";
 import type { PluginSource } from "./protocol.ts";
 import { runTask, type Task, type TaskServices } from "./task.ts";

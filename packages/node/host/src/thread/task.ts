@@ -14,7 +14,8 @@ import type {
 } from "@revoada/fabric";
 import { keySpace } from "@revoada/fabric/key-space";
 import { objectCatalog, privateCatalog } from "@revoada/fabric/objects";
-import { defaultFormats, storedObjectCodec } from "@revoada/format";
+import { defaultFormats } from "@revoada/format";
+import { storedObjectCodec } from "@revoada/format/internal";
 import { loadController, loadFace } from "../faces/checked-face.ts";
 import { lazyReviewer } from "./lazy-reviewer.ts";
 import { SharedCodec } from "./shared-codec.ts";

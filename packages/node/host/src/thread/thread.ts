@@ -1,9 +1,8 @@
 import { inspect } from "node:util";
 import { MessageChannel, Worker } from "node:worker_threads";
 import { FabricError } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { onAbort, waitAtMost } from "@revoada/fabric/util";
 import { systemClock } from "@revoada/fabric/node";
+import { ignore, onAbort, waitAtMost } from "@revoada/utils";
 import { Channel } from "./channel.ts";
 import { fromPortable } from "./portable.ts";
 import type { PluginSource, ThreadApi, ThreadOwnerApi } from "./protocol.ts";

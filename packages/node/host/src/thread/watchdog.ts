@@ -1,6 +1,5 @@
 import type { Clock } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { alignedDelayMs } from "@revoada/fabric/util";
+import { alignedDelayMs, ignore } from "@revoada/utils";
 
 /** When a thread is ended. */
 export interface ThreadLimits {

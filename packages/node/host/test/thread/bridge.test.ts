@@ -8,7 +8,7 @@ import {
   silentLogger,
   silentMetrics,
 } from "@revoada/fabric";
-import { FrameQueue, queuedStream } from "@revoada/fabric/runtime";
+import { FrameQueue, queuedStream } from "@revoada/utils/runtime";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { createMetrics } from "../../src/monitoring/metrics.ts";
 import { acceptTask } from "../../src/thread/remote-services.ts";

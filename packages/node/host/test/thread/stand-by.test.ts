@@ -1,6 +1,7 @@
 import { virtualClock } from "@revoada/fabric/memory";
 import { objectCatalog } from "@revoada/fabric/objects";
-import { defaultFormats, storedObjectCodec } from "@revoada/format";
+import { defaultFormats } from "@revoada/format";
+import { storedObjectCodec } from "@revoada/format/internal";
 import { expect, test, vi } from "vitest";
 import { standBy } from "../../src/services/controllers.ts";
 import { testServices } from "./services.ts";

@@ -1,5 +1,5 @@
 import { open } from "node:fs/promises";
-import { runTool } from "@revoada/fabric/runtime";
+import { runTool } from "@revoada/utils/runtime";
 
 /** One node's access to an image. The kernel frees it once it is closed and unmounted, even if this process is killed. */
 export interface LoopDevice {

@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import type { Face, Revision } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
-import { parseQuantity, sleep, unlessAborted } from "@revoada/fabric/util";
+import { parseQuantity, sleep, unlessAborted } from "@revoada/utils";
 import {
   type Attachment,
   type Claim,

@@ -1,4 +1,4 @@
-import { GrpcChannel } from "@revoada/fabric/grpc";
+import { GrpcChannel } from "@revoada/utils/grpc";
 import { resourcesSocketOf } from "../kubelet-sockets.ts";
 import { methodOf } from "../protocol.ts";
 

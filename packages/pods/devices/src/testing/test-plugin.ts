@@ -1,6 +1,6 @@
 import { join } from "node:path";
-import { GrpcChannel } from "@revoada/fabric/grpc";
-import { Notifier } from "@revoada/fabric/util";
+import { Notifier } from "@revoada/utils";
+import { GrpcChannel } from "@revoada/utils/grpc";
 import type { ContainerSetup } from "../core/messages.ts";
 import { apiVersion } from "../core/registration.ts";
 import { type Handlers, serveGrpc } from "../grpc-server.ts";

@@ -1,10 +1,8 @@
-import type { ClusterNode } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { sleepAligned, waitAtMost } from "@revoada/fabric/util";
+import { type ClusterNode, replicasOf } from "@revoada/fabric";
 import type { Service } from "@revoada/pod-network";
-import { type Informer, retry, sleep } from "@revoada/workload/controller";
-import { addressOfferKey, type AddressPool, apiPortsOf, encodeAddressOffer } from "@revoada/workload/conventions";
+import { ignore, retry, sleep, sleepAligned, waitAtMost } from "@revoada/utils";
+import type { Informer } from "@revoada/workload/controller";
+import { addressOfferKey, type AddressPool, apiPortsOf, encodeAddressOffer } from "@revoada/workload/internal/objects";
 import type { PodHostNeeds } from "../needs.ts";
 import type { RuntimeReport } from "../programs.ts";
 import { AddressHost } from "./address-host.ts";

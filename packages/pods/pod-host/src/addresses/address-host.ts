@@ -1,11 +1,10 @@
 import { execFile } from "node:child_process";
 import { access, constants } from "node:fs/promises";
 import { FabricError } from "@revoada/fabric";
-import { ownInterfaces } from "@revoada/fabric/node";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { hostOf } from "@revoada/fabric/util";
 import { FloatingLinks } from "@revoada/pod-network";
-import type { AddressOffer } from "@revoada/workload/conventions";
+import { hostOf, ignore } from "@revoada/utils";
+import { ownInterfaces } from "@revoada/utils/node";
+import type { AddressOffer } from "@revoada/workload/internal/objects";
 import type { PodHostNeeds } from "../needs.ts";
 import { maxWitnesses } from "./core/claim.ts";
 import { linksKey, unrouted } from "./core/offers.ts";

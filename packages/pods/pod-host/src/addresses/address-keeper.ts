@@ -1,6 +1,5 @@
 import type { LeaseId } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { alignedDelayMs, waitAtMost } from "@revoada/fabric/util";
+import { alignedDelayMs, ignore, waitAtMost } from "@revoada/utils";
 import type { Claim } from "./core/claim.ts";
 import { goneMs, restartMs, tickMs } from "./core/tenure.ts";
 import { Holding } from "./holding.ts";

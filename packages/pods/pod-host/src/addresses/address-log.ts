@@ -1,5 +1,5 @@
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { EventWriter } from "@revoada/workload/controller";
+import { ignore } from "@revoada/utils";
+import { EventWriter } from "@revoada/workload/internal/controller";
 import { objectOf } from "@revoada/workload/objects";
 import type { PodHostNeeds } from "../needs.ts";
 import type { AddressState } from "./core/offers.ts";

@@ -1,6 +1,7 @@
 import type { ClusterNode } from "@revoada/fabric";
-import type { Endpoint, FloatingLinks, Service } from "@revoada/pod-network";
-import { PodPaths } from "@revoada/workload/unstable/paths";
+import type { FloatingLinks, Service } from "@revoada/pod-network";
+import type { Endpoint } from "@revoada/pod-network/internal";
+import { PodPaths } from "@revoada/workload/internal/objects";
 import type { PodHostNeeds } from "../needs.ts";
 import { AddressProber } from "./address-prober.ts";
 import { scoreOf } from "./core/offers.ts";

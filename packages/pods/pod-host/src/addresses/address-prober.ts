@@ -1,9 +1,8 @@
 import type { ClusterNode } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { sleepAligned, type TaskContext } from "@revoada/fabric/util";
 import type { FloatingLinks } from "@revoada/pod-network";
-import { askFromHost, type EchoResult } from "@revoada/pod-network/unstable/probes";
-import type { PodPaths } from "@revoada/workload/unstable/paths";
+import { askFromHost, type EchoResult } from "@revoada/pod-network/internal";
+import { ignore, sleepAligned, type TaskContext } from "@revoada/utils";
+import type { PodPaths } from "@revoada/workload/internal/objects";
 import type { PodHostNeeds } from "../needs.ts";
 import { missesUntilFailure, PathTracker, probeEveryMs } from "../paths/core/path-tracker.ts";
 import { linksKey } from "./core/offers.ts";

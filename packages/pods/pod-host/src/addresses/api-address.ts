@@ -1,5 +1,5 @@
 import type { ServiceHost } from "@revoada/fabric";
-import { sleep } from "@revoada/fabric/util";
+import { sleep } from "@revoada/utils";
 import { knock } from "./knock.ts";
 import { type AddressNode, listAddresses } from "./orders.ts";
 

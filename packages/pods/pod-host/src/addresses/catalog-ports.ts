@@ -1,6 +1,6 @@
 import { isFabricError, type ResourceRef, type Revision } from "@revoada/fabric";
 import type { Informer } from "@revoada/workload/controller";
-import { addressPoolRef } from "@revoada/workload/conventions";
+import { addressPoolRef } from "@revoada/workload/internal/objects";
 import type { PodHostNeeds } from "../needs.ts";
 import { claimKind } from "./core/claim.ts";
 import { restartMs } from "./core/tenure.ts";

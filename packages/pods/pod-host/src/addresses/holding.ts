@@ -1,4 +1,4 @@
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/utils";
 import { aloneMs, beaconOf, goneMs, lifetimeSeconds, witnessesNeeded } from "./core/tenure.ts";
 import { type KeeperPorts, reachesWitnesses, routedDevice } from "./keeper-ports.ts";
 

@@ -6,6 +6,4 @@
  * @internal
  * @packageDocumentation
  */
-export { whyApiIsSilent } from "./api-address.ts";
-export { answerAddressFit } from "./node-fits.ts";
-export { type AddressNode, listAddresses, setAddresses } from "./orders.ts";
+export { type AddressNode, setAddresses } from "./orders.ts";

@@ -1,8 +1,8 @@
 import { type ServiceProblem } from "@revoada/fabric";
-import { ignore, quietLogger } from "@revoada/fabric/unstable/failures";
-import { retry, sleep } from "@revoada/fabric/util";
-import { Informer, isDecodable } from "@revoada/workload/controller";
-import { addressOfferKey, type AddressPool, addressPoolRef, readAddressPool } from "@revoada/workload/conventions";
+import { ignore, quietLogger, retry, sleep } from "@revoada/utils";
+import { Informer } from "@revoada/workload/controller";
+import { isDecodable } from "@revoada/workload/internal/controller";
+import { addressOfferKey, type AddressPool, addressPoolRef, readAddressPool } from "@revoada/workload/internal/objects";
 import type { PodHostNeeds } from "../needs.ts";
 import type { RuntimeReport } from "../programs.ts";
 import type { AddressAgent, Forwarding } from "./address-agent.ts";

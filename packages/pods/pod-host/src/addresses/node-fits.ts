@@ -1,8 +1,7 @@
 /** Asks the nodes what they could hold, before a pool is set. Until there is one, they do not gossip that. */
 import type { ClusterNode, NodeId, ServiceHost } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { fieldOf } from "@revoada/fabric/util";
-import { readAddressOffer } from "@revoada/workload/conventions";
+import { fieldOf, ignore } from "@revoada/utils";
+import { readAddressOffer } from "@revoada/workload/internal/objects";
 import { addressFitProtocol, programsKey } from "../keys.ts";
 import type { AddressFit } from "../programs.ts";
 import type { NodeFit } from "./core/fit.ts";

@@ -1,5 +1,5 @@
 import { InvalidValueError } from "@revoada/fabric";
-import { refuseUnknown } from "@revoada/fabric/util";
+import { refuseUnknown } from "@revoada/utils";
 
 /** How this node holds floating addresses. The pool belongs to the cluster. */
 export interface AddressOptions {

@@ -1,21 +1,21 @@
 /** `revoada address set` and `list`. */
 import { readFile } from "node:fs/promises";
 import { type CatalogObject, InvalidValueError, type ServiceHost } from "@revoada/fabric";
-import { ownInterfaces } from "@revoada/fabric/node";
 import { updateObject } from "@revoada/fabric/objects";
-import { unlessMissing } from "@revoada/fabric/unstable/failures";
-import { FieldReader, hostOf } from "@revoada/fabric/util";
-import { faultOf } from "@revoada/workload/admission";
-import { isDecodable } from "@revoada/workload/controller";
+import { FieldReader, hostOf, unlessMissing } from "@revoada/utils";
+import { ownInterfaces } from "@revoada/utils/node";
+import { faultOf, isDecodable } from "@revoada/workload/internal/controller";
 import {
   addressOfferKey,
   type AddressPool,
   addressPoolRef,
+  type Node,
+  PodPaths,
   presentAddress,
   readAddressPool,
-} from "@revoada/workload/conventions";
-import { type Node, objectOf, type Service } from "@revoada/workload/objects";
-import { PodPaths } from "@revoada/workload/unstable/paths";
+  type Service,
+} from "@revoada/workload/internal/objects";
+import { objectOf } from "@revoada/workload/objects";
 import { programsKey } from "../keys.ts";
 import { type Claim, claimKind, readClaim } from "./core/claim.ts";
 import { checkPoolFit } from "./core/fit.ts";

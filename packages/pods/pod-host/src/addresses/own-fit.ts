@@ -1,5 +1,5 @@
-import { whyNoKernelNetwork } from "@revoada/pod-network";
-import { encodeAddressOffer } from "@revoada/workload/conventions";
+import { whyNoKernelNetwork } from "@revoada/pod-network/internal";
+import { encodeAddressOffer } from "@revoada/workload/internal/objects";
 import type { PodHostNeeds } from "../needs.ts";
 import type { WorkloadOptions } from "../pods/workload-options.ts";
 import type { AddressFit } from "../programs.ts";

@@ -1,4 +1,4 @@
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/utils";
 import type { Claim } from "./core/claim.ts";
 import { beaconOf, goneMs, Silence, witnessesNeeded } from "./core/tenure.ts";
 import { type KeeperPorts, reachesWitnesses, routedDevice, type Situation } from "./keeper-ports.ts";

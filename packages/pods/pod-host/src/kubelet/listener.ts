@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer, isIP, type Socket } from "node:net";
-import { kubernetesEndpointKey } from "@revoada/access";
+import { kubernetesEndpointKey } from "@revoada/access/internal";
 import type { AgentAccess } from "@revoada/fabric";
 import {
   formatAddress,
@@ -13,9 +13,10 @@ import {
   retry,
   sleep,
   splitAddress,
-} from "@revoada/fabric/util";
-import { kubeletPort, metricsFact } from "@revoada/workload/metrics";
-import { type Node, objectOf } from "@revoada/workload/objects";
+} from "@revoada/utils";
+import { kubeletPort, metricsFact } from "@revoada/workload/internal/controller";
+import type { Node } from "@revoada/workload/internal/objects";
+import { objectOf } from "@revoada/workload/objects";
 import type { PodHostNeeds } from "../needs.ts";
 import type { RuntimeReport } from "../programs.ts";
 import { isTrusted } from "../volumes/context.ts";

@@ -1,6 +1,6 @@
 import { type AgentStream, PodRuntimeError } from "@revoada/fabric";
 import type { NodeAgent } from "@revoada/workload/agent";
-import { MetricsText } from "@revoada/workload/metrics";
+import { MetricsText } from "@revoada/workload/internal/controller";
 
 interface PageSources {
   /** Undefined until the runtimes have started. */

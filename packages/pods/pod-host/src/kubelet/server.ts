@@ -3,9 +3,9 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { createServer, type Server } from "node:https";
 import type { Duplex } from "node:stream";
 import { type AgentAccess, InvalidValueError, type NodeId } from "@revoada/fabric";
-import { messageOf, onAbort, waitAtMost } from "@revoada/fabric/util";
-import { askAgent, nodePages } from "@revoada/workload/metrics";
-import { anonymous, describeDenial, openRbac, type Rbac } from "@revoada/workload/rbac";
+import { messageOf, onAbort, waitAtMost } from "@revoada/utils";
+import { anonymous, askAgent, describeDenial, nodePages } from "@revoada/workload/internal/controller";
+import { openRbac, type Rbac } from "@revoada/workload/rbac";
 import type { PodHostNeeds } from "../needs.ts";
 import { maxConnections } from "./protocol.ts";
 

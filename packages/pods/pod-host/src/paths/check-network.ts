@@ -1,4 +1,4 @@
-import { fieldOf } from "@revoada/fabric/util";
+import { fieldOf } from "@revoada/utils";
 import type { NodeAddresses } from "../addresses/node-addresses.ts";
 import { listAddresses } from "../addresses/orders.ts";
 import type { PodHostNeeds } from "../needs.ts";

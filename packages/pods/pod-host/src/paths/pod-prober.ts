@@ -1,8 +1,8 @@
 import { isFabricError, type ServiceHost } from "@revoada/fabric";
-import { messageOf, retry, sleepAligned, type TaskContext } from "@revoada/fabric/util";
 import type { KernelNetwork } from "@revoada/pod-network";
-import { type EchoResult, type NetworkLayout, ProbeEndpoint } from "@revoada/pod-network/unstable/probes";
-import { encodePathReport, type PathOutcome, PodPaths, podPathsKey } from "@revoada/workload/unstable/paths";
+import { type EchoResult, type NetworkLayout, ProbeEndpoint } from "@revoada/pod-network/internal";
+import { messageOf, retry, sleepAligned, type TaskContext } from "@revoada/utils";
+import { encodePathReport, type PathOutcome, PodPaths, podPathsKey } from "@revoada/workload/internal/objects";
 import { missesUntilFailure, PathTracker, probeEveryMs } from "./core/path-tracker.ts";
 import { RouteChoice } from "./core/route-choice.ts";
 import { chooseTargets } from "./core/targets.ts";

@@ -1,8 +1,9 @@
 import { existsSync, mkdirSync, readFileSync, readlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { PodRuntimeError } from "@revoada/fabric";
-import { isLoopback, shellWord, whenAborted } from "@revoada/fabric/util";
-import type { CriRuntime, RuntimeInfo } from "@revoada/runtime-cri";
+import type { CriRuntime } from "@revoada/runtime-cri";
+import type { RuntimeInfo } from "@revoada/runtime-cri/internal";
+import { isLoopback, shellWord, whenAborted } from "@revoada/utils";
 import { registryKey } from "../keys.ts";
 import { admitRegistry } from "./crio-registry.ts";
 import { imageProtocol } from "./image-protocol.ts";
@@ -43,13 +44,13 @@ function controlsHostNetwork(): boolean {
 async function whyInUse(info: RuntimeInfo, settings: PodNetworkOptions): Promise<string | undefined> {
   if (info.hasForeignPods) return "runs the pods of another orchestrator";
   if (settings.mode === "off") return undefined;
-  const { foreignCniConfigs } = await import("@revoada/pod-network");
+  const { foreignCniConfigs } = await import("@revoada/pod-network/internal");
   const [foreign] = await foreignCniConfigs(settings.cniConfigDir ?? info.cniConfigDirectory);
   return foreign === undefined ? undefined : `already has the network ${foreign}`;
 }
 
 async function inspect(socket: string): Promise<FoundRuntime> {
-  return { socket, info: await (await import("@revoada/runtime-cri")).inspectRuntime(socket) };
+  return { socket, info: await (await import("@revoada/runtime-cri/internal")).inspectRuntime(socket) };
 }
 
 function socketFile(dataDirectory: string): string {
@@ -130,7 +131,7 @@ export async function openContainers(
   if (found === undefined || "skipped" in found) return found;
   rememberSocket(directory, found.socket);
   const { criRuntime } = await import("@revoada/runtime-cri");
-  const { readResolvConf } = await import("@revoada/pod-network");
+  const { readResolvConf } = await import("@revoada/pod-network/internal");
   // Only the agent causes these calls, and it starts after the network.
   const network = (): RuntimeNetwork => context.network() as RuntimeNetwork;
   const runtime = await criRuntime({

@@ -1,8 +1,8 @@
 import { chmod, mkdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Logger } from "@revoada/fabric";
-import { writeDurably } from "@revoada/fabric/node";
-import { unlessMissing } from "@revoada/fabric/unstable/failures";
+import { unlessMissing } from "@revoada/utils";
+import { writeDurably } from "@revoada/utils/node";
 
 /**
  * Lets CRI-O pull from the node's registry at `location`, a host and port on loopback.

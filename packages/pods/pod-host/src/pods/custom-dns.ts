@@ -1,7 +1,9 @@
-import { type CatalogObject, customDnsRef, type DnsRules, type ObjectCatalog, type Revision } from "@revoada/fabric";
-import { keepWatching } from "@revoada/fabric/util";
-import type { CustomDnsNote } from "@revoada/format/corefile";
-import { changedRef, isDecodable, type TaskContext } from "@revoada/workload/controller";
+import type { CatalogObject, DnsRules, ObjectCatalog, Revision } from "@revoada/fabric";
+import { customDnsRef } from "@revoada/fabric/internal";
+import type { CustomDnsNote } from "@revoada/format/internal";
+import { keepWatching, type TaskContext } from "@revoada/utils";
+import { changedRef } from "@revoada/workload/controller";
+import { isDecodable } from "@revoada/workload/internal/controller";
 
 const selector = { group: "", kind: customDnsRef.kind, namespace: customDnsRef.namespace };
 /** CoreDNS' main configuration, which tools copy over from other clusters. */

@@ -1,8 +1,7 @@
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { waitAtMost } from "@revoada/fabric/util";
-import { isDecodable } from "@revoada/workload/controller";
-import { lacksNamespaceUsers } from "@revoada/workload/conventions";
-import { type Node, objectOf } from "@revoada/workload/objects";
+import { ignore, waitAtMost } from "@revoada/utils";
+import { isDecodable } from "@revoada/workload/internal/controller";
+import { lacksNamespaceUsers, type Node } from "@revoada/workload/internal/objects";
+import { objectOf } from "@revoada/workload/objects";
 import type { RuntimeContext } from "./runtime-plugin.ts";
 
 /** A worker asks a replica, and its programs must also restart while none answers. */

@@ -1,6 +1,8 @@
 import type { ObjectCatalog } from "@revoada/fabric";
 import type { ServiceIndex } from "@revoada/pod-network";
-import { Informer, isDecodable, type TaskContext } from "@revoada/workload/controller";
+import type { TaskContext } from "@revoada/utils";
+import { Informer } from "@revoada/workload/controller";
+import { isDecodable } from "@revoada/workload/internal/controller";
 
 /** A new Service gets its first slice within this time. */
 const graceMs = 1_000;

@@ -1,5 +1,5 @@
 import { access, constants, statfs } from "node:fs/promises";
-import { messageOf, sleepAligned, type TaskContext } from "@revoada/fabric/util";
+import { messageOf, sleepAligned, type TaskContext } from "@revoada/utils";
 
 /** Shorter than the wait of `watchReadiness`, so that one bad reading moves nothing. */
 const pollMs = 6_000;

@@ -2,10 +2,11 @@ import { existsSync } from "node:fs";
 import { mkdir, readdir, rm } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import type { CatalogObject, ObjectCatalog, Random } from "@revoada/fabric";
-import { syncDirectory, writeDurably } from "@revoada/fabric/node";
-import { removeTree } from "@revoada/fabric/runtime";
-import { shellWord } from "@revoada/fabric/util";
-import { keepWatching, storedFault, type TaskContext, usableObject, uuidOf } from "@revoada/workload/controller";
+import { syncDirectory } from "@revoada/fabric/node";
+import { keepWatching, shellWord, type TaskContext } from "@revoada/utils";
+import { writeDurably } from "@revoada/utils/node";
+import { removeTree } from "@revoada/utils/runtime";
+import { storedFault, usableObject, uuidOf } from "@revoada/workload/internal/controller";
 import {
   holdAnnotation,
   holdRef,
@@ -17,19 +18,17 @@ import {
   nodeOfVolume,
   pathOfVolume,
   type PersistentVolume,
+  type PersistentVolumeClaim,
   type StorageClass,
   storageClassRef,
-  whyHeld,
-  whyNoDirectory,
-} from "@revoada/workload/conventions";
-import {
-  objectOf,
-  type PersistentVolumeClaim,
   timestamp,
   toRestore,
   unsoundMark,
   valueOf,
-} from "@revoada/workload/objects";
+  whyHeld,
+  whyNoDirectory,
+} from "@revoada/workload/internal/objects";
+import { objectOf } from "@revoada/workload/objects";
 import { whyDiskMissing } from "./volume-disk.ts";
 
 export interface LocalVolumeOptions extends TaskContext {

@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import type { Clock, Logger } from "@revoada/fabric";
 import { replaceFile } from "@revoada/fabric/node";
-import { unlessMissing } from "@revoada/fabric/unstable/failures";
+import { unlessMissing } from "@revoada/utils";
 
 const run = promisify(execFile);
 const timeoutMs = 20_000;

@@ -1,15 +1,13 @@
-import { TaskFailures } from "@revoada/fabric/unstable/failures";
-import { Notifier } from "@revoada/fabric/util";
 import { DnsClients, type DnsClientsOptions, type Service } from "@revoada/pod-network";
-import type { TaskContext } from "@revoada/workload/controller";
+import { Notifier, type TaskContext, TaskFailures } from "@revoada/utils";
 import {
   identityOfPod,
+  isPodFinished,
   networkLabelPrefix,
   type PodIdentity,
   policyViewRanges,
   sharedNetworkLabelPrefix,
-} from "@revoada/workload/conventions";
-import { isPodFinished } from "@revoada/workload/objects";
+} from "@revoada/workload/internal/objects";
 import { Mirror } from "../policies/mirror.ts";
 import { type NodePoliciesOptions, viewOfNode } from "../policies/node-policies.ts";
 

@@ -1,7 +1,7 @@
 /** Whether a node whose settings name no mode encrypts its pod traffic. */
 import type { ClusterNode } from "@revoada/fabric";
-import { hostOf, isPublicIpv4, parseAddress } from "@revoada/fabric/util";
-import { agentStartedKey } from "@revoada/workload/objects";
+import { hostOf, isPublicIpv4, parseAddress } from "@revoada/utils";
+import { agentStartedKey } from "@revoada/workload/internal/objects";
 
 /**
  * The mode in a node's settings, the one that a founder has chosen, or `default`. A forming cluster takes no writes, so its nodes start their networks at

@@ -2,35 +2,36 @@ import { existsSync } from "node:fs";
 import {
   type ClusterNode,
   type ClusterNodes,
-  defaultPodRange,
   type ObjectCatalog,
   PodRuntimeError,
   type RunPod,
   type ServiceProblem,
 } from "@revoada/fabric";
-import { TaskFailures } from "@revoada/fabric/unstable/failures";
-import { Notifier } from "@revoada/fabric/util";
+import { defaultPodRange } from "@revoada/fabric/internal";
 import {
-  type HostPort,
   KernelNetwork,
   NodePortProxy,
+  removeKernelNetwork,
+  type Service,
+  ServiceIndex,
+  whyNoWireGuard,
+} from "@revoada/pod-network";
+import {
+  type HostPort,
   readResolvConf,
   readUpstreams,
-  removeKernelNetwork,
   type RoutingMode,
-  type Service,
   serviceEnvironment,
-  ServiceIndex,
   whyNoKernelNetwork,
-  whyNoWireGuard,
   type WireGuardOptions,
   withdrawNode,
-} from "@revoada/pod-network";
-import type { PodDns } from "@revoada/runtime-cri";
-import { changedRef, Informer, isDecodable, sleep, type TaskContext, WorkQueue } from "@revoada/workload/controller";
-import { apiPortsOf, isRebooting } from "@revoada/workload/conventions";
-import { metricsFact } from "@revoada/workload/metrics";
-import { isSingletonPod, type Node, objectOf, type Pod, runtimeOfPod } from "@revoada/workload/objects";
+} from "@revoada/pod-network/internal";
+import type { PodDns } from "@revoada/runtime-cri/internal";
+import { Notifier, sleep, type TaskContext, TaskFailures } from "@revoada/utils";
+import { changedRef, Informer, WorkQueue } from "@revoada/workload/controller";
+import { isDecodable, metricsFact } from "@revoada/workload/internal/controller";
+import { apiPortsOf, isRebooting, isSingletonPod, type Node, runtimeOfPod } from "@revoada/workload/internal/objects";
+import { objectOf, type Pod } from "@revoada/workload/objects";
 import { probePortOf } from "../addresses/core/probes.ts";
 import type { NodeAddresses } from "../addresses/node-addresses.ts";
 import type { PodHostNeeds } from "../needs.ts";

@@ -1,6 +1,6 @@
 /** What nodes tell each other about their trouble with pods, and how `health` shows it. */
 import type { ClusterNode, Formation, NodeId, ServiceProblem } from "@revoada/fabric";
-import { nodeProblemKeys, shuttingDown } from "@revoada/workload/objects";
+import { nodeProblemKeys, shuttingDown } from "@revoada/workload/internal/objects";
 
 /** A gossip value has at most 512 bytes. */
 const maxLength = 170;

@@ -1,7 +1,6 @@
 import { open } from "node:fs/promises";
 import { join } from "node:path";
-import { sleepAligned } from "@revoada/fabric/util";
-import { type TaskContext } from "@revoada/workload/controller";
+import { sleepAligned, type TaskContext } from "@revoada/utils";
 
 const pollMs = 2_000;
 /** A problem is reported after this many checks in a row, so that a restart of containerd moves nothing. */

@@ -3,11 +3,13 @@
  *
  * A stream carries one blob: the request, then its type and size or `null`, then its bytes.
  */
-import { type Duplex, type NodeId, NodeRestrictedError } from "@revoada/fabric";
-import { FieldReader, whenAborted } from "@revoada/fabric/util";
-import type { BlobSource, CriRuntime, PinnedImage } from "@revoada/runtime-cri";
-import { type Node, objectOf } from "@revoada/workload/objects";
-import { architectureOf, hasPinnedImages } from "@revoada/workload/unstable/images";
+import type { Duplex, NodeId } from "@revoada/fabric";
+import { NodeRestrictedError } from "@revoada/fabric/internal";
+import type { CriRuntime } from "@revoada/runtime-cri";
+import type { BlobSource, PinnedImage } from "@revoada/runtime-cri/internal";
+import { FieldReader, whenAborted } from "@revoada/utils";
+import { architectureOf, hasPinnedImages, type Node } from "@revoada/workload/internal/objects";
+import { objectOf } from "@revoada/workload/objects";
 import { isTrusted, type VolumeNode } from "../volumes/context.ts";
 import { imageProtocol } from "./image-protocol.ts";
 

@@ -11,9 +11,9 @@ import {
   type ServedFaceContext,
   type ServiceHost,
   type ServiceMethod,
-  UnknownIdError,
 } from "@revoada/fabric";
-import { auditAgentCall, fieldOf, FieldReader } from "@revoada/fabric/util";
+import { UnknownIdError } from "@revoada/fabric/internal";
+import { auditAgentCall, fieldOf, FieldReader } from "@revoada/utils";
 
 /** Access to the control socket grants administrator rights. */
 const user: FaceUser = { name: "admin", groups: ["system:masters"] };

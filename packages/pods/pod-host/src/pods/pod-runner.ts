@@ -10,28 +10,21 @@ import {
   type ServiceProblem,
 } from "@revoada/fabric";
 import { updateObject } from "@revoada/fabric/objects";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { hostOf, waitAtMost } from "@revoada/fabric/util";
-import {
-  agentAccess,
-  AgentError,
-  type NodeAgent,
-  serveAgentCalls,
-  type ServedAgentCalls,
-} from "@revoada/workload/agent";
-import { retry, type TaskContext } from "@revoada/workload/controller";
-import { withRuntimeProblem } from "@revoada/workload/conventions";
-import { claimRefsOf } from "@revoada/workload/pods";
+import { hostOf, ignore, retry, type TaskContext, waitAtMost } from "@revoada/utils";
+import { agentAccess, type NodeAgent, serveAgentCalls, type ServedAgentCalls } from "@revoada/workload/agent";
+import { AgentError } from "@revoada/workload/internal/agent";
+import { claimRefsOf } from "@revoada/workload/internal/controller";
 import {
   agentStartedKey,
   type Node,
   nodeProblemKeys,
   notReadyRuntimeKey,
-  objectOf,
+  shuttingDown,
   timestamp,
   valueOf,
-  shuttingDown,
-} from "@revoada/workload/objects";
+  withRuntimeProblem,
+} from "@revoada/workload/internal/objects";
+import { objectOf } from "@revoada/workload/objects";
 import { NodeAddresses } from "../addresses/node-addresses.ts";
 import { registryKey } from "../keys.ts";
 import { KubeletListener } from "../kubelet/listener.ts";

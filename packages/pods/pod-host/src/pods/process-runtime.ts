@@ -1,7 +1,8 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { defaultUserPolicy, processRuntime } from "@revoada/workload/agent";
+import { ignore } from "@revoada/utils";
+import { processRuntime } from "@revoada/workload/agent";
+import { defaultUserPolicy } from "@revoada/workload/internal/agent";
 import { earlierNodesCheck } from "./earlier-nodes.ts";
 import type { ProcessOptions } from "./options.ts";
 import type { OpenedRuntime, RuntimeContext } from "./runtime-plugin.ts";

@@ -1,7 +1,6 @@
 /** What keeps a node's public address from serving visitors. */
 import type { ClusterNode, ServiceProblem } from "@revoada/fabric";
-import { publicAddressOf } from "@revoada/fabric/unstable/paths";
-import { hostOf } from "@revoada/fabric/util";
+import { hostOf, publicAddressOf } from "@revoada/utils";
 
 export interface PublicAddressFacts {
   readonly node: { readonly name: string; readonly address: string; readonly publicAddress: string | undefined };

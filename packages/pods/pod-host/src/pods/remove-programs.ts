@@ -1,6 +1,6 @@
 import { join } from "node:path";
-import { removeTree } from "@revoada/fabric/runtime";
-import { removeDevices, removePluginMounts } from "@revoada/workload/agent";
+import { removeTree } from "@revoada/utils/runtime";
+import { removeDevices, removePluginMounts } from "@revoada/workload/internal/agent";
 import type { PodHostNeeds } from "../needs.ts";
 import { removePodNetwork } from "./container-runtime.ts";
 import { probeFile } from "./node-readiness.ts";

@@ -1,5 +1,5 @@
 import type { PodRuntime, RunPod } from "@revoada/fabric";
-import type { WitnessedNode } from "@revoada/fabric/runtime";
+import type { WitnessedNode } from "@revoada/utils/runtime";
 import type { PodHostNeeds } from "../needs.ts";
 import type { PodNetworkOptions } from "./options.ts";
 

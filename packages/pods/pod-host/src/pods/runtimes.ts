@@ -1,4 +1,4 @@
-import { retry, type TaskContext } from "@revoada/workload/controller";
+import { retry, type TaskContext } from "@revoada/utils";
 import type { RuntimeReport } from "../programs.ts";
 import type { NotReady } from "./node-readiness.ts";
 import type { OpenedRuntime, RuntimeContext, RuntimePlugin } from "./runtime-plugin.ts";

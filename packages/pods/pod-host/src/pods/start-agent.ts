@@ -1,14 +1,12 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { podTokenIssuer } from "@revoada/access";
-import { FacePackageError } from "@revoada/fabric";
+import { FacePackageError } from "@revoada/fabric/internal";
 import { privateCatalog } from "@revoada/fabric/objects";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { workloadKeys } from "@revoada/workload";
+import { ignore, type TaskContext } from "@revoada/utils";
 import { nodeAgent, type NodeAgent } from "@revoada/workload/agent";
-import type { FaceWorkerModule, TaskContext } from "@revoada/workload/controller";
-import { gitVersionOf } from "@revoada/workload/conventions";
-import type { nodeProblemKeys } from "@revoada/workload/objects";
+import type { FaceWorkerModule } from "@revoada/workload/internal/controller";
+import { gitVersionOf, type nodeProblemKeys, workloadKeys } from "@revoada/workload/internal/objects";
 import type { KubeletListener } from "../kubelet/listener.ts";
 import type { PodHostNeeds } from "../needs.ts";
 import { claimDirectory, reclaimVolumes } from "./local-volumes.ts";

@@ -3,10 +3,11 @@ import { readdir, stat } from "node:fs/promises";
 import { extname, join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import type { FacePlugin, Logger } from "@revoada/fabric";
-import { parseObjectValue } from "@revoada/fabric/objects";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { defaultFormats, isEmptyBody, maxDocumentBytes } from "@revoada/format";
-import { staticPodProblem } from "@revoada/workload/agent";
+import { parseObjectValue } from "@revoada/fabric/internal";
+import { defaultFormats } from "@revoada/format";
+import { isEmptyBody, maxDocumentBytes } from "@revoada/format/internal";
+import { ignore } from "@revoada/utils";
+import { staticPodProblem } from "@revoada/workload/internal/agent";
 import { objectOf, type Pod } from "@revoada/workload/objects";
 
 const manifestPattern = /\.(?:ya?ml|json)$/i;

@@ -1,10 +1,10 @@
 /** Keeps pods off an operator's volume while its disk is not mounted. They would start empty, on the disk below. */
 import { mkdir, opendir, readFile, realpath, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { writeDurably } from "@revoada/fabric/node";
-import { parseMountTable } from "@revoada/fabric/runtime";
-import { ignore, unlessMissing } from "@revoada/fabric/unstable/failures";
-import type { PersistentVolume } from "@revoada/workload/conventions";
+import { ignore, unlessMissing } from "@revoada/utils";
+import { writeDurably } from "@revoada/utils/node";
+import { parseMountTable } from "@revoada/utils/runtime";
+import type { PersistentVolume } from "@revoada/workload/internal/objects";
 
 async function mountPointOf(path: string): Promise<string> {
   let point = await realpath(path);

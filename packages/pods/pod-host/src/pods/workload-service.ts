@@ -1,5 +1,5 @@
 import type { AgentAccess, ServiceInstance } from "@revoada/fabric";
-import { auditFields } from "@revoada/fabric/util";
+import { auditFields } from "@revoada/utils";
 import { foundedKey } from "../keys.ts";
 import type { PodHostNeeds } from "../needs.ts";
 import { PolicyMode } from "../policies/policy-mode.ts";

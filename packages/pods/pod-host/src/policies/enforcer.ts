@@ -1,14 +1,14 @@
 import type { Catalog, Metrics, ObjectCatalog } from "@revoada/fabric";
+import { selectsPod, type StoredPolicy } from "@revoada/pod-network/internal";
 import {
   type PolicyCoverage,
   PolicyFirewall,
   type PolicyFirewallOptions,
   type PolicyState,
-  selectsPod,
-  type StoredPolicy,
 } from "@revoada/pod-network/policies";
-import { type TaskContext, EventWriter } from "@revoada/workload/controller";
-import { identityOfPod, type PodIdentity, policyViewRanges } from "@revoada/workload/conventions";
+import type { TaskContext } from "@revoada/utils";
+import { EventWriter } from "@revoada/workload/internal/controller";
+import { identityOfPod, type PodIdentity, policyViewRanges } from "@revoada/workload/internal/objects";
 import type { Pod } from "@revoada/workload/objects";
 import { Mirror } from "./mirror.ts";
 

@@ -1,8 +1,6 @@
 import { type Catalog, type CatalogEntry, isFabricError, type Revision } from "@revoada/fabric";
-import { quietLogger } from "@revoada/fabric/unstable/failures";
-import { keyAfter, Notifier } from "@revoada/fabric/util";
-import type { KeyRange } from "@revoada/workload";
-import { keepWatching, type TaskContext } from "@revoada/workload/controller";
+import { keepWatching, keyAfter, Notifier, quietLogger, type TaskContext } from "@revoada/utils";
+import type { KeyRange } from "@revoada/workload/internal/controller";
 
 export interface MirrorOptions<Item> extends TaskContext {
   readonly catalog: Pick<Catalog, "range" | "watch">;

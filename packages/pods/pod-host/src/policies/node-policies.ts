@@ -1,11 +1,10 @@
 import { PodRuntimeError, type RunPod } from "@revoada/fabric";
-import { TaskFailures } from "@revoada/fabric/unstable/failures";
-import { Notifier } from "@revoada/fabric/util";
-import { defaultFormats, storedObjectCodec } from "@revoada/format";
-import { hasPolicyRules } from "@revoada/pod-network";
-import type { StoredPolicy } from "@revoada/pod-network/policies";
-import { sleep, WorkQueue } from "@revoada/workload/controller";
-import { isStaticUid, policyView, policyViewRanges, servedPolicyView } from "@revoada/workload/conventions";
+import { defaultFormats } from "@revoada/format";
+import { storedObjectCodec } from "@revoada/format/internal";
+import { hasPolicyRules, type StoredPolicy } from "@revoada/pod-network/internal";
+import { Notifier, sleep, TaskFailures } from "@revoada/utils";
+import { WorkQueue } from "@revoada/workload/controller";
+import { isStaticUid, policyView, policyViewRanges, servedPolicyView } from "@revoada/workload/internal/objects";
 import type { NetworkPolicyReport } from "../programs.ts";
 import type { Enforcer, EnforcerOptions } from "./enforcer.ts";
 import { Mirror } from "./mirror.ts";

@@ -1,10 +1,9 @@
-import { FabricError, NodeRestrictedError, type PlainValue } from "@revoada/fabric";
+import { FabricError, type PlainValue } from "@revoada/fabric";
+import { NodeRestrictedError } from "@revoada/fabric/internal";
 import { privateKey } from "@revoada/fabric/objects";
-import { quietLogger } from "@revoada/fabric/unstable/failures";
-import { FieldReader, keyAfter } from "@revoada/fabric/util";
-import { workloadKeys } from "@revoada/workload";
+import { FieldReader, keyAfter, quietLogger } from "@revoada/utils";
 import { WorkQueue } from "@revoada/workload/controller";
-import { copyPolicyName, policyModeKey } from "@revoada/workload/conventions";
+import { copyPolicyName, policyModeKey, workloadKeys } from "@revoada/workload/internal/objects";
 import type { PodHostNeeds } from "../needs.ts";
 import type { NetworkPolicyReport } from "../programs.ts";
 import { Mirror } from "./mirror.ts";

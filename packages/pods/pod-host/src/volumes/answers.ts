@@ -2,11 +2,10 @@
 import { access } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import type { Duplex, NodeId } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { sleepOrThrow } from "@revoada/fabric/util";
-import { nodeOfVolume, pathOfVolume, type PersistentVolume } from "@revoada/workload/conventions";
+import { ignore, sleepOrThrow } from "@revoada/utils";
+import { measureDirectories } from "@revoada/workload/internal/agent";
+import { nodeOfVolume, pathOfVolume, type PersistentVolume } from "@revoada/workload/internal/objects";
 import { objectOf } from "@revoada/workload/objects";
-import { measureDirectories } from "@revoada/workload/unstable/volumes";
 import { programsKey } from "../keys.ts";
 import { whyDiskMissing } from "../pods/volume-disk.ts";
 import { hasGnuTar, pack } from "./archive.ts";

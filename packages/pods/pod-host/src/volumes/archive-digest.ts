@@ -1,6 +1,6 @@
 import { createHash, type Hash } from "node:crypto";
-import { ByteReader } from "@revoada/fabric/node";
-import type { ByteSource } from "@revoada/fabric/util";
+import type { ByteSource } from "@revoada/utils";
+import { ByteReader } from "@revoada/utils/node";
 import { blockBytes, damaged, type Extent, padded, readExtents, readHeader } from "./archive-format.ts";
 
 const readBytes = 65_536;

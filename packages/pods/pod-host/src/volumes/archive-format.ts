@@ -1,5 +1,5 @@
 /** The format is described under "Sparse Formats" in the manual of GNU tar, and under `pax` in POSIX. */
-import type { ByteReader } from "@revoada/fabric/node";
+import type { ByteReader } from "@revoada/utils/node";
 import { VolumeError } from "./errors.ts";
 
 export const blockBytes = 512;

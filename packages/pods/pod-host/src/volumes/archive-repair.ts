@@ -2,8 +2,8 @@
  * tar takes a file's size, then maps its holes, then reads it. If the file changes meanwhile, the three disagree: the map reaches beyond the size, which
  * tar 1.35 refuses, or the data has more or fewer blocks than the map says, which no tar reads.
  */
-import { ByteReader } from "@revoada/fabric/node";
-import type { ByteSource } from "@revoada/fabric/util";
+import type { ByteSource } from "@revoada/utils";
+import { ByteReader } from "@revoada/utils/node";
 import { blockBytes, bounded, damaged, padded, readExtents, readHeader } from "./archive-format.ts";
 
 /** Each write to tar's pipe is a system call. */

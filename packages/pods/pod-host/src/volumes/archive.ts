@@ -4,8 +4,7 @@ import { lstat, statfs } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { Readable, type Writable } from "node:stream";
 import { pipeline } from "node:stream/promises";
-import { ignore, unlessMissing } from "@revoada/fabric/unstable/failures";
-import { type ByteSource, whenAborted } from "@revoada/fabric/util";
+import { type ByteSource, ignore, unlessMissing, whenAborted } from "@revoada/utils";
 import { repairedArchive } from "./archive-repair.ts";
 import { VolumeError } from "./errors.ts";
 

@@ -6,12 +6,14 @@ import {
   type ResourceRef,
   type Revision,
 } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { messageOf, sleep, sleepOrThrow } from "@revoada/fabric/util";
-import { uuidOf } from "@revoada/workload/controller";
+import { ignore, messageOf, sleep, sleepOrThrow } from "@revoada/utils";
+import { displacedPod, externalClaimAnnotation, movedVolume } from "@revoada/workload/internal/agent";
+import { uuidOf } from "@revoada/workload/internal/controller";
 import {
   holdAnnotation,
   holdRef,
+  isPodFinished,
+  isViewer,
   localVolume,
   nextStandbyId,
   nodeOfClaim,
@@ -22,21 +24,13 @@ import {
   standbyIdOf,
   type StorageClass,
   storageClassRef,
+  timestamp,
+  valueOf,
   type VolumeHold,
   volumeHoldKind,
   whyHeld,
-} from "@revoada/workload/conventions";
-import { isViewer } from "@revoada/workload/unstable/history";
-import { displacedPod, externalClaimAnnotation, movedVolume } from "@revoada/workload/unstable/volumes";
-import {
-  durationMs,
-  isPodFinished,
-  type KubernetesObject,
-  objectOf,
-  type Pod,
-  timestamp,
-  valueOf,
-} from "@revoada/workload/objects";
+} from "@revoada/workload/internal/objects";
+import { durationMs, type KubernetesObject, objectOf, type Pod } from "@revoada/workload/objects";
 import { callNode, inspectNode } from "./answers.ts";
 import { liveNode } from "./calls.ts";
 import { readClaim, type Stored, usersOf, volumeNameOf } from "./claims.ts";

@@ -1,10 +1,16 @@
 /** Reads of claims, their volumes and their pods. */
 import { setImmediate } from "node:timers/promises";
 import type { CatalogObject, ResourceSelector } from "@revoada/fabric";
-import { storedFault, usableObject } from "@revoada/workload/controller";
-import { localVolumeName, nodeOfClaim, type PersistentVolume, primaryOf } from "@revoada/workload/conventions";
-import { claimRefsOf } from "@revoada/workload/pods";
-import { isPodFinished, objectOf, type PersistentVolumeClaim, type Pod } from "@revoada/workload/objects";
+import { claimRefsOf, storedFault, usableObject } from "@revoada/workload/internal/controller";
+import {
+  isPodFinished,
+  localVolumeName,
+  nodeOfClaim,
+  type PersistentVolume,
+  type PersistentVolumeClaim,
+  primaryOf,
+} from "@revoada/workload/internal/objects";
+import { objectOf, type Pod } from "@revoada/workload/objects";
 import { type ClaimName, claimText, type VolumeNode } from "./context.ts";
 import { VolumeError } from "./errors.ts";
 

@@ -2,11 +2,12 @@
 import { existsSync } from "node:fs";
 import { mkdir, rm } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
-import { readJsonFile, writeDurably } from "@revoada/fabric/node";
-import { removeTree, runTool } from "@revoada/fabric/runtime";
-import { sleepOrThrow } from "@revoada/fabric/util";
-import { retry, usableObject, uuidOf } from "@revoada/workload/controller";
-import { holdRef, type PersistentVolume, placeOfVolume, type VolumeHold } from "@revoada/workload/conventions";
+import { readJsonFile } from "@revoada/fabric/node";
+import { retry, sleepOrThrow } from "@revoada/utils";
+import { writeDurably } from "@revoada/utils/node";
+import { removeTree, runTool } from "@revoada/utils/runtime";
+import { usableObject, uuidOf } from "@revoada/workload/internal/controller";
+import { holdRef, type PersistentVolume, placeOfVolume, type VolumeHold } from "@revoada/workload/internal/objects";
 import { objectOf } from "@revoada/workload/objects";
 import { directoryName, keptMark } from "../pods/local-volumes.ts";
 import { allStored } from "./claims.ts";

@@ -1,10 +1,9 @@
 /** The target's part of a move. */
 import { statfs } from "node:fs/promises";
 import { dirname } from "node:path";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { waitAtMost } from "@revoada/fabric/util";
+import { ignore, waitAtMost } from "@revoada/utils";
+import { archiveLimitOf, reserveOf } from "@revoada/workload/internal/agent";
 import { objectOf } from "@revoada/workload/objects";
-import { archiveLimitOf, reserveOf } from "@revoada/workload/unstable/volumes";
 import { programsKey } from "../keys.ts";
 import { archiveDigest } from "./archive-digest.ts";
 import { pack, unpack } from "./archive.ts";

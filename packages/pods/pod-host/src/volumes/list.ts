@@ -1,15 +1,17 @@
-import { NodeRestrictedError } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { usableObject } from "@revoada/workload/controller";
+import { NodeRestrictedError } from "@revoada/fabric/internal";
+import { ignore, parseQuantity } from "@revoada/utils";
+import { usableObject } from "@revoada/workload/internal/controller";
 import {
+  isPodFinished,
   nodeOfVolume,
   pathOfVolume,
   type PersistentVolume,
+  type PersistentVolumeClaim,
   standbyIdOf,
   type VolumeHold,
   volumeHoldKind,
-} from "@revoada/workload/conventions";
-import { isPodFinished, parseQuantity, type PersistentVolumeClaim, type Pod } from "@revoada/workload/objects";
+} from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { inspectNode } from "./answers.ts";
 import { liveNode } from "./calls.ts";
 import { allStored, claimsOf, eachStored, homeOf, volumeNameOf } from "./claims.ts";

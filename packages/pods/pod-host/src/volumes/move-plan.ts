@@ -1,8 +1,16 @@
 /** What is checked before a move changes anything. */
-import { usableObject } from "@revoada/workload/controller";
-import { nodeOfClaim, pathOfVolume } from "@revoada/workload/conventions";
-import { readObject, whyNotOn } from "@revoada/workload/unstable/volumes";
-import { controllerOf, type Node, type Pod, type PodTemplateSpec, refText, refTo } from "@revoada/workload/objects";
+import { readObject, whyNotOn } from "@revoada/workload/internal/agent";
+import { usableObject } from "@revoada/workload/internal/controller";
+import {
+  controllerOf,
+  type Node,
+  nodeOfClaim,
+  pathOfVolume,
+  type PodTemplateSpec,
+  refText,
+  refTo,
+} from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { inspectNode } from "./answers.ts";
 import { allStored, claimsOf, eachStored, readClaim, usersOf, volumeNameOf } from "./claims.ts";
 import { type ClaimName, claimText, type VolumeNode } from "./context.ts";

@@ -1,6 +1,7 @@
-import { FabricError, isFabricError, NodeRestrictedError, type PlainValue, UnknownIdError } from "@revoada/fabric";
-import { FieldReader, messageOf } from "@revoada/fabric/util";
-import { standbyIdOf } from "@revoada/workload/conventions";
+import { FabricError, isFabricError, type PlainValue } from "@revoada/fabric";
+import { NodeRestrictedError, UnknownIdError } from "@revoada/fabric/internal";
+import { FieldReader, messageOf } from "@revoada/utils";
+import { standbyIdOf } from "@revoada/workload/internal/objects";
 import { callNode } from "./answers.ts";
 import { fieldsOf, parseClaimName } from "./calls.ts";
 import { holdClaims } from "./claim-hold.ts";

@@ -1,7 +1,8 @@
 /** From an `nfs` volume to the arguments of mount.nfs: see nfs(5). */
 import { isIPv6 } from "node:net";
 import { InvalidValueError, type ObjectCatalog, type VolumeRequest } from "@revoada/fabric";
-import { type Endpoints, objectOf, type Service } from "@revoada/workload/objects";
+import type { Endpoints, Service } from "@revoada/workload/internal/objects";
+import { objectOf } from "@revoada/workload/objects";
 import { VolumeError } from "./errors.ts";
 
 /**

@@ -3,9 +3,8 @@ import { existsSync } from "node:fs";
 import { mkdir, readdir, rmdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { VolumeContext, VolumeMounter, VolumeRequest } from "@revoada/fabric";
-import { mountsBelow, runTool } from "@revoada/fabric/runtime";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { KeyedMutex, messageOf } from "@revoada/fabric/util";
+import { ignore, KeyedMutex, messageOf } from "@revoada/utils";
+import { mountsBelow, runTool } from "@revoada/utils/runtime";
 import { VolumeError } from "./errors.ts";
 import { nfsArguments } from "./nfs-source.ts";
 

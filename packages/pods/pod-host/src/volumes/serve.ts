@@ -1,8 +1,7 @@
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import type { ServiceMethod } from "@revoada/fabric";
-import { auditedName, auditFields, fieldOf, joinWords, whenAborted } from "@revoada/fabric/util";
-import { retry } from "@revoada/workload/controller";
+import { auditedName, auditFields, fieldOf, joinWords, retry, whenAborted } from "@revoada/utils";
 import { volumeDirectory, type VolumeNode, volumeProtocol } from "./context.ts";
 
 /** The methods behind `revoada volume`. They load their code on first use. */

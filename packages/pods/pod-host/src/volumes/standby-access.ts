@@ -1,4 +1,4 @@
-import type { RestoredPools } from "@revoada/backup";
+import type { RestoredPools } from "@revoada/backup/internal";
 import { type ServiceKey, serviceKey } from "@revoada/fabric";
 import type { ClaimName } from "./context.ts";
 import type { MoveProgress, VolumeLine } from "./reports.ts";

@@ -1,4 +1,4 @@
-import { formatIpv4, ipv4Number } from "@revoada/fabric/util";
+import { formatIpv4, ipv4Number } from "@revoada/utils";
 
 /** An IPv4 network. */
 export interface Cidr {

@@ -1,4 +1,4 @@
-import { visitorPorts } from "@revoada/fabric/unstable/paths";
+import { visitorPorts } from "@revoada/utils";
 import { positiveInteger } from "./fields.ts";
 import { hostEndpointChains } from "./host-endpoints.ts";
 import { formatCidr, isAddress, isLoopback } from "./ipv4.ts";

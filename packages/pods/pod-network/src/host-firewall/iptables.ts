@@ -1,5 +1,5 @@
 import { readFile } from "node:fs/promises";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/utils";
 import { run } from "../command.ts";
 
 /** The legacy program has one lock for all its users, and Docker takes it often while it starts. */

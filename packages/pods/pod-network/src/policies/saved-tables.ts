@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { readFile, rename, rm, writeFile } from "node:fs/promises";
 import { resolve } from "node:path";
 import { setImmediate } from "node:timers/promises";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/utils";
 import { run } from "../command.ts";
 import { bridgeName, type Table, updateScript } from "../core/nft-table.ts";
 import { policyFileName } from "../firewall.ts";

@@ -5,7 +5,7 @@
 import { randomBytes } from "node:crypto";
 import { createSocket, type RemoteInfo, type Socket } from "node:dgram";
 import type { Clock } from "@revoada/fabric";
-import { formatIpv4, ipv4Number, waitAtMost } from "@revoada/fabric/util";
+import { formatIpv4, ipv4Number, waitAtMost } from "@revoada/utils";
 
 const magic = Buffer.from("RVP1");
 const offsets = { type: 4, nonce: 5, responder: 13, end: 17 } as const;

@@ -1,7 +1,7 @@
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { FabricError } from "@revoada/fabric";
-import { unlessCode, unlessMissing } from "@revoada/fabric/unstable/failures";
+import { unlessCode, unlessMissing } from "@revoada/utils";
 import { addressAt, type Cidr, formatCidr } from "../core/ipv4.ts";
 
 /** The host's end of the probe's link. */

@@ -1,5 +1,5 @@
 import { type ImageHealthCheck, PodRuntimeError } from "@revoada/fabric";
-import { isRecord } from "@revoada/fabric/util";
+import { isRecord } from "@revoada/utils";
 
 /** What CRI runtimes ignore in an image's configuration. */
 export interface ImageConfig {

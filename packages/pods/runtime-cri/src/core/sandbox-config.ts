@@ -1,5 +1,5 @@
 import type { RunPod, SandboxDns } from "@revoada/fabric";
-import { isResolverWord } from "@revoada/fabric/util";
+import { isResolverWord } from "@revoada/utils";
 import type { Message } from "./messages.ts";
 
 /** Tells this node's sandboxes from those of other clients of the runtime. */

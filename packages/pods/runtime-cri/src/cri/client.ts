@@ -1,6 +1,6 @@
 import { availableParallelism } from "node:os";
 import { FabricError, isFabricError, PodRuntimeError } from "@revoada/fabric";
-import { type GrpcCall, GrpcChannel } from "@revoada/fabric/grpc";
+import { type GrpcCall, GrpcChannel } from "@revoada/utils/grpc";
 import protobuf from "protobufjs";
 import type { Message, Responses } from "../core/messages.ts";
 import { CallSlots } from "./call-slots.ts";

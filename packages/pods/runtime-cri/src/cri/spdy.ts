@@ -1,6 +1,6 @@
 import { request } from "node:http";
 import type { Socket } from "node:net";
-import { uint32Bytes } from "@revoada/fabric/util";
+import { uint32Bytes } from "@revoada/utils";
 
 const headerBytes = 8;
 /** The control bit and protocol version 3. */

@@ -1,5 +1,5 @@
 import { type AgentFrame, type AgentStream, PodRuntimeError } from "@revoada/fabric";
-import { exitFrame, FrameQueue, queuedStream } from "@revoada/fabric/runtime";
+import { exitFrame, FrameQueue, queuedStream } from "@revoada/utils/runtime";
 import { SpdyClient, type SpdyStream } from "./spdy.ts";
 
 const maxStatusLength = 16 * 1024;

@@ -10,9 +10,8 @@ import type { Socket } from "node:net";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type AgentStream, isFabricError, PodRuntimeError } from "@revoada/fabric";
-import { exitFrame, FrameQueue, queuedStream } from "@revoada/fabric/runtime";
-import { ignore, unlessCode, unlessMissing } from "@revoada/fabric/unstable/failures";
-import { unlessAborted } from "@revoada/fabric/util";
+import { ignore, unlessAborted, unlessCode, unlessMissing } from "@revoada/utils";
+import { exitFrame, FrameQueue, queuedStream } from "@revoada/utils/runtime";
 import type { CriClient } from "../cri/client.ts";
 import {
   awaitExit,

@@ -2,7 +2,7 @@ import { createReadStream } from "node:fs";
 import { relative } from "node:path";
 import { text as readText } from "node:stream/consumers";
 import { PodRuntimeError } from "@revoada/fabric";
-import { pinPath } from "@revoada/fabric/runtime";
+import { pinPath } from "@revoada/utils/runtime";
 import { resolveInImage } from "./image-path.ts";
 
 const maxTableBytes = 4 * 2 ** 20;

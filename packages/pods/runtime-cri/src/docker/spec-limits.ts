@@ -2,7 +2,7 @@
 import { stat } from "node:fs/promises";
 import { resolve } from "node:path";
 import { PodRuntimeError, type RunDockerOptions } from "@revoada/fabric";
-import { unlessMissing } from "@revoada/fabric/unstable/failures";
+import { unlessMissing } from "@revoada/utils";
 
 export interface OciResources {
   readonly cpu?: { readonly shares?: number };

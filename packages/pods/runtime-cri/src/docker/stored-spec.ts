@@ -1,6 +1,6 @@
 import { release } from "node:os";
 import type { RunDockerOptions, RunSpec } from "@revoada/fabric";
-import { stringifyJson } from "@revoada/fabric/util";
+import { stringifyJson } from "@revoada/utils";
 import { type DockerSeccompProfile, ociSeccompOf } from "../core/seccomp.ts";
 import type { CriClient } from "../cri/client.ts";
 import { amendedResources, type OciResources } from "./spec-limits.ts";

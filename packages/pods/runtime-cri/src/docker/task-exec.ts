@@ -11,9 +11,8 @@ import {
   type RunDockerExec,
   type RunExecOptions,
 } from "@revoada/fabric";
-import { exitFrame, FrameQueue, queuedStream } from "@revoada/fabric/runtime";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { messageOf, stringifyJson } from "@revoada/fabric/util";
+import { ignore, messageOf, stringifyJson } from "@revoada/utils";
+import { exitFrame, FrameQueue, queuedStream } from "@revoada/utils/runtime";
 import type { CriClient } from "../cri/client.ts";
 import { resolveAccount } from "./image-user.ts";
 import { readStoredSpec } from "./stored-spec.ts";

@@ -2,8 +2,8 @@
 import { closeSync, constants, openSync } from "node:fs";
 import { Socket } from "node:net";
 import type { AgentFrame } from "@revoada/fabric";
-import { runTool } from "@revoada/fabric/runtime";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/utils";
+import { runTool } from "@revoada/utils/runtime";
 import type { CriClient } from "../cri/client.ts";
 
 /** The longest timer, of 24 days. */

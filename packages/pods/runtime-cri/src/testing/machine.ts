@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/utils";
 import { CriClient } from "../cri/client.ts";
 import { ownerOf, removeCgroups } from "../owner.ts";
 import { buildImage, busybox } from "./image.ts";

@@ -9,7 +9,7 @@
 import { existsSync, readdirSync, renameSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { isGroupPaused, pauseGroup, Witness, type WitnessedNode } from "@revoada/fabric/runtime";
+import { isGroupPaused, pauseGroup, Witness, type WitnessedNode } from "@revoada/utils/runtime";
 import { killContainer, readIfPresent, signalContainer } from "./cgroup.ts";
 import type { Pause } from "./pauses.ts";
 

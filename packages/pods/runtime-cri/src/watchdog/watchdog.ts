@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { PodRuntimeError } from "@revoada/fabric";
 import { readJsonFile, replaceFile } from "@revoada/fabric/node";
-import { killBeforeEndMs, termBeforeEndMs, type WitnessedNode } from "@revoada/fabric/runtime";
+import { killBeforeEndMs, termBeforeEndMs, type WitnessedNode } from "@revoada/utils/runtime";
 import { readIfPresent } from "./cgroup.ts";
 
 const isSource = import.meta.url.endsWith(".ts");

@@ -13,8 +13,8 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
+import { askWitness } from "@revoada/utils/runtime";
 import { readIfPresent, unifiedGroupOf } from "../../src/watchdog/cgroup.ts";
-import { askWitness } from "@revoada/fabric/runtime";
 import { podRuntimeContract } from "@revoada/fabric/contract/pod-runtime";
 import { buildImage, CriClient, testImage } from "@revoada/runtime-cri/unstable/testing";
 import { ExecSessions } from "../../src/exec-sessions.ts";

@@ -1,6 +1,6 @@
 import { type Clock, isFabricError, type Logger, type ObjectCatalog } from "@revoada/fabric";
 import { updateObject } from "@revoada/fabric/objects";
-import { sleep } from "@revoada/fabric/util";
+import { sleep } from "@revoada/utils";
 import { countedEvent, eventName, eventNamespace, type EventRecord } from "../events/event-record.ts";
 import { objectOf, valueOf } from "../helpers/objects.ts";
 import type { Event } from "../types/core.ts";

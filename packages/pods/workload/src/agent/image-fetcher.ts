@@ -1,5 +1,5 @@
 import { type ImageStock, isFabricError, type ObjectCatalog, type RegistryCredential } from "@revoada/fabric";
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf } from "@revoada/utils";
 import { type ImageRequest, type ImageResult, isForeign, requestKey } from "../contract/image-requests.ts";
 import { credentialsOf } from "../core/agent/container-spec.ts";
 import { isSame } from "../helpers/canonical.ts";

@@ -16,14 +16,14 @@ import {
   type PrivateCatalog,
   type Revision,
   type SessionStrategy,
-  sessionTimings,
   silentLogger,
   silentMetrics,
   type VolumePlugin,
 } from "@revoada/fabric";
+import { sessionTimings } from "@revoada/fabric/internal";
 import { systemClock } from "@revoada/fabric/node";
 import { updateObject } from "@revoada/fabric/objects";
-import { KeyedMutex, unlessAborted } from "@revoada/fabric/util";
+import { KeyedMutex, unlessAborted } from "@revoada/utils";
 import { confinementHandler, dockerOptionsHandler, umaskHandler } from "../contract/docker-options.ts";
 import { endingsHandler } from "../contract/endings.ts";
 import { historyPointHandler } from "../contract/history-viewer.ts";

@@ -10,11 +10,10 @@ import {
   type NodeId,
   type PrivateCatalog,
   type RuntimeWatchdog,
-  type SessionTimings,
 } from "@revoada/fabric";
-import { killBeforeEndMs } from "@revoada/fabric/runtime";
-import { ignore, TaskFailures } from "@revoada/fabric/unstable/failures";
-import { alignedDelayMs } from "@revoada/fabric/util";
+import type { SessionTimings } from "@revoada/fabric/internal";
+import { alignedDelayMs, ignore, TaskFailures } from "@revoada/utils";
+import { killBeforeEndMs } from "@revoada/utils/runtime";
 import { patienceKey } from "../contract/patience.ts";
 import {
   encodeSession,

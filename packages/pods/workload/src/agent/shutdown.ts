@@ -1,6 +1,6 @@
 /** Stops the programs of a node whose machine shuts down. */
 import type { PodRuntime } from "@revoada/fabric";
-import { waitAtMost } from "@revoada/fabric/util";
+import { waitAtMost } from "@revoada/utils";
 import { isSingletonPod } from "../contract/pod-marks.ts";
 import { containersOf } from "../helpers/pods.ts";
 import type { TaskContext } from "../helpers/retry.ts";

@@ -2,7 +2,7 @@
  * Who may visit the services of a Compose project, and what their owner has added to their Ingresses. The record lacks the project's label, so neither
  * `down` nor a rollback takes it for a part of the project.
  */
-import { isRecord } from "@revoada/fabric/util";
+import { isRecord } from "@revoada/utils";
 import type { ConfigMap } from "../types/core.ts";
 import type { KubernetesObject } from "../types/meta.ts";
 import type { Service } from "../types/service.ts";

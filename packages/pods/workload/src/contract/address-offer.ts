@@ -1,5 +1,5 @@
 /** What a node tells the others about the floating addresses that it could hold. It names no pool, so it is still true when the pool changes. */
-import { ipv4Number } from "@revoada/fabric/util";
+import { ipv4Number } from "@revoada/utils";
 
 /** The fact in gossip. Earlier releases have none. */
 export const addressOfferKey: string = "addresses.offer";

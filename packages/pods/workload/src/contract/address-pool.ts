@@ -1,6 +1,6 @@
 /** The objects through which the Service controller and the nodes share floating addresses. */
 import type { ResourceRef } from "@revoada/fabric";
-import { isRecord } from "@revoada/fabric/util";
+import { isRecord } from "@revoada/utils";
 import type { KubernetesObject } from "../types/meta.ts";
 
 /** The one `AddressPool`. Its group also has a `FloatingAddress` for each address that was taken, named after the address. */

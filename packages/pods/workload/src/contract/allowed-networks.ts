@@ -1,5 +1,5 @@
 /** The addresses that an allow list admits. */
-import { formatIpv4, ipv4Number, isPublicIpv4 } from "@revoada/fabric/util";
+import { formatIpv4, ipv4Number, isPublicIpv4 } from "@revoada/utils";
 import type { Node } from "../types/core.ts";
 import { underlayAnnotation } from "./visitor-addresses.ts";
 

@@ -1,5 +1,5 @@
 /** Pods of a Deployment that may end for good, as containers do under Docker's restart policies. */
-import { isRecord } from "@revoada/fabric/util";
+import { isRecord } from "@revoada/utils";
 import type { Deployment } from "../types/apps.ts";
 import type { KubernetesObject } from "../types/meta.ts";
 import { annotatedJson } from "./image-pins.ts";

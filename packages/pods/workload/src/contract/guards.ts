@@ -2,13 +2,13 @@
  * Who may visit a Service through Traefik. The Service has the steps of its guard, and names a middleware for each. Masters make those middlewares,
  * and Traefik has no route to a Service while one is missing.
  */
-import { isRecord } from "@revoada/fabric/util";
+import { isRecord } from "@revoada/utils";
 import type { KubernetesObject } from "../types/meta.ts";
 
 /** On a Service: a JSON list of {@link GuardStep}. */
 export const guardAnnotation = "revoada.dev/guard";
 /** On a Service. An Ingress has a similar annotation, which is left to its owner. */
-export const middlewaresAnnotation = "traefik.ingress.kubernetes.io/service.middlewares";
+const middlewaresAnnotation = "traefik.ingress.kubernetes.io/service.middlewares";
 /** On the middlewares that masters make. */
 export const guardLabel = "revoada.dev/guard";
 /** Among the `declaredFeatures` of a Node whose release keeps guards through a rollback and a restore, also if it runs no pods. */

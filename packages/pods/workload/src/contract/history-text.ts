@@ -1,5 +1,5 @@
 /** What the commands for volumes and for Compose projects both say about a history. */
-import { formatSpan } from "@revoada/fabric/unstable/commands";
+import { formatSpan } from "@revoada/utils";
 import { formatPointTime } from "./history-time.ts";
 import type { History, HistoryPoint, PastRollback, PointReason } from "./history.ts";
 

@@ -1,5 +1,5 @@
 /** Which bytes the containers of a pod run, and how a replacement is told to run the same. */
-import { isRecord } from "@revoada/fabric/util";
+import { isRecord } from "@revoada/utils";
 import type { Container } from "../types/container.ts";
 import type { KubernetesObject } from "../types/meta.ts";
 import type { Pod, PodSpec } from "../types/pod.ts";

@@ -1,5 +1,5 @@
 /** Controllers ask a node for images before a pod needs them there, and its agent answers. Both write an annotation of the Node. */
-import { isRecord } from "@revoada/fabric/util";
+import { isRecord } from "@revoada/utils";
 import type { Node } from "../types/core.ts";
 import { annotatedJson } from "./image-pins.ts";
 

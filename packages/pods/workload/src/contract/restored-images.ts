@@ -1,6 +1,6 @@
 /** A restore or a rollback pins a workload to the bytes that it ran on the restored data. Its spec keeps the names that the user wrote. */
-import { isRecord } from "@revoada/fabric/util";
 import type { ResourceRef } from "@revoada/fabric";
+import { isRecord } from "@revoada/utils";
 import { controllerOf, groupOf, refTo } from "../helpers/objects.ts";
 import type { KubernetesObject, ObjectMeta } from "../types/meta.ts";
 import type { Pod, PodSpec, PodTemplateSpec } from "../types/pod.ts";

@@ -1,4 +1,5 @@
-import { type CatalogEntry, InvalidValueError, parseNodeId, type NodeId, sessionTimings } from "@revoada/fabric";
+import { type CatalogEntry, InvalidValueError, type NodeId, parseNodeId } from "@revoada/fabric";
+import { sessionTimings } from "@revoada/fabric/internal";
 import { parseMap, prefixRange } from "./private-keys.ts";
 
 /** The owner of this package's private keys: `privateCatalog(catalog, workloadKeys)`. */
@@ -8,10 +9,6 @@ export const workloadKeys: string = "workload";
 export const sessionTtlMs: number = sessionTimings().ttlMs;
 /** How often the node renews it. */
 export const sessionRenewMs: number = 1_000;
-/** @deprecated This is only the default. Use `stopMs` of `sessionTimings`. */
-export const sessionStopMs: number = sessionTimings().stopMs;
-/** @deprecated This is only the default. Use `killMs` of `sessionTimings`. */
-export const sessionKillMs: number = sessionTimings().killMs;
 /** How long the session lasts from the start of a planned restart of the daemon. */
 export const sessionRestartTtlMs: number = 120_000;
 /** The `version` of the sessions that this release writes. */

@@ -5,7 +5,7 @@
  * node when the session ends, because that node writes only to its own disk.
  */
 import { InvalidValueError } from "@revoada/fabric";
-import { FieldReader, readDuration } from "@revoada/fabric/util";
+import { FieldReader, readDuration } from "@revoada/utils";
 import type { PersistentVolume } from "../types/storage.ts";
 import { type HistoryTier, parseHistoryTiers } from "./history-schedule.ts";
 

@@ -1,6 +1,5 @@
 /** Where visitors reach a node, by its Node object. */
-import { isVisitable } from "@revoada/fabric/unstable/paths";
-import { isPublicIpv4 } from "@revoada/fabric/util";
+import { isPublicIpv4, isVisitable } from "@revoada/utils";
 import type { Node } from "../types/core.ts";
 
 /** Has the value `none` on a Node that visitors cannot reach. An address is in its status, as `ExternalIP`. */

@@ -1,5 +1,5 @@
 /** The failovers in which a standby volume has lost writes. The volume carries them itself, since it may have had no pod then. */
-import { isRecord } from "@revoada/fabric/util";
+import { isRecord } from "@revoada/utils";
 import type { PersistentVolume } from "../types/storage.ts";
 import { failoversAnnotation, standbyIdOf } from "./standby-volume.ts";
 

@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
 import type { CatalogObject } from "@revoada/fabric";
-import { formatResourceRef } from "@revoada/fabric/objects";
+import { formatResourceRef } from "@revoada/fabric/internal";
 import { objectOf } from "../helpers/objects.ts";
 
 /** The stable uid (a version 8 UUID) under which faces and events show an object that was stored without one. */

@@ -4,11 +4,11 @@ import {
   type ObjectCatalog,
   type PrivateCatalog,
   type Revision,
-  sessionTimings,
   type TransactionResult,
 } from "@revoada/fabric";
+import { sessionTimings } from "@revoada/fabric/internal";
 import { objectCatalog, privateCatalog } from "@revoada/fabric/objects";
-import { TaskFailures } from "@revoada/fabric/unstable/failures";
+import { TaskFailures } from "@revoada/utils";
 import { patienceRange } from "../contract/patience.ts";
 import { claimRange, epochKey, sessionRange, workloadKeys } from "../contract/session.ts";
 import { mobilityTasks } from "../core/controllers/nodes/patience.ts";

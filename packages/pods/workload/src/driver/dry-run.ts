@@ -9,10 +9,10 @@ import {
   type Random,
   type ResourceRef,
   type Revision,
-  sessionTimings,
   silentLogger,
 } from "@revoada/fabric";
-import { equalBytes } from "@revoada/fabric/util";
+import { sessionTimings } from "@revoada/fabric/internal";
+import { equalBytes } from "@revoada/utils";
 import { isActiveKind } from "../contract/active-kinds.ts";
 import type { ControllerWrite, WriteOutcome } from "../contract/controller-writes.ts";
 import { claimKey, sessionKey } from "../contract/session.ts";

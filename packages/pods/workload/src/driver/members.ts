@@ -1,5 +1,5 @@
 import type { Clock, ClusterNodes, ObjectChange } from "@revoada/fabric";
-import { voteOnlyKey } from "@revoada/fabric/formation";
+import { voteOnlyKey } from "@revoada/fabric/internal";
 import { addressOfferKey } from "../contract/address-offer.ts";
 import { apiPortsOf } from "../contract/address-pool.ts";
 import { agentStartedKey } from "../contract/lost-session.ts";

@@ -9,7 +9,7 @@ import type {
   Revision,
 } from "@revoada/fabric";
 import { resourceKey } from "@revoada/fabric/objects";
-import { equalBytes } from "@revoada/fabric/util";
+import { equalBytes } from "@revoada/utils";
 import { parsePatience } from "../contract/patience.ts";
 import { type NodeSession, parseClaim, parseSession, subjectOfKey } from "../contract/session.ts";
 import { mobilityTasks } from "../core/controllers/nodes/patience.ts";

@@ -1,6 +1,5 @@
 import type { DutyContext } from "@revoada/fabric";
-import { TaskFailures } from "@revoada/fabric/unstable/failures";
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf, TaskFailures } from "@revoada/utils";
 import type { ControllerWrite, WriteOutcome } from "../contract/controller-writes.ts";
 import type { Engine } from "../core/engine/engine.ts";
 import type { TaskReview } from "../core/engine/reviews.ts";

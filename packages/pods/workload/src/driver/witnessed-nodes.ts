@@ -1,5 +1,5 @@
 import type { Clock, ClusterNode, ClusterNodes, NodeId } from "@revoada/fabric";
-import type { WitnessAnswer, WitnessedNode } from "@revoada/fabric/runtime";
+import type { WitnessAnswer, WitnessedNode } from "@revoada/utils/runtime";
 
 const askEveryMs = 250;
 /** A machine has this long for its first answer. Questions begin with the suspicion, so this delays no failover of a silent machine. */
@@ -12,7 +12,7 @@ const reportMs = 5_000;
 /** Options of {@link WitnessedNodes}. */
 export interface WitnessedNodesOptions {
   readonly nodes: ClusterNodes;
-  /** `askWitness` of `@revoada/fabric/runtime`. */
+  /** `askWitness` of `@revoada/utils/runtime`. */
   readonly ask: (node: WitnessedNode, timeoutMs: number) => Promise<WitnessAnswer>;
   /** `restartMs` of the active strategy's sessions. */
   readonly restartMs: () => number;

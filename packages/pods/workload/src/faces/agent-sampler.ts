@@ -1,5 +1,5 @@
 import type { AgentCall, ClusterNode, NodeId, ServedFaceContext } from "@revoada/fabric";
-import { sleep, unlessAborted } from "@revoada/fabric/util";
+import { sleep, unlessAborted } from "@revoada/utils";
 import { AgentError } from "../agent/calls/call-errors.ts";
 
 const user = { name: "system:apiserver", groups: ["system:masters"] };

@@ -1,5 +1,5 @@
 import type { Clock } from "@revoada/fabric";
-import { sleep } from "@revoada/fabric/util";
+import { sleep } from "@revoada/utils";
 
 /** Commits of which each has waited for the previous one. */
 export interface Burst {

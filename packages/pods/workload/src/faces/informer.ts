@@ -6,8 +6,8 @@ import type {
   ResourceSelector,
   Revision,
 } from "@revoada/fabric";
-import { matchesSelector } from "@revoada/fabric/objects";
-import { mapAsync, Notifier } from "@revoada/fabric/util";
+import { matchesSelector } from "@revoada/fabric/internal";
+import { mapAsync, Notifier } from "@revoada/utils";
 import { refText } from "../helpers/objects.ts";
 import { keepWatching, type TaskContext } from "../helpers/retry.ts";
 import { TimeSlice } from "./time-slice.ts";

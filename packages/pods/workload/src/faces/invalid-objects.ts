@@ -1,5 +1,5 @@
 import type { CatalogObject, ObjectCatalog } from "@revoada/fabric";
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf } from "@revoada/utils";
 import { EventWriter } from "../agent/event-writer.ts";
 import { faultOf } from "../core/engine/check-object.ts";
 import { isActiveKind } from "../contract/active-kinds.ts";

@@ -1,5 +1,5 @@
 import { isFabricError, type RuntimeResources } from "@revoada/fabric";
-import { isMemoryMount } from "@revoada/fabric/runtime";
+import { isMemoryMount } from "@revoada/utils/runtime";
 
 /** Puts an existing directory into memory unless it is there. Resolves with the reason if it stays on disk. */
 export async function keepInMemory(

@@ -1,4 +1,4 @@
-import { TaskFailures } from "@revoada/fabric/unstable/failures";
+import { TaskFailures } from "@revoada/utils";
 import { retryDelayMs, type TaskContext } from "../helpers/retry.ts";
 import { TimeSlice } from "./time-slice.ts";
 

@@ -1,4 +1,4 @@
-import { stringifyJson } from "@revoada/fabric/util";
+import { stringifyJson } from "@revoada/utils";
 
 /** FNV-1a, 32 bits. Another `basis` gives another hash. */
 export function hash32(text: string, basis = 0x811c9dc5): number {

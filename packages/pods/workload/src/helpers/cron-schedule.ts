@@ -1,5 +1,5 @@
 /** The parser of CronJob schedules, for validation and for the controller. Its messages are those of Kubernetes. */
-import { readDuration } from "@revoada/fabric/util";
+import { readDuration } from "@revoada/utils";
 
 /** An interval, or the values of minute, hour, day, month and weekday. A field that restricts nothing is `"*"`. */
 export type CronSchedule = { readonly everyMs: number } | { readonly fields: readonly ("*" | readonly number[])[] };

@@ -2,36 +2,6 @@ import type { CatalogObject, ObjectValue, ResourceRef } from "@revoada/fabric";
 import type { KubernetesObject, ObjectReference, OwnerReference } from "../types/meta.ts";
 import { timeOf } from "./time.ts";
 
-/** The API version of each kind that this package knows, by kind. The core group has no name. */
-const apiVersions: Readonly<Record<string, string>> = {
-  Pod: "v1",
-  ConfigMap: "v1",
-  Secret: "v1",
-  Service: "v1",
-  Endpoints: "v1",
-  Namespace: "v1",
-  ServiceAccount: "v1",
-  Node: "v1",
-  Event: "v1",
-  PersistentVolumeClaim: "v1",
-  Deployment: "apps/v1",
-  ReplicaSet: "apps/v1",
-  StatefulSet: "apps/v1",
-  DaemonSet: "apps/v1",
-  ControllerRevision: "apps/v1",
-  Job: "batch/v1",
-  CronJob: "batch/v1",
-  EndpointSlice: "discovery.k8s.io/v1",
-  PodDisruptionBudget: "policy/v1",
-};
-
-/** The API version of a kind of this package, for example `apps/v1` for `Deployment`. Throws `TypeError` for any other kind. */
-export function apiVersionOf(kind: string): string {
-  const version = apiVersions[kind];
-  if (version === undefined) throw new TypeError(`unknown kind ${JSON.stringify(kind)}`);
-  return version;
-}
-
 /** The group of an API version: `apps` for `apps/v1`, undefined for `v1`. */
 export function groupOf(apiVersion: string): string | undefined {
   const slash = apiVersion.indexOf("/");

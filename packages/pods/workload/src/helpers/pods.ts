@@ -28,15 +28,6 @@ export function availableFromMs(pod: Pod, minReadySeconds: number): number {
   return since === undefined ? Number.POSITIVE_INFINITY : since + minReadySeconds * 1000;
 }
 
-/**
- * True if the pod has been ready for `minReadySeconds`.
- *
- * @deprecated No controller uses it. Read the pod's `Ready` condition.
- */
-export function isPodAvailable(pod: Pod, minReadySeconds: number, nowMs: number): boolean {
-  return availableFromMs(pod, minReadySeconds) <= nowMs;
-}
-
 /** The init, regular and ephemeral containers of a pod. */
 export function containersOf({ spec }: Pick<Pod, "spec">): readonly Container[] {
   return [...(spec.initContainers ?? []), ...spec.containers, ...(spec.ephemeralContainers ?? [])];

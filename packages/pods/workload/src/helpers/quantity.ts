@@ -1,1 +1,1 @@
-export { parseQuantity } from "@revoada/fabric/util";
+export { parseQuantity } from "@revoada/utils";

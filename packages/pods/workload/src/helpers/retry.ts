@@ -1,1 +1,1 @@
-export { keepWatching, retry, retryDelayMs, sleep, type TaskContext } from "@revoada/fabric/util";
+export { keepWatching, retry, retryDelayMs, sleep, type TaskContext } from "@revoada/utils";

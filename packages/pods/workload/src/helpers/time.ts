@@ -1,5 +1,4 @@
-import { fromUtcParts, toUtcParts } from "@revoada/fabric/util";
-import { isClockSet, unlessFromFuture } from "@revoada/fabric/unstable/time";
+import { fromUtcParts, isClockSet, toUtcParts, unlessFromFuture } from "@revoada/utils";
 
 /** Formats a time as RFC 3339 in UTC, in whole seconds. */
 export function timestamp(wallMs: number): string {

@@ -7,8 +7,7 @@ import {
   type ObjectWrite,
   type Random,
 } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { sleep } from "@revoada/fabric/util";
+import { ignore, sleep } from "@revoada/utils";
 import { type ImageHold, imageHoldKind } from "../contract/image-hold.ts";
 import { type ImageRequest, imageRequestsOf, requestKey, takesImageRequests } from "../contract/image-requests.ts";
 import { resultOf } from "../core/images/availability.ts";

@@ -8,9 +8,9 @@ import {
   type Leases,
   type LimitedPeer,
   type NodePolicy,
-  NodeRestrictedError,
 } from "@revoada/fabric";
-import { keyAfter, mapAsync } from "@revoada/fabric/util";
+import { NodeRestrictedError } from "@revoada/fabric/internal";
+import { keyAfter, mapAsync } from "@revoada/utils";
 import { NodeLeases } from "./leases.ts";
 import { isWithinPods, mayConcern } from "./pod-audience.ts";
 import { isInPolicyView, policyView } from "./policy-view.ts";

@@ -1,4 +1,5 @@
-import { type LeaseId, type LeaseOptions, type Leases, NodeRestrictedError } from "@revoada/fabric";
+import type { LeaseId, LeaseOptions, Leases } from "@revoada/fabric";
+import { NodeRestrictedError } from "@revoada/fabric/internal";
 import { sessionRestartTtlMs } from "../contract/session.ts";
 
 /** A node needs two leases at a time. Failed attempts leave more, until they expire. */

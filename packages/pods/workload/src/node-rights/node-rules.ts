@@ -1,5 +1,5 @@
 import { BlockList, isIPv4 } from "node:net";
-import { shellWord } from "@revoada/fabric/util";
+import { shellWord } from "@revoada/utils";
 import { providerPrefix } from "../contract/registered-node.ts";
 import { publicAddressAnnotation } from "../contract/visitor-addresses.ts";
 import { isSame } from "../helpers/canonical.ts";

@@ -1,6 +1,7 @@
 /** Which nodes a change of a pod concerns. Every node watches all pods, so a replica works this out once for all of them. */
 import type { CatalogEntry, CatalogEvent } from "@revoada/fabric";
-import { type ObjectCodec, resourceRange } from "@revoada/fabric/objects";
+import { resourceRange } from "@revoada/fabric/internal";
+import type { ObjectCodec } from "@revoada/fabric/objects";
 import type { Pod } from "../types/pod.ts";
 import { contains, decodeEntry, type KeyRange } from "./scope.ts";
 

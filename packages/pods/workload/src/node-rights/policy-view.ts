@@ -4,16 +4,10 @@
  * Nothing of it is stored. Each entry is derived from an object when it is read, has that object's key behind a private prefix, and holds JSON.
  * An empty value stands for an object that does not count, such as a finished pod.
  */
-import {
-  type Catalog,
-  type CatalogEntry,
-  type CatalogEvent,
-  NodeRestrictedError,
-  type Revision,
-  type WatchBatch,
-} from "@revoada/fabric";
-import { type ObjectCodec, privateKey, resourceRange } from "@revoada/fabric/objects";
-import { keyAfter, mapAsync } from "@revoada/fabric/util";
+import type { Catalog, CatalogEntry, CatalogEvent, Revision, WatchBatch } from "@revoada/fabric";
+import { NodeRestrictedError, resourceRange } from "@revoada/fabric/internal";
+import { type ObjectCodec, privateKey } from "@revoada/fabric/objects";
+import { keyAfter, mapAsync } from "@revoada/utils";
 import { identityOfPod } from "../contract/network-policies.ts";
 import { withoutNulls } from "../core/engine/shape.ts";
 import { isPodFinished } from "../helpers/pods.ts";

@@ -3,15 +3,15 @@ import {
   type CatalogEntry,
   type CatalogEvent,
   FabricError,
-  NodeRestrictedError,
   type RangeRequest,
   type RangeResult,
   type ReadOptions,
   type ResourceSelector,
   type WatchBatch,
 } from "@revoada/fabric";
-import { findResourceRef, privateKey, resourceRange } from "@revoada/fabric/objects";
-import { keyAfter } from "@revoada/fabric/util";
+import { findResourceRef, NodeRestrictedError, resourceRange } from "@revoada/fabric/internal";
+import { privateKey } from "@revoada/fabric/objects";
+import { keyAfter } from "@revoada/utils";
 import { policyModeKey } from "../contract/network-policies.ts";
 import { patienceKey } from "../contract/patience.ts";
 import { claimRange, epochKey, sessionKey, workloadKeys } from "../contract/session.ts";

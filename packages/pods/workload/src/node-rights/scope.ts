@@ -1,5 +1,6 @@
 import type { CatalogEntry, NodeId, ObjectCatalog, ResourceRef, ResourceSelector } from "@revoada/fabric";
-import { findResourceRef, formatResourceRef, type ObjectCodec } from "@revoada/fabric/objects";
+import { findResourceRef, formatResourceRef } from "@revoada/fabric/internal";
+import type { ObjectCodec } from "@revoada/fabric/objects";
 import { objectOf } from "../helpers/objects.ts";
 import type { KubernetesObject } from "../types/meta.ts";
 import type { PodUses } from "./pod-uses.ts";

@@ -1,15 +1,15 @@
-import {
-  type Catalog,
-  type CatalogEntry,
-  type CatalogOperation,
-  type CatalogTransaction,
-  NodeRestrictedError,
-  type ObjectValue,
-  type ProposeOptions,
-  type ResourceRef,
-  type TransactionResult,
+import type {
+  Catalog,
+  CatalogEntry,
+  CatalogOperation,
+  CatalogTransaction,
+  ObjectValue,
+  ProposeOptions,
+  ResourceRef,
+  TransactionResult,
 } from "@revoada/fabric";
-import { findResourceRef, objectCatalog, privateKey } from "@revoada/fabric/objects";
+import { findResourceRef, NodeRestrictedError } from "@revoada/fabric/internal";
+import { objectCatalog, privateKey } from "@revoada/fabric/objects";
 import { parsePatience, patienceKey } from "../contract/patience.ts";
 import { claimRange, parseClaim, parseSession, sessionKey, workloadKeys } from "../contract/session.ts";
 import { faultOf } from "../core/engine/check-object.ts";

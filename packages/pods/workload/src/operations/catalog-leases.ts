@@ -1,6 +1,6 @@
 /** A project's lease for the operations that a node carries out. They write to the catalog, past the Kubernetes API. */
 import type { Clock, ObjectCatalog, Random, ResourceRef, Revision } from "@revoada/fabric";
-import { sleepOrThrow } from "@revoada/fabric/util";
+import { sleepOrThrow } from "@revoada/utils";
 import { volumeHoldKind } from "../contract/volume-hold.ts";
 import { objectOf, valueOf } from "../helpers/objects.ts";
 import { timestamp } from "../helpers/time.ts";
@@ -21,7 +21,7 @@ export interface LeaseHost {
 }
 
 /** An object and the revision that a commit expects of it. */
-export interface Condition {
+export interface RevisionCondition {
   readonly ref: ResourceRef;
   readonly revision: Revision;
 }
@@ -31,7 +31,7 @@ export interface HeldProject extends AsyncDisposable {
   /** Aborts with `COMPOSE_TAKEN_OVER`. */
   readonly signal: AbortSignal;
   /** Returns what a commit must expect. A renewal also fails that commit. Rejects once the operation is displaced or given up. */
-  readonly fence: () => Promise<Condition>;
+  readonly fence: () => Promise<RevisionCondition>;
 }
 
 const revisionOf = (lease: ProjectLease | undefined): Revision =>
@@ -70,7 +70,7 @@ export function catalogLeases({ objects, clock, random }: LeaseHost, namespace: 
 }
 
 /** Returns a catalog whose writes also expect what `fence` returns. They reject as that does. */
-export function fencedObjects(objects: ObjectCatalog, fence: () => Promise<Condition>): ObjectCatalog {
+export function fencedObjects(objects: ObjectCatalog, fence: () => Promise<RevisionCondition>): ObjectCatalog {
   return {
     revision: () => objects.revision(),
     get: (...call) => objects.get(...call),

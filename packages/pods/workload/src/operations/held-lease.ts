@@ -1,5 +1,4 @@
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { sleep } from "@revoada/fabric/util";
+import { ignore, sleep } from "@revoada/utils";
 import { leaseOf, leaseTimings, type Operation, operationOf, type ProjectLease, takenOver } from "./project-lease.ts";
 import type { LeaseStore } from "./take-lease.ts";
 

@@ -1,6 +1,6 @@
 /** How an operation gets the lease of its project: at once if it is free, after the silence of a killed holder, or by taking over. */
 import { type Clock, FabricError } from "@revoada/fabric";
-import { sleepOrThrow } from "@revoada/fabric/util";
+import { sleepOrThrow } from "@revoada/utils";
 import {
   describeOperation,
   leaseOf,

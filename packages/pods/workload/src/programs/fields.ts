@@ -1,5 +1,5 @@
 /** Reads stored objects, in which any field may be missing or of another type. */
-import { isRecord } from "@revoada/fabric/util";
+import { isRecord } from "@revoada/utils";
 import type { Labels } from "./rows.ts";
 
 const maxTextLength = 2000;

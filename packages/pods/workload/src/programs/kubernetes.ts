@@ -1,5 +1,5 @@
-import { endedAnnotation, parseEndings } from "../conventions.ts";
-import type { Condition, Program } from "./rows.ts";
+import { endedAnnotation, parseEndings } from "../contract/endings.ts";
+import type { RowState, Program } from "./rows.ts";
 import { at, conditionIn, labelsOf, listAt, numberAt, ownerOf, textAt } from "./fields.ts";
 import { type FaceReader, programName } from "./face-reader.ts";
 
@@ -21,7 +21,7 @@ function failedPull(object: unknown): unknown {
   return at(pull, "reason") === "ErrImagePull" ? pull : undefined;
 }
 
-function replicated(object: unknown, isDaemonSet: boolean): Condition & Pick<Program, "wanted" | "ready"> {
+function replicated(object: unknown, isDaemonSet: boolean): RowState & Pick<Program, "wanted" | "ready"> {
   const count = (name: string): number => numberAt(object, "status", name) ?? 0;
   const [wanted, ready, updated] = isDaemonSet
     ? [count("desiredNumberScheduled"), count("numberReady"), count("updatedNumberScheduled")]
@@ -49,7 +49,7 @@ function replicated(object: unknown, isDaemonSet: boolean): Condition & Pick<Pro
   return { ...counts, state: "Available", tone: "good" };
 }
 
-function scheduled(status: unknown): Condition {
+function scheduled(status: unknown): RowState {
   if (listAt(status, "active").length > 0) return { state: "Active", tone: "good" };
   const timeOf = (field: string): number => Date.parse(textAt(status, field)) || 0;
   return timeOf("lastSuccessfulTime") < timeOf("lastScheduleTime")
@@ -57,7 +57,7 @@ function scheduled(status: unknown): Condition {
     : { state: "Scheduled", tone: "good" };
 }
 
-function batch(object: unknown, isCron: boolean): Condition {
+function batch(object: unknown, isCron: boolean): RowState {
   const failure = conditionIn(object, "Failed", "True");
   if (failure !== undefined) return { state: "Failed", tone: "bad", why: textAt(failure, "message") };
   if (conditionIn(object, "Complete", "True") !== undefined) return { state: "Complete", tone: "idle" };

@@ -1,14 +1,9 @@
+import { dependencyWaitReason } from "../contract/docker-options.ts";
 import { imageWaitReason } from "../contract/image-requests.ts";
 import { splitRemedy } from "../contract/remedies.ts";
-import { dependencyWaitReason } from "../conventions.ts";
-import {
-  conditionOf,
-  type ContainerStateTerminated,
-  type ContainerStatus,
-  isPodFinished,
-  isPodReady,
-  type Pod,
-} from "../objects.ts";
+import { conditionOf } from "../helpers/conditions.ts";
+import { isPodFinished, isPodReady } from "../helpers/pods.ts";
+import type { ContainerStateTerminated, ContainerStatus, Pod } from "../types/pod.ts";
 
 const usualWaits = new Set(["ContainerCreating", "PodInitializing"]);
 

@@ -1,8 +1,8 @@
 import type { CatalogObject, ResourceRef, ResourceSelector } from "@revoada/fabric";
-import { faceOfPod } from "../admission.ts";
+import { splitRemedy } from "../contract/remedies.ts";
+import { faceOfPod } from "../core/admission/face-objects.ts";
 import { usableObject } from "../faces/invalid-objects.ts";
-import { splitRemedy } from "../objects.ts";
-import type { Condition, Instance } from "./rows.ts";
+import type { RowState, Instance } from "./rows.ts";
 import { type Cache, programName, type StoredProgram } from "./face-reader.ts";
 import { kubernetes } from "./kubernetes.ts";
 import { nomad } from "./nomad.ts";
@@ -41,7 +41,7 @@ function exitOf(container: unknown): string {
   return code === 0 ? "" : `${textAt(container, "name")} exited with code ${code} (${textAt(ended, "reason")})`;
 }
 
-function conditionOfPod(pod: unknown, containers: readonly unknown[]): Condition {
+function conditionOfPod(pod: unknown, containers: readonly unknown[]): RowState {
   const phase = textAt(pod, "status", "phase") || "Pending";
   const message = textAt(pod, "status", "message");
   const exit = containers

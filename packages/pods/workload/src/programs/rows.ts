@@ -4,7 +4,7 @@ export type Tone = "good" | "warning" | "bad" | "idle";
 export type Labels = Readonly<Record<string, string>>;
 
 /** A state in the words of its own API. */
-export interface Condition {
+export interface RowState {
   readonly state: string;
   readonly tone: Tone;
   /** Why it waits or has failed. */
@@ -22,7 +22,7 @@ export interface ProgramName {
 }
 
 /** A program and its state. */
-export interface Program extends ProgramName, Condition {
+export interface Program extends ProgramName, RowState {
   readonly wanted?: number | undefined;
   readonly ready?: number | undefined;
   /** Absent if it is the sum over its instances. */
@@ -31,7 +31,7 @@ export interface Program extends ProgramName, Condition {
 }
 
 /** A pod of a program. Its id is `namespace/name`. */
-export interface Instance extends Condition {
+export interface Instance extends RowState {
   readonly id: string;
   readonly program: ProgramName;
   readonly name: string;

@@ -1,5 +1,5 @@
 import type { CatalogObject } from "@revoada/fabric";
-import type { Condition, ProgramName, Tone } from "./rows.ts";
+import type { RowState, ProgramName, Tone } from "./rows.ts";
 import { at, ownerOf, textAt } from "./fields.ts";
 import { type FaceReader, programName, type StoredProgram } from "./face-reader.ts";
 
@@ -18,7 +18,7 @@ function nameOf({ value: { spec } }: CatalogObject): ProgramName {
   return programName("supervisor", "process", "", group === name ? name : `${group}:${name}`);
 }
 
-function stateOf({ value: { spec, status } }: CatalogObject): Condition {
+function stateOf({ value: { spec, status } }: CatalogObject): RowState {
   const reported = textAt(status, "report", "state");
   const waiting = textAt(status, "waiting");
   // While no worker is in charge, the report is the last one known.

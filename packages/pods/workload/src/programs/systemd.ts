@@ -1,5 +1,5 @@
 import type { CatalogObject } from "@revoada/fabric";
-import type { Condition, ProgramName, Tone } from "./rows.ts";
+import type { RowState, ProgramName, Tone } from "./rows.ts";
 import { at, numberAt, ownerOf, textAt } from "./fields.ts";
 import { type FaceReader, programName } from "./face-reader.ts";
 
@@ -13,7 +13,7 @@ const tones = new Map<string, Tone>([
 const nameOf = ({ ref, value }: CatalogObject): ProgramName =>
   programName("systemd", "unit", "", textAt(value, "status", "record", "name") || ref.name);
 
-function stateOf({ value: { status } }: CatalogObject): Condition & { readonly restarts: number } {
+function stateOf({ value: { status } }: CatalogObject): RowState & { readonly restarts: number } {
   const active = textAt(status, "active");
   const state = at(status, "record", "state");
   const result = textAt(state, "result");

@@ -2,7 +2,7 @@ import type { IncomingMessage } from "node:http";
 import type { Http2ServerRequest } from "node:http2";
 import { TLSSocket } from "node:tls";
 import type { ClusterAccess } from "@revoada/fabric";
-import { setBounded } from "@revoada/fabric/util";
+import { setBounded } from "@revoada/utils";
 import { isDerivedUid } from "../helpers/uuid.ts";
 import { mapAt, textAt } from "./fields.ts";
 import { anonymous, authenticatedGroup, serviceAccountUser, type User } from "./user.ts";

@@ -5,7 +5,7 @@
  */
 import { readFileSync, rmSync, statSync, writeFileSync, writeSync } from "node:fs";
 import { createServer, type Socket } from "node:net";
-import { unmountMemory } from "@revoada/fabric/runtime";
+import { unmountMemory } from "@revoada/utils/runtime";
 import type { LogLimits } from "./log-file.ts";
 import { lineReader, type SupervisorMessage, type SupervisorRequest } from "./protocol.ts";
 import { RequestQueue } from "./request-queue.ts";

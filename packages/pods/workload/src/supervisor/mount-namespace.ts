@@ -1,6 +1,6 @@
 import type { ChildProcess } from "node:child_process";
 import { join } from "node:path";
-import { type PinnedPath, pinPath } from "@revoada/fabric/runtime";
+import { type PinnedPath, pinPath } from "@revoada/utils/runtime";
 import { isRoot, quote, spawnDetached, toolPath } from "./setup-tools.ts";
 
 /** A pinned file or directory of a mount namespace. */

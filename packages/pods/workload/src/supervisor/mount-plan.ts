@@ -1,6 +1,6 @@
 import { realpathSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
-import { isWithin } from "@revoada/fabric/runtime";
+import { isWithin } from "@revoada/utils/runtime";
 
 /** A file or a directory of the host that a program sees at another path. */
 export interface LaunchMount {

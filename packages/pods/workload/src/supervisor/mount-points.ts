@@ -1,7 +1,7 @@
 import { chmodSync, chownSync, type Dirent, mkdirSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { mkdir, opendir, readlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { pinPath } from "@revoada/fabric/runtime";
+import { pinPath } from "@revoada/utils/runtime";
 import { mount, type MountNamespace, type NamespaceFile } from "./mount-namespace.ts";
 import { isRoot } from "./setup-tools.ts";
 

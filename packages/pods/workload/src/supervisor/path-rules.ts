@@ -1,7 +1,7 @@
 import { chmodSync, chownSync, existsSync, mkdirSync, readFileSync, type Stats, writeFileSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
 import type { RunPathRule } from "@revoada/fabric";
-import { isWithin, type MountEntry, parseMountTable } from "@revoada/fabric/runtime";
+import { isWithin, type MountEntry, parseMountTable } from "@revoada/utils/runtime";
 import { mount, type MountNamespace, type NamespaceFile } from "./mount-namespace.ts";
 import { batchEntries, fstabField, ignoreUnusable, makeMountPoint } from "./mount-points.ts";
 import { isRoot } from "./setup-tools.ts";

@@ -1,4 +1,4 @@
-import type { WitnessedNode } from "@revoada/fabric/runtime";
+import type { WitnessedNode } from "@revoada/utils/runtime";
 import type { GroupLimits } from "../core/agent/control-group-files.ts";
 import type { LaunchCommand } from "./launch.ts";
 

@@ -1,5 +1,5 @@
+import { Session, type SessionTime } from "@revoada/utils/runtime";
 import type { RunRecord, StartRun } from "./protocol.ts";
-import { Session, type SessionTime } from "@revoada/fabric/runtime";
 
 /** A request that cannot be carried out. The code reaches the caller. */
 export class RefusedRequest extends Error {

@@ -2,7 +2,7 @@ import type { ChildProcess } from "node:child_process";
 import { constants } from "node:os";
 import type { Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
-import { pauseGroup, resumeGroup } from "@revoada/fabric/runtime";
+import { pauseGroup, resumeGroup } from "@revoada/utils/runtime";
 import { type ControlGroup, type ControlGroups, sendSignal } from "./control-groups.ts";
 import { launch } from "./launch.ts";
 import { LogFile, type LogLimits, type LogStream } from "./log-file.ts";

@@ -1,5 +1,5 @@
 import { constants } from "node:os";
-import { machineTime, Witness, type WitnessedNode } from "@revoada/fabric/runtime";
+import { machineTime, Witness, type WitnessedNode } from "@revoada/utils/runtime";
 import { parseHierarchies } from "../core/agent/control-group-files.ts";
 import { ControlGroups, sendSignal } from "./control-groups.ts";
 import type { LogLimits } from "./log-file.ts";

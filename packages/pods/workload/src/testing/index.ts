@@ -6,8 +6,8 @@
  * @internal
  * @packageDocumentation
  */
+export type { SessionTime } from "@revoada/utils/runtime";
 export { SessionLease } from "../agent/session-lease.ts";
 export type { RunRecord, StartRun } from "../supervisor/protocol.ts";
 export { RunKeeper, type SupervisedRun } from "../supervisor/run-keeper.ts";
-export type { SessionTime } from "@revoada/fabric/runtime";
 export { damageInTurn, type DamageOptions, type Mutant, mutantsOf } from "./mutants.ts";

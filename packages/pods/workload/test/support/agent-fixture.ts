@@ -3,7 +3,10 @@ import type { CatalogObject, NodeId, ObjectCatalog, PodRuntime, ResourceRef } fr
 import { jsonObjectCodec, memoryCatalog } from "@revoada/fabric/memory";
 import { objectCatalog } from "@revoada/fabric/objects";
 import { nodeAgent, type NodeAgent, type NodeAgentOptions } from "@revoada/workload/agent";
-import { type Event, objectOf, type Pod, type PodSpec, refOf, valueOf, withDefaults } from "@revoada/workload/objects";
+import { objectOf, type Pod, type PodSpec } from "@revoada/workload/objects";
+import { withDefaults } from "../../src/defaults/with-defaults.ts";
+import { refOf, valueOf } from "../../src/helpers/objects.ts";
+import type { Event } from "../../src/types/core.ts";
 
 /** One agent over a catalog in memory, with helpers to wait for changes. */
 export class AgentFixture implements AsyncDisposable {

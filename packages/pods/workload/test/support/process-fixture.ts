@@ -4,14 +4,10 @@ import { dirname, join } from "node:path";
 import type { RunSpec } from "@revoada/fabric";
 import { type PodRuntimeFixture, realTime } from "@revoada/fabric/contract/pod-runtime";
 import { systemClock } from "@revoada/fabric/node";
-import {
-  defaultUserPolicy,
-  type ProcessRuntime,
-  processRuntime,
-  type ProcessRuntimeOptions,
-} from "@revoada/workload/agent";
+import { type ProcessRuntime, processRuntime, type ProcessRuntimeOptions } from "@revoada/workload/agent";
 import { isReachable } from "../../src/agent/processes/access-rights.ts";
 import { candidateIds, namespaceIds } from "../../src/core/agent/namespace-ids.ts";
+import { defaultUserPolicy } from "../../src/core/agent/user-policy.ts";
 
 /** Control groups and other users take root. */
 export const isRoot: boolean = process.getuid?.() === 0;

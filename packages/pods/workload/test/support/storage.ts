@@ -1,13 +1,10 @@
-import { claimRange, isVolumeGranted, parseClaim, subjectOfKey, uniqueVolumeName } from "@revoada/workload/conventions";
-import {
-  isPodActive,
-  type KubernetesObject,
-  type Node,
-  objectOf,
-  type Pod,
-  refOf,
-  type VolumeAttachment,
-} from "@revoada/workload/objects";
+import { type KubernetesObject, objectOf, type Pod } from "@revoada/workload/objects";
+import { isVolumeGranted, uniqueVolumeName } from "../../src/contract/external-volume.ts";
+import { claimRange, parseClaim, subjectOfKey } from "../../src/contract/session.ts";
+import { refOf } from "../../src/helpers/objects.ts";
+import { isPodActive } from "../../src/helpers/pods.ts";
+import type { Node } from "../../src/types/core.ts";
+import type { VolumeAttachment } from "../../src/types/storage.ts";
 import { TestCluster } from "../support.ts";
 
 export const driverName = "disk.example.org";

@@ -1,7 +1,6 @@
 import { type OverviewAddress, overviewKey } from "@revoada/fabric";
-import { hostOf } from "@revoada/fabric/util";
-import { addressPoolRef, readAddressPool } from "@revoada/workload/conventions";
-import { type Cache, listAt, textAt } from "@revoada/workload/unstable/programs";
+import { hostOf } from "@revoada/utils";
+import { addressPoolRef, type Cache, listAt, readAddressPool, textAt } from "@revoada/workload/internal/objects";
 import type { AppsHost } from "../host.ts";
 import { addressesOf, isWeb, serviceKind } from "../survey/services.ts";
 import { type Entrance, readEntrances } from "./entrances.ts";

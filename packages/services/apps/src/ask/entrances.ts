@@ -1,10 +1,17 @@
 /** The machines at which visitors come in from the internet, where no floating address follows a failure. */
 import type { AppFault } from "@revoada/fabric";
-import { publicAddressOf } from "@revoada/fabric/unstable/paths";
-import { entrancesOf, suitsPool, visitorAddressOf } from "@revoada/workload/conventions";
-import { type Node, objectOf } from "@revoada/workload/objects";
-import { PodPaths } from "@revoada/workload/unstable/paths";
-import { type Cache, listAt, textAt } from "@revoada/workload/unstable/programs";
+import { publicAddressOf } from "@revoada/utils";
+import {
+  type Cache,
+  entrancesOf,
+  listAt,
+  type Node,
+  PodPaths,
+  suitsPool,
+  textAt,
+  visitorAddressOf,
+} from "@revoada/workload/internal/objects";
+import { objectOf } from "@revoada/workload/objects";
 import { type AppsHost, isLimited } from "../host.ts";
 import { isLost } from "../judge/machines.ts";
 import { addressesOf, isWeb, serviceKind, sliceKind } from "../survey/services.ts";

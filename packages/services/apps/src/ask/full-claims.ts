@@ -1,7 +1,7 @@
 /** Finds the volumes that are full. An app on one still serves its pages, and fails every write. */
-import { podAccessKey } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { askAgent } from "@revoada/workload/metrics";
+import { podAccessKey } from "@revoada/fabric/internal";
+import { ignore } from "@revoada/utils";
+import { askAgent } from "@revoada/workload/internal/controller";
 import type { AppsHost } from "../host.ts";
 
 /** A file system refuses writes before its last blocks are taken. */

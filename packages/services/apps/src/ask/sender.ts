@@ -2,10 +2,8 @@
 import { BlockList, isIPv4 } from "node:net";
 import { networkInterfaces } from "node:os";
 import { InvalidValueError, type Protocol } from "@revoada/fabric";
-import { ownInterfaces } from "@revoada/fabric/node";
-import { unlessCode } from "@revoada/fabric/unstable/failures";
-import { visitorPorts } from "@revoada/fabric/unstable/paths";
-import { FieldReader } from "@revoada/fabric/util";
+import { FieldReader, unlessCode, visitorPorts } from "@revoada/utils";
+import { ownInterfaces } from "@revoada/utils/node";
 import { isPlainPath } from "../visit/annotation.ts";
 import { type Reply, type Request, send } from "../visit/request.ts";
 

@@ -1,6 +1,6 @@
 /** Asks each URL when it is due. */
 import type { Clock } from "@revoada/fabric";
-import { alignedDelayMs } from "@revoada/fabric/util";
+import { alignedDelayMs } from "@revoada/utils";
 import { latestChangeMs } from "../survey/part.ts";
 import type { Survey } from "../survey/survey.ts";
 import type { Url } from "../survey/urls.ts";

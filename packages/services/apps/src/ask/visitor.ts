@@ -1,8 +1,7 @@
 /** Visits a URL from the machines of the cluster. */
 import { isIP } from "node:net";
 import type { ClusterNode } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { hostOf, isRecord } from "@revoada/fabric/util";
+import { hostOf, ignore, isRecord } from "@revoada/utils";
 import { type AppsHost, isLimited, serviceName } from "../host.ts";
 import type { Url } from "../survey/urls.ts";
 import type { Reply, Request } from "../visit/request.ts";

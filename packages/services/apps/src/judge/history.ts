@@ -1,6 +1,6 @@
 /** An app's changes of state, bounded in age and number. */
 import type { AppChange, AppState } from "@revoada/fabric";
-import { dayMs } from "@revoada/fabric/util";
+import { dayMs } from "@revoada/utils";
 
 const keptMs = 30 * dayMs;
 const maxChanges = 100;

@@ -1,7 +1,6 @@
 /** What an app's state is at one moment, by its objects and the last requests. */
 import type { AppFault, OverviewAddress } from "@revoada/fabric";
-import { noEntranceCondition } from "@revoada/workload/conventions";
-import type { PodPaths } from "@revoada/workload/unstable/paths";
+import { noEntranceCondition, type PodPaths } from "@revoada/workload/internal/objects";
 import { type Entrance, lossOfAll } from "../ask/entrances.ts";
 import type { UrlResult } from "../ask/url-log.ts";
 import type { Part, Trouble } from "../survey/part.ts";

@@ -1,6 +1,6 @@
 /** Which machines are away, and whether that was planned. */
 import type { ClusterNode, ClusterNodes } from "@revoada/fabric";
-import { nodeProblemKeys, shuttingDown } from "@revoada/workload/objects";
+import { nodeProblemKeys, shuttingDown } from "@revoada/workload/internal/objects";
 
 /** A node gossips it before its daemon stops. */
 const restartingKey = "restarting";

@@ -1,8 +1,8 @@
 /** The data that programs keep outside of claims. */
 import type { CatalogObject, ObjectCatalog, ObjectListOptions, Revision, ServiceHost } from "@revoada/fabric";
-import { storedFault, usableObject } from "@revoada/workload/controller";
-import { machinePathsOf } from "@revoada/workload/conventions";
-import type { CronJob, Deployment, Pod, PodSpec } from "@revoada/workload/objects";
+import { storedFault, usableObject } from "@revoada/workload/internal/controller";
+import { type CronJob, type Deployment, machinePathsOf } from "@revoada/workload/internal/objects";
+import type { Pod, PodSpec } from "@revoada/workload/objects";
 
 /** Paths of machines, and the `SERVER:/PATH` of shares, by the id of a program or pod. */
 export type OutsideData = ReadonlyMap<string, readonly string[]>;

@@ -1,5 +1,5 @@
 /** How a systemd unit, a supervisor process or a Nomad job fares. */
-import { at, listAt, numberAt, type Program, textAt } from "@revoada/workload/unstable/programs";
+import { at, listAt, numberAt, type Program, textAt } from "@revoada/workload/internal/objects";
 import type { Health, Trouble } from "./part.ts";
 import { placementTrouble, worstOf } from "./pod-trouble.ts";
 import { activeOf, error, isReady, lostTrouble, type Pod, type Subject } from "./subject.ts";

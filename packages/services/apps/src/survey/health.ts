@@ -1,6 +1,13 @@
 /** How a program of Kubernetes fares. */
-import { endedAnnotation, parseEndings } from "@revoada/workload/conventions";
-import { at, conditionIn, listAt, numberAt, textAt } from "@revoada/workload/unstable/programs";
+import {
+  at,
+  conditionIn,
+  endedAnnotation,
+  listAt,
+  numberAt,
+  parseEndings,
+  textAt,
+} from "@revoada/workload/internal/objects";
 import type { Health, Trouble } from "./part.ts";
 import { crashesOf, failureOf, howEnded, podTrouble, worstOf } from "./pod-trouble.ts";
 import { activeOf, error, isReady, lostTrouble, type Subject } from "./subject.ts";

@@ -11,7 +11,7 @@ import {
   readInstance,
   type StoredProgram,
   textAt,
-} from "@revoada/workload/unstable/programs";
+} from "@revoada/workload/internal/objects";
 import { faceHealthOf } from "./face-health.ts";
 import { healthOf } from "./health.ts";
 import type { Part } from "./part.ts";

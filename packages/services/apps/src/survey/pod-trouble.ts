@@ -1,6 +1,13 @@
 /** Words why a pod is not ready. Termination messages and the output of hooks and probes come from the program, so none is quoted. */
-import { splitRemedy } from "@revoada/workload/objects";
-import { at, conditionIn, isInterruption, listAt, numberAt, textAt } from "@revoada/workload/unstable/programs";
+import {
+  at,
+  conditionIn,
+  isInterruption,
+  listAt,
+  numberAt,
+  splitRemedy,
+  textAt,
+} from "@revoada/workload/internal/objects";
 import type { Crashes, Trouble } from "./part.ts";
 
 const pullErrors = new Set(["ErrImagePull", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull"]);

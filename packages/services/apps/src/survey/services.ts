@@ -1,7 +1,7 @@
 /** Follows Services to their programs. */
 import type { AppFault, CatalogObject } from "@revoada/fabric";
-import { isRecord } from "@revoada/fabric/util";
-import { at, type Cache, labelsOf, listAt, numberAt, textAt } from "@revoada/workload/unstable/programs";
+import { isRecord } from "@revoada/utils";
+import { at, type Cache, labelsOf, listAt, numberAt, textAt } from "@revoada/workload/internal/objects";
 import type { Part } from "./part.ts";
 import { projectLabel } from "./parts.ts";
 

@@ -1,4 +1,4 @@
-import type { Instance, Program } from "@revoada/workload/unstable/programs";
+import type { Instance, Program } from "@revoada/workload/internal/objects";
 import type { Trouble } from "./part.ts";
 
 export interface Pod {

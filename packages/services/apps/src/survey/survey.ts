@@ -1,7 +1,6 @@
 /** Groups programs, Ingresses and Services into apps. */
 import type { App, CatalogObject, ResourceSelector } from "@revoada/fabric";
-import { addressPoolRef } from "@revoada/workload/conventions";
-import { programSelectors } from "@revoada/workload/unstable/programs";
+import { addressPoolRef, programSelectors } from "@revoada/workload/internal/objects";
 import type { Part } from "./part.ts";
 import { projectLabel, readParts, type Surroundings } from "./parts.ts";
 import { isWeb, projectOf, type Published, serviceKind, Services, sliceKind } from "./services.ts";

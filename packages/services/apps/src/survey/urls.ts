@@ -1,6 +1,6 @@
 /** The URLs of the Ingresses, and how each is to be asked. */
 import type { AppFault, CatalogObject } from "@revoada/fabric";
-import { at, type Cache, numberAt, type Route, routesOf, textAt } from "@revoada/workload/unstable/programs";
+import { at, type Cache, numberAt, type Route, routesOf, textAt } from "@revoada/workload/internal/objects";
 import { checkAnnotation, isPlainPath } from "../visit/annotation.ts";
 import { guardIn } from "../visit/guard.ts";
 import type { Target } from "../visit/visit.ts";

@@ -1,4 +1,4 @@
-import { guardAnnotation, ownMiddlewaresAnnotation } from "@revoada/workload/unstable/guards";
+import { guardAnnotation, ownMiddlewaresAnnotation } from "@revoada/workload/internal/objects";
 
 /** What may answer in an app's place. A `login` lets no request pass that has no password. */
 export type Guard = "login" | "other";

@@ -4,8 +4,7 @@ import { once } from "node:events";
 import { get, type IncomingMessage } from "node:http";
 import { connect, isIP, type Socket } from "node:net";
 import { connect as connectTls, type TLSSocket } from "node:tls";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { fieldOf } from "@revoada/fabric/util";
+import { fieldOf, ignore } from "@revoada/utils";
 
 const comparedBytes = 4096;
 /** A server logs an error if its client leaves early, so an ordinary page is read to its end. */

@@ -1,7 +1,6 @@
 /** How the objects of a whole backup or snapshot are combined with those of the cluster. */
-import { readAddressPool } from "@revoada/workload/conventions";
-import type { KubernetesObject, Service } from "@revoada/workload/objects";
-import { isProjectLease } from "@revoada/workload/unstable/operations";
+import { isProjectLease, readAddressPool, type Service } from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import { kindOf, nameOf, ofKind } from "./kinds.ts";
 import { describesMachines, holderOf, keptMachines, machineKinds } from "./machines.ts";
 import {

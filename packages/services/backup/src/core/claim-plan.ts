@@ -1,12 +1,14 @@
 /** What the restore of one claim writes. The other objects of its namespace stay as they are. */
-import { localVolume, localVolumeName, type StorageClass, storageClassRef } from "@revoada/workload/conventions";
 import {
-  type KubernetesObject,
+  localVolume,
+  localVolumeName,
   type PersistentVolumeClaim,
-  type Pod,
   refOf,
+  type StorageClass,
+  storageClassRef,
   timestamp,
-} from "@revoada/workload/objects";
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import { BackupError } from "../errors.ts";
 import { isProjectRecord, withClaimSettings } from "./compose-project.ts";
 import { mustEnd, restartedPod } from "./ending-pods.ts";

@@ -1,7 +1,13 @@
 /** What a restore knows of the objects that `revoada compose` writes. */
-import { isRecord } from "@revoada/fabric/util";
-import { localClass, storageClassRef } from "@revoada/workload/conventions";
-import type { ConfigMap, Job, KubernetesObject, PersistentVolumeClaim } from "@revoada/workload/objects";
+import { isRecord } from "@revoada/utils";
+import {
+  type ConfigMap,
+  type Job,
+  localClass,
+  type PersistentVolumeClaim,
+  storageClassRef,
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import { kindOf, ofKind } from "./kinds.ts";
 
 export const projectRecordName = "revoada-compose";

@@ -1,5 +1,10 @@
 import type { OverviewClaimBackup, OverviewPathBackup } from "@revoada/fabric";
-import { controllerOf, type PersistentVolume, type PersistentVolumeClaim, timeOf } from "@revoada/workload/objects";
+import {
+  controllerOf,
+  type PersistentVolume,
+  type PersistentVolumeClaim,
+  timeOf,
+} from "@revoada/workload/internal/objects";
 import type { PathEntry, VolumeEntry } from "./manifest.ts";
 import type { BackupState } from "./types.ts";
 import { unusedVolume, volumeEntries } from "./volumes.ts";

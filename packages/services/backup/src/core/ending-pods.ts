@@ -1,15 +1,14 @@
 /** The pods that have started on the former data or configuration end in the commit of a restore. */
+import { displacedPod } from "@revoada/workload/internal/agent";
+import { claimRefsOf } from "@revoada/workload/internal/controller";
 import {
   afterDeletion,
   controllerOf,
   isPodFinished,
-  type KubernetesObject,
   mirrorAnnotation,
-  type Pod,
   workerAnnotation,
-} from "@revoada/workload/objects";
-import { claimRefsOf } from "@revoada/workload/pods";
-import { displacedPod } from "@revoada/workload/unstable/volumes";
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 
 /** Another pod takes its place. Undefined if it goes at once. */
 export function restartedPod(pod: Pod, wallMs: number): Pod | undefined {

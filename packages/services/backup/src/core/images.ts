@@ -1,12 +1,15 @@
 /** What a restore says and writes about the images of a backup. */
-import { controllerOf, type KubernetesObject, type ObjectMeta, type Pod, timestamp } from "@revoada/workload/objects";
 import {
+  controllerOf,
   describeImage,
   type ImageNeed,
   imagesOfWorkloads,
+  type ObjectMeta,
   restoredHandover,
+  timestamp,
   type WorkloadImages,
-} from "@revoada/workload/unstable/images";
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import { kindOf, ofKind, someOf } from "./kinds.ts";
 import { podSpecOf } from "./omitted.ts";
 import type { Relocation } from "./relocation.ts";

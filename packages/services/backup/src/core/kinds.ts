@@ -1,5 +1,6 @@
 import type { ResourceRef } from "@revoada/fabric";
-import { type KubernetesObject, refOf } from "@revoada/workload/objects";
+import { refOf } from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 
 /** Such as `Pod` or `apps/Deployment`. */
 export function kindOfRef({ group, kind }: ResourceRef): string {

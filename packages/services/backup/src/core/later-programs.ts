@@ -1,14 +1,13 @@
 /** Keeps what was created after a backup off its data. A later version could ruin it again. */
+import { claimRefsOf } from "@revoada/workload/internal/controller";
 import {
   controllerOf,
   isConditionTrue,
   isPodFinished,
   type Job,
-  type KubernetesObject,
-  type Pod,
   type StatefulSet,
-} from "@revoada/workload/objects";
-import { claimRefsOf } from "@revoada/workload/pods";
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import { isDeletionJob, isMadeByCompose, undoableDeletions } from "./compose-project.ts";
 import { kindOf, someOf } from "./kinds.ts";
 import { podSpecOf, programKinds } from "./omitted.ts";

@@ -1,6 +1,6 @@
 /** What nodes and their drivers report about themselves. A restore keeps that of the present machines. */
-import { isMemberNode } from "@revoada/workload/conventions";
-import type { CsiNode, KubernetesObject, Node } from "@revoada/workload/objects";
+import { type CsiNode, isMemberNode, type Node } from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import { kindOf, nameOf, ofKind, someOf } from "./kinds.ts";
 
 /** What an IPAddress is reserved for, such as `services/shop/web`. */

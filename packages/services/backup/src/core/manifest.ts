@@ -1,5 +1,5 @@
 import { type ContentHash, InvalidValueError } from "@revoada/fabric";
-import type { Node } from "@revoada/workload/objects";
+import type { Node } from "@revoada/workload/internal/objects";
 import { quoted } from "./data-names.ts";
 import type { BackupReport, BackupSettings, BackupSummary } from "./types.ts";
 

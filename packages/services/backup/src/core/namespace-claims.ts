@@ -1,11 +1,12 @@
 /** The claims of a namespace that is restored alone. No present PersistentVolume is deleted or taken from another claim. */
-import { localVolumeName, placeOfVolume } from "@revoada/workload/conventions";
 import {
-  type KubernetesObject,
+  localVolumeName,
   type PersistentVolume,
   type PersistentVolumeClaim,
+  placeOfVolume,
   referenceTo,
-} from "@revoada/workload/objects";
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import { BackupError } from "../errors.ts";
 import { nameOf, ofKind } from "./kinds.ts";
 import { isRetained, retained } from "./reclaiming.ts";

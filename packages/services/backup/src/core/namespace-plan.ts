@@ -1,19 +1,18 @@
 /** What the restore of one namespace writes. Objects that were created after the backup stay, unless they would touch its data. */
 import type { ResourceRef } from "@revoada/fabric";
-import { formatResourceRef } from "@revoada/fabric/objects";
-import { localClass, storageClassRef, volumeHoldKind } from "@revoada/workload/conventions";
+import { formatResourceRef } from "@revoada/fabric/internal";
 import {
   controllerOf,
-  counterOf,
-  type KubernetesObject,
-  type OwnerReference,
-  type Pod,
+  historyGroup,
+  isProjectLease,
+  localClass,
   refOf,
   refTo,
+  storageClassRef,
+  volumeHoldKind,
   workerAnnotation,
-} from "@revoada/workload/objects";
-import { historyGroup } from "@revoada/workload/unstable/history";
-import { isProjectLease } from "@revoada/workload/unstable/operations";
+} from "@revoada/workload/internal/objects";
+import { counterOf, type KubernetesObject, type OwnerReference, type Pod } from "@revoada/workload/objects";
 import { BackupError } from "../errors.ts";
 import { isProjectRecord, withClaimSettings } from "./compose-project.ts";
 import { isLaterRun, mustEnd, removedPod, restartedPod } from "./ending-pods.ts";

@@ -1,4 +1,4 @@
-import type { Service, ServicePort } from "@revoada/workload/objects";
+import type { Service, ServicePort } from "@revoada/workload/internal/objects";
 import { nameOf, ofKind } from "./kinds.ts";
 import type { NamespaceView, Restored } from "./namespace-claims.ts";
 import { isOutside, serviceRangeIn, withoutClusterIp, withPresentIngress } from "./network.ts";

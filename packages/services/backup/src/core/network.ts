@@ -1,7 +1,13 @@
 /** Fits the address pool and the Services of a backup to the network that it is restored in. */
-import { ipv4Number } from "@revoada/fabric/util";
-import { type AddressPool, presentAddress, readAddressPool } from "@revoada/workload/conventions";
-import type { KubernetesObject, Node, Service } from "@revoada/workload/objects";
+import { ipv4Number } from "@revoada/utils";
+import {
+  type AddressPool,
+  type Node,
+  presentAddress,
+  readAddressPool,
+  type Service,
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import { nameOf, ofKind } from "./kinds.ts";
 
 export const poolKind = "addresses.revoada.dev/AddressPool";

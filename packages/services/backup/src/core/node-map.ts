@@ -1,6 +1,5 @@
 import { InvalidValueError } from "@revoada/fabric";
-import type { Node } from "@revoada/workload/objects";
-import { architectureOf } from "@revoada/workload/unstable/images";
+import { architectureOf, type Node } from "@revoada/workload/internal/objects";
 import { entriesOf, type Manifest, totalBytes } from "./manifest.ts";
 
 const runtimesOf = (node: Node | undefined): readonly string[] =>

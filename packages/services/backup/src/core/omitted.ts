@@ -1,11 +1,6 @@
 /** The data that programs keep outside of claims, and that a backup does not hold. */
-import {
-  controllerOf,
-  type KubernetesObject,
-  type PodSpec,
-  type Volume,
-  workerAnnotation,
-} from "@revoada/workload/objects";
+import { controllerOf, type Volume, workerAnnotation } from "@revoada/workload/internal/objects";
+import type { KubernetesObject, PodSpec } from "@revoada/workload/objects";
 import { normalPath } from "./data-names.ts";
 import { someOf } from "./kinds.ts";
 

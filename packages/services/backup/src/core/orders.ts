@@ -1,6 +1,6 @@
 /** Validates orders. No error quotes a password or the value of a variable. */
 import { InvalidValueError } from "@revoada/fabric";
-import { dayMs, FieldReader, isRecord } from "@revoada/fabric/util";
+import { dayMs, FieldReader, isRecord } from "@revoada/utils";
 import { bytesOf, minStandbyBytes } from "./storage.ts";
 import type {
   BackupFileOrder,

@@ -1,10 +1,12 @@
 /** Who may visit a Compose project does not go back in time with it. Saved Ingresses and Services get the guards that the project has now. */
-import type { ConfigMap, ContainerPort, Deployment, KubernetesObject, Service } from "@revoada/workload/objects";
 import {
   type AccessEntry,
   accessObject,
   type AccessRecord,
   composeServiceOf,
+  type ConfigMap,
+  type ContainerPort,
+  type Deployment,
   emptyAccess,
   guardLabel,
   type GuardStep,
@@ -18,12 +20,14 @@ import {
   type ProjectIngress,
   restricts,
   routingOf,
+  type Service,
   stepPrefix,
   traefikClass,
   withGuard,
   withLiveAccess,
   withPortList,
-} from "@revoada/workload/unstable/guards";
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import { publishedName } from "./copy/identity.ts";
 
 type Objects = readonly KubernetesObject[];

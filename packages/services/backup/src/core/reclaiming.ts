@@ -1,6 +1,6 @@
 /** Keeps a restore from repeating a deletion that an operator may have prevented since. */
-import { isReclaimable } from "@revoada/workload/conventions";
-import type { KubernetesObject, PersistentVolume } from "@revoada/workload/objects";
+import { isReclaimable, type PersistentVolume } from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import { nameOf, ofKind } from "./kinds.ts";
 
 export function retained(volume: PersistentVolume): PersistentVolume {

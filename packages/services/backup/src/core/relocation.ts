@@ -1,17 +1,18 @@
 /** Fits the objects of a backup to the machines that it is restored on. */
-import { dayMs, isRecord } from "@revoada/fabric/util";
-import { resumeAfterAnnotation, selectedNodeAnnotation, standbyIdAt } from "@revoada/workload/conventions";
-import { claimRefsOf } from "@revoada/workload/pods";
+import { dayMs, isRecord } from "@revoada/utils";
+import { claimRefsOf } from "@revoada/workload/internal/controller";
 import {
   controllerOf,
   isPodFinished,
-  type KubernetesObject,
   mirrorAnnotation,
-  pendingPod,
-  type Pod,
+  pinsOf,
+  resumeAfterAnnotation,
+  selectedNodeAnnotation,
+  standbyIdAt,
   timeOf,
-} from "@revoada/workload/objects";
-import { pinsOf, withPins } from "@revoada/workload/unstable/images";
+  withPins,
+} from "@revoada/workload/internal/objects";
+import { type KubernetesObject, pendingPod, type Pod } from "@revoada/workload/objects";
 import { isProjectRecord, withRenamedNodes } from "./compose-project.ts";
 import { kindOf, nameOf } from "./kinds.ts";
 import type { VolumeEntry } from "./manifest.ts";

@@ -1,16 +1,18 @@
 /** A claim and its volume in the place that a restore has filled. */
+import { externalClaimAnnotation, movedVolume } from "@revoada/workload/internal/agent";
 import {
   asStandbyVolume,
   localProvisioner,
   nextStandbyId,
+  type PersistentVolume,
+  type PersistentVolumeClaim,
   replacedPoolAnnotation,
   selectedNodeAnnotation,
   standbyIdAt,
   standbyIdOf,
   withoutStandby,
-} from "@revoada/workload/conventions";
-import type { KubernetesObject, PersistentVolume, PersistentVolumeClaim } from "@revoada/workload/objects";
-import { externalClaimAnnotation, movedVolume } from "@revoada/workload/unstable/volumes";
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import type { Storage } from "./storage.ts";
 
 export interface Place {

@@ -1,5 +1,5 @@
 /** Which backups must stay. All lists are oldest first. */
-import { dayMs, fromUtcParts, toUtcParts } from "@revoada/fabric/util";
+import { dayMs, fromUtcParts, toUtcParts } from "@revoada/utils";
 import { isFaultless, type StoredBackup, type StoredCopy } from "./listing.ts";
 import type { BackupRetention, BackupState, ListedBackup } from "./types.ts";
 

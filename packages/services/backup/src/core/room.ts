@@ -1,6 +1,6 @@
 /** Whether the volumes of a restore fit beside the present data, and which flags would make them. */
-import { formatBytes } from "@revoada/fabric/unstable/commands";
-import { localClass } from "@revoada/workload/conventions";
+import { formatBytes } from "@revoada/utils";
+import { localClass } from "@revoada/workload/internal/objects";
 import { minStandbyBytes } from "./storage.ts";
 import type { PoolRoom } from "./types.ts";
 

@@ -1,8 +1,13 @@
 /** A snapshot brings no data and renames no nodes: its volumes stay where they are, and its pods keep running. */
-import { isMemberNode } from "@revoada/workload/conventions";
-import { claimRefsOf } from "@revoada/workload/pods";
-import type { KubernetesObject, Node, Pod, VolumeAttachment } from "@revoada/workload/objects";
-import { grantedAnnotation, machineIdsOf } from "@revoada/workload/unstable/volumes";
+import { claimRefsOf } from "@revoada/workload/internal/controller";
+import {
+  grantedAnnotation,
+  isMemberNode,
+  machineIdsOf,
+  type Node,
+  type VolumeAttachment,
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import { adapt, type Adaptation } from "./adaptation.ts";
 import { kindOf, nameOf, ofKind } from "./kinds.ts";
 import { withMarksOf } from "./machines.ts";

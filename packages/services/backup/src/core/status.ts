@@ -1,4 +1,4 @@
-import { timestamp } from "@revoada/workload/objects";
+import { timestamp } from "@revoada/workload/internal/objects";
 import type { BackupState, BackupStatus } from "./types.ts";
 
 const firstRetryMs = 60_000;

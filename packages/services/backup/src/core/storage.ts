@@ -1,22 +1,20 @@
 /** The size and the class that a volume has after a restore. */
 import { InvalidValueError } from "@revoada/fabric";
+import { parseQuantity } from "@revoada/utils";
 import {
   isLocalClass,
   localClass,
   parseStandbySettings,
+  type PersistentVolume,
+  type PersistentVolumeClaim,
   placeOfVolume,
   standbyIdOf,
   standbyParametersOf,
   standbyProvisioner,
   type StorageClass,
   storageClassRef,
-} from "@revoada/workload/conventions";
-import {
-  type KubernetesObject,
-  parseQuantity,
-  type PersistentVolume,
-  type PersistentVolumeClaim,
-} from "@revoada/workload/objects";
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import { BackupError } from "../errors.ts";
 import { nameOf, ofKind } from "./kinds.ts";
 import type { VolumeEntry } from "./manifest.ts";

@@ -1,18 +1,21 @@
 /** Which volumes a backup copies, and how. */
 import { InvalidValueError } from "@revoada/fabric";
+import { claimRefsOf } from "@revoada/workload/internal/controller";
 import {
+  controllerOf,
+  isPodFinished,
   isReclaimable,
   isStandbyReclaimable,
   localProvisioner,
   nodeOfClaim,
   nodeOfVolume,
   type PersistentVolume,
+  type PersistentVolumeClaim,
   placeOfVolume,
   primaryOf,
   standbyProvisioner,
-} from "@revoada/workload/conventions";
-import { claimRefsOf } from "@revoada/workload/pods";
-import { controllerOf, isPodFinished, type PersistentVolumeClaim, type Pod } from "@revoada/workload/objects";
+} from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { liesIn } from "./data-names.ts";
 import type { VolumeEntry } from "./manifest.ts";
 import { csiReason, nfsReason } from "./paths/uses.ts";

@@ -2,9 +2,10 @@
 import { constants } from "node:fs";
 import { chmod, chown, lstat, mkdir, open, readdir, readFile, rename, rm, rmdir } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { freeBytesAt, syncDirectory, writeDurably } from "@revoada/fabric/node";
-import { parseMountTable, removeTree } from "@revoada/fabric/runtime";
-import { unlessCode, unlessMissing } from "@revoada/fabric/unstable/failures";
+import { freeBytesAt, syncDirectory } from "@revoada/fabric/node";
+import { unlessCode, unlessMissing } from "@revoada/utils";
+import { writeDurably } from "@revoada/utils/node";
+import { parseMountTable, removeTree } from "@revoada/utils/runtime";
 import type { Call } from "../calls.ts";
 import { pathBelow } from "../core/data-names.ts";
 import type { PathEntry } from "../core/manifest.ts";

@@ -2,7 +2,7 @@
 import { lstat } from "node:fs/promises";
 import { isFabricError } from "@revoada/fabric";
 import { freeBytesAt } from "@revoada/fabric/node";
-import { unlessMissing } from "@revoada/fabric/unstable/failures";
+import { unlessMissing } from "@revoada/utils";
 import type { Call } from "../calls.ts";
 import type { PathEntry } from "../core/manifest.ts";
 import { mayFreeze, usesAny } from "../core/volumes.ts";

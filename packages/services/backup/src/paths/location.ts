@@ -2,7 +2,7 @@
 import { constants } from "node:fs";
 import { lstat, open, readlink, realpath } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { unlessMissing } from "@revoada/fabric/unstable/failures";
+import { unlessMissing } from "@revoada/utils";
 import { liesIn, pathBelow } from "../core/data-names.ts";
 import { isDataPath } from "../core/paths/uses.ts";
 import { BackupError } from "../errors.ts";

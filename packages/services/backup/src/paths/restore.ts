@@ -1,10 +1,10 @@
 /** The part of a restore that concerns the paths of machines. */
 import { FabricError, isFabricError } from "@revoada/fabric";
 import { updateObject } from "@revoada/fabric/objects";
-import { formatBytes } from "@revoada/fabric/unstable/commands";
-import { toHex } from "@revoada/fabric/util";
-import { usableObject } from "@revoada/workload/controller";
-import { mirrorAnnotation, type Pod, refOf, valueOf } from "@revoada/workload/objects";
+import { formatBytes, toHex } from "@revoada/utils";
+import { usableObject } from "@revoada/workload/internal/controller";
+import { mirrorAnnotation, refOf, valueOf } from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { listAppData } from "../app-data.ts";
 import { requireReplace } from "../consent.ts";
 import { normalName, onNode, quoted } from "../core/data-names.ts";

@@ -1,5 +1,5 @@
 /** Asks the nodes about their paths at the start of a backup. */
-import { messageOf, waitAtMost } from "@revoada/fabric/util";
+import { messageOf, waitAtMost } from "@revoada/utils";
 import { normalPath, quoted } from "../core/data-names.ts";
 import type { PathEntry } from "../core/manifest.ts";
 import { maxUnchosenBytes } from "../core/paths/entries.ts";

@@ -1,5 +1,5 @@
 import type { PlainValue } from "@revoada/fabric";
-import { FieldReader, Notifier } from "@revoada/fabric/util";
+import { FieldReader, Notifier } from "@revoada/utils";
 import type { BackupService } from "../backups.ts";
 import type { BackupProgress } from "../core/types.ts";
 

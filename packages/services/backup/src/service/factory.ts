@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
 import type { NodeService } from "@revoada/fabric";
-import { refuseUnknown } from "@revoada/fabric/util";
+import { refuseUnknown } from "@revoada/utils";
 import type { BackupNeeds } from "./needs.ts";
 
 /** Backs the cluster up with restic, and runs the schedule; see `Node.backups`. Give it to all nodes. `restic` is the program, which only masters need. */

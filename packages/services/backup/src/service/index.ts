@@ -3,16 +3,5 @@
  *
  * @packageDocumentation
  */
-export { readPathBackups } from "./coverage.ts";
 export { backups } from "./factory.ts";
-export {
-  appPointKey,
-  archiveFilesKey,
-  backupContentKey,
-  backupsKey,
-  backupStateKey,
-  backupVolumesKey,
-  linkCheckKey,
-  type NodeBackups,
-} from "./keys.ts";
 export type { BackupNeeds } from "./needs.ts";

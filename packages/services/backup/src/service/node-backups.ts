@@ -1,5 +1,5 @@
 import type { Protocol, Revision, ServiceInstance } from "@revoada/fabric";
-import { auditFields, auditVerb, fieldOf, Notifier, ReleaseStack, retry } from "@revoada/fabric/util";
+import { auditFields, auditVerb, fieldOf, Notifier, ReleaseStack, retry } from "@revoada/utils";
 import type { BackupService } from "../backups.ts";
 import type { BackupStatus } from "../core/types.ts";
 import { onlyVotes } from "../nodes.ts";

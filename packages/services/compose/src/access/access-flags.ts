@@ -1,5 +1,5 @@
 /** Reads `--login`, `--allow` and `--public`. */
-import { hint } from "@revoada/fabric/util";
+import { hint } from "@revoada/utils";
 import type { Context } from "../context.ts";
 import type { GuardObjects } from "./steps.ts";
 import { listOf, loginFault, networksFault } from "./values.ts";

@@ -1,12 +1,12 @@
 /** Who may visit the project's services. */
-import type { KubernetesObject } from "@revoada/workload/objects";
 import {
   type AccessEntry,
   accessObject,
   type AccessRecord,
   hasAccess,
   openEntry,
-} from "@revoada/workload/unstable/guards";
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import type { Context } from "../context.ts";
 import { serviceLabelValue } from "../names.ts";
 import { type Route, routesOf } from "../network/ingress.ts";

@@ -1,9 +1,9 @@
 /** Finds what has guarded a service so far, also under another name, host or project. */
-import type { ConfigMap, KubernetesObject } from "@revoada/workload/objects";
 import {
   type AccessEntry,
   type AccessRecord,
   accessRecordName,
+  type ConfigMap,
   emptyAccess,
   isUsualWebPort,
   openEntry,
@@ -12,7 +12,8 @@ import {
   restricts,
   routingOf,
   withLiveAccess,
-} from "@revoada/workload/unstable/guards";
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import type { Context } from "../context.ts";
 import { serviceLabelValue } from "../names.ts";
 import { portsOf } from "../network/ports.ts";

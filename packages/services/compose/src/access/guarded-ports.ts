@@ -1,5 +1,5 @@
 /** Keeps published ports from leading around a guard. */
-import { type AccessRecord, isUsualWebPort, lanWord, portRangesOf } from "@revoada/workload/unstable/guards";
+import { type AccessRecord, isUsualWebPort, lanWord, portRangesOf } from "@revoada/workload/internal/objects";
 import type { Context } from "../context.ts";
 import { speaksOtherProtocol } from "../network/ingress.ts";
 import type { Port } from "../network/ports.ts";

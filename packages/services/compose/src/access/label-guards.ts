@@ -1,5 +1,5 @@
 /** What has kept visitors from a service under Docker, according to the project's labels. */
-import type { GuardStep } from "@revoada/workload/unstable/guards";
+import type { GuardStep } from "@revoada/workload/internal/objects";
 import { membersOf, podOwnerOf, type Service } from "../project.ts";
 import { entryPointValues, otherGuardsOf } from "./other-proxies.ts";
 import type { ForeignGuard } from "./steps.ts";

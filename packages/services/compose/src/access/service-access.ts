@@ -1,5 +1,5 @@
 /** Decides who may visit one service, from its flags, its keys, its labels and the project's settings. */
-import { type AccessEntry, type GuardStep, ownMiddlewaresAnnotation } from "@revoada/workload/unstable/guards";
+import { type AccessEntry, type GuardStep, ownMiddlewaresAnnotation } from "@revoada/workload/internal/objects";
 import type { Context } from "../context.ts";
 import { digest } from "../names.ts";
 import type { Service } from "../project.ts";

@@ -1,6 +1,6 @@
 /** Makes the steps of guards, and the objects that they need. */
+import { accessLabel, type GuardStep, stepPrefix } from "@revoada/workload/internal/objects";
 import type { KubernetesObject } from "@revoada/workload/objects";
-import { accessLabel, type GuardStep, stepPrefix } from "@revoada/workload/unstable/guards";
 import { digest } from "../names.ts";
 import { labelsOf, podOwnerOf, type Project, type Service } from "../project.ts";
 

@@ -1,6 +1,6 @@
 /** Turns the middlewares of a router into the steps of a guard. */
 import { isDeepStrictEqual } from "node:util";
-import { type GuardOption, guardOptions, type GuardStep } from "@revoada/workload/unstable/guards";
+import { type GuardOption, guardOptions, type GuardStep } from "@revoada/workload/internal/objects";
 import { serviceNamed } from "../network/service-names.ts";
 import { podOwnerOf, type Project, type Service, usesHostNetwork } from "../project.ts";
 import { confinesVisitors } from "./path-guards.ts";

@@ -1,6 +1,6 @@
 /** The values of `login` and `allow`. */
 import { isIP } from "node:net";
-import { lanWord } from "@revoada/workload/unstable/guards";
+import { lanWord } from "@revoada/workload/internal/objects";
 
 /** The hashes that Traefik checks: bcrypt, MD5 and SHA-1, as htpasswd writes them. */
 const hash =

@@ -1,10 +1,10 @@
 /** Keeps extended attributes, which ACLs and file capabilities are too, when files pass through a pod. Only GNU tar does. */
 import { Readable } from "node:stream";
 import { createGunzip } from "node:zlib";
-import { ByteReader, readWholeTar, type WholeTarEntry } from "@revoada/fabric/node";
-import { messageOf, shellWord } from "@revoada/fabric/util";
+import { messageOf, shellWord } from "@revoada/utils";
+import { ByteReader, readWholeTar, type WholeTarEntry } from "@revoada/utils/node";
+import { nodeTarPath } from "@revoada/workload/internal/controller";
 import type { Pod } from "@revoada/workload/objects";
-import { nodeTarPath } from "@revoada/workload/pods";
 import { attributeFlags, hasAttributes, isKeptAttribute } from "./local/tar.ts";
 import { type Failure, type PodScript, runScript } from "./pod-script.ts";
 import type { ProjectApi } from "./project-api.ts";

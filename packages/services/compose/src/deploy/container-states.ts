@@ -1,6 +1,6 @@
 /** The states that Docker has for containers, by which scripts select them. */
-import { isPodFinished, type Pod } from "@revoada/workload/objects";
-import { stateIfLost, statusOf } from "@revoada/workload/unstable/programs";
+import { isPodFinished, stateIfLost, statusOf } from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { podsOf, stateOfService } from "./service-state.ts";
 import type { Member } from "./workloads.ts";
 

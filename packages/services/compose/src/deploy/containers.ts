@@ -1,5 +1,5 @@
+import { stateOfPod, statusOf } from "@revoada/workload/internal/objects";
 import { isPodReady, type Pod } from "@revoada/workload/objects";
-import { stateOfPod, statusOf } from "@revoada/workload/unstable/programs";
 import { publishedName, serviceLabel, serviceLabelValue } from "../names.ts";
 import { type ContainerState, stateOfContainer, stateWithoutPod } from "./container-states.ts";
 import { readMembers, selectServices } from "./members.ts";

@@ -1,5 +1,5 @@
-import { controllerOf, type KubernetesObject, type Pod } from "@revoada/workload/objects";
-import { stateIfLost } from "@revoada/workload/unstable/programs";
+import { controllerOf, stateIfLost } from "@revoada/workload/internal/objects";
+import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import { recordName } from "../names.ts";
 import type { ComposeProject } from "../types.ts";
 import { warn, warningOnce } from "./caller.ts";

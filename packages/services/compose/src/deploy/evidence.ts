@@ -1,7 +1,7 @@
 import { text as textOf } from "node:stream/consumers";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import type { Event, KubernetesObject, Pod } from "@revoada/workload/objects";
-import { stateOfPod, statusOf } from "@revoada/workload/unstable/programs";
+import { ignore } from "@revoada/utils";
+import { type Event, stateOfPod, statusOf } from "@revoada/workload/internal/objects";
+import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import { note } from "./caller.ts";
 import type { ProjectApi } from "./project-api.ts";
 import { containerOf } from "./workloads.ts";

@@ -1,5 +1,5 @@
 import { FabricError } from "@revoada/fabric";
-import { dockerExecCommand, type DockerExecOptions } from "@revoada/workload/conventions";
+import { dockerExecCommand, type DockerExecOptions } from "@revoada/workload/internal/objects";
 import type { Pod } from "@revoada/workload/objects";
 import { compact } from "../compact.ts";
 import type { CommandStream } from "./client.ts";

@@ -1,10 +1,9 @@
 /** Short-lived pods that pull images and receive data. They lack the project's label, so no Service selects them. */
 import { randomBytes } from "node:crypto";
 import { FabricError } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import type { Container, KubernetesObject, Pod, PodSpec, Volume } from "@revoada/workload/objects";
-import { isArchitectureRefusal } from "@revoada/workload/unstable/images";
-import { stateOfPod } from "@revoada/workload/unstable/programs";
+import { ignore } from "@revoada/utils";
+import { type Container, isArchitectureRefusal, stateOfPod, type Volume } from "@revoada/workload/internal/objects";
+import type { KubernetesObject, Pod, PodSpec } from "@revoada/workload/objects";
 import { Progress } from "./caller.ts";
 import type { ProjectApi } from "./project-api.ts";
 import { cannotPull } from "./service-state.ts";

@@ -1,7 +1,7 @@
 import { isFabricError } from "@revoada/fabric";
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf } from "@revoada/utils";
+import { stateOfPod } from "@revoada/workload/internal/objects";
 import type { Pod } from "@revoada/workload/objects";
-import { stateOfPod } from "@revoada/workload/unstable/programs";
 import { note, warn } from "./caller.ts";
 import { readMembers, selectServices } from "./members.ts";
 import { apiOf, type ProjectApi, type ProjectTarget } from "./project-api.ts";

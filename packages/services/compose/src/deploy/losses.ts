@@ -1,6 +1,6 @@
 /** What a command would destroy of a project, for its caller to confirm. */
-import { unlessCode } from "@revoada/fabric/unstable/failures";
-import { type BackupNotice, readBackupNotice } from "@revoada/workload/unstable/volumes";
+import { unlessCode } from "@revoada/utils";
+import { type BackupNotice, readBackupNotice } from "@revoada/workload/internal/agent";
 import { isWithin } from "../storage/mounts.ts";
 import { apiOf, type ProjectApi, type ProjectTarget } from "./project-api.ts";
 

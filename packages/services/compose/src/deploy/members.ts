@@ -1,5 +1,5 @@
 import { FabricError } from "@revoada/fabric";
-import { hint } from "@revoada/fabric/util";
+import { hint } from "@revoada/utils";
 import { note } from "./caller.ts";
 import type { ProjectApi } from "./project-api.ts";
 import { type Member, membersOf, readRunning } from "./workloads.ts";

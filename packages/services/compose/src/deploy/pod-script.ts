@@ -1,7 +1,7 @@
 /** Runs shell scripts in a container, with streams of any size in and out. */
 import { text } from "node:stream/consumers";
 import type { FabricError } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/utils";
 import type { Pod } from "@revoada/workload/objects";
 import { type CommandStream, exitCodeOf } from "./client.ts";
 import type { ProjectApi } from "./project-api.ts";

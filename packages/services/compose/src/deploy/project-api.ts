@@ -1,7 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { FabricError, InvariantError } from "@revoada/fabric";
-import { formatSpan } from "@revoada/fabric/unstable/commands";
-import { unlessCode } from "@revoada/fabric/unstable/failures";
+import { formatSpan, unlessCode } from "@revoada/utils";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import { namespaceOf, projectLabel } from "../names.ts";
 import { asStored, fromStored } from "../pod/schedule.ts";

@@ -1,6 +1,6 @@
 /** Removes the objects of a project, except its data and settings. */
-import { controllerOf, durationMs, type KubernetesObject, type Pod } from "@revoada/workload/objects";
-import { stateIfLost } from "@revoada/workload/unstable/programs";
+import { controllerOf, stateIfLost } from "@revoada/workload/internal/objects";
+import { durationMs, type KubernetesObject, type Pod } from "@revoada/workload/objects";
 import { pulledName, recordName } from "../names.ts";
 import { note, Progress, warn } from "./caller.ts";
 import { importMarkName } from "./data/unfinished-import.ts";

@@ -1,13 +1,15 @@
 /** Says in a user's words what a service is doing. */
-import { isConditionTrue, isPodFinished, isPodReady, type Pod } from "@revoada/workload/objects";
 import {
   describeExit,
+  isConditionTrue,
   isInterruption,
+  isPodFinished,
   type State,
   stateIfLost,
   stateOfPod,
   statusOf,
-} from "@revoada/workload/unstable/programs";
+} from "@revoada/workload/internal/objects";
+import { isPodReady, type Pod } from "@revoada/workload/objects";
 import { isScheduled } from "../pod/schedule.ts";
 import { currentEndings, isJob, isStopped, type Member, replicasOf, type Running, type Workload } from "./workloads.ts";
 

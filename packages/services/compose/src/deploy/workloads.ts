@@ -1,22 +1,18 @@
 /** The Deployments, Jobs and CronJobs that run a project's services. */
 import {
+  type Container,
+  controllerOf,
+  type Deployment,
   type DockerOptions,
   dockerOptionsAnnotation,
   type Ending,
   endingsOf,
-  type StartDependency,
-  startAfterAnnotation,
-} from "@revoada/workload/conventions";
-import {
-  type Container,
-  controllerOf,
-  type Deployment,
   type Job,
-  type KubernetesObject,
-  type Pod,
-  type PodSpec,
   type ReplicaSet,
-} from "@revoada/workload/objects";
+  startAfterAnnotation,
+  type StartDependency,
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject, Pod, PodSpec } from "@revoada/workload/objects";
 import { serviceLabel } from "../names.ts";
 import { fromStored, isScheduled } from "../pod/schedule.ts";
 import { type ProjectApi, unlessForbidden } from "./project-api.ts";

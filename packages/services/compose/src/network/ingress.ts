@@ -1,5 +1,5 @@
+import { type AccessRecord, openEntry, traefikClass, withGuard } from "@revoada/workload/internal/objects";
 import type { KubernetesObject } from "@revoada/workload/objects";
-import { type AccessRecord, openEntry, traefikClass, withGuard } from "@revoada/workload/unstable/guards";
 import type { TraefikLabels } from "../access/traefik-labels.ts";
 import type { Context } from "../context.ts";
 import { certificateName, serviceLabelValue } from "../names.ts";

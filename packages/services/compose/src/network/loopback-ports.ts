@@ -1,5 +1,5 @@
 /** Under Docker, a service in the host's network reaches the published ports of the others at 127.0.0.1. Here they are host ports on loopback. */
-import type { Container, ContainerPort } from "@revoada/workload/objects";
+import type { Container, ContainerPort } from "@revoada/workload/internal/objects";
 import type { Context } from "../context.ts";
 import { replicasOf, type Service, startsFirst, usesHostNetwork } from "../project.ts";
 import type { Storage } from "../storage/storage.ts";

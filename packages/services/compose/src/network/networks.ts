@@ -1,4 +1,4 @@
-import { networkLabelPrefix, sharedNetworkLabelPrefix } from "@revoada/workload/conventions";
+import { networkLabelPrefix, sharedNetworkLabelPrefix } from "@revoada/workload/internal/objects";
 import { objectName } from "../names.ts";
 import type { Project, Service } from "../project.ts";
 

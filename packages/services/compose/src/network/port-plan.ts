@@ -1,5 +1,6 @@
 /** What the published ports ask of the pods. */
-import type { Deployment, Job, KubernetesObject } from "@revoada/workload/objects";
+import type { Deployment, Job } from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import type { Context } from "../context.ts";
 import { startsFirst } from "../project.ts";
 import type { Storage } from "../storage/storage.ts";

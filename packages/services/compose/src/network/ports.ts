@@ -1,5 +1,5 @@
 /** Reads the ports that a service publishes. */
-import type { ContainerPort } from "@revoada/workload/objects";
+import type { ContainerPort } from "@revoada/workload/internal/objects";
 import type { Context } from "../context.ts";
 import type { Fields } from "../fields.ts";
 import { digest } from "../names.ts";

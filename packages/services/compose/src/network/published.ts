@@ -1,6 +1,5 @@
 /** One load balancer has all published ports, so that a project takes one floating address. */
-import { publishStartedAnnotation } from "@revoada/workload/conventions";
-import type { Service as KubernetesService } from "@revoada/workload/objects";
+import { publishStartedAnnotation, type Service as KubernetesService } from "@revoada/workload/internal/objects";
 import { compact } from "../compact.ts";
 import type { Context } from "../context.ts";
 import { publishedName } from "../names.ts";

@@ -4,8 +4,8 @@ import {
   type DnsScope,
   dnsScopesAnnotation,
   publishStartedAnnotation,
-} from "@revoada/workload/conventions";
-import type { Service as KubernetesService } from "@revoada/workload/objects";
+  type Service as KubernetesService,
+} from "@revoada/workload/internal/objects";
 import { isDomain, serviceLabel, serviceLabelValue } from "../names.ts";
 import { labelsOf, metadataOf, podOwnerOf, type Project, type Service, usesHostNetwork } from "../project.ts";
 import { networksOf } from "./networks.ts";

@@ -1,6 +1,5 @@
 /** Addresses that outlast a service's pods, for programs that resolve a name only once. */
-import { addressOfAnnotation } from "@revoada/workload/conventions";
-import type { Service as KubernetesService } from "@revoada/workload/objects";
+import { addressOfAnnotation, type Service as KubernetesService } from "@revoada/workload/internal/objects";
 import { metadataOf, type Project, replicasOf, type Service } from "../project.ts";
 
 /** Further replicas share these. The answer to a query then still fits into 512 bytes. */

@@ -1,5 +1,5 @@
 /** Whether services run on one machine, as all do under Docker. */
-import type { PodTemplateSpec } from "@revoada/workload/objects";
+import type { PodTemplateSpec } from "@revoada/workload/internal/objects";
 import type { Context } from "../context.ts";
 import { membersOf, podOwnerOf, replicasOf, type Service } from "../project.ts";
 import { needsHardware } from "../storage/nodes.ts";

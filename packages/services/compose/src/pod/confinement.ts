@@ -1,7 +1,7 @@
 /** The security settings of a service that a pod has no field for. */
 import { posix } from "node:path";
-import type { DockerOptions } from "@revoada/workload/conventions";
-import { deviceRulePattern, deviceRuleRefusal, seccompProfileProblem } from "@revoada/workload/pods";
+import { deviceRulePattern, deviceRuleRefusal, seccompProfileProblem } from "@revoada/workload/internal/controller";
+import type { DockerOptions } from "@revoada/workload/internal/objects";
 import { compact } from "../compact.ts";
 import type { Context } from "../context.ts";
 import type { Fields } from "../fields.ts";

@@ -1,5 +1,10 @@
-import type { DockerOptions, HealthTimings } from "@revoada/workload/conventions";
-import type { Container, LifecycleHandler, Probe } from "@revoada/workload/objects";
+import type {
+  Container,
+  DockerOptions,
+  HealthTimings,
+  LifecycleHandler,
+  Probe,
+} from "@revoada/workload/internal/objects";
 import { compact } from "../compact.ts";
 import type { Context } from "../context.ts";
 import type { Fields } from "../fields.ts";

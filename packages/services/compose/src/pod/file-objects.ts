@@ -1,7 +1,7 @@
 /** A service's `configs` and `secrets`. */
 import { posix } from "node:path";
-import { encodeUtf8 } from "@revoada/fabric/util";
-import type { VolumeMount } from "@revoada/workload/objects";
+import { encodeUtf8 } from "@revoada/utils";
+import type { VolumeMount } from "@revoada/workload/internal/objects";
 import type { Context } from "../context.ts";
 import type { Fields } from "../fields.ts";
 import { objectName } from "../names.ts";

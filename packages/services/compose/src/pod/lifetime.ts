@@ -1,5 +1,5 @@
 /** When a service starts, and whether it starts again. */
-import type { StartDependency } from "@revoada/workload/conventions";
+import type { StartDependency } from "@revoada/workload/internal/objects";
 import type { Context } from "../context.ts";
 import type { Fields } from "../fields.ts";
 import { followsAnnotation, profilesAnnotation } from "../names.ts";

@@ -1,5 +1,5 @@
 /** A service's limits that a pod has no field for. */
-import type { DockerOptions } from "@revoada/workload/conventions";
+import type { DockerOptions } from "@revoada/workload/internal/objects";
 import { compact } from "../compact.ts";
 import type { Fields } from "../fields.ts";
 import type { Project, Service } from "../project.ts";

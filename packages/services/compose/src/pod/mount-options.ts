@@ -1,6 +1,6 @@
 /** The options of a service's mounts that a pod has no field for. */
 import { posix } from "node:path";
-import type { DockerOptions } from "@revoada/workload/conventions";
+import type { DockerOptions } from "@revoada/workload/internal/objects";
 import { compact } from "../compact.ts";
 import type { Context } from "../context.ts";
 import type { Fields } from "../fields.ts";

@@ -1,4 +1,4 @@
-import type { KeyToPath, Secret, Volume, VolumeMount } from "@revoada/workload/objects";
+import type { KeyToPath, Secret, Volume, VolumeMount } from "@revoada/workload/internal/objects";
 import type { Context } from "../context.ts";
 import { shippingLimits } from "../limits.ts";
 import { digest } from "../names.ts";

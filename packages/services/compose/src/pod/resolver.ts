@@ -1,6 +1,6 @@
 /** A pod's host name, `/etc/hosts` and `resolv.conf`. */
 import { isIP } from "node:net";
-import { isResolverWord } from "@revoada/fabric/util";
+import { isResolverWord } from "@revoada/utils";
 import type { PodSpec } from "@revoada/workload/objects";
 import { compact } from "../compact.ts";
 import type { Fields } from "../fields.ts";

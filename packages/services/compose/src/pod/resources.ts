@@ -1,6 +1,5 @@
-import { isRecord } from "@revoada/fabric/util";
-import type { DockerOptions } from "@revoada/workload/conventions";
-import type { ResourceRequirements } from "@revoada/workload/objects";
+import { isRecord } from "@revoada/utils";
+import type { DockerOptions, ResourceRequirements } from "@revoada/workload/internal/objects";
 import { compact } from "../compact.ts";
 import type { Fields } from "../fields.ts";
 

@@ -1,12 +1,13 @@
 /** The triggers of a job, and the CronJob of a scheduled one. */
-import { matchesBothDaysAnnotation, skipsOverlapsAnnotation } from "@revoada/workload/conventions";
 import {
   type CronJob,
   type CronJobSpec,
   type Job,
-  type KubernetesObject,
+  matchesBothDaysAnnotation,
   parseCronSchedule,
-} from "@revoada/workload/objects";
+  skipsOverlapsAnnotation,
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import type { Fields } from "../fields.ts";
 
 /** A fire that is later than this counts as missed. */

@@ -1,4 +1,5 @@
-import type { PodSpec, SecurityContext } from "@revoada/workload/objects";
+import type { SecurityContext } from "@revoada/workload/internal/objects";
+import type { PodSpec } from "@revoada/workload/objects";
 import { compact } from "../compact.ts";
 import type { Fields } from "../fields.ts";
 import { type Service, usesHostNetwork } from "../project.ts";

@@ -1,5 +1,11 @@
-import { dockerOptionsAnnotation, type DockerOptions, startAfterAnnotation } from "@revoada/workload/conventions";
-import type { Container, PodSpec, PodTemplateSpec } from "@revoada/workload/objects";
+import {
+  type Container,
+  type DockerOptions,
+  dockerOptionsAnnotation,
+  type PodTemplateSpec,
+  startAfterAnnotation,
+} from "@revoada/workload/internal/objects";
+import type { PodSpec } from "@revoada/workload/objects";
 import { compact } from "../compact.ts";
 import type { Context } from "../context.ts";
 import { isDomain, serviceLabelValue } from "../names.ts";

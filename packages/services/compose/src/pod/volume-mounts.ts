@@ -1,5 +1,5 @@
 import { posix } from "node:path";
-import type { VolumeMount } from "@revoada/workload/objects";
+import type { VolumeMount } from "@revoada/workload/internal/objects";
 import { compact } from "../compact.ts";
 import type { Context } from "../context.ts";
 import type { Service } from "../project.ts";

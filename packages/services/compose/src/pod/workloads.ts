@@ -1,11 +1,12 @@
-import { healthTimingsAnnotation, restartAnnotation } from "@revoada/workload/conventions";
 import {
   type Deployment,
+  healthTimingsAnnotation,
   type Job,
-  type KubernetesObject,
   type PodTemplateSpec,
+  restartAnnotation,
   singletonAnnotation,
-} from "@revoada/workload/objects";
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import type { Context } from "../context.ts";
 import { digest } from "../names.ts";
 import {

@@ -1,7 +1,12 @@
-import { sessionTimings } from "@revoada/fabric";
-import { parseQuantity } from "@revoada/fabric/util";
-import { maxLossWarning, parseStandbySettings } from "@revoada/workload/conventions";
-import type { KubernetesObject, PersistentVolumeClaim, StorageClass } from "@revoada/workload/objects";
+import { sessionTimings } from "@revoada/fabric/internal";
+import { parseQuantity } from "@revoada/utils";
+import {
+  maxLossWarning,
+  parseStandbySettings,
+  type PersistentVolumeClaim,
+  type StorageClass,
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import { compact } from "../compact.ts";
 import type { Context } from "../context.ts";
 import { metadataOf, podOwnerOf } from "../project.ts";

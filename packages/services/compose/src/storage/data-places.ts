@@ -1,6 +1,6 @@
 /** The place of a volume's data, by its settings and its definition. */
 import { posix } from "node:path";
-import { shellWord } from "@revoada/fabric/util";
+import { shellWord } from "@revoada/utils";
 import type { Context } from "../context.ts";
 import type { Fields } from "../fields.ts";
 import { objectName, projectLabel } from "../names.ts";

@@ -3,7 +3,7 @@
  * place is a link to the present version.
  */
 import { posix } from "node:path";
-import { shellWord } from "@revoada/fabric/util";
+import { shellWord } from "@revoada/utils";
 import type { Context } from "../context.ts";
 import { objectName } from "../names.ts";
 import type { FollowedPath, LocalPath } from "../types.ts";

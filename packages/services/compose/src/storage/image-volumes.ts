@@ -1,5 +1,5 @@
 /** Each `VOLUME` of an image that the file does not mount is an anonymous volume. Only a pull tells which there are. */
-import { shellWord } from "@revoada/fabric/util";
+import { shellWord } from "@revoada/utils";
 import type { Context } from "../context.ts";
 import { membersOf, podOwnerOf, replicasOf, type Service } from "../project.ts";
 import { freePlace } from "./claim-paths.ts";

@@ -1,6 +1,6 @@
 /** Refuses the edits after which a service could find an empty volume, or old files, where its data was. */
 import { posix } from "node:path";
-import { shellWord } from "@revoada/fabric/util";
+import { shellWord } from "@revoada/utils";
 import type { Context } from "../context.ts";
 import { replicasOf } from "../project.ts";
 import { volumeKey } from "../settings.ts";

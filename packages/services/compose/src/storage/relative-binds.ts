@@ -1,6 +1,6 @@
 /** Decides whether a relative bind mount is data, which lives in the cluster, or files that each `up` ships. */
 import { posix } from "node:path";
-import { shellWord } from "@revoada/fabric/util";
+import { shellWord } from "@revoada/utils";
 import type { Context } from "../context.ts";
 import type { DataImport, FollowedPath, LocalPath } from "../types.ts";
 import { chosenPlace, isProvided, mainPlace } from "./data-places.ts";

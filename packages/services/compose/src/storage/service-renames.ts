@@ -1,5 +1,5 @@
 /** A renamed service keeps its anonymous volumes and its settings. Where a rename is only likely, the user decides. */
-import { shellWord } from "@revoada/fabric/util";
+import { shellWord } from "@revoada/utils";
 import type { Service } from "../project.ts";
 import {
   askedRenames,

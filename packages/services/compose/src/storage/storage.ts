@@ -1,5 +1,5 @@
 /** Gives each volume a place, and refuses a change that would leave its data behind. */
-import { shellWord } from "@revoada/fabric/util";
+import { shellWord } from "@revoada/utils";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import type { Context } from "../context.ts";
 import type { Service } from "../project.ts";

@@ -1,6 +1,6 @@
 /** Finds the data of volumes that have another name than at the last `up`, and renames them in the record. */
 import { posix } from "node:path";
-import { shellWord } from "@revoada/fabric/util";
+import { shellWord } from "@revoada/utils";
 import { volumeKey } from "../settings.ts";
 import type { LocalDirectory } from "../types.ts";
 import {

@@ -3,7 +3,7 @@
  * claim. Each local version has a path of its own, so an edit restarts its services and overwrites nothing.
  */
 import { createHash } from "node:crypto";
-import { shellWord } from "@revoada/fabric/util";
+import { shellWord } from "@revoada/utils";
 import type { Context } from "../context.ts";
 import { objectName } from "../names.ts";
 import type { Service } from "../project.ts";

@@ -1,7 +1,13 @@
 /** What a point keeps of a namespace. */
-import { endingsOf } from "@revoada/workload/conventions";
-import { controllerOf, type Job, type KubernetesObject, type Secret } from "@revoada/workload/objects";
-import { imagesOfWorkloads, type WorkloadImages } from "@revoada/workload/unstable/images";
+import {
+  controllerOf,
+  endingsOf,
+  imagesOfWorkloads,
+  type Job,
+  type Secret,
+  type WorkloadImages,
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import { isOwnKind, isProgram, isWorkload, type Objects } from "./kinds.ts";
 import { isOfProject, keyOf, servicesAnnotation } from "./names.ts";
 import { parseTexts } from "./texts.ts";

@@ -1,6 +1,7 @@
 /** The kinds that a project consists of, and those that are read with them. */
 import type { ResourceSelector } from "@revoada/fabric";
-import { type Deployment, isConditionTrue, type Job, type KubernetesObject, type Pod } from "@revoada/workload/objects";
+import { type Deployment, isConditionTrue, type Job } from "@revoada/workload/internal/objects";
+import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 
 export type Objects = readonly KubernetesObject[];
 export type Workload = Deployment | Job;

@@ -1,27 +1,19 @@
 /** What a rollback writes. */
-import {
-  idOf,
-  inPlaceOf,
-  laterPrograms,
-  presentAccess,
-  reowned,
-  restoredService,
-} from "@revoada/backup/unstable/namespace-plan";
-import { withJobSelector } from "@revoada/workload/admission";
+import { idOf, inPlaceOf, laterPrograms, presentAccess, reowned, restoredService } from "@revoada/backup/internal";
+import { claimRefsOf, withJobSelector } from "@revoada/workload/internal/controller";
 import {
   controllerOf,
   type CronJob,
-  timestamp,
+  isHeldWithProject,
   isPodFinished,
   isSame,
+  isViewer,
   type Job,
-  type KubernetesObject,
-  type Pod,
   type Service,
-} from "@revoada/workload/objects";
-import { claimRefsOf } from "@revoada/workload/pods";
-import { isHeldWithProject, isViewer } from "@revoada/workload/unstable/history";
-import { withRestoredImages } from "@revoada/workload/unstable/images";
+  timestamp,
+  withRestoredImages,
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import { type Capture, essenceOf, isPart, observedAnnotations } from "./capture.ts";
 import { type Ingress, takenHosts, withoutHosts } from "./hosts.ts";
 import { isFinishedJob, isPod, isProgram, isWorkload, type Objects } from "./kinds.ts";

@@ -1,7 +1,7 @@
-import { idOf } from "@revoada/backup/unstable/namespace-plan";
-import { quotaStatus, type ResourceQuota } from "@revoada/workload/admission";
-import { compareQuantities, groupOf, type KubernetesObject, type Pod, type Quantity } from "@revoada/workload/objects";
-import { isHeldWithProject } from "@revoada/workload/unstable/history";
+import { idOf } from "@revoada/backup/internal";
+import { quotaStatus, type ResourceQuota } from "@revoada/workload/internal/controller";
+import { compareQuantities, groupOf, isHeldWithProject, type Quantity } from "@revoada/workload/internal/objects";
+import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import { isPod, type Objects } from "./kinds.ts";
 import type { Plan } from "./plan.ts";
 import { refuse } from "./refusal.ts";

@@ -1,8 +1,14 @@
 /** What a rollback changes and leaves alone, for people. */
-import { podSpecOf } from "@revoada/backup/unstable/namespace-plan";
-import { endingsOf } from "@revoada/workload/conventions";
-import { type Deployment, isSame, type Job, type KubernetesObject, type Volume } from "@revoada/workload/objects";
-import type { HistoryRequestStatus } from "@revoada/workload/unstable/history";
+import { podSpecOf } from "@revoada/backup/internal";
+import {
+  type Deployment,
+  endingsOf,
+  type HistoryRequestStatus,
+  isSame,
+  type Job,
+  type Volume,
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import { type Capture, imagesByService } from "./capture.ts";
 import { hostsOf } from "./hosts.ts";
 import { isFinishedJob, isWorkload, type Objects, type Workload } from "./kinds.ts";

@@ -1,5 +1,5 @@
 /** The project's record after a rollback. */
-import type { ConfigMap } from "@revoada/workload/objects";
+import type { ConfigMap } from "@revoada/workload/internal/objects";
 import { parseTexts } from "./texts.ts";
 
 /** The settings of what a rollback keeps: the claims' sizes and classes, and the address. */

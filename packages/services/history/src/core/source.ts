@@ -1,5 +1,5 @@
 /** Whose points a project has. */
-import type { PersistentVolumeClaim } from "@revoada/workload/objects";
+import type { PersistentVolumeClaim } from "@revoada/workload/internal/objects";
 import { isOfProject, mainClaim } from "./names.ts";
 
 /** The claim that has the project's data: the common one, or else the only one that can have a history. */

@@ -1,4 +1,4 @@
-import { isRecord } from "@revoada/fabric/util";
+import { isRecord } from "@revoada/utils";
 
 /** A JSON map of texts from an annotation or a ConfigMap. Users can edit those, so anything else counts as empty. */
 export function parseTexts(json: string | undefined): ReadonlyMap<string, string> {

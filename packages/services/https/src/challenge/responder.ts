@@ -4,8 +4,7 @@ import { readFile } from "node:fs/promises";
 import { networkInterfaces } from "node:os";
 import { join } from "node:path";
 import { type HttpListener, serveHttp } from "@revoada/fabric/node";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { hostOf } from "@revoada/fabric/util";
+import { hostOf, ignore } from "@revoada/utils";
 import type { HttpsHost } from "../host.ts";
 
 export const challengePath = "/.well-known/acme-challenge";

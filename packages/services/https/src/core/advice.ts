@@ -1,6 +1,5 @@
 /** When to renew by the authority's renewal information (ARI, RFC 9773). */
-import { isFromFuture } from "@revoada/fabric/unstable/time";
-import { dayMs } from "@revoada/fabric/util";
+import { dayMs, isFromFuture } from "@revoada/utils";
 import type { Advice, Certificate, History } from "./facts.ts";
 
 /** The time in which the authority wants a certificate renewed. After a revocation it is in the past. */

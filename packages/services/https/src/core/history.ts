@@ -1,5 +1,5 @@
 /** How attempts change a history, and the back-off after each. */
-import { dayMs } from "@revoada/fabric/util";
+import { dayMs } from "@revoada/utils";
 import type { Certificate, History } from "./facts.ts";
 
 export const minuteMs = 60_000;

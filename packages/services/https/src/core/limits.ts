@@ -1,5 +1,5 @@
 /** Stays within https://letsencrypt.org/docs/rate-limits/. The periods shrink only for lifetimes far below any of Let's Encrypt. */
-import { isFromFuture } from "@revoada/fabric/unstable/time";
+import { isFromFuture } from "@revoada/utils";
 import type { History } from "./facts.ts";
 import { hourMs, lifetimeMsOf } from "./history.ts";
 import { identifierOf } from "./hosts.ts";

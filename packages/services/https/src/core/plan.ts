@@ -1,6 +1,5 @@
 /** The state of each certificate, and what is due. */
-import { isFromFuture } from "@revoada/fabric/unstable/time";
-import { dayMs } from "@revoada/fabric/util";
+import { dayMs, isFromFuture } from "@revoada/utils";
 import { advisedTimeMs } from "./advice.ts";
 import {
   type Advice,

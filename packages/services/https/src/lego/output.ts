@@ -1,5 +1,5 @@
 /** Why lego failed, from its log. */
-import { dayMs } from "@revoada/fabric/util";
+import { dayMs } from "@revoada/utils";
 import { type Failure, hourMs, minuteMs } from "../core/history.ts";
 import type { Variables } from "../settings.ts";
 import type { Exit } from "./program.ts";

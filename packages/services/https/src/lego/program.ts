@@ -3,8 +3,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { stat } from "node:fs/promises";
 import { delimiter, isAbsolute, join } from "node:path";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { waitAtMost } from "@revoada/fabric/util";
+import { ignore, waitAtMost } from "@revoada/utils";
 import type { HttpsHost } from "../host.ts";
 import type { Variables } from "../settings.ts";
 

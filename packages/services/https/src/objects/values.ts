@@ -1,7 +1,7 @@
 /** Reads objects that no API may have validated, and makes the service's own. */
 import { randomUUID } from "node:crypto";
 import type { ObjectValue, ResourceRef } from "@revoada/fabric";
-import { isRecord } from "@revoada/fabric/util";
+import { isRecord } from "@revoada/utils";
 import { managerLabel, ownName } from "../conventions.ts";
 
 function valueAt(value: unknown, path: readonly string[]): unknown {

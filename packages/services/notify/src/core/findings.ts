@@ -1,6 +1,6 @@
 /** Risks, data without a backup, and credentials as conditions. */
 import type { IssuedCredential, Risk, RiskWarning } from "@revoada/fabric";
-import { dayMs } from "@revoada/fabric/util";
+import { dayMs } from "@revoada/utils";
 import type { Condition, ConditionRules } from "./conditions.ts";
 import { formatTime } from "./text.ts";
 

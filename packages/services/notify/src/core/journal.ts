@@ -1,4 +1,4 @@
-import { dayMs } from "@revoada/fabric/util";
+import { dayMs } from "@revoada/utils";
 import type { ReportedApp } from "./apps.ts";
 import type { ReportedCondition } from "./conditions.ts";
 import type { ReportedLoss } from "./incidents.ts";

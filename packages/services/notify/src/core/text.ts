@@ -1,4 +1,4 @@
-import { toUtcParts } from "@revoada/fabric/util";
+import { toUtcParts } from "@revoada/utils";
 
 /** Cuts a text to `length` UTF-16 units, never within a character. */
 export function truncate(text: string, length: number): string {

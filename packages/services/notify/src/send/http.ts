@@ -1,8 +1,7 @@
 import type { Readable } from "node:stream";
 import type { Clock } from "@revoada/fabric";
 import { download } from "@revoada/fabric/node";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { waitAtMost } from "@revoada/fabric/util";
+import { ignore, waitAtMost } from "@revoada/utils";
 import { loginOf } from "../target.ts";
 import type { HttpRequest } from "./formats.ts";
 import { failureOf } from "./replies.ts";

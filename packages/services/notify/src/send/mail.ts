@@ -1,6 +1,6 @@
 import { callbackify } from "node:util";
-import { connectHost, hostSecureContext } from "@revoada/fabric/unstable/outgoing";
-import { fieldOf } from "@revoada/fabric/util";
+import { fieldOf } from "@revoada/utils";
+import { connectHost, hostSecureContext } from "@revoada/utils/node";
 import { createTransport } from "nodemailer";
 import type { Message } from "../core/message.ts";
 import { NotifyError } from "../errors.ts";

@@ -1,5 +1,5 @@
 /** What a server's reply means. No error quotes it, since servers repeat the secret path there. */
-import { dayMs, fieldOf } from "@revoada/fabric/util";
+import { dayMs, fieldOf } from "@revoada/utils";
 import { NotifyError } from "../errors.ts";
 import type { HttpRequest } from "./formats.ts";
 

@@ -1,6 +1,5 @@
 import { type Clock, isFabricError } from "@revoada/fabric";
-import { isDefect } from "@revoada/fabric/unstable/failures";
-import { fieldOf, messageOf, waitAtMost } from "@revoada/fabric/util";
+import { fieldOf, isDefect, messageOf, waitAtMost } from "@revoada/utils";
 import type { Message } from "../core/message.ts";
 import { oneLine } from "../core/text.ts";
 import { NotifyError } from "../errors.ts";

@@ -1,6 +1,7 @@
 /** Whether a machine may reboot now, and what would be down meanwhile. */
-import type { VolumeRecord } from "@revoada/standby/unstable/reports";
-import type { Outage, OutageReason, Prediction } from "@revoada/what-if";
+import type { VolumeRecord } from "@revoada/standby/internal";
+import type { Prediction } from "@revoada/what-if";
+import type { Outage, OutageReason } from "@revoada/what-if/internal";
 
 /** `what-if` is about a sudden loss. These things move without one when the machine helps, or no visitor misses them. */
 const harmless: ReadonlySet<OutageReason> = new Set(["needs-consent", "shared-volume", "only-repository"]);

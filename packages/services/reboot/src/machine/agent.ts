@@ -1,8 +1,7 @@
 /** The part of the service on every node: it says whether its machine needs a reboot, and reboots it once for each committed order. */
 import type { ServiceHost } from "@revoada/fabric";
-import { rebootingKey } from "@revoada/fabric/formation";
-import { Mutex } from "@revoada/fabric/unstable/failures";
-import { messageOf, sleep } from "@revoada/fabric/util";
+import { rebootingKey } from "@revoada/fabric/internal";
+import { messageOf, Mutex, sleep } from "@revoada/utils";
 import { gossiped, serviceName } from "../host.ts";
 import { type MachineOrder, Store } from "../store.ts";
 import type { MachineAnswer, MachineRequest } from "./messages.ts";

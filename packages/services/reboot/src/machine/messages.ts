@@ -1,6 +1,6 @@
 /** What the leader asks a machine. */
 import type { ClusterNode, ServiceHost } from "@revoada/fabric";
-import { FieldReader } from "@revoada/fabric/util";
+import { FieldReader } from "@revoada/utils";
 import { peerProtocol } from "../host.ts";
 
 const timeoutMs = 10_000;

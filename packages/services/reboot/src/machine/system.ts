@@ -2,9 +2,9 @@
 import { readFileSync, statSync, watch } from "node:fs";
 import { access, constants, mkdir } from "node:fs/promises";
 import { isAbsolute, join } from "node:path";
-import { readJsonFile, writeDurably } from "@revoada/fabric/node";
-import { runProgram } from "@revoada/fabric/unstable/commands";
-import { fieldOf, messageOf, whenAborted } from "@revoada/fabric/util";
+import { readJsonFile } from "@revoada/fabric/node";
+import { fieldOf, messageOf, whenAborted } from "@revoada/utils";
+import { runProgram, writeDurably } from "@revoada/utils/node";
 
 const requiredDirectory = "/run";
 const requiredName = "reboot-required";

@@ -1,20 +1,21 @@
 /** The objects on which moves are decided. */
 import type { CatalogObject, ResourceRef, ServiceHost } from "@revoada/fabric";
-import { Notifier, waitAtMost } from "@revoada/fabric/util";
-import { recordOf, type VolumeRecord } from "@revoada/standby/unstable/reports";
-import { Informer, storedFault, usableObject } from "@revoada/workload/controller";
-import { standbyIdOf, standbyKind } from "@revoada/workload/conventions";
+import { recordOf, type VolumeRecord } from "@revoada/standby/internal";
+import { Notifier, waitAtMost } from "@revoada/utils";
+import { Informer } from "@revoada/workload/controller";
+import { readObject } from "@revoada/workload/internal/agent";
+import { storedFault, usableObject } from "@revoada/workload/internal/controller";
 import {
   controllerOf,
   isPodActive,
-  type KubernetesObject,
   type Node,
   type PersistentVolume,
   type PersistentVolumeClaim,
-  type Pod,
   refTo,
-} from "@revoada/workload/objects";
-import { readObject } from "@revoada/workload/unstable/volumes";
+  standbyIdOf,
+  standbyKind,
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 
 export const nomadAllocations = { group: "nomad.revoada.dev", kind: "NomadAllocation" } as const;
 

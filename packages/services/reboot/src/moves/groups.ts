@@ -1,16 +1,16 @@
 /** Which pods of a node move together. */
-import type { VolumeRecord } from "@revoada/standby/unstable/reports";
-import { nodeOfClaim } from "@revoada/workload/conventions";
+import type { VolumeRecord } from "@revoada/standby/internal";
+import { claimRefsOf, isSingleWriter } from "@revoada/workload/internal/controller";
 import {
+  at,
   controllerOf,
-  matchesLabels,
+  isViewer,
   mirrorAnnotation,
+  nodeOfClaim,
   type PersistentVolumeClaim,
-  type Pod,
-} from "@revoada/workload/objects";
-import { claimRefsOf, isSingleWriter } from "@revoada/workload/pods";
-import { isViewer } from "@revoada/workload/unstable/history";
-import { at, textAt } from "@revoada/workload/unstable/programs";
+  textAt,
+} from "@revoada/workload/internal/objects";
+import { matchesLabels, type Pod } from "@revoada/workload/objects";
 import { type ClusterObjects, nomadAllocations } from "./cluster-objects.ts";
 
 const projectLabel = "compose.revoada.dev/project";

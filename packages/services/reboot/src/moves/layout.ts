@@ -1,9 +1,9 @@
 /** What was whole before a reboot, and where it ran. */
-import { type App, appsKey } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
-import { sleepOrThrow } from "@revoada/fabric/util";
-import type { VolumeRecord } from "@revoada/standby/unstable/reports";
-import { controllerOf, isConditionTrue, isPodReady, type Pod } from "@revoada/workload/objects";
+import { type App, appsKey, replicasOf } from "@revoada/fabric";
+import type { VolumeRecord } from "@revoada/standby/internal";
+import { sleepOrThrow } from "@revoada/utils";
+import { controllerOf, isConditionTrue } from "@revoada/workload/internal/objects";
+import { isPodReady, type Pod } from "@revoada/workload/objects";
 import { appsOn } from "./groups.ts";
 import type { Step } from "./step.ts";
 

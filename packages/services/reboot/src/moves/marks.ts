@@ -1,7 +1,14 @@
 /** What moves write on Nodes and Pods. Each mark names itself, so that any node can take it back. */
 import { updateObject } from "@revoada/fabric/objects";
-import { isLeaving, leavingAnnotation, rebootingAnnotation } from "@revoada/workload/conventions";
-import { type KubernetesObject, type Node, objectOf, type Pod, refOf, valueOf } from "@revoada/workload/objects";
+import {
+  isLeaving,
+  leavingAnnotation,
+  type Node,
+  rebootingAnnotation,
+  refOf,
+  valueOf,
+} from "@revoada/workload/internal/objects";
+import { type KubernetesObject, objectOf, type Pod } from "@revoada/workload/objects";
 import type { Step } from "./step.ts";
 
 /** Says that the cordon is not the owner's. That one is a flag of the formation, or was there first. */

@@ -1,11 +1,11 @@
 /** What is not whole again. Each line completes "waiting for …". */
-import { appsKey } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
+import { appsKey, replicasOf } from "@revoada/fabric";
 import { privateCatalog } from "@revoada/fabric/objects";
-import { reportsKey, type VolumeRecord } from "@revoada/standby/unstable/reports";
-import { logVoters, unableVoters } from "@revoada/what-if/unstable/voters";
-import { sessionKey, workloadKeys } from "@revoada/workload/conventions";
-import { conditionOf, isPodReady, type Pod } from "@revoada/workload/objects";
+import { reportsKey, type VolumeRecord } from "@revoada/standby/internal";
+import { logVoters, unableVoters } from "@revoada/what-if/internal/voters";
+import { sessionKey } from "@revoada/workload/conventions";
+import { conditionOf, workloadKeys } from "@revoada/workload/internal/objects";
+import { isPodReady, type Pod } from "@revoada/workload/objects";
 import { isTask, programName } from "./groups.ts";
 import { answers, faultOf, ownerKey, type Whole } from "./layout.ts";
 import type { Step } from "./step.ts";

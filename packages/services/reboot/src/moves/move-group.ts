@@ -1,17 +1,16 @@
 /** The three ways in which pods change their node. */
 import { FabricError, isFabricError } from "@revoada/fabric";
-import { sleepOrThrow } from "@revoada/fabric/util";
-import { standbyKey } from "@revoada/pod-host";
-import { isLeaving } from "@revoada/workload/conventions";
+import { standbyKey } from "@revoada/pod-host/internal";
+import { sleepOrThrow } from "@revoada/utils";
+import { displacedPod } from "@revoada/workload/internal/agent";
 import {
   afterDeletion,
   controllerOf,
+  isLeaving,
   isPodActive,
-  isPodReady,
-  type Pod,
   type ReplicaSet,
-} from "@revoada/workload/objects";
-import { displacedPod } from "@revoada/workload/unstable/volumes";
+} from "@revoada/workload/internal/objects";
+import { isPodReady, type Pod } from "@revoada/workload/objects";
 import { type Group, isTask, programName } from "./groups.ts";
 import { change, markLeaving } from "./marks.ts";
 import type { Step } from "./step.ts";

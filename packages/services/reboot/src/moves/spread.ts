@@ -1,6 +1,7 @@
 /** Gives apps back to the nodes that a run has emptied. Most moves are short outages, so it makes as few as it can. */
 import { isFabricError } from "@revoada/fabric";
-import { isPodReady, type Node, type Pod } from "@revoada/workload/objects";
+import type { Node } from "@revoada/workload/internal/objects";
+import { isPodReady, type Pod } from "@revoada/workload/objects";
 import type { ClusterObjects } from "./cluster-objects.ts";
 import { appsOn, type Group, type LocalApp } from "./groups.ts";
 import { faultOf, ownerKey, type Whole } from "./layout.ts";

@@ -1,19 +1,20 @@
 /** Where a group could go, and what it has to wait for. */
-import { judgeEviction } from "@revoada/workload/admission";
-import { machinePathsOf, nodeOfClaim } from "@revoada/workload/conventions";
+import { whyNotOn } from "@revoada/workload/internal/agent";
+import { judgeEviction } from "@revoada/workload/internal/controller";
 import {
   type Deployment,
-  isPodReady,
   isSingletonPod,
-  matchesLabels,
+  machinePathsOf,
+  type MissingImage,
+  missingImages,
   type Node,
-  type Pod,
+  nodeOfClaim,
   type PodDisruptionBudget,
   type ReplicaSet,
   resolveIntOrPercent,
-} from "@revoada/workload/objects";
-import { type MissingImage, missingImages, takesImageRequests } from "@revoada/workload/unstable/images";
-import { whyNotOn } from "@revoada/workload/unstable/volumes";
+  takesImageRequests,
+} from "@revoada/workload/internal/objects";
+import { isPodReady, matchesLabels, type Pod } from "@revoada/workload/objects";
 import type { ClusterObjects } from "./cluster-objects.ts";
 import { type Group, isPerNode, isTask } from "./groups.ts";
 

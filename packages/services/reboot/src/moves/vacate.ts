@@ -1,9 +1,9 @@
 /** Empties a node as far as that keeps its apps up, and opens it again. */
 import { isFabricError } from "@revoada/fabric";
-import { sleepOrThrow } from "@revoada/fabric/util";
-import { claimKind, readClaim } from "@revoada/pod-host/unstable/address-forecast";
-import { addressPoolRef } from "@revoada/workload/conventions";
-import { conditionOf, type Node, type Pod } from "@revoada/workload/objects";
+import { claimKind, readClaim } from "@revoada/pod-host/internal";
+import { sleepOrThrow } from "@revoada/utils";
+import { addressPoolRef, conditionOf, type Node } from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { appsOn, type Group, isPerNode } from "./groups.ts";
 import type { Whole } from "./layout.ts";
 import { cordon, unmark } from "./marks.ts";

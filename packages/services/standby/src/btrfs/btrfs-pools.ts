@@ -1,9 +1,9 @@
 import { access, constants, mkdir, readdir, realpath, rm, rmdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { syncDirectory } from "@revoada/fabric/node";
-import { mountsBelow, unmountBelow } from "@revoada/fabric/runtime";
-import { ignore, unlessMissing } from "@revoada/fabric/unstable/failures";
-import { VolumeError } from "@revoada/pod-host/volumes";
+import { VolumeError } from "@revoada/pod-host/internal/volumes";
+import { ignore, unlessMissing } from "@revoada/utils";
+import { mountsBelow, unmountBelow } from "@revoada/utils/runtime";
 import { poolBytesFor } from "../core/space.ts";
 import type { Pool, PoolRoom, Pools, PoolUser } from "../node/pool.ts";
 import type { Backing } from "./backing.ts";

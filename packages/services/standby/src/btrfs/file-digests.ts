@@ -2,8 +2,8 @@
 import { createHash, type Hash } from "node:crypto";
 import type { Stats } from "node:fs";
 import { lstat, open, readdir, readlink } from "node:fs/promises";
-import { fieldOf } from "@revoada/fabric/util";
-import { VolumeError } from "@revoada/pod-host/volumes";
+import { VolumeError } from "@revoada/pod-host/internal/volumes";
+import { fieldOf } from "@revoada/utils";
 import type { FileDigest } from "../node/inspector.ts";
 import { isDamageError, rawPath, startFilter } from "./tools.ts";
 

@@ -3,7 +3,7 @@
  * original has, so the copy would grant rights that the original does not.
  */
 import { readFile } from "node:fs/promises";
-import type { ByteSource } from "@revoada/fabric/util";
+import type { ByteSource } from "@revoada/utils";
 import { type Command, commandTypes, encodeCommand, fieldTypes, splitStream } from "./stream-format.ts";
 
 const { mkfile, mkdir, mknod, mkfifo, mksock, removeXattr } = commandTypes;

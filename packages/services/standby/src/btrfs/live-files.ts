@@ -1,7 +1,7 @@
 /** Measures and rewrites files while a program changes them. */
 import { constants } from "node:fs";
 import { type FileHandle, open, stat } from "node:fs/promises";
-import { dayMs } from "@revoada/fabric/util";
+import { dayMs } from "@revoada/utils";
 import { mebibyte } from "../core/space.ts";
 import { attempt, btrfs, failureOf, startFilter } from "./tools.ts";
 

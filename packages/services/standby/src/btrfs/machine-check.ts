@@ -2,9 +2,8 @@ import { randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
 import { open, readFile, rm, statfs } from "node:fs/promises";
 import { join } from "node:path";
-import { runTool } from "@revoada/fabric/runtime";
-import { ignore, unlessMissing } from "@revoada/fabric/unstable/failures";
-import { messageOf } from "@revoada/fabric/util";
+import { ignore, messageOf, unlessMissing } from "@revoada/utils";
+import { runTool } from "@revoada/utils/runtime";
 import { mebibyte } from "../core/space.ts";
 
 const directories = ["/usr/sbin", "/usr/bin", "/sbin", "/bin"];

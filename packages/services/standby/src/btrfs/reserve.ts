@@ -6,8 +6,7 @@
  */
 import { mkdir, readdir, rm, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { ignore, Mutex, unlessMissing } from "@revoada/fabric/unstable/failures";
-import { fieldOf, messageOf } from "@revoada/fabric/util";
+import { fieldOf, ignore, messageOf, Mutex, unlessMissing } from "@revoada/utils";
 import { headroomOf, mebibyte, type Space } from "../core/space.ts";
 import { btrfs } from "./tools.ts";
 

@@ -1,9 +1,8 @@
 /** The error counters and the scrub of a mounted Btrfs. */
 import { constants, existsSync } from "node:fs";
 import { readFile, rm, writeFile } from "node:fs/promises";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { fieldOf, whenAborted } from "@revoada/fabric/util";
-import { VolumeError } from "@revoada/pod-host/volumes";
+import { VolumeError } from "@revoada/pod-host/internal/volumes";
+import { fieldOf, ignore, whenAborted } from "@revoada/utils";
 import type { ScrubResult } from "../node/inspector.ts";
 import { deviceFiles, uuidAt } from "./sysfs.ts";
 import { btrfs, startFilter } from "./tools.ts";

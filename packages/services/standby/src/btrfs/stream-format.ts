@@ -1,5 +1,5 @@
 /** The commands of `btrfs send`, as "Send stream format" in the documentation of Btrfs describes them. */
-import type { ByteSource } from "@revoada/fabric/util";
+import type { ByteSource } from "@revoada/utils";
 
 export const commandTypes = {
   mkfile: 3,

@@ -2,9 +2,9 @@
 import { existsSync, readFileSync } from "node:fs";
 import { readdir, readFile, realpath, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { diskSpaceAt } from "@revoada/fabric/node";
-import { mountsBelow } from "@revoada/fabric/runtime";
-import { ignore, unlessMissing } from "@revoada/fabric/unstable/failures";
+import { ignore, unlessMissing } from "@revoada/utils";
+import { diskSpaceAt } from "@revoada/utils/node";
+import { mountsBelow } from "@revoada/utils/runtime";
 import type { Space } from "../core/space.ts";
 
 const fileSystems = "/sys/fs/btrfs";

@@ -1,10 +1,9 @@
 /** Runs the programs of btrfs-progs. */
 import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { lstat } from "node:fs/promises";
-import { fieldOf, messageOf } from "@revoada/fabric/util";
-import { ignore, unlessMissing } from "@revoada/fabric/unstable/failures";
-import { launch, launchPiped, type Outcome, type PipedProgram } from "@revoada/fabric/unstable/launcher";
-import { VolumeError } from "@revoada/pod-host/volumes";
+import { VolumeError } from "@revoada/pod-host/internal/volumes";
+import { fieldOf, ignore, messageOf, unlessMissing } from "@revoada/utils";
+import { launch, launchPiped, type Outcome, type PipedProgram } from "@revoada/utils/node";
 
 /** A commit waits for all dirty data of a volume. */
 const timeoutMs = 600_000;

@@ -3,7 +3,7 @@
  * attribute or the target of a link must fit into one node, and files that come from elsewhere may need the large ones.
  */
 import { release } from "node:os";
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf } from "@revoada/utils";
 import { btrfs, run } from "./tools.ts";
 
 export type NodeSize = "small" | "large";

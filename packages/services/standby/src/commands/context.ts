@@ -1,8 +1,8 @@
 /** What the commands share. They run on any node that may read the whole catalog, and change only records and volumes. */
 import type { ServiceHost } from "@revoada/fabric";
 import { updateObject } from "@revoada/fabric/objects";
-import { type ClaimName, claimText, readClaim, VolumeError } from "@revoada/pod-host/volumes";
-import { standbyIdOf } from "@revoada/workload/conventions";
+import { type ClaimName, claimText, readClaim, VolumeError } from "@revoada/pod-host/internal/volumes";
+import { standbyIdOf } from "@revoada/workload/internal/objects";
 import type { VolumeRecord } from "../core/record.ts";
 import type { Peers } from "../peers.ts";
 import { readRecord, recordOf, recordRef, recordValue } from "../records.ts";

@@ -1,20 +1,30 @@
 /** `revoada volume convert`: gives a local claim a standby volume, or a standby volume another class. */
-import { messageOf, sleepOrThrow, toHex } from "@revoada/fabric/util";
-import { type ClaimName, claimText, holdClaims, inspectNode, readClaim, VolumeError } from "@revoada/pod-host/volumes";
+import {
+  type ClaimName,
+  claimText,
+  holdClaims,
+  inspectNode,
+  readClaim,
+  VolumeError,
+} from "@revoada/pod-host/internal/volumes";
+import { messageOf, sleepOrThrow, toHex } from "@revoada/utils";
 import {
   asStandbyVolume,
+  fencedObjects,
   holdRef,
   nextStandbyId,
   nodeOfClaim,
   nodeOfVolume,
   pathOfVolume,
+  type PersistentVolume,
+  type PersistentVolumeClaim,
   standbyIdOf,
   standbyProvisioner,
   type StorageClass,
+  valueOf,
   withStandbyParameters,
-} from "@revoada/workload/conventions";
-import { objectOf, type PersistentVolume, type PersistentVolumeClaim, valueOf } from "@revoada/workload/objects";
-import { fencedObjects } from "@revoada/workload/unstable/operations";
+} from "@revoada/workload/internal/objects";
+import { objectOf } from "@revoada/workload/objects";
 import { type Change, commit } from "../controller/context.ts";
 import { asDeleted, newRecord, type VolumeRecord } from "../core/record.ts";
 import { recordOf, recordRef, recordValue } from "../records.ts";

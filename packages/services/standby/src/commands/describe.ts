@@ -1,4 +1,4 @@
-import type { VolumeLine } from "@revoada/pod-host/volumes";
+import type { VolumeLine } from "@revoada/pod-host/internal/client";
 import { setAsideKind } from "../core/damage.ts";
 import { holdersOf, type Standby, type VolumeRecord } from "../core/record.ts";
 import type { CommandContext } from "./context.ts";

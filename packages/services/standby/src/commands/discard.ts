@@ -1,7 +1,7 @@
 /** `revoada volume discard`. Both functions resolve with lines for the operator. */
-import { allStored, type ClaimName, claimText, VolumeError } from "@revoada/pod-host/volumes";
-import { usableObject } from "@revoada/workload/controller";
-import { standbyIdOf } from "@revoada/workload/conventions";
+import { allStored, type ClaimName, claimText, VolumeError } from "@revoada/pod-host/internal/volumes";
+import { usableObject } from "@revoada/workload/internal/controller";
+import { standbyIdOf } from "@revoada/workload/internal/objects";
 import { asDeleted, holdersOf } from "../core/record.ts";
 import { readRecord } from "../records.ts";
 import { refuse } from "../requests.ts";

@@ -1,7 +1,7 @@
 /** `revoada volume failover`. */
-import { sleepOrThrow } from "@revoada/fabric/util";
-import { type ClaimName, claimText, VolumeError } from "@revoada/pod-host/volumes";
-import { ifGone, toAcceptLoss } from "@revoada/workload/objects";
+import { type ClaimName, claimText, VolumeError } from "@revoada/pod-host/internal/volumes";
+import { sleepOrThrow } from "@revoada/utils";
+import { ifGone, toAcceptLoss } from "@revoada/workload/internal/objects";
 import { provenLossMs } from "../core/loss-bound.ts";
 import { standbyOn, type VolumeRecord } from "../core/record.ts";
 import { refuse } from "../requests.ts";

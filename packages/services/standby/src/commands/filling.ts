@@ -1,6 +1,6 @@
 /** Follows a primary that copies a local volume's files into its pool. */
-import { sleepOrThrow } from "@revoada/fabric/util";
-import { VolumeError } from "@revoada/pod-host/volumes";
+import { VolumeError } from "@revoada/pod-host/internal/volumes";
+import { sleepOrThrow } from "@revoada/utils";
 import type { VolumeRecord } from "../core/record.ts";
 import { type CommandContext, pollMs, requireRecord } from "./context.ts";
 

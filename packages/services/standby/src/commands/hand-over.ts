@@ -1,5 +1,5 @@
-import { dayMs, sleep } from "@revoada/fabric/util";
-import { claimText } from "@revoada/pod-host/volumes";
+import { claimText } from "@revoada/pod-host/internal/volumes";
+import { dayMs, sleep } from "@revoada/utils";
 import type { VolumeRecord } from "../core/record.ts";
 import type { CommandContext } from "./context.ts";
 import { moveStandby } from "./move.ts";

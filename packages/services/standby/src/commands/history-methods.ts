@@ -1,8 +1,8 @@
 /** The control methods behind `revoada volume history`, `snapshot` and `rollback`. */
 import type { PlainValue } from "@revoada/fabric";
-import { FieldReader } from "@revoada/fabric/util";
-import { parseClaimName } from "@revoada/pod-host/volumes";
-import type { History, HistoryPoint, PastRollback } from "@revoada/workload/unstable/history";
+import { parseClaimName } from "@revoada/pod-host/internal/volumes";
+import { FieldReader } from "@revoada/utils";
+import type { History, HistoryPoint, PastRollback } from "@revoada/workload/internal/objects";
 import { amount } from "../core/parsers.ts";
 import type { CommandContext } from "./context.ts";
 import { listPoints, takePoint } from "./points.ts";

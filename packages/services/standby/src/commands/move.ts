@@ -1,19 +1,26 @@
 /** `revoada volume move` for standby volumes. The command asks for the two steps, and the controller takes them. */
-import { sleepOrThrow } from "@revoada/fabric/util";
-import type { StandbyMoveOptions } from "@revoada/pod-host";
+import type { StandbyMoveOptions } from "@revoada/pod-host/internal";
+import type { MoveProgress } from "@revoada/pod-host/internal/client";
 import {
   checkPods,
   type ClaimName,
   claimsOf,
   claimText,
-  type MoveProgress,
   readClaim,
   usersOf,
   VolumeError,
-} from "@revoada/pod-host/volumes";
-import { nodeOfClaim, standbyIdOf, type StorageClass, storageClassRef } from "@revoada/workload/conventions";
-import { controllerOf, type Node, objectOf } from "@revoada/workload/objects";
-import { isInTopology } from "@revoada/workload/unstable/volumes";
+} from "@revoada/pod-host/internal/volumes";
+import { sleepOrThrow } from "@revoada/utils";
+import { isInTopology } from "@revoada/workload/internal/agent";
+import {
+  controllerOf,
+  type Node,
+  nodeOfClaim,
+  standbyIdOf,
+  type StorageClass,
+  storageClassRef,
+} from "@revoada/workload/internal/objects";
+import { objectOf } from "@revoada/workload/objects";
 import type { VolumeRecord } from "../core/record.ts";
 import { describeDamage, type Outcome } from "../core/verification.ts";
 import { refuse } from "../requests.ts";

@@ -1,8 +1,7 @@
 /** Lists, takes and opens the points of a history. */
-import { sleepOrThrow } from "@revoada/fabric/util";
-import { type ClaimName, claimText, readClaim, VolumeError } from "@revoada/pod-host/volumes";
-import { standbyIdOf } from "@revoada/workload/conventions";
-import type { History, HistoryPoint } from "@revoada/workload/unstable/history";
+import { type ClaimName, claimText, readClaim, VolumeError } from "@revoada/pod-host/internal/volumes";
+import { sleepOrThrow } from "@revoada/utils";
+import { type History, type HistoryPoint, standbyIdOf } from "@revoada/workload/internal/objects";
 import { availablePoints, lastNumberOf, shorteningOf } from "../core/history.ts";
 import type { KeptPoint, PointCause } from "../core/points.ts";
 import type { VolumeRecord } from "../core/record.ts";

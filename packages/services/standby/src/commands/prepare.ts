@@ -1,9 +1,9 @@
 /** Prepares pools for a restore. Until its commit names them in a PersistentVolume, the claims keep their present data. */
-import { sleepOrThrow, toHex } from "@revoada/fabric/util";
-import type { RestoredPools } from "@revoada/pod-host";
-import { allStored, claimText, VolumeError } from "@revoada/pod-host/volumes";
-import { usableObject } from "@revoada/workload/controller";
-import { nextStandbyId, standbyIdOf, standbyKind } from "@revoada/workload/conventions";
+import type { RestoredPools } from "@revoada/backup/internal";
+import { allStored, claimText, VolumeError } from "@revoada/pod-host/internal/volumes";
+import { sleepOrThrow, toHex } from "@revoada/utils";
+import { usableObject } from "@revoada/workload/internal/controller";
+import { nextStandbyId, standbyIdOf, standbyKind } from "@revoada/workload/internal/objects";
 import { asDeleted, holdersOf, newRecord, type VolumeRecord } from "../core/record.ts";
 import { poolBytesFor } from "../core/space.ts";
 import { readRecord, recordOf, recordRef, recordValue } from "../records.ts";

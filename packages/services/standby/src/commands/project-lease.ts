@@ -1,5 +1,5 @@
 /** A command that replaces the files of a Compose project's claim is one of the operations of that project. */
-import type { ClaimName } from "@revoada/pod-host/volumes";
+import type { ClaimName } from "@revoada/pod-host/internal/volumes";
 import {
   awaitTurn,
   catalogLeases,
@@ -8,7 +8,7 @@ import {
   holdProject,
   isProject,
   runningOperation,
-} from "@revoada/workload/unstable/operations";
+} from "@revoada/workload/internal/objects";
 import type { CommandContext } from "./context.ts";
 
 /** Rejects with `COMPOSE_BUSY` as {@link holdProjectOf} would, and takes nothing. Resolves with a line about the operation that it would end. */

@@ -1,5 +1,5 @@
 /** What must hold before a rollback stops a pod, and again at its commit. */
-import { type ClaimName, claimText, VolumeError } from "@revoada/pod-host/volumes";
+import { type ClaimName, claimText, VolumeError } from "@revoada/pod-host/internal/volumes";
 import { availablePoints } from "../core/history.ts";
 import type { KeptPoint } from "../core/points.ts";
 import type { VolumeRecord } from "../core/record.ts";

@@ -1,10 +1,15 @@
 /** Rolls a claim's files back. Nothing but the last transaction changes them, and all before it ends with the claim's hold. */
 import { FabricError, isFabricError, type ObjectWrite, type Revision } from "@revoada/fabric";
-import { sleepOrThrow } from "@revoada/fabric/util";
-import { acquireHold, type ClaimHold, type ClaimName, claimText, VolumeError } from "@revoada/pod-host/volumes";
-import { holdRef, type VolumeHold } from "@revoada/workload/conventions";
+import {
+  acquireHold,
+  type ClaimHold,
+  type ClaimName,
+  claimText,
+  VolumeError,
+} from "@revoada/pod-host/internal/volumes";
+import { sleepOrThrow } from "@revoada/utils";
+import { type HistoryPoint, holdRef, type VolumeHold } from "@revoada/workload/internal/objects";
 import { objectOf } from "@revoada/workload/objects";
-import type { HistoryPoint } from "@revoada/workload/unstable/history";
 import type { KeptPoint } from "../core/points.ts";
 import type { RecordedRollback, VolumeRecord } from "../core/record.ts";
 import type { Report } from "../core/report.ts";

@@ -1,6 +1,6 @@
 /** `revoada volume verify`. */
-import { messageOf, sleepOrThrow } from "@revoada/fabric/util";
-import { type ClaimName, claimText, VolumeError } from "@revoada/pod-host/volumes";
+import { type ClaimName, claimText, VolumeError } from "@revoada/pod-host/internal/volumes";
+import { messageOf, sleepOrThrow } from "@revoada/utils";
 import type { VolumeRecord } from "../core/record.ts";
 import { describeDamage, type Outcome } from "../core/verification.ts";
 import { type CommandContext, pollMs, recordOfClaim } from "./context.ts";

@@ -1,27 +1,25 @@
 import type { CatalogObject, ResourceRef } from "@revoada/fabric";
-import { type ClaimName, claimsOf, claimText, type Stored } from "@revoada/pod-host/volumes";
-import { Informer, type InformerContext, storedFault, usableObject } from "@revoada/workload/controller";
+import { type ClaimName, claimsOf, claimText, type Stored } from "@revoada/pod-host/internal/volumes";
+import { Informer, type InformerContext } from "@revoada/workload/controller";
+import { needsCopies } from "@revoada/workload/internal/agent";
+import { storedFault, usableObject } from "@revoada/workload/internal/controller";
 import {
   attachedVolumeAnnotation,
+  controllerOf,
   holdRef,
+  isConditionTrue,
+  isPodFinished,
+  isViewer,
+  type Job,
+  type PersistentVolume,
+  type PersistentVolumeClaim,
   standbyIdOf,
   standbyKind,
   uniqueVolumeName,
-  volumeHoldKind,
-} from "@revoada/workload/conventions";
-import {
-  controllerOf,
-  isConditionTrue,
-  isPodFinished,
-  type Job,
-  type KubernetesObject,
-  type PersistentVolume,
-  type PersistentVolumeClaim,
-  type Pod,
   type VolumeAttachment,
-} from "@revoada/workload/objects";
-import { needsCopies } from "@revoada/workload/unstable/volumes";
-import { isViewer } from "@revoada/workload/unstable/history";
+  volumeHoldKind,
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import { holdersOf, type VolumeRecord } from "../core/record.ts";
 import { recordOf } from "../records.ts";
 

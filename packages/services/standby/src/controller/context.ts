@@ -1,5 +1,5 @@
 import type { ObjectValue, ObjectWrite, ResourceRef, Revision } from "@revoada/fabric";
-import type { EventRecord } from "@revoada/workload/objects";
+import type { EventRecord } from "@revoada/workload/internal/objects";
 import type { VolumeRecord } from "../core/record.ts";
 import type { StandbyHost } from "../host.ts";
 import type { Peers } from "../peers.ts";

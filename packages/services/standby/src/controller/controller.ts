@@ -1,8 +1,8 @@
 import type { CatalogObject } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { whenAborted } from "@revoada/fabric/util";
-import { EventWriter, WorkQueue } from "@revoada/workload/controller";
-import { standbyKind, standbyProvisioner } from "@revoada/workload/conventions";
+import { ignore, whenAborted } from "@revoada/utils";
+import { WorkQueue } from "@revoada/workload/controller";
+import { EventWriter } from "@revoada/workload/internal/controller";
+import { standbyKind, standbyProvisioner } from "@revoada/workload/internal/objects";
 import type { StandbyHost } from "../host.ts";
 import type { Peers } from "../peers.ts";
 import { recordRef } from "../records.ts";

@@ -1,20 +1,20 @@
 /** What a decision changes beside the record: the PersistentVolume, the claim and the pods. */
 import { isDeepStrictEqual } from "node:util";
-import { toPlain } from "@revoada/fabric/util";
-import type { Stored } from "@revoada/pod-host/volumes";
-import { asStandbyVolume, lostWritesAnnotation, withFailover } from "@revoada/workload/conventions";
+import type { Stored } from "@revoada/pod-host/internal/volumes";
+import { parseQuantity, toPlain } from "@revoada/utils";
+import { displacedPod } from "@revoada/workload/internal/agent";
 import {
+  asStandbyVolume,
   controllerOf,
-  type KubernetesObject,
-  parseQuantity,
+  lostWritesAnnotation,
   type PersistentVolume,
   type PersistentVolumeClaim,
-  type Pod,
   type PodTemplateSpec,
   refTo,
   valueOf,
-} from "@revoada/workload/objects";
-import { displacedPod } from "@revoada/workload/unstable/volumes";
+  withFailover,
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import type { Decision } from "../core/decide.ts";
 import type { Situation } from "../core/situation.ts";
 import { sizeOf } from "../requests.ts";

@@ -1,17 +1,17 @@
 /** What a decision about a volume changes in the Jobs of its namespace. See `core/jobs.ts`. */
-import { claimText, type Stored } from "@revoada/pod-host/volumes";
-import { lostWritesAnnotation } from "@revoada/workload/conventions";
+import { claimText, type Stored } from "@revoada/pod-host/internal/volumes";
+import { lostJobsAnnotation, writesCopiedCondition } from "@revoada/workload/internal/agent";
 import {
   isConditionTrue,
   isPodFinished,
   type Job,
+  lostWritesAnnotation,
   type PersistentVolumeClaim,
-  type Pod,
   timestamp,
   valueOf,
   withCondition,
-} from "@revoada/workload/objects";
-import { lostJobsAnnotation, writesCopiedCondition } from "@revoada/workload/unstable/volumes";
+} from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import type { Decision } from "../core/decide.ts";
 import { isCopied, isSameRun, maxNamedJobs, maxRepeatedJobs, tracksJobs } from "../core/jobs.ts";
 import type { JobRun, VolumeRecord } from "../core/record.ts";

@@ -1,17 +1,22 @@
 /** Describes the members of the cluster as places for one volume. */
 import type { ClusterNode } from "@revoada/fabric";
-import { claimsOf, isTrusted } from "@revoada/pod-host/volumes";
-import { isRebooting, nodeOfClaim, type StorageClass, storageClassRef } from "@revoada/workload/conventions";
+import { claimsOf, isTrusted } from "@revoada/pod-host/internal/volumes";
+import { isInTopology, whyNotOn } from "@revoada/workload/internal/agent";
 import {
+  architectureOf,
   controllerOf,
+  foreignImage,
   isPodActive,
+  isRebooting,
   lostSessionOf,
   type Node,
+  nodeOfClaim,
   type PersistentVolume,
-  type Pod,
-} from "@revoada/workload/objects";
-import { architectureOf, foreignImage, uncheckedImage } from "@revoada/workload/unstable/images";
-import { isInTopology, whyNotOn } from "@revoada/workload/unstable/volumes";
+  type StorageClass,
+  storageClassRef,
+  uncheckedImage,
+} from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { obstaclesOf, type Placements } from "../core/obstacles.ts";
 import type { VolumeRecord } from "../core/record.ts";
 import { lostAfterMs, type Member, rebootingLostAfterMs } from "../core/situation.ts";

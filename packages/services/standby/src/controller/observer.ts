@@ -1,4 +1,5 @@
-import { type PersistentVolume, type Pod, singletonAnnotation } from "@revoada/workload/objects";
+import { type PersistentVolume, singletonAnnotation } from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { chooseStandbys, hasRefused, sharedNodes } from "../core/choice.ts";
 import { holdersOf, type JobRun, type VolumeRecord } from "../core/record.ts";
 import type { Report } from "../core/report.ts";

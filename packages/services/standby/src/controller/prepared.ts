@@ -1,6 +1,6 @@
 /** Looks after the pools that a restore has prepared, and that no PersistentVolume names yet. */
 import { isFabricError } from "@revoada/fabric";
-import { asStandbyVolume } from "@revoada/workload/conventions";
+import { asStandbyVolume } from "@revoada/workload/internal/objects";
 import { decide } from "../core/decide.ts";
 import { asDeleted, type Preparation, type VolumeRecord } from "../core/record.ts";
 import type { ControllerContext } from "./context.ts";

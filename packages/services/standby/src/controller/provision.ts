@@ -1,17 +1,20 @@
 /** Creates the volumes of new claims, as an external provisioner does. */
 import { isFabricError } from "@revoada/fabric";
-import { type ClaimName, isTrusted, type Stored } from "@revoada/pod-host/volumes";
-import { uuidOf } from "@revoada/workload/controller";
+import { type ClaimName, isTrusted, type Stored } from "@revoada/pod-host/internal/volumes";
+import { uuidOf } from "@revoada/workload/internal/controller";
 import {
   asStandbyVolume,
   localVolume,
   localVolumeName,
+  type Node,
+  type PersistentVolumeClaim,
   selectedNodeAnnotation,
   standbyProvisioner,
   type StorageClass,
   storageClassRef,
-} from "@revoada/workload/conventions";
-import { type Node, type PersistentVolumeClaim, timestamp, valueOf } from "@revoada/workload/objects";
+  timestamp,
+  valueOf,
+} from "@revoada/workload/internal/objects";
 import { volumeId } from "../core/parsers.ts";
 import { newRecord } from "../core/record.ts";
 import { recordRef, recordValue } from "../records.ts";

@@ -1,7 +1,7 @@
 /** Reconciles one volume. */
 import { isDeepStrictEqual } from "node:util";
-import { messageOf } from "@revoada/fabric/util";
-import { claimText } from "@revoada/pod-host/volumes";
+import { claimText } from "@revoada/pod-host/internal/volumes";
+import { messageOf } from "@revoada/utils";
 import {
   isStandbyReclaimable,
   type PersistentVolume,
@@ -10,7 +10,7 @@ import {
   seedOf,
   standbyParametersOf,
   type StandbySettings,
-} from "@revoada/workload/conventions";
+} from "@revoada/workload/internal/objects";
 import { handOverTarget } from "../core/damage.ts";
 import { decide, type Decision } from "../core/decide.ts";
 import { shorteningOf } from "../core/history.ts";

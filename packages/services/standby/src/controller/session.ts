@@ -1,10 +1,10 @@
 /** Reads for how long the pods on a primary can write. */
 import { isFabricError } from "@revoada/fabric";
 import { privateKey } from "@revoada/fabric/objects";
-import { workloadKeys } from "@revoada/workload";
-import { claimRange, epochKey, parseClaim, patienceKey, sessionKey, subjectOfKey } from "@revoada/workload/conventions";
+import { epochKey, sessionKey } from "@revoada/workload/conventions";
+import { parsePatience } from "@revoada/workload/internal/agent";
+import { claimRange, parseClaim, patienceKey, subjectOfKey, workloadKeys } from "@revoada/workload/internal/objects";
 import { objectOf, type Pod } from "@revoada/workload/objects";
-import { parsePatience } from "@revoada/workload/unstable/volumes";
 import type { VolumeRecord } from "../core/record.ts";
 import type { ControllerContext } from "./context.ts";
 

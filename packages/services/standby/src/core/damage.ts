@@ -1,5 +1,5 @@
 /** What the controller does and says about damaged pools. */
-import { toRestore } from "@revoada/workload/objects";
+import { toRestore } from "@revoada/workload/internal/objects";
 import { isCurrent, takesPods } from "./copies.ts";
 import { holdersOf, type Problem, type VolumeRecord } from "./record.ts";
 import type { Report } from "./report.ts";

@@ -1,5 +1,5 @@
 /** The next record of a volume, and where its pods may run. */
-import { isFromFuture } from "@revoada/fabric/unstable/time";
+import { isFromFuture } from "@revoada/utils";
 import { withoutFinished, withStandbys } from "./choice.ts";
 import { isDamaged, isFailing } from "./copies.ts";
 import { type Succession, withSuccession } from "./failover.ts";

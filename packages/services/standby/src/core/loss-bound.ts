@@ -4,7 +4,7 @@
  * Pods write only while a leader renews their session. That leader also checks the copies, and raises or withdraws a bound before the pods could
  * exceed it. So the last bound in the log holds whenever the power fails.
  */
-import { leastMaxLossMs } from "@revoada/workload/conventions";
+import { leastMaxLossMs } from "@revoada/workload/internal/objects";
 import { reportedAgeMs } from "./copies.ts";
 import type { Standby, VolumeRecord } from "./record.ts";
 import type { Situation } from "./situation.ts";

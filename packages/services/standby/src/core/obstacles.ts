@@ -1,7 +1,7 @@
 /** What keeps the pods of a volume off other nodes at present: their pods, cordons and taints. */
-import type { Node, Pod } from "@revoada/workload/objects";
-import { networkTaint } from "@revoada/workload/unstable/paths";
-import { FailoverFit } from "@revoada/workload/unstable/volumes";
+import { FailoverFit } from "@revoada/workload/internal/agent";
+import { networkTaint, type Node } from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { checkIntervalMs } from "./loss-bound.ts";
 import type { VolumeRecord } from "./record.ts";
 import { lostAfterMs } from "./situation.ts";

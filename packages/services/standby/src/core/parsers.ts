@@ -1,6 +1,6 @@
 /** Building blocks for reading records, reports and the state of a pool. */
 import { InvalidValueError } from "@revoada/fabric";
-import { FieldReader } from "@revoada/fabric/util";
+import { FieldReader } from "@revoada/utils";
 
 export type Parser<Value> = (value: unknown, path: string) => Value;
 

@@ -1,5 +1,5 @@
 /** The points of a history, as the record, the pools and the reports have them. */
-import type { HistoryPoint } from "@revoada/workload/unstable/history";
+import type { HistoryPoint } from "@revoada/workload/internal/objects";
 import { amount, fieldsOf, listOf, type Parser, shortText, text } from "./parsers.ts";
 import { parseSnapshotName } from "./snapshot-name.ts";
 

@@ -1,5 +1,5 @@
 /** What people are told about a volume. The texts are stored, so they hold nothing that changes by the second. */
-import { toAcceptLoss, toRestore } from "@revoada/workload/objects";
+import { toAcceptLoss, toRestore } from "@revoada/workload/internal/objects";
 import { isCurrent, isDamaged, isFailing, staleAfterMs, takesPods } from "./copies.ts";
 import { copiesPath, damageProblems, setAsideKind } from "./damage.ts";
 import { whyLossIsRefused } from "./failover.ts";

@@ -1,6 +1,5 @@
 import { InvalidValueError, type LeaseId } from "@revoada/fabric";
-import type { StandbySettings } from "@revoada/workload/conventions";
-import type { PastRollback } from "@revoada/workload/unstable/history";
+import type { PastRollback, StandbySettings } from "@revoada/workload/internal/objects";
 import { amount, fieldsOf, listOf, type Parser, text, volumeId } from "./parsers.ts";
 import { type KeptPoint, parsePoint } from "./points.ts";
 import { compareSnapshots, parseSnapshotName, sinceOf } from "./snapshot-name.ts";

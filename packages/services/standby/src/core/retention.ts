@@ -3,8 +3,7 @@
  *
  * Ages count from the newest points, not from the clock. So a volume whose program has stopped keeps what it had, and costs no write.
  */
-import type { HistoryTier } from "@revoada/workload/conventions";
-import type { PointReason } from "@revoada/workload/unstable/history";
+import type { HistoryTier, PointReason } from "@revoada/workload/internal/objects";
 import type { KeptPoint } from "./points.ts";
 import type { VolumeRecord } from "./record.ts";
 import { isPinned } from "./rollback.ts";

@@ -1,4 +1,4 @@
-import { TaskFailures } from "@revoada/fabric/unstable/failures";
+import { TaskFailures } from "@revoada/utils";
 import type { RoleContext } from "./role.ts";
 
 /** Work of a role that its steps do not wait for. One run at a time; its failures are logged, and reach health if they last. */

@@ -1,5 +1,5 @@
 /** What a node does for its volumes before it stops or leaves. */
-import { claimText, VolumeError } from "@revoada/pod-host/volumes";
+import { claimText, VolumeError } from "@revoada/pod-host/internal/volumes";
 import { hasOnlyCopy } from "../core/history.ts";
 import type { VolumeRecord } from "../core/record.ts";
 import type { Holders } from "./holders.ts";

@@ -3,9 +3,8 @@
  * with batches of digests, of which it marks the last.
  */
 import { type Duplex, isFabricError } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { messageOf, unlessAborted, waitAtMost, whenAborted } from "@revoada/fabric/util";
-import { VolumeError } from "@revoada/pod-host/volumes";
+import { VolumeError } from "@revoada/pod-host/internal/volumes";
+import { ignore, messageOf, unlessAborted, waitAtMost, whenAborted } from "@revoada/utils";
 import { amount, fieldsOf, listOf, type Parser, shortText, text, volumeId } from "../core/parsers.ts";
 import { parseSnapshotName } from "../core/snapshot-name.ts";
 import { decode, digestProtocol, encode } from "../protocol.ts";

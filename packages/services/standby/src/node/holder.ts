@@ -1,7 +1,6 @@
 import { dirname } from "node:path";
-import { Mutex } from "@revoada/fabric/unstable/failures";
-import { messageOf, Notifier, retryDelayMs } from "@revoada/fabric/util";
-import { claimText, VolumeError } from "@revoada/pod-host/volumes";
+import { claimText, VolumeError } from "@revoada/pod-host/internal/volumes";
+import { messageOf, Mutex, Notifier, retryDelayMs } from "@revoada/utils";
 import { awaitsFiles, standbyOn, type VolumeRecord } from "../core/record.ts";
 import { noPool, type Report } from "../core/report.ts";
 import { volumeIsFull } from "../core/space.ts";

@@ -1,9 +1,8 @@
 import type { CatalogObject, Duplex, Revision } from "@revoada/fabric";
-import { ignore, isDefect } from "@revoada/fabric/unstable/failures";
-import { mapAsync, messageOf, waitAtMost, whenAborted } from "@revoada/fabric/util";
-import { VolumeError } from "@revoada/pod-host/volumes";
+import { VolumeError } from "@revoada/pod-host/internal/volumes";
+import { ignore, isDefect, mapAsync, messageOf, waitAtMost, whenAborted } from "@revoada/utils";
 import { changedRef, Informer, type InformerSource } from "@revoada/workload/controller";
-import { standbyKind } from "@revoada/workload/conventions";
+import { standbyKind } from "@revoada/workload/internal/objects";
 import { historyReportOf } from "./point-keeper.ts";
 import type { PointCause } from "../core/points.ts";
 import { holdersOf, standbyOn, type VolumeRecord } from "../core/record.ts";

@@ -1,7 +1,7 @@
 import type { MountedVolume, VolumeMounter, VolumeRequest, VolumeUsage } from "@revoada/fabric";
-import { fieldOf, unlessAborted, waitAtMost } from "@revoada/fabric/util";
-import { claimText, VolumeError } from "@revoada/pod-host/volumes";
-import { standbyProvisioner } from "@revoada/workload/conventions";
+import { claimText, VolumeError } from "@revoada/pod-host/internal/volumes";
+import { fieldOf, unlessAborted, waitAtMost } from "@revoada/utils";
+import { standbyProvisioner } from "@revoada/workload/internal/objects";
 import { volumeId } from "../core/parsers.ts";
 import { isAheadOf, standbyOn, type VolumeRecord } from "../core/record.ts";
 import type { Holder } from "./holder.ts";

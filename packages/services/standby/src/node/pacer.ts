@@ -1,5 +1,5 @@
 import type { Clock } from "@revoada/fabric";
-import { sleepOrThrow } from "@revoada/fabric/util";
+import { sleepOrThrow } from "@revoada/utils";
 
 /** Timers are too coarse to pace each chunk. */
 const burstMs = 50;

@@ -1,6 +1,6 @@
 /** Finds the points that have the bad blocks of a primary whose live files are sound. */
 import { isFabricError } from "@revoada/fabric";
-import { VolumeError } from "@revoada/pod-host/volumes";
+import { VolumeError } from "@revoada/pod-host/internal/volumes";
 import { compareSnapshots } from "../core/snapshot-name.ts";
 import type { RoleContext } from "./role.ts";
 

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { VolumeError } from "@revoada/pod-host/volumes";
+import { VolumeError } from "@revoada/pod-host/internal/volumes";
 import { lastNumberOf, nextLedger } from "../core/history.ts";
 import type { HistoryReport, KeptPoint, PointCause } from "../core/points.ts";
 import type { VolumeRecord } from "../core/record.ts";

@@ -1,7 +1,7 @@
 /** Gives pods the files of a point. Such a pod is no user of the pool, so it neither opens a term nor keeps one from closing. */
 import type { MountedVolume, VolumeRequest } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { VolumeError } from "@revoada/pod-host/volumes";
+import { VolumeError } from "@revoada/pod-host/internal/volumes";
+import { ignore } from "@revoada/utils";
 import type { VolumeHistories } from "../history.ts";
 
 type View = Awaited<ReturnType<VolumeHistories["open"]>>;

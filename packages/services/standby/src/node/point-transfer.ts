@@ -1,6 +1,6 @@
 /** Points travel between any two holders, as the difference to a snapshot that both have. */
-import { messageOf, retryDelayMs } from "@revoada/fabric/util";
-import { VolumeError } from "@revoada/pod-host/volumes";
+import { VolumeError } from "@revoada/pod-host/internal/volumes";
+import { messageOf, retryDelayMs } from "@revoada/utils";
 import type { KeptPoint } from "../core/points.ts";
 import { compareSnapshots, sinceOf } from "../core/snapshot-name.ts";
 import { mebibyte } from "../core/space.ts";

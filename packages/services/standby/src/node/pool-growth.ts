@@ -1,5 +1,5 @@
-import { messageOf } from "@revoada/fabric/util";
-import { VolumeError } from "@revoada/pod-host/volumes";
+import { VolumeError } from "@revoada/pod-host/internal/volumes";
+import { messageOf } from "@revoada/utils";
 import { growthFor, maxPoolBytesFor, mebibyte, needsBalance, type Space } from "../core/space.ts";
 import type { RoleContext } from "./role.ts";
 

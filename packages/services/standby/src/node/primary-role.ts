@@ -1,5 +1,5 @@
-import { alignedDelayMs, messageOf, Notifier, toHex, waitAtMost } from "@revoada/fabric/util";
-import { VolumeError } from "@revoada/pod-host/volumes";
+import { VolumeError } from "@revoada/pod-host/internal/volumes";
+import { alignedDelayMs, messageOf, Notifier, toHex, waitAtMost } from "@revoada/utils";
 import type { KeptPoint, PointCause } from "../core/points.ts";
 import { isAheadOf, isOpen } from "../core/record.ts";
 import type { Report } from "../core/report.ts";

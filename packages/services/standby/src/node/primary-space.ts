@@ -1,6 +1,5 @@
-import { Mutex } from "@revoada/fabric/unstable/failures";
-import { dayMs, sleep, waitAtMost } from "@revoada/fabric/util";
-import { VolumeError } from "@revoada/pod-host/volumes";
+import { VolumeError } from "@revoada/pod-host/internal/volumes";
+import { dayMs, Mutex, sleep, waitAtMost } from "@revoada/utils";
 import {
   type Fill,
   growthFor,

@@ -1,5 +1,5 @@
-import { messageOf } from "@revoada/fabric/util";
-import { claimText, VolumeError } from "@revoada/pod-host/volumes";
+import { claimText, VolumeError } from "@revoada/pod-host/internal/volumes";
+import { messageOf } from "@revoada/utils";
 import { compareSnapshots } from "../core/snapshot-name.ts";
 import { badMetadata } from "../core/verification.ts";
 import { findUnreadable, type Paths } from "./comparison.ts";

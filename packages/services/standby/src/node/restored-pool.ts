@@ -1,9 +1,9 @@
 /** Unpacks a backup into a new pool. The holder leaves the pool alone until its record says that it is filled. */
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import type { ByteSource } from "@revoada/fabric/util";
-import { unpack, VolumeError } from "@revoada/pod-host/volumes";
-import { unsoundMark } from "@revoada/workload/objects";
+import { unpack, VolumeError } from "@revoada/pod-host/internal/volumes";
+import type { ByteSource } from "@revoada/utils";
+import { unsoundMark } from "@revoada/workload/internal/objects";
 import { isItemTooLarge } from "../btrfs/tree-nodes.ts";
 import { awaitsFiles, type VolumeRecord } from "../core/record.ts";
 import { headroomOf } from "../core/space.ts";

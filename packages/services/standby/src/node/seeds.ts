@@ -1,12 +1,11 @@
 import { existsSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
-import { removeTree } from "@revoada/fabric/runtime";
-import { shellWord } from "@revoada/fabric/util";
-import { programsKey } from "@revoada/pod-host";
-import { allStored, volumeDirectory, type VolumeNode, whyDiskMissing } from "@revoada/pod-host/volumes";
-import { usableObject } from "@revoada/workload/controller";
-import { placeOfVolume } from "@revoada/workload/conventions";
-import { type PersistentVolume, unsoundMark } from "@revoada/workload/objects";
+import { programsKey } from "@revoada/pod-host/internal";
+import { allStored, volumeDirectory, type VolumeNode, whyDiskMissing } from "@revoada/pod-host/internal/volumes";
+import { shellWord } from "@revoada/utils";
+import { removeTree } from "@revoada/utils/runtime";
+import { usableObject } from "@revoada/workload/internal/controller";
+import { type PersistentVolume, placeOfVolume, unsoundMark } from "@revoada/workload/internal/objects";
 import { refuse } from "../requests.ts";
 import type { Seeds } from "./context.ts";
 

@@ -1,6 +1,6 @@
 import { isFabricError, type Metrics } from "@revoada/fabric";
-import { mapAsync, messageOf, Notifier } from "@revoada/fabric/util";
-import { VolumeError } from "@revoada/pod-host/volumes";
+import { VolumeError } from "@revoada/pod-host/internal/volumes";
+import { mapAsync, messageOf, Notifier } from "@revoada/utils";
 import { lastNumberOf } from "../core/history.ts";
 import { standbyOn } from "../core/record.ts";
 import type { Report } from "../core/report.ts";

@@ -1,4 +1,4 @@
-import { VolumeError } from "@revoada/pod-host/volumes";
+import { VolumeError } from "@revoada/pod-host/internal/volumes";
 import { growthFor, headroomOf, mebibyte, RewriteBudget } from "../core/space.ts";
 import type { PointKeeper } from "./point-keeper.ts";
 import { PoolGrowth } from "./pool-growth.ts";

@@ -1,4 +1,4 @@
-import { KeyedMutex } from "@revoada/fabric/util";
+import { KeyedMutex } from "@revoada/utils";
 import type { VolumeRecord } from "../core/record.ts";
 import type { PoolState } from "../core/report.ts";
 import type { Pool, PoolContents } from "./pool.ts";

@@ -3,9 +3,8 @@
  * snapshot, then an end mark. The first byte of each answer is its type.
  */
 import type { Duplex } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { messageOf, unlessAborted, whenAborted } from "@revoada/fabric/util";
-import { VolumeError } from "@revoada/pod-host/volumes";
+import { VolumeError } from "@revoada/pod-host/internal/volumes";
+import { ignore, messageOf, unlessAborted, whenAborted } from "@revoada/utils";
 import { amount, fieldsOf, listOf, type Parser, volumeId } from "../core/parsers.ts";
 import { parseSnapshotName } from "../core/snapshot-name.ts";
 import { copyProtocol, decode, encode, pointProtocol } from "../protocol.ts";

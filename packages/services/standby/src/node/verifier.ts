@@ -1,6 +1,5 @@
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { alignedDelayMs, dayMs, messageOf, waitAtMost } from "@revoada/fabric/util";
-import { claimText, VolumeError } from "@revoada/pod-host/volumes";
+import { claimText, VolumeError } from "@revoada/pod-host/internal/volumes";
+import { alignedDelayMs, dayMs, ignore, messageOf, waitAtMost } from "@revoada/utils";
 import {
   countedErrors,
   type Damage,

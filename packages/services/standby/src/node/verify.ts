@@ -2,8 +2,8 @@
 import { hash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { FabricError } from "@revoada/fabric";
-import { sleepOrThrow, toHex, unlessAborted } from "@revoada/fabric/util";
-import { VolumeError } from "@revoada/pod-host/volumes";
+import { VolumeError } from "@revoada/pod-host/internal/volumes";
+import { sleepOrThrow, toHex, unlessAborted } from "@revoada/utils";
 import { keptFilesName, rescuedFilesName } from "../core/damage.ts";
 import { sinceOf } from "../core/snapshot-name.ts";
 import { cloneFloorBytes, headroomOf } from "../core/space.ts";

@@ -1,7 +1,13 @@
 /** What becomes of the floating addresses. */
-import { type AddressFate, claimKind, forecastAddress, readClaim } from "@revoada/pod-host/unstable/address-forecast";
-import { addressPoolRef, readAddressPool } from "@revoada/workload/conventions";
-import { isPodActive, type Pod, type Service, type ServicePort } from "@revoada/workload/objects";
+import { type AddressFate, claimKind, forecastAddress, readClaim } from "@revoada/pod-host/internal";
+import {
+  addressPoolRef,
+  isPodActive,
+  readAddressPool,
+  type Service,
+  type ServicePort,
+} from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import type { Forecast, QuorumForecast } from "../prediction.ts";
 import { publishedAddresses } from "../servers.ts";
 import { lostBackends, podsOf } from "./inner-servers.ts";

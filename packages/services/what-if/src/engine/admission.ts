@@ -1,7 +1,12 @@
-import { fieldOf } from "@revoada/fabric/util";
-import { admissionGroup } from "@revoada/workload/admission";
-import type { AdmissionModule, ControllerWrite, WriteOutcome, WriteReviewer } from "@revoada/workload/controller";
-import type { Service } from "@revoada/workload/objects";
+import { fieldOf } from "@revoada/utils";
+import {
+  admissionGroup,
+  type AdmissionModule,
+  type ControllerWrite,
+  type WriteOutcome,
+  type WriteReviewer,
+} from "@revoada/workload/internal/controller";
+import type { Service } from "@revoada/workload/internal/objects";
 import type { World } from "./world.ts";
 
 /** Has the Kubernetes face review writes. Its policies run; a webhook is never called, and admits all while it has a ready pod. */

@@ -1,12 +1,13 @@
 /** The snapshot, decoded and indexed once for all losses. */
 import type { CatalogEntry, CatalogObject, FacePlugin } from "@revoada/fabric";
-import { findResourceRef, type ObjectCodec, privateKey } from "@revoada/fabric/objects";
-import { isDefect } from "@revoada/fabric/unstable/failures";
-import { fieldOf } from "@revoada/fabric/util";
-import { defaultFormats, storedObjectCodec } from "@revoada/format";
-import { workloadKeys } from "@revoada/workload/conventions";
-import { isPodActive, type Pod, refText } from "@revoada/workload/objects";
-import { type DryRunContext, indexObjects } from "@revoada/workload/unstable/dry-run";
+import { findResourceRef } from "@revoada/fabric/internal";
+import { type ObjectCodec, privateKey } from "@revoada/fabric/objects";
+import { defaultFormats } from "@revoada/format";
+import { storedObjectCodec } from "@revoada/format/internal";
+import { fieldOf, isDefect } from "@revoada/utils";
+import { type DryRunContext, indexObjects } from "@revoada/workload/internal";
+import { isPodActive, refText, workloadKeys } from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import type { Snapshot } from "../snapshot.ts";
 import type { ObjectsByKind } from "./catalog-copy.ts";
 import { type Program, programOf } from "./program.ts";

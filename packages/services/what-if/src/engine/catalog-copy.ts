@@ -12,10 +12,12 @@ import {
   type ResourceSelector,
   type Revision,
 } from "@revoada/fabric";
-import { matchesSelector, type ObjectCodec } from "@revoada/fabric/objects";
-import { Notifier } from "@revoada/fabric/util";
+import { matchesSelector } from "@revoada/fabric/internal";
+import type { ObjectCodec } from "@revoada/fabric/objects";
+import { Notifier } from "@revoada/utils";
 import { changedRef } from "@revoada/workload/controller";
-import { type KubernetesObject, refOf, refText, valueOf } from "@revoada/workload/objects";
+import { refOf, refText, valueOf } from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 
 /** Objects by kind, then by `refText`. */
 export type ObjectsByKind = ReadonlyMap<string, ReadonlyMap<string, CatalogObject>>;

@@ -2,13 +2,14 @@
 import {
   conditionOf,
   controllerOf,
+  foreignImage,
+  isArchitectureRefusal,
   isPodActive,
   type Node,
-  type Pod,
   runtimeOfPod,
   splitRemedy,
-} from "@revoada/workload/objects";
-import { foreignImage, isArchitectureRefusal } from "@revoada/workload/unstable/images";
+} from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import type { PlacedPod } from "./baseline.ts";
 import type { DryRun } from "./dry-run.ts";
 import { activePod, instanceKey } from "./moves.ts";

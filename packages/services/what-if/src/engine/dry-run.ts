@@ -1,9 +1,11 @@
-import { type CatalogEntry, FabricError, sessionTimings, silentMetrics } from "@revoada/fabric";
+import { type CatalogEntry, FabricError, silentMetrics } from "@revoada/fabric";
+import { sessionTimings } from "@revoada/fabric/internal";
 import { privateKey } from "@revoada/fabric/objects";
-import { compareBytes, equalBytes } from "@revoada/fabric/util";
-import { type DryRunHost, StandbyDryRun } from "@revoada/standby/unstable/dry-run";
-import { claimKey, encodeClaim, sessionKey, workloadKeys } from "@revoada/workload/conventions";
-import { ControllerDryRun } from "@revoada/workload/unstable/dry-run";
+import { type DryRunHost, StandbyDryRun } from "@revoada/standby/internal";
+import { compareBytes, equalBytes } from "@revoada/utils";
+import { claimKey, sessionKey } from "@revoada/workload/conventions";
+import { ControllerDryRun } from "@revoada/workload/internal";
+import { encodeClaim, workloadKeys } from "@revoada/workload/internal/objects";
 import { rehearsedFaces } from "../rehearsed-faces.ts";
 import { Admission } from "./admission.ts";
 import { StandIns } from "./stand-ins.ts";

@@ -1,7 +1,6 @@
 /** Without a pool, visitors come in at the machines' own addresses, which are lost with them. */
-import { hostOf } from "@revoada/fabric/util";
-import { entrancesOf, externalAddressOf, suitsPool } from "@revoada/workload/conventions";
-import type { Node, Service } from "@revoada/workload/objects";
+import { hostOf } from "@revoada/utils";
+import { entrancesOf, externalAddressOf, type Node, type Service, suitsPool } from "@revoada/workload/internal/objects";
 import type { DeadRecord, Forecast } from "../prediction.ts";
 import { publishedAddresses } from "../servers.ts";
 import { podsOf } from "./inner-servers.ts";

@@ -1,6 +1,6 @@
 /** At home, the NFS server is often one of the cluster's machines. No controller knows that. */
+import { externalUsesOf } from "@revoada/workload/internal";
 import type { Pod } from "@revoada/workload/objects";
-import { externalUsesOf } from "@revoada/workload/unstable/dry-run";
 import { isKnownAs } from "../servers.ts";
 import { lostBackends, servicesOf } from "./inner-servers.ts";
 import type { Obstacle, Outages } from "./outages.ts";

@@ -1,15 +1,15 @@
 /** Programs that have no pod now: scheduled ones, and those that are scaled to zero or have ended. A loss moves nothing of them, but their next pod needs a place. */
-import { isAtRest, machinePathsOf } from "@revoada/workload/conventions";
+import type { SchedulingModule } from "@revoada/workload/internal";
+import { whyNotOn } from "@revoada/workload/internal/agent";
 import {
   type CronJob,
   type Deployment,
+  isAtRest,
+  machinePathsOf,
   type Node,
-  pendingPod,
-  type Pod,
   type PodTemplateSpec,
-} from "@revoada/workload/objects";
-import type { SchedulingModule } from "@revoada/workload/unstable/dry-run";
-import { whyNotOn } from "@revoada/workload/unstable/volumes";
+} from "@revoada/workload/internal/objects";
+import { pendingPod, type Pod } from "@revoada/workload/objects";
 import { schedulingFaces } from "../rehearsed-faces.ts";
 import type { Baseline } from "./baseline.ts";
 import { lostFileServer } from "./file-servers.ts";

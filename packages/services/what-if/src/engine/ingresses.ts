@@ -1,5 +1,6 @@
 /** An app with a URL needs the address of its Ingress, and the controller behind that. */
-import type { KubernetesObject, Service } from "@revoada/workload/objects";
+import type { Service } from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import type { DeadRecord } from "../prediction.ts";
 import { hostsOf, ingressKind, publishedAddresses } from "../servers.ts";
 import { describeRecords, type Entrances } from "./entrances.ts";

@@ -1,5 +1,5 @@
 /** A backup repository or a registry can be a program of the cluster itself, and be lost with it. */
-import { hasLabels, type Service } from "@revoada/workload/objects";
+import { hasLabels, type Service } from "@revoada/workload/internal/objects";
 import { lostRepository, repositoryOutage, serverOfRepository } from "../repository.ts";
 import { ingressKind, isKnownAs, isLocalHost, type Server, serverIn, servicesAt } from "../servers.ts";
 import type { PlacedPod } from "./baseline.ts";

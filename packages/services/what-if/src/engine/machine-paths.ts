@@ -1,5 +1,5 @@
 /** The files and devices that programs take from their machine. The scheduler knows nothing of them, and would start a pod without. */
-import { type MachinePath, machinePathsOf } from "@revoada/workload/conventions";
+import { type MachinePath, machinePathsOf } from "@revoada/workload/internal/objects";
 import type { Pod } from "@revoada/workload/objects";
 import type { PlacedPod } from "./baseline.ts";
 import type { Obstacle, Outages } from "./outages.ts";

@@ -1,5 +1,6 @@
 /** The pods that end with their machine: those of DaemonSets and system jobs, and static ones. */
-import { isPodReady, mirrorAnnotation, type Service } from "@revoada/workload/objects";
+import { mirrorAnnotation, type Service } from "@revoada/workload/internal/objects";
+import { isPodReady } from "@revoada/workload/objects";
 import type { PlacedPod } from "./baseline.ts";
 import { podsOf } from "./inner-servers.ts";
 import { isStopping } from "./nomad.ts";

@@ -1,5 +1,5 @@
 /** The scheduler counts requests, and most pods at home have none. This counts what they use. */
-import { demandOf } from "@revoada/workload/pods";
+import { demandOf } from "@revoada/workload/internal/controller";
 import type { Move } from "./moves.ts";
 import type { Obstacle } from "./outages.ts";
 import { idsOf } from "./program.ts";

@@ -1,5 +1,6 @@
 /** Pairs the pods that a loss takes away with those that have started since. */
-import { controllerOf, isPodActive, type Pod } from "@revoada/workload/objects";
+import { controllerOf, isPodActive } from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import type { PlacedPod } from "./baseline.ts";
 import type { DryRun } from "./dry-run.ts";
 import { programOf } from "./program.ts";

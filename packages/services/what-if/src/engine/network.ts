@@ -1,5 +1,6 @@
 /** What failing paths of the pod network mean after a loss. */
-import { type Pod, runtimeOfPod } from "@revoada/workload/objects";
+import { runtimeOfPod } from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import type { Obstacle } from "./outages.ts";
 import type { World } from "./world.ts";
 

@@ -1,5 +1,5 @@
 /** Nomad places its own pods, and makes none that it cannot place. Its records tell what the pods do not. */
-import { fieldOf, isRecord } from "@revoada/fabric/util";
+import { fieldOf, isRecord } from "@revoada/utils";
 import type { PlacedPod } from "./baseline.ts";
 import type { CatalogCopy } from "./catalog-copy.ts";
 

@@ -1,6 +1,7 @@
-import { faceOfPod } from "@revoada/workload/admission";
-import { controllerOf, groupOf, mirrorAnnotation, type Pod } from "@revoada/workload/objects";
-import type { ObjectIndex } from "@revoada/workload/unstable/dry-run";
+import type { ObjectIndex } from "@revoada/workload/internal";
+import { faceOfPod } from "@revoada/workload/internal/controller";
+import { controllerOf, groupOf, mirrorAnnotation } from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { rehearsedFaces } from "../rehearsed-faces.ts";
 
 /** What a pod is an instance of. Its replacement has the same. */

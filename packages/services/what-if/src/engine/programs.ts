@@ -1,7 +1,11 @@
 /** What becomes of the pods that a loss affects. */
-import { isSingletonPod, type Node, runtimeOfPod } from "@revoada/workload/objects";
-import { missingImages } from "@revoada/workload/unstable/dry-run";
-import { uncheckedImage } from "@revoada/workload/unstable/images";
+import {
+  isSingletonPod,
+  missingImages,
+  type Node,
+  runtimeOfPod,
+  uncheckedImage,
+} from "@revoada/workload/internal/objects";
 import type { ProgramForecast } from "../prediction.ts";
 import type { PlacedPod } from "./baseline.ts";
 import { whyDown } from "./causes.ts";

@@ -5,10 +5,11 @@ import {
   type LogIndex,
   type Member,
   type NodeId,
-  shortId,
+  replicasOf,
   type Transition,
 } from "@revoada/fabric";
-import { applyTransition, needsApproval, replicasOf } from "@revoada/fabric/formation";
+import { applyTransition, needsApproval } from "@revoada/fabric/formation";
+import { shortId } from "@revoada/fabric/internal";
 import { type Observation, topologyByName, topologyReactor, type TopologyReactor } from "@revoada/topology";
 import type { Outage, QuorumForecast } from "../prediction.ts";
 import type { Snapshot } from "../snapshot.ts";

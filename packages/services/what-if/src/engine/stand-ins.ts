@@ -1,19 +1,23 @@
 import type { ObjectChange, ResourceRef } from "@revoada/fabric";
-import { faceOfPod, type ObjectLister } from "@revoada/workload/admission";
-import { admissionGate, admitFacePod, changedRef, hasAdmissionGate, uuidOf } from "@revoada/workload/controller";
+import { admitFacePod, changedRef } from "@revoada/workload/controller";
+import { type ControllerDryRun, withCountedPods } from "@revoada/workload/internal";
+import {
+  admissionGate,
+  faceOfPod,
+  hasAdmissionGate,
+  type ObjectLister,
+  uuidOf,
+} from "@revoada/workload/internal/controller";
 import {
   controllerOf,
   isPodFinished,
-  objectOf,
-  pendingPod,
-  type Pod,
   refOf,
   refText,
   timestamp,
   type VolumeAttachment,
   withCondition,
-} from "@revoada/workload/objects";
-import { type ControllerDryRun, withCountedPods } from "@revoada/workload/unstable/dry-run";
+} from "@revoada/workload/internal/objects";
+import { objectOf, pendingPod, type Pod } from "@revoada/workload/objects";
 import type { Admission } from "./admission.ts";
 import type { PlacedPod } from "./baseline.ts";
 import { idsOf, programOf } from "./program.ts";

@@ -1,33 +1,25 @@
 /** What keeps an agent from starting a pod that was given to its node. */
-import {
-  isVolumeGranted,
-  primaryOf,
-  publishStartedAnnotation,
-  standbyIdOf,
-  type StartDependency,
-  volumeWaitAnnotation,
-} from "@revoada/workload/conventions";
+import { type ControllerDryRun, excuses, excusingRefs, externalUsesOf } from "@revoada/workload/internal";
+import { startDependenciesOf } from "@revoada/workload/internal/controller";
 import {
   type Deployment,
   hasLabels,
   isConditionTrue,
   isPodActive,
-  isPodReady,
   isSingletonPod,
+  isVolumeGranted,
   type Job,
+  missingImages,
   type Node,
-  type Pod,
+  primaryOf,
+  publishStartedAnnotation,
   refText,
   type Service,
-} from "@revoada/workload/objects";
-import {
-  type ControllerDryRun,
-  excuses,
-  excusingRefs,
-  externalUsesOf,
-  missingImages,
-  startDependenciesOf,
-} from "@revoada/workload/unstable/dry-run";
+  standbyIdOf,
+  type StartDependency,
+  volumeWaitAnnotation,
+} from "@revoada/workload/internal/objects";
+import { isPodReady, type Pod } from "@revoada/workload/objects";
 import { binaryKey, requiredSources } from "../sources.ts";
 import { lostFileServer } from "./file-servers.ts";
 import { lostRegistry } from "./inner-servers.ts";

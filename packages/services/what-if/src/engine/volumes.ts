@@ -1,26 +1,24 @@
 /** What becomes of the volumes of the lost machines. */
+import { whyVolumeStays } from "@revoada/workload/internal";
+import { claimRefsOf } from "@revoada/workload/internal/controller";
 import {
+  controllerOf,
   fencingAnnotation,
   isReclaimable,
   nodeOfClaim,
   nodeOfVolume,
   pathOfVolume,
+  type PersistentVolume,
+  type PersistentVolumeClaim,
   primaryOf,
+  refOf,
+  splitRemedy,
   standbyIdOf,
   standbyProvisioner,
   type StorageClass,
   volumeWaitAnnotation,
-} from "@revoada/workload/conventions";
-import {
-  controllerOf,
-  type PersistentVolume,
-  type PersistentVolumeClaim,
-  type Pod,
-  refOf,
-  splitRemedy,
-} from "@revoada/workload/objects";
-import { claimRefsOf } from "@revoada/workload/pods";
-import { whyVolumeStays } from "@revoada/workload/unstable/dry-run";
+} from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import type { VolumeForecast } from "../prediction.ts";
 import type { DryRun } from "./dry-run.ts";
 import { isOutsideAddress } from "./file-servers.ts";

@@ -1,5 +1,5 @@
 import type { NodeId } from "@revoada/fabric";
-import { type CutPair, cutPairs, type VoterPath, voterPaths } from "@revoada/fabric/unstable/paths";
+import { type CutPair, cutPairs, type VoterPath, voterPaths } from "@revoada/utils";
 import type { Snapshot } from "../snapshot.ts";
 
 /** Which voters reach each other. Raft needs one that reaches a majority; the others need not reach each other. */

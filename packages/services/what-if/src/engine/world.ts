@@ -1,7 +1,7 @@
 import { type ClusterNode, type FaceControllerContext, type Formation, silentLogger } from "@revoada/fabric";
 import { seededRandom, type VirtualClock, virtualClock } from "@revoada/fabric/memory";
-import { isPodActive, isPodReady, lostSessionOf, type Node, type Pod, type Service } from "@revoada/workload/objects";
-import { PodPaths } from "@revoada/workload/unstable/paths";
+import { isPodActive, lostSessionOf, type Node, PodPaths, type Service } from "@revoada/workload/internal/objects";
+import { isPodReady, type Pod } from "@revoada/workload/objects";
 import type { Baseline } from "./baseline.ts";
 import { CatalogCopy } from "./catalog-copy.ts";
 import { Unknowns } from "./unknowns.ts";

@@ -1,6 +1,7 @@
-import { overviewKey, type ServiceHost, sessionTimings } from "@revoada/fabric";
-import { recordOf, type VolumeRecord } from "@revoada/standby/unstable/reports";
-import { standbyKind } from "@revoada/workload/conventions";
+import { overviewKey, type ServiceHost } from "@revoada/fabric";
+import { sessionTimings } from "@revoada/fabric/internal";
+import { recordOf, type VolumeRecord } from "@revoada/standby/internal";
+import { standbyKind } from "@revoada/workload/internal/objects";
 import type { DataFacts } from "./warnings.ts";
 
 export async function readDataFacts(

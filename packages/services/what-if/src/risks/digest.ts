@@ -1,8 +1,8 @@
 /** Tells whether a snapshot needs a new prediction. Measurements never repeat, so they count only where they could tip an answer. */
 import { createHash } from "node:crypto";
-import { resourceRange } from "@revoada/fabric/objects";
-import type { VolumeRecord } from "@revoada/standby/unstable/reports";
-import { standbyKind } from "@revoada/workload/conventions";
+import { resourceRange } from "@revoada/fabric/internal";
+import type { VolumeRecord } from "@revoada/standby/internal";
+import { standbyKind } from "@revoada/workload/internal/objects";
 import type { Snapshot } from "../snapshot.ts";
 
 const memoryStepBytes = 64 * 2 ** 20;

@@ -1,6 +1,6 @@
 import type { ClusterRisks, ServiceHost } from "@revoada/fabric";
 import { mayVote } from "@revoada/fabric/formation";
-import { onAbort } from "@revoada/fabric/util";
+import { onAbort } from "@revoada/utils";
 
 /** Present if a cluster with one voter has the machines for three. It needs no prediction. */
 export function outgrownWarning({ cluster, nodes }: Pick<ServiceHost, "cluster" | "nodes">): string | undefined {

@@ -1,5 +1,5 @@
 import type { ClusterRisks, RiskReport, ServiceHost } from "@revoada/fabric";
-import { onAbort } from "@revoada/fabric/util";
+import { onAbort } from "@revoada/utils";
 import { nodesVersion } from "./nodes-version.ts";
 
 const states: readonly RiskReport["state"][] = ["survives", "at-risk", "unknown"];

@@ -1,14 +1,14 @@
 import {
   FabricError,
   isFabricError,
-  NodeRestrictedError,
   type NodeId,
   type Risk,
   type RiskReport,
   type RiskWarning,
   type ServiceHost,
 } from "@revoada/fabric";
-import { messageOf, waitAtMost } from "@revoada/fabric/util";
+import { NodeRestrictedError } from "@revoada/fabric/internal";
+import { messageOf, waitAtMost } from "@revoada/utils";
 import { AcceptanceStore } from "./acceptances.ts";
 import { outgrownWarning } from "./growth.ts";
 import { nodesVersion } from "./nodes-version.ts";

@@ -1,6 +1,6 @@
 import type { ClusterNodes } from "@revoada/fabric";
-import { voterPaths } from "@revoada/fabric/unstable/paths";
-import { podPathsKey } from "@revoada/workload/unstable/paths";
+import { voterPaths } from "@revoada/utils";
+import { podPathsKey } from "@revoada/workload/internal/objects";
 
 /** Changes with the formation, the leader, the probed paths, and the liveness or disk level of any node. */
 export function nodesVersion(nodes: ClusterNodes): string {

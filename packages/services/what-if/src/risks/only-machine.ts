@@ -1,7 +1,8 @@
 /** A single machine needs no prediction: its loss takes everything. What remains to know is whether a backup would be left. */
 import { overviewKey, type OverviewRepository, type ResourceSelector, type ServiceHost } from "@revoada/fabric";
-import { storedFault, usableObject } from "@revoada/workload/controller";
-import type { KubernetesObject, Service } from "@revoada/workload/objects";
+import { storedFault, usableObject } from "@revoada/workload/internal/controller";
+import type { Service } from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import type { Outage } from "../prediction.ts";
 import { lostRepository, repositoryOutage, serverOfRepository } from "../repository.ts";
 import { ingressKind, isLocalHost, servicesAt } from "../servers.ts";

@@ -1,6 +1,6 @@
 import type { CatalogObject, ServiceHost } from "@revoada/fabric";
-import { isPublicIpv4 } from "@revoada/fabric/util";
-import { listAt, textAt } from "@revoada/workload/unstable/programs";
+import { isPublicIpv4 } from "@revoada/utils";
+import { listAt, textAt } from "@revoada/workload/internal/objects";
 import { distinct, listed, type Warning } from "./report.ts";
 
 /** A node that gets the traffic of pods. */

@@ -1,5 +1,5 @@
 import { InvalidValueError, type Protocol, type RiskReport } from "@revoada/fabric";
-import { FieldReader } from "@revoada/fabric/util";
+import { FieldReader } from "@revoada/utils";
 import type { Finding } from "./report.ts";
 
 /** Asks the leader, so that one node predicts for all. A {@link Request} gets an {@link Answer}, both in JSON. */

@@ -1,5 +1,5 @@
 import { type ClusterRisks, type NodeService, risksKey, type ServiceHost, type ServiceInstance } from "@revoada/fabric";
-import { auditFields, FieldReader, onAbort } from "@revoada/fabric/util";
+import { auditFields, FieldReader, onAbort } from "@revoada/utils";
 import { warnWhenOutgrown } from "./growth.ts";
 import { reportMetrics } from "./metrics.ts";
 import { NodeRisks } from "./node-risks.ts";

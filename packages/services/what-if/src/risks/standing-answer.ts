@@ -1,6 +1,5 @@
 import { type Clock, isFabricError, type Logger } from "@revoada/fabric";
-import { ignore, Mutex } from "@revoada/fabric/unstable/failures";
-import { sleepAligned, sleepOrThrow, waitAtMost } from "@revoada/fabric/util";
+import { ignore, Mutex, sleepAligned, sleepOrThrow, waitAtMost } from "@revoada/utils";
 import type { Assessment } from "./report.ts";
 
 /** A copy of the cluster's state. */

@@ -1,8 +1,8 @@
 /** Runs the predictions behind the risks. Loaded on first use. */
 import type { NodeId, ServiceHost } from "@revoada/fabric";
-import { fieldOf } from "@revoada/fabric/util";
-import { recordOf } from "@revoada/standby/unstable/reports";
-import { copyLabel, standbyKind } from "@revoada/workload/conventions";
+import { recordOf } from "@revoada/standby/internal";
+import { fieldOf } from "@revoada/utils";
+import { copyLabel, standbyKind } from "@revoada/workload/internal/objects";
 import { predictInThread, snapshotOf } from "../ask.ts";
 import { controlPlaneAfter } from "../engine/quorum.ts";
 import type { Snapshot } from "../snapshot.ts";

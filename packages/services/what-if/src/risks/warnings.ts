@@ -1,7 +1,7 @@
 /** Weaknesses that the loss of one machine would not show. */
 import type { OverviewClaimBackup, OverviewPathBackup } from "@revoada/fabric";
-import type { VolumeRecord } from "@revoada/standby/unstable/reports";
-import { leastMaxLossMs, maxLossWarning } from "@revoada/workload/conventions";
+import type { VolumeRecord } from "@revoada/standby/internal";
+import { leastMaxLossMs, maxLossWarning } from "@revoada/workload/internal/objects";
 import { distinct, listed, type Warning } from "./report.ts";
 
 /** What decides the warnings. */

@@ -1,8 +1,9 @@
 /** What the repository must hold, known only from what the programs wrote and what the commands answered. */
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { type BackupRetention, type ListedBackup, readBackupState } from "@revoada/backup";
-import { messageOf } from "@revoada/fabric/util";
+import { type ListedBackup, readBackupState } from "@revoada/backup";
+import type { BackupRetention } from "@revoada/backup/internal";
+import { messageOf } from "@revoada/utils";
 import { InvariantViolation, require } from "../violation.ts";
 import { holeBytes, type Program, stateIn } from "./program.ts";
 import type { BackupWorld } from "./world.ts";

@@ -1,8 +1,8 @@
 /** A pod and its volume. Its files `head` and `tail` agree at every instant, as a database and its log do. */
 import { mkdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { localVolume } from "@revoada/workload/conventions";
-import type { KubernetesObject, PersistentVolumeClaim, Pod } from "@revoada/workload/objects";
+import { localVolume, type PersistentVolumeClaim } from "@revoada/workload/internal/objects";
+import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 
 export const nodeName = "a";
 /** The file `holes` of a program that is not frozen grows from one size to the other while tar reads it. */

@@ -1,11 +1,12 @@
 /** Random writes, faults and commands. The model is checked after each. */
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { BackupCallOptions, BackupRetention } from "@revoada/backup";
+import type { BackupCallOptions } from "@revoada/backup";
+import type { BackupRetention } from "@revoada/backup/internal";
 import { isFabricError } from "@revoada/fabric";
 import { type SeededRandom, seededRandom } from "@revoada/fabric/memory";
 import { systemClock } from "@revoada/fabric/node";
-import { dayMs, messageOf, waitAtMost } from "@revoada/fabric/util";
+import { dayMs, messageOf, waitAtMost } from "@revoada/utils";
 import { type Outcome, type Violation, violationOf } from "../outcome.ts";
 import { type Counts, emptyCounts } from "../totals.ts";
 import { Trace } from "../trace.ts";

@@ -1,4 +1,4 @@
-import { spanOf } from "@revoada/attest-blake3";
+import { spanOf } from "@revoada/attest-blake3/internal";
 import type { ArchiveSink } from "@revoada/fabric";
 import type { ActorOptions, SimulatedNode } from "./node.ts";
 import { require } from "../violation.ts";

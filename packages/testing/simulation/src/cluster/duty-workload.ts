@@ -7,7 +7,7 @@ import {
   isFabricError,
 } from "@revoada/fabric";
 import { resourceKey } from "@revoada/fabric/objects";
-import { sleep } from "@revoada/fabric/util";
+import { sleep } from "@revoada/utils";
 import { fencedValue } from "./fenced-writes.ts";
 import type { SimulatedNode } from "./node.ts";
 import type { Totals } from "./totals.ts";

@@ -1,15 +1,15 @@
 import { createHash } from "node:crypto";
-import { commandKinds } from "@revoada/formation";
-import type {
-  AppliedEntry,
-  Configuration,
-  ConsensusStatus,
-  Formation,
-  HardState,
-  NodeId,
-  StoreReader,
+import {
+  type AppliedEntry,
+  type Configuration,
+  type ConsensusStatus,
+  type Formation,
+  type HardState,
+  type NodeId,
+  replicasOf,
+  type StoreReader,
 } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
+import { commandKinds } from "@revoada/formation/internal";
 import { parseFencedWrite } from "./fenced-writes.ts";
 import type { Totals } from "./totals.ts";
 import type { Trace } from "../trace.ts";

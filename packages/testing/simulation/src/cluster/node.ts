@@ -1,17 +1,15 @@
 import { blake3Attestor, ed25519Verifier, identityFromSeed } from "@revoada/attest-blake3";
 import { catalog, catalogMachine, memoryStore } from "@revoada/catalog";
+import { decodeConfiguration, encodeConfiguration } from "@revoada/consensus-raft/internal";
+import type { VirtualHost } from "@revoada/fabric/internal";
 import {
-  ClusterMember,
-  commandCodec,
-  joinCluster,
-  planRecovery,
   type ClusterDeclaration,
   type ClusterLayers,
-  type ClusterOrigin,
-  type ConsensusParts,
-  type MembershipParts,
+  ClusterMember,
+  joinCluster,
+  planRecovery,
 } from "@revoada/formation";
-import { decodeConfiguration, encodeConfiguration, raft, walLogStore, type WalLogStore } from "@revoada/consensus-raft";
+import { raft, walLogStore, type WalLogStore } from "@revoada/consensus-raft";
 import {
   isFabricError,
   type Attestor,
@@ -37,10 +35,15 @@ import {
   type MemoryNetwork,
   type SeededRandom,
   type VirtualClock,
-  type VirtualHost,
 } from "@revoada/fabric/memory";
 import { pureRaftFace } from "@revoada/face-pure-raft";
 import { defaultFormats } from "@revoada/format";
+import {
+  type ClusterOrigin,
+  commandCodec,
+  type ConsensusParts,
+  type MembershipParts,
+} from "@revoada/formation/internal";
 import { gossipMembership } from "@revoada/membership-gossip";
 import { failingOnDefects } from "../defects.ts";
 import { InvariantViolation } from "../violation.ts";

@@ -1,5 +1,5 @@
 import type { AppliedEntry, Consensus, MachineStore, NodeId, ResultDetail, StateMachine } from "@revoada/fabric";
-import type { ClusterMachine } from "@revoada/formation";
+import type { ClusterMachine } from "@revoada/formation/internal";
 import { override } from "../override.ts";
 import { hashEveryEntries, type Monitor } from "./monitor.ts";
 

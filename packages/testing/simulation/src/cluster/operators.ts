@@ -1,5 +1,5 @@
 import { isFabricError, type JoinToken, type LimitedRole, type NodeId } from "@revoada/fabric";
-import { sleep } from "@revoada/fabric/util";
+import { sleep } from "@revoada/utils";
 import type { ActorOptions, SimulatedNode } from "./node.ts";
 
 export interface OperatorsOptions extends ActorOptions {

@@ -1,7 +1,6 @@
 import { ed25519Verifier, joinChain, verifySequenceWith } from "@revoada/attest-blake3";
 import { ClusterDeclaration, controllersDuty } from "@revoada/formation";
-import { type FabricStrategy, isFabricError, prescribedHomelab, type WatchBatch } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
+import { type FabricStrategy, isFabricError, prescribedHomelab, replicasOf, type WatchBatch } from "@revoada/fabric";
 import {
   memoryNetwork,
   seededRandom,

@@ -1,6 +1,6 @@
 import { type Catalog, FabricError, isFabricError, type KeySpace, type SpaceOperation } from "@revoada/fabric";
 import { keySpace } from "@revoada/fabric/key-space";
-import { encodeUtf8 } from "@revoada/fabric/util";
+import { encodeUtf8 } from "@revoada/utils";
 import { require } from "../violation.ts";
 import { checkWrites, type WriteRecord } from "./history.ts";
 import type { ActorOptions, SimulatedNode } from "./node.ts";

@@ -1,5 +1,6 @@
 import type { NodeId } from "@revoada/fabric";
-import type { FrameShaper, MemoryNetwork, SeededRandom } from "@revoada/fabric/memory";
+import type { FrameShaper } from "@revoada/fabric/internal";
+import type { MemoryNetwork, SeededRandom } from "@revoada/fabric/memory";
 import type { Totals } from "./totals.ts";
 
 export interface Weather {

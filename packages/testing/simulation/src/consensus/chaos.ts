@@ -1,5 +1,6 @@
 import type { NodeId } from "@revoada/fabric";
-import type { FramePassport, FrameVerdict, SeededRandom } from "@revoada/fabric/memory";
+import type { FramePassport, FrameVerdict } from "@revoada/fabric/internal";
+import type { SeededRandom } from "@revoada/fabric/memory";
 import type { Clients } from "./clients.ts";
 import type { Fault } from "./faults.ts";
 import type { Operator } from "./operator.ts";

@@ -16,16 +16,15 @@ import {
   type NodeId,
   type StoreId,
 } from "@revoada/fabric";
+import type { DiskOperation, VirtualHost } from "@revoada/fabric/internal";
 import {
   memoryDisk,
-  type DiskOperation,
   type MemoryDisk,
   type MemoryNetwork,
   type SeededRandom,
   type VirtualClock,
-  type VirtualHost,
 } from "@revoada/fabric/memory";
-import { sleep } from "@revoada/fabric/util";
+import { sleep } from "@revoada/utils";
 import { failingOnDefects } from "../defects.ts";
 import { stackOf } from "../outcome.ts";
 import type { Trace } from "../trace.ts";

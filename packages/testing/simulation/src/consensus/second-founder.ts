@@ -1,6 +1,7 @@
 import { inMemoryMachine, raft } from "@revoada/consensus-raft";
 import { type Configuration, type Consensus, type Generation, isFabricError, type NodeId } from "@revoada/fabric";
-import { memoryDisk, type MemoryDisk, type VirtualHost } from "@revoada/fabric/memory";
+import type { VirtualHost } from "@revoada/fabric/internal";
+import { memoryDisk, type MemoryDisk } from "@revoada/fabric/memory";
 import { require } from "../violation.ts";
 import type { WatchedCore } from "./core-steps.ts";
 import { registerCodec, type RegisterCommand } from "./register-machine.ts";

@@ -1,5 +1,4 @@
-import type { NodeId } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
+import { type NodeId, replicasOf } from "@revoada/fabric";
 import type { SeededRandom } from "@revoada/fabric/memory";
 import type { SimulatedMachine } from "./machine.ts";
 import type { FormationWorld } from "./world.ts";

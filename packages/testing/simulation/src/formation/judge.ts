@@ -1,6 +1,7 @@
-import { type Formation, type NodeId, quorumSizeOf, type TopologyStrategy } from "@revoada/fabric";
-import { mayVote, replicasOf } from "@revoada/fabric/formation";
-import { isFormed, memberKeys, compareVersions, reactorLimits, type Observation } from "@revoada/topology";
+import { type Formation, type NodeId, quorumSizeOf, replicasOf, type TopologyStrategy } from "@revoada/fabric";
+import { mayVote } from "@revoada/fabric/formation";
+import { memberKeys, type Observation, reactorLimits } from "@revoada/topology";
+import { compareVersions, isFormed } from "@revoada/topology/internal";
 import { require } from "../violation.ts";
 
 /** Checks the invariants that must always hold. */

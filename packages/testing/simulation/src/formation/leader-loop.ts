@@ -1,25 +1,25 @@
-import type {
-  Configuration,
-  Formation,
-  Hash,
-  LogIndex,
-  NodeId,
-  ShiftDecision,
-  TopologyStrategy,
-  Transition,
+import {
+  type Configuration,
+  type Formation,
+  type Hash,
+  type LogIndex,
+  type NodeId,
+  replicasOf,
+  type ShiftDecision,
+  type TopologyStrategy,
+  type Transition,
 } from "@revoada/fabric";
-import { hasFollowed, replicasOf, sameReplicas } from "@revoada/fabric/formation";
-import { SwitchWatch, type ClusterDeclaration } from "@revoada/formation";
+import { hasFollowed, sameReplicas } from "@revoada/fabric/internal";
+import type { ClusterDeclaration } from "@revoada/formation";
+import { SwitchWatch } from "@revoada/formation/internal";
+import { type Observation, topologyReactor, type TopologyReactor } from "@revoada/topology";
 import {
   givenUpBy,
+  type LeaderSituation,
   nextLeaderAction,
   ReplicationObserver,
-  topologyReactor,
-  type LeaderSituation,
-  type Observation,
   type ReplicationStatus,
-  type TopologyReactor,
-} from "@revoada/topology";
+} from "@revoada/topology/internal";
 import { ReactorPromises } from "@revoada/topology/testing";
 import type { SimulatedMachine } from "./machine.ts";
 import type { SharedLog } from "./shared-log.ts";

@@ -1,5 +1,5 @@
 import { seededRandom } from "@revoada/fabric/memory";
-import { BrokenPromiseError } from "@revoada/topology/testing";
+import { BrokenPromiseError } from "@revoada/topology/internal";
 import { type Outcome, violationOf } from "../outcome.ts";
 import { Chaos } from "./chaos.ts";
 import { noFormationTotals, type FormationTotals } from "./totals.ts";

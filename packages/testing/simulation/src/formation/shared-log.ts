@@ -1,14 +1,6 @@
 import { catalogMachine, memoryStore } from "@revoada/catalog";
 import { isDeepStrictEqual } from "node:util";
 import {
-  ChainArchiver,
-  ClusterMachine,
-  encodeTokenCommand,
-  sealEnvelope,
-  type CommandKind,
-  type FormationState,
-} from "@revoada/formation";
-import {
   silentLogger,
   type Attestor,
   type Configuration,
@@ -20,6 +12,14 @@ import {
   type ReplicaId,
   type Term,
 } from "@revoada/fabric";
+import {
+  ChainArchiver,
+  ClusterMachine,
+  type CommandKind,
+  encodeTokenCommand,
+  type FormationState,
+  sealEnvelope,
+} from "@revoada/formation/internal";
 import { require } from "../violation.ts";
 import type { SimulatedMachine } from "./machine.ts";
 

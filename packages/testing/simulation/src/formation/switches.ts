@@ -7,12 +7,12 @@ import {
   isFabricError,
   type NodeId,
   quorumSizeOf,
+  replicasOf,
   type Role,
   type Transition,
 } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
 import type { SeededRandom } from "@revoada/fabric/memory";
-import { equalBytes } from "@revoada/fabric/util";
+import { equalBytes } from "@revoada/utils";
 import { require } from "../violation.ts";
 import { shapes } from "./scenario.ts";
 import type { FormationTotals } from "./totals.ts";

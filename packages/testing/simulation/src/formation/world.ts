@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { ed25519Verifier, joinChain, verifySequenceWith } from "@revoada/attest-blake3";
-import { chainParts, type ClusterDeclaration } from "@revoada/formation";
+import type { ClusterDeclaration } from "@revoada/formation";
 import {
   type ChainVerdict,
   isFabricError,
@@ -11,6 +11,7 @@ import {
 } from "@revoada/fabric";
 import { applyTransition, mayVote } from "@revoada/fabric/formation";
 import type { SeededRandom } from "@revoada/fabric/memory";
+import { chainParts } from "@revoada/formation/internal";
 import { Trace } from "../trace.ts";
 import { require } from "../violation.ts";
 import { checkAlways, checkSettled } from "./judge.ts";

@@ -1,5 +1,5 @@
 import type { SeededRandom } from "@revoada/fabric/memory";
-import { fanOut } from "@revoada/membership-gossip/unstable/core";
+import { fanOut } from "@revoada/membership-gossip/internal";
 
 /** Rounds until all nodes are informed; see {@link idealSpread}. */
 export function idealRounds(nodes: number, loss: number, random: SeededRandom): number {

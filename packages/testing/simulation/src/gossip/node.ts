@@ -8,7 +8,7 @@ import {
   openRequestsMax,
   Refusal,
   requestTimeoutMs,
-} from "@revoada/membership-gossip/unstable/core";
+} from "@revoada/membership-gossip/internal";
 import type { Calendar } from "./calendar.ts";
 import type { GossipTotals } from "./totals.ts";
 

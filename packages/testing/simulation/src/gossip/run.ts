@@ -1,4 +1,4 @@
-import { limits } from "@revoada/membership-gossip/unstable/core";
+import { limits } from "@revoada/membership-gossip/internal";
 import { type Outcome, violationOf } from "../outcome.ts";
 import { InvariantViolation, require } from "../violation.ts";
 import { idealSpread } from "./ideal.ts";

@@ -2,12 +2,12 @@ import { ed25519Verifier, identityFromSeed } from "@revoada/attest-blake3";
 import type { ClusterId, Identity, NodeId, SignatureVerifier } from "@revoada/fabric";
 import { seededRandom } from "@revoada/fabric/memory";
 import {
+  CachingReader,
   type Frame,
   type Reader,
   type ReadItem,
-  CachingReader,
   type SignedItem,
-} from "@revoada/membership-gossip/unstable/core";
+} from "@revoada/membership-gossip/internal";
 
 const goodSignature: unique symbol = Symbol("the signature that was found to be good");
 const asFrame: unique symbol = Symbol("what the bytes say");

@@ -1,6 +1,6 @@
 import type { ClusterId, MembershipStrategy, MemberStatus, NodeId, SignatureVerifier } from "@revoada/fabric";
 import { seededRandom, type SeededRandom } from "@revoada/fabric/memory";
-import { decodeFrame, encodeFrame, type GossipCoreOptions, newsRounds } from "@revoada/membership-gossip/unstable/core";
+import { decodeFrame, encodeFrame, type GossipCoreOptions, newsRounds } from "@revoada/membership-gossip/internal";
 import { Trace } from "../trace.ts";
 import { Calendar } from "./calendar.ts";
 import { GossipNode } from "./node.ts";

@@ -1,8 +1,8 @@
 /** Carries the messages of standby volumes over the simulated network. */
 import { type Duplex, FabricError, type NodeId } from "@revoada/fabric";
-import type { VirtualHost } from "@revoada/fabric/memory";
-import { Notifier } from "@revoada/fabric/util";
+import type { VirtualHost } from "@revoada/fabric/internal";
 import type { StandbyHost, StandbyNode } from "@revoada/standby/unstable/testing";
+import { Notifier } from "@revoada/utils";
 import type { Network } from "../workloads/network.ts";
 
 /** A stream ends after this long without a message, as the transport's keepalive would end it. */

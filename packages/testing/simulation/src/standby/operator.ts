@@ -1,23 +1,20 @@
 import type { ObjectCatalog, ObjectValue } from "@revoada/fabric";
 import { jsonObjectCodec } from "@revoada/fabric/memory";
 import { objectCatalog, updateObject } from "@revoada/fabric/objects";
-import { toPlain } from "@revoada/fabric/util";
 import type { VolumeRecord } from "@revoada/standby/unstable/testing";
-import {
-  lostWritesAnnotation,
-  standbyKind,
-  standbyProvisioner,
-  type StorageClass,
-} from "@revoada/workload/conventions";
+import { toPlain } from "@revoada/utils";
 import {
   isConditionTrue,
   type Job,
-  objectOf,
-  type Pod,
+  lostWritesAnnotation,
   refOf,
+  standbyKind,
+  standbyProvisioner,
   type StatefulSet,
+  type StorageClass,
   valueOf,
-} from "@revoada/workload/objects";
+} from "@revoada/workload/internal/objects";
+import { objectOf, type Pod } from "@revoada/workload/objects";
 import type { WorkloadWorld } from "../workloads/world.ts";
 import { writerPod } from "./storage.ts";
 

@@ -1,6 +1,6 @@
-import { isDefect } from "@revoada/fabric/unstable/failures";
-import type { RollbackOrder } from "@revoada/standby/unstable/history";
+import type { RollbackOrder } from "@revoada/standby/internal";
 import { listPoints, rollBack, takePoint } from "@revoada/standby/unstable/testing";
+import { isDefect } from "@revoada/utils";
 import type { Machine } from "../workloads/machine.ts";
 import type { WorkloadWorld } from "../workloads/world.ts";
 import { type Storage, writerPod } from "./storage.ts";

@@ -1,7 +1,7 @@
 import { type ObjectCatalog, type ObjectTransaction, silentMetrics, type VolumePlugin } from "@revoada/fabric";
-import { fieldOf, sleep } from "@revoada/fabric/util";
 import { type CommandContext, standbyMounter, StandbyNode, type VolumeRecord } from "@revoada/standby/unstable/testing";
-import { lostWritesAnnotation, sessionTtlMs, standbyKind, volumeHoldKind } from "@revoada/workload/conventions";
+import { fieldOf, sleep } from "@revoada/utils";
+import { lostWritesAnnotation, sessionTtlMs, standbyKind, volumeHoldKind } from "@revoada/workload/internal/objects";
 import type { DaemonParts, DaemonVolumes } from "../workloads/machine.ts";
 import type { WorkloadWorld } from "../workloads/world.ts";
 import { type Content, History } from "./history.ts";

@@ -2,8 +2,9 @@ import { type ObjectCatalog, prescribedHomelab, prescribedSolo } from "@revoada/
 import { jsonObjectCodec, type SeededRandom } from "@revoada/fabric/memory";
 import { objectCatalog, updateObject } from "@revoada/fabric/objects";
 import type { Prediction } from "@revoada/what-if";
-import { predict, takeSnapshot } from "@revoada/what-if/unstable/engine";
-import { type KubernetesObject, type Node, objectOf, type Pod, refOf, valueOf } from "@revoada/workload/objects";
+import { predict, takeSnapshot } from "@revoada/what-if/internal";
+import { type Node, refOf, valueOf } from "@revoada/workload/internal/objects";
+import { type KubernetesObject, objectOf, type Pod } from "@revoada/workload/objects";
 import { Storage } from "../standby/storage.ts";
 import { cutPath } from "../workloads/chaos.ts";
 import { type DaemonParts, type MachineSpec, memoryReserveBytes } from "../workloads/machine.ts";

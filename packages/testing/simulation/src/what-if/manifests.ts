@@ -1,4 +1,4 @@
-import { standbyProvisioner } from "@revoada/workload/conventions";
+import { standbyProvisioner } from "@revoada/workload/internal/objects";
 import type { KubernetesObject, PodSpec } from "@revoada/workload/objects";
 import { deletedConfigName, type Program } from "./programs.ts";
 

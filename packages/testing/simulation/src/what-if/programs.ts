@@ -1,6 +1,7 @@
 /** The programs of random clusters. Whether a trait is a weakness depends on the machines and on the other programs. */
 import type { SeededRandom } from "@revoada/fabric/memory";
-import { type PodSpec, singletonAnnotation, unreachableTaint } from "@revoada/workload/objects";
+import { singletonAnnotation, unreachableTaint } from "@revoada/workload/internal/objects";
+import type { PodSpec } from "@revoada/workload/objects";
 
 export const roomLabel = "example.org/room";
 export const diskLabel = "example.org/disk";

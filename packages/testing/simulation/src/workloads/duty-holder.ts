@@ -7,7 +7,7 @@ import {
   type Logger,
   type NodeId,
 } from "@revoada/fabric";
-import { sleep } from "@revoada/fabric/util";
+import { sleep } from "@revoada/utils";
 import type { MachineClock } from "./machine-clock.ts";
 import type { NodeCatalog } from "./node-catalog.ts";
 

@@ -1,5 +1,5 @@
 import type { Clock } from "@revoada/fabric";
-import type { VirtualHost } from "@revoada/fabric/memory";
+import type { VirtualHost } from "@revoada/fabric/internal";
 
 /** The clock of one process. All processes of a machine drift at the same rate. */
 export class MachineClock implements Clock {

@@ -1,9 +1,11 @@
-import { type Logger, type NodeId, noLeases, type ObjectCatalog, sessionTimings, silentLogger } from "@revoada/fabric";
-import { jsonObjectCodec, type SeededRandom, type VirtualClock, type VirtualHost } from "@revoada/fabric/memory";
+import { type Logger, type NodeId, noLeases, type ObjectCatalog, silentLogger } from "@revoada/fabric";
+import { sessionTimings, type VirtualHost } from "@revoada/fabric/internal";
+import { jsonObjectCodec, type SeededRandom, type VirtualClock } from "@revoada/fabric/memory";
 import { objectCatalog, privateCatalog } from "@revoada/fabric/objects";
-import type { WitnessAnswer } from "@revoada/fabric/runtime";
-import { WitnessedNodes, workloadDuty, workloadKeys } from "@revoada/workload";
+import type { WitnessAnswer } from "@revoada/utils/runtime";
+import { WitnessedNodes, workloadDuty } from "@revoada/workload";
 import { nodeAgent, type NodeAgent, type NodeAgentOptions } from "@revoada/workload/agent";
+import { workloadKeys } from "@revoada/workload/internal/objects";
 import type { StartRun } from "@revoada/workload/testing";
 import { holdDuty } from "./duty-holder.ts";
 import { LocalRuntime, type RuntimeSpec } from "./local-runtime.ts";

@@ -1,4 +1,5 @@
-import { CatalogOutcomeUnknownError, type CatalogFront } from "@revoada/catalog";
+import type { CatalogFront } from "@revoada/catalog";
+import { CatalogOutcomeUnknownError } from "@revoada/catalog/internal";
 import {
   FabricError,
   type CatalogEntry,

@@ -9,10 +9,10 @@ import {
   type NodeRecord,
   type StoreId,
 } from "@revoada/fabric";
-import type { VirtualHost } from "@revoada/fabric/memory";
-import type { WitnessAnswer } from "@revoada/fabric/runtime";
-import { encodePaths, pathsKey } from "@revoada/fabric/unstable/paths";
-import { agentStartedKey, nodeProblemKeys } from "@revoada/workload/objects";
+import type { VirtualHost } from "@revoada/fabric/internal";
+import { encodePaths, pathsKey } from "@revoada/utils";
+import type { WitnessAnswer } from "@revoada/utils/runtime";
+import { agentStartedKey, nodeProblemKeys } from "@revoada/workload/internal/objects";
 import type { Network } from "./network.ts";
 
 /** The ground truth behind the simulated failure detector. */

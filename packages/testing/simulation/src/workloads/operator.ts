@@ -5,11 +5,7 @@ import {
   type ConfigMap,
   type CronJob,
   type Deployment,
-  type KubernetesObject,
   type Node,
-  objectOf,
-  type Pod,
-  type PodSpec,
   type PodTemplateSpec,
   refOf,
   singletonAnnotation,
@@ -17,7 +13,8 @@ import {
   timestamp,
   unreachableTaint,
   valueOf,
-} from "@revoada/workload/objects";
+} from "@revoada/workload/internal/objects";
+import { type KubernetesObject, objectOf, type Pod, type PodSpec } from "@revoada/workload/objects";
 import { unstartableCommand } from "./local-runtime.ts";
 import type { NodeCatalog } from "./node-catalog.ts";
 

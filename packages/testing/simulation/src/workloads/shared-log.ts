@@ -1,4 +1,5 @@
-import { catalog, catalogMachine, LeaseNotLeaderError, memoryStore, type CatalogFront } from "@revoada/catalog";
+import { catalog, type CatalogFront, catalogMachine, memoryStore } from "@revoada/catalog";
+import { LeaseNotLeaderError } from "@revoada/catalog/internal";
 import {
   FabricError,
   type ClusterId,
@@ -8,8 +9,8 @@ import {
   type Revision,
   type Term,
 } from "@revoada/fabric";
-import type { VirtualHost } from "@revoada/fabric/memory";
-import { sleep } from "@revoada/fabric/util";
+import type { VirtualHost } from "@revoada/fabric/internal";
+import { sleep } from "@revoada/utils";
 import type { Network } from "./network.ts";
 
 const clusterId = "0".repeat(64) as ClusterId;

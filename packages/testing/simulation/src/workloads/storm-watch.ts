@@ -1,6 +1,6 @@
 import { jsonObjectCodec } from "@revoada/fabric/memory";
 import { objectCatalog } from "@revoada/fabric/objects";
-import { refText } from "@revoada/workload/objects";
+import { refText } from "@revoada/workload/internal/objects";
 import type { Monitor } from "./monitor.ts";
 import type { SharedLog } from "./shared-log.ts";
 

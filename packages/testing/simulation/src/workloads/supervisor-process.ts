@@ -1,5 +1,5 @@
 import type { PodNetwork, RunPod } from "@revoada/fabric";
-import type { VirtualHost } from "@revoada/fabric/memory";
+import type { VirtualHost } from "@revoada/fabric/internal";
 import { RunKeeper, type RunRecord, type StartRun } from "@revoada/workload/testing";
 import { MachineClock } from "./machine-clock.ts";
 import { SimulatedRun, type ExitBehaviour } from "./simulated-run.ts";

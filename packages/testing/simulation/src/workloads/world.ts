@@ -1,8 +1,8 @@
 import { isFabricError, type Logger, parseNodeId } from "@revoada/fabric";
 import { type SeededRandom, virtualClock, type VirtualClock } from "@revoada/fabric/memory";
 import { privateCatalog } from "@revoada/fabric/objects";
-import { foundWorkloads, workloadKeys } from "@revoada/workload";
-import { sessionTtlMs } from "@revoada/workload/conventions";
+import { foundWorkloads } from "@revoada/workload";
+import { sessionTtlMs, workloadKeys } from "@revoada/workload/internal/objects";
 import { failingOnDefects } from "../defects.ts";
 import { Trace } from "../trace.ts";
 import { InvariantViolation } from "../violation.ts";

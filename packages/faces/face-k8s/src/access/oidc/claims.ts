@@ -1,4 +1,4 @@
-import { authenticatedGroup, type User } from "@revoada/workload/rbac";
+import { authenticatedGroup, type User } from "@revoada/workload/internal/controller";
 import { at, type Json } from "../../api/object.ts";
 import type { OidcSettings } from "./settings.ts";
 

@@ -1,4 +1,4 @@
-import { messageOf, sleep, type TaskContext } from "@revoada/fabric/util";
+import { messageOf, sleep, type TaskContext } from "@revoada/utils";
 import type { JSONWebKeySet } from "jose";
 import { createLocalJWKSet } from "jose/jwks/local";
 import { type Json, listAt, textAt } from "../../api/object.ts";

@@ -1,6 +1,6 @@
 import { InvalidValueError } from "@revoada/fabric";
-import { type FieldReader, isRecord } from "@revoada/fabric/util";
-import { tokenIssuer } from "@revoada/workload/rbac";
+import { type FieldReader, isRecord } from "@revoada/utils";
+import { tokenIssuer } from "@revoada/workload/internal/controller";
 
 /** Which ID tokens are accepted, and how they name a user. */
 export interface OidcSettings {

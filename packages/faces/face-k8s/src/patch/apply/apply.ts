@@ -1,6 +1,6 @@
 /** Server-side apply. */
-import { stringifyJson } from "@revoada/fabric/util";
 import { readJson } from "@revoada/format";
+import { stringifyJson } from "@revoada/utils";
 import { isMap, type Json, equal } from "../../api/object.ts";
 import { compareStates, fieldsOf } from "./compare.ts";
 import { ApplyConflictError, type Conflict } from "./conflicts.ts";

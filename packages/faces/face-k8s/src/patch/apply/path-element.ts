@@ -1,5 +1,5 @@
-import { stringifyJson } from "@revoada/fabric/util";
 import { readJson, spend } from "@revoada/format";
+import { stringifyJson } from "@revoada/utils";
 import { isMap, type Json } from "../../api/object.ts";
 import { PatchInvalidError } from "../errors.ts";
 import type { PathElement } from "./field-set.ts";

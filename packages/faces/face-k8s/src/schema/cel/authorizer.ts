@@ -1,6 +1,6 @@
 /** The CEL `authorizer` library. */
 import type { Environment } from "@marcbachmann/cel-js";
-import type { Attributes, ResourceAttributes } from "@revoada/workload/rbac";
+import type { Attributes, ResourceAttributes } from "@revoada/workload/internal/controller";
 
 type Resource = Omit<ResourceAttributes, "type" | "verb">;
 

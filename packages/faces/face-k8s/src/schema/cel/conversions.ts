@@ -1,7 +1,7 @@
 /** The standard CEL conversions that the library lacks. */
 import type { Environment } from "@marcbachmann/cel-js";
 import { Duration, type UnsignedInt } from "@marcbachmann/cel-js/evaluator";
-import { readDuration } from "@revoada/fabric/util";
+import { readDuration } from "@revoada/utils";
 import { durationFunction } from "./macros.ts";
 
 const nanosPerSecond = 1_000_000_000n;

@@ -1,6 +1,6 @@
 /** The CEL quantity library. */
 import type { Environment } from "@marcbachmann/cel-js";
-import { type ExactQuantity, readQuantity } from "@revoada/workload/objects";
+import { type ExactQuantity, readQuantity } from "@revoada/workload/internal/objects";
 
 const one = 10n ** 9n;
 

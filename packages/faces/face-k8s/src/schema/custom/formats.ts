@@ -1,5 +1,5 @@
 import { isIP, isIPv4, isIPv6 } from "node:net";
-import { readDuration } from "@revoada/fabric/util";
+import { readDuration } from "@revoada/utils";
 import { checkLabelName, checkSubdomainName } from "../../api/names.ts";
 import { normalTime } from "../../schema/times.ts";
 

@@ -1,7 +1,7 @@
 /** Validates the CEL rules of a definition. */
 import type { ASTNode } from "@marcbachmann/cel-js";
-import { messageOf } from "@revoada/fabric/util";
 import { Budget } from "@revoada/format";
+import { messageOf } from "@revoada/utils";
 import { type FieldError, invalid, required, unsupported } from "../../api/field-error.ts";
 import {
   type CustomSchema,

@@ -1,6 +1,6 @@
 /** Validates values against an OpenAPI schema, with Kubernetes' messages. */
-import { stringifyJson } from "@revoada/fabric/util";
 import { spend } from "@revoada/format";
+import { stringifyJson } from "@revoada/utils";
 import {
   fieldError,
   type FieldError,

@@ -1,6 +1,6 @@
 /** Pruning and defaulting of custom resources. */
-import { stringifyJson } from "@revoada/fabric/util";
 import { Budget, spend } from "@revoada/format";
+import { stringifyJson } from "@revoada/utils";
 import { BodyInvalidError } from "../errors.ts";
 import { isMap, type Json } from "../../api/object.ts";
 import { type ShapedBody, shapeBody } from "../shape.ts";

@@ -1,4 +1,4 @@
-import { stringifyJson } from "@revoada/fabric/util";
+import { stringifyJson } from "@revoada/utils";
 import { duplicate, type FieldError } from "../../api/field-error.ts";
 import { type CustomSchema, schemaOfField } from "../../schema/custom/custom-schema.ts";
 import { equalityKey, isMap, type Json } from "../../api/object.ts";

@@ -3,7 +3,7 @@
  *
  * Field numbers are from `OpenAPIv2.proto` in `github.com/google/gnostic`.
  */
-import { stringifyJson } from "@revoada/fabric/util";
+import { stringifyJson } from "@revoada/utils";
 import { isMap, type Json } from "../../api/object.ts";
 import { ProtobufWriter } from "../protobuf-wire.ts";
 

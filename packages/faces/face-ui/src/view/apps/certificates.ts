@@ -1,6 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import { type CatalogObject, isFabricError, type ServedFaceContext } from "@revoada/fabric";
-import { at, listAt, type Route, textAt } from "@revoada/workload/unstable/programs";
+import { at, listAt, type Route, textAt } from "@revoada/workload/internal/objects";
 import type { AppCertificate } from "../../protocol.ts";
 
 const warningMs = 14 * 24 * 3_600_000;

@@ -1,5 +1,5 @@
 import type { App, AppUrl } from "@revoada/fabric";
-import { type Cache, type Route, routesOf } from "@revoada/workload/unstable/programs";
+import { type Cache, type Route, routesOf } from "@revoada/workload/internal/objects";
 
 export const ingresses = { group: "networking.k8s.io", kind: "Ingress" } as const;
 

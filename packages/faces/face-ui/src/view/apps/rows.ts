@@ -1,6 +1,6 @@
 /** Narrows apps to what one user may read. States and times come with the row; each text needs the rights to all that it may name. */
 import type { App, AppFault, AppUrl } from "@revoada/fabric";
-import { type Cache, maxListLength } from "@revoada/workload/unstable/programs";
+import { type Cache, maxListLength } from "@revoada/workload/internal/objects";
 import type { AppLink, AppRow, ProgramName } from "../../protocol.ts";
 import { certificateOf, secretIdOf, type StoredCertificate } from "./certificates.ts";
 import { ingresses, routeOf } from "./routes.ts";

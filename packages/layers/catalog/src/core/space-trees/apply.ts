@@ -6,7 +6,7 @@ import {
   encodeSpaceRefusal,
   type SpaceChange,
   type SpaceRequest,
-} from "@revoada/fabric/key-space";
+} from "@revoada/fabric/internal";
 import { type Change, putChange } from "../evaluate.ts";
 import { readCurrent } from "../read.ts";
 import { applySpaceRequests, checkExpiry, refusals, type SpaceEffects, type Surroundings } from "../spaces/apply.ts";

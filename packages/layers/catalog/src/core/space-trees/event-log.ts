@@ -8,7 +8,7 @@ import {
   viewBytes,
   writeCounter,
   writeUint32,
-} from "@revoada/fabric/util";
+} from "@revoada/utils";
 import { peek } from "../read.ts";
 import { decodeEntry, encodeEntry } from "../spaces/layout.ts";
 import type { Head } from "./head.ts";

@@ -7,7 +7,7 @@
  * The root node is `prefix 0`, and the others are `prefix 1 number`. A link sorts where the keys behind it belong.
  */
 import type { StoreRange, StoreReader, StoreTransaction } from "@revoada/fabric";
-import { allocateBytes, concatBytes, copyBytes, equalBytes, readCounter } from "@revoada/fabric/util";
+import { allocateBytes, concatBytes, copyBytes, equalBytes, readCounter } from "@revoada/utils";
 import { peek } from "../read.ts";
 import { counterBytes } from "../spaces/counters.ts";
 import { join } from "../spaces/layout.ts";

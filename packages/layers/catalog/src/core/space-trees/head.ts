@@ -1,5 +1,5 @@
 import { InvariantError, keySpaceLimits, type SpaceEntry } from "@revoada/fabric";
-import { readCounter, readUint32, writeCounter, writeUint32 } from "@revoada/fabric/util";
+import { readCounter, readUint32, writeCounter, writeUint32 } from "@revoada/utils";
 
 /** A version of a key without its value, which is in the event log. */
 export interface Head extends Omit<SpaceEntry, "key" | "value"> {

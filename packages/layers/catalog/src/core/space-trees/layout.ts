@@ -11,7 +11,7 @@
  * The tree `spaceEvents` has the events, under owner 0 position. Counters and leases are stored as in the first format.
  */
 import { InvariantError, type StoreReader, type StoreTransaction } from "@revoada/fabric";
-import { encodeUtf8 } from "@revoada/fabric/util";
+import { encodeUtf8 } from "@revoada/utils";
 import { decodeCanonical, encodeCanonical, isBytes, isCounter } from "../cbor.ts";
 import { hexOf, join } from "../spaces/layout.ts";
 import { type Slot, spaceTrees } from "../store-keys.ts";

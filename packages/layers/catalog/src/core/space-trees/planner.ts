@@ -20,8 +20,8 @@ import {
   spaceEntryBytes,
   type SpaceRequest,
   type SpaceStepAnswer,
-} from "@revoada/fabric/key-space";
-import { keyAfter } from "@revoada/fabric/util";
+} from "@revoada/fabric/internal";
+import { keyAfter } from "@revoada/utils";
 import { costOf, Postponed, scanCost, stepCost } from "./cost.ts";
 import { bytesOf, type Head, type KeyHead } from "./head.ts";
 import { allKeys, noBytes, type Span, spanOf } from "./span.ts";

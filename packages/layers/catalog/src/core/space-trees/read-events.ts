@@ -1,6 +1,6 @@
 import type { SpaceRange } from "@revoada/fabric";
-import { isInSpaceRange, type SpaceChanges } from "@revoada/fabric/key-space";
-import { compareBytes, copyBytes } from "@revoada/fabric/util";
+import { isInSpaceRange, type SpaceChanges } from "@revoada/fabric/internal";
+import { compareBytes, copyBytes } from "@revoada/utils";
 import { answerBytes, changeBytes, type ChangesRequest, eventOf } from "../spaces/history.ts";
 import { costOf, scanCost } from "./cost.ts";
 import { isBefore, isInKeyOrder, nextBlock, type Position } from "./event-log.ts";

@@ -6,8 +6,8 @@ import {
   type SpaceQuery,
   type SpaceRange,
 } from "@revoada/fabric";
-import { isInSpaceRange, leaseKeysPageBytes, missingLease } from "@revoada/fabric/key-space";
-import { equalBytes } from "@revoada/fabric/util";
+import { isInSpaceRange, leaseKeysPageBytes, missingLease } from "@revoada/fabric/internal";
+import { equalBytes } from "@revoada/utils";
 import { parseVersionKey, versionBound, versionKey } from "../store-keys.ts";
 import { costOf, scanCost } from "./cost.ts";
 import type { Head } from "./head.ts";

@@ -7,7 +7,7 @@ import {
   type StoreReader,
   type StoreTransaction,
 } from "@revoada/fabric";
-import { equalBytes, readCounter } from "@revoada/fabric/util";
+import { equalBytes, readCounter } from "@revoada/utils";
 import type { CatalogState } from "../records.ts";
 import { counterBytes, liveCounters, stagedCounters } from "../spaces/counters.ts";
 import { isExported, needsTrees, ownerOf, SpaceLayout } from "../spaces/layout.ts";

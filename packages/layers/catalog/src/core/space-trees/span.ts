@@ -1,5 +1,5 @@
 import { keySpaceLimits, type SpaceRange } from "@revoada/fabric";
-import { compareBytes, keyAfter } from "@revoada/fabric/util";
+import { compareBytes, keyAfter } from "@revoada/utils";
 
 /** A range with an explicit end. An empty end means no upper bound. */
 export interface Span {

@@ -1,6 +1,6 @@
 /* Frees history in the order of its events: each frees the version that it ended, and a deletion also frees itself. */
 import { keySpaceLimits, type StoreTransaction } from "@revoada/fabric";
-import { spaceHistoryLimit } from "@revoada/fabric/key-space";
+import { spaceHistoryLimit } from "@revoada/fabric/internal";
 import { versionKey } from "../store-keys.ts";
 import { costOf, stepCost } from "./cost.ts";
 import { isBefore, type Position, positionOf } from "./event-log.ts";

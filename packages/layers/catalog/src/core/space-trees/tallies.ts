@@ -3,7 +3,7 @@
  * and replicas correct the count by the events since. Unlike a retry after a conflict, this does not starve on a busy range.
  */
 import type { SpaceCompare, SpaceEntry, SpaceTransaction } from "@revoada/fabric";
-import { isInSpaceRange, meetsCondition, type SpaceTallies } from "@revoada/fabric/key-space";
+import { isInSpaceRange, meetsCondition, type SpaceTallies } from "@revoada/fabric/internal";
 import { costOf } from "./cost.ts";
 import { Turns, visitsAt } from "./read-range.ts";
 import type { TreeSpace } from "./tree-space.ts";

@@ -1,5 +1,5 @@
 import type { SpaceEntry, SpaceRange, StoreReader } from "@revoada/fabric";
-import { isInSpaceRange } from "@revoada/fabric/key-space";
+import { isInSpaceRange } from "@revoada/fabric/internal";
 import type { SpaceCounters } from "../spaces/counters.ts";
 import type { StoredSpace } from "../spaces/stored-space.ts";
 import { versionKey } from "../store-keys.ts";

@@ -1,5 +1,5 @@
 import { keySpaceLimits, type SpaceEntry, type StoreTransaction } from "@revoada/fabric";
-import { isInSpaceRange, spaceEntryBytes } from "@revoada/fabric/key-space";
+import { isInSpaceRange, spaceEntryBytes } from "@revoada/fabric/internal";
 import { versionKey } from "../store-keys.ts";
 import { costOf, stepCost } from "./cost.ts";
 import { firstAdoptedPlace, type Position, positionOf } from "./event-log.ts";

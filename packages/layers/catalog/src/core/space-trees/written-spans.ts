@@ -1,5 +1,5 @@
 import type { SpaceEntry, SpaceRange } from "@revoada/fabric";
-import { compareBytes } from "@revoada/fabric/util";
+import { compareBytes } from "@revoada/utils";
 import { isBelow, isEmpty, type Span, spanOf } from "./span.ts";
 
 /** With `entry`, the one key that was put. Otherwise it was deleted. */

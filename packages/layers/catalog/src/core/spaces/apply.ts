@@ -16,7 +16,7 @@ import {
   spaceEntryBytes,
   type SpaceRequest,
   type SpaceWork,
-} from "@revoada/fabric/key-space";
+} from "@revoada/fabric/internal";
 import { type Change, putChange } from "../evaluate.ts";
 import { readCurrent } from "../read.ts";
 import type { CatalogState } from "../records.ts";

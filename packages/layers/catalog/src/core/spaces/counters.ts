@@ -10,7 +10,7 @@
  * A space counts its own revisions. Within a run, both counts rise in step, so only its first revision is recorded.
  */
 import { InvariantError, type StoreReader, type StoreTransaction } from "@revoada/fabric";
-import { decodeUtf8, encodeUtf8, readCounter, writeCounter } from "@revoada/fabric/util";
+import { decodeUtf8, encodeUtf8, readCounter, writeCounter } from "@revoada/utils";
 import { decodeCanonical, encodeCanonical, isCounter } from "../cbor.ts";
 import { metaTree } from "../store-keys.ts";
 import { Section } from "./layout.ts";

@@ -5,7 +5,7 @@ import {
   type SpaceChanges,
   spaceEntryBytes,
   type SpaceRequest,
-} from "@revoada/fabric/key-space";
+} from "@revoada/fabric/internal";
 import { readHistory, readPrevious } from "../read.ts";
 import { decodeEntry } from "./layout.ts";
 import { readNewest } from "./newest-change.ts";

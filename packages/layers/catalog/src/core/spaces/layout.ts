@@ -13,7 +13,7 @@
  * Ids are 16 hex digits. A plain transaction or a snapshot can put anything under these keys, so no reader here throws.
  */
 import { keySpaceLimits, type SpaceEntry, type SpaceRange } from "@revoada/fabric";
-import { firstSpaceRules } from "@revoada/fabric/key-space";
+import { firstSpaceRules } from "@revoada/fabric/internal";
 import {
   allocateBytes,
   decodeUtf8,
@@ -23,7 +23,7 @@ import {
   viewBytes,
   writeCounter,
   writeUint32,
-} from "@revoada/fabric/util";
+} from "@revoada/utils";
 import { commonLength, type KeyRange } from "../bytes.ts";
 import { catalogLimits } from "../limits.ts";
 

@@ -5,8 +5,8 @@
  *   "space-newest/" owner    [revision, [key, …]] in the meta tree
  */
 import { keySpaceLimits, type StoreTransaction } from "@revoada/fabric";
-import { type SpaceChange, spaceEntryBytes } from "@revoada/fabric/key-space";
-import { encodeUtf8 } from "@revoada/fabric/util";
+import { type SpaceChange, spaceEntryBytes } from "@revoada/fabric/internal";
+import { encodeUtf8 } from "@revoada/utils";
 import { decodeCanonical, encodeCanonical } from "../cbor.ts";
 import { metaTree } from "../store-keys.ts";
 import type { StoredSpace } from "./stored-space.ts";

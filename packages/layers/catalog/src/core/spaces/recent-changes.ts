@@ -1,6 +1,6 @@
 import type { SpaceRange } from "@revoada/fabric";
-import { isInSpaceRange, type SpaceChange, type SpaceChanges, spaceEntryBytes } from "@revoada/fabric/key-space";
-import { compareBytes } from "@revoada/fabric/util";
+import { isInSpaceRange, type SpaceChange, type SpaceChanges, spaceEntryBytes } from "@revoada/fabric/internal";
+import { compareBytes } from "@revoada/utils";
 import type { SpaceEffects } from "./apply.ts";
 import { answerBytes, changeBytes, type ChangesRequest, eventOf } from "./history.ts";
 

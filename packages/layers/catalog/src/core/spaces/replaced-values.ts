@@ -5,7 +5,7 @@
  *   "space-replaced/" owner 0 revision    [bytes, [[modRevision, place], …]] in the meta tree
  */
 import type { StoreTransaction } from "@revoada/fabric";
-import { encodeUtf8, readCounter } from "@revoada/fabric/util";
+import { encodeUtf8, readCounter } from "@revoada/utils";
 import { decodeCanonical, encodeCanonical } from "../cbor.ts";
 import { decodeHistory, encodeHistory, type HistoryPosition } from "../records.ts";
 import { historyKey, metaTree, slotTrees } from "../store-keys.ts";

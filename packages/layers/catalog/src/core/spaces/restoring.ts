@@ -1,5 +1,5 @@
 import type { RestoredEntry, StoreTransaction } from "@revoada/fabric";
-import { spaceEntryBytes } from "@revoada/fabric/key-space";
+import { spaceEntryBytes } from "@revoada/fabric/internal";
 import type { Skip } from "../skipping.ts";
 import { liveCounters, stagedCounters } from "./counters.ts";
 import { decodeEntry, ownerOf, SpaceLayout } from "./layout.ts";

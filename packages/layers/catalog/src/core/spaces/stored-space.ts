@@ -1,6 +1,6 @@
 import type { SpaceEntry, SpaceRange, StoreReader } from "@revoada/fabric";
-import { missingLease, type SpaceView } from "@revoada/fabric/key-space";
-import { keyAfter } from "@revoada/fabric/util";
+import { missingLease, type SpaceView } from "@revoada/fabric/internal";
+import { keyAfter } from "@revoada/utils";
 import { currentKeys, readEntry } from "../read.ts";
 import type { CatalogState } from "../records.ts";
 import { catalogRevisionOf, liveCounters, type SpaceCounters } from "./counters.ts";

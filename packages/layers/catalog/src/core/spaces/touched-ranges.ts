@@ -1,6 +1,6 @@
 import type { SpaceRange } from "@revoada/fabric";
-import type { SpaceChanges } from "@revoada/fabric/key-space";
-import { copyBytes } from "@revoada/fabric/util";
+import type { SpaceChanges } from "@revoada/fabric/internal";
+import { copyBytes } from "@revoada/utils";
 
 interface Commit {
   readonly before: number;

@@ -1,7 +1,7 @@
 /*
  * The reference to a leaf may mask records that were deleted after the leaf was written. Bit `n` stands for the leaf's `n`th stored record.
  */
-import { writeUint32 } from "@revoada/fabric/util";
+import { writeUint32 } from "@revoada/utils";
 import { headBytes, TreeNode } from "./node.ts";
 
 /** A mask of this many bits is a small integer in every build of V8. */

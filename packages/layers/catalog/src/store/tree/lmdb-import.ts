@@ -1,5 +1,5 @@
 import { crc32 } from "node:zlib";
-import { compareBytes } from "@revoada/fabric/util";
+import { compareBytes } from "@revoada/utils";
 import { NewerFileError } from "./header.ts";
 import { DamagedNodeError, type NodeRecord } from "./node.ts";
 import type { ReadableFile } from "./node-file.ts";

@@ -1,4 +1,4 @@
-import { writeUint32 } from "@revoada/fabric/util";
+import { writeUint32 } from "@revoada/utils";
 import { headBytes, keyHeadBytes, type TreeNode } from "./node.ts";
 
 const firstBytes = 8_192;

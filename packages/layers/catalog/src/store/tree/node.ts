@@ -1,5 +1,5 @@
 import { crc32 } from "node:zlib";
-import { readUint32, writeUint32 } from "@revoada/fabric/util";
+import { readUint32, writeUint32 } from "@revoada/utils";
 
 /*
  * The nodes of a stored tree. The main thread and the writing thread both load this file: it imports nothing of other packages.

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { Worker } from "node:worker_threads";
 import { FabricError } from "@revoada/fabric";
-import { ignore, Mutex } from "@revoada/fabric/unstable/failures";
+import { ignore, Mutex } from "@revoada/utils";
 import { CatalogNewerFormatError, CatalogStoreCorruptError, CatalogStoreFailedError } from "../../errors.ts";
 import { formatVersion, type Header } from "./header.ts";
 import type { WriterResponse, WriterRequest } from "./thread.ts";

@@ -1,7 +1,7 @@
 /** The writer thread. Merging thousands of changes into a tree on the main thread would delay heartbeats. */
 import { rmSync } from "node:fs";
 import { parentPort, workerData } from "node:worker_threads";
-import { isDiskFull } from "@revoada/fabric/util";
+import { isDiskFull } from "@revoada/utils";
 import { Memtable, type MemtableImage } from "../memtable.ts";
 import { type Header, NewerFileError } from "./header.ts";
 import { journalRecords, journalTree } from "./journal.ts";

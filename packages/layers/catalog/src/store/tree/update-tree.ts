@@ -1,4 +1,4 @@
-import { compareBytes } from "@revoada/fabric/util";
+import { compareBytes } from "@revoada/utils";
 import { extendMask, isMaskable, isMasked } from "./deletion-mask.ts";
 import { NodeDraft } from "./node-draft.ts";
 import { decodeRef, encodeRef, type NodeRef, type TreeNode } from "./node.ts";

@@ -1,4 +1,4 @@
-import { readCounter, readUint32 } from "@revoada/fabric/util";
+import { readCounter, readUint32 } from "@revoada/utils";
 import { RaftBadCommandError } from "../../errors.ts";
 
 /** Bytes of a counter. */

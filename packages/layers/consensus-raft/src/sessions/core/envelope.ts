@@ -1,4 +1,4 @@
-import { writeCounter } from "@revoada/fabric/util";
+import { writeCounter } from "@revoada/utils";
 import { RaftBadCommandError, RaftNewerCommandError } from "../../errors.ts";
 import { ByteReader, counterBytes } from "./bytes.ts";
 import { checkSessionLimits, type SessionLimits } from "./limits.ts";

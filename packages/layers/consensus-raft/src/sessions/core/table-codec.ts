@@ -1,5 +1,5 @@
 import { FabricError, isFabricError } from "@revoada/fabric";
-import { writeCounter } from "@revoada/fabric/util";
+import { writeCounter } from "@revoada/utils";
 import { RaftBadSnapshotError } from "../../errors.ts";
 import { ByteReader, counterBytes, viewOf } from "./bytes.ts";
 import { checkSessionLimits, type SessionLimits } from "./limits.ts";

@@ -1,4 +1,4 @@
-import { readDuration } from "@revoada/fabric/util";
+import { readDuration } from "@revoada/utils";
 import { HclValueError } from "../errors.ts";
 import type { HclFunction } from "../scope.ts";
 import { stringFunction } from "./strings.ts";

@@ -1,5 +1,8 @@
-import { ContentError, type ByteSource, type ClusterContent, type NamedFile } from "@revoada/content-p2p/cluster";
-import { InvalidValueError, isFabricError, shortId, type ClusterNodes, type ContentHash } from "@revoada/fabric";
+import type { ClusterContent } from "@revoada/content-p2p/cluster";
+import { ContentError, type NamedFile } from "@revoada/content-p2p/internal";
+import { type ClusterNodes, type ContentHash, InvalidValueError, isFabricError } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
+import type { ByteSource } from "@revoada/utils";
 
 /** A blob as `content ls` shows it. */
 export interface BlobLine {

@@ -1,8 +1,9 @@
 import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type ByteSource, type ClusterContent, ContentError } from "@revoada/content-p2p/cluster";
+import type { ClusterContent } from "@revoada/content-p2p/cluster";
+import { ContentError } from "@revoada/content-p2p/internal";
 import { InvalidValueError, parseContentHash, type PlainValue } from "@revoada/fabric";
-import { FieldReader, toPlain } from "@revoada/fabric/util";
+import { type ByteSource, FieldReader, toPlain } from "@revoada/utils";
 import { BlobVerbs } from "./blob-verbs.ts";
 import type { ContentServiceOptions } from "./options.ts";
 import type { Registries } from "./registries.ts";

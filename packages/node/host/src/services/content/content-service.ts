@@ -1,12 +1,8 @@
-import {
-  type ClusterContent,
-  type ContentMember,
-  gossipRouter,
-  openClusterContent,
-} from "@revoada/content-p2p/cluster";
+import { type ClusterContent, gossipRouter, openClusterContent } from "@revoada/content-p2p/cluster";
+import type { ContentMember } from "@revoada/content-p2p/internal";
 import type { ClusterNodes, ProtocolHandler } from "@revoada/fabric";
-import { isVoteOnly } from "@revoada/fabric/formation";
-import { programsKey } from "@revoada/pod-host";
+import { isVoteOnly } from "@revoada/fabric/internal";
+import { programsKey } from "@revoada/pod-host/internal";
 import { ContentControl } from "./content-control.ts";
 import type { ContentServiceOptions } from "./options.ts";
 import { Registries } from "./registries.ts";

@@ -1,18 +1,18 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { backupContentKey } from "@revoada/backup/service";
-import { valueBytes, withLargeValues, withLargeWrites } from "@revoada/content-p2p/large-values";
+import { backupContentKey } from "@revoada/backup/internal/service";
+import { valueBytes, withLargeWrites } from "@revoada/content-p2p/internal";
+import { withLargeValues } from "@revoada/content-p2p/large-values";
 import {
   type Catalog,
-  contentProtocol,
   FabricError,
   type ServiceInstance,
   type ServiceMethod,
   type ServiceOffer,
 } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { auditFields, auditVerb, fieldOf } from "@revoada/fabric/util";
-import { registryKey } from "@revoada/pod-host";
+import { contentProtocol } from "@revoada/fabric/internal";
+import { registryKey } from "@revoada/pod-host/internal";
+import { auditFields, auditVerb, fieldOf, ignore } from "@revoada/utils";
 import type { CoreContext } from "../../service.ts";
 import type { ContentService } from "./content-service.ts";
 import type { ContentOptions, ContentServiceOptions } from "./options.ts";

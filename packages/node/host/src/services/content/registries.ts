@@ -1,10 +1,11 @@
 import type { IncomingMessage } from "node:http";
 import { hostname } from "node:os";
 import { join } from "node:path";
-import type { ClusterContent, RegistryAccess } from "@revoada/content-p2p/cluster";
-import { type HttpTlsOptions, makeDirectories, serveHttp } from "@revoada/fabric/node";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { hostOf, retry } from "@revoada/fabric/util";
+import type { ClusterContent } from "@revoada/content-p2p/cluster";
+import type { RegistryAccess } from "@revoada/content-p2p/internal";
+import { makeDirectories, serveHttp } from "@revoada/fabric/node";
+import { hostOf, ignore, retry } from "@revoada/utils";
+import type { HttpTlsOptions } from "@revoada/utils/node";
 import { auditRegistry } from "../../audit/registry-requests.ts";
 import { advertisedAddresses } from "../../peers/addresses.ts";
 import type { ContentServiceOptions } from "./options.ts";

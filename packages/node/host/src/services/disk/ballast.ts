@@ -2,9 +2,9 @@ import { randomBytes } from "node:crypto";
 import { open, rm, stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { Clock, Logger } from "@revoada/fabric";
-import { diskSpaceAt } from "@revoada/fabric/node";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { diskReserveOf } from "@revoada/formation/defaults";
+import { diskReserveOf } from "@revoada/formation/internal/defaults";
+import { ignore } from "@revoada/utils";
+import { diskSpaceAt } from "@revoada/utils/node";
 import type { DiskGauge } from "../../composition.ts";
 
 const mebibyte = 1_048_576;

@@ -1,4 +1,5 @@
-import { type NodeService, type ServiceProblem, shortId } from "@revoada/fabric";
+import type { NodeService, ServiceProblem } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
 import type { CoreContext } from "../../service.ts";
 
 type Needs = Pick<CoreContext, "cluster" | "nodes">;

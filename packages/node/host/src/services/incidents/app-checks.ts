@@ -1,5 +1,5 @@
 import type { AppsQuestion, AppsReport, ClusterApps, IncidentProgram } from "@revoada/fabric";
-import { onAbort, sleep } from "@revoada/fabric/util";
+import { onAbort, sleep } from "@revoada/utils";
 import { appOf, downSinceMs, type Finding, findingOf, readyPodOf } from "./core/answers.ts";
 import type { IncidentContext } from "./observer.ts";
 

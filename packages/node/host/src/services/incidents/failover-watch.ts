@@ -1,9 +1,9 @@
 /** Follows the volumes that have lost writes in a failover. It decodes none: the recorder does. */
 import { setImmediate } from "node:timers/promises";
 import type { CatalogEntry, PrivateCatalog, Revision } from "@revoada/fabric";
-import { resourceRange } from "@revoada/fabric/objects";
-import { keyAfter, toHex } from "@revoada/fabric/util";
-import { failoversAnnotation } from "@revoada/workload/conventions";
+import { resourceRange } from "@revoada/fabric/internal";
+import { keyAfter, toHex } from "@revoada/utils";
+import { failoversAnnotation } from "@revoada/workload/internal/objects";
 
 const pageSize = 100;
 const allVolumes = resourceRange({ group: "", kind: "PersistentVolume" });

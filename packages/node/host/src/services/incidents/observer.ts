@@ -4,13 +4,12 @@ import {
   type Incident,
   type NodeId,
   type NodeRecord,
-  sessionTimings,
-  shortId,
+  replicasOf,
 } from "@revoada/fabric";
-import { announcedRebootMs, replicasOf } from "@revoada/fabric/formation";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { nameKey } from "@revoada/formation";
+import { announcedRebootMs, sessionTimings, shortId } from "@revoada/fabric/internal";
+import { nameKey } from "@revoada/formation/internal";
 import { memberKeys } from "@revoada/topology";
+import { ignore } from "@revoada/utils";
 import type { CoreContext } from "../../service.ts";
 import type { Absence } from "./core/absence.ts";
 import type { Sighting } from "./core/blocks.ts";

@@ -1,9 +1,10 @@
 /** Reads pods as they are and as they were. It runs beside Raft, so it pauses between pages and decodes only those that may matter. */
 import { setImmediate } from "node:timers/promises";
 import { type CatalogEntry, isFabricError, type PrivateCatalog, type Revision } from "@revoada/fabric";
-import { findResourceRef, resourceRange } from "@revoada/fabric/objects";
-import { defaultFormats, storedObjectCodec } from "@revoada/format";
-import { storedFault, usableObject } from "@revoada/workload/controller";
+import { findResourceRef, resourceRange } from "@revoada/fabric/internal";
+import { defaultFormats } from "@revoada/format";
+import { storedObjectCodec } from "@revoada/format/internal";
+import { storedFault, usableObject } from "@revoada/workload/internal/controller";
 import { isPodReady, type KubernetesObject, type Pod } from "@revoada/workload/objects";
 import { type Entry, isWaiting } from "./core/entry.ts";
 import { programOf, type SeenPod } from "./core/programs.ts";

@@ -1,4 +1,5 @@
-import { encodeChainFile, readChainFile } from "@revoada/attest-blake3";
+import { encodeChainFile } from "@revoada/attest-blake3";
+import { readChainFile } from "@revoada/attest-blake3/internal";
 import type { ChainRecord, Incident, ReadOptions } from "@revoada/fabric";
 import { addressChange, mayBeRemoved } from "../overview/address-change.ts";
 import { type Entry, incidentOf, withoutNeeds } from "./core/entry.ts";

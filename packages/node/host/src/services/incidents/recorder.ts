@@ -1,9 +1,8 @@
 import { setImmediate } from "node:timers/promises";
 import { encodeChainFile, readExcerpt } from "@revoada/attest-blake3";
 import { appsKey, FabricError, isFabricError, type NodeId, risksKey } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { onAbort, sleep, waitAtMost } from "@revoada/fabric/util";
-import type { PersistentVolume } from "@revoada/workload/objects";
+import { ignore, onAbort, sleep, waitAtMost } from "@revoada/utils";
+import type { PersistentVolume } from "@revoada/workload/internal/objects";
 import { AppChecks } from "./app-checks.ts";
 import { withAbsence } from "./core/absence.ts";
 import { awaitsApp, withAnswers } from "./core/answers.ts";

@@ -1,8 +1,6 @@
-import { type CatalogEntry, type NodeService, type ServiceKey, serviceKey } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
+import { type CatalogEntry, type NodeService, replicasOf, type ServiceKey, serviceKey } from "@revoada/fabric";
 import { privateKey } from "@revoada/fabric/objects";
-import { quietLogger } from "@revoada/fabric/unstable/failures";
-import { Notifier, onAbort, retry, sleep } from "@revoada/fabric/util";
+import { Notifier, onAbort, quietLogger, retry, sleep } from "@revoada/utils";
 import { retentionDefaults } from "../../defaults.ts";
 import { watchFailovers } from "./failover-watch.ts";
 import { cursorKey, incidentOwner, incidentProtocol } from "./names.ts";

@@ -1,7 +1,7 @@
 /** Reads from the history of Nodes when the controllers took one for lost because it had no session. */
 import type { CatalogEntry, ClusterNode, PrivateCatalog, Revision } from "@revoada/fabric";
 import { resourceKey } from "@revoada/fabric/objects";
-import { lostSessionOf, type Node, timeOf } from "@revoada/workload/objects";
+import { lostSessionOf, type Node, timeOf } from "@revoada/workload/internal/objects";
 import { awaitsSession, type SessionLoss, withSessionLoss } from "./core/lost-session.ts";
 import type { Entry } from "./core/entry.ts";
 import type { IncidentContext, Observer } from "./observer.ts";

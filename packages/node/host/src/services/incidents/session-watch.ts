@@ -1,6 +1,6 @@
 import type { CatalogEntry, PrivateCatalog } from "@revoada/fabric";
-import { findResourceRef, resourceRange } from "@revoada/fabric/objects";
-import { sessionEndedReason } from "@revoada/workload/objects";
+import { findResourceRef, resourceRange } from "@revoada/fabric/internal";
+import { sessionEndedReason } from "@revoada/workload/internal/objects";
 
 const allNodes = resourceRange({ group: "", kind: "Node" });
 

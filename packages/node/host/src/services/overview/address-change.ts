@@ -1,7 +1,7 @@
 import { isIPv4 } from "node:net";
 import { type ServiceHost, type ServiceKey, serviceKey } from "@revoada/fabric";
-import { isLocalAddress } from "@revoada/fabric/node";
-import { hostOf } from "@revoada/fabric/util";
+import { hostOf } from "@revoada/utils";
+import { isLocalAddress } from "@revoada/utils/node";
 import { stopAndReset } from "../../errors.ts";
 
 /** Tells the address that a node had when it last knew a leader, while it has another. */

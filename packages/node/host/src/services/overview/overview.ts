@@ -1,9 +1,8 @@
-import { backupsKey, backupStateKey, readPathBackups } from "@revoada/backup/service";
+import { backupsKey, backupStateKey, readPathBackups } from "@revoada/backup/internal/service";
 import {
   appsKey,
   type ClusterOverview,
   FabricError,
-  NodeRestrictedError,
   type OverviewBackup,
   type OverviewClaimBackup,
   type OverviewHealth,
@@ -11,12 +10,13 @@ import {
   type PrivateCatalog,
   type ReadOptions,
   risksKey,
-  sessionTimings,
 } from "@revoada/fabric";
+import { NodeRestrictedError, sessionTimings } from "@revoada/fabric/internal";
 import { objectCatalog } from "@revoada/fabric/objects";
-import { unlessAborted } from "@revoada/fabric/util";
-import { defaultFormats, storedObjectCodec } from "@revoada/format";
-import { programsKey } from "@revoada/pod-host";
+import { defaultFormats } from "@revoada/format";
+import { storedObjectCodec } from "@revoada/format/internal";
+import { programsKey } from "@revoada/pod-host/internal";
+import { unlessAborted } from "@revoada/utils";
 import { describeUpgrade } from "../../monitoring/upgrade.ts";
 import type { CoreContext } from "../../service.ts";
 import type { Observer } from "../incidents/observer.ts";
@@ -84,7 +84,10 @@ async function claimBackupsOf(
 ): Promise<readonly OverviewClaimBackup[]> {
   const { items } = await objects.list({ group: "", kind: "PersistentVolumeClaim" }, { limit: 1, count: false });
   if (items.length === 0) return [];
-  return (await import("@revoada/backup")).readClaimBackups({ catalog: reading(cluster.catalog(), options), objects });
+  return (await import("@revoada/backup/internal")).readClaimBackups({
+    catalog: reading(cluster.catalog(), options),
+    objects,
+  });
 }
 
 async function repositoryOf(
@@ -129,11 +132,11 @@ export function openOverview(context: CoreContext, observer: Observer): ClusterO
     risks: async () => context.service(risksKey)?.report({ waitMs: riskWaitMs }),
     apps: async (question) => context.service(appsKey)?.report({ details: question?.details }),
     async addresses() {
-      const { listAddresses } = await import("@revoada/pod-host/addresses");
+      const { listAddresses } = await import("@revoada/pod-host/internal/addresses");
       return (await read("addresses", (options) => listAddresses(over(options)))).addresses;
     },
     async volumes() {
-      const { storedLines } = await import("@revoada/pod-host/volumes");
+      const { storedLines } = await import("@revoada/pod-host/internal/volumes");
       return (await read("volumes", (options) => storedLines(over(options)))).map(
         ({ path: _path, setAside: _setAside, ...line }) => line,
       );

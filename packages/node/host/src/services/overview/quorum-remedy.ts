@@ -1,5 +1,5 @@
-import { replicasOf } from "@revoada/fabric/formation";
-import { cutPairs } from "@revoada/fabric/unstable/paths";
+import { replicasOf } from "@revoada/fabric";
+import { cutPairs } from "@revoada/utils";
 import type { CoreContext } from "../../service.ts";
 import { addressChange, mayBeRemoved } from "./address-change.ts";
 

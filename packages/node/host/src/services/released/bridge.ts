@@ -1,9 +1,9 @@
 /** Keeps `provides`, `provided`, and the members of a node and its status that name a feature, working over keys. Nothing is added here. */
 import type { Backups } from "@revoada/backup";
-import { backupContentKey, backupsKey } from "@revoada/backup/service";
+import { backupContentKey, backupsKey } from "@revoada/backup/internal/service";
 import { InvalidValueError, type NodeService as OpenService, type ServiceHost } from "@revoada/fabric";
-import { auditFields } from "@revoada/fabric/util";
-import { programMembers, programsKey, registryKey } from "@revoada/pod-host";
+import { programMembers, programsKey, registryKey } from "@revoada/pod-host/internal";
+import { auditFields } from "@revoada/utils";
 import type { Rule } from "../../audit/call.ts";
 import { audited, overlay } from "../../audit/intercept.ts";
 import type { CoreStatus } from "../../monitoring/status.ts";

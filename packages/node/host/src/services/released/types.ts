@@ -1,17 +1,17 @@
 /** The names that programs knew before services had keys. Nothing is added here. */
-import type { BackupContent, Backups, BackupStatus } from "@revoada/backup";
-import type { NodeBackups } from "@revoada/backup/service";
+import type { BackupContent, Backups } from "@revoada/backup";
+import type { BackupStatus } from "@revoada/backup/internal";
+import type { NodeBackups } from "@revoada/backup/internal/service";
 import type { NodeService as OpenService, ServiceInstance as OpenInstance } from "@revoada/fabric";
+import type { RuntimePlugin as PodRuntimePlugin, WorkloadOptions as PodWorkloadOptions } from "@revoada/pod-host";
 import type {
   NetworkPolicyReport,
   NodePrograms,
   NodeRegistry,
   RuntimeContext as PodRuntimeContext,
-  RuntimePlugin as PodRuntimePlugin,
   RuntimeReport,
-  WorkloadOptions as PodWorkloadOptions,
-} from "@revoada/pod-host";
-import type { AddressOrder, AddressReport } from "@revoada/pod-host/client";
+} from "@revoada/pod-host/internal";
+import type { AddressOrder, AddressReport } from "@revoada/pod-host/internal/client";
 import type { CoreStatus } from "../../monitoring/status.ts";
 import type { CoreNode } from "../../node-process.ts";
 import type { CoreContext } from "../../service.ts";

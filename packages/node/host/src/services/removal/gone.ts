@@ -1,11 +1,11 @@
 /** The removal of a node whose machine an operator has declared gone. Each step can be repeated. */
-import { FabricError, InvalidValueError, type NodeId, parseNodeId, type PlainValue, shortId } from "@revoada/fabric";
+import { FabricError, InvalidValueError, type NodeId, parseNodeId, type PlainValue } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
 import { privateKey, updateObject } from "@revoada/fabric/objects";
-import { askWitness } from "@revoada/fabric/runtime";
-import { FieldReader, sleepOrThrow } from "@revoada/fabric/util";
-import { workloadKeys } from "@revoada/workload";
-import { patienceKey } from "@revoada/workload/conventions";
-import { afterDeletion, objectOf, valueOf } from "@revoada/workload/objects";
+import { FieldReader, sleepOrThrow } from "@revoada/utils";
+import { askWitness } from "@revoada/utils/runtime";
+import { afterDeletion, patienceKey, valueOf, workloadKeys } from "@revoada/workload/internal/objects";
+import { objectOf } from "@revoada/workload/objects";
 import { removalTimeoutOf, requireUnlimited } from "../../control/operator-control.ts";
 import type { CoreContext } from "../../service.ts";
 import type { RemovalTarget } from "./reports.ts";

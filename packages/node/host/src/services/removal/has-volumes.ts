@@ -1,12 +1,13 @@
 import type { NodeId } from "@revoada/fabric";
 import {
+  type Node,
   nodeOfClaim,
   nodeOfVolume,
   nodesOfStandby,
   type PersistentVolume,
+  type PersistentVolumeClaim,
   primaryOf,
-} from "@revoada/workload/conventions";
-import type { Node, PersistentVolumeClaim } from "@revoada/workload/objects";
+} from "@revoada/workload/internal/objects";
 import type { CoreContext } from "../../service.ts";
 import { attachmentsOf, listAll, storedOn } from "./stored.ts";
 

@@ -1,17 +1,18 @@
-import { backupStateKey, readPathBackups } from "@revoada/backup/service";
-import { type PrivateCatalog, type NodeId, NodeRestrictedError } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric/formation";
-import { claimText, isTrusted } from "@revoada/pod-host/volumes";
+import { backupStateKey, readPathBackups } from "@revoada/backup/internal/service";
+import { type NodeId, type PrivateCatalog, replicasOf } from "@revoada/fabric";
+import { NodeRestrictedError } from "@revoada/fabric/internal";
+import { claimText, isTrusted } from "@revoada/pod-host/internal/volumes";
 import {
   nodeOfClaim,
   nodeOfVolume,
   nodesOfStandby,
   type PersistentVolume,
+  type PersistentVolumeClaim,
   placeOfVolume,
   primaryOf,
+  toAcceptLoss,
   volumeWaitAnnotation,
-} from "@revoada/workload/conventions";
-import { type PersistentVolumeClaim, toAcceptLoss } from "@revoada/workload/objects";
+} from "@revoada/workload/internal/objects";
 import type { CoreContext } from "../../service.ts";
 import { reading } from "../overview/overview.ts";
 import { ownVolumesProtocol } from "./protocol.ts";
@@ -28,7 +29,7 @@ const lacking = (copy: Copy | undefined, without: readonly string[] | undefined)
 
 async function readBackups(stored: Stored): Promise<Backups> {
   if ((await stored.catalog.get(backupStateKey)) === undefined) return () => "none";
-  const { readBackupState, readClaimBackups } = await import("@revoada/backup");
+  const { readBackupState, readClaimBackups } = await import("@revoada/backup/internal");
   const { copies, success } = await readBackupState(stored.catalog);
   const parts = new Map((await readClaimBackups(stored)).map((one) => [claimText(one), one.without]));
   // Earlier releases did not record which volumes a backup holds.

@@ -1,11 +1,16 @@
 import { InvalidValueError, type NodeId, type PlainValue } from "@revoada/fabric";
 import { privateKey } from "@revoada/fabric/objects";
-import { FieldReader } from "@revoada/fabric/util";
-import { nameKey } from "@revoada/formation";
-import { workloadKeys } from "@revoada/workload";
-import { patienceKey } from "@revoada/workload/conventions";
-import { isMirrorPod } from "@revoada/workload/rights";
-import { controllerOf, isPodActive, type Pod, type VolumeAttachment } from "@revoada/workload/objects";
+import { nameKey } from "@revoada/formation/internal";
+import { FieldReader } from "@revoada/utils";
+import { isMirrorPod } from "@revoada/workload/internal/controller";
+import {
+  controllerOf,
+  isPodActive,
+  patienceKey,
+  type VolumeAttachment,
+  workloadKeys,
+} from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { requireUnlimited, resolveNode } from "../../control/operator-control.ts";
 import type { CoreContext } from "../../service.ts";
 import { quorumRemedy } from "../overview/quorum-remedy.ts";

@@ -1,12 +1,7 @@
-import {
-  type PrivateCatalog,
-  type NodeService,
-  type ServiceMethod,
-  type ServiceProblem,
-  shortId,
-} from "@revoada/fabric";
-import { auditFields, onAbort } from "@revoada/fabric/util";
-import { ifGone } from "@revoada/workload/objects";
+import type { NodeService, PrivateCatalog, ServiceMethod, ServiceProblem } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
+import { auditFields, onAbort } from "@revoada/utils";
+import { ifGone } from "@revoada/workload/internal/objects";
 import { type CoreContext, hasVolumesKey } from "../../service.ts";
 import { quorumRemedy } from "../overview/quorum-remedy.ts";
 import { ownVolumesProtocol } from "./protocol.ts";

@@ -1,11 +1,12 @@
 /** What the catalog ties to a node. */
 import type { ObjectCatalog, PrivateCatalog, ReadOptions, ResourceSelector } from "@revoada/fabric";
 import { objectCatalog } from "@revoada/fabric/objects";
-import { defaultFormats, storedObjectCodec } from "@revoada/format";
-import { allStored } from "@revoada/pod-host/volumes";
-import { usableObject } from "@revoada/workload/controller";
-import { grantedAnnotation, machineIdsOf } from "@revoada/workload/conventions";
-import type { KubernetesObject, Node, VolumeAttachment } from "@revoada/workload/objects";
+import { defaultFormats } from "@revoada/format";
+import { storedObjectCodec } from "@revoada/format/internal";
+import { allStored } from "@revoada/pod-host/internal/volumes";
+import { usableObject } from "@revoada/workload/internal/controller";
+import { grantedAnnotation, machineIdsOf, type Node, type VolumeAttachment } from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import type { CoreContext } from "../../service.ts";
 import { reading } from "../overview/overview.ts";
 import type { RemovalTarget } from "./reports.ts";

@@ -1,6 +1,6 @@
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { unlessMissing } from "@revoada/fabric/unstable/failures";
+import { unlessMissing } from "@revoada/utils";
 
 /** A snapshot that a node has saved in its data directory. */
 export interface LocalSnapshot {

@@ -1,4 +1,4 @@
-import { linkCheckKey } from "@revoada/backup/service";
+import { linkCheckKey } from "@revoada/backup/internal/service";
 import type { Catalog } from "@revoada/fabric";
 import type { CoreContext } from "../../service.ts";
 

@@ -1,7 +1,7 @@
 import { mkdir, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { type Catalog, FabricError } from "@revoada/fabric";
-import { writeDurably } from "@revoada/fabric/node";
+import { writeDurably } from "@revoada/utils/node";
 import { localSnapshots, snapshotFolder, snapshotName } from "./files.ts";
 
 export interface SaveOptions {

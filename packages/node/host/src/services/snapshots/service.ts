@@ -1,8 +1,8 @@
-import { type NodeService, type ServiceInstance, shortId } from "@revoada/fabric";
+import type { NodeService, ServiceInstance } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
 import { nodeDisk } from "@revoada/fabric/node";
-import { TaskFailures } from "@revoada/fabric/unstable/failures";
-import { sleep } from "@revoada/fabric/util";
-import { programsKey } from "@revoada/pod-host";
+import { programsKey } from "@revoada/pod-host/internal";
+import { sleep, TaskFailures } from "@revoada/utils";
 import { snapshotDefaults } from "../../defaults.ts";
 import { type CoreContext, faceCatalogKey } from "../../service.ts";
 import { keepingMachines } from "./restore.ts";

@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
 import { isFabricError } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/utils";
 import { localSnapshots } from "./files.ts";
 
 /** Names the latest snapshot in the error of a node whose state is lost. */

@@ -1,7 +1,7 @@
 import { createHmac, hkdfSync, timingSafeEqual } from "node:crypto";
-import { decodeCanonical, encodeCanonical } from "@revoada/attest-blake3";
+import { decodeCanonical, encodeCanonical } from "@revoada/attest-blake3/internal";
 import { type Address, isFabricError, type NodeId, parseNodeId } from "@revoada/fabric";
-import { FieldReader } from "@revoada/fabric/util";
+import { FieldReader } from "@revoada/utils";
 import { ExpectInvalidError } from "../../errors.ts";
 
 /** The id and addresses of a bootstrap node. */

@@ -8,10 +8,10 @@ import {
   type Logger,
   type NodeId,
   type Protocol,
-  shortId,
   type Transport,
 } from "@revoada/fabric";
-import { sleep } from "@revoada/fabric/util";
+import { shortId } from "@revoada/fabric/internal";
+import { sleep } from "@revoada/utils";
 import { ExpectRefusedError, ExpectTimeoutError } from "../../errors.ts";
 import type { Expectation } from "./expectation.ts";
 

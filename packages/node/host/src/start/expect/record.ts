@@ -1,6 +1,6 @@
-import { decodeCanonical, encodeCanonical } from "@revoada/attest-blake3";
+import { decodeCanonical, encodeCanonical } from "@revoada/attest-blake3/internal";
 import { isFabricError } from "@revoada/fabric";
-import { FieldReader } from "@revoada/fabric/util";
+import { FieldReader } from "@revoada/utils";
 import { maxBodyBytes, openFile, sealFile, type FileFormat } from "../../data-directory/sealed-file.ts";
 import { NodeFileCorruptError } from "../../errors.ts";
 

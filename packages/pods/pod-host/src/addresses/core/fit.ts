@@ -1,5 +1,5 @@
 /** Decides whether the nodes could hold a pool, by what each has answered. */
-import { type AddressOffer, mayHoldAddress } from "@revoada/workload/conventions";
+import { type AddressOffer, mayHoldAddress } from "@revoada/workload/internal/objects";
 import { refuse } from "./pool.ts";
 
 /** The answer of one live node. */

@@ -4,15 +4,12 @@
  * @packageDocumentation
  */
 import type { ClusterNode } from "@revoada/fabric";
-import { hostOf } from "@revoada/fabric/util";
-import type { AddressPool } from "@revoada/workload/conventions";
-import { PodPaths } from "@revoada/workload/unstable/paths";
+import { hostOf } from "@revoada/utils";
+import { type AddressPool, PodPaths } from "@revoada/workload/internal/objects";
 import type { Claim } from "./claim.ts";
 import { linksKey, outlookOf, problemAt, rankNodes, scoreOf } from "./offers.ts";
 import { agreementMs, type Backends, pathCost, unreachedServices } from "./path-moves.ts";
 import { goneMs, probeMs, witnessesNeeded } from "./tenure.ts";
-
-export { claimKind, readClaim } from "./claim.ts";
 
 /** One address, and the cluster after the loss. */
 export interface AddressLoss {

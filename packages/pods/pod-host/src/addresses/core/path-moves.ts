@@ -1,5 +1,5 @@
 /** When a failing path moves an address. */
-import type { PodPaths } from "@revoada/workload/unstable/paths";
+import type { PodPaths } from "@revoada/workload/internal/objects";
 
 /** For each Service on an address, the nodes of the pods that a holder could send a visitor to. Empty if one is outside the pod network. */
 export type Backends = readonly (readonly string[])[];

@@ -1,6 +1,6 @@
 /** Turns an order into the next pool, and finds out what that does to the users of the present one. */
-import { ipv4Number } from "@revoada/fabric/util";
-import { type AddressPool, isInSubnet, presentAddress } from "@revoada/workload/conventions";
+import { ipv4Number } from "@revoada/utils";
+import { type AddressPool, isInSubnet, presentAddress } from "@revoada/workload/internal/objects";
 import type { AddressMove, AddressOrder } from "../report.ts";
 import type { NodeFit } from "./fit.ts";
 import { recordMoves, successorsOf } from "./pool-move.ts";

@@ -1,5 +1,5 @@
 /** Gives each address that leaves the pool a successor, which its users follow. */
-import { type AddressPool, presentAddress } from "@revoada/workload/conventions";
+import { type AddressPool, presentAddress } from "@revoada/workload/internal/objects";
 import { maxPoolSize } from "./pool.ts";
 
 /** Bounds the stored object, however often the pool moves. */

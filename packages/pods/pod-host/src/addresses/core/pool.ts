@@ -1,5 +1,6 @@
-import { defaultPodRange, FabricError } from "@revoada/fabric";
-import { formatIpv4, ipv4Number } from "@revoada/fabric/util";
+import { FabricError } from "@revoada/fabric";
+import { defaultPodRange } from "@revoada/fabric/internal";
+import { formatIpv4, ipv4Number } from "@revoada/utils";
 
 /** Nodes gossip one character for each address. */
 export const maxPoolSize = 256;

@@ -1,8 +1,8 @@
 /** What nodes gossip about their probes of floating addresses. */
 import type { ClusterNode } from "@revoada/fabric";
-import { parseAddress } from "@revoada/fabric/util";
-import type { EchoResult } from "@revoada/pod-network/unstable/probes";
-import type { PodPaths } from "@revoada/workload/unstable/paths";
+import type { EchoResult } from "@revoada/pod-network/internal";
+import { parseAddress } from "@revoada/utils";
+import type { PodPaths } from "@revoada/workload/internal/objects";
 
 /** A letter for each address of the pool: what the node has found at its present holder. */
 export const probesKey = "addresses.probes";

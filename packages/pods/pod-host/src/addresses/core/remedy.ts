@@ -1,13 +1,13 @@
 /** What to do about an address that the nodes' network has no place for. */
 import type { ClusterNode } from "@revoada/fabric";
-import { formatIpv4, hostOf, ipv4Number } from "@revoada/fabric/util";
+import { formatIpv4, hostOf, ipv4Number } from "@revoada/utils";
 import {
   type AddressOffer,
   addressOfferKey,
   isInSubnet,
   mayHoldAddress,
   readAddressOffer,
-} from "@revoada/workload/conventions";
+} from "@revoada/workload/internal/objects";
 import type { Claim } from "./claim.ts";
 import { holderAt, problemAt, unrouted } from "./offers.ts";
 

@@ -1,5 +1,5 @@
 /** The likely cause of a failing path between pod networks, and its remedy. */
-import type { PathOutcome, PodPaths } from "@revoada/workload/unstable/paths";
+import type { PathOutcome, PodPaths } from "@revoada/workload/internal/objects";
 
 export interface Diagnosis {
   readonly cause: string;

@@ -1,7 +1,7 @@
 /** Puts all that nodes gossip about paths into one report. */
 import type { ClusterNode, ClusterNodes } from "@revoada/fabric";
-import { cutPairs, voterPaths } from "@revoada/fabric/unstable/paths";
-import { PodPaths } from "@revoada/workload/unstable/paths";
+import { cutPairs, voterPaths } from "@revoada/utils";
+import { PodPaths } from "@revoada/workload/internal/objects";
 import { probeOf, probePortOf } from "../../addresses/core/probes.ts";
 import type { NetworkReport, PathLine } from "../report.ts";
 import { type Diagnosis, diagnose, diagnoseForwarding, type PathFacts } from "./causes.ts";

@@ -1,5 +1,5 @@
 import type { FabricStrategy } from "@revoada/fabric";
-import type { EchoResult } from "@revoada/pod-network/unstable/probes";
+import type { EchoResult } from "@revoada/pod-network/internal";
 
 /** The pause between rounds while all paths work. After a miss, the next round follows at once. */
 export const probeEveryMs = 3_000;

@@ -1,6 +1,6 @@
 /** Whether a new node keeps its direct routes. Clouds and VPNs drop packets with the addresses of pods, and pass them inside VXLAN. */
-import type { NetworkLayout } from "@revoada/pod-network/unstable/probes";
-import type { PodPaths } from "@revoada/workload/unstable/paths";
+import type { NetworkLayout } from "@revoada/pod-network/internal";
+import type { PodPaths } from "@revoada/workload/internal/objects";
 
 type DirectRoutes = "untried" | "failed" | "settled";
 

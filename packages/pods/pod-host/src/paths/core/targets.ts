@@ -1,5 +1,5 @@
 /** Whom a node probes. The cost of a round does not grow with the cluster. */
-import type { PodPaths } from "@revoada/workload/unstable/paths";
+import type { PodPaths } from "@revoada/workload/internal/objects";
 
 /** Up to seven nodes, that is every pair. */
 const maxNeighbours = 6;

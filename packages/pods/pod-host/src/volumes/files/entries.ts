@@ -1,6 +1,6 @@
 /** Reads the entries of a volume's archive, and writes them under other names. */
-import { ByteReader } from "@revoada/fabric/node";
-import type { ByteSource } from "@revoada/fabric/util";
+import type { ByteSource } from "@revoada/utils";
+import { ByteReader } from "@revoada/utils/node";
 import { blockBytes, damaged, padded, readExtents, readHeader } from "../archive-format.ts";
 import { repairedArchive } from "../archive-repair.ts";
 import { type FileLine, modeText, splitPath, textOf } from "./order.ts";

@@ -1,10 +1,9 @@
 /** Takes fetched files on the user's machine. The node that sent them may be a restricted worker, so their archive is not trusted. */
 import { lstat, mkdtemp, rename, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { removeTree } from "@revoada/fabric/runtime";
-import { runProgram } from "@revoada/fabric/unstable/commands";
-import { unlessMissing } from "@revoada/fabric/unstable/failures";
-import type { ByteSource } from "@revoada/fabric/util";
+import { type ByteSource, unlessMissing } from "@revoada/utils";
+import { runProgram } from "@revoada/utils/node";
+import { removeTree } from "@revoada/utils/runtime";
 import { unpack } from "../archive.ts";
 import { VolumeError } from "../errors.ts";
 import { archiveEnd, contentOf, entriesOf, type Entry, entryBytes, modeOf, withMode } from "./entries.ts";

@@ -1,4 +1,4 @@
-import { formatIpv4 } from "@revoada/fabric/util";
+import { formatIpv4 } from "@revoada/utils";
 import { type Cidr, contains } from "../ipv4.ts";
 import type { NetworkNode } from "../nodes.ts";
 import type { BlockPeer } from "./policy.ts";

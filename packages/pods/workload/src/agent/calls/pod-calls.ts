@@ -1,5 +1,5 @@
 import { type AgentCall, type AgentFrame, type AgentStream, isFabricError, type PodRuntime } from "@revoada/fabric";
-import { exitFrame } from "@revoada/fabric/runtime";
+import { exitFrame } from "@revoada/utils/runtime";
 import { dockerExecCommand } from "../../contract/docker-options.ts";
 import type { PodUsage } from "../../contract/pod-usage.ts";
 import { dockerExecOf } from "../../core/agent/docker-exec.ts";

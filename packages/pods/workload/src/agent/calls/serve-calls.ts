@@ -13,8 +13,7 @@ import {
   silentLogger,
 } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { messageOf } from "@revoada/fabric/util";
+import { ignore, messageOf } from "@revoada/utils";
 import { encodeMessage, parseMessage, parseOpening } from "../../core/agent/call-messages.ts";
 import { AgentError } from "./call-errors.ts";
 import type { NodeAgent } from "../node-agent.ts";

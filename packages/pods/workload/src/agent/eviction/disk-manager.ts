@@ -1,6 +1,6 @@
 import { statfsSync } from "node:fs";
 import type { RuntimeResources, RuntimeStorage } from "@revoada/fabric";
-import { sleepAligned, waitAtMost } from "@revoada/fabric/util";
+import { sleepAligned, waitAtMost } from "@revoada/utils";
 import {
   chooseVictim,
   type DiskUnit,

@@ -1,6 +1,6 @@
 import { execFile } from "node:child_process";
 import { stat, statfs } from "node:fs/promises";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/utils";
 import { type DiskUnit, formatAmount, type Shortage } from "../../core/agent/eviction.ts";
 
 const defaultReserveBytes = 200 * 2 ** 20;

@@ -1,4 +1,4 @@
-import { waitAtMost } from "@revoada/fabric/util";
+import { waitAtMost } from "@revoada/utils";
 import { isStaticUid } from "../../contract/pod-marks.ts";
 import { isCritical } from "../../core/agent/eviction.ts";
 import type { Verdict } from "../../core/agent/pod-status.ts";

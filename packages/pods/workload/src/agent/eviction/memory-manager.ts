@@ -1,6 +1,6 @@
 import { freemem, totalmem } from "node:os";
 import type { RuntimeResources } from "@revoada/fabric";
-import { sleepAligned, waitAtMost } from "@revoada/fabric/util";
+import { sleepAligned, waitAtMost } from "@revoada/utils";
 import { formatAmount } from "../../core/agent/eviction.ts";
 import { chooseMemoryVictim, memoryRequestOf } from "../../core/agent/memory-eviction.ts";
 import { retry, type TaskContext } from "../../helpers/retry.ts";

@@ -1,6 +1,5 @@
 import type { RuntimeResources } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { waitAtMost } from "@revoada/fabric/util";
+import { ignore, waitAtMost } from "@revoada/utils";
 import type { DiskUnit, DiskUse } from "../../core/agent/eviction.ts";
 import type { TaskContext } from "../../helpers/retry.ts";
 import { deviceOf, measureDirectories } from "./disk-usage.ts";

@@ -1,6 +1,5 @@
 import { InvalidValueError } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { sleep, waitAtMost } from "@revoada/fabric/util";
+import { ignore, sleep, waitAtMost } from "@revoada/utils";
 import type { MachineUsage } from "../../contract/pod-usage.ts";
 import { addMachineSeries, addPodSeries } from "../../core/metrics/cadvisor-page.ts";
 import { MetricsText } from "../../core/metrics/metrics-text.ts";

@@ -1,6 +1,5 @@
 import type { HeldPod, PodRuntime, RunStatus, RunUsage } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { type TaskContext, waitAtMost } from "@revoada/fabric/util";
+import { ignore, type TaskContext, waitAtMost } from "@revoada/utils";
 import { groupsOfRun, type Hierarchy, parseHierarchies } from "../../core/agent/control-group-files.ts";
 import {
   groupDisks,

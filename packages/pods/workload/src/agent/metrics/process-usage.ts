@@ -1,6 +1,6 @@
 import { readdir } from "node:fs/promises";
 import { systemClock } from "@revoada/fabric/node";
-import { unlessMissing } from "@revoada/fabric/unstable/failures";
+import { unlessMissing } from "@revoada/utils";
 import { ticksPerSecond } from "../../core/metrics/kernel-files.ts";
 import { TimeSlice } from "../../faces/time-slice.ts";
 import type { GroupUsage } from "../../supervisor/control-groups.ts";

@@ -1,6 +1,5 @@
 import type { Clock } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { waitAtMost } from "@revoada/fabric/util";
+import { ignore, waitAtMost } from "@revoada/utils";
 
 const freshMs = 30_000;
 const waitMs = 2_000;

@@ -1,6 +1,6 @@
 import { realpath, statfs } from "node:fs/promises";
 import type { RuntimeStorage, VolumeUsage } from "@revoada/fabric";
-import { isWithin, runTool } from "@revoada/fabric/runtime";
+import { isWithin, runTool } from "@revoada/utils/runtime";
 import type { ClaimSample, FileSystemSample, SpaceSample } from "../../core/metrics/samples.ts";
 import { TimeSlice } from "../../faces/time-slice.ts";
 import { readKernelFile } from "./machine.ts";

@@ -4,9 +4,8 @@ import { writeFileSync } from "node:fs";
 import { access, constants, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type Clock, PodRuntimeError, type RunStatus } from "@revoada/fabric";
-import { isGroupPaused, pauseMarker } from "@revoada/fabric/runtime";
-import { unlessCode } from "@revoada/fabric/unstable/failures";
-import { sleepOrThrow } from "@revoada/fabric/util";
+import { sleepOrThrow, unlessCode } from "@revoada/utils";
+import { isGroupPaused, pauseMarker } from "@revoada/utils/runtime";
 import { groupsOfRun, parseHierarchies } from "../../core/agent/control-group-files.ts";
 
 const heartbeatMs = 2_000;

@@ -1,6 +1,5 @@
 import { isFabricError, type RunSpec, type RunStatus } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { messageOf, waitAtMost } from "@revoada/fabric/util";
+import { ignore, messageOf, waitAtMost } from "@revoada/utils";
 import { withHealthCheck } from "../../core/agent/docker-options.ts";
 import { isUnresolved, type Unresolved } from "../../core/agent/fields.ts";
 import type { ProbeKind } from "../../core/agent/probe.ts";

@@ -1,6 +1,6 @@
 import { mkdir } from "node:fs/promises";
 import { type AgentFrame, type PodRuntime, PodRuntimeError, type RunMount, type RunStatus } from "@revoada/fabric";
-import { messageOf, waitAtMost } from "@revoada/fabric/util";
+import { messageOf, waitAtMost } from "@revoada/utils";
 import {
   fencingTokenAnnotation,
   fencingTokenVariable,

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import { type DeviceGrant, isFabricError, type RunDockerOptions, type RunSpec, type RunStatus } from "@revoada/fabric";
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf } from "@revoada/utils";
 import { interruptionReasons } from "../../contract/interruptions.ts";
 import { dependencyWaitReason, type DockerOptions, dockerOptionsAnnotation } from "../../contract/docker-options.ts";
 import { isStaticUid } from "../../contract/pod-marks.ts";

@@ -1,8 +1,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { PodRuntimeError } from "@revoada/fabric";
-import { Mutex } from "@revoada/fabric/unstable/failures";
-import { onAbort, retry, unlessAborted } from "@revoada/fabric/util";
+import { Mutex, onAbort, retry, unlessAborted } from "@revoada/utils";
 import type { TaskContext } from "../../helpers/retry.ts";
 import type { Pod } from "../../types/pod.ts";
 import type { PodWorker } from "./pod-worker.ts";

@@ -1,5 +1,5 @@
 import type { Clock, HeldPod, PodRuntime, RunSpec, RunStartOptions, RunStatus } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/utils";
 import type { PodMeter } from "../metrics/pod-meter.ts";
 
 /** A pod that a runtime already held when the agent started. */

@@ -1,5 +1,5 @@
 import { isFabricError, type RunLimits, type RuntimeResources } from "@revoada/fabric";
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf } from "@revoada/utils";
 import { formatAmount } from "../../core/agent/eviction.ts";
 import type { SizeFacts } from "../../core/agent/pod-status.ts";
 import { changedResources, needsRestart, type ResizeObstacle, resizeObstacle } from "../../core/agent/resize.ts";

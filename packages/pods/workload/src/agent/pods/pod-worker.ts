@@ -7,7 +7,7 @@ import {
   type RunStartOptions,
   type RunStatus,
 } from "@revoada/fabric";
-import { messageOf, waitAtMost } from "@revoada/fabric/util";
+import { messageOf, waitAtMost } from "@revoada/utils";
 import { startBlockedCondition } from "../../contract/node-problems.ts";
 import {
   fencingTokenAnnotation,

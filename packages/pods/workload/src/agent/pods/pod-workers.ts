@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import type { PodRuntime, RunStatus } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/utils";
 import { claimRefsOf } from "../../core/engine/pod-claims.ts";
 import { workerAnnotation } from "../../faces/worker.ts";
 import { refText } from "../../helpers/objects.ts";

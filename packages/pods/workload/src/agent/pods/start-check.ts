@@ -1,5 +1,5 @@
 import { isFabricError, type PodRuntime, PodRuntimeError, type PodRuntimeErrorCode } from "@revoada/fabric";
-import { messageOf, sleep, type TaskContext } from "@revoada/fabric/util";
+import { messageOf, sleep, type TaskContext } from "@revoada/utils";
 
 /** A start that takes this long may hang. */
 const slowStartMs = 30_000;

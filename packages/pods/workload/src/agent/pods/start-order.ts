@@ -1,5 +1,4 @@
-import { ignore, unlessCode } from "@revoada/fabric/unstable/failures";
-import { messageOf, waitAtMost } from "@revoada/fabric/util";
+import { ignore, messageOf, unlessCode, waitAtMost } from "@revoada/utils";
 import { failedDependencyMark, type StartDependency } from "../../contract/docker-options.ts";
 import { excuses, excusingRefs } from "../../core/agent/excused-dependencies.ts";
 import { serviceLabel } from "../../core/engine/lookups.ts";

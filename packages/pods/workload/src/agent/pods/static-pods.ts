@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import type { Logger, ObjectCatalog, ResourceRef } from "@revoada/fabric";
 import { updateObject } from "@revoada/fabric/objects";
-import { sleepAligned } from "@revoada/fabric/util";
+import { sleepAligned } from "@revoada/utils";
 import { isSingletonPod, isStaticUid, mirrorAnnotation, staticUidPrefix } from "../../contract/pod-marks.ts";
 import { pendingPod } from "../../core/controllers/new-pod.ts";
 import { faultOf } from "../../core/engine/check-object.ts";

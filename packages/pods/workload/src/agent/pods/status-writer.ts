@@ -1,8 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { CatalogObject, Clock, Logger, ObjectCatalog, ObjectValue } from "@revoada/fabric";
 import { updateObject } from "@revoada/fabric/objects";
-import { TaskFailures } from "@revoada/fabric/unstable/failures";
-import { sleep } from "@revoada/fabric/util";
+import { sleep, TaskFailures } from "@revoada/utils";
 
 /** The most statuses in one transaction. */
 const maxBatch = 100;

@@ -1,7 +1,7 @@
 import { connect } from "node:net";
 import type { AgentStream, Clock, PodNetwork, RuntimeStreams } from "@revoada/fabric";
-import { arrivalAddressOf } from "@revoada/fabric/node";
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf } from "@revoada/utils";
+import { arrivalAddressOf } from "@revoada/utils/node";
 import { expander } from "../../core/agent/expand.ts";
 import { durationMs } from "../../helpers/int64.ts";
 import type { Container, LifecycleHandler, Probe } from "../../types/container.ts";

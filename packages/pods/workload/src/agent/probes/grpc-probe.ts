@@ -1,5 +1,5 @@
 import { connect } from "node:http2";
-import { formatAddress } from "@revoada/fabric/util";
+import { formatAddress } from "@revoada/utils";
 
 /** `HealthCheckResponse.ServingStatus` of `grpc.health.v1`. */
 const servingStatuses = ["UNKNOWN", "SERVING", "NOT_SERVING", "SERVICE_UNKNOWN"];

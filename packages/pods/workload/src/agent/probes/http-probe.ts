@@ -1,5 +1,5 @@
 import type { IncomingMessage } from "node:http";
-import { formatAddress } from "@revoada/fabric/util";
+import { formatAddress } from "@revoada/utils";
 import type { HttpGetAction } from "../../types/container.ts";
 
 /** Kubelet's limits. */

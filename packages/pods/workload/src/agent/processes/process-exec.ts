@@ -2,12 +2,12 @@ import { type ChildProcess, execFile } from "node:child_process";
 import { statSync } from "node:fs";
 import type { Readable } from "node:stream";
 import type { AgentFrame, AgentStream, RunExecOptions } from "@revoada/fabric";
+import { exitFrame, FrameQueue, queuedStream } from "@revoada/utils/runtime";
 import { ControlGroup } from "../../supervisor/control-groups.ts";
 import { launch, type LaunchCommand } from "../../supervisor/launch.ts";
 import { quote } from "../../supervisor/setup-tools.ts";
 import { ProcessFamily, runMark } from "../../supervisor/process-table.ts";
 import type { RunRecord } from "../../supervisor/protocol.ts";
-import { exitFrame, FrameQueue, queuedStream } from "@revoada/fabric/runtime";
 
 /** Wraps a command in util-linux's `script`, which allocates a pseudoterminal. */
 function withTerminal(command: LaunchCommand): LaunchCommand {

@@ -1,7 +1,7 @@
 import { mkdirSync, realpathSync } from "node:fs";
 import { join } from "node:path";
 import type { Clock, Logger, PodRuntime, Random } from "@revoada/fabric";
-import type { WitnessedNode } from "@revoada/fabric/runtime";
+import type { WitnessedNode } from "@revoada/utils/runtime";
 import type { UserPolicy } from "../../core/agent/user-policy.ts";
 import type { LogLimits } from "../../supervisor/log-file.ts";
 import type { PortRange } from "./host-ports.ts";

@@ -25,6 +25,7 @@ import {
   type RunUser,
 } from "@revoada/fabric";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
+import { ignore, Mutex, unlessMissing, whenAborted } from "@revoada/utils";
 import {
   forwardTo,
   mountMemory,
@@ -34,9 +35,7 @@ import {
   resolveMountSource,
   type RunEnd,
   unmountMemory,
-} from "@revoada/fabric/runtime";
-import { ignore, Mutex, unlessMissing } from "@revoada/fabric/unstable/failures";
-import { whenAborted } from "@revoada/fabric/util";
+} from "@revoada/utils/runtime";
 import { defaultUserPolicy, resolveUser, type UserPolicy } from "../../core/agent/user-policy.ts";
 import { ControlGroup, sendSignal } from "../../supervisor/control-groups.ts";
 import type { LaunchCommand } from "../../supervisor/launch.ts";

@@ -3,7 +3,7 @@ import { closeSync, openSync } from "node:fs";
 import { connect, type Socket } from "node:net";
 import { fileURLToPath } from "node:url";
 import { type Clock, PodRuntimeError, type PodRuntimeErrorCode } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/utils";
 import type { SupervisorOptions } from "../../supervisor/main.ts";
 import {
   lineReader,

@@ -1,6 +1,6 @@
 import { chmod, chown, mkdir, readdir, readFile, readlink, rename, rm, symlink, writeFile } from "node:fs/promises";
 import { dirname, join, normalize } from "node:path";
-import { ignore, unlessMissing } from "@revoada/fabric/unstable/failures";
+import { ignore, unlessMissing } from "@revoada/utils";
 import type { VolumeFile } from "../../core/agent/volume-files.ts";
 
 /** The symlink to the current version of the files, named as in Kubernetes. */

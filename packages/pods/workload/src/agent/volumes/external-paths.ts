@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { mkdir, realpath } from "node:fs/promises";
 import { extname, join } from "node:path";
-import { removeTree, runTool, unmountBelow } from "@revoada/fabric/runtime";
+import { removeTree, runTool, unmountBelow } from "@revoada/utils/runtime";
 
 /** Work inside a plugin's mount. */
 export type HelperTask =

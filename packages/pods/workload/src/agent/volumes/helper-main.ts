@@ -1,6 +1,6 @@
 /** The process that works inside a plugin's mount. Its argument is a `HelperTask`. */
 import { mkdirSync, realpathSync, writeFileSync } from "node:fs";
-import { pinPath, runTool } from "@revoada/fabric/runtime";
+import { pinPath, runTool } from "@revoada/utils/runtime";
 import type { HelperTask } from "./external-paths.ts";
 import { giveToGroup, openIfNew } from "./ownership.ts";
 import { resolveSubPath } from "./sub-path.ts";

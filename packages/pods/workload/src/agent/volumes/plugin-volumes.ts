@@ -1,8 +1,7 @@
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { MountedVolume, ObjectCatalog, ObjectValue, RunMount, VolumePlugin, VolumeRequest } from "@revoada/fabric";
-import { unlessMissing } from "@revoada/fabric/unstable/failures";
-import { KeyedMutex } from "@revoada/fabric/util";
+import { KeyedMutex, unlessMissing } from "@revoada/utils";
 import { uniqueVolumeName } from "../../contract/external-volume.ts";
 import { mountOptionsOf } from "../../contract/local-volume.ts";
 import { workerAnnotation } from "../../contract/pod-marks.ts";

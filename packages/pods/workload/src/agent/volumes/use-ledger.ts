@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { writeDurably } from "@revoada/fabric/node";
+import { writeDurably } from "@revoada/utils/node";
 
 const suffix = ".uses";
 

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, realpathSync } from "node:fs";
 import { realpath } from "node:fs/promises";
 import { join } from "node:path";
 import type { VolumeMounter, VolumePlugin } from "@revoada/fabric";
-import { isWithin, removeTree } from "@revoada/fabric/runtime";
+import { isWithin, removeTree } from "@revoada/utils/runtime";
 import { retry, sleep } from "../../helpers/retry.ts";
 import type { Pod } from "../../types/pod.ts";
 import { unbindSubPaths } from "./external-paths.ts";

@@ -1,6 +1,6 @@
 import type { CatalogObject, ObjectCatalog, ObjectValue } from "@revoada/fabric";
 import { updateObject } from "@revoada/fabric/objects";
-import { unlessAborted, waitAtMost } from "@revoada/fabric/util";
+import { unlessAborted, waitAtMost } from "@revoada/utils";
 import { isVolumeGranted } from "../../contract/external-volume.ts";
 import { isOwnNode, type NodeRegistration } from "../../contract/registered-node.ts";
 import { objectOf, valueOf } from "../../helpers/objects.ts";

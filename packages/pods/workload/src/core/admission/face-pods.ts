@@ -1,6 +1,6 @@
 /** Admission of the pods that a face's controller creates. */
 import type { CatalogObject, ResourceSelector } from "@revoada/fabric";
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf } from "@revoada/utils";
 import { objectOf } from "../../helpers/objects.ts";
 import { qosClassOf } from "../../helpers/qos-class.ts";
 import type { KubernetesObject } from "../../types/meta.ts";
@@ -14,7 +14,7 @@ import { podSecurityViolation } from "./pod-security.ts";
 import { chargeQuotas, quotaResource, quotaStatus, type Refusal, type ResourceQuota } from "./quota.ts";
 
 /** On a Namespace: the faces, separated by commas, whose pods skip admission there. */
-export const exemptFacesAnnotation: string = "revoada.dev/exempt-faces";
+const exemptFacesAnnotation: string = "revoada.dev/exempt-faces";
 
 /** The pod to store with the quotas for the same transaction, or why it may not run. */
 export type FacePodVerdict =

@@ -1,4 +1,4 @@
-import { isRecord } from "@revoada/fabric/util";
+import { isRecord } from "@revoada/utils";
 
 const topFields = ["apiVersion", "kind", "metadata", "spec", "status"];
 const metadataFields =

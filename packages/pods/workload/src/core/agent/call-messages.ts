@@ -6,7 +6,7 @@ import {
   InvalidValueError,
   type PodName,
 } from "@revoada/fabric";
-import { FieldReader } from "@revoada/fabric/util";
+import { FieldReader } from "@revoada/utils";
 
 /**
  * The first message of a call between nodes. The agent answers `accepted` or an error, then both sides send frames.

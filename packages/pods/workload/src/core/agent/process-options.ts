@@ -1,5 +1,5 @@
 import type { RunIsolation, RunPathRule, RunProcess } from "@revoada/fabric";
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf } from "@revoada/utils";
 import { processAnnotation } from "../../contract/pod-marks.ts";
 import type { Container } from "../../types/container.ts";
 import type { Pod } from "../../types/pod.ts";

@@ -1,5 +1,4 @@
-import { messageOf } from "@revoada/fabric/util";
-import { unlessFromFuture } from "@revoada/fabric/unstable/time";
+import { messageOf, unlessFromFuture } from "@revoada/utils";
 import { matchesBothDaysAnnotation, skipsOverlapsAnnotation } from "../../contract/cron-options.ts";
 import { isSame } from "../../helpers/canonical.ts";
 import { conditionOf, isConditionTrue } from "../../helpers/conditions.ts";

@@ -1,4 +1,4 @@
-import { isFromFuture } from "@revoada/fabric/unstable/time";
+import { isFromFuture } from "@revoada/utils";
 import { timeOf } from "../../helpers/time.ts";
 import type { Event } from "../../types/core.ts";
 import { Plan, type Moment } from "./plan.ts";

@@ -1,6 +1,6 @@
+import { isFromFuture } from "@revoada/utils";
 import type { EventRecord } from "../../events/event-record.ts";
 import type { Revision } from "@revoada/fabric";
-import { isFromFuture } from "@revoada/fabric/unstable/time";
 import { restoredPinsOf, topOwnerOf, withRestoredPins } from "../../contract/restored-images.ts";
 import type { NodeSession, PodClaim } from "../../contract/session.ts";
 import { timestamp } from "../../helpers/time.ts";

@@ -1,4 +1,4 @@
-import { stringifyJson } from "@revoada/fabric/util";
+import { stringifyJson } from "@revoada/utils";
 import { isPodFinished } from "../../helpers/pods.ts";
 import type { KubernetesObject } from "../../types/meta.ts";
 import type { Pod } from "../../types/pod.ts";

@@ -1,5 +1,5 @@
 import type { ResourceRef } from "@revoada/fabric";
-import { formatIpv4, ipv4Number } from "@revoada/fabric/util";
+import { formatIpv4, ipv4Number } from "@revoada/utils";
 import { addressPoolRef, readAddressPool } from "../../contract/address-pool.ts";
 import { nodePortBlock, nodePortRange } from "../../contract/node-ports.ts";
 import {

@@ -1,4 +1,5 @@
-import { type PlacementStrategy, type SessionTimings, sessionTimings } from "@revoada/fabric";
+import type { PlacementStrategy } from "@revoada/fabric";
+import { type SessionTimings, sessionTimings } from "@revoada/fabric/internal";
 import type { NodePatience } from "../../contract/patience.ts";
 import type { NodeSession, PodClaim } from "../../contract/session.ts";
 import type { KubernetesObject } from "../../types/meta.ts";

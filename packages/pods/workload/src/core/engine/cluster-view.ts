@@ -1,4 +1,5 @@
-import type { ClusterNode, NodeId, NodeRecord, PlacementStrategy, Revision, SessionTimings } from "@revoada/fabric";
+import type { ClusterNode, NodeId, NodeRecord, PlacementStrategy, Revision } from "@revoada/fabric";
+import type { SessionTimings } from "@revoada/fabric/internal";
 import { unreachableTaint } from "../../contract/node-problems.ts";
 import type { NodePatience } from "../../contract/patience.ts";
 import { runtimeProblemOf } from "../../contract/registered-node.ts";

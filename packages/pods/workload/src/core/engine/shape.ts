@@ -1,4 +1,4 @@
-import { isRecord, stringifyJson } from "@revoada/fabric/util";
+import { isRecord, stringifyJson } from "@revoada/utils";
 import { parseQuantity } from "../../helpers/quantity.ts";
 
 /** What a shape check found. */

@@ -1,5 +1,5 @@
 import type { ResourceRef } from "@revoada/fabric";
-import { formatResourceRef } from "@revoada/fabric/objects";
+import { formatResourceRef } from "@revoada/fabric/internal";
 import { asSingleton, isSingletonPod, singletonGroupAnnotation } from "../../contract/pod-marks.ts";
 import type { PodClaim } from "../../contract/session.ts";
 import { faceOfPrefix } from "../admission/face-objects.ts";

@@ -1,5 +1,5 @@
 /** Which nodes hold a volume, and whether it can be taken from one that does not answer. */
-import { shortId } from "@revoada/fabric";
+import { shortId } from "@revoada/fabric/internal";
 import {
   fencingAnnotation,
   grantedAnnotation,

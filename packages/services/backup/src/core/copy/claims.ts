@@ -1,6 +1,12 @@
 /** The claims of a copy. Each gets a directory of its own, which no backup takes and which ends with the claim. */
-import { localClass, localVolume, localVolumeName, selectedNodeAnnotation } from "@revoada/workload/conventions";
-import type { KubernetesObject, PersistentVolumeClaim } from "@revoada/workload/objects";
+import {
+  localClass,
+  localVolume,
+  localVolumeName,
+  type PersistentVolumeClaim,
+  selectedNodeAnnotation,
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import { nameOf } from "../kinds.ts";
 import type { VolumeEntry } from "../manifest.ts";
 import { backupAnnotation } from "../volumes.ts";

@@ -1,14 +1,13 @@
 /** Turns the saved objects of a namespace into those of a copy, which runs beside the live app and cannot touch it. */
-import { copyLabel } from "@revoada/workload/conventions";
 import {
   controllerOf,
+  copyLabel,
   isPodFinished,
-  type KubernetesObject,
   type PersistentVolumeClaim,
-  type Pod,
   type Secret,
   timestamp,
-} from "@revoada/workload/objects";
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import { kindOf, nameOf, someOf } from "../kinds.ts";
 import type { VolumeEntry } from "../manifest.ts";
 import { isDerived } from "../namespace-plan.ts";

@@ -1,6 +1,6 @@
 /** Gives saved objects the names of a copy, so that nothing takes them for those of the live app. */
-import { isRecord } from "@revoada/fabric/util";
-import { copyLabel, networkLabelPrefix, sharedNetworkLabelPrefix } from "@revoada/workload/conventions";
+import { isRecord } from "@revoada/utils";
+import { copyLabel, networkLabelPrefix, sharedNetworkLabelPrefix } from "@revoada/workload/internal/objects";
 import type { KubernetesObject } from "@revoada/workload/objects";
 
 /** Those of `@revoada/compose`. */

@@ -1,6 +1,12 @@
 /** The network of a copy: nothing leads into it or out of it. */
-import { addressOfAnnotation, copyPolicyName, dnsScopesAnnotation } from "@revoada/workload/conventions";
-import type { Deployment, KubernetesObject, Service } from "@revoada/workload/objects";
+import {
+  addressOfAnnotation,
+  copyPolicyName,
+  type Deployment,
+  dnsScopesAnnotation,
+  type Service,
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import { ofKind } from "../kinds.ts";
 import { ownNetworks, withAnnotations } from "./identity.ts";
 

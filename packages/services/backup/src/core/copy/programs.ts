@@ -1,15 +1,15 @@
 /** The programs of a copy. They get nothing that the live app has, and do not start if no NetworkPolicy could hold them. */
-import { copyLabel, machinePathsOf } from "@revoada/workload/conventions";
 import {
   type Container,
   controllerOf,
+  copyLabel,
   type Job,
-  type KubernetesObject,
-  type PodSpec,
+  machinePathsOf,
   type PodTemplateSpec,
   runtimeOfPod,
   type Volume,
-} from "@revoada/workload/objects";
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject, PodSpec } from "@revoada/workload/objects";
 import { podSpecOf } from "../omitted.ts";
 
 /** Those whose data comes from the copy's own objects. */

@@ -1,5 +1,5 @@
 /** Decides which paths of machines a backup copies. */
-import { podSecurityViolation } from "@revoada/workload/admission";
+import { podSecurityViolation } from "@revoada/workload/internal/controller";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import { type Choices, verdictOn } from "../choices.ts";
 import { liesIn } from "../data-names.ts";

@@ -1,5 +1,6 @@
 /** Chooses the paths that a restore brings back, and their machines. */
-import { isPodFinished, type Pod } from "@revoada/workload/objects";
+import { isPodFinished } from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { BackupError } from "../../errors.ts";
 import { liesIn, normalPath, onNode, quoted } from "../data-names.ts";
 import type { Manifest, PathEntry, VolumeEntry } from "../manifest.ts";

@@ -1,14 +1,13 @@
 /** Where programs write outside of claims, and what their owners have chosen. */
-import { machinePathsOf } from "@revoada/workload/conventions";
 import {
   containersOf,
   controllerOf,
   hasLabels,
-  type KubernetesObject,
+  machinePathsOf,
   type Node,
-  type PodSpec,
   type Volume,
-} from "@revoada/workload/objects";
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject, PodSpec } from "@revoada/workload/objects";
 import type { Choice } from "../choices.ts";
 import { textsOf } from "../compose-project.ts";
 import { normalName, normalPath } from "../data-names.ts";

@@ -1,7 +1,7 @@
 /** Finds a container with `sh` and `tar` that has a path of a service. */
 import { posix } from "node:path";
 import { isFabricError } from "@revoada/fabric";
-import { unlessCode } from "@revoada/fabric/unstable/failures";
+import { unlessCode } from "@revoada/utils";
 import type { Pod } from "@revoada/workload/objects";
 import { recordName } from "../../names.ts";
 import type { ComposeProject } from "../../types.ts";

@@ -1,14 +1,15 @@
 /** Reaches a path of a service as it was at a point of the history. Neither the service nor the project's files are needed. */
 import { posix } from "node:path";
-import { hint } from "@revoada/fabric/util";
-import type { Container, KubernetesObject, Pod } from "@revoada/workload/objects";
+import { hint } from "@revoada/utils";
 import {
   type AppPoint,
   choosePoint,
+  type Container,
   describePoint,
   historyPointAnnotation,
   historyPointVariable,
-} from "@revoada/workload/unstable/history";
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import { recordName } from "../../names.ts";
 import { parseRecord } from "../../record.ts";
 import { splitSite } from "../../storage/history.ts";

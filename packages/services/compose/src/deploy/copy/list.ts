@@ -1,5 +1,5 @@
 /** Lists the files of a service, as they are or as they were. */
-import { choosePoint } from "@revoada/workload/unstable/history";
+import { choosePoint } from "@revoada/workload/internal/objects";
 import { recordName } from "../../names.ts";
 import { requireHistory } from "../history/project-history.ts";
 import { runScript } from "../pod-script.ts";

@@ -1,9 +1,8 @@
 /** Unpacks what a container has sent. That is not trusted: no name and no link leads out of the target. */
 import { chmod, lchown, link, lstat, lutimes, mkdir, symlink, unlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { runProgram } from "@revoada/fabric/unstable/commands";
-import { unlessMissing } from "@revoada/fabric/unstable/failures";
-import { ByteReader, readWholeTar, type WholeTarEntry } from "@revoada/fabric/node";
+import { unlessMissing } from "@revoada/utils";
+import { ByteReader, readWholeTar, runProgram, type WholeTarEntry } from "@revoada/utils/node";
 import { type Caller, warn } from "../caller.ts";
 import { isKeptAttribute } from "../local/tar.ts";
 import { copyFailure } from "./rules.ts";

@@ -1,7 +1,12 @@
 /** A helper pod that has the volumes of a service at their usual paths. */
 import { posix } from "node:path";
-import { dockerOptionsAnnotation } from "@revoada/workload/conventions";
-import type { Container, Pod, Volume, VolumeMount } from "@revoada/workload/objects";
+import {
+  type Container,
+  dockerOptionsAnnotation,
+  type Volume,
+  type VolumeMount,
+} from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { isWithin } from "../../storage/mounts.ts";
 import { pathInPod, startClaimPod } from "../data/claim-pod.ts";
 import { usersOf } from "../helper-pods.ts";

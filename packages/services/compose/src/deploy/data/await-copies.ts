@@ -1,15 +1,15 @@
 /** Waits for the standbys of a project's claims. A Job completes only once they have all earlier writes, so one without work stands for those. */
 import { FabricError } from "@revoada/fabric";
-import { messageOf } from "@revoada/fabric/util";
-import { lostWritesAnnotation } from "@revoada/workload/conventions";
+import { messageOf } from "@revoada/utils";
+import { lostJobsAnnotation, writesCopiedCondition } from "@revoada/workload/internal/agent";
 import {
   conditionOf,
   isConditionTrue,
   type Job,
-  type KubernetesObject,
+  lostWritesAnnotation,
   type PersistentVolumeClaim,
-} from "@revoada/workload/objects";
-import { lostJobsAnnotation, writesCopiedCondition } from "@revoada/workload/unstable/volumes";
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import { warn } from "../caller.ts";
 import { helperMetadata, idleContainer, removeHelper } from "../helper-pods.ts";
 import type { ProjectApi } from "../project-api.ts";

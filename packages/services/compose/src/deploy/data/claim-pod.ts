@@ -1,9 +1,9 @@
 /** A helper pod that has `sh` and `tar`, runs as root, and mounts claims. It works whether or not the app runs. */
 import { posix } from "node:path";
-import { unlessCode } from "@revoada/fabric/unstable/failures";
+import { unlessCode } from "@revoada/utils";
+import { nodeTarAnnotation } from "@revoada/workload/internal/controller";
+import { stateOfPod } from "@revoada/workload/internal/objects";
 import type { Pod } from "@revoada/workload/objects";
-import { nodeTarAnnotation } from "@revoada/workload/pods";
-import { stateOfPod } from "@revoada/workload/unstable/programs";
 import { recordName } from "../../names.ts";
 import { isTrusted } from "../attributes.ts";
 import { helperPod, removeHelper, startHelper, usersOf, volumesOf } from "../helper-pods.ts";

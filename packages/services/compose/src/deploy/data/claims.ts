@@ -1,10 +1,15 @@
 /** Only the nodes know whether they can keep a volume, so `up` tries a new claim before it changes a service. */
 import { FabricError } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { nodeOfClaim } from "@revoada/workload/conventions";
-import type { Node, PersistentVolumeClaim, Pod } from "@revoada/workload/objects";
-import { architectureOf, isArchitectureRefusal } from "@revoada/workload/unstable/images";
-import { stateOfPod } from "@revoada/workload/unstable/programs";
+import { ignore } from "@revoada/utils";
+import {
+  architectureOf,
+  isArchitectureRefusal,
+  type Node,
+  nodeOfClaim,
+  type PersistentVolumeClaim,
+  stateOfPod,
+} from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import type { Translation } from "../../types.ts";
 import { note } from "../caller.ts";
 import { warningsAbout } from "../evidence.ts";

@@ -1,7 +1,6 @@
 /** Which directories of the claims the services have mounted. */
 import { posix } from "node:path";
-import { dockerOptionsAnnotation, type DockerOptions } from "@revoada/workload/conventions";
-import type { Container } from "@revoada/workload/objects";
+import { type Container, type DockerOptions, dockerOptionsAnnotation } from "@revoada/workload/internal/objects";
 import type { DeployedService } from "../../types.ts";
 import { keyOf } from "../project-api.ts";
 import { annotationOf, containersIn, membersOf, type Running, type Workload } from "../workloads.ts";

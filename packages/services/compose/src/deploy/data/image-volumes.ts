@@ -1,7 +1,7 @@
 /** Learns the `VOLUME`s of images from pods, and keeps an update from deleting what a pod holds in one. */
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { shellWord } from "@revoada/fabric/util";
-import { isPodFinished, type KubernetesObject, type Pod } from "@revoada/workload/objects";
+import { ignore, shellWord } from "@revoada/utils";
+import { isPodFinished } from "@revoada/workload/internal/objects";
+import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import { repositoryOf } from "../../names.ts";
 import { parseRecord, recordData } from "../../record.ts";
 import type { Flags } from "../../types.ts";

@@ -1,9 +1,7 @@
 /** Copies local data into its claim. It is unpacked aside and renamed into place, so a service never sees a part of it. */
 import { createReadStream } from "node:fs";
 import { basename, posix } from "node:path";
-import { formatBytes } from "@revoada/fabric/unstable/commands";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { shellWord } from "@revoada/fabric/util";
+import { formatBytes, ignore, shellWord } from "@revoada/utils";
 import type { Pod } from "@revoada/workload/objects";
 import { checkedArchive, findGnuTar, prepareSending } from "../attributes.ts";
 import { note, warn, withProgress } from "../caller.ts";

@@ -1,6 +1,6 @@
 /** Chooses where an `up` takes the first data of new volumes from. */
 import { stat } from "node:fs/promises";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/utils";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import type { ClaimedVolume, ComposeProject, DataImport, Translation } from "../../types.ts";
 import type { Caller } from "../caller.ts";

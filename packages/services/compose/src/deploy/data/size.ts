@@ -1,8 +1,7 @@
 /** A claim never shrinks, so a mistyped size must not last. */
 import { FabricError } from "@revoada/fabric";
-import { formatBytes } from "@revoada/fabric/unstable/commands";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { type Event, type Node, parseQuantity, type PersistentVolumeClaim } from "@revoada/workload/objects";
+import { formatBytes, ignore, parseQuantity } from "@revoada/utils";
+import type { Event, Node, PersistentVolumeClaim } from "@revoada/workload/internal/objects";
 import { note, warn } from "../caller.ts";
 import type { ProjectApi } from "../project-api.ts";
 import { refusal } from "../refusal.ts";

@@ -1,7 +1,7 @@
 /** Where the first data of a volume can come from, besides the project's directory. */
 import { posix } from "node:path";
-import { shellWord } from "@revoada/fabric/util";
-import type { AccessRecord } from "@revoada/workload/unstable/guards";
+import { shellWord } from "@revoada/utils";
+import type { AccessRecord } from "@revoada/workload/internal/objects";
 import type { ClaimedVolume, DataImport, Translation } from "../../types.ts";
 
 /** Docker, or an export. */

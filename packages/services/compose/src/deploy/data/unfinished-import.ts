@@ -1,6 +1,6 @@
 /** After an interrupted import, a checkout without the data must not start the app on empty directories. */
 import { hostname } from "node:os";
-import type { ConfigMap } from "@revoada/workload/objects";
+import type { ConfigMap } from "@revoada/workload/internal/objects";
 import { projectLabel } from "../../names.ts";
 import { parseTexts } from "../../record.ts";
 import { serviceOfVolume } from "../../storage/history.ts";

@@ -1,4 +1,4 @@
-import type { ConfigMap } from "@revoada/workload/objects";
+import type { ConfigMap } from "@revoada/workload/internal/objects";
 import { recordName } from "../../names.ts";
 import { parseRecord, type ProjectRecord, recordData } from "../../record.ts";
 import { findHistory } from "../history/project-history.ts";

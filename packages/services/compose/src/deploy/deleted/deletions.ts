@@ -4,10 +4,10 @@
  */
 import { randomBytes } from "node:crypto";
 import { FabricError } from "@revoada/fabric";
-import { dayMs, isRecord } from "@revoada/fabric/util";
-import { resumeAfterAnnotation } from "@revoada/workload/conventions";
+import { dayMs, isRecord } from "@revoada/utils";
+import { type Job, resumeAfterAnnotation } from "@revoada/workload/internal/objects";
 import { compact } from "../../compact.ts";
-import type { Job, Pod } from "@revoada/workload/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { isWithin } from "../../storage/mounts.ts";
 import { pathInPod } from "../data/claim-pod.ts";
 import { helperMetadata } from "../helper-pods.ts";

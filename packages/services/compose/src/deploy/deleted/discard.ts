@@ -1,5 +1,5 @@
 /** Frees the room of deleted volumes before their week has passed. */
-import type { PersistentVolumeClaim } from "@revoada/workload/objects";
+import type { PersistentVolumeClaim } from "@revoada/workload/internal/objects";
 import { recordName } from "../../names.ts";
 import { awaitCopies } from "../data/await-copies.ts";
 import { askForBackup, backupAt, type ConfirmLosses, type DataLoss } from "../losses.ts";

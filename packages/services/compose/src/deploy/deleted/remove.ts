@@ -1,5 +1,6 @@
 /** `down --volumes`. */
-import type { ConfigMap, Pod } from "@revoada/workload/objects";
+import type { ConfigMap } from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { recordName } from "../../names.ts";
 import type { ComposeProject } from "../../types.ts";
 import { awaitCopies } from "../data/await-copies.ts";

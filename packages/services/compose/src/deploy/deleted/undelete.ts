@@ -1,5 +1,5 @@
 /** Brings back what `down --volumes` has deleted. */
-import type { ConfigMap } from "@revoada/workload/objects";
+import type { ConfigMap } from "@revoada/workload/internal/objects";
 import { recordName } from "../../names.ts";
 import { splitSite } from "../../storage/history.ts";
 import { awaitCopies } from "../data/await-copies.ts";

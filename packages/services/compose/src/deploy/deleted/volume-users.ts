@@ -1,7 +1,7 @@
 /** No program may have a directory mounted while it is moved. */
 import { posix } from "node:path";
-import { isPodFinished, type Pod, type PodSpec } from "@revoada/workload/objects";
-import { stateIfLost } from "@revoada/workload/unstable/programs";
+import { isPodFinished, stateIfLost } from "@revoada/workload/internal/objects";
+import type { Pod, PodSpec } from "@revoada/workload/objects";
 import { overlaps } from "../../storage/history.ts";
 import { isHelper } from "../helper-pods.ts";
 import type { ProjectApi } from "../project-api.ts";

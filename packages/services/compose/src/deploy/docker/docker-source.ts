@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { access, constants } from "node:fs/promises";
 import { resolve } from "node:path";
-import { messageOf, shellWord } from "@revoada/fabric/util";
+import { messageOf, shellWord } from "@revoada/utils";
 import { isWithin } from "../../storage/mounts.ts";
 import type { ClaimedVolume, ComposeProject, DataImport, Translation } from "../../types.ts";
 import { type Caller, warn } from "../caller.ts";

@@ -8,8 +8,7 @@ import { connect } from "node:net";
 import { join, resolve } from "node:path";
 import { Duplex } from "node:stream";
 import { text } from "node:stream/consumers";
-import { unlessCode } from "@revoada/fabric/unstable/failures";
-import { messageOf, unlessAborted } from "@revoada/fabric/util";
+import { messageOf, unlessAborted, unlessCode } from "@revoada/utils";
 import type { Caller } from "../caller.ts";
 
 export const defaultHost = "unix:///var/run/docker.sock";

@@ -1,5 +1,5 @@
 /** What the user's Docker has. */
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf } from "@revoada/utils";
 import type { Caller } from "../caller.ts";
 import { askDocker, defaultHost, dockerHostOf, socketOf } from "./endpoint.ts";
 

@@ -1,7 +1,7 @@
 /** Whether Docker has used a volume since the cluster got its data. */
 import { lstat, readdir } from "node:fs/promises";
 import { join } from "node:path";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/utils";
 import type { Caller } from "../caller.ts";
 import { askDocker } from "./endpoint.ts";
 import { type DockerContainer, type DockerInventory, type DockerVolume, isActive } from "./inventory.ts";

@@ -1,8 +1,9 @@
 /** Copies all data of a project, as of one instant, into a local directory. */
 import { join, posix } from "node:path";
 import { FabricError, isFabricError } from "@revoada/fabric";
-import { messageOf } from "@revoada/fabric/util";
-import type { KubernetesObject, PersistentVolumeClaim, Pod } from "@revoada/workload/objects";
+import { messageOf } from "@revoada/utils";
+import type { PersistentVolumeClaim } from "@revoada/workload/internal/objects";
+import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import { recordName } from "../../names.ts";
 import { parseRecord } from "../../record.ts";
 import type { ComposeProject } from "../../types.ts";

@@ -1,8 +1,8 @@
 /** `export.json`, which says what an export holds. This is a stored format. */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { isRecord, messageOf } from "@revoada/fabric/util";
-import { accessObject, type AccessRecord, emptyAccess, parseAccess } from "@revoada/workload/unstable/guards";
+import { isRecord, messageOf } from "@revoada/utils";
+import { accessObject, type AccessRecord, emptyAccess, parseAccess } from "@revoada/workload/internal/objects";
 import { refusal } from "../refusal.ts";
 
 export const manifestName = "export.json";

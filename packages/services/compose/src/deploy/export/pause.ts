@@ -1,6 +1,7 @@
 /** The Kubernetes API offers no snapshot and no freeze, so the data of one instant needs stopped services. */
-import { messageOf } from "@revoada/fabric/util";
-import { isPodFinished, type Pod } from "@revoada/workload/objects";
+import { messageOf } from "@revoada/utils";
+import { isPodFinished } from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { isScheduled } from "../../pod/schedule.ts";
 import { note, warn } from "../caller.ts";
 import { checkFleetingData } from "../data/image-volumes.ts";

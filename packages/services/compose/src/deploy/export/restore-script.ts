@@ -1,5 +1,5 @@
 /** The script in an export that gives its data to Docker. It needs no Revoada. */
-import { shellWord } from "@revoada/fabric/util";
+import { shellWord } from "@revoada/utils";
 import { kindOf } from "./contents.ts";
 import type { ExportManifest } from "./manifest.ts";
 

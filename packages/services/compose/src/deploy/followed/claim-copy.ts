@@ -5,8 +5,7 @@
  */
 import { randomBytes } from "node:crypto";
 import { basename, posix } from "node:path";
-import { formatBytes } from "@revoada/fabric/unstable/commands";
-import { shellWord } from "@revoada/fabric/util";
+import { formatBytes, shellWord } from "@revoada/utils";
 import type { Pod } from "@revoada/workload/objects";
 import { prepareSending } from "../attributes.ts";
 import { note, warn, withProgress } from "../caller.ts";

@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { type BigIntStats, createReadStream } from "node:fs";
 import { access, constants, lstat, readdir, readlink, realpath } from "node:fs/promises";
-import { unlessMissing } from "@revoada/fabric/unstable/failures";
+import { unlessMissing } from "@revoada/utils";
 import { markName } from "../local/marks.ts";
 
 /** Up to this, files are compared by content, so a fresh checkout changes nothing. Beyond it, by size and time. */

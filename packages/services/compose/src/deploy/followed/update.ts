@@ -1,8 +1,8 @@
 /** Brings the claims' copies of followed paths up to date. It asks the claim, which a failover or restore may have set back. */
 import { posix } from "node:path";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { messageOf } from "@revoada/fabric/util";
-import { controllerOf, type KubernetesObject, type Pod } from "@revoada/workload/objects";
+import { ignore, messageOf } from "@revoada/utils";
+import { controllerOf } from "@revoada/workload/internal/objects";
+import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import { parseRecord } from "../../record.ts";
 import { followedAt } from "../../storage/place.ts";
 import { note, warn } from "../caller.ts";

@@ -1,7 +1,6 @@
 /** Gives each followed path a version. It is in the templates of its services, so an edit restarts them, as with shipped files. */
 import { posix } from "node:path";
-import { formatBytes } from "@revoada/fabric/unstable/commands";
-import { messageOf } from "@revoada/fabric/util";
+import { formatBytes, messageOf } from "@revoada/utils";
 import type { PodSpec } from "@revoada/workload/objects";
 import { digest } from "../../names.ts";
 import type { FollowedPath, Translation } from "../../types.ts";

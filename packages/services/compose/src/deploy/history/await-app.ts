@@ -1,6 +1,6 @@
 /** Waits for a project as the cluster has it, without its files. */
 import { FabricError } from "@revoada/fabric";
-import type { Node } from "@revoada/workload/objects";
+import type { Node } from "@revoada/workload/internal/objects";
 import { publishedName } from "../../names.ts";
 import { isScheduled } from "../../pod/schedule.ts";
 import type { PublishedPort } from "../../types.ts";

@@ -1,8 +1,7 @@
 /** What an `up` is about to change, and so which point it takes. */
 import { isDeepStrictEqual } from "node:util";
+import { markedPoint, restoredDigestsOf } from "@revoada/workload/internal/objects";
 import type { KubernetesObject } from "@revoada/workload/objects";
-import { markedPoint } from "@revoada/workload/unstable/history";
-import { restoredDigestsOf } from "@revoada/workload/unstable/images";
 import { parseRecord } from "../../record.ts";
 import { fingerprintOf, originOf } from "../identity/origin.ts";
 import { keyOf, type ProjectApi } from "../project-api.ts";

@@ -1,6 +1,6 @@
 /** Reads the points of a project. */
 import { FabricError, isFabricError } from "@revoada/fabric";
-import { type AppHistory, type AppPoint, type History, markedPoint } from "@revoada/workload/unstable/history";
+import { type AppHistory, type AppPoint, type History, markedPoint } from "@revoada/workload/internal/objects";
 import { recordName } from "../../names.ts";
 import { apiOf, type ProjectApi, type ProjectTarget } from "../project-api.ts";
 

@@ -1,14 +1,14 @@
 /** Asks the cluster to take a point or to roll back. It does the work itself, for as long as the operation that asks has its lease. */
 import { randomBytes } from "node:crypto";
 import { FabricError, isFabricError } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/utils";
 import {
   historyGroup,
   type HistoryOrder,
   type HistoryRequest,
   type HistoryRequestStatus,
-} from "@revoada/workload/unstable/history";
-import { operationAnnotation } from "@revoada/workload/unstable/operations";
+  operationAnnotation,
+} from "@revoada/workload/internal/objects";
 import { Progress } from "../caller.ts";
 import { LeasedClient } from "../lease/leased-client.ts";
 import type { ProjectApi } from "../project-api.ts";

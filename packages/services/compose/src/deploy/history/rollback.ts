@@ -1,9 +1,10 @@
 /** Brings back the files, images, services and settings of a point. */
 import { FabricError, isFabricError } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/utils";
 import {
   type AppPoint,
   chooseRollback,
+  describeOperation,
   describePoint,
   describeRepeat,
   describeSetAside,
@@ -12,9 +13,9 @@ import {
   type PastRollback,
   type RollbackChoice,
   type RollbackWish,
+  runningOperation,
   undoFlags,
-} from "@revoada/workload/unstable/history";
-import { describeOperation, runningOperation } from "@revoada/workload/unstable/operations";
+} from "@revoada/workload/internal/objects";
 import { note, warn, warningOnce } from "../caller.ts";
 import { apiLeases } from "../lease/api-leases.ts";
 import { type LeasedTarget, operate } from "../lease/operate.ts";

@@ -1,7 +1,6 @@
 /** The point that a command takes before its first change. */
 import { type FabricError, isFabricError } from "@revoada/fabric";
-import { standbyProvisioner } from "@revoada/workload/conventions";
-import type { PersistentVolumeClaim } from "@revoada/workload/objects";
+import { type PersistentVolumeClaim, standbyProvisioner } from "@revoada/workload/internal/objects";
 import { keepsHistory } from "../../storage/claims.ts";
 import { mainClaim } from "../../storage/place.ts";
 import { note, warn } from "../caller.ts";

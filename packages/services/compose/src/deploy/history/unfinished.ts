@@ -1,5 +1,5 @@
 /** Notes in the record that an update has begun and not ended. It outlasts `down`, and goes back and forth with a rollback. */
-import type { ConfigMap } from "@revoada/workload/objects";
+import type { ConfigMap } from "@revoada/workload/internal/objects";
 import { recordName } from "../../names.ts";
 import type { ProjectApi } from "../project-api.ts";
 import { stateOfService } from "../service-state.ts";

@@ -1,5 +1,5 @@
 /** Notes in the record a change that has taken no point, so that the last rollback no longer counts as done. */
-import type { ConfigMap } from "@revoada/workload/objects";
+import type { ConfigMap } from "@revoada/workload/internal/objects";
 import { recordName } from "../../names.ts";
 import type { ProjectApi } from "../project-api.ts";
 import type { ProjectHistory } from "./project-history.ts";

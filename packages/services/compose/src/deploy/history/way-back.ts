@@ -1,6 +1,6 @@
 /** Takes the point before an `up`, and names it if that fails. */
 import { FabricError, isFabricError } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/utils";
 import { note } from "../caller.ts";
 import { claimsIn, isLocal } from "../data/claims.ts";
 import type { DeployOptions } from "../up/options.ts";

@@ -1,5 +1,5 @@
 /** A copy is a project that was restored under another name, and cut off from everything else. */
-import { copyLabel } from "@revoada/workload/conventions";
+import { copyLabel } from "@revoada/workload/internal/objects";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import { refusal } from "../refusal.ts";
 

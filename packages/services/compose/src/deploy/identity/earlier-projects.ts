@@ -1,6 +1,6 @@
 /** A new project or volume must not start empty, or from an old local copy, while another project has its data. */
 import { resolve } from "node:path";
-import { unlessCode } from "@revoada/fabric/unstable/failures";
+import { unlessCode } from "@revoada/utils";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import { namespaceOf, recordName } from "../../names.ts";
 import { parseRecord, type ProjectRecord } from "../../record.ts";

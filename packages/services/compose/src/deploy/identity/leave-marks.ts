@@ -1,7 +1,7 @@
 /** Writes the record, and tells the local directories which project has their data. */
 import { hostname } from "node:os";
 import { dirname, relative, resolve } from "node:path";
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf } from "@revoada/utils";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import { parseRecord } from "../../record.ts";
 import { isWithin } from "../../storage/mounts.ts";

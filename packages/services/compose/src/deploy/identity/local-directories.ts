@@ -1,6 +1,6 @@
 /** What the local paths of a project's bind mounts are to it. */
 import { dirname, join, posix, relative, resolve } from "node:path";
-import { shellWord } from "@revoada/fabric/util";
+import { shellWord } from "@revoada/utils";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import { parseRecord } from "../../record.ts";
 import { volumeKey } from "../../settings.ts";

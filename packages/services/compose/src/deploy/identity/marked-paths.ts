@@ -2,7 +2,7 @@
 import type { Dirent } from "node:fs";
 import { lstat, opendir, stat } from "node:fs/promises";
 import { dirname, join, relative, resolve } from "node:path";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/utils";
 import { overlaps } from "../../storage/history.ts";
 import { isPlaceholder } from "../../storage/local-files.ts";
 import { type DataEntry, markName, readMark, realPathOf } from "../local/marks.ts";

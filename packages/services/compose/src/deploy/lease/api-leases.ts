@@ -1,14 +1,14 @@
 /** A project's lease, through the Kubernetes API. */
 import { FabricError, isFabricError } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
-import { unlessCode } from "@revoada/fabric/unstable/failures";
+import { unlessCode } from "@revoada/utils";
 import {
   leaseOf,
   type LeaseStore,
   operationOf,
   type ProjectLease,
   projectLeaseRef,
-} from "@revoada/workload/unstable/operations";
+} from "@revoada/workload/internal/objects";
 import type { ClusterClient } from "../client.ts";
 
 const applying = { fieldManager: "revoada-compose", force: "true" };

@@ -2,8 +2,7 @@ import { randomUUID } from "node:crypto";
 import type { IncomingMessage } from "node:http";
 import { hostname, userInfo } from "node:os";
 import { FabricError, isFabricError } from "@revoada/fabric";
-import { ignore, unlessCode } from "@revoada/fabric/unstable/failures";
-import { whenAborted } from "@revoada/fabric/util";
+import { ignore, unlessCode, whenAborted } from "@revoada/utils";
 import {
   fenceParameter,
   HeldLease,
@@ -11,7 +10,7 @@ import {
   type Operation,
   takeLease,
   type Turn,
-} from "@revoada/workload/unstable/operations";
+} from "@revoada/workload/internal/objects";
 import type { Caller } from "../caller.ts";
 import type { ApiCall, ClusterClient, CommandStream, RemoteCommand } from "../client.ts";
 import type { ProjectApi } from "../project-api.ts";

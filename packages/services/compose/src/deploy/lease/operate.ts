@@ -1,6 +1,6 @@
 /** Runs one operation under the lease of its project. */
-import { isPodFinished, type Pod } from "@revoada/workload/objects";
-import type { Operation } from "@revoada/workload/unstable/operations";
+import { isPodFinished, type Operation } from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { note } from "../caller.ts";
 import { isHelper, removeOldHelpers } from "../helper-pods.ts";
 import { apiOf, type ProjectApi, type ProjectTarget } from "../project-api.ts";

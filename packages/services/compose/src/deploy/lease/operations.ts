@@ -1,5 +1,5 @@
 /** The operations that hold the project's lease from their first read to their end. Each also rejects as {@link operate} does. */
-import { unlessAborted } from "@revoada/fabric/util";
+import { unlessAborted } from "@revoada/utils";
 import { copyIntoService as copyInto } from "../copy/copy.ts";
 import { discardDeleted as discard } from "../deleted/discard.ts";
 import { removeFromProject as remove } from "../deleted/remove.ts";

@@ -1,6 +1,6 @@
 /** Which services `stop`, `start`, `restart` and `down SERVICE` work on. */
 import { FabricError } from "@revoada/fabric";
-import { restartAnnotation } from "@revoada/workload/conventions";
+import { restartAnnotation } from "@revoada/workload/internal/objects";
 import { profilesAnnotation } from "../../names.ts";
 import { isScheduled } from "../../pod/schedule.ts";
 import type { ComposeProject } from "../../types.ts";

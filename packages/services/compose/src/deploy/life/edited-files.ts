@@ -1,6 +1,6 @@
 /** Under Docker, a container that starts reads the edits of its mounted files. Here only `up` sends them. */
 import { isFabricError } from "@revoada/fabric";
-import type { VolumeMount } from "@revoada/workload/objects";
+import type { VolumeMount } from "@revoada/workload/internal/objects";
 import { warn } from "../caller.ts";
 import { followedVersionAt } from "../followed/versions.ts";
 import type { ComposeProgram } from "../local/compose-program.ts";

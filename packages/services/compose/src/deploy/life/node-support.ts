@@ -1,7 +1,6 @@
 /** Nodes of earlier releases restart every service, wait for ever for one that is stopped, and know no stable addresses. */
-import { endingsHandler, restartAnnotation, umaskHandler } from "@revoada/workload/conventions";
-import type { Node } from "@revoada/workload/objects";
-import { confinementHandler } from "@revoada/workload/pods";
+import { confinementHandler } from "@revoada/workload/internal/controller";
+import { endingsHandler, type Node, restartAnnotation, umaskHandler } from "@revoada/workload/internal/objects";
 import { isScheduled } from "../../pod/schedule.ts";
 import type { Translation } from "../../types.ts";
 import { type ProjectApi, unlessForbidden } from "../project-api.ts";

@@ -1,7 +1,5 @@
 /** Stops and starts a workload as the cluster has it, without the project's files. */
-import { endingsOf } from "@revoada/workload/conventions";
-import type { Deployment, Job } from "@revoada/workload/objects";
-import { restoredDigestsOf } from "@revoada/workload/unstable/images";
+import { type Deployment, endingsOf, type Job, restoredDigestsOf } from "@revoada/workload/internal/objects";
 import { projectLabel, serviceLabel } from "../../names.ts";
 import { isScheduled } from "../../pod/schedule.ts";
 import type { ProjectApi } from "../project-api.ts";

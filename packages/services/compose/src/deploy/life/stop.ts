@@ -1,4 +1,4 @@
-import { isPodFinished } from "@revoada/workload/objects";
+import { isPodFinished } from "@revoada/workload/internal/objects";
 import { publishedName, recordName } from "../../names.ts";
 import { note } from "../caller.ts";
 import { checkFleetingData } from "../data/image-volumes.ts";

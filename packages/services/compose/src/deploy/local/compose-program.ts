@@ -2,8 +2,8 @@
 import { existsSync } from "node:fs";
 import { delimiter, dirname, join, resolve } from "node:path";
 import { FabricError } from "@revoada/fabric";
-import { runProgram } from "@revoada/fabric/unstable/commands";
-import { unlessCode } from "@revoada/fabric/unstable/failures";
+import { unlessCode } from "@revoada/utils";
+import { runProgram } from "@revoada/utils/node";
 import { parse as parseYaml } from "yaml";
 import type { ComposeProject } from "../../types.ts";
 import { type Caller, warn } from "../caller.ts";

@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { access, constants, lstat, readdir, realpath } from "node:fs/promises";
 import { FabricError } from "@revoada/fabric";
-import { messageOf, shellWord } from "@revoada/fabric/util";
+import { messageOf, shellWord } from "@revoada/utils";
 import type { DataImport } from "../../types.ts";
 import type { Caller } from "../caller.ts";
 import { refusal } from "../refusal.ts";

@@ -2,9 +2,7 @@
 import type { Stats } from "node:fs";
 import { lstat, readdir, readFile, stat } from "node:fs/promises";
 import { join, relative } from "node:path";
-import { formatBytes } from "@revoada/fabric/unstable/commands";
-import { unlessMissing } from "@revoada/fabric/unstable/failures";
-import { messageOf } from "@revoada/fabric/util";
+import { formatBytes, messageOf, unlessMissing } from "@revoada/utils";
 import { shippingLimits } from "../../limits.ts";
 import type { LocalFile, LocalPath } from "../../types.ts";
 import { markName } from "./marks.ts";

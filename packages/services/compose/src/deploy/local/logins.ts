@@ -3,10 +3,9 @@ import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { FabricError } from "@revoada/fabric";
-import { runProgram } from "@revoada/fabric/unstable/commands";
-import { Mutex, unlessMissing } from "@revoada/fabric/unstable/failures";
-import { messageOf } from "@revoada/fabric/util";
-import type { Secret } from "@revoada/workload/objects";
+import { messageOf, Mutex, unlessMissing } from "@revoada/utils";
+import { runProgram } from "@revoada/utils/node";
+import type { Secret } from "@revoada/workload/internal/objects";
 import type { Caller } from "../caller.ts";
 
 /** On a pull secret. It outlasts `down`, because the next `up` may come from a machine without the login. */

@@ -6,8 +6,7 @@
 import { constants } from "node:fs";
 import { lchown, lstat, mkdir, open, readdir, realpath, stat, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { ignore, unlessCode, unlessMissing } from "@revoada/fabric/unstable/failures";
-import { isRecord } from "@revoada/fabric/util";
+import { ignore, isRecord, unlessCode, unlessMissing } from "@revoada/utils";
 
 export const markName = ".revoada-compose";
 const innerName = "mark.json";

@@ -1,21 +1,24 @@
 /** Reads and writes the record of who may visit, with the Secrets and NetworkPolicies of its guards. No `down` deletes them. */
 import { isDeepStrictEqual } from "node:util";
-import type { ConfigMap, KubernetesObject, Node, Secret } from "@revoada/workload/objects";
 import {
   accessLabel,
   accessObject,
   type AccessRecord,
   accessRecordName,
   composeServiceOf,
+  type ConfigMap,
   emptyAccess,
   guardOf,
   hasAccess,
   isAccessRecord,
   lanOf,
+  type Node,
   parseAccess,
+  type Secret,
   withGuard,
   withLiveAccess,
-} from "@revoada/workload/unstable/guards";
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import { namesUsedBy } from "../../access/access.ts";
 import { secretsOf } from "../../access/steps.ts";
 import { publishedName, recordName } from "../../names.ts";

@@ -2,8 +2,16 @@
 import { isDeepStrictEqual } from "node:util";
 import { FabricError } from "@revoada/fabric";
 import { certificatesOf, type CertificateStatus } from "@revoada/https";
-import { type Condition, conditionOf, type KubernetesObject, type Node, type Service } from "@revoada/workload/objects";
-import { allowAnnotation, portListOf, withPortList } from "@revoada/workload/unstable/guards";
+import {
+  allowAnnotation,
+  type Condition,
+  conditionOf,
+  type Node,
+  portListOf,
+  type Service,
+  withPortList,
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import { publishedName } from "../../names.ts";
 import { isForMail } from "../../network/client-address.ts";
 import type { Translation } from "../../types.ts";

@@ -1,7 +1,6 @@
 /** What to advise about a project's addresses: a pool in a LAN, and DNS records where no machine could hold one. */
-import { isPublicIpv4 } from "@revoada/fabric/util";
-import { suitsPool } from "@revoada/workload/conventions";
-import type { Node } from "@revoada/workload/objects";
+import { isPublicIpv4 } from "@revoada/utils";
+import { type Node, suitsPool } from "@revoada/workload/internal/objects";
 
 export interface AddressAdvice {
   /** For ports that get no address. */

@@ -1,7 +1,14 @@
 /** Lets the published ports see their clients where the cluster's addresses allow it. */
 import { isFabricError } from "@revoada/fabric";
-import { apiAddressReason, entrancesOf } from "@revoada/workload/conventions";
-import { type Condition, conditionOf, type Event, type KubernetesObject, type Node } from "@revoada/workload/objects";
+import {
+  apiAddressReason,
+  type Condition,
+  conditionOf,
+  entrancesOf,
+  type Event,
+  type Node,
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import { publishedName } from "../../names.ts";
 import { clientAddressKey, obstacles, unseenByMail, unseenClients } from "../../network/client-address.ts";
 import { withNetworkEntry } from "../../record.ts";

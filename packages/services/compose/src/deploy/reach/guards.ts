@@ -1,16 +1,19 @@
 /** Whether the cluster can enforce a project's guards. Where it cannot, their routes would stay closed, so `up` refuses. */
-import { unlessCode } from "@revoada/fabric/unstable/failures";
-import { entrancesOf } from "@revoada/workload/conventions";
-import type { Deployment, KubernetesObject, Node, Service } from "@revoada/workload/objects";
+import { unlessCode } from "@revoada/utils";
 import {
+  type Deployment,
+  entrancesOf,
   forwardAuthFault,
   guardOf,
   guardsFeature,
   type GuardStep,
   lanOf,
   lanWord,
+  type Node,
   type ProjectIngress,
-} from "@revoada/workload/unstable/guards";
+  type Service,
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import { publishedName } from "../../names.ts";
 import type { Translation } from "../../types.ts";
 import { ProjectApi, unlessForbidden } from "../project-api.ts";

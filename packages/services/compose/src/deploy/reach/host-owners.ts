@@ -1,6 +1,6 @@
 /** A host is served by one project. It moves to another with its certificate, for a user who has rights in both. */
 import { enabledRef, marksOfIssuedSecret, ownerOfHost } from "@revoada/https";
-import type { ConfigMap, Secret } from "@revoada/workload/objects";
+import type { ConfigMap, Secret } from "@revoada/workload/internal/objects";
 import { certificateName, projectLabel } from "../../names.ts";
 import type { Translation } from "../../types.ts";
 import { warn } from "../caller.ts";

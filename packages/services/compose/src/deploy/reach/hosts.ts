@@ -1,5 +1,5 @@
 /** Whether a project's hosts answer. Without a health check a pod is ready before its program listens, and the ingress controller follows later still. */
-import { type Answer, answerOf, checkAnnotation, guardIn, isPlainPath } from "@revoada/apps/unstable/visit";
+import { type Answer, answerOf, checkAnnotation, guardIn, isPlainPath } from "@revoada/apps/internal";
 import { FabricError, isFabricError } from "@revoada/fabric";
 import { Progress } from "../caller.ts";
 import type { ProjectApi } from "../project-api.ts";

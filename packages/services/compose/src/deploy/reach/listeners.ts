@@ -1,5 +1,5 @@
 /** Whether anything listens at a project's published ports. It connects to none: an SSH server logs that, and may ban the address. */
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/utils";
 import type { Pod } from "@revoada/workload/objects";
 import type { PublishedPort } from "../../types.ts";
 import { readMembers } from "../members.ts";

@@ -1,6 +1,7 @@
 /** Ports on 127.0.0.1 belong to a machine, so another project or a program of the host can have the same one. */
-import { ignore } from "@revoada/fabric/unstable/failures";
-import type { ContainerPort, Pod, PodSpec } from "@revoada/workload/objects";
+import { ignore } from "@revoada/utils";
+import type { ContainerPort } from "@revoada/workload/internal/objects";
+import type { Pod, PodSpec } from "@revoada/workload/objects";
 import { loopbackRemedy } from "../../network/loopback-ports.ts";
 import { togetherLabel } from "../../network/together.ts";
 import type { Translation } from "../../types.ts";

@@ -1,5 +1,5 @@
 import { FabricError } from "@revoada/fabric";
-import type { Node } from "@revoada/workload/objects";
+import type { Node } from "@revoada/workload/internal/objects";
 import { isScheduled } from "../../pod/schedule.ts";
 import { hasCopies } from "../../storage/claims.ts";
 import type { Translation } from "../../types.ts";

@@ -1,7 +1,6 @@
 /** The cluster's app check, from this machine. It connects to the given address, because the name may not lead to the cluster yet. */
-import { type Answer, type Outcome, send, type Target, visit } from "@revoada/apps/unstable/visit";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { isPublicIpv4 } from "@revoada/fabric/util";
+import { type Answer, type Outcome, send, type Target, visit } from "@revoada/apps/internal";
+import { ignore, isPublicIpv4 } from "@revoada/utils";
 
 export interface Visit extends Omit<Target, "isTls"> {
   readonly port: number;

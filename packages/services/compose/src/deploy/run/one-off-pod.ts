@@ -1,18 +1,14 @@
 /** Makes the objects of one `run` from those of its service. */
 import {
+  type Container,
   type DockerOptions,
   dockerOptionsAnnotation,
   healthTimingsAnnotation,
-  startAfterAnnotation,
-} from "@revoada/workload/conventions";
-import {
-  type Container,
-  type KubernetesObject,
-  type Pod,
-  type PodSpec,
   type Secret,
   singletonAnnotation,
-} from "@revoada/workload/objects";
+  startAfterAnnotation,
+} from "@revoada/workload/internal/objects";
+import type { KubernetesObject, Pod, PodSpec } from "@revoada/workload/objects";
 import { compact } from "../../compact.ts";
 import { projectLabel } from "../../names.ts";
 import { literal } from "../../pod/container.ts";

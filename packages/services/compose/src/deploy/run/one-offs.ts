@@ -4,7 +4,8 @@
  * A ConfigMap controls the pod. So the cluster deletes the pod with its machine, and at a move or a restore of its volume, and nothing creates it again.
  * A Job would, and a pod without a controller would hold up the failover of the whole app.
  */
-import { isPodFinished, type KubernetesObject, type Pod } from "@revoada/workload/objects";
+import { isPodFinished } from "@revoada/workload/internal/objects";
+import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import type { ProjectApi } from "../project-api.ts";
 import { awaitStopped } from "../removal.ts";
 

@@ -1,9 +1,8 @@
 import { randomBytes } from "node:crypto";
 import { FabricError } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { messageOf } from "@revoada/fabric/util";
-import { type ConfigMap, isPodFinished, type KubernetesObject, type Pod } from "@revoada/workload/objects";
-import { stateOfPod, statusOf } from "@revoada/workload/unstable/programs";
+import { ignore, messageOf } from "@revoada/utils";
+import { type ConfigMap, isPodFinished, stateOfPod, statusOf } from "@revoada/workload/internal/objects";
+import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import { objectName } from "../../names.ts";
 import type { ComposeProject } from "../../types.ts";
 import { note, warn, warningOnce } from "../caller.ts";

@@ -1,5 +1,5 @@
 /** What `up` adds to a translated pod template. Later runs must keep it, or the service would restart to lose it. */
-import type { Container } from "@revoada/workload/objects";
+import type { Container } from "@revoada/workload/internal/objects";
 import { isLoginName } from "../local/logins.ts";
 import { annotationOf, containersIn, withTemplate, type Workload } from "../workloads.ts";
 

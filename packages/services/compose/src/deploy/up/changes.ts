@@ -1,5 +1,5 @@
 /** What a deployment will do, for people. */
-import { formatBytes } from "@revoada/fabric/unstable/commands";
+import { formatBytes } from "@revoada/utils";
 import { droppedCopies } from "../followed/update.ts";
 import { describeFollowed } from "../followed/versions.ts";
 import { isRecordObject } from "../removal.ts";

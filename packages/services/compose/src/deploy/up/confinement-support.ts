@@ -1,4 +1,4 @@
-import { confinementOptions } from "@revoada/workload/pods";
+import { confinementOptions } from "@revoada/workload/internal/controller";
 import { containersIn, dependenciesOf, dockerOptionsIn, type Workload } from "../workloads.ts";
 
 /** Whether its pods have a setting that only nodes with `confinementHandler` apply. */

@@ -1,5 +1,5 @@
 /** What a deployment will do to the project's data, besides importing it. */
-import type { PersistentVolumeClaim } from "@revoada/workload/objects";
+import type { PersistentVolumeClaim } from "@revoada/workload/internal/objects";
 import { parseRecord } from "../../record.ts";
 import { ofImage } from "../../storage/history.ts";
 import { claimsIn } from "../data/claims.ts";

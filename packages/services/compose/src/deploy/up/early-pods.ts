@@ -1,5 +1,5 @@
 /** Pods that an earlier release has started may have resolved a name before it had a stable address. */
-import { addressOfAnnotation } from "@revoada/workload/conventions";
+import { addressOfAnnotation } from "@revoada/workload/internal/objects";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import { dependenciesOf, isJob, type Running } from "../workloads.ts";
 

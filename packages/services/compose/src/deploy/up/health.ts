@@ -1,6 +1,11 @@
 /** How long a service may take to become healthy. */
-import { type HealthTimings, healthTimingsAnnotation, imageTimingsCondition } from "@revoada/workload/conventions";
-import { conditionOf, type Pod } from "@revoada/workload/objects";
+import {
+  conditionOf,
+  type HealthTimings,
+  healthTimingsAnnotation,
+  imageTimingsCondition,
+} from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { containersIn, dockerOptionsIn, isJob, type Workload } from "../workloads.ts";
 
 const minUnhealthyMs = 30_000;

@@ -1,5 +1,6 @@
 import { FabricError } from "@revoada/fabric";
-import { controllerOf, type Pod } from "@revoada/workload/objects";
+import { controllerOf } from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { handingOver } from "../data/hand-over.ts";
 import { type ImageVolumes, withImageVolumes } from "../data/image-volumes.ts";
 import { importData } from "../data/import-data.ts";

@@ -1,9 +1,9 @@
 /** Backups have a path of a machine above 10 GB only if its owner wants that, so `up` has them choose. */
 import { FabricError, isFabricError } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
-import { shellWord, waitAtMost } from "@revoada/fabric/util";
-import { machinePathsOf } from "@revoada/workload/conventions";
-import type { KubernetesObject, Pod, Volume } from "@revoada/workload/objects";
+import { shellWord, waitAtMost } from "@revoada/utils";
+import { machinePathsOf, type Volume } from "@revoada/workload/internal/objects";
+import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import { parseRecord } from "../../record.ts";
 import { isWithin } from "../../storage/mounts.ts";
 import { warn } from "../caller.ts";

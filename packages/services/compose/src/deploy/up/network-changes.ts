@@ -1,7 +1,6 @@
 /** What `up` changes of the addresses of a project that already runs. */
-import { addressOfAnnotation } from "@revoada/workload/conventions";
+import { addressOfAnnotation, guardOf } from "@revoada/workload/internal/objects";
 import type { KubernetesObject } from "@revoada/workload/objects";
-import { guardOf } from "@revoada/workload/unstable/guards";
 import { publishedName } from "../../names.ts";
 import type { Translation } from "../../types.ts";
 import { keyOf, type ProjectApi } from "../project-api.ts";

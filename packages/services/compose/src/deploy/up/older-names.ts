@@ -1,4 +1,4 @@
-import type { Node } from "@revoada/workload/objects";
+import type { Node } from "@revoada/workload/internal/objects";
 import { type Caller, warn } from "../caller.ts";
 import { outdatedNodes } from "../life/node-support.ts";
 

@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { isFabricError } from "@revoada/fabric";
-import { restartAnnotation } from "@revoada/workload/conventions";
+import { restartAnnotation } from "@revoada/workload/internal/objects";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import { asStored, isScheduled } from "../../pod/schedule.ts";
 import type { Translation } from "../../types.ts";

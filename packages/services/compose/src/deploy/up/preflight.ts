@@ -1,9 +1,9 @@
 /** What `up` checks of the cluster before it writes. A check that the user has no rights for is left out. */
-import { formatBytes } from "@revoada/fabric/unstable/commands";
-import { ignore } from "@revoada/fabric/unstable/failures";
-import { enableCommand, enabledRef } from "@revoada/https";
-import { dockerOptionsHandler } from "@revoada/workload/conventions";
-import { type KubernetesObject, type Node, parseQuantity, type PersistentVolumeClaim } from "@revoada/workload/objects";
+import { enabledRef } from "@revoada/https";
+import { enableCommand } from "@revoada/https/internal";
+import { formatBytes, ignore, parseQuantity } from "@revoada/utils";
+import { dockerOptionsHandler, type Node, type PersistentVolumeClaim } from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import { recordName, repositoryOf } from "../../names.ts";
 import { hasCopies } from "../../storage/claims.ts";
 import type { Translation } from "../../types.ts";

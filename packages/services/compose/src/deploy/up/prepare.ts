@@ -1,5 +1,5 @@
 import { isFabricError } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/utils";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import type { Translation } from "../../types.ts";
 import { applyClaims, claimsIn } from "../data/claims.ts";

@@ -2,8 +2,7 @@
  * What the tags of a project named at its last pull, or at the point that it was taken back to. Docker has that in the machine's image store. Here a
  * service can start on a node that has other bytes under the tag, or none.
  */
-import type { ConfigMap } from "@revoada/workload/objects";
-import { restoredDigestsOf, restoredImagesAnnotation } from "@revoada/workload/unstable/images";
+import { type ConfigMap, restoredDigestsOf, restoredImagesAnnotation } from "@revoada/workload/internal/objects";
 import { projectLabel, pulledName } from "../../names.ts";
 import { asStored } from "../../pod/schedule.ts";
 import type { ProjectApi } from "../project-api.ts";

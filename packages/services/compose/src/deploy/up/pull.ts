@@ -4,10 +4,14 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { FabricError } from "@revoada/fabric";
-import { dockerOptionsAnnotation } from "@revoada/workload/conventions";
-import { type Container, isPodReady, type Pod, type Secret } from "@revoada/workload/objects";
-import { currentTagsAnnotation } from "@revoada/workload/unstable/images";
-import { stateOfPod } from "@revoada/workload/unstable/programs";
+import {
+  type Container,
+  currentTagsAnnotation,
+  dockerOptionsAnnotation,
+  type Secret,
+  stateOfPod,
+} from "@revoada/workload/internal/objects";
+import { isPodReady, type Pod } from "@revoada/workload/objects";
 import { note, warn } from "../caller.ts";
 import { fleetingVolumesOf } from "../data/image-volumes.ts";
 import { helperMetadata, helperPod, idleContainer, removeHelper, tryHelper } from "../helper-pods.ts";

@@ -1,6 +1,6 @@
 /** Gives the services the bytes that the project's record has for their tags. */
-import type { Container, Pod } from "@revoada/workload/objects";
-import { pinsOf, restoredDigestsOf } from "@revoada/workload/unstable/images";
+import { type Container, pinsOf, restoredDigestsOf } from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { containersIn, type Running, type Workload } from "../workloads.ts";
 import { pinned, recreated, tagOf } from "./additions.ts";
 import type { PulledImage, PullRecord } from "./pull-record.ts";

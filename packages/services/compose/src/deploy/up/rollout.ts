@@ -1,8 +1,7 @@
 /** Writes the workloads in the order of their dependencies, and waits until they run. */
 import { FabricError } from "@revoada/fabric";
-import { formatSpan } from "@revoada/fabric/unstable/commands";
-import { restartAnnotation } from "@revoada/workload/conventions";
-import { type State, statusOf } from "@revoada/workload/unstable/programs";
+import { formatSpan } from "@revoada/utils";
+import { restartAnnotation, type State, statusOf } from "@revoada/workload/internal/objects";
 import { isScheduled } from "../../pod/schedule.ts";
 import { Progress } from "../caller.ts";
 import { showEvidence } from "../evidence.ts";

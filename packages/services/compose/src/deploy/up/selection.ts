@@ -1,5 +1,5 @@
 /** Which services an `up` works on. It leaves the others entirely alone. */
-import { unlessCode } from "@revoada/fabric/unstable/failures";
+import { unlessCode } from "@revoada/utils";
 import type { ComposeProject, TranslateOptions } from "../../types.ts";
 import type { ComposeProgram } from "../local/compose-program.ts";
 import { configOf } from "../local/config.ts";

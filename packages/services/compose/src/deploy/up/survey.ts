@@ -1,6 +1,7 @@
 /** What a deployment reads and checks before it writes. */
 import { networkInterfaces } from "node:os";
-import type { KubernetesObject, Node } from "@revoada/workload/objects";
+import type { Node } from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import { recordName } from "../../names.ts";
 import type { ComposeProject, TranslateOptions, Translation } from "../../types.ts";
 import { warnOfLostImports } from "../data/await-copies.ts";

@@ -1,6 +1,6 @@
 /** Keeps an `up` away from the objects and ports of the services that it leaves alone. */
-import type { KubernetesObject, Service, ServicePort } from "@revoada/workload/objects";
-import { portListOf, withPortList } from "@revoada/workload/unstable/guards";
+import { portListOf, type Service, type ServicePort, withPortList } from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import { publishedName, serviceLabel, serviceLabelValue } from "../../names.ts";
 import type { Translation } from "../../types.ts";
 import { keyOf, type ProjectApi } from "../project-api.ts";

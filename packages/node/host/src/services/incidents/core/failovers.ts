@@ -1,7 +1,11 @@
 /** Which incident tells of the writes that a volume has lost. This does not depend on pods: they may have been stopped before. */
 import type { IncidentVolume, NodeId } from "@revoada/fabric";
-import { failoversOf, standbyIdOf, type VolumeFailover } from "@revoada/workload/conventions";
-import type { PersistentVolume } from "@revoada/workload/objects";
+import {
+  failoversOf,
+  type PersistentVolume,
+  standbyIdOf,
+  type VolumeFailover,
+} from "@revoada/workload/internal/objects";
 import { powerCutMs } from "./blocks.ts";
 import { appended, type Entry, isWaiting } from "./entry.ts";
 

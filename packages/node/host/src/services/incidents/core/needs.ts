@@ -1,6 +1,7 @@
 /** Which waits only a person can end. */
 import type { ClusterNode, Formation } from "@revoada/fabric";
-import { conditionOf, ifGone, type Pod, splitRemedy, timeOf } from "@revoada/workload/objects";
+import { conditionOf, ifGone, splitRemedy, timeOf } from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import { strandedVoters, toFillSeat } from "../../removal/stranded-voters.ts";
 import { awaitsApp } from "./answers.ts";
 import { awaitsReport, type Entry, isWaiting, type TrackedPod } from "./entry.ts";

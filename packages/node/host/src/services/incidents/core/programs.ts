@@ -1,16 +1,15 @@
 /** What became of the pods of a lost node. */
 import type { ClusterNode, IncidentProgram } from "@revoada/fabric";
-import { lostWritesAnnotation } from "@revoada/workload/conventions";
 import {
   conditionOf,
   controllerOf,
   isPodActive,
-  isPodReady,
+  lostWritesAnnotation,
   mirrorAnnotation,
-  type Pod,
   splitRemedy,
   timeOf,
-} from "@revoada/workload/objects";
+} from "@revoada/workload/internal/objects";
+import { isPodReady, type Pod } from "@revoada/workload/objects";
 import { type Entry, isWaiting, maxReasonLength, type TrackedPod } from "./entry.ts";
 
 /** With these, all incidents fit into one transaction. */

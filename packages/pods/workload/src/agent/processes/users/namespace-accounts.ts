@@ -1,8 +1,9 @@
 import { existsSync, mkdirSync, chmodSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { type Logger, PodRuntimeError } from "@revoada/fabric";
-import { readJsonFile, replaceFile, writeDurably } from "@revoada/fabric/node";
-import { Mutex } from "@revoada/fabric/unstable/failures";
+import { readJsonFile, replaceFile } from "@revoada/fabric/node";
+import { Mutex } from "@revoada/utils";
+import { writeDurably } from "@revoada/utils/node";
 import { candidateIds, isInRange, usableNamespaceIds } from "../../../core/agent/namespace-ids.ts";
 import type { IdRange } from "../../../core/agent/user-policy.ts";
 import { namesOfId } from "../named-user.ts";

@@ -1,7 +1,7 @@
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import { PodRuntimeError, type RunMount, type RunPod, type RunSpec, type RunUser } from "@revoada/fabric";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/utils";
 import { isInRange, namespaceIds, nobodyId } from "../../../core/agent/namespace-ids.ts";
 import type { IdRange } from "../../../core/agent/user-policy.ts";
 import type { StartRun } from "../../../supervisor/protocol.ts";

@@ -1,7 +1,7 @@
 /** Finds and changes the owners of files in volumes. Child processes do the work, because a volume can hang. */
 import type { RunMount } from "@revoada/fabric";
-import { runTool } from "@revoada/fabric/runtime";
-import { ignore } from "@revoada/fabric/unstable/failures";
+import { ignore } from "@revoada/utils";
+import { runTool } from "@revoada/utils/runtime";
 import type { IdRange } from "../../../core/agent/user-policy.ts";
 
 /** A volume may have millions of files. */

@@ -1,4 +1,4 @@
-import { unlessFromFuture } from "@revoada/fabric/unstable/time";
+import { unlessFromFuture } from "@revoada/utils";
 import { maxCopyWaitMs, needsCopies } from "../../../contract/job-copies.ts";
 import { isSame } from "../../../helpers/canonical.ts";
 import { conditionOf, isConditionTrue, withCondition } from "../../../helpers/conditions.ts";

@@ -1,0 +1,24 @@
+/** For Revoada's own packages: helpers that need no Node module. Any release may change it. */
+export { isDefect } from "../failures/defect.ts";
+export { type FailingTask, FailureMonitor } from "../failures/failure-monitor.ts";
+export { ignore, onIgnoredDefect, unlessCode, unlessMissing } from "../failures/handlers.ts";
+export { TaskFailures } from "../failures/task-failures.ts";
+export { onAbort, reusableAbortController, unlessAborted, whenAborted } from "../util/abort.ts";
+export { sleepAligned } from "../util/aligned-timers.ts";
+export { auditAgentCall, auditedName, auditVerb, fieldOf, joinWords } from "../util/audit-fields.ts";
+export { concatBytes, copyBytes, decodeUtf8, encodeUtf8, viewBytes } from "../util/bytes.ts";
+export { collectChunks } from "../util/chunks.ts";
+export { compareBytes, equalBytes, keyAfter } from "../util/compare-bytes.ts";
+export { isDiskFull } from "../util/disk-errors.ts";
+export { Heap } from "../util/heap.ts";
+export { fromHex, toHex, writeHex } from "../util/hex.ts";
+export { formatAddress, hostOf, isLoopback, parseAddress } from "../util/host-port.ts";
+export { mapAsync } from "../util/map-async.ts";
+export { Notifier } from "../util/notifier.ts";
+export { type IndexedRange, RangeIndex } from "../util/range-index.ts";
+export { isThenable, refuseAsync, refusePromise } from "../util/refuse-promise.ts";
+export { keepWatching, retry, retryDelayMs } from "../util/retry.ts";
+export { setBounded } from "../util/set-bounded.ts";
+export { Settlement } from "../util/settlement.ts";
+export { isRecord } from "../util/values.ts";
+export { sleepOrThrow, waitAtMost } from "../util/wait.ts";

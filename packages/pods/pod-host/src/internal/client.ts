@@ -1,0 +1,6 @@
+/** For Revoada's own packages: what a command needs, which loads little. Any release may change it. */
+export { checkAddressPool } from "../addresses/core/pool.ts";
+export type { AddressOrder, AddressReport } from "../addresses/report.ts";
+export type { NetworkReport, PathLine } from "../paths/report.ts";
+export type { PodOrder } from "../pods/pod-control.ts";
+export type { MoveProgress, VolumeLine } from "../volumes/reports.ts";

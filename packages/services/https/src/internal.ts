@@ -1,0 +1,3 @@
+/** For Revoada's own packages. Any release may change it. */
+export { enableCommand } from "./conventions.ts";
+export type { HttpsReport } from "./report.ts";
