@@ -24,7 +24,7 @@ jobs:
       options: --privileged --init --cgroupns=host
       volumes: ["/dev:/dev", /tmp, /var/tmp]
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with:
           # The upgrade test starts from an earlier commit.
           fetch-depth: 0
@@ -37,7 +37,7 @@ jobs:
       # A push passes the gate. The night, a release and a start by hand run everything.
       - run: bash .ci/${{ github.event_name == 'push' && 'run' || 'full' }}
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: test-logs
           path: test-logs

@@ -3,7 +3,7 @@ description: Installs the Node and pnpm that tools/bootstrap.mjs pins, and the l
 runs:
   using: composite
   steps:
-    - uses: actions/setup-node@v6
+    - uses: actions/setup-node@v7
       with:
         node-version: 26.15.1
     - shell: bash
