@@ -263,9 +263,6 @@ importers:
       '@revoada/content-p2p':
         specifier: workspace:^
         version: link:../../packages/layers/content-p2p
-      '@revoada/csi':
-        specifier: workspace:^
-        version: link:../../packages/pods/csi
       '@revoada/fabric':
         specifier: workspace:^
         version: link:../../packages/fabric
@@ -275,6 +272,9 @@ importers:
       '@revoada/formation':
         specifier: workspace:^
         version: link:../../packages/node/formation
+      '@revoada/harness':
+        specifier: workspace:^
+        version: link:../../packages/testing/harness
       '@revoada/host':
         specifier: workspace:^
         version: link:../../packages/node/host
@@ -290,9 +290,6 @@ importers:
       '@revoada/reboot':
         specifier: workspace:^
         version: link:../../packages/services/reboot
-      '@revoada/runtime-cri':
-        specifier: workspace:^
-        version: link:../../packages/pods/runtime-cri
       '@revoada/simulation':
         specifier: workspace:^
         version: link:../../packages/testing/simulation
@@ -318,6 +315,34 @@ importers:
       vitest:
         specifier: 'catalog:'
         version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
+
+  apps/demo:
+    dependencies:
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../../packages/fabric
+      '@revoada/face-ui':
+        specifier: workspace:^
+        version: link:../../packages/faces/face-ui
+      '@revoada/harness':
+        specifier: workspace:^
+        version: link:../../packages/testing/harness
+      '@revoada/node':
+        specifier: workspace:^
+        version: link:../node
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../packages/internal/utils
+      '@revoada/what-if':
+        specifier: workspace:^
+        version: link:../../packages/services/what-if
+      '@revoada/workload':
+        specifier: workspace:^
+        version: link:../../packages/pods/workload
+    devDependencies:
+      '@types/node':
+        specifier: 'catalog:'
+        version: 26.6.13
 
   apps/node:
     dependencies:
@@ -466,6 +491,12 @@ importers:
       '@peculiar/x509':
         specifier: 'catalog:'
         version: 3.2.0(@peculiar/asn1-schema@3.3.1(asn1js@4.1.0))(asn1js@4.1.0)
+      '@revoada/harness':
+        specifier: workspace:^
+        version: link:../../packages/testing/harness
+      '@revoada/mutants':
+        specifier: workspace:^
+        version: link:../../packages/testing/mutants
       '@types/dns-packet':
         specifier: 'catalog:'
         version: 5.6.5
@@ -759,6 +790,9 @@ importers:
       '@revoada/fabric':
         specifier: workspace:^
         version: link:../../fabric
+      '@revoada/mutants':
+        specifier: workspace:^
+        version: link:../../testing/mutants
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.13
@@ -821,6 +855,9 @@ importers:
       '@revoada/fabric':
         specifier: workspace:^
         version: link:../../fabric
+      '@revoada/mutants':
+        specifier: workspace:^
+        version: link:../../testing/mutants
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.13
@@ -852,6 +889,9 @@ importers:
       '@revoada/fabric':
         specifier: workspace:^
         version: link:../../fabric
+      '@revoada/mutants':
+        specifier: workspace:^
+        version: link:../../testing/mutants
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.13
@@ -902,6 +942,9 @@ importers:
       '@revoada/fabric':
         specifier: workspace:^
         version: link:../../fabric
+      '@revoada/mutants':
+        specifier: workspace:^
+        version: link:../../testing/mutants
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.13
@@ -1423,9 +1466,6 @@ importers:
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.13
-      vitest:
-        specifier: 'catalog:'
-        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
 
   packages/pods/devices:
     dependencies:
@@ -1442,9 +1482,6 @@ importers:
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.13
-      vitest:
-        specifier: 'catalog:'
-        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
 
   packages/pods/pod-host:
     dependencies:
@@ -1539,6 +1576,9 @@ importers:
       '@revoada/fabric':
         specifier: workspace:^
         version: link:../../fabric
+      '@revoada/mutants':
+        specifier: workspace:^
+        version: link:../../testing/mutants
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.13
@@ -1767,6 +1807,50 @@ importers:
       vitest:
         specifier: 'catalog:'
         version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/testing/harness:
+    dependencies:
+      '@revoada/csi':
+        specifier: workspace:^
+        version: link:../../pods/csi
+      '@revoada/devices':
+        specifier: workspace:^
+        version: link:../../pods/devices
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../../fabric
+      '@revoada/host':
+        specifier: workspace:^
+        version: link:../../node/host
+      '@revoada/pod-host':
+        specifier: workspace:^
+        version: link:../../pods/pod-host
+      '@revoada/runtime-cri':
+        specifier: workspace:^
+        version: link:../../pods/runtime-cri
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../internal/utils
+      '@revoada/workload':
+        specifier: workspace:^
+        version: link:../../pods/workload
+    devDependencies:
+      '@types/node':
+        specifier: 'catalog:'
+        version: 26.6.13
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/testing/mutants:
+    dependencies:
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../../fabric
+    devDependencies:
+      '@types/node':
+        specifier: 'catalog:'
+        version: 26.6.13
 
   packages/testing/simulation:
     dependencies:

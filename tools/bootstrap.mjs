@@ -17,7 +17,7 @@ const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const isWindows = process.platform === "win32";
 
 const jobs = {
-  start: ["--conditions=@revoada/source", join("apps", "node", "src", "demo", "main.ts")],
+  start: ["--conditions=@revoada/source", join("apps", "demo", "src", "main.ts")],
   test: [join("node_modules", "vitest", "vitest.mjs"), "run"],
   verify: ["--run", "tasks", "--"],
   checks: ["--run", "checks"],

@@ -59,7 +59,7 @@ export const leftToFullRun: readonly string[] = [
   "apps/node/test/{alerts,audit,guards-on-new-cluster,names,operators,start-node}.long.test.ts",
   ...torture("full-disk", "kills"),
   // Further cases of programs and their network. The guides' test has the main job of Compose, Traefik and HTTPS.
-  ...inPackage("pods/runtime-cri", "containerd"),
+  ...inPackage("testing/harness", "containerd"),
   ...inPackage("pods/workload", "damaged-objects", "large-plans", "pod-summaries", "scheduler-state"),
   ...daemons("compose-commands", "content", "home", "https", "https-settings", "ingress", "kubelet-port"),
   ...daemons("compose-access", "compose-deleting", "compose-hosts", "https-renewal"),

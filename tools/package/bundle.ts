@@ -53,7 +53,7 @@ export async function bundleProgram(directory: string): Promise<Bundle> {
   }
   for (const one of packages) {
     write(installedPath(`${one.folder}/package.json`, packages), manifestOf(one));
-    for (const asset of sourceFiles(`${one.folder}/src`, (path) => !/\.ts$|\/demo\//.test(path)))
+    for (const asset of sourceFiles(`${one.folder}/src`, (path) => !path.endsWith(".ts")))
       write(installedPath(asset, packages), readFileSync(join(root, asset)));
   }
   const ids = chunks.flatMap((chunk) => chunk.moduleIds);

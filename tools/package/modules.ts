@@ -33,8 +33,8 @@ const urlModules = [
   "packages/services/what-if/src/thread.ts",
 ];
 
-/** Exports that only tests and the demonstration use. */
-const testExport = /^\.\/contract\/|\/testing$|\/fleet$/;
+/** Exports that only tests use. */
+const testExport = /^\.\/contract\/|\/testing$/;
 
 /** A package of the program. */
 export interface BundledPackage extends WorkspacePackage {

@@ -26,7 +26,7 @@ test("every module that another starts by its path is an entry of the bundle", (
   const named = new Set<string>();
   for (const path of sources) {
     const text = readSource(path);
-    if (path.includes("/demo/") || !text.includes("import.meta.")) continue;
+    if (!text.includes("import.meta.")) continue;
     const code = text.replaceAll(/(?:from |import\()"[^"]+"/g, "");
     for (const [, name = ""] of code.matchAll(/["`]([\w./-]+?)(?:\.[jt]s"|\$\{extension\}`|", import\.meta\.url)/g))
       named.add(join(path, "..", `${name}.ts`));

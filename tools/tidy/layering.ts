@@ -15,6 +15,7 @@ const levels = [
   { folder: "apps/node", sharesWithin: false },
   { folder: "examples", sharesWithin: false },
   { folder: "packages/testing", sharesWithin: true },
+  { folder: "apps/demo", sharesWithin: false },
   { folder: "apps/bench", sharesWithin: false },
 ] as const;
 

@@ -3,7 +3,7 @@ import { execFile } from "node:child_process";
 import { globSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { until } from "@revoada/node/unstable/fleet";
+import { closely, until } from "@revoada/harness";
 import { Daemons } from "./faces/daemons.ts";
 import { elapsedMs, residentBytesIn } from "./host.ts";
 import { TemporaryDirectory } from "./leftovers.ts";
@@ -73,7 +73,7 @@ async function rowsFor(megabytes: number, folder: string): Promise<string[][]> {
   await run(revoada(`backup configure -r ${folder}/ours --password-file ${folder}/password`));
   await run(restic("init"));
   const claims = join(holder?.directory ?? "", "pods/volumes/claims");
-  await until("the volume's data", 120_000, async () => globSync(`${claims}/*/done`)[0]);
+  await until("the volume's data", async () => globSync(`${claims}/*/done`)[0], closely(120_000));
   const rows: string[][] = [];
   for (const [step, ours, plain] of [
     ["backup", "backup create", `backup ${claims}`],

@@ -1,4 +1,5 @@
-import { type Daemon, Fleet, Writers } from "@revoada/node/unstable/fleet";
+import { Writers } from "@revoada/harness/daemons";
+import { type Daemon, Fleet } from "./fleet.ts";
 import { noteEnding, TemporaryDirectory } from "./leftovers.ts";
 import { packagedCommand } from "./packaged.ts";
 import type { Scope } from "./scope.ts";

@@ -1,5 +1,5 @@
 /** Compared programs take turns in rounds, so that background load affects all of them alike. */
-import { until } from "@revoada/node/unstable/fleet";
+import { closely, until } from "@revoada/harness";
 import { pause } from "./host.ts";
 import type { PeerProcess } from "./peer-process.ts";
 import type { LoadOptions, LoadResult } from "./load.ts";
@@ -25,11 +25,15 @@ export function cpuSecondsOfAll(members: readonly Member[]): number {
 
 /** Waits until the members together use less than a third of a core. */
 export async function untilIdle(members: readonly Member[], sampleMs: number): Promise<void> {
-  await until("the end of background work", 600_000, async () => {
-    const beforeSeconds = cpuSecondsOfAll(members);
-    await pause(sampleMs);
-    return 1_000 * (cpuSecondsOfAll(members) - beforeSeconds) < sampleMs / 3 || undefined;
-  });
+  await until(
+    "the end of background work",
+    async () => {
+      const beforeSeconds = cpuSecondsOfAll(members);
+      await pause(sampleMs);
+      return 1_000 * (cpuSecondsOfAll(members) - beforeSeconds) < sampleMs / 3 || undefined;
+    },
+    closely(600_000),
+  );
 }
 
 /** One of the programs that take turns. */

@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
+import { whyNoContainers } from "@revoada/harness/machines";
 import { expect, onTestFinished, test } from "vitest";
 import { runScenario, startMachine } from "../src/nfs/scenario.ts";
 

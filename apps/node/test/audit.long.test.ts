@@ -1,13 +1,13 @@
 import { readdirSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { silentLogger } from "@revoada/fabric";
+import { until } from "@revoada/harness";
 import type { AuditReport } from "@revoada/host/internal/client";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { connectNode } from "../src/client.ts";
 import type { NodeConfig } from "../src/config/node-config.ts";
 import { startNode } from "../src/daemon/daemon.ts";
 import { desk, type Desk } from "./desk.ts";
-import { until } from "./processes/waiting.ts";
 
 const releases: (() => void | Promise<void>)[] = [];
 let master: Desk;

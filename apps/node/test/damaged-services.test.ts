@@ -1,6 +1,6 @@
+import { mutantsOf } from "@revoada/mutants";
 import { DnsServer, type NetworkObject, readServices, ServiceIndex } from "@revoada/pod-network";
 import { serviceEnvironment } from "@revoada/pod-network/internal";
-import { mutantsOf } from "@revoada/workload/testing";
 import { expect, test } from "vitest";
 
 function objectsOf(name: string): NetworkObject[] {

@@ -1,13 +1,13 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { silentLogger } from "@revoada/fabric";
+import { until } from "@revoada/harness";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { connectNode } from "../src/client.ts";
 import type { NodeConfig } from "../src/config/node-config.ts";
 import { startNode, type RunningNode } from "../src/daemon/daemon.ts";
 import { temporaryDirectory } from "./helpers.ts";
 import { revoada } from "./processes/cli.ts";
-import { until } from "./processes/waiting.ts";
 
 const founding = { bootstrap: true, topology: "solo", strategy: "solo" } as const;
 

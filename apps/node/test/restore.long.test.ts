@@ -2,10 +2,10 @@ import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { silentLogger } from "@revoada/fabric";
+import { until } from "@revoada/harness";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { startNode } from "../src/daemon/daemon.ts";
 import { desk, type Desk } from "./desk.ts";
-import { until } from "./processes/waiting.ts";
 
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
 

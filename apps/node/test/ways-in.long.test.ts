@@ -162,7 +162,7 @@ describe("on a node that does not serve Kubernetes", () => {
   });
 
   test("the manifests of the demonstration pass, and a second apply changes nothing", async () => {
-    const directory = join(import.meta.dirname, "../src/demo/manifests");
+    const directory = join(import.meta.dirname, "../../demo/src/manifests");
     for (const outcome of ["created", "unchanged"])
       for (const file of readdirSync(directory).toSorted()) {
         const applied = await applyManifests(node, { format: "yaml", body: readFileSync(join(directory, file)) });

@@ -4,12 +4,12 @@ import { remoteCatalog } from "@revoada/catalog";
 import { joinCluster } from "@revoada/formation";
 import { type Logger, silentLogger, type StoreId } from "@revoada/fabric";
 import { privateKey, resourceKey } from "@revoada/fabric/objects";
+import { until } from "@revoada/harness";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { NodeConfig } from "../src/config/node-config.ts";
 import { startNode } from "../src/daemon/daemon.ts";
 import { desk, type Desk, type Done } from "./desk.ts";
 import { Stranger } from "./processes/stranger.ts";
-import { until } from "./processes/waiting.ts";
 
 const releases: (() => void | Promise<void>)[] = [];
 let master: Desk;

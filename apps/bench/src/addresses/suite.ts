@@ -1,6 +1,6 @@
 import { spawnSync } from "node:child_process";
 import { setTimeout as sleep } from "node:timers/promises";
-import { whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
+import { whyNoContainers } from "@revoada/harness/machines";
 import { TemporaryDirectory } from "../leftovers.ts";
 import type { Scope } from "../scope.ts";
 import { distribution, median } from "../statistics.ts";

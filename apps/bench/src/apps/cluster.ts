@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { registryCommand } from "@revoada/runtime-cri/unstable/testing";
+import { registryCommand } from "@revoada/harness/machines";
 import { StandbyCluster, whyNoStandbys } from "../standby/cluster.ts";
 import type { ClusterOptions } from "../volumes/cluster.ts";
 import { hubAddress } from "../volumes/server.ts";

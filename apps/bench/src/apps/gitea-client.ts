@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Machine } from "@revoada/runtime-cri/unstable/testing";
+import type { Machine } from "@revoada/harness/machines";
 
 export const giteaHost = "git.example.org";
 export const giteaUser = "uploader";

@@ -2,7 +2,7 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { appendFileSync, chownSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { buildImage, type ImageRecipe, publishArchive } from "@revoada/runtime-cri/unstable/testing";
+import { buildImage, type ImageRecipe, publishArchive } from "@revoada/harness/machines";
 import { postgresDirectory } from "../chaos/host.ts";
 
 const postgresBin = postgresDirectory ?? "";

@@ -1,7 +1,8 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { until, type Daemon } from "@revoada/node/unstable/fleet";
+import { closely, until } from "@revoada/harness";
+import type { Daemon } from "../fleet.ts";
 import { fillUp } from "../torture/host.ts";
 import { rollingRestart } from "./membership-scenarios.ts";
 import type { Scenario } from "./scenario.ts";
@@ -97,10 +98,14 @@ async function diskFull(stage: Stage): Promise<Expectation> {
   await fillUp(leader.directory, filler, 64 * 1024);
   // The log sees a full disk only after its preallocated space is used up.
   stage.ledger.burden(entryBytes);
-  const other = await until("another leader", 30_000, async () => {
-    const { daemon } = await stage.fleet.leader();
-    return daemon === leader ? undefined : daemon;
-  });
+  const other = await until(
+    "another leader",
+    async () => {
+      const { daemon } = await stage.fleet.leader();
+      return daemon === leader ? undefined : daemon;
+    },
+    closely(30_000),
+  );
   stage.note(`${stage.name(other)} leads instead`);
   stage.ledger.burden(0);
   await stage.writesGoOn();
@@ -109,7 +114,11 @@ async function diskFull(stage: Stage): Promise<Expectation> {
   await rm(filler);
   stage.note("there is room again");
   // A node checks its free space every five seconds.
-  await until("a healthy disk", 15_000, async () => (await leader.ask((client) => client.health())).ok || undefined);
+  await until(
+    "a healthy disk",
+    async () => (await leader.ask((client) => client.health())).ok || undefined,
+    closely(15_000),
+  );
   // The disk is full but the process is alive, so it must not be declared dead.
   return { mayDie: () => false, findings };
 }
@@ -136,10 +145,14 @@ async function threeAtOnce(stage: Stage): Promise<Expectation> {
   const left = stage.fleet.daemons.filter((daemon) => !gone.includes(daemon));
   const sinceMs = performance.now();
   await killed(stage, gone);
-  const seen = await until("somebody to say that there is no quorum", 20_000, async () => {
-    const reports = await Promise.all(left.map((daemon) => daemon.ask((client) => client.health())));
-    return reports.find(({ condition }) => condition === "no-quorum");
-  });
+  const seen = await until(
+    "somebody to say that there is no quorum",
+    async () => {
+      const reports = await Promise.all(left.map((daemon) => daemon.ask((client) => client.health())));
+      return reports.find(({ condition }) => condition === "no-quorum");
+    },
+    closely(20_000),
+  );
   stage.note(`those who are left say ${seen.condition}`);
   const { acknowledged } = stage.ledger;
   await pause(6000);

@@ -2,8 +2,9 @@ import { blake3Attestor, identityFromSeed } from "@revoada/attest-blake3";
 import { joinCluster } from "@revoada/formation";
 import { isFabricError, type NodeId, type StoreId, type Transport, type TransportChannel } from "@revoada/fabric";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
-import { until, type Daemon } from "@revoada/node/unstable/fleet";
+import { closely, until } from "@revoada/harness";
 import { tlsTransport } from "@revoada/transport-tls";
+import type { Daemon } from "../fleet.ts";
 
 const channels: readonly TransportChannel[] = ["gossip", "consensus"];
 const deadlineMs = 15_000;
@@ -53,8 +54,10 @@ export class Guest implements AsyncDisposable {
     const { id, listen } = await daemon.status();
     this.#transport.setAddresses(id, listen);
     for (const channel of channels) {
-      await until(`${daemon.directory} to let the guest connect`, deadlineMs, async () =>
-        (await this.#answer(id, channel)) === "TRANSPORT_UNSUPPORTED" ? true : undefined,
+      await until(
+        `${daemon.directory} to let the guest connect`,
+        async () => ((await this.#answer(id, channel)) === "TRANSPORT_UNSUPPORTED" ? true : undefined),
+        closely(deadlineMs),
       );
       this.#open.add(`${id} ${channel}`);
     }
@@ -72,8 +75,10 @@ export class Guest implements AsyncDisposable {
 
   /** Resolves once every connection has ended, with when that was at each node, in milliseconds since the epoch. */
   async shutOut(): Promise<ReadonlyMap<NodeId, number>> {
-    await until("every connection of the removed node to end", deadlineMs, async () =>
-      this.#open.size === 0 ? true : undefined,
+    await until(
+      "every connection of the removed node to end",
+      async () => (this.#open.size === 0 ? true : undefined),
+      closely(deadlineMs),
     );
     return this.#endedMs;
   }

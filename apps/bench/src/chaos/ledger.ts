@@ -1,7 +1,8 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { isFabricError } from "@revoada/fabric";
-import { isDefiniteRefusal, readEntries, writtenNamespace, type Daemon } from "@revoada/node/unstable/fleet";
+import { isDefiniteRefusal, readEntries, writtenNamespace } from "@revoada/harness/daemons";
 import { checkLinearizable, type Operation } from "@revoada/simulation";
+import type { Daemon } from "../fleet.ts";
 
 const registerCount = 8;
 /** Pause between a caller's operations, which leaves the CPU to the daemons. */

@@ -1,5 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
-import type { Daemon } from "@revoada/node/unstable/fleet";
+import type { Daemon } from "../fleet.ts";
 import { Guest } from "./guest.ts";
 import { Starved } from "./host.ts";
 import type { Scenario } from "./scenario.ts";

@@ -1,4 +1,5 @@
-import { stablePort, type DaemonHost } from "@revoada/node/unstable/fleet";
+import { stablePort } from "@revoada/harness";
+import type { DaemonHost } from "@revoada/harness/daemons";
 import { attempt, noteEnding } from "../leftovers.ts";
 import { command, missing } from "./host.ts";
 

@@ -3,7 +3,8 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { seededRandom } from "@revoada/fabric/memory";
-import { Fleet, until, type Daemon } from "@revoada/node/unstable/fleet";
+import { closely, until } from "@revoada/harness";
+import { type Daemon, Fleet } from "../fleet.ts";
 import { noteEnding } from "../leftovers.ts";
 import { Mounts } from "../torture/host.ts";
 import { describeBlock, evictedSince, hastyShifts, type Block } from "./chain.ts";
@@ -158,30 +159,42 @@ export class Stage implements AsyncDisposable {
 
   /** Resolves once no vote is about to move to another zone: that would be taken for a consequence of the fault. */
   async #spread(withinMs = 60_000): Promise<void> {
-    await until("votes in as many zones as can be", withinMs, async () => {
-      const { status } = await this.fleet.leader();
-      const votes = new Map(status.members.map(({ zone }) => [zone, 0]));
-      for (const { zone, replica } of status.members)
-        if (replica === "voter") votes.set(zone, (votes.get(zone) ?? 0) + 1);
-      return Math.max(...votes.values()) - Math.min(...votes.values()) < 2 || undefined;
-    });
+    await until(
+      "votes in as many zones as can be",
+      async () => {
+        const { status } = await this.fleet.leader();
+        const votes = new Map(status.members.map(({ zone }) => [zone, 0]));
+        for (const { zone, replica } of status.members)
+          if (replica === "voter") votes.set(zone, (votes.get(zone) ?? 0) + 1);
+        return Math.max(...votes.values()) - Math.min(...votes.values()) < 2 || undefined;
+      },
+      closely(withinMs),
+    );
     await this.whole(withinMs);
   }
 
   /** Waits until the standbys are seated, several round trips after the formation is whole, and until the chain stops growing. */
   async #settledHeight(): Promise<number> {
     const { nodes, masters = 3 } = this.setting;
-    await until("the warm standbys", 60_000, async () => {
-      const { members } = (await this.fleet.whole({ alive: nodes })).status;
-      const learners = members.filter(({ replica }) => replica === "learner").length;
-      return learners >= Math.min(warmStandbys, nodes - masters) || undefined;
-    });
+    await until(
+      "the warm standbys",
+      async () => {
+        const { members } = (await this.fleet.whole({ alive: nodes })).status;
+        const learners = members.filter(({ replica }) => replica === "learner").length;
+        return learners >= Math.min(warmStandbys, nodes - masters) || undefined;
+      },
+      closely(60_000),
+    );
     const quietMs = Math.max(500, 16 * (this.setting.delay?.oneWayMs ?? 0));
-    return until("a chain that does not grow", 60_000, async () => {
-      const { length } = await this.blocks();
-      await pause(quietMs);
-      return (await this.blocks()).length === length ? length : undefined;
-    });
+    return until(
+      "a chain that does not grow",
+      async () => {
+        const { length } = await this.blocks();
+        await pause(quietMs);
+        return (await this.blocks()).length === length ? length : undefined;
+      },
+      closely(60_000),
+    );
   }
 
   /** The leader, the other voters and the non-voters. */
@@ -220,7 +233,7 @@ export class Stage implements AsyncDisposable {
   /** Waits until callers of a daemon's side get an acknowledgement again. */
   async writesGoOn(withinMs = 30_000): Promise<void> {
     const before = this.ledger.acknowledged;
-    await until("an acknowledged operation", withinMs, async () => this.ledger.acknowledged > before || undefined);
+    await until("an acknowledged operation", async () => this.ledger.acknowledged > before, closely(withinMs));
   }
 
   async blocks(): Promise<readonly Block[]> {
@@ -273,13 +286,19 @@ export class Stage implements AsyncDisposable {
     const { status } = await this.fleet.leader();
     const holding = new Set<string>(status.members.filter(({ replica }) => replica !== "none").map(({ id }) => id));
     const replicas = this.fleet.daemons.filter(({ id }) => holding.has(id));
-    return until("replicas at one index", 30_000, async () => {
-      const states = await Promise.all(replicas.map((daemon) => daemon.ask((client) => client.stateHash())));
-      const [first] = states;
-      if (first === undefined || states.some(({ appliedIndex }) => appliedIndex !== first.appliedIndex))
-        return undefined;
-      return states.every(({ hash }) => hash === first.hash) ? [] : [`replicas differ at index ${first.appliedIndex}`];
-    });
+    return until(
+      "replicas at one index",
+      async () => {
+        const states = await Promise.all(replicas.map((daemon) => daemon.ask((client) => client.stateHash())));
+        const [first] = states;
+        if (first === undefined || states.some(({ appliedIndex }) => appliedIndex !== first.appliedIndex))
+          return undefined;
+        return states.every(({ hash }) => hash === first.hash)
+          ? []
+          : [`replicas differ at index ${first.appliedIndex}`];
+      },
+      closely(30_000),
+    );
   }
 
   async #chain({ mayDie, noShift }: Expectation): Promise<readonly string[]> {

@@ -1,4 +1,4 @@
-import type { Daemon } from "@revoada/node/unstable/fleet";
+import type { Daemon } from "../fleet.ts";
 
 type Status = Awaited<ReturnType<Daemon["status"]>>;
 

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { homedir, tmpdir } from "node:os";
 import { join } from "node:path";
-import { whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
+import { whyNoContainers } from "@revoada/harness/machines";
 import { say } from "../host.ts";
 import { bounded, inScratch } from "../torture/scratch.ts";
 import { TestCluster } from "./cluster.ts";

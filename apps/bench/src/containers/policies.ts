@@ -1,5 +1,5 @@
 import { fileURLToPath } from "node:url";
-import { Machine, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
+import { Machine, whyNoContainers } from "@revoada/harness/machines";
 import { TemporaryDirectory } from "../leftovers.ts";
 import type { Scope } from "../scope.ts";
 import { median } from "../statistics.ts";

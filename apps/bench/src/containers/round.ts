@@ -4,8 +4,8 @@ import { get, type IncomingMessage } from "node:http";
 import { createServer, type Socket } from "node:net";
 import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
+import { cgroupOf, CriClient, Machine, ownerOf, testImage } from "@revoada/harness/machines";
 import { connectNode } from "@revoada/node";
-import { cgroupOf, CriClient, Machine, ownerOf, testImage } from "@revoada/runtime-cri/unstable/testing";
 import type { Round } from "./containers.ts";
 
 const [directory = "", address = "", index = "0"] = process.argv.slice(2);

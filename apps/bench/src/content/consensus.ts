@@ -4,7 +4,7 @@ import { openContent } from "@revoada/content-p2p";
 import { parseNodeId, type ContentHash } from "@revoada/fabric";
 import { memoryNetwork } from "@revoada/fabric/memory";
 import { systemClock } from "@revoada/fabric/node";
-import { Fleet, type Daemon } from "@revoada/node/unstable/fleet";
+import { type Daemon, Fleet } from "../fleet.ts";
 import { elapsedMs, pause } from "../host.ts";
 import { noteEnding, TemporaryDirectory } from "../leftovers.ts";
 import { packagedCommand } from "../packaged.ts";

@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { cgroupOf, type Machine, ownerOf, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
+import { cgroupOf, type Machine, ownerOf, whyNoContainers } from "@revoada/harness/machines";
 import { pathOf } from "../apps/images.ts";
 
 /** The address that {@link bootDockerMachine} gives by default. */

@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
-import { stablePort } from "@revoada/node/unstable/fleet";
+import { stablePort } from "@revoada/harness";
 import { startOrDispose, TemporaryDirectory } from "../leftovers.ts";
 import { PeerProcess, versionOf } from "../peer-process.ts";
 import type { ClientFiles } from "./client.ts";

@@ -1,4 +1,4 @@
-import { until } from "@revoada/node/unstable/fleet";
+import { closely, until } from "@revoada/harness";
 import type { System } from "../bursts/plan.ts";
 import { hostMs, pause } from "../host.ts";
 import { Worker } from "../processes.ts";
@@ -44,13 +44,17 @@ export abstract class Servers<Kind extends Server = Server> implements AsyncDisp
   async whole(): Promise<Roles<Kind>> {
     using stack = new DisposableStack();
     const clients = this.members.map(({ endpoint }) => stack.use(new EtcdClient(endpoint, { tls: this.tls })));
-    return await until(`a leader of ${this.name}`, patienceMs, async () => {
-      const statuses = await Promise.all(clients.map((client) => client.status()));
-      const leaderId = statuses[0]?.leaderId ?? 0n;
-      const leader = this.members[statuses.findIndex((status) => status.memberId === leaderId)];
-      if (leader === undefined || statuses.some((status) => status.leaderId !== leaderId)) return undefined;
-      return { leader, followers: this.members.filter((member) => member !== leader) };
-    });
+    return await until(
+      `a leader of ${this.name}`,
+      async () => {
+        const statuses = await Promise.all(clients.map((client) => client.status()));
+        const leaderId = statuses[0]?.leaderId ?? 0n;
+        const leader = this.members[statuses.findIndex((status) => status.memberId === leaderId)];
+        if (leader === undefined || statuses.some((status) => status.leaderId !== leaderId)) return undefined;
+        return { leader, followers: this.members.filter((member) => member !== leader) };
+      },
+      closely(patienceMs),
+    );
   }
 
   async system(): Promise<System> {

@@ -1,4 +1,4 @@
-import { type Daemon, Fleet } from "@revoada/node/unstable/fleet";
+import { type Daemon, Fleet } from "../fleet.ts";
 import { residentBytesOf, treeCpuSecondsOf } from "../host.ts";
 import { noteEnding, TemporaryDirectory } from "../leftovers.ts";
 import { packagedCommand } from "../packaged.ts";

@@ -1,8 +1,9 @@
 /** What three packaged daemons with the Kubernetes API cost while nothing happens, and how long a command and a daemon take to start. */
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
-import { type Daemon, type Fleet, stablePort, until } from "@revoada/node/unstable/fleet";
+import { closely, stablePort, until } from "@revoada/harness";
 import { EtcdCluster } from "../etcd/cluster.ts";
+import type { Daemon, Fleet } from "../fleet.ts";
 import { cpuSecondsOf, elapsedMs, pause, residentBytesOf, writtenBytesOf } from "../host.ts";
 import { ApiClient } from "../k8s/api-client.ts";
 import { TemporaryDirectory } from "../leftovers.ts";
@@ -74,7 +75,7 @@ async function readyMs(fleet: Fleet, daemon: Daemon, port: number): Promise<numb
   await daemon.kill();
   const startMs = performance.now();
   await fleet.restart(daemon);
-  await until("the API", 60_000, () => api.call("GET", "/api/v1/namespaces/default").then(() => true));
+  await until("the API", () => api.call("GET", "/api/v1/namespaces/default").then(() => true), closely(60_000));
   return performance.now() - startMs;
 }
 

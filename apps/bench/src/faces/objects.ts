@@ -2,7 +2,7 @@
 import { createReadStream, statSync } from "node:fs";
 import { join } from "node:path";
 import { finished } from "node:stream/promises";
-import type { Daemon } from "@revoada/node/unstable/fleet";
+import type { Daemon } from "../fleet.ts";
 import { pause } from "../host.ts";
 import { TemporaryDirectory } from "../leftovers.ts";
 import type { Scope } from "../scope.ts";

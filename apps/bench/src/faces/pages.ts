@@ -1,5 +1,5 @@
 /** The time of one page of 1,000 ConfigMaps. */
-import type { Fleet } from "@revoada/node/unstable/fleet";
+import type { Fleet } from "../fleet.ts";
 import { elapsedMs } from "../host.ts";
 import { median } from "../statistics.ts";
 

@@ -1,5 +1,6 @@
 /** How long a cluster takes to recover from the end of a daemon. */
-import { type Daemon, type Fleet, until } from "@revoada/node/unstable/fleet";
+import { closely, until } from "@revoada/harness";
+import type { Daemon, Fleet } from "../fleet.ts";
 
 const withinMs = 60_000;
 
@@ -15,7 +16,7 @@ export async function restartMs(fleet: Fleet, end: (follower: Daemon) => Promise
   const startMs = performance.now();
   await fleet.restart(follower);
   const ref = { kind: "ConfigMap", namespace: "default", name: "caller-0" };
-  await until("a read", withinMs, () => follower.ask(({ face }) => face.get(ref)));
+  await until("a read", () => follower.ask(({ face }) => face.get(ref)), closely(withinMs));
   const tookMs = performance.now() - startMs;
   await fleet.whole({ alive: fleet.daemons.length });
   return tookMs;

@@ -1,6 +1,6 @@
 /** Completes the reboots of guests, which can only power themselves off. */
 import { setTimeout as sleep } from "node:timers/promises";
-import type { DebianGuest, GuestMachines } from "@revoada/runtime-cri/unstable/testing";
+import type { DebianGuest, GuestMachines } from "@revoada/harness/machines";
 
 const lookMs = 100;
 

@@ -4,7 +4,6 @@ import { appendFileSync, copyFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import type { PlainValue } from "@revoada/fabric";
-import { connectNode, type NodeClient } from "@revoada/node";
 import {
   type DebianGuest,
   GuestMachines,
@@ -13,7 +12,8 @@ import {
   Visitor,
   whyNoGuestMachines,
   type Wiring,
-} from "@revoada/runtime-cri/unstable/testing";
+} from "@revoada/harness/machines";
+import { connectNode, type NodeClient } from "@revoada/node";
 import { postgres, traefik } from "../apps/images.ts";
 import { postgresDirectory } from "../chaos/host.ts";
 import { authorityScript, certificateScript } from "./certificates.ts";

@@ -1,7 +1,7 @@
 /** The images of a home's apps: a small web app that speaks the protocol of a `Visitor`, and PostgreSQL. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import type { ImageRecipe } from "@revoada/runtime-cri/unstable/testing";
+import type { ImageRecipe } from "@revoada/harness/machines";
 import { copy, copyLibraries, postgres, publishImage, traefik } from "../apps/images.ts";
 import { postgresDirectory } from "../chaos/host.ts";
 

@@ -2,7 +2,7 @@ import { appendFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { App, AppFault, AppState } from "@revoada/fabric";
-import { Visitor } from "@revoada/runtime-cri/unstable/testing";
+import { Visitor } from "@revoada/harness/machines";
 import { type HomeApp, hostOf } from "./home-app.ts";
 import { authorityFile, type Home } from "./home.ts";
 

@@ -2,8 +2,8 @@
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { AppsReport } from "@revoada/fabric";
+import type { DebianGuest } from "@revoada/harness/machines";
 import type { RebootReport } from "@revoada/reboot";
-import type { DebianGuest } from "@revoada/runtime-cri/unstable/testing";
 import { messageOf } from "@revoada/utils";
 import type { Claim } from "../standby/cluster.ts";
 import { Firmware } from "./firmware.ts";

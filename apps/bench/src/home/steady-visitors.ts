@@ -1,7 +1,7 @@
 /** Visitors who come often enough to time an outage. */
 import { appendFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Visitor } from "@revoada/runtime-cri/unstable/testing";
+import type { Visitor } from "@revoada/harness/machines";
 import type { HomeApp } from "./home-app.ts";
 
 const intervalMs = 500;

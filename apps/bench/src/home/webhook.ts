@@ -1,7 +1,7 @@
 /** The owner's webhook, on a machine outside the cluster. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Machine } from "@revoada/runtime-cri/unstable/testing";
+import type { Machine } from "@revoada/harness/machines";
 
 const port = 8099;
 

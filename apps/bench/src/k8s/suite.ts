@@ -1,5 +1,5 @@
 /** The Kubernetes API of three daemons, beside one kube-apiserver on three members of etcd. */
-import { stablePort, until } from "@revoada/node/unstable/fleet";
+import { closely, stablePort, until } from "@revoada/harness";
 import { compareBuilds } from "../against/compare.ts";
 import { objects, pageSize } from "../bursts/clients.ts";
 import { compareWithPeer } from "../bursts/compare.ts";
@@ -41,7 +41,7 @@ const operations: readonly Operation[] = [
 
 async function startOurs(stack: AsyncDisposableStack, command: string): Promise<System> {
   const { leader, members } = await formDaemons(stack, command, ["--face", "kubernetes?listen=127.0.0.1:0"]);
-  await until("the Kubernetes API", 60_000, async () => (await leader.status()).faces[0]?.endpoints[0]);
+  await until("the Kubernetes API", async () => (await leader.status()).faces[0]?.endpoints[0], closely(60_000));
   return { access: { api: "kubernetes", kubeconfig: await leader.ask((node) => node.kubeconfig()) }, members };
 }
 

@@ -4,8 +4,8 @@ import { chmodSync, mkdtempSync, readdirSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { Machine, testImage } from "@revoada/harness/machines";
 import { connectNode } from "@revoada/node";
-import { Machine, testImage } from "@revoada/runtime-cri/unstable/testing";
 import type { Pod } from "@revoada/workload/objects";
 
 export interface Scenario {

@@ -1,7 +1,7 @@
 /** Three Nomad servers on loopback, with their logs on disk and ACLs. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { stablePort, until } from "@revoada/node/unstable/fleet";
+import { closely, stablePort, until } from "@revoada/harness";
 import { TemporaryDirectory } from "../leftovers.ts";
 import { PeerProcess, versionOf } from "../peer-process.ts";
 
@@ -53,9 +53,13 @@ export async function startNomad(
   });
   const leaderAt = async ({ http }: Ports): Promise<unknown> =>
     (await fetch(`http://${host}:${http}/v1/status/leader`, { signal: AbortSignal.timeout(10_000) })).json();
-  const leader = await until("a leader of Nomad", 60_000, async () => {
-    const named = await Promise.all(all.map(leaderAt));
-    return all.find(({ rpc }) => named.every((address) => address === `${host}:${rpc}`));
-  });
+  const leader = await until(
+    "a leader of Nomad",
+    async () => {
+      const named = await Promise.all(all.map(leaderAt));
+      return all.find(({ rpc }) => named.every((address) => address === `${host}:${rpc}`));
+    },
+    closely(60_000),
+  );
   return { url: `http://${host}:${leader.http}`, members };
 }

@@ -2,7 +2,7 @@
 import { randomUUID } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { until } from "@revoada/node/unstable/fleet";
+import { closely, until } from "@revoada/harness";
 import { compareBuilds } from "../against/compare.ts";
 import { type Access, variables } from "../bursts/clients.ts";
 import { compareWithPeer } from "../bursts/compare.ts";
@@ -44,7 +44,11 @@ async function bootstrap(url: string, token: string): Promise<Access> {
 
 async function startOurs(stack: AsyncDisposableStack, command: string): Promise<System> {
   const { leader, members } = await formDaemons(stack, command, ["--face", "nomad?listen=127.0.0.1:0"]);
-  const url = await until("the Nomad API", patienceMs, async () => (await leader.status()).faces[0]?.endpoints[0]);
+  const url = await until(
+    "the Nomad API",
+    async () => (await leader.status()).faces[0]?.endpoints[0],
+    closely(patienceMs),
+  );
   const token = await readFile(join(leader.directory, "faces/nomad/bootstrap-token"), "utf8");
   return { access: await bootstrap(url, token.trim()), members };
 }

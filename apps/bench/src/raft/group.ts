@@ -1,5 +1,5 @@
 import type { ConsensusStatus, ReplicaId } from "@revoada/fabric";
-import { until } from "@revoada/node/unstable/fleet";
+import { closely, until } from "@revoada/harness";
 import { startOrDispose } from "../leftovers.ts";
 import { type GroupNode, NodeGroup } from "../node-group.ts";
 import type { Program } from "../turns.ts";
@@ -55,14 +55,18 @@ export class RaftGroup extends NodeGroup<typeof Replica> {
 
   /** Waits for a leader, and until the statuses of the living members are `enough`. */
   #leader(enough?: (leading: ConsensusStatus, all: readonly ConsensusStatus[]) => boolean): Promise<GroupMember> {
-    return until("a whole group", patienceMs, async () => {
-      const alive = this.members.filter(({ isAlive }) => isAlive);
-      const statuses = await Promise.all(alive.map((member) => member.call("status")));
-      // If two members claim to lead, the higher term wins.
-      const leading = statuses.toSorted((a, b) => b.term - a.term).find(({ role }) => role === "leader");
-      if (leading === undefined || enough?.(leading, statuses) === false) return undefined;
-      return alive[statuses.indexOf(leading)];
-    });
+    return until(
+      "a whole group",
+      async () => {
+        const alive = this.members.filter(({ isAlive }) => isAlive);
+        const statuses = await Promise.all(alive.map((member) => member.call("status")));
+        // If two members claim to lead, the higher term wins.
+        const leading = statuses.toSorted((a, b) => b.term - a.term).find(({ role }) => role === "leader");
+        if (leading === undefined || enough?.(leading, statuses) === false) return undefined;
+        return alive[statuses.indexOf(leading)];
+      },
+      closely(patienceMs),
+    );
   }
 
   /** Resolves once all members follow one leader and have applied up to its commit index. */

@@ -1,5 +1,5 @@
 /** The small app of which a home runs twelve: a database that writes a line every 5 s, and a web server that shows it. */
-import { type Machine, testImage } from "@revoada/runtime-cri/unstable/testing";
+import { type Machine, testImage } from "@revoada/harness/machines";
 
 export const appCount = 12;
 export const claimMebibytes = 50;

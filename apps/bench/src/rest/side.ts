@@ -1,4 +1,4 @@
-import type { Machine } from "@revoada/runtime-cri/unstable/testing";
+import type { Machine } from "@revoada/harness/machines";
 
 /** Three machines on which one system runs the apps. */
 export interface Side {

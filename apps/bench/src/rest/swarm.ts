@@ -6,7 +6,7 @@
  */
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Machine, testImage } from "@revoada/runtime-cri/unstable/testing";
+import { Machine, testImage } from "@revoada/harness/machines";
 import { bootDockerMachine, type Dockerd, startDocker } from "../docker/dockerd.ts";
 import { startOrDispose } from "../leftovers.ts";
 import { hubAddress } from "../volumes/server.ts";

@@ -1,7 +1,7 @@
 /** What the machines of a side use during a while. Each is read through its own `/proc`, so other programs of the host do not count. */
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { Machine } from "@revoada/runtime-cri/unstable/testing";
+import type { Machine } from "@revoada/harness/machines";
 import { unlessCode } from "@revoada/utils";
 import { pause, residentBytesIn } from "../host.ts";
 import { type CpuShares, cpuSharesOf, parseStat, type ProcessStat, ticksPerSecond } from "./cpu-shares.ts";

@@ -4,7 +4,7 @@ import { randomUUID } from "node:crypto";
 import { copyFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { ImageRecipe } from "@revoada/runtime-cri/unstable/testing";
+import type { ImageRecipe } from "@revoada/harness/machines";
 import { authorityUrl } from "../apps/cluster.ts";
 import { GiteaClient, giteaHost, giteaUser } from "../apps/gitea-client.ts";
 import { copy, copyLibraries, gitea, postgres, traefik } from "../apps/images.ts";

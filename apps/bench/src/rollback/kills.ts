@@ -4,7 +4,7 @@ import { randomUUID } from "node:crypto";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { ImageRecipe } from "@revoada/runtime-cri/unstable/testing";
+import type { ImageRecipe } from "@revoada/harness/machines";
 import { ignore, messageOf } from "@revoada/utils";
 import { historyGroup, type HistoryRequest } from "@revoada/workload/internal/objects";
 import type { ClusterOptions } from "../volumes/cluster.ts";

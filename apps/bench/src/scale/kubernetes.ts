@@ -1,6 +1,6 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { stablePort } from "@revoada/node/unstable/fleet";
+import { stablePort } from "@revoada/harness";
 import { EtcdCluster } from "../etcd/cluster.ts";
 import { ApiClient } from "../k8s/api-client.ts";
 import { KubeApiServer } from "../k8s/kube-apiserver.ts";

@@ -18,9 +18,9 @@ import { memoryNetwork } from "@revoada/fabric/memory";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
 import { objectCatalog, privateCatalog } from "@revoada/fabric/objects";
 import { defaultFormats } from "@revoada/format";
+import { closely, until } from "@revoada/harness";
 import { gossipMembership } from "@revoada/membership-gossip";
 import type { SeedHint } from "@revoada/membership-gossip/internal";
-import { until } from "@revoada/node/unstable/fleet";
 import { tlsTransport } from "@revoada/transport-tls";
 import { nodeAgent } from "@revoada/workload/agent";
 import { Informer } from "@revoada/workload/controller";
@@ -114,8 +114,10 @@ async function* startWorker(index: number, settings: Settings): AsyncGenerator<v
   const storeId = identity.id.slice(0, 32) as StoreId;
   const asked = seeds[index % seeds.length] as SeedHint;
   const request = { attestor, transport, name, storeId, generation: 1, zone, version, addresses };
-  await until(`the admission of ${name}`, 60_000, () =>
-    joinCluster({ ...request, token: { ...token, voters: [asked.id], addresses: asked.addresses } }),
+  await until(
+    `the admission of ${name}`,
+    () => joinCluster({ ...request, token: { ...token, voters: [asked.id], addresses: asked.addresses } }),
+    closely(60_000),
   );
   yield;
   for (const seed of seeds) transport.setAddresses(seed.id, seed.addresses);
@@ -175,7 +177,8 @@ export async function admit(count: number, settings: Settings): Promise<void> {
 export async function startGossip(members: number): Promise<void> {
   await step();
   const isComplete = (one: Membership): boolean => one.view().members.size === members;
-  for (const one of memberships) await until("gossip to spread", 120_000, async () => isComplete(one) || undefined);
+  for (const one of memberships)
+    await until("gossip to spread", async () => isComplete(one) || undefined, closely(120_000));
 }
 
 export function startAgents(): Promise<void> {

@@ -1,8 +1,9 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { prescribedDatacenter } from "@revoada/fabric";
-import { type Fleet, until } from "@revoada/node/unstable/fleet";
+import { closely, until } from "@revoada/harness";
 import { Daemons } from "../faces/daemons.ts";
+import type { Fleet } from "../fleet.ts";
 import { ApiClient } from "../k8s/api-client.ts";
 import { TemporaryDirectory } from "../leftovers.ts";
 import { Worker } from "../processes.ts";
@@ -47,15 +48,21 @@ export async function startRevoada(
   await workers.call("startGossip", masters.length + count);
   await workers.call("startAgents");
   await fleet.whole({ alive: fleet.daemons.length + count });
-  const holder = await until("a holder of the controllers", 60_000, async () => {
-    const { duties } = await fleet.founder.status();
-    return fleet.daemons.find(({ id }) => duties.some(({ duty, nodes }) => duty === "workloads" && nodes[0] === id));
-  });
+  const holder = await until(
+    "a holder of the controllers",
+    async () => {
+      const { duties } = await fleet.founder.status();
+      return fleet.daemons.find(({ id }) => duties.some(({ duty, nodes }) => duty === "workloads" && nodes[0] === id));
+    },
+    closely(60_000),
+  );
   const survivor = fleet.daemons.find((daemon) => daemon !== holder) ?? holder;
   const expiredMasters = followExpiries(fleet);
   let alive = fleet.daemons.length + count;
   return {
-    api: stack.use(new ApiClient(await until("the API", 60_000, () => survivor.ask((node) => node.kubeconfig())))),
+    api: stack.use(
+      new ApiClient(await until("the API", () => survivor.ask((node) => node.kubeconfig()), closely(60_000))),
+    ),
     controlPlane: await daemons.members(),
     workers,
     fleet,

@@ -1,6 +1,6 @@
 /** How the cost of a pod grows with the cluster, beside Kubernetes' control plane. */
 import { sessionTimings } from "@revoada/fabric/internal";
-import { until } from "@revoada/node/unstable/fleet";
+import { closely, until } from "@revoada/harness";
 import { pause } from "../host.ts";
 import { kubernetesVersion } from "../k8s/kube-apiserver.ts";
 import type { Scope } from "../scope.ts";
@@ -38,12 +38,16 @@ function total(members: readonly Member[], field: "cpuSeconds" | "residentBytes"
 
 /** Resolves with the cores that the control plane uses at rest. */
 function rest(controlPlane: readonly Member[]): Promise<number> {
-  return until("the control plane to rest", 120_000, async () => {
-    const before = total(controlPlane, "cpuSeconds");
-    await pause(restMs);
-    const cores = (total(controlPlane, "cpuSeconds") - before) / (restMs / 1_000);
-    return cores < restingCores ? cores : undefined;
-  });
+  return until(
+    "the control plane to rest",
+    async () => {
+      const before = total(controlPlane, "cpuSeconds");
+      await pause(restMs);
+      const cores = (total(controlPlane, "cpuSeconds") - before) / (restMs / 1_000);
+      return cores < restingCores ? cores : undefined;
+    },
+    closely(120_000),
+  );
 }
 
 /** Without it, compiling would make a pod of the small cluster look expensive, and the growth small. */
@@ -96,7 +100,7 @@ async function takeOverMs(cluster: Cluster, pods: PodCounts): Promise<number> {
   const before = pods.ready.size;
   await cluster.killControllers();
   let attempt = 0;
-  await until("a write", 60_000, () => deploy(cluster.api, `probe-${attempt++}`, 1).then(() => true));
+  await until("a write", () => deploy(cluster.api, `probe-${attempt++}`, 1).then(() => true), closely(60_000));
   return (await pods.when("the takeover", () => pods.ready.size > before)) - startMs;
 }
 

@@ -4,7 +4,7 @@ import { appendFileSync, cpSync, globSync, mkdirSync, mkdtempSync, writeFileSync
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
+import { whyNoContainers } from "@revoada/harness/machines";
 import { missing } from "../chaos/host.ts";
 import { say } from "../host.ts";
 import { chooseBundle, installPackage } from "../packaged.ts";

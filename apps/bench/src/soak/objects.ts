@@ -1,5 +1,5 @@
 /** The programs of a soak. */
-import { testImage } from "@revoada/runtime-cri/unstable/testing";
+import { testImage } from "@revoada/harness/machines";
 import type { PodSpec } from "@revoada/workload/objects";
 import { standbyClass } from "../standby/objects.ts";
 import { workload } from "../workloads/manifests.ts";

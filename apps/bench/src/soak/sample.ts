@@ -1,7 +1,7 @@
 /** What a machine holds at one time. */
 import { readdirSync, readFileSync, statfsSync } from "node:fs";
 import { join, relative } from "node:path";
-import { ownerOf } from "@revoada/runtime-cri/unstable/testing";
+import { ownerOf } from "@revoada/harness/machines";
 import { imagesOf } from "../standby/pools.ts";
 import type { Server } from "../volumes/server.ts";
 import type { Heap } from "./heaps-main.ts";

@@ -1,8 +1,8 @@
 import { spawnSync } from "node:child_process";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Incident } from "@revoada/fabric";
+import { whyNoContainers } from "@revoada/harness/machines";
 import { connectNode } from "@revoada/node";
-import { whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
 import { missing } from "../chaos/host.ts";
 import { Cluster } from "../volumes/cluster.ts";
 import type { Server } from "../volumes/server.ts";

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { buildImage, sandboxImageIn } from "@revoada/runtime-cri/unstable/testing";
+import { buildImage, sandboxImageIn } from "@revoada/harness/machines";
 import { eventually, type Guest } from "./guest.ts";
 import { standby } from "./standby.ts";
 

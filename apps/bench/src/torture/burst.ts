@@ -1,7 +1,7 @@
 import { Worker } from "node:worker_threads";
 import { connectNode, type NodeClient } from "@revoada/node";
-import { Fleet, type Daemon } from "@revoada/node/unstable/fleet";
 import { isFabricError } from "@revoada/fabric";
+import { type Daemon, Fleet } from "../fleet.ts";
 
 /** Options of {@link burst}. */
 export interface BurstOptions {

@@ -3,9 +3,9 @@ import { chmodSync, existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type FabricStrategy, quorumSizeOf } from "@revoada/fabric";
+import { isWhole } from "@revoada/harness/daemons";
+import { Machine } from "@revoada/harness/machines";
 import { connectNode } from "@revoada/node";
-import { isWhole } from "@revoada/node/unstable/fleet";
-import { Machine } from "@revoada/runtime-cri/unstable/testing";
 import type { Event, Node } from "@revoada/workload/internal/objects";
 import { hubAddress, Server, type ServerOptions } from "./server.ts";
 

@@ -1,6 +1,6 @@
 import { join } from "node:path";
-import { whyNoLoopDriver } from "@revoada/csi/unstable/testing";
-import { whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
+import { whyNoLoopDriver } from "@revoada/harness/csi";
+import { whyNoContainers } from "@revoada/harness/machines";
 import type { PersistentVolume } from "@revoada/workload/internal/objects";
 import { missing, postgresDirectory } from "../chaos/host.ts";
 import { TemporaryDirectory } from "../leftovers.ts";

@@ -2,8 +2,8 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { Machine, ownerOf } from "@revoada/harness/machines";
 import { connectNode } from "@revoada/node";
-import { Machine, ownerOf } from "@revoada/runtime-cri/unstable/testing";
 
 const sources = fileURLToPath(new URL("src/main.ts", import.meta.resolve("@revoada/node/package.json")));
 

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { LoopDriver, loopDriverObjects, runSidecars } from "@revoada/csi/unstable/testing";
+import { LoopDriver, loopDriverObjects, runSidecars } from "@revoada/harness/csi";
 import { connectNode } from "@revoada/node";
 import { Cluster } from "./cluster.ts";
 

@@ -1,8 +1,8 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { buildImage } from "@revoada/harness/machines";
 import { connectNode } from "@revoada/node";
-import { buildImage } from "@revoada/runtime-cri/unstable/testing";
 import { type Instance, type Prediction, type Program, programManifests } from "@revoada/simulation";
 import { parseQuantity } from "@revoada/utils";
 import type { Node } from "@revoada/workload/internal/objects";

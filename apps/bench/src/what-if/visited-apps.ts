@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { SeededRandom } from "@revoada/fabric/memory";
-import { testImage, Visitor } from "@revoada/runtime-cri/unstable/testing";
+import { testImage, Visitor } from "@revoada/harness/machines";
 import type { Prediction } from "@revoada/simulation";
 import { fieldOf } from "@revoada/utils";
 import type { Service } from "@revoada/workload/internal/objects";

@@ -5,7 +5,7 @@ import { jsonObjectCodec, memoryCatalog, memoryFaceContext } from "@revoada/fabr
 import { systemClock, systemRandom } from "@revoada/fabric/node";
 import { privateCatalog } from "@revoada/fabric/objects";
 import { defaultFormats } from "@revoada/format";
-import { until } from "@revoada/node/unstable/fleet";
+import { closely, until } from "@revoada/harness";
 import { foundWorkloads, workloadDuty } from "@revoada/workload";
 import { nodeAgent, processRuntime } from "@revoada/workload/agent";
 import { type Deployment, refOf, valueOf, workloadKeys } from "@revoada/workload/internal/objects";
@@ -52,10 +52,14 @@ async function startCluster(runtimes: readonly PodRuntime[], stack: AsyncDisposa
     );
     const ref = refOf(deployment);
     await objects.write({ writes: [{ type: "put", ref, value: valueOf(deployment) }] });
-    await until(`${replicas} ready pods`, 120_000, async () => {
-      const stored = await objects.get(ref);
-      return (stored !== undefined && objectOf<Deployment>(stored).status?.readyReplicas === replicas) || undefined;
-    });
+    await until(
+      `${replicas} ready pods`,
+      async () => {
+        const stored = await objects.get(ref);
+        return (stored !== undefined && objectOf<Deployment>(stored).status?.readyReplicas === replicas) || undefined;
+      },
+      closely(120_000),
+    );
   };
 }
 

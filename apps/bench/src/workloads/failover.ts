@@ -1,10 +1,11 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Daemon, Fleet, until } from "@revoada/node/unstable/fleet";
+import { closely, until } from "@revoada/harness";
 import { type Node, reachedPort, refOf } from "@revoada/workload/internal/objects";
 import { isPodReady, type Pod } from "@revoada/workload/objects";
 import { makeNetwork, type Network } from "../chaos/network.ts";
+import { type Daemon, Fleet } from "../fleet.ts";
 import { noteEnding, TemporaryDirectory } from "../leftovers.ts";
 import { packagedCommand } from "../packaged.ts";
 import { type FaultName, faults } from "./faults.ts";
@@ -73,13 +74,13 @@ async function runRound(
   const { daemon: leader } = await fleet.whole({ alive: nodes, withinMs });
   await until(
     "ready nodes",
-    withinMs,
-    async () => (await list<Node>(observer, "Node")).filter(isSchedulable).length === nodes || undefined,
+    async () => (await list<Node>(observer, "Node")).filter(isSchedulable).length === nodes,
+    closely(withinMs),
   );
   const manifests = roundManifests(round, victim.name, observer.name, file);
   const body = Buffer.from(manifests.map((manifest) => JSON.stringify(manifest)).join("\n---\n"));
   const appliedMs = performance.now();
-  await until("the apply", withinMs, () => observer.ask(({ face }) => face.apply({ format: "yaml", body })));
+  await until("the apply", () => observer.ask(({ face }) => face.apply({ format: "yaml", body })), closely(withinMs));
   const { url, supervisorPid } = await untilAnswer(observer, (node) => node === victim.name);
   const startMs = Math.round(performance.now() - appliedMs);
   const first = await untilWrite(file, 0);
@@ -100,8 +101,8 @@ async function runRound(
   const isBystanderIntact =
     bystander !== undefined && isPodReady(bystander) && bystander.status?.containerStatuses?.[0]?.restartCount === 0;
   for (const manifest of manifests)
-    await until("the deletion", withinMs, () => observer.ask(({ face }) => face.delete(refOf(manifest))));
-  await until("the pods to go", withinMs, async () => (await list<Pod>(observer, "Pod")).length === 0 || undefined);
+    await until("the deletion", () => observer.ask(({ face }) => face.delete(refOf(manifest))), closely(withinMs));
+  await until("the pods to go", async () => (await list<Pod>(observer, "Pod")).length === 0, closely(withinMs));
   const old = (await readWrites(file)).filter(({ token }) => token < takeover.token);
   return {
     ...{ wasLeader: leader === victim, startMs, replacedMs, isOldServerAlive, isBystanderIntact },
@@ -121,21 +122,29 @@ function untilAnswer(
   observer: Daemon,
   accepts: (node: string | undefined) => boolean,
 ): Promise<{ readonly url: string; readonly supervisorPid: number }> {
-  return until("an answer of the web server", withinMs, async () => {
-    const pods = (await list<Pod>(observer, "Pod")).filter(isPodReady);
-    const pod = pods.find(({ metadata, spec }) => metadata.name.startsWith("web-") && accepts(spec.nodeName));
-    if (pod === undefined) return undefined;
-    const url = `http://${pod.status?.podIP}:${reachedPort(pod, 8080)}`;
-    return { url, supervisorPid: await ask(url) };
-  });
+  return until(
+    "an answer of the web server",
+    async () => {
+      const pods = (await list<Pod>(observer, "Pod")).filter(isPodReady);
+      const pod = pods.find(({ metadata, spec }) => metadata.name.startsWith("web-") && accepts(spec.nodeName));
+      if (pod === undefined) return undefined;
+      const url = `http://${pod.status?.podIP}:${reachedPort(pod, 8080)}`;
+      return { url, supervisorPid: await ask(url) };
+    },
+    closely(withinMs),
+  );
 }
 
 /** The first write with a token above `token`. Writes carry their own time, so slow polling costs no precision. */
 function untilWrite(file: string, token: number): Promise<Write> {
-  return until("a write of the singleton", withinMs, async () => {
-    await sleep(250);
-    return (await readWrites(file)).find((write) => write.token > token);
-  });
+  return until(
+    "a write of the singleton",
+    async () => {
+      await sleep(250);
+      return (await readWrites(file)).find((write) => write.token > token);
+    },
+    closely(withinMs),
+  );
 }
 
 async function readWrites(file: string): Promise<readonly Write[]> {

@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
-import type { Daemon, Fleet } from "@revoada/node/unstable/fleet";
 import type { Network } from "../chaos/network.ts";
+import type { Daemon, Fleet } from "../fleet.ts";
 import { attempt, noteEnding } from "../leftovers.ts";
 
 /** The machine to fail, and its cluster. */

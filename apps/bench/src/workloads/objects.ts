@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Daemon } from "@revoada/node/unstable/fleet";
 import { isConditionTrue, type Node } from "@revoada/workload/internal/objects";
+import type { Daemon } from "../fleet.ts";
 
 /** The objects of a kind as one daemon knows them. Throttled, because it is polled. */
 export async function list<Type>(observer: Daemon, kind: string, group = ""): Promise<readonly Type[]> {

@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import type { DebianGuest } from "@revoada/runtime-cri/unstable/testing";
+import type { DebianGuest } from "@revoada/harness/machines";
 import { cutOffImage, releaseImage } from "../standby/pools.ts";
 
 const filler = "/srv/disk/films";

@@ -1,6 +1,6 @@
 /** What happens to the machines and the network, and what the manual tells their owner to do then. */
 import { setTimeout as sleep } from "node:timers/promises";
-import type { DebianGuest } from "@revoada/runtime-cri/unstable/testing";
+import type { DebianGuest } from "@revoada/harness/machines";
 import { messageOf } from "@revoada/utils";
 import { Firmware } from "../home/firmware.ts";
 import { messageMs } from "../home/judge.ts";

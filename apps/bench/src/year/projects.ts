@@ -1,5 +1,5 @@
 /** The Compose projects of the year, and their images. */
-import type { ImageRecipe } from "@revoada/runtime-cri/unstable/testing";
+import type { ImageRecipe } from "@revoada/harness/machines";
 import { hostOf } from "../home/home-app.ts";
 import { web } from "../home/images.ts";
 import type { AppName } from "./plan.ts";

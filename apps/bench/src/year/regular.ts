@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Visitor } from "@revoada/runtime-cri/unstable/testing";
+import type { Visitor } from "@revoada/harness/machines";
 import type { Visit } from "../home/observer.ts";
 import type { Reading, Write } from "./records.ts";
 

@@ -1,7 +1,7 @@
 /** What the events of a year share, and the owner's waits. */
 import type { Incident } from "@revoada/fabric";
+import type { DebianGuest } from "@revoada/harness/machines";
 import type { HealthReport } from "@revoada/host/internal/client";
-import type { DebianGuest } from "@revoada/runtime-cri/unstable/testing";
 import { until } from "../home/until.ts";
 import type { Claim } from "../standby/cluster.ts";
 import type { Notice } from "./claims.ts";

@@ -10,7 +10,7 @@ import {
   registryCommand,
   routerName,
   Visitor,
-} from "@revoada/runtime-cri/unstable/testing";
+} from "@revoada/harness/machines";
 import { postgres, publishImage, traefik } from "../apps/images.ts";
 import { debOfCommit } from "../earlier-build.ts";
 import { authorityScript } from "../home/certificates.ts";

@@ -1,6 +1,6 @@
 import { chownSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { stablePort, until } from "@revoada/node/unstable/fleet";
+import { closely, stablePort, until } from "@revoada/harness";
 import { postgresDirectory } from "../../src/chaos/host.ts";
 import type { Servers } from "../../src/etcd/servers.ts";
 import { Background, output } from "./programs.ts";
@@ -67,7 +67,7 @@ export class Patroni extends Background {
   override async [Symbol.asyncDispose](): Promise<void> {
     this.child?.kill("SIGTERM");
     try {
-      await until("Patroni to stop", 60_000, async () => !this.isAlive || undefined);
+      await until("Patroni to stop", async () => !this.isAlive || undefined, closely(60_000));
     } finally {
       await this.kill();
     }

@@ -1,6 +1,6 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { stablePort, until } from "@revoada/node/unstable/fleet";
+import { closely, stablePort, until } from "@revoada/harness";
 import type { Servers } from "../../src/etcd/servers.ts";
 import { startOrDispose } from "../../src/leftovers.ts";
 import { Background } from "./programs.ts";
@@ -30,13 +30,13 @@ export class Vault extends Background {
 
   static async start(directory: string, servers: Servers): Promise<Vault> {
     return startOrDispose(new Vault(directory, `127.0.0.1:${await stablePort()}`, servers), async (vault) => {
-      await until("Vault's listener", 60_000, () => vault.call("sys/init"));
+      await until("Vault's listener", () => vault.call("sys/init"), closely(60_000));
       const created = await vault.call("sys/init", { secret_shares: 1, secret_threshold: 1 });
       const { keys, root_token } = created as { keys: string[]; root_token: string };
       vault.#token = root_token;
       await vault.call("sys/unseal", { key: keys[0] });
       await vault.call("sys/mounts/kv", { type: "kv", options: { version: "2" } });
-      await until("the versioned engine", 60_000, () => vault.call("kv/config"));
+      await until("the versioned engine", () => vault.call("kv/config"), closely(60_000));
     });
   }
 

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Machine } from "@revoada/runtime-cri/unstable/testing";
+import { Machine } from "@revoada/harness/machines";
 import type { Service } from "@revoada/workload/internal/objects";
 import type { Pod } from "@revoada/workload/objects";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";

@@ -2,7 +2,7 @@
 import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { buildImage, Machine } from "@revoada/runtime-cri/unstable/testing";
+import { buildImage, Machine } from "@revoada/harness/machines";
 import { expect, onTestFinished, test } from "vitest";
 import { GiteaClient, giteaUser } from "../../src/apps/gitea-client.ts";
 import { gitea, pathOf, postgres, redis } from "../../src/apps/images.ts";

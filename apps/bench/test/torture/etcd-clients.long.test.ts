@@ -1,6 +1,6 @@
 import { chmodSync } from "node:fs";
 import { json } from "node:stream/consumers";
-import { stablePort, until } from "@revoada/node/unstable/fleet";
+import { closely, stablePort, until } from "@revoada/harness";
 import { afterAll, beforeAll, describe, expect, onTestFailed, test } from "vitest";
 import { missing } from "../../src/chaos/host.ts";
 import { EtcdCluster, etcdVersion } from "../../src/etcd/cluster.ts";
@@ -33,7 +33,7 @@ async function whileKilled(member: Server, work: () => Promise<unknown>): Promis
   await member.kill();
   try {
     // As on etcd, a write that was sent to the dead leader fails, and clients do not repeat it.
-    await until("a leader", 30_000, () => etcdctl("put probe 1"));
+    await until("a leader", () => etcdctl("put probe 1"), closely(30_000));
     await work();
   } finally {
     await member.start();

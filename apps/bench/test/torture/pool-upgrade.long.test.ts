@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { guestFiles } from "@revoada/runtime-cri/unstable/testing";
+import { guestFiles } from "@revoada/harness/machines";
 import { expect, test } from "vitest";
 import { upgradePools } from "../../src/pools/upgrade.ts";
 import { whyNoStandbys } from "../../src/standby/cluster.ts";

@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { DebianGuest, guestFiles } from "@revoada/runtime-cri/unstable/testing";
+import { DebianGuest, guestFiles } from "@revoada/harness/machines";
 import { pathOf } from "../processes/traefik-image.ts";
 import { guideImages, imageFolder } from "./built-images.ts";
 

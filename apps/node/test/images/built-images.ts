@@ -1,6 +1,6 @@
 /** The images of the guides, as `.ci/install` has built them. */
 import { join } from "node:path";
-import { guestFiles } from "@revoada/runtime-cri/unstable/testing";
+import { guestFiles } from "@revoada/harness/machines";
 
 export const imageFolder = join(guestFiles, "images");
 

@@ -2,11 +2,11 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { program, stablePort } from "@revoada/harness";
 import { commands } from "../../src/cli/commands.ts";
 import { runCli } from "../../src/cli/run.ts";
-import { type Daemon, Fleet, stablePort } from "../../src/demo/fleet.ts";
 import { captureIo } from "../helpers.ts";
-import { program } from "../program.ts";
+import { type Daemon, Fleet } from "../processes/fleet.ts";
 
 const serving = 'for n in $(seq 600); do echo "GET /orders/$n 200"; sleep 1; done';
 

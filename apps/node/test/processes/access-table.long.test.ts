@@ -2,7 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
+import { whyNoContainers } from "@revoada/harness/machines";
 import { describe, expect, test, vi } from "vitest";
 import { CallersCluster, master } from "./callers-cluster.ts";
 import { sharesCluster } from "./shared-cluster.ts";

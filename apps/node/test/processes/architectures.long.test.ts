@@ -6,16 +6,15 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { buildImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
+import { eventually, nodeArguments, program } from "@revoada/harness";
+import { buildImage, whyNoContainers } from "@revoada/harness/machines";
 import { whyNoStandbyVolumes } from "@revoada/standby/internal";
 import { type Event, nodesOfStandby, type PersistentVolume } from "@revoada/workload/internal/objects";
 import { isPodReady, type Pod } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
 import { stringify } from "yaml";
-import { nodeArguments, program } from "../program.ts";
 import { addresses, ContainerCluster } from "./container-cluster.ts";
 import { sharesCluster } from "./shared-cluster.ts";
-import { eventually } from "./waiting.ts";
 
 const hasCompose = spawnSync("sh", ["-c", "command -v docker-compose"]).status === 0;
 const obstacle =

@@ -2,13 +2,13 @@ import { spawnSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { buildImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
+import { eventually } from "@revoada/harness";
+import { buildImage, whyNoContainers } from "@revoada/harness/machines";
 import { expect, test } from "vitest";
 import { addresses, ContainerCluster, type NodeName } from "./container-cluster.ts";
 import { workspace } from "./daemons.ts";
 import { canRunDatabase, postgres } from "./database-cluster.ts";
 import { watchLogs } from "./logs.ts";
-import { eventually } from "./waiting.ts";
 
 const hasPrograms = canRunDatabase && ["restic", "nomad"].every((name) => !spawnSync(name, ["--help"]).error);
 const obstacle = whyNoContainers() ?? (hasPrograms ? undefined : "needs PostgreSQL, kubectl, restic and nomad");

@@ -2,8 +2,8 @@ import { execFileSync } from "node:child_process";
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Machine } from "@revoada/runtime-cri/unstable/testing";
-import { program } from "../program.ts";
+import { program } from "@revoada/harness";
+import { Machine } from "@revoada/harness/machines";
 import { logsOn } from "./container-cluster.ts";
 import type { Logs } from "./logs.ts";
 

@@ -2,11 +2,10 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { text } from "node:stream/consumers";
+import { deadlineMs, nodeArguments } from "@revoada/harness";
 import { commands } from "../../src/cli/commands.ts";
 import { runCli } from "../../src/cli/run.ts";
 import { captureIo } from "../helpers.ts";
-import { nodeArguments } from "../program.ts";
-import { deadlineMs } from "./waiting.ts";
 
 export interface Finished {
   readonly code: number | null;

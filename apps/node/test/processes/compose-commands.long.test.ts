@@ -1,10 +1,10 @@
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { buildImage } from "@revoada/runtime-cri/unstable/testing";
+import { eventually } from "@revoada/harness";
+import { buildImage } from "@revoada/harness/machines";
 import { whyNoStandbyVolumes } from "@revoada/standby/internal";
 import { describe, expect, test, vi } from "vitest";
 import { job, machine, obstacle, project, registry, server, sharesComposeMachine } from "./compose-machine.ts";
-import { eventually } from "./waiting.ts";
 
 vi.setConfig({ maxConcurrency: 8 });
 

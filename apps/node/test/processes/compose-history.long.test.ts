@@ -1,9 +1,9 @@
 import { join } from "node:path";
-import { buildImage } from "@revoada/runtime-cri/unstable/testing";
+import { eventually } from "@revoada/harness";
+import { buildImage } from "@revoada/harness/machines";
 import { whyNoStandbyVolumes } from "@revoada/standby/internal";
 import { describe, expect, test } from "vitest";
 import { job, machine, obstacle, project, registry, server, sharesComposeMachine } from "./compose-machine.ts";
-import { eventually } from "./waiting.ts";
 
 const lacksPools = (await whyNoStandbyVolumes()) !== undefined;
 const top = { volumes: { rows: {} } };

@@ -1,6 +1,6 @@
+import { eventually } from "@revoada/harness";
 import { describe, expect, test, vi } from "vitest";
 import { job, obstacle, project, server, sharesComposeMachine } from "./compose-machine.ts";
-import { eventually } from "./waiting.ts";
 
 vi.setConfig({ maxConcurrency: 8 });
 

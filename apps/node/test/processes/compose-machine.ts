@@ -4,10 +4,10 @@ import { once } from "node:events";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Machine, testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
+import { program } from "@revoada/harness";
+import { Machine, testImage, whyNoContainers } from "@revoada/harness/machines";
 import { expect } from "vitest";
 import { stringify } from "yaml";
-import { program } from "../program.ts";
 import { logsOn } from "./container-cluster.ts";
 import { sharesCluster } from "./shared-cluster.ts";
 

@@ -1,9 +1,9 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { cpSync, realpathSync } from "node:fs";
 import { join } from "node:path";
-import { buildImage } from "@revoada/runtime-cri/unstable/testing";
+import { eventually, program } from "@revoada/harness";
+import { buildImage } from "@revoada/harness/machines";
 import { describe, expect, test } from "vitest";
-import { program } from "../program.ts";
 import {
   bootMachine,
   machine,
@@ -13,7 +13,6 @@ import {
   sharesComposeMachine,
   startDaemon,
 } from "./compose-machine.ts";
-import { eventually } from "./waiting.ts";
 
 const nginx = "/usr/sbin/nginx";
 const nginxImage = "docker.io/library/proxy:1";

@@ -2,9 +2,9 @@
 import { execFileSync } from "node:child_process";
 import { appendFileSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { buildImage } from "@revoada/runtime-cri/unstable/testing";
+import { eventually } from "@revoada/harness";
+import { buildImage } from "@revoada/harness/machines";
 import { describe, expect, test, vi } from "vitest";
-import { eventually } from "./waiting.ts";
 import { job, machine, obstacle, project, registry, server, sharesComposeMachine } from "./compose-machine.ts";
 
 vi.setConfig({ maxConcurrency: 8 });

@@ -1,7 +1,7 @@
 /** Data on its way into a project and out again. The round trip with a real Docker is in the bench. */
+import { eventually } from "@revoada/harness";
 import { describe, expect, test, vi } from "vitest";
 import { obstacle, project, server, sharesComposeMachine } from "./compose-machine.ts";
-import { eventually } from "./waiting.ts";
 
 vi.setConfig({ maxConcurrency: 8 });
 

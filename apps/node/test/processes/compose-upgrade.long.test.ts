@@ -3,10 +3,10 @@ import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
-import { buildImage } from "@revoada/runtime-cri/unstable/testing";
+import { program } from "@revoada/harness";
+import { buildImage } from "@revoada/harness/machines";
 import { whyNoStandbyVolumes } from "@revoada/standby/internal";
 import { describe, expect, test } from "vitest";
-import { program } from "../program.ts";
 import { job, machine, obstacle, project, server, sharesComposeMachine, startDaemon } from "./compose-machine.ts";
 
 /** `.ci/install` puts it there. */

@@ -2,13 +2,12 @@ import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Machine } from "@revoada/runtime-cri/unstable/testing";
+import { eventually, program } from "@revoada/harness";
+import { Machine } from "@revoada/harness/machines";
 import { isPodReady, type Pod } from "@revoada/workload/objects";
 import { type NodeClient } from "../../src/client.ts";
-import { program } from "../program.ts";
 import type { Logs } from "./logs.ts";
 import { TestNode, untilReady } from "./test-node.ts";
-import { eventually } from "./waiting.ts";
 
 /** `a` and `b` share a subnet and route directly. `c` is behind the router and needs VXLAN. */
 export const addresses = { a: "192.0.2.11", b: "192.0.2.12", c: "198.51.100.13" };

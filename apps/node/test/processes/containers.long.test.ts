@@ -1,13 +1,13 @@
 import { existsSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { eventually } from "@revoada/harness";
+import { testImage, whyNoContainers } from "@revoada/harness/machines";
 import { whyNoWireGuard } from "@revoada/pod-network";
-import { testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
 import type { Event, Node, PersistentVolume, Service } from "@revoada/workload/internal/objects";
 import type { Pod } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
 import { addresses, ContainerCluster, type NodeName, routerAddress } from "./container-cluster.ts";
 import { sharesCluster } from "./shared-cluster.ts";
-import { eventually } from "./waiting.ts";
 
 const obstacle = whyNoContainers() ?? (await whyNoWireGuard(addresses.a));
 if (obstacle !== undefined) process.stderr.write(`SKIPPED: a cluster with containers ${obstacle}\n`);

@@ -3,11 +3,11 @@ import { randomBytes } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { eventually, until } from "@revoada/harness";
 import { expect, test } from "vitest";
 import { Daemon, solo, workspace } from "./daemons.ts";
 import { Lan, whyNoNamespaces } from "./lan.ts";
 import { untilAllActive, untilReady } from "./test-node.ts";
-import { eventually, until } from "./waiting.ts";
 
 const hasTools = ["skopeo", "umoci"].every((tool) => spawnSync(tool, ["--version"]).status === 0);
 

@@ -1,8 +1,8 @@
 import { spawnSync } from "node:child_process";
+import { eventually } from "@revoada/harness";
 import { whyNoStandbyVolumes } from "@revoada/standby/internal";
 import { describe, expect, test } from "vitest";
 import { machine, obstacle, project, server, sharesComposeMachine } from "./compose-machine.ts";
-import { eventually } from "./waiting.ts";
 
 const hasRestic = spawnSync("restic", ["version"]).status === 0;
 const hasPools = (await whyNoStandbyVolumes()) === undefined;

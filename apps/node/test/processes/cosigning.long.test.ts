@@ -1,10 +1,10 @@
 import { join } from "node:path";
 import { prescribedHomelab } from "@revoada/fabric";
+import { until } from "@revoada/harness";
 import type { NodeStatus } from "@revoada/host/internal/client";
 import { expect, test } from "vitest";
 import { revoada } from "./cli.ts";
 import { Daemon, strategyFile, workspace } from "./daemons.ts";
-import { until } from "./waiting.ts";
 
 const listen = ["--listen", "127.0.0.1:0"];
 

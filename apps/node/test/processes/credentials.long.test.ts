@@ -5,6 +5,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import type { KeyReport } from "@revoada/access";
+import { until } from "@revoada/harness";
 import { expect, onTestFinished, test } from "vitest";
 // oxlint-disable-next-line import/no-unassigned-import
 import "reflect-metadata";
@@ -12,7 +13,6 @@ import { Pkcs10CertificateRequestGenerator } from "@peculiar/x509";
 import { revoada } from "./cli.ts";
 import { Daemon, workspace } from "./daemons.ts";
 import { untilReady } from "./test-node.ts";
-import { until } from "./waiting.ts";
 
 /** A process gets its token through a mount. */
 const canRun = process.getuid?.() === 0 && spawnSync("kubectl", ["version", "--client"]).status === 0;

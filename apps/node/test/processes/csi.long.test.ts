@@ -1,6 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { until } from "@revoada/harness";
 import {
   DriverRefusal,
   LoopDriver,
@@ -8,8 +9,8 @@ import {
   runSidecars,
   serveDriver,
   whyNoLoopDriver,
-} from "@revoada/csi/unstable/testing";
-import { testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
+} from "@revoada/harness/csi";
+import { testImage, whyNoContainers } from "@revoada/harness/machines";
 import type { PersistentVolumeClaim } from "@revoada/workload/internal/objects";
 import { isPodReady, type Pod } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
@@ -17,7 +18,6 @@ import { connectNode } from "../../src/client.ts";
 import { ContainerCluster, type NodeName } from "./container-cluster.ts";
 import type { Logs } from "./logs.ts";
 import { sharesCluster } from "./shared-cluster.ts";
-import { until } from "./waiting.ts";
 
 const storage = "storage.k8s.io/v1";
 let cluster: ContainerCluster;

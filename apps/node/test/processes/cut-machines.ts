@@ -4,18 +4,17 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
+import { eventually, program, until } from "@revoada/harness";
+import { Machine, testImage, Visitor, whyNoContainers } from "@revoada/harness/machines";
 import type { VolumeLine } from "@revoada/pod-host/internal/client";
-import { Machine, testImage, Visitor, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
 import { whyNoStandbyVolumes } from "@revoada/standby/internal";
 import { toPlain } from "@revoada/utils";
 import { lostWritesAnnotation } from "@revoada/workload/internal/objects";
 import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import { expect } from "vitest";
-import { program } from "../program.ts";
 import { logsOn, nodeOn } from "./container-cluster.ts";
 import type { Logs } from "./logs.ts";
 import { type TestNode, untilReady } from "./test-node.ts";
-import { eventually, until } from "./waiting.ts";
 
 /** Packets from the first machine do not reach the second. */
 export type Cut = readonly [from: string, to: string];

@@ -3,15 +3,14 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import type { FabricStrategy } from "@revoada/fabric";
+import { program, stablePort, until } from "@revoada/harness";
+import { Daemon as DaemonProcess, type FleetOptions } from "@revoada/harness/daemons";
 import { expect, onTestFinished } from "vitest";
-import { Fleet, type FleetOptions } from "../../src/demo/fleet.ts";
-import { stablePort } from "../../src/demo/ports.ts";
-import { Daemon as DaemonProcess } from "../../src/demo/process.ts";
-import { program } from "../program.ts";
+import { connectNode, type NodeClient } from "../../src/client.ts";
 import type { Finished } from "./cli.ts";
+import { Fleet } from "./fleet.ts";
 import { type Logs, readLog, watchLogs } from "./logs.ts";
 import { TestNode, untilAllActive, untilReady } from "./test-node.ts";
-import { until } from "./waiting.ts";
 
 /** Founds a cluster of one. */
 export const solo: readonly string[] = ["--bootstrap", "--topology", "solo", "--strategy", "solo"];
@@ -25,13 +24,13 @@ export function workspace(): string {
 
 /** A node whose daemon is a child of the test. The daemon and its programs are killed when the test finishes. */
 export class LocalNode extends TestNode {
-  readonly daemon: DaemonProcess;
+  readonly daemon: DaemonProcess<NodeClient>;
 
   constructor(directory: string, launcher: readonly string[] = []) {
     // Not beside the directory, which may be on a disk that the test fills.
     const logFile = join(workspace(), "daemon.log");
     super(directory, logFile);
-    this.daemon = new DaemonProcess(directory, directory, { launcher, program, logFile, detached: false });
+    this.daemon = new DaemonProcess(connectNode, directory, directory, { launcher, program, logFile, detached: false });
     watchLogs(() => ({ [relative(tmpdir(), directory).replaceAll("/", "-")]: this.log() }));
     onTestFinished(async () => {
       await this.daemon.kill();
@@ -111,7 +110,7 @@ export function logsOf({ daemons }: Fleet): Logs {
   return Object.fromEntries(daemons.map(({ name, logFile }) => [name, readLog(logFile)]));
 }
 
-/** Starts the demonstration's fleet, which names its daemons and can restart them, and waits until it is ready. */
+/** Starts a fleet, which names its daemons and can restart them, and waits until it is ready. */
 export async function formedFleet(options: FleetOptions): Promise<Fleet> {
   const fleet = new Fleet({ program, ...options });
   onTestFinished(() => fleet[Symbol.asyncDispose]());

@@ -1,12 +1,11 @@
 import { execFile, spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { deadlineMs, eventually, stablePort } from "@revoada/harness";
 import { expect } from "vitest";
-import { stablePort } from "../../src/demo/ports.ts";
 import type { Finished } from "./cli.ts";
 import { LocalNode, workspace } from "./daemons.ts";
 import { untilReady } from "./test-node.ts";
-import { deadlineMs, eventually } from "./waiting.ts";
 
 export const postgres: string | undefined = (
   existsSync("/usr/lib/postgresql") ? readdirSync("/usr/lib/postgresql") : []

@@ -3,11 +3,17 @@ import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { buildImage, Machine, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
+import { programInGuest } from "@revoada/harness";
+import {
+  buildImage,
+  DebianGuest,
+  debianRoot,
+  Machine,
+  sandboxImageOfGuests,
+  whyNoContainers,
+} from "@revoada/harness/machines";
 import { describe, expect, test } from "vitest";
 import { builtImages } from "../images/built-images.ts";
-import { programInGuest } from "../program.ts";
-import { DebianGuest, debianRoot, sandboxImageOfGuests } from "./debian-guest.ts";
 import { agreeing } from "./guide-page.ts";
 import { journalsOf } from "./journals.ts";
 import { sharesCluster } from "./shared-cluster.ts";

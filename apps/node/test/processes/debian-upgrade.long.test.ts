@@ -1,12 +1,12 @@
 /** A machine with a running app goes from Debian 12 to Debian 13. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { eventually } from "@revoada/harness";
+import { guestFiles } from "@revoada/harness/machines";
 import { describe, expect, test } from "vitest";
 import { builtImages } from "../images/built-images.ts";
-import { guestFiles } from "./debian-guest.ts";
 import { whyNoGuideMachines } from "./guide-machines.ts";
 import { sharesLoneGuest } from "./lone-guest.ts";
-import { eventually } from "./waiting.ts";
 
 const project = {
   services: {

@@ -2,10 +2,10 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { fileStore } from "@revoada/catalog/file";
 import { resourceKey } from "@revoada/fabric/objects";
-import { Writers } from "@revoada/node/unstable/fleet";
+import { eventually } from "@revoada/harness";
+import { Writers } from "@revoada/harness/daemons";
 import { expect, onTestFinished, test } from "vitest";
 import { formedFleet, workspace } from "./daemons.ts";
-import { eventually } from "./waiting.ts";
 
 test("a replica that lost a key despite valid checksums is refilled, and the others keep their stores", async () => {
   const extraArguments = ["--state-check-seconds", "2"];

@@ -1,9 +1,9 @@
 /** Debian's dockerd and ufw on the machines of a test. Neither touches the host: a machine has its own network and mounts. */
 import { cpSync, existsSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { cgroupOf, type Machine, ownerOf, testImage } from "@revoada/runtime-cri/unstable/testing";
+import { eventually } from "@revoada/harness";
+import { cgroupOf, type Machine, ownerOf, testImage } from "@revoada/harness/machines";
 import { pathOf } from "./traefik-image.ts";
-import { eventually } from "./waiting.ts";
 
 export interface DockerSettings {
   readonly iptables: "iptables-nft" | "iptables-legacy";

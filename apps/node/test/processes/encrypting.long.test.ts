@@ -2,13 +2,13 @@
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
+import { eventually } from "@revoada/harness";
+import { testImage, whyNoContainers } from "@revoada/harness/machines";
 import type { Node } from "@revoada/workload/internal/objects";
 import type { Pod } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
 import { ContainerCluster, type NodeName } from "./container-cluster.ts";
 import { sharesCluster } from "./shared-cluster.ts";
-import { eventually } from "./waiting.ts";
 
 const missing = ["wg", "wireguard-go", "conntrack"].find((program) => spawnSync(program, ["--version"]).error);
 const obstacle = whyNoContainers() ?? (missing && `needs ${missing}`);

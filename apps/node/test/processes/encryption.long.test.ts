@@ -1,10 +1,10 @@
 import { copyFileSync, existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { until } from "@revoada/harness";
 import { expect, test } from "vitest";
 import { revoada } from "./cli.ts";
 import { Daemon, formedCluster, joinAll, soloNode, stableListen, workspace } from "./daemons.ts";
 import { untilReady } from "./test-node.ts";
-import { until } from "./waiting.ts";
 
 const password = "correct-horse-battery";
 const ref = { kind: "Secret", namespace: "default", name: "db" };

@@ -1,7 +1,7 @@
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { stablePort } from "@revoada/harness";
 import { expect, test } from "vitest";
-import { stablePort } from "../../src/demo/ports.ts";
 import { revoada } from "./cli.ts";
 import { Daemon, workspace } from "./daemons.ts";
 import { untilReady } from "./test-node.ts";

@@ -2,9 +2,10 @@ import { once } from "node:events";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
+import { program } from "@revoada/harness";
+import { Daemon } from "@revoada/harness/daemons";
 import { expect, onTestFinished, test } from "vitest";
-import { Daemon } from "../../src/demo/process.ts";
-import { program } from "../program.ts";
+import { connectNode } from "../../src/client.ts";
 import { revoada } from "./cli.ts";
 import { solo, workspace } from "./daemons.ts";
 import { readLog, watchLogs } from "./logs.ts";
@@ -12,7 +13,11 @@ import { readLog, watchLogs } from "./logs.ts";
 /** Not a daemon of the harness, which fails a test for each defect in the log: here the plugins have some. */
 function startDaemon(folder: string, name: string, ...flags: readonly string[]) {
   const directory = join(folder, name);
-  const daemon = new Daemon(name, directory, { program, detached: false, environment: { NODE_PATH: folder } });
+  const daemon = new Daemon(connectNode, name, directory, {
+    program,
+    detached: false,
+    environment: { NODE_PATH: folder },
+  });
   daemon.start(["--name", name, "--listen", "127.0.0.1:0", ...flags]);
   onTestFinished(() => daemon.kill());
   const run = (...words: string[]) => revoada(...words, "--data-dir", directory);

@@ -1,9 +1,9 @@
 import { join } from "node:path";
+import { until } from "@revoada/harness";
 import { expect, test } from "vitest";
 import { revoada } from "./cli.ts";
 import { Daemon, formedCluster, workspace, write, expectWritten } from "./daemons.ts";
 import { untilReady } from "./test-node.ts";
-import { until } from "./waiting.ts";
 
 function leaderAmong(nodes: readonly Daemon[]): Promise<Daemon> {
   return until("a leader that takes writes", async () => {

@@ -1,11 +1,10 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { program, until } from "@revoada/harness";
 import { expect, test } from "vitest";
-import type { Daemon, Fleet } from "../../src/demo/fleet.ts";
-import { program } from "../program.ts";
 import { revoada } from "./cli.ts";
 import { formedFleet, workspace } from "./daemons.ts";
-import { until } from "./waiting.ts";
+import type { Daemon, Fleet } from "./fleet.ts";
 
 /** The faults are repeated for this long; by default, each happens once. */
 const faultsMs = 1000 * Number(process.env["FAULT_SECONDS"] ?? 0);
@@ -63,7 +62,7 @@ async function provoke(daemon: Daemon, fault: string, error: string): Promise<vo
   const limitMs = cpuMs(pid) + faultCpuMs;
   await fetch(`${(await face())?.endpoints[0]}/${fault}`);
   const isDecided = async () => (await restarts())?.count === count || cpuMs(pid) > limitMs;
-  await until(`the fault ${fault} to end the thread`, isDecided, testMs);
+  await until(`the fault ${fault} to end the thread`, isDecided, { withinMs: testMs });
   expect(await restarts()).toMatchObject({ count, error: expect.stringContaining(error) });
 }
 

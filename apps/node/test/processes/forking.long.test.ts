@@ -1,10 +1,10 @@
 import { cpSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import type { Revision } from "@revoada/fabric";
+import { until } from "@revoada/harness";
 import { expect, test } from "vitest";
 import { revoada } from "./cli.ts";
 import { Daemon, formedCluster, workspace, write, expectWritten } from "./daemons.ts";
-import { until } from "./waiting.ts";
 
 async function kill(node: Daemon): Promise<void> {
   node.signal("SIGKILL");

@@ -3,12 +3,11 @@ import { randomBytes } from "node:crypto";
 import { mkdirSync, rmSync, statfsSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isFabricError } from "@revoada/fabric";
+import { eventually, stablePort, until } from "@revoada/harness";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { stablePort } from "../../src/demo/ports.ts";
 import { revoada } from "./cli.ts";
 import { Daemon, formedCluster, solo, stableListen, workspace } from "./daemons.ts";
 import { untilReady } from "./test-node.ts";
-import { eventually, until } from "./waiting.ts";
 
 const canRun = process.getuid?.() === 0 && spawnSync("kubectl", ["version", "--client"]).status === 0;
 const diskMebibytes = 112;

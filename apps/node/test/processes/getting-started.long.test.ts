@@ -2,14 +2,14 @@
  * Types the handbook and the page of the first Deployment into empty Debian machines, block by block. A visitor on another machine judges the app.
  * Gitea, PostgreSQL, Traefik and the S3 store are the real programs. Only the authority and the registries are stood in for.
  */
+import { until } from "@revoada/harness";
+import type { DebianGuest } from "@revoada/harness/machines";
 import { describe, expect, test } from "vitest";
-import type { DebianGuest } from "./debian-guest.ts";
 import { GiteaVisitor } from "./gitea-visitor.ts";
 import { GuideMachines, homeWiring, type } from "./guide-machines.ts";
 import { agreeing, GuidePage } from "./guide-page.ts";
 import { Internet, storeVariables, whyNoInternet } from "./internet.ts";
 import { sharesCluster } from "./shared-cluster.ts";
-import { until } from "./waiting.ts";
 
 const obstacle = await whyNoInternet("weed");
 if (obstacle !== undefined) process.stderr.write(`SKIPPED: the guides: ${obstacle}\n`);

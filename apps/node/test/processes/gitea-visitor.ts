@@ -1,5 +1,5 @@
-import { type AppState, Visitor } from "@revoada/runtime-cri/unstable/testing";
-import { eventually } from "./waiting.ts";
+import { eventually } from "@revoada/harness";
+import { type AppState, Visitor } from "@revoada/harness/machines";
 
 const user = "owner";
 const password = "made-up-for-the-test";

@@ -1,5 +1,5 @@
 /** The machines of the guides, with the packages of the working tree in `/mnt`. */
-import { GuestMachines, type ImageRecipe } from "@revoada/runtime-cri/unstable/testing";
+import { GuestMachines, type ImageRecipe } from "@revoada/harness/machines";
 import { copyPackages } from "./packages.ts";
 
 export {
@@ -8,7 +8,7 @@ export {
   typeInto as type,
   whyNoGuestMachines as whyNoGuideMachines,
   type Wiring,
-} from "@revoada/runtime-cri/unstable/testing";
+} from "@revoada/harness/machines";
 
 /** Building the package downloads Node. This has the one that was built from the Node of the tests. */
 const npm = `#!/bin/sh -e

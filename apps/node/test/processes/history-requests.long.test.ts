@@ -1,10 +1,10 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { eventually } from "@revoada/harness";
 import { whyNoStandbyVolumes } from "@revoada/standby/internal";
 import type { HistoryRequestStatus } from "@revoada/workload/internal/objects";
 import { describe, expect, test } from "vitest";
 import { machine, obstacle, project, server, sharesComposeMachine } from "./compose-machine.ts";
-import { eventually } from "./waiting.ts";
 
 const lacksPools = (await whyNoStandbyVolumes()) !== undefined;
 

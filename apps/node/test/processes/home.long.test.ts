@@ -2,15 +2,15 @@
 import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { askPodResources, TestPlugin } from "@revoada/devices/unstable/testing";
-import { testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
+import { eventually } from "@revoada/harness";
+import { askPodResources, TestPlugin } from "@revoada/harness/devices";
+import { testImage, whyNoContainers } from "@revoada/harness/machines";
 import type { Node, Service } from "@revoada/workload/internal/objects";
 import { isPodReady, type Pod } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
 import { addresses, ContainerCluster, routerAddress } from "./container-cluster.ts";
 import { solo } from "./daemons.ts";
 import { sharesCluster } from "./shared-cluster.ts";
-import { eventually } from "./waiting.ts";
 
 const stick = "example.org/stick";
 let cluster: ContainerCluster;

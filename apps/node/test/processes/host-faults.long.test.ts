@@ -1,10 +1,10 @@
-import { testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
+import { eventually } from "@revoada/harness";
+import { testImage, whyNoContainers } from "@revoada/harness/machines";
 import type { Node } from "@revoada/workload/internal/objects";
 import { isPodReady, type Pod } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
 import { addresses, ContainerCluster } from "./container-cluster.ts";
 import { sharesCluster } from "./shared-cluster.ts";
-import { eventually } from "./waiting.ts";
 
 const obstacle = whyNoContainers();
 if (obstacle !== undefined) process.stderr.write(`SKIPPED: faults of a host ${obstacle}\n`);
@@ -94,21 +94,28 @@ describe.skipIf(obstacle !== undefined)("a node whose host half works", () => {
   test("while containerd hangs, pods that die end with their exit code and are replaced, and the others stay", async () => {
     await cluster.b.signalService("containerd", "STOP");
     await Promise.all([signal("web", "KILL"), signal("single", "KILL"), signal("task", "USR2")]);
-    await eventually(async () => expect((await podNamed("task"))?.status?.phase).toBe("Succeeded"), soonMs);
-    await eventually(async () => expect(await cluster.revoada("a", "status")).toContain("node b cannot start"), soonMs);
+    await eventually(async () => expect((await podNamed("task"))?.status?.phase).toBe("Succeeded"), {
+      withinMs: soonMs,
+    });
+    await eventually(async () => expect(await cluster.revoada("a", "status")).toContain("node b cannot start"), {
+      withinMs: soonMs,
+    });
     for (const app of ["web", "single"] as const)
-      await eventually(async () => expect(await visit(app)).toMatch(/^[ac]$/), soonMs);
+      await eventually(async () => expect(await visit(app)).toMatch(/^[ac]$/), { withinMs: soonMs });
     expect(await visit("stays")).toBe("b");
   });
 
   test("if its shim hangs too, a pod that dies is no longer ready", async () => {
     await onB("kill -STOP $(ps -o ppid= $(pgrep -of '[a]pp=bare$') | tee /run/shim.pid)");
     await signal("bare", "USR1");
-    await eventually(async () => {
-      const pod = (await podNamed("bare")) as Pod;
-      const { state, lastState } = containerOf(pod) ?? {};
-      expect([isPodReady(pod), (state?.terminated ?? lastState?.terminated)?.exitCode]).toEqual([false, 7]);
-    }, soonMs);
+    await eventually(
+      async () => {
+        const pod = (await podNamed("bare")) as Pod;
+        const { state, lastState } = containerOf(pod) ?? {};
+        expect([isPodReady(pod), (state?.terminated ?? lastState?.terminated)?.exitCode]).toEqual([false, 7]);
+      },
+      { withinMs: soonMs },
+    );
   });
 
   test("once containerd goes on, the node restarts the dead pod, and has restarted no other", async () => {

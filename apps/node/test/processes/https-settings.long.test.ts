@@ -1,13 +1,13 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { eventually } from "@revoada/harness";
+import { whyNoContainers } from "@revoada/harness/machines";
 import type { HttpsReport } from "@revoada/https/internal";
-import { whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
 import { describe, expect, test } from "vitest";
 import { ContainerCluster } from "./container-cluster.ts";
 import { externalAccount, Pebble, pebblePrograms } from "./pebble.ts";
 import { sharesCluster } from "./shared-cluster.ts";
 import { pathOf } from "./traefik-image.ts";
-import { eventually } from "./waiting.ts";
 
 const missing = pebblePrograms.find((program) => pathOf(program) === "");
 const obstacle = whyNoContainers() ?? (missing && `needs ${missing}`);

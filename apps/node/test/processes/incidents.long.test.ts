@@ -1,11 +1,11 @@
 import type { IncidentVerdict } from "@revoada/attest-blake3/verify";
 import type { Incident } from "@revoada/fabric";
+import { until } from "@revoada/harness";
 import { isPodReady, type Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
-import { type Daemon } from "../../src/demo/fleet.ts";
 import { revoada } from "./cli.ts";
 import { formedFleet, workspace } from "./daemons.ts";
-import { until } from "./waiting.ts";
+import type { Daemon } from "./fleet.ts";
 
 type Line = Incident & { readonly summary: string; readonly proof: IncidentVerdict };
 

@@ -1,6 +1,6 @@
 /** What happens beside the path of the getting-started page, on its machines. */
+import type { DebianGuest } from "@revoada/harness/machines";
 import { describe, expect, test } from "vitest";
-import type { DebianGuest } from "./debian-guest.ts";
 import { GuideMachines, type, whyNoGuideMachines } from "./guide-machines.ts";
 import { GuidePage } from "./guide-page.ts";
 import { sharesCluster } from "./shared-cluster.ts";

@@ -3,6 +3,7 @@ import { connect } from "node:tls";
 import { ed25519Verifier } from "@revoada/attest-blake3";
 import { prescribedHomelab, type ClusterId, type Identity, type JoinToken, type NodeId } from "@revoada/fabric";
 import { seededRandom } from "@revoada/fabric/memory";
+import { until } from "@revoada/harness";
 import {
   decodeFrame,
   encodeFrame,
@@ -15,7 +16,6 @@ import { expect, test } from "vitest";
 import { revoada } from "./cli.ts";
 import { type Daemon, formedCluster, workspace } from "./daemons.ts";
 import { Stranger, turnedAway } from "./stranger.ts";
-import { until } from "./waiting.ts";
 
 const random = seededRandom("insiders");
 

@@ -2,14 +2,14 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { publishArchive, registryCommand } from "@revoada/runtime-cri/unstable/testing";
+import { eventually } from "@revoada/harness";
+import { publishArchive, registryCommand } from "@revoada/harness/machines";
 import { whyNoStandbyVolumes } from "@revoada/standby/internal";
 import { builtImages } from "../images/built-images.ts";
 import { revoada } from "./cli.ts";
 import { type GuideMachines, routerAddress, whyNoGuideMachines } from "./guide-machines.ts";
 import { Pebble, pebblePrograms } from "./pebble.ts";
 import { buildTraefikImage } from "./traefik-image.ts";
-import { eventually } from "./waiting.ts";
 
 const blobHost = "blobs.example.net";
 const registry = { address: "192.0.2.5", names: ["registry-1.docker.io", "registry.k8s.io", blobHost] };

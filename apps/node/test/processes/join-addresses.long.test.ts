@@ -3,11 +3,10 @@ import { execFileSync } from "node:child_process";
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Machine, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
+import { program, until } from "@revoada/harness";
+import { Machine, whyNoContainers } from "@revoada/harness/machines";
 import { expect, onTestFinished, test } from "vitest";
-import { program } from "../program.ts";
 import { nodeOn } from "./container-cluster.ts";
-import { until } from "./waiting.ts";
 
 const cannot = whyNoContainers() !== undefined;
 

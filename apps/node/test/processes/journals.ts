@@ -1,4 +1,4 @@
-import type { DebianGuest } from "./debian-guest.ts";
+import type { DebianGuest } from "@revoada/harness/machines";
 import type { Logs } from "./logs.ts";
 
 /** What the service has logged on each guest. For one that is off, the reason why it cannot be read. */

@@ -4,10 +4,10 @@ import { get } from "node:https";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
+import { until } from "@revoada/harness";
 import type { Node } from "@revoada/workload/internal/objects";
 import { expect, onTestFinished, test } from "vitest";
 import { Daemon, workspace } from "./daemons.ts";
-import { until } from "./waiting.ts";
 
 const rbac = "rbac.authorization.k8s.io";
 const rolesOfAnna = Buffer.from(`

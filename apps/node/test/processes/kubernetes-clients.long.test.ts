@@ -5,10 +5,10 @@ import { promisify } from "node:util";
 import { CoreV1Api, CustomObjectsApi, KubeConfig, makeInformer } from "@kubernetes/client-node";
 import { Authority, createAuthority, createRequest } from "@revoada/access/internal";
 import { systemRandom } from "@revoada/fabric/node";
+import { deadlineMs, until } from "@revoada/harness";
 import { expect, onTestFinished, test } from "vitest";
 import { Daemon, formedCluster, solo, workspace } from "./daemons.ts";
 import { untilReady } from "./test-node.ts";
-import { deadlineMs, until } from "./waiting.ts";
 
 const serving = ["--listen", "127.0.0.1:0", "--face", "kubernetes?listen=127.0.0.1:0"];
 const namespace = "default";

@@ -2,7 +2,8 @@ import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
+import { eventually } from "@revoada/harness";
+import { whyNoContainers } from "@revoada/harness/machines";
 import { describe, expect, test } from "vitest";
 import { answerDifferences, type Difference, objectDifferences } from "./comparison/differences.ts";
 import { isKnown } from "./comparison/known-differences.ts";
@@ -22,7 +23,6 @@ import {
   updateProbes,
 } from "./comparison/survey.ts";
 import { sharesCluster } from "./shared-cluster.ts";
-import { eventually } from "./waiting.ts";
 
 /** Debian's, which has its packages. */
 const python = "/usr/bin/python3";

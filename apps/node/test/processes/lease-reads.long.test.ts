@@ -1,7 +1,7 @@
-import { type Daemon } from "@revoada/node/unstable/fleet";
+import { eventually, until } from "@revoada/harness";
 import { expect, test } from "vitest";
 import { formedFleet, workspace } from "./daemons.ts";
-import { eventually, until } from "./waiting.ts";
+import type { Daemon } from "./fleet.ts";
 
 test("with --lease-reads the leader holds a lease, and answers no read once it has expired", async () => {
   const fleet = await formedFleet({

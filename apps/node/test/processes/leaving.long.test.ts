@@ -1,8 +1,8 @@
 import { join } from "node:path";
+import { until } from "@revoada/harness";
 import { expect, test } from "vitest";
 import { revoada } from "./cli.ts";
 import { Daemon, formedCluster, workspace, write, expectWritten } from "./daemons.ts";
-import { until } from "./waiting.ts";
 
 const listen = ["--listen", "127.0.0.1:0"];
 

@@ -1,11 +1,11 @@
 import { readdirSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { prescribedSolo } from "@revoada/fabric";
+import { until } from "@revoada/harness";
 import { expect, test } from "vitest";
 import { revoada } from "./cli.ts";
 import { Daemon, stableListen, strategyFile, workspace } from "./daemons.ts";
 import { untilReady } from "./test-node.ts";
-import { until } from "./waiting.ts";
 
 const manifest = `
 {apiVersion: v1, kind: Secret, metadata: {name: db}, stringData: {password: sesame}}

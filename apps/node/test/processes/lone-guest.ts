@@ -2,13 +2,12 @@
 import { copyFileSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { buildImage, type GuestOptions, typeInto } from "@revoada/runtime-cri/unstable/testing";
-import { DebianGuest, sandboxImageOfGuests } from "./debian-guest.ts";
+import { until } from "@revoada/harness";
+import { buildImage, DebianGuest, type GuestOptions, sandboxImageOfGuests, typeInto } from "@revoada/harness/machines";
 import { journalsOf } from "./journals.ts";
 import { copyPackages } from "./packages.ts";
 import { sharesCluster } from "./shared-cluster.ts";
 import { pathOf } from "./traefik-image.ts";
-import { until } from "./waiting.ts";
 
 export interface LoneGuest {
   readonly type: (block: string) => Promise<string>;

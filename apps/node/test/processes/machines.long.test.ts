@@ -1,14 +1,13 @@
 /** Types the page about one, two and three machines into empty Debian machines. A visitor on another machine judges the app. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type ImageRecipe, Visitor } from "@revoada/runtime-cri/unstable/testing";
+import { eventually, until } from "@revoada/harness";
+import { type DebianGuest, type ImageRecipe, Visitor } from "@revoada/harness/machines";
 import { whyNoStandbyVolumes } from "@revoada/standby/internal";
 import { describe, expect, test } from "vitest";
-import type { DebianGuest } from "./debian-guest.ts";
 import { GuideMachines, homeWiring, type, whyNoGuideMachines } from "./guide-machines.ts";
 import { agreeing, GuidePage } from "./guide-page.ts";
 import { sharesCluster } from "./shared-cluster.ts";
-import { eventually, until } from "./waiting.ts";
 
 const obstacle = whyNoGuideMachines("docker-compose") ?? (await whyNoStandbyVolumes());
 if (obstacle !== undefined) process.stderr.write(`SKIPPED: the page about machines: ${obstacle}\n`);

@@ -11,11 +11,10 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Machine, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
+import { deadlineMs, program } from "@revoada/harness";
+import { Machine, whyNoContainers } from "@revoada/harness/machines";
 import { expect, test, vi } from "vitest";
-import { program } from "../program.ts";
 import { agreeing } from "./guide-page.ts";
-import { deadlineMs } from "./waiting.ts";
 
 vi.setConfig({ maxConcurrency: 3 });
 

@@ -1,7 +1,8 @@
 import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
+import { eventually } from "@revoada/harness";
+import { testImage, whyNoContainers } from "@revoada/harness/machines";
 import type { Event, Service } from "@revoada/workload/internal/objects";
 import type { Pod } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
@@ -10,7 +11,6 @@ import { arpRequest, sctpInit, type Station, tagged, textOf, udp, vxlan } from "
 import { allows, generatePolicies, type ModelPod, networkPolicy } from "./policies/model.ts";
 import { Probe } from "./policies/probe.ts";
 import { sharesCluster } from "./shared-cluster.ts";
-import { eventually } from "./waiting.ts";
 
 /** The weaker mode, in which the forged frames could arrive. */
 const unencrypted = ["--pod-network", "auto"];

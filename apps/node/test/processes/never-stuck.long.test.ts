@@ -1,8 +1,8 @@
 import { isFabricError, prescribedHomelab } from "@revoada/fabric";
+import { until } from "@revoada/harness";
 import { expect, test } from "vitest";
 import { revoada } from "./cli.ts";
 import { type Daemon, formedCluster, strategyFile, workspace, write } from "./daemons.ts";
-import { until } from "./waiting.ts";
 
 function fiveVoters(folder: string): string {
   const { consensus, ...homelab } = prescribedHomelab();

@@ -1,20 +1,20 @@
 /** A real DHCP server moves one machine of the getting-started page, and then all three. A visitor judges an app with its data on a standby volume. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { eventually, until } from "@revoada/harness";
 import {
   askForAddress,
+  type DebianGuest,
   DhcpRouter,
   type ImageRecipe,
   type Lan,
   routerName,
   Visitor,
-} from "@revoada/runtime-cri/unstable/testing";
+} from "@revoada/harness/machines";
 import { whyNoStandbyVolumes } from "@revoada/standby/internal";
 import { describe, expect, test } from "vitest";
-import type { DebianGuest } from "./debian-guest.ts";
 import { GuideMachines, whyNoGuideMachines } from "./guide-machines.ts";
 import { sharesCluster } from "./shared-cluster.ts";
-import { eventually, until } from "./waiting.ts";
 
 const obstacle = whyNoGuideMachines("dnsmasq") ?? (await whyNoStandbyVolumes());
 if (obstacle !== undefined) process.stderr.write(`SKIPPED: a new router: ${obstacle}\n`);

@@ -2,13 +2,13 @@ import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { mkdirSync, rmSync, statfsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
+import { eventually } from "@revoada/harness";
+import { testImage, whyNoContainers } from "@revoada/harness/machines";
 import type { Node } from "@revoada/workload/internal/objects";
 import type { Pod } from "@revoada/workload/objects";
 import { beforeEach, describe, expect, test } from "vitest";
 import { ContainerCluster, type NodeName } from "./container-cluster.ts";
 import { sharesCluster } from "./shared-cluster.ts";
-import { eventually } from "./waiting.ts";
 
 const obstacle = whyNoContainers();
 if (obstacle !== undefined) process.stderr.write(`SKIPPED: nodes with full disks ${obstacle}\n`);

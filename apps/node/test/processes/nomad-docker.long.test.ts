@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
+import { testImage, whyNoContainers } from "@revoada/harness/machines";
 import { expect, test } from "vitest";
 import { addresses, ContainerCluster } from "./container-cluster.ts";
 import { solo } from "./daemons.ts";

@@ -1,7 +1,7 @@
+import { until } from "@revoada/harness";
 import { expect, test } from "vitest";
-import { type Daemon } from "../../src/demo/fleet.ts";
 import { formedFleet, workspace } from "./daemons.ts";
-import { until } from "./waiting.ts";
+import type { Daemon } from "./fleet.ts";
 
 function web(version: string) {
   const task = {

@@ -1,13 +1,13 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { program } from "@revoada/harness";
+import { guestFiles } from "@revoada/harness/machines";
 import type { TargetLine } from "@revoada/notify/internal";
 import { expect, test } from "vitest";
-import type { Daemon, Fleet } from "../../src/demo/fleet.ts";
-import { program } from "../program.ts";
 import { revoada } from "./cli.ts";
 import { formedFleet, workspace } from "./daemons.ts";
-import { guestFiles } from "./debian-guest.ts";
+import type { Daemon, Fleet } from "./fleet.ts";
 import { hasMailServer, httpReceiver, mailServer } from "./receivers.ts";
 import { untilReady } from "./test-node.ts";
 

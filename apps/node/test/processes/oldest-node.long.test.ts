@@ -2,7 +2,7 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, globSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Machine, testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
+import { Machine, testImage, whyNoContainers } from "@revoada/harness/machines";
 import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { logsOn } from "./container-cluster.ts";
 import { watchLogs } from "./logs.ts";

@@ -2,9 +2,9 @@
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { DebianGuest, debianRoot } from "@revoada/harness/machines";
 import { version } from "@revoada/host/internal/client";
 import { describe, expect, test } from "vitest";
-import { DebianGuest, debianRoot } from "./debian-guest.ts";
 import { journalsOf } from "./journals.ts";
 import { copyPackages } from "./packages.ts";
 import { sharesCluster } from "./shared-cluster.ts";

@@ -4,7 +4,8 @@ import { existsSync, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
-import { type Machine, testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
+import { eventually } from "@revoada/harness";
+import { type Machine, testImage, whyNoContainers } from "@revoada/harness/machines";
 import { ignore } from "@revoada/utils";
 import type { Browser, Locator, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
@@ -14,7 +15,6 @@ import { follow, openPage, see } from "../page/visiting.ts";
 import { ContainerCluster } from "./container-cluster.ts";
 import { sharesCluster } from "./shared-cluster.ts";
 import { buildTraefikImage, pathOf } from "./traefik-image.ts";
-import { eventually } from "./waiting.ts";
 
 const missing = ["traefik", "kubectl", "curl", "socat"].find((program) => pathOf(program) === "");
 const obstacle = whyNoContainers() ?? (missing && `needs ${missing}`);

@@ -1,14 +1,14 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { until } from "@revoada/harness";
+import { testImage, whyNoContainers } from "@revoada/harness/machines";
 import type { VolumeLine } from "@revoada/pod-host/internal/client";
-import { testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
 import { whyNoStandbyVolumes } from "@revoada/standby/internal";
 import type { Event } from "@revoada/workload/internal/objects";
 import { describe, expect, test } from "vitest";
 import { ContainerCluster, type NodeName } from "./container-cluster.ts";
 import { sharesCluster } from "./shared-cluster.ts";
-import { until } from "./waiting.ts";
 
 const obstacle = whyNoContainers() ?? (await whyNoStandbyVolumes());
 if (obstacle !== undefined) process.stderr.write(`SKIPPED: paused pods: ${obstacle}\n`);

@@ -1,8 +1,8 @@
 import { createPublicKey, sign, type X509Certificate } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Machine } from "@revoada/runtime-cri/unstable/testing";
-import { eventually } from "./waiting.ts";
+import { eventually } from "@revoada/harness";
+import type { Machine } from "@revoada/harness/machines";
 
 export const pebblePrograms = ["lego", "pebble", "pebble-challtestsrv", "openssl", "curl"];
 

@@ -1,15 +1,14 @@
 import { spawnSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { buildImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
+import { eventually, program } from "@revoada/harness";
+import { buildImage, whyNoContainers } from "@revoada/harness/machines";
 import { whyNoStandbyVolumes } from "@revoada/standby/internal";
 import { nodesOfStandby, type PersistentVolume } from "@revoada/workload/internal/objects";
 import { describe, expect, test } from "vitest";
 import { stringify } from "yaml";
-import { program } from "../program.ts";
 import { ContainerCluster } from "./container-cluster.ts";
 import { sharesCluster } from "./shared-cluster.ts";
-import { eventually } from "./waiting.ts";
 
 const hasCompose = spawnSync("sh", ["-c", "command -v docker-compose"]).status === 0;
 const obstacle =

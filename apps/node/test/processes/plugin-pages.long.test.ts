@@ -5,11 +5,10 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import type { TopologyPackage } from "@revoada/fabric";
 import { topologyStrategyContract } from "@revoada/fabric/contract/topology-strategy";
+import { deadlineMs, program } from "@revoada/harness";
 import { expect, test } from "vitest";
-import { program } from "../program.ts";
 import { workspace } from "./daemons.ts";
 import { readLog, watchLogs } from "./logs.ts";
-import { deadlineMs } from "./waiting.ts";
 
 /** The pages use fixed ports. The daemons end with the shell, which is the first process of the namespace. */
 const isolated = ["--map-root-user", "--net", "--pid", "--mount-proc", "--fork", "--kill-child"];

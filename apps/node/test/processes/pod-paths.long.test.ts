@@ -1,6 +1,7 @@
 import { join } from "node:path";
+import { eventually } from "@revoada/harness";
+import { testImage, whyNoContainers } from "@revoada/harness/machines";
 import type { AddressReport, NetworkReport } from "@revoada/pod-host/internal/client";
-import { testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
 import type { Node } from "@revoada/workload/internal/objects";
 import type { Pod } from "@revoada/workload/objects";
 import { beforeEach, describe, expect, test } from "vitest";
@@ -8,7 +9,6 @@ import { revoada } from "./cli.ts";
 import { addresses, ContainerCluster, type NodeName } from "./container-cluster.ts";
 import { sharesCluster } from "./shared-cluster.ts";
 import { pathOf } from "./traefik-image.ts";
-import { eventually } from "./waiting.ts";
 
 const missing = ["arping", "curl"].find((program) => pathOf(program) === "");
 const obstacle = whyNoContainers() ?? (missing && `needs ${missing}`);

@@ -1,9 +1,9 @@
 import { prescribedHomelab } from "@revoada/fabric";
-import { readEntries, Writers } from "@revoada/node/unstable/fleet";
+import { until } from "@revoada/harness";
+import { readEntries, Writers } from "@revoada/harness/daemons";
 import { expect, test } from "vitest";
 import { formedFleet, strategyFile, workspace } from "./daemons.ts";
 import { untilReady } from "./test-node.ts";
-import { until } from "./waiting.ts";
 
 test("every write that five nodes acknowledged is on every replica after all of them were killed at once", async () => {
   const directory = workspace();

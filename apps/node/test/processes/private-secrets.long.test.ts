@@ -1,10 +1,10 @@
 import { chmodSync, closeSync, mkdirSync, openSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { until } from "@revoada/harness";
 import { expect, test } from "vitest";
 import { revoada, revoadaInto } from "./cli.ts";
 import { Daemon, joinAll, stableListen, workspace } from "./daemons.ts";
 import { untilReady } from "./test-node.ts";
-import { until } from "./waiting.ts";
 
 test("credentials are private or end soon, and a node that leaves keeps no encryption key", async () => {
   const folder = workspace();

@@ -1,5 +1,6 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
+import { eventually } from "@revoada/harness";
 import { describe, expect, test } from "vitest";
 import { solo } from "./daemons.ts";
 import { canRunDatabase, DatabaseCluster } from "./database-cluster.ts";
@@ -13,7 +14,6 @@ import {
   step,
 } from "./procedure-steps.ts";
 import { untilReady } from "./test-node.ts";
-import { eventually } from "./waiting.ts";
 
 async function oneNode() {
   const cluster = new DatabaseCluster();

@@ -1,3 +1,4 @@
+import { eventually } from "@revoada/harness";
 import { describe, expect, test } from "vitest";
 import { canRunDatabase, DatabaseCluster } from "./database-cluster.ts";
 import {
@@ -10,7 +11,6 @@ import {
   step,
 } from "./procedure-steps.ts";
 import { untilAllActive, untilReady } from "./test-node.ts";
-import { eventually } from "./waiting.ts";
 
 /** The database is on `b`, and kubectl talks to `a`. */
 async function threeNodes() {

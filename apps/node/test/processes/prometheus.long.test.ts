@@ -2,9 +2,9 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
+import { program } from "@revoada/harness";
+import { testImage, whyNoContainers } from "@revoada/harness/machines";
 import { describe, expect, test } from "vitest";
-import { program } from "../program.ts";
 import { addresses, ContainerCluster } from "./container-cluster.ts";
 import { sharesCluster } from "./shared-cluster.ts";
 

@@ -1,12 +1,12 @@
 /** Visitors, pods and peers of machines behind one-to-one NAT, and of one public machine in a VPN. */
 import { execFileSync, spawnSync } from "node:child_process";
 import { join } from "node:path";
-import { type Machine, testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
+import { eventually } from "@revoada/harness";
+import { type Machine, testImage, whyNoContainers } from "@revoada/harness/machines";
 import type { Node, Service } from "@revoada/workload/internal/objects";
 import { describe, expect, test } from "vitest";
 import { addresses, ContainerCluster, type NodeName } from "./container-cluster.ts";
 import { sharesCluster } from "./shared-cluster.ts";
-import { eventually } from "./waiting.ts";
 
 const obstacle = whyNoContainers() ?? (spawnSync("wireguard-go", ["--version"]).error && "needs wireguard-go");
 if (obstacle !== undefined) process.stderr.write(`SKIPPED: public addresses ${obstacle}\n`);

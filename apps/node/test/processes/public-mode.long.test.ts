@@ -1,13 +1,13 @@
 /** The mode that nodes without the setting `podNetwork` choose on public addresses. */
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
-import { testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
+import { eventually } from "@revoada/harness";
+import { testImage, whyNoContainers } from "@revoada/harness/machines";
 import { conditionOf, type Node } from "@revoada/workload/internal/objects";
 import { describe, expect, test } from "vitest";
 import { whyNodeNotReady } from "../../src/readiness.ts";
 import { ContainerCluster, type NodeName } from "./container-cluster.ts";
 import { sharesCluster } from "./shared-cluster.ts";
-import { eventually } from "./waiting.ts";
 
 const missing = ["wg", "wireguard-go"].find((program) => spawnSync(program, ["--version"]).error);
 const obstacle = whyNoContainers() ?? (missing && `needs ${missing}`);

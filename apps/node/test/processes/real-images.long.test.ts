@@ -1,11 +1,11 @@
 /** Images as builders write them, through `image import` and a Compose project with a volume. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { buildImage } from "@revoada/runtime-cri/unstable/testing";
+import { eventually } from "@revoada/harness";
+import { buildImage } from "@revoada/harness/machines";
 import { describe, expect, test } from "vitest";
 import { builtImages, imageFolder } from "../images/built-images.ts";
 import { machine, obstacle, project, server, sharesComposeMachine } from "./compose-machine.ts";
-import { eventually } from "./waiting.ts";
 
 describe.skipIf(obstacle !== undefined || !builtImages.every(existsSync))("a service", { concurrent: true }, () => {
   sharesComposeMachine();

@@ -6,6 +6,7 @@ import { spawnSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { eventually, until } from "@revoada/harness";
 import type { RebootReport } from "@revoada/reboot";
 import { isPodActive } from "@revoada/workload/internal/objects";
 import { isPodReady, type Pod } from "@revoada/workload/objects";
@@ -14,7 +15,6 @@ import { revoada } from "./cli.ts";
 import { LocalNode, solo, stableListen, workspace } from "./daemons.ts";
 import { httpReceiver } from "./receivers.ts";
 import { untilAllActive, untilReady } from "./test-node.ts";
-import { eventually, until } from "./waiting.ts";
 
 const hasNamespaces = spawnSync("unshare", ["--mount", "true"]).status === 0;
 const isolate = 'mount --bind "$0/boot-id" /proc/sys/kernel/random/boot_id && mount --bind "$0/run" /run && exec "$@"';

@@ -5,8 +5,8 @@ import { createServer } from "node:http";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
+import { stablePort } from "@revoada/harness";
 import { onTestFinished } from "vitest";
-import { stablePort } from "../../src/demo/ports.ts";
 
 const python = "/usr/bin/python3";
 export const hasMailServer = spawnSync(python, ["-c", "import aiosmtpd"]).status === 0;

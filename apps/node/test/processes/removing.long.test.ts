@@ -1,8 +1,8 @@
 import { join } from "node:path";
+import { until } from "@revoada/harness";
 import { expect, test } from "vitest";
 import { revoada } from "./cli.ts";
 import { Daemon, formedCluster, workspace } from "./daemons.ts";
-import { until } from "./waiting.ts";
 
 test("a removed master is replaced and cannot rejoin", async () => {
   const folder = workspace();

@@ -2,14 +2,14 @@
 import { randomBytes } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { eventually } from "@revoada/harness";
+import type { DebianGuest } from "@revoada/harness/machines";
 import { describe, expect, test } from "vitest";
-import type { DebianGuest } from "./debian-guest.ts";
 import type { GiteaVisitor } from "./gitea-visitor.ts";
 import { homeWiring, routerAddress, type } from "./guide-machines.ts";
 import { whyNoInternet } from "./internet.ts";
 import { expectServed, host, page, RentedSite, wireToProvider, withToken } from "./rented-site.ts";
 import { sharesCluster } from "./shared-cluster.ts";
-import { eventually } from "./waiting.ts";
 
 const obstacle = await whyNoInternet();
 if (obstacle !== undefined) process.stderr.write(`SKIPPED: a rented server in a VPN: ${obstacle}\n`);

@@ -1,14 +1,14 @@
 /** Types the page for rented servers into three machines without a common subnet. The router is their provider, and the visitors' machine. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { eventually } from "@revoada/harness";
+import type { DebianGuest } from "@revoada/harness/machines";
 import { describe, expect, test } from "vitest";
-import type { DebianGuest } from "./debian-guest.ts";
 import type { GiteaVisitor } from "./gitea-visitor.ts";
 import { homeWiring, type } from "./guide-machines.ts";
 import { whyNoInternet } from "./internet.ts";
 import { cookie, expectServed, host, page, RentedSite, wireToProvider, withToken } from "./rented-site.ts";
 import { sharesCluster } from "./shared-cluster.ts";
-import { eventually } from "./waiting.ts";
 
 const obstacle = await whyNoInternet("tcpdump");
 if (obstacle !== undefined) process.stderr.write(`SKIPPED: rented servers: ${obstacle}\n`);

@@ -1,7 +1,6 @@
 /** What the tests of the page for rented servers share: the internet around the machines, and the steps from the package to the app. */
-import type { Visitor } from "@revoada/runtime-cri/unstable/testing";
+import type { DebianGuest, Visitor } from "@revoada/harness/machines";
 import { expect } from "vitest";
-import type { DebianGuest } from "./debian-guest.ts";
 import { GiteaVisitor } from "./gitea-visitor.ts";
 import { GuideMachines, routerAddress, type, type Wiring } from "./guide-machines.ts";
 import { GuidePage } from "./guide-page.ts";

@@ -1,10 +1,10 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { until } from "@revoada/harness";
 import { expect, test } from "vitest";
 import { revoada } from "./cli.ts";
 import { Daemon, solo, stableListen, workspace } from "./daemons.ts";
 import { untilReady } from "./test-node.ts";
-import { until } from "./waiting.ts";
 
 function isRunning(pid: number): boolean {
   try {

@@ -2,6 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { globSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { eventually } from "@revoada/harness";
 import type { VolumeLine } from "@revoada/pod-host/internal/client";
 import { unmountPools, whyNoStandbyVolumes } from "@revoada/standby/internal";
 import { toPlain } from "@revoada/utils";
@@ -9,7 +10,6 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { revoada } from "./cli.ts";
 import { canRunDatabase, DatabaseCluster, type Machine } from "./database-cluster.ts";
 import { untilAllActive } from "./test-node.ts";
-import { eventually } from "./waiting.ts";
 
 const hasRestic = spawnSync("restic", ["version"]).status === 0;
 const canRun = canRunDatabase && hasRestic && (await whyNoStandbyVolumes()) === undefined;

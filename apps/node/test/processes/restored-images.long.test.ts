@@ -1,10 +1,10 @@
 import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { buildImage } from "@revoada/runtime-cri/unstable/testing";
+import { eventually } from "@revoada/harness";
+import { buildImage } from "@revoada/harness/machines";
 import { describe, expect, test } from "vitest";
 import { machine, obstacle, project, server, sharesComposeMachine } from "./compose-machine.ts";
-import { eventually } from "./waiting.ts";
 
 const hasRestic = spawnSync("restic", ["version"]).status === 0;
 

@@ -1,9 +1,9 @@
 import { join } from "node:path";
 import { loadOrCreateIdentity } from "@revoada/attest-blake3";
+import { until } from "@revoada/harness";
 import { expect, test } from "vitest";
 import { revoada } from "./cli.ts";
 import { Daemon, formedCluster, workspace, write } from "./daemons.ts";
-import { until } from "./waiting.ts";
 
 test("key rotation of masters completes despite crashes", async () => {
   const folder = workspace();

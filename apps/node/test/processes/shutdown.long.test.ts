@@ -2,10 +2,9 @@
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { buildImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
+import { programInGuest } from "@revoada/harness";
+import { buildImage, DebianGuest, debianRoot, sandboxImageOfGuests, whyNoContainers } from "@revoada/harness/machines";
 import { describe, test } from "vitest";
-import { programInGuest } from "../program.ts";
-import { DebianGuest, debianRoot, sandboxImageOfGuests } from "./debian-guest.ts";
 import { journalsOf } from "./journals.ts";
 import { judgeLogs } from "./logs.ts";
 

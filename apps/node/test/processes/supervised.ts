@@ -1,8 +1,8 @@
 import { execFile, spawnSync } from "node:child_process";
 import { join } from "node:path";
+import { eventually } from "@revoada/harness";
 import { expect } from "vitest";
 import { Daemon } from "./daemons.ts";
-import { eventually } from "./waiting.ts";
 
 export const hasSupervisor = spawnSync("supervisord", ["--version"]).status === 0;
 

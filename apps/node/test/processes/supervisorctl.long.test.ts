@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { until } from "@revoada/harness";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { solo, workspace } from "./daemons.ts";
 import {
@@ -14,7 +15,6 @@ import {
   supervisorNode,
 } from "./supervised.ts";
 import { untilReady } from "./test-node.ts";
-import { until } from "./waiting.ts";
 
 const config = `[supervisord]
 nodaemon=true

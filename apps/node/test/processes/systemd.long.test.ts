@@ -1,13 +1,12 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { eventually, program, until } from "@revoada/harness";
 import { describe, expect, test } from "vitest";
-import { type Daemon } from "../../src/demo/fleet.ts";
-import { program } from "../program.ts";
 import { revoadaInto } from "./cli.ts";
 import { formedFleet, workspace } from "./daemons.ts";
+import type { Daemon } from "./fleet.ts";
 import { untilReady } from "./test-node.ts";
-import { eventually, until } from "./waiting.ts";
 
 const canRun = ["systemctl", "perl"].every((name) => spawnSync(name, ["--version"]).status === 0);
 

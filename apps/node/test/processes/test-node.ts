@@ -1,10 +1,10 @@
 import { isFabricError } from "@revoada/fabric";
+import { until } from "@revoada/harness";
 import type { NodeStatus } from "@revoada/host/internal/client";
 import { expect } from "vitest";
 import { connectNode, type NodeClient } from "../../src/client.ts";
 import { type Finished, revoada } from "./cli.ts";
 import { readLog } from "./logs.ts";
-import { until } from "./waiting.ts";
 
 /** A daemon as a test sees it: through its data directory and its log, in whatever namespace it runs. */
 export class TestNode {

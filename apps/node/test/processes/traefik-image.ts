@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { copyFileSync, mkdirSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { buildImage } from "@revoada/runtime-cri/unstable/testing";
+import { buildImage } from "@revoada/harness/machines";
 
 /** Empty if the program is missing. */
 export function pathOf(program: string): string {

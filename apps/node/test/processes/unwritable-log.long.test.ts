@@ -2,11 +2,10 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { open } from "node:fs/promises";
 import { join } from "node:path";
+import { nodeArguments, until } from "@revoada/harness";
 import { expect, onTestFinished, test } from "vitest";
-import { nodeArguments } from "../program.ts";
 import { revoada } from "./cli.ts";
 import { solo, workspace } from "./daemons.ts";
-import { until } from "./waiting.ts";
 
 test.skipIf(process.platform !== "linux")("a daemon keeps running when its log file is on a full disk", async () => {
   const place = ["--data-dir", join(workspace(), "node")];

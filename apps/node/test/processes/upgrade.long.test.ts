@@ -6,15 +6,15 @@ import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { promisify } from "node:util";
 import { isFabricError } from "@revoada/fabric";
+import { eventually, until } from "@revoada/harness";
+import { DebianGuest, guestFiles } from "@revoada/harness/machines";
 import { type NodeStatus, version } from "@revoada/host/internal/client";
 import { describe, expect, test } from "vitest";
 import { connectNode, type NodeClient } from "../../src/client.ts";
-import { DebianGuest, guestFiles } from "./debian-guest.ts";
 import { journalsOf } from "./journals.ts";
 import { copyPackages } from "./packages.ts";
 import { sharesCluster } from "./shared-cluster.ts";
 import { untilReady } from "./test-node.ts";
-import { eventually, until } from "./waiting.ts";
 
 /** `.ci/install` puts it there. */
 const previousTree = "/opt/guests/previous";

@@ -4,11 +4,10 @@ import { writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { eventually, stablePort } from "@revoada/harness";
 import { expect, onTestFinished, test } from "vitest";
-import { stablePort } from "../../src/demo/ports.ts";
 import { revoada } from "./cli.ts";
 import { Daemon, expectWritten, joinAll, solo, stableListen, workspace, write } from "./daemons.ts";
-import { eventually } from "./waiting.ts";
 
 const hasKubectl = spawnSync("kubectl", ["version", "--client"]).status === 0;
 

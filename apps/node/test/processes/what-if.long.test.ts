@@ -4,9 +4,9 @@ import type { Prediction } from "@revoada/what-if";
 import type { Node } from "@revoada/workload/internal/objects";
 import { isPodReady, type Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
-import { type Daemon } from "../../src/demo/fleet.ts";
 import { revoada } from "./cli.ts";
 import { formedFleet, workspace } from "./daemons.ts";
+import type { Daemon } from "./fleet.ts";
 
 const run = (daemon: Daemon, ...words: string[]) => revoada(...words, "--data-dir", daemon.directory);
 

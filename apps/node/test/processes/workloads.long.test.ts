@@ -3,14 +3,13 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { deadlineMs, eventually, program } from "@revoada/harness";
 import { describe, expect, test } from "vitest";
-import { type Daemon, Fleet } from "../../src/demo/fleet.ts";
-import { program } from "../program.ts";
 import { revoada } from "./cli.ts";
 import { logsOf } from "./daemons.ts";
+import { type Daemon, Fleet } from "./fleet.ts";
 import { sharesCluster } from "./shared-cluster.ts";
 import { untilReady } from "./test-node.ts";
-import { deadlineMs, eventually } from "./waiting.ts";
 
 const run = promisify(execFile);
 const hasKubectl = spawnSync("kubectl", ["version", "--client"]).status === 0;

@@ -7,8 +7,8 @@ import { realTime, servedFaceContract } from "@revoada/fabric/contract/served-fa
 import { memoryCatalog, memoryFaceContext, seededRandom } from "@revoada/fabric/memory";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
 import { defaultFormats } from "@revoada/format";
+import { damageInTurn } from "@revoada/mutants";
 import { refOf, valueOf } from "@revoada/workload/internal/objects";
-import { damageInTurn } from "@revoada/workload/testing";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { start as startController } from "../src/controller.ts";
 import { assignmentAnnotation, reportAnnotation } from "../src/objects.ts";

@@ -1,5 +1,5 @@
 import { seededRandom } from "@revoada/fabric/memory";
-import { damageInTurn } from "@revoada/workload/testing";
+import { damageInTurn } from "@revoada/mutants";
 import { expect, test } from "vitest";
 import { job, task } from "./support/jobs.ts";
 import { cluster } from "./support/simulated.ts";

@@ -4,8 +4,8 @@ import { createServer, type ServerHttp2Stream } from "node:http2";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { criRuntime } from "@revoada/runtime-cri";
-import { CriClient } from "@revoada/runtime-cri/unstable/testing";
 import { expect, onTestFinished, test } from "vitest";
+import { CriClient } from "../src/cri/client.ts";
 
 function socketPath(): string {
   const directory = mkdtempSync(join(tmpdir(), "revoada-cri-"));

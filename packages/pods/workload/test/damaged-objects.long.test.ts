@@ -1,7 +1,7 @@
 import type { CatalogObject, ObjectValue } from "@revoada/fabric";
 import { resourceKey } from "@revoada/fabric/objects";
+import { mutantsOf } from "@revoada/mutants";
 import type { Pod } from "@revoada/workload/objects";
-import { mutantsOf } from "@revoada/workload/testing";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { faultOf } from "../src/core/engine/check-object.ts";

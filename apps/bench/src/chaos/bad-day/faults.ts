@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { setTimeout as pause } from "node:timers/promises";
-import type { Daemon } from "@revoada/node/unstable/fleet";
+import type { Daemon } from "../../fleet.ts";
 import { noteEnding } from "../../leftovers.ts";
 import { command, Starved } from "../host.ts";
 import type { Stage } from "../stage.ts";

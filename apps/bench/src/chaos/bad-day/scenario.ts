@@ -1,9 +1,10 @@
 import { chmod, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { until, type Daemon } from "@revoada/node/unstable/fleet";
+import { closely, until } from "@revoada/harness";
 import { isConditionTrue, type Job, type Node, refOf } from "@revoada/workload/internal/objects";
 import type { KubernetesObject, Pod } from "@revoada/workload/objects";
+import type { Daemon } from "../../fleet.ts";
 import { isSchedulable, list } from "../../workloads/objects.ts";
 import { postgresDirectory } from "../host.ts";
 import type { Scenario } from "../scenario.ts";
@@ -50,7 +51,7 @@ export const badDay: Scenario = {
 
     const succeeded = await succeededJobs(founder, jobs);
     await writer.stop();
-    const storedRows = await until("PostgreSQL's rows", withinMs, () => writer.stored());
+    const storedRows = await until("PostgreSQL's rows", () => writer.stored(), closely(withinMs));
     const starts = await readStarts(journal);
     for (const { program, node, atMs } of starts) stage.note(`${program} starts on ${node}`, atMs);
     const { findings, report } = judgeDay({
@@ -64,8 +65,10 @@ export const badDay: Scenario = {
 
 async function apply(daemon: Daemon, manifest: KubernetesObject): Promise<void> {
   const body = Buffer.from(JSON.stringify(manifest));
-  await until(`${daemon.name} to take a write`, withinMs, () =>
-    daemon.ask(({ face }) => face.apply({ format: "json", body })),
+  await until(
+    `${daemon.name} to take a write`,
+    () => daemon.ask(({ face }) => face.apply({ format: "json", body })),
+    closely(withinMs),
   );
 }
 
@@ -77,22 +80,30 @@ async function startPrograms(stage: Stage, journal: string, programs: readonly K
   await chmod(stage.directory, 0o711);
   await until(
     "ready nodes",
-    withinMs,
-    async () => (await list<Node>(founder, "Node")).filter(isSchedulable).length === daemons.length || undefined,
+    async () => (await list<Node>(founder, "Node")).filter(isSchedulable).length === daemons.length,
+    closely(withinMs),
   );
   for (const manifest of programs) await apply(founder, manifest);
   const pods = Object.values<number>(replicas).reduce((sum, count) => sum + count);
-  const { node } = await until("the programs to start", withinMs, async () => {
-    const starts = (await readStarts(journal)).filter(({ program }) => !isJob(program));
-    return starts.length < pods ? undefined : starts.find(({ program }) => program === "postgres");
-  });
+  const { node } = await until(
+    "the programs to start",
+    async () => {
+      const starts = (await readStarts(journal)).filter(({ program }) => !isJob(program));
+      return starts.length < pods ? undefined : starts.find(({ program }) => program === "postgres");
+    },
+    closely(withinMs),
+  );
   const { host } = stage.network.addressOf(daemons.findIndex(({ name }) => name === node));
   const writer = new RowWriter(postgresDirectory ?? "", host);
-  await until("PostgreSQL to answer", withinMs, async () => {
-    await pause(250);
-    await writer.start();
-    return true;
-  });
+  await until(
+    "PostgreSQL to answer",
+    async () => {
+      await pause(250);
+      await writer.start();
+      return true;
+    },
+    closely(withinMs),
+  );
   return writer;
 }
 
@@ -116,7 +127,7 @@ async function inject(stage: Stage, fault: Fault): Promise<InjectedFault> {
 /** The problems that fail health. None of these faults needs a person. */
 async function alarmsOf(daemons: readonly Daemon[]): Promise<ReadonlySet<string>> {
   const statuses = await Promise.all(
-    daemons.map((daemon) => until(`the status of ${daemon.name}`, withinMs, () => daemon.status())),
+    daemons.map((daemon) => until(`the status of ${daemon.name}`, () => daemon.status(), closely(withinMs))),
   );
   const failing = statuses.flatMap(({ problems = [] }) => problems).filter(({ failsHealth }) => failsHealth);
   return new Set(failing.map(({ message }) => message));
@@ -127,20 +138,32 @@ async function succeededJobs(daemon: Daemon, names: readonly string[]): Promise<
   let jobs: readonly Job[] = [];
   const thatAre = (condition: string): readonly Job[] =>
     jobs.filter(({ status }) => isConditionTrue(status?.conditions, condition));
-  await until("the Jobs to end", withinMs, async () => {
-    await pause(500);
-    jobs = (await list<Job>(daemon, "Job", "batch")).filter(({ metadata }) => names.includes(metadata.name));
-    return thatAre("Complete").length + thatAre("Failed").length === names.length || undefined;
-  }).catch(() => undefined);
+  await until(
+    "the Jobs to end",
+    async () => {
+      await pause(500);
+      jobs = (await list<Job>(daemon, "Job", "batch")).filter(({ metadata }) => names.includes(metadata.name));
+      return thatAre("Complete").length + thatAre("Failed").length === names.length || undefined;
+    },
+    closely(withinMs),
+  ).catch(() => undefined);
   return new Set(thatAre("Complete").map(({ metadata }) => metadata.name));
 }
 
 /** A killed server would leave its shared memory segment on the host. */
 async function stopPostgres(daemon: Daemon, programs: readonly KubernetesObject[]): Promise<void> {
   for (const manifest of programs.filter(({ metadata }) => metadata.name === "postgres"))
-    await until("the deletion of PostgreSQL", withinMs, () => daemon.ask(({ face }) => face.delete(refOf(manifest))));
-  await until("PostgreSQL to stop", withinMs, async () => {
-    const pods = await list<Pod>(daemon, "Pod");
-    return pods.every(({ metadata }) => metadata.name !== "postgres-0") || undefined;
-  });
+    await until(
+      "the deletion of PostgreSQL",
+      () => daemon.ask(({ face }) => face.delete(refOf(manifest))),
+      closely(withinMs),
+    );
+  await until(
+    "PostgreSQL to stop",
+    async () => {
+      const pods = await list<Pod>(daemon, "Pod");
+      return pods.every(({ metadata }) => metadata.name !== "postgres-0") || undefined;
+    },
+    closely(withinMs),
+  );
 }

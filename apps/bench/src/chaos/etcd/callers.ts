@@ -1,4 +1,4 @@
-import { until } from "@revoada/node/unstable/fleet";
+import { closely, until } from "@revoada/harness";
 import { emptyValue, type Call } from "@revoada/simulation";
 import type { Etcd3, IRangeResponse, IResponseHeader } from "etcd3";
 import { pause } from "../../host.ts";
@@ -48,7 +48,7 @@ export class Callers implements AsyncDisposable {
   async written(clients: readonly Etcd3[], count: number): Promise<void> {
     this.#writes.clear();
     const isDone = (client: Etcd3): boolean => (this.#writes.get(client) ?? 0) >= count;
-    await until("writes through the etcd API", 60_000, async () => clients.every(isDone) || undefined);
+    await until("writes through the etcd API", async () => clients.every(isDone) || undefined, closely(60_000));
   }
 
   async #run(client: Etcd3, readShare: number): Promise<void> {

@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import { seededRandom } from "@revoada/fabric/memory";
-import type { Daemon } from "@revoada/node/unstable/fleet";
 import { issueCertificate } from "../../etcd/face-cluster.ts";
 import { libraryClient } from "../../etcd/library-client.ts";
+import type { Daemon } from "../../fleet.ts";
 import type { PlayOptions, Scenario } from "../scenario.ts";
 import type { Expectation, Stage } from "../stage.ts";
 import { Callers } from "./callers.ts";

@@ -1,4 +1,4 @@
-import { until } from "@revoada/node/unstable/fleet";
+import { closely, until } from "@revoada/harness";
 import type { Etcd3, IWatchResponse } from "etcd3";
 import { pause } from "../../host.ts";
 import type { SeenPut } from "./verdict.ts";
@@ -20,7 +20,7 @@ export class Watcher implements AsyncDisposable {
   /** Waits for all events up to a revision. */
   async eventsUpTo(revision: number): Promise<readonly SeenPut[]> {
     const isOver = (): boolean => this.#revision >= revision || this.findings.length > 0;
-    await until(`a watch to reach revision ${revision}`, 30_000, async () => isOver() || undefined);
+    await until(`a watch to reach revision ${revision}`, async () => isOver() || undefined, closely(30_000));
     return this.#events.filter((event) => event.revision <= revision);
   }
 

@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { cpSync } from "node:fs";
 import { join } from "node:path";
-import { buildImage, type Machine } from "@revoada/runtime-cri/unstable/testing";
+import { buildImage, type Machine } from "@revoada/harness/machines";
 import { pathOf } from "../../../src/apps/images.ts";
 import { bootDockerMachine, startDocker, whyNoDocker } from "../../../src/docker/dockerd.ts";
 import { type StandbyCluster, whyNoStandbys } from "../../../src/standby/cluster.ts";

@@ -4,13 +4,12 @@ import { globSync, writeFileSync } from "node:fs";
 import { type IncomingMessage, request } from "node:http";
 import { basename, join } from "node:path";
 import { json } from "node:stream/consumers";
-import { Machine } from "@revoada/runtime-cri/unstable/testing";
+import { eventually, program } from "@revoada/harness";
+import { Machine } from "@revoada/harness/machines";
 import { expect } from "vitest";
-import { program } from "../../program.ts";
 import { nodeOn } from "../container-cluster.ts";
 import { type Logs, readLog } from "../logs.ts";
 import { untilReady } from "../test-node.ts";
-import { eventually } from "../waiting.ts";
 
 const address = "192.0.2.11";
 const nodeName = "one";

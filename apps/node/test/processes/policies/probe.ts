@@ -3,7 +3,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
-import type { Machine } from "@revoada/runtime-cri/unstable/testing";
+import type { Machine } from "@revoada/harness/machines";
 
 /** Sends and receives in the network namespace of a pod or a machine. Ends with the machine. */
 export class Probe {

@@ -1,7 +1,7 @@
 import { silentLogger } from "@revoada/fabric";
 import { seededRandom } from "@revoada/fabric/memory";
+import { damageInTurn } from "@revoada/mutants";
 import { refOf, valueOf } from "@revoada/workload/internal/objects";
-import { damageInTurn } from "@revoada/workload/testing";
 import { expect, test } from "vitest";
 import type { Json } from "../../src/api/object.ts";
 import { builtinKinds } from "../../src/kinds/builtin.ts";

@@ -1,7 +1,7 @@
 /** Carries the messages of standby volumes over the simulated network. */
 import { type Duplex, FabricError, type NodeId } from "@revoada/fabric";
 import type { VirtualHost } from "@revoada/fabric/internal";
-import type { StandbyHost, StandbyNode } from "@revoada/standby/unstable/testing";
+import type { StandbyHost, StandbyNode } from "@revoada/standby/internal/testing";
 import { Notifier } from "@revoada/utils";
 import type { Network } from "../workloads/network.ts";
 

@@ -1,5 +1,5 @@
 /** Pools without Btrfs. Each call takes some time, in which its daemon may die. */
-import type { Origin, Pool, PoolContents, Pools, PoolState, PoolUser, Space } from "@revoada/standby/unstable/testing";
+import type { Origin, Pool, PoolContents, Pools, PoolState, PoolUser, Space } from "@revoada/standby/internal/testing";
 import type { Content } from "./history.ts";
 
 /** What one pool has on its disk. */

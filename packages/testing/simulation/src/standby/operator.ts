@@ -1,7 +1,7 @@
 import type { ObjectCatalog, ObjectValue } from "@revoada/fabric";
 import { jsonObjectCodec } from "@revoada/fabric/memory";
 import { objectCatalog, updateObject } from "@revoada/fabric/objects";
-import type { VolumeRecord } from "@revoada/standby/unstable/testing";
+import type { VolumeRecord } from "@revoada/standby/internal/testing";
 import { toPlain } from "@revoada/utils";
 import {
   isConditionTrue,

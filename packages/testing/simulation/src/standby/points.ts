@@ -1,4 +1,4 @@
-import type { VolumeRecord } from "@revoada/standby/unstable/testing";
+import type { VolumeRecord } from "@revoada/standby/internal/testing";
 import type { WorkloadWorld } from "../workloads/world.ts";
 import type { Content } from "./history.ts";
 import type { Storage } from "./storage.ts";

@@ -1,5 +1,5 @@
 import type { RollbackOrder } from "@revoada/standby/internal";
-import { listPoints, rollBack, takePoint } from "@revoada/standby/unstable/testing";
+import { listPoints, rollBack, takePoint } from "@revoada/standby/internal/testing";
 import { isDefect } from "@revoada/utils";
 import type { Machine } from "../workloads/machine.ts";
 import type { WorkloadWorld } from "../workloads/world.ts";

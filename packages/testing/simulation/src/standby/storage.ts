@@ -1,5 +1,5 @@
 import { type ObjectCatalog, type ObjectTransaction, silentMetrics, type VolumePlugin } from "@revoada/fabric";
-import { type CommandContext, standbyMounter, StandbyNode, type VolumeRecord } from "@revoada/standby/unstable/testing";
+import { type CommandContext, standbyMounter, StandbyNode, type VolumeRecord } from "@revoada/standby/internal/testing";
 import { fieldOf, sleep } from "@revoada/utils";
 import { lostWritesAnnotation, sessionTtlMs, standbyKind, volumeHoldKind } from "@revoada/workload/internal/objects";
 import type { DaemonParts, DaemonVolumes } from "../workloads/machine.ts";

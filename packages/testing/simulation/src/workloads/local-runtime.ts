@@ -11,7 +11,7 @@ import {
   type RunStatus,
   type RunUsage,
 } from "@revoada/fabric";
-import type { RunRecord } from "@revoada/workload/testing";
+import type { RunRecord } from "@revoada/workload/internal/testing";
 import type { MachineClock } from "./machine-clock.ts";
 import type { SupervisorProcess } from "./supervisor-process.ts";
 

@@ -6,7 +6,7 @@ import type { WitnessAnswer } from "@revoada/utils/runtime";
 import { WitnessedNodes, workloadDuty } from "@revoada/workload";
 import { nodeAgent, type NodeAgent, type NodeAgentOptions } from "@revoada/workload/agent";
 import { workloadKeys } from "@revoada/workload/internal/objects";
-import type { StartRun } from "@revoada/workload/testing";
+import type { StartRun } from "@revoada/workload/internal/testing";
 import { holdDuty } from "./duty-holder.ts";
 import { LocalRuntime, type RuntimeSpec } from "./local-runtime.ts";
 import { MachineClock } from "./machine-clock.ts";

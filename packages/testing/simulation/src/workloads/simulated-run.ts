@@ -1,4 +1,4 @@
-import type { RunRecord, StartRun, SupervisedRun } from "@revoada/workload/testing";
+import type { RunRecord, StartRun, SupervisedRun } from "@revoada/workload/internal/testing";
 import type { MachineClock } from "./machine-clock.ts";
 
 /** How a simulated program exits. */

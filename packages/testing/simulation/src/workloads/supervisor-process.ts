@@ -1,6 +1,6 @@
 import type { PodNetwork, RunPod } from "@revoada/fabric";
 import type { VirtualHost } from "@revoada/fabric/internal";
-import { RunKeeper, type RunRecord, type StartRun } from "@revoada/workload/testing";
+import { RunKeeper, type RunRecord, type StartRun } from "@revoada/workload/internal/testing";
 import { MachineClock } from "./machine-clock.ts";
 import { SimulatedRun, type ExitBehaviour } from "./simulated-run.ts";
 

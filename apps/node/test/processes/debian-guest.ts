@@ -1,1 +1,0 @@
-export { DebianGuest, debianRoot, guestFiles, sandboxImageOfGuests } from "@revoada/runtime-cri/unstable/testing";
