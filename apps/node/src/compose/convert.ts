@@ -1,4 +1,4 @@
-import { translateProject } from "@revoada/compose/internal";
+import { translateProject } from "@revoada/compose/internal/deploy";
 import { toPlain } from "@revoada/utils";
 import type { Invocation } from "../cli/command.ts";
 import { outputOf } from "../cli/commands/common.ts";

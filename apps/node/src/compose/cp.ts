@@ -1,4 +1,4 @@
-import { copyFromService, copyIntoService } from "@revoada/compose/internal";
+import { copyFromService, copyIntoService } from "@revoada/compose/internal/deploy";
 import type { Invocation } from "../cli/command.ts";
 import { numberFlag } from "../cli/commands/common.ts";
 import { CliValueError } from "../errors.ts";

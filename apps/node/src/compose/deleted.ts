@@ -1,6 +1,7 @@
 /** `revoada compose undelete` and `discard`. */
 import { type ProjectTarget, undeleteVolumes } from "@revoada/compose/deploy";
-import { type Deletion, discardDeleted, namespaceOf } from "@revoada/compose/internal";
+import { namespaceOf } from "@revoada/compose/internal";
+import { type Deletion, discardDeleted } from "@revoada/compose/internal/deploy";
 import { formatPointTime } from "@revoada/workload/internal/objects";
 import type { Invocation } from "../cli/command.ts";
 import { confirmLoss } from "../cli/losses.ts";

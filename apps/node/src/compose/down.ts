@@ -1,5 +1,6 @@
 import { type ProjectTarget, removeFromProject } from "@revoada/compose/deploy";
-import { type DownOptions, isCopyOfProject, namespaceOf, type Removal, takeDown } from "@revoada/compose/internal";
+import { namespaceOf } from "@revoada/compose/internal";
+import { type DownOptions, isCopyOfProject, type Removal, takeDown } from "@revoada/compose/internal/deploy";
 import type { Invocation } from "../cli/command.ts";
 import { confirmLoss } from "../cli/losses.ts";
 import { oneLine } from "../cli/output.ts";

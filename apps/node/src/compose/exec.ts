@@ -1,4 +1,4 @@
-import { execInService } from "@revoada/compose/internal";
+import { execInService } from "@revoada/compose/internal/deploy";
 import { isFabricError } from "@revoada/fabric";
 import type { Invocation } from "../cli/command.ts";
 import { numberFlag } from "../cli/commands/common.ts";

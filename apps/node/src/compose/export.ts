@@ -1,4 +1,4 @@
-import { exportProject, type ExportResult } from "@revoada/compose/internal";
+import { exportProject, type ExportResult } from "@revoada/compose/internal/deploy";
 import { shellWord } from "@revoada/utils";
 import type { Invocation } from "../cli/command.ts";
 import { counted, oneLine } from "../cli/output.ts";

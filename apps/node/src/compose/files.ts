@@ -1,4 +1,4 @@
-import { type FileEntry, listFiles, listVolumePaths } from "@revoada/compose/internal";
+import { type FileEntry, listFiles, listVolumePaths } from "@revoada/compose/internal/deploy";
 import { formatBytes } from "@revoada/utils";
 import { formatPointTime } from "@revoada/workload/internal/objects";
 import type { Invocation } from "../cli/command.ts";

@@ -1,5 +1,5 @@
 import type { ProjectTarget } from "@revoada/compose/deploy";
-import { type LifeOptions, restartProject, startProject, stopProject } from "@revoada/compose/internal";
+import { type LifecycleOptions, restartProject, startProject, stopProject } from "@revoada/compose/internal/deploy";
 import type { Invocation } from "../cli/command.ts";
 import { graceSecondsOf, waitTimeoutOf } from "./life-flags.ts";
 import { withProject } from "./open-project.ts";
@@ -10,7 +10,7 @@ function profilesOf(invocation: Invocation): readonly string[] {
   return (invocation.io.environment["COMPOSE_PROFILES"] ?? "").split(",").map((name) => name.trim());
 }
 
-function optionsOf(invocation: Invocation): LifeOptions {
+function optionsOf(invocation: Invocation): LifecycleOptions {
   return {
     services: invocation.arguments,
     profiles: profilesOf(invocation),
@@ -22,7 +22,7 @@ function optionsOf(invocation: Invocation): LifeOptions {
 
 async function perform(
   invocation: Invocation,
-  operation: (target: ProjectTarget, options: LifeOptions) => Promise<void>,
+  operation: (target: ProjectTarget, options: LifecycleOptions) => Promise<void>,
   result: string,
 ): Promise<void> {
   const options = optionsOf(invocation);

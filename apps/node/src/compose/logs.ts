@@ -1,4 +1,4 @@
-import { readLogs } from "@revoada/compose/internal";
+import { readLogs } from "@revoada/compose/internal/deploy";
 import type { Invocation } from "../cli/command.ts";
 import { durationFlag, numberFlag } from "../cli/commands/common.ts";
 import { exitCodes } from "../cli/exit-codes.ts";

@@ -1,4 +1,4 @@
-import { listProjects, type ProjectSummary } from "@revoada/compose/internal";
+import { listProjects, type ProjectSummary } from "@revoada/compose/internal/deploy";
 import type { Invocation } from "../cli/command.ts";
 import { show } from "../cli/commands/common.ts";
 import { renderTable } from "../cli/output.ts";

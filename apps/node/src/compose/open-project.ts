@@ -1,6 +1,6 @@
 import type { ComposeProject } from "@revoada/compose";
 import { ComposeProgram, type ProjectTarget } from "@revoada/compose/deploy";
-import { checkDirectory } from "@revoada/compose/internal";
+import { checkDirectory } from "@revoada/compose/internal/deploy";
 import { maxDocumentBytes } from "@revoada/format/internal";
 import type { Invocation } from "../cli/command.ts";
 import { readStdin } from "../cli/files.ts";

@@ -1,4 +1,4 @@
-import { type ContainerSummary, listContainers } from "@revoada/compose/internal";
+import { type ContainerSummary, listContainers } from "@revoada/compose/internal/deploy";
 import type { Invocation } from "../cli/command.ts";
 import { show } from "../cli/commands/common.ts";
 import { ageOf, renderTable } from "../cli/output.ts";

@@ -1,4 +1,4 @@
-import { pullProject } from "@revoada/compose/internal";
+import { pullProject } from "@revoada/compose/internal/deploy";
 import type { Invocation } from "../cli/command.ts";
 import { findProgram, nameOf, withTarget } from "./open-project.ts";
 

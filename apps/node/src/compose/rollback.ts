@@ -5,7 +5,7 @@ import {
   type RollbackOptions,
   type RollbackPlan,
 } from "@revoada/compose/deploy";
-import { lossOfClaim } from "@revoada/compose/internal";
+import { lossOfClaim } from "@revoada/compose/internal/deploy";
 import type { Invocation } from "../cli/command.ts";
 import { confirmLoss } from "../cli/losses.ts";
 import { oneLine } from "../cli/output.ts";

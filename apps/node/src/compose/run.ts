@@ -1,4 +1,4 @@
-import { runOneOff, type RunOptions } from "@revoada/compose/internal";
+import { runOneOff, type RunOptions } from "@revoada/compose/internal/deploy";
 import type { Invocation } from "../cli/command.ts";
 import { readInput } from "../cli/files.ts";
 import { attach } from "../cli/remote-terminal.ts";

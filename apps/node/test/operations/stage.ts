@@ -22,7 +22,7 @@ import {
   startProject,
   stopProject,
   takeDown,
-} from "@revoada/compose/internal";
+} from "@revoada/compose/internal/deploy";
 import { appHistories } from "@revoada/history";
 import { workloads } from "@revoada/pod-host";
 import type { Deployment } from "@revoada/workload/internal/objects";

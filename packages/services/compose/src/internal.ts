@@ -1,24 +1,4 @@
-/** For Revoada's own packages. Any release may change it. */
-export { type ContainerSummary, listContainers } from "./deploy/containers.ts";
-export { copyFromService } from "./deploy/copy/copy.ts";
-export { type FileEntry, listFiles, listVolumePaths } from "./deploy/copy/list.ts";
-export type { Deletion } from "./deploy/deleted/deletions.ts";
-export type { Removal } from "./deploy/deleted/remove.ts";
-export { type DownOptions, isCopyOfProject } from "./deploy/down.ts";
-export { execInService } from "./deploy/exec.ts";
-export type { ExportResult } from "./deploy/export/export.ts";
-export { checkDirectory } from "./deploy/identity/own-directory.ts";
-export { copyIntoService, discardDeleted, exportProject, takeDown } from "./deploy/lease/operations.ts";
-export type { LifeOptions } from "./deploy/life/choice.ts";
-export { restartProject, startProject } from "./deploy/life/start.ts";
-export { stopProject } from "./deploy/life/stop.ts";
-export { translateProject } from "./deploy/local/translation.ts";
-export { readLogs } from "./deploy/logs.ts";
-export { lossOfClaim } from "./deploy/losses.ts";
-export { listProjects, type ProjectSummary } from "./deploy/projects.ts";
-export { pullProject } from "./deploy/pull-project.ts";
-export type { RunOptions } from "./deploy/run/options.ts";
-export { runOneOff } from "./deploy/run/run.ts";
+/** Names for Revoada's own packages that load no deployer. Any release may change them. */
 export { ComposeRefusedError } from "./errors.ts";
 export { namespaceOf, projectLabel } from "./names.ts";
 export type { Flags } from "./types.ts";

@@ -63,3 +63,18 @@ export function serviceObjectName(service: string): string {
 export function repositoryOf(image = ""): string {
   return image.replace(/[:@][^/]*$/, "");
 }
+
+/** On a pull secret. It outlasts `down`, because the next `up` may come from a machine without the login. */
+export const loginLabel = "compose.revoada.dev/login";
+
+const loginPrefix = "revoada-login-";
+
+export function loginName(registry: string): string {
+  return loginPrefix + createHash("sha256").update(registry).digest("hex").slice(0, 10);
+}
+
+export function isLoginName(name: string): boolean {
+  return name.startsWith(loginPrefix);
+}
+
+export const importMarkName = "revoada-compose-import";

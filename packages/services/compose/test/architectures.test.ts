@@ -2,11 +2,11 @@ import type { ApiCall, ClusterClient } from "@revoada/compose/deploy";
 import { FabricError } from "@revoada/fabric";
 import type { Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
+import { apiOf } from "../src/deploy/api/project-api.ts";
+import type { Step } from "../src/deploy/cluster/rollout.ts";
+import type { LiveWorkload, Workload } from "../src/deploy/cluster/workloads.ts";
+import { pullImages } from "../src/deploy/deployment/pull.ts";
 import { serviceLabel } from "../src/names.ts";
-import { apiOf } from "../src/deploy/project-api.ts";
-import type { Step } from "../src/deploy/up/plan.ts";
-import { pullImages } from "../src/deploy/up/pull.ts";
-import type { Running, Workload } from "../src/deploy/workloads.ts";
 import { callerWith } from "./callers.ts";
 
 const message = "the image is not built for this machine's architecture";
@@ -28,7 +28,7 @@ async function pullOnBoard(volumes: readonly object[]): Promise<unknown[]> {
   const workload = { apiVersion: "apps/v1", kind: "Deployment", metadata, spec: { template: { spec } } } as Workload;
   const status = { phase: "Running", conditions: [{ type: "Ready", status: "True" }] };
   const running = [{ workload, pods: [{ metadata, spec: { ...spec, nodeName: "board" }, status }], oldPods: [] }];
-  await pullImages(api, [{ workload, isChanged: true } as Step], running as unknown as Running[], false);
+  await pullImages(api, [{ workload, isChanged: true } as Step], running as unknown as LiveWorkload[], false);
   return [...helpers.values()].map((pod) => pod.spec.nodeName);
 }
 

@@ -1,8 +1,8 @@
 import { buffer } from "node:stream/consumers";
 import { gzipSync } from "node:zlib";
 import { expect, test } from "vitest";
-import { checkedArchive } from "../src/deploy/attributes.ts";
-import { copyFailure } from "../src/deploy/copy/rules.ts";
+import { copyFailure } from "../src/deploy/commands/cp/destination-rules.ts";
+import { checkedArchive } from "../src/deploy/data/extended-attributes.ts";
 
 const gnuTar = { packing: "", unpacking: "" };
 

@@ -2,8 +2,8 @@ import type { ApiCall, ClusterClient } from "@revoada/compose/deploy";
 import { lostJobsAnnotation, writesCopiedCondition } from "@revoada/workload/internal/agent";
 import { lostWritesAnnotation } from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
-import { awaitCopies, warnOfLostImports } from "../src/deploy/data/await-copies.ts";
-import { apiOf } from "../src/deploy/project-api.ts";
+import { apiOf } from "../src/deploy/api/project-api.ts";
+import { awaitStandbys, warnOfLostImports } from "../src/deploy/data/await-standbys.ts";
 import { callerWith } from "./callers.ts";
 
 /** A project whose Jobs end as `job` says. */
@@ -26,21 +26,21 @@ const complete = { type: "Complete", status: "True" };
 
 test("a project with only local claims waits for nothing", async () => {
   const { api, methods } = project("local-path", {});
-  await awaitCopies(api, "up");
+  await awaitStandbys(api, "up");
   expect(methods).toEqual([]);
 });
 
 test("an import that no standby has gets a warning", async () => {
   const uncopied = { type: writesCopiedCondition, status: "False", message: "a standby is behind" };
   const { api, methods, said } = project("standby", { status: { conditions: [uncopied, complete] } });
-  await awaitCopies(api, "import");
+  await awaitStandbys(api, "import");
   expect(said).toEqual([{ type: "warning", text: expect.stringContaining("not copied yet: a standby is behind") }]);
   expect(methods).toEqual(["PATCH", "GET", "DELETE"]);
 });
 
 test("an import that a failover has lost fails", async () => {
   const { api } = project("standby", { metadata: { annotations: { [lostWritesAnnotation]: "9000" } } });
-  await expect(awaitCopies(api, "import")).rejects.toMatchObject({ code: "COMPOSE_WRITES_LOST" });
+  await expect(awaitStandbys(api, "import")).rejects.toMatchObject({ code: "COMPOSE_WRITES_LOST" });
 });
 
 test("an import that was lost after its command had ended is named by later commands", () => {

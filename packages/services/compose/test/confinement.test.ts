@@ -2,7 +2,7 @@
 import { confinementHandler } from "@revoada/workload/internal/controller";
 import { startAfterAnnotation, umaskHandler } from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
-import { checkNewerKeys } from "../src/deploy/life/node-support.ts";
+import { checkNewerKeys } from "../src/deploy/cluster/node-support.ts";
 import { node } from "./access-world.ts";
 import {
   bind,

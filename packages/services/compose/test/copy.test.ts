@@ -3,8 +3,8 @@ import { mkdirSync, readdirSync, readFileSync, statSync, symlinkSync, writeFileS
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { expect, test } from "vitest";
-import { nameInDestination, type PathKind } from "../src/deploy/copy/rules.ts";
-import { unpack } from "../src/deploy/copy/unpack.ts";
+import { nameInDestination, type PathKind } from "../src/deploy/commands/cp/destination-rules.ts";
+import { unpack } from "../src/deploy/commands/cp/unpack.ts";
 import { callerWith } from "./callers.ts";
 
 test.each<[string, PathKind, string, PathKind, string | RegExp]>([

@@ -1,11 +1,11 @@
 import type { ClusterClient } from "@revoada/compose/deploy";
 import { FabricError } from "@revoada/fabric";
 import { expect, test } from "vitest";
-import { checkReplacedCopies } from "../src/deploy/data/shared-copies.ts";
-import { checkUnfinishedImport } from "../src/deploy/data/unfinished-import.ts";
-import { restartProject } from "../src/deploy/life/start.ts";
-import { stopProject } from "../src/deploy/life/stop.ts";
-import { apiOf } from "../src/deploy/project-api.ts";
+import { apiOf } from "../src/deploy/api/project-api.ts";
+import { restartProject } from "../src/deploy/commands/start-stop/start.ts";
+import { stopProject } from "../src/deploy/commands/start-stop/stop.ts";
+import { checkUnfinishedImport } from "../src/deploy/data/import/unfinished-import.ts";
+import { checkReplacedCopies } from "../src/deploy/deployment/planned-imports.ts";
 import { serviceLabel } from "../src/names.ts";
 import { callerWith } from "./callers.ts";
 import { FakeLeases } from "./fake-leases.ts";

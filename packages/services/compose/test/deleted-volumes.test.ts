@@ -2,11 +2,16 @@ import type { ApiCall, ClusterClient } from "@revoada/compose/deploy";
 import { backupNotice } from "@revoada/workload/internal/agent";
 import type { ConfigMap, Job } from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
-import { chooseVolumes, forgetVolumes, recallVolumes, volumesInTheWay } from "../src/deploy/deleted/choice.ts";
-import { begunMsOf, type DeletionPart } from "../src/deploy/deleted/deletions.ts";
-import { lossesOf } from "../src/deploy/deleted/remove.ts";
-import { backupAt } from "../src/deploy/losses.ts";
-import { apiOf } from "../src/deploy/project-api.ts";
+import { apiOf } from "../src/deploy/api/project-api.ts";
+import { begunMsOf, type DeletionPart } from "../src/deploy/commands/down/deletions.ts";
+import { lossesOf } from "../src/deploy/commands/down/remove.ts";
+import {
+  chooseVolumes,
+  forgetVolumes,
+  recallVolumes,
+  volumesInTheWay,
+} from "../src/deploy/commands/down/volume-choice.ts";
+import { backupAt } from "../src/deploy/data/losses.ts";
 import { parseRecord, type ProjectRecord, recordData } from "../src/record.ts";
 import { callerWith } from "./callers.ts";
 import { type Run, World } from "./data-world.ts";

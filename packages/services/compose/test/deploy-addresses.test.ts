@@ -4,20 +4,21 @@ import { FabricError } from "@revoada/fabric";
 import { addressOfAnnotation, apiAddressReason, endingsHandler, type Node } from "@revoada/workload/internal/objects";
 import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
-import { checkStableAddresses } from "../src/deploy/life/node-support.ts";
-import { ProjectApi } from "../src/deploy/project-api.ts";
-import { awaitAddress, certificateProblem, type Exposed, seesClients } from "../src/deploy/reach/addresses.ts";
-import { asPublished, publish } from "../src/deploy/reach/client-address.ts";
-import { checkLoopbackPorts, warnIfTaken } from "../src/deploy/reach/loopback-ports.ts";
-import { whyPartial } from "../src/deploy/reach/visit.ts";
-import { unstableDependenciesOf } from "../src/deploy/up/early-pods.ts";
-import { withFollowers } from "../src/deploy/up/plan.ts";
-import type { Workload } from "../src/deploy/workloads.ts";
+import { ProjectApi } from "../src/deploy/api/project-api.ts";
+import { checkStableAddresses } from "../src/deploy/cluster/node-support.ts";
+import type { Workload } from "../src/deploy/cluster/workloads.ts";
+import { withFollowers } from "../src/deploy/deployment/plan.ts";
+import { awaitAddress, type ExposedObject, seesClients } from "../src/deploy/network/addresses.ts";
+import { asPublished, publish } from "../src/deploy/network/client-address.ts";
+import { certificateProblem } from "../src/deploy/network/hosts.ts";
+import { checkLoopbackPorts, warnIfTaken } from "../src/deploy/network/loopback-ports.ts";
+import { whyPartial } from "../src/deploy/network/visit.ts";
+import { unstableDependenciesOf } from "../src/migrations/pods.ts";
 import { publishedName } from "../src/names.ts";
 import { callerWith } from "./callers.ts";
 import { after, convert, find, podOf, port, volume, warningsOf } from "./projects.ts";
 
-type Assign = (service: Exposed) => NonNullable<Exposed["status"]>;
+type Assign = (service: ExposedObject) => NonNullable<ExposedObject["status"]>;
 
 const at = (...addresses: string[]) => ({ loadBalancer: { ingress: addresses.map((ip) => ({ ip })) } });
 const floating = (reason: string) => ({
@@ -32,10 +33,10 @@ const besideTraefik: Assign = (service) =>
 
 /** A cluster that has only the load balancer, and assigns its address at once. */
 function clusterThat(assign: Assign) {
-  const cluster: { live?: Exposed | undefined } = {};
+  const cluster: { live?: ExposedObject | undefined } = {};
   const call: ClusterClient["call"] = async (_path, { method, body }) => {
     if (method === "DELETE") cluster.live = undefined;
-    if (method === "PATCH") cluster.live = { ...(body as Exposed), status: assign(body as Exposed) };
+    if (method === "PATCH") cluster.live = { ...(body as ExposedObject), status: assign(body as ExposedObject) };
     if (cluster.live === undefined) throw new FabricError("FACE_RESOURCE_NOT_FOUND", "absent");
     return cluster.live as never;
   };

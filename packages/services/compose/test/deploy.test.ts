@@ -2,10 +2,10 @@ import { mkdirSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import type { Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
+import { stateOfService } from "../src/deploy/cluster/service-state.ts";
+import type { Workload } from "../src/deploy/cluster/workloads.ts";
 import { readLocalPath } from "../src/deploy/local/local-files.ts";
 import { localLogin, registryOf } from "../src/deploy/local/logins.ts";
-import { stateOfService } from "../src/deploy/service-state.ts";
-import type { Workload } from "../src/deploy/workloads.ts";
 import { shippingLimits } from "../src/limits.ts";
 import { callerWith } from "./callers.ts";
 

@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { type ClusterState, openDocker } from "../src/deploy/docker/docker-source.ts";
+import { type ClusterState, openDocker } from "../src/deploy/data/import/docker-source.ts";
 import type { ClusterFacts, Flags } from "../src/types.ts";
 import { callerWith } from "./callers.ts";
 import { after, convert, volume, warningsOf } from "./projects.ts";

@@ -1,8 +1,8 @@
 import type { Translation } from "@revoada/compose";
 import { expect, test } from "vitest";
-import { type Followed, withVersions } from "../src/deploy/followed/versions.ts";
-import { editedPaths } from "../src/deploy/life/edited-files.ts";
-import type { Workload } from "../src/deploy/workloads.ts";
+import type { Workload } from "../src/deploy/cluster/workloads.ts";
+import { editedPaths } from "../src/deploy/commands/start-stop/edited-files.ts";
+import { type ReadOnlyCopy, withVersions } from "../src/deploy/data/read-only-copies/versions.ts";
 import type { LocalPath } from "../src/types.ts";
 import { bind, convert, directory, file, find, volume } from "./projects.ts";
 
@@ -39,7 +39,7 @@ test("an edit of a large directory is found", () => {
   const at = (version: string): Translation =>
     withVersions(
       large,
-      (large.followed ?? []).map((path) => ({ ...path, version }) as Followed),
+      (large.followed ?? []).map((path) => ({ ...path, version }) as ReadOnlyCopy),
     );
   expect(editsBetween(at("1"), at("2"))).toEqual(["/site"]);
   expect(editsBetween(at("1"), at("1"))).toEqual([]);

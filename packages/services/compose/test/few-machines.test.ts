@@ -1,6 +1,6 @@
 import { dockerOptionsHandler, type Node } from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
-import { checkNodes } from "../src/deploy/up/preflight.ts";
+import { checkNodes } from "../src/deploy/deployment/preflight.ts";
 import type { Translation } from "../src/types.ts";
 
 const machine = { status: { runtimeHandlers: [{ name: "cri" }, { name: dockerOptionsHandler }] } } as unknown as Node;

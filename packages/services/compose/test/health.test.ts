@@ -2,10 +2,10 @@ import type { ClusterClient } from "@revoada/compose/deploy";
 import { type Deployment, healthTimingsAnnotation, imageTimingsCondition } from "@revoada/workload/internal/objects";
 import type { Pod } from "@revoada/workload/objects";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { apiOf } from "../src/deploy/project-api.ts";
-import { unhealthyAfterMs } from "../src/deploy/up/health.ts";
-import { plan } from "../src/deploy/up/plan.ts";
-import { type Patience, rollOut } from "../src/deploy/up/rollout.ts";
+import { apiOf } from "../src/deploy/api/project-api.ts";
+import { unhealthyAfterMs } from "../src/deploy/cluster/health.ts";
+import { rollOut, type RolloutOptions } from "../src/deploy/cluster/rollout.ts";
+import { planSteps } from "../src/deploy/deployment/plan.ts";
 import { callerWith } from "./callers.ts";
 import { convert, find } from "./projects.ts";
 
@@ -44,7 +44,7 @@ function apiWith(call: (path: string, options: { readonly body?: object }) => un
 }
 
 /** The code with which the wait ends for a service that is healthy after 15 minutes, and the minute of that. */
-async function outcomeOf(ofFile: object | undefined, ofImage: object, patience: Patience): Promise<string> {
+async function outcomeOf(ofFile: object | undefined, ofImage: object, patience: RolloutOptions): Promise<string> {
   let nowMs = 0;
   const clock = vi.spyOn(performance, "now").mockImplementation(() => nowMs);
   onTestFinished(() => clock.mockRestore());
@@ -77,7 +77,7 @@ test("a service of an earlier release gets the file's timings with its next edit
     const api = apiWith((_path, { body }) => body ?? { items: [] });
     const objects = [find(convert({ web }), "Deployment", "web")];
     api.get = async () => undefined;
-    const [step] = await plan(api, { ...convert({ web }), objects }, [{ workload, pods: [], oldPods: [] }], []);
+    const [step] = await planSteps(api, { ...convert({ web }), objects }, [{ workload, pods: [], oldPods: [] }], []);
     return step ?? expect.unreachable();
   };
   const earlier: Deployment = JSON.parse(

@@ -10,15 +10,15 @@ import type {
   PastRollback,
 } from "@revoada/workload/internal/objects";
 import type { KubernetesObject } from "@revoada/workload/objects";
+import { apiOf } from "../src/deploy/api/project-api.ts";
+import { withLease } from "../src/deploy/cluster/lease/with-lease.ts";
+import { isRecordObject } from "../src/deploy/cluster/project-record.ts";
+import { containersIn, isWorkload, readLiveWorkloads } from "../src/deploy/cluster/workloads.ts";
+import { planSteps, supportingObjects } from "../src/deploy/deployment/plan.ts";
+import type { Survey } from "../src/deploy/deployment/survey.ts";
+import { UpdateHistory } from "../src/deploy/deployment/update-history.ts";
 import { withHistory } from "../src/deploy/history/project-history.ts";
-import { WayBack } from "../src/deploy/history/way-back.ts";
-import { fingerprintOf, withOrigin } from "../src/deploy/identity/origin.ts";
-import { operate } from "../src/deploy/lease/operate.ts";
-import { apiOf } from "../src/deploy/project-api.ts";
-import { isRecordObject } from "../src/deploy/removal.ts";
-import { plan, supportingObjects } from "../src/deploy/up/plan.ts";
-import type { Survey } from "../src/deploy/up/survey.ts";
-import { containersIn, isWorkload, readRunning } from "../src/deploy/workloads.ts";
+import { fingerprintOf, withOrigin } from "../src/deploy/local/origin.ts";
 import { recordName } from "../src/names.ts";
 import type { Flags } from "../src/types.ts";
 import { callerWith } from "./callers.ts";
@@ -92,20 +92,20 @@ export class HistoryCluster implements ClusterClient {
 
   /** The steps of `up` that concern the history. Each service has a volume. */
   up(given: Services, options: Up = {}): Promise<void> {
-    return operate(this.target, "compose up", (leased) => this.#up(leased, given, options));
+    return withLease(this.target, "compose up", (leased) => this.#up(leased, given, options));
   }
 
   async #up(leased: ProjectTarget, given: Services, { prepare, rollout, flags, ...options }: Up): Promise<void> {
     const api = apiOf(leased);
     const history = await withHistory(api);
     const found = await this.#survey(given, flags);
-    const steps = await plan(
+    const steps = await planSteps(
       api,
       found.translation,
       found.running,
       options.recreate === "always" ? Object.keys(given) : [],
     );
-    const wayBack = new WayBack(history, found, options);
+    const wayBack = new UpdateHistory(history, found, options);
     await wayBack.around(async () => {
       await wayBack.beforeChange(steps);
       await prepare?.();
@@ -137,7 +137,7 @@ export class HistoryCluster implements ClusterClient {
       record,
       claims,
       given: project,
-      running: await readRunning(api),
+      running: await readLiveWorkloads(api),
     } as unknown as Survey;
   }
 

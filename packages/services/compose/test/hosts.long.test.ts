@@ -9,11 +9,11 @@ import { answerOf } from "@revoada/apps/internal";
 import type { ClusterClient } from "@revoada/compose/deploy";
 import { FabricError } from "@revoada/fabric";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
-import { awaitHosts } from "../src/deploy/reach/hosts.ts";
-import { whySilent } from "../src/deploy/reach/listeners.ts";
-import { ProjectApi } from "../src/deploy/project-api.ts";
-import { recentCrash } from "../src/deploy/service-state.ts";
-import { type Visit, visitHost } from "../src/deploy/reach/visit.ts";
+import { ProjectApi } from "../src/deploy/api/project-api.ts";
+import { recentCrash } from "../src/deploy/cluster/service-state.ts";
+import { awaitHosts } from "../src/deploy/network/await-hosts.ts";
+import { whyNotListening } from "../src/deploy/network/listeners.ts";
+import { type Visit, visitHost } from "../src/deploy/network/visit.ts";
 import { callerWith } from "./callers.ts";
 
 const host = "shop.example.org";
@@ -149,7 +149,7 @@ test("the kernel's table tells a port at which only localhost is served from one
   const server = createListener();
   await once(server.listen(0, "127.0.0.1"), "listening");
   const { port } = server.address() as AddressInfo;
-  const why = () => whySilent(readFileSync("/proc/net/tcp", "utf8"), [port]);
+  const why = () => whyNotListening(readFileSync("/proc/net/tcp", "utf8"), [port]);
   const whileOpen = why();
   await once(server.close(), "close");
   expect([whileOpen, why()]).toEqual([
@@ -165,12 +165,12 @@ test.each([
   ["0000000000000000FFFF00000100007F:0050 00000000000000000000000000000000:0000 0A", "only at localhost"],
   ["0200F40A:0050 0100F40A:9C40 06", "nothing listens on port 22 or 80"],
 ])("a service that publishes 22 and 80 and has the socket %s is silent: %s", (row, why) => {
-  const found = whySilent(`  sl  local_address rem_address   st\n   0: ${row} 00000000:00000000\n`, [22, 80]);
+  const found = whyNotListening(`  sl  local_address rem_address   st\n   0: ${row} 00000000:00000000\n`, [22, 80]);
   expect(found).toEqual(why && expect.stringContaining(why));
 });
 
 test("a service whose sockets cannot be read is not said to be silent", () => {
-  expect(whySilent("", [80])).toBeUndefined();
+  expect(whyNotListening("", [80])).toBeUndefined();
 });
 
 test.each([

@@ -1,10 +1,10 @@
 import { text as textOf } from "node:stream/consumers";
 import type { ConfigMap } from "@revoada/workload/internal/objects";
 import { describe, expect, test } from "vitest";
-import { handingOver } from "../src/deploy/data/hand-over.ts";
+import { refusal } from "../src/deploy/api/errors.ts";
+import { isWorkload } from "../src/deploy/cluster/workloads.ts";
+import { servicesHandingOverData } from "../src/deploy/data/mounted-places.ts";
 import { archiveOf } from "../src/deploy/local/tar.ts";
-import { refusal } from "../src/deploy/refusal.ts";
-import { isWorkload } from "../src/deploy/workloads.ts";
 import { recordName } from "../src/names.ts";
 import { Cluster, type Run, type ServiceText, World } from "./data-world.ts";
 
@@ -847,6 +847,9 @@ describe("a service", () => {
     const workloads = () => world.translation?.objects.filter(isWorkload) ?? [];
     const running = workloads().map((workload) => ({ workload, pods: [], oldPods: [] }));
     await world.up({ services: { a: redis, b: main, c: { volumes: ["db:/d"] } } });
-    expect(handingOver(running, workloads()).map(({ workload }) => workload.metadata.name)).toEqual(["a", "b"]);
+    expect(servicesHandingOverData(running, workloads()).map(({ workload }) => workload.metadata.name)).toEqual([
+      "a",
+      "b",
+    ]);
   });
 });

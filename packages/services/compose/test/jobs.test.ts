@@ -7,10 +7,10 @@ import {
   umaskHandler,
 } from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
-import { checkNewerKeys } from "../src/deploy/life/node-support.ts";
+import { checkNewerKeys } from "../src/deploy/cluster/node-support.ts";
+import { selectForDeployment } from "../src/deploy/deployment/selection.ts";
 import { ComposeProgram } from "../src/deploy/local/compose-program.ts";
 import { withScheduledJobs } from "../src/deploy/local/translation.ts";
-import { select } from "../src/deploy/up/selection.ts";
 import { callerWith } from "./callers.ts";
 import { allOf, convert, find, refusals, volume, warningsOf } from "./projects.ts";
 
@@ -95,7 +95,8 @@ test("up leaves a job without a schedule alone, and run refuses one that forbids
   const nightly = { triggers: { manual: false, schedule: [{ cron: "0 3 * * *" }] } };
   const seed = { ...manual, depends_on: { web: {}, other: {} } };
   const config = { name: "shop", services: { web: {} }, jobs: { seed, other: manual, nightly } };
-  const selected = (options: object) => select({} as ComposeProgram, { config, directory: "/shop" }, [], options);
+  const selected = (options: object) =>
+    selectForDeployment({} as ComposeProgram, { config, directory: "/shop" }, [], options);
   expect((await selected({})).untouched).toEqual(["seed", "other"]);
   expect((await selected({ services: ["seed"], isOneOff: true })).untouched).toEqual(["other", "nightly"]);
   await expect(selected({ services: ["seed"] })).rejects.toThrow("revoada compose run seed");

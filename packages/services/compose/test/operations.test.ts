@@ -2,7 +2,7 @@ import { type ClusterClient, removeFromProject, undeleteVolumes } from "@revoada
 import { ifGone } from "@revoada/workload/internal/objects";
 import type { Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
-import { discardDeleted, takeDown } from "../src/deploy/lease/operations.ts";
+import { discardDeleted, takeDown } from "../src/deploy/commands/leased.ts";
 import { projectLabel, serviceLabel } from "../src/names.ts";
 import { HistoryCluster } from "./history-cluster.ts";
 

@@ -3,10 +3,10 @@ import { FabricError } from "@revoada/fabric";
 import { currentTagsAnnotation } from "@revoada/workload/internal/objects";
 import type { Pod } from "@revoada/workload/objects";
 import { expect, test, vi } from "vitest";
-import { apiOf } from "../src/deploy/project-api.ts";
-import type { Step } from "../src/deploy/up/plan.ts";
-import { pullImages } from "../src/deploy/up/pull.ts";
-import type { Workload } from "../src/deploy/workloads.ts";
+import { apiOf } from "../src/deploy/api/project-api.ts";
+import type { Step } from "../src/deploy/cluster/rollout.ts";
+import type { Workload } from "../src/deploy/cluster/workloads.ts";
+import { pullImages } from "../src/deploy/deployment/pull.ts";
 import { serviceLabel } from "../src/names.ts";
 import { callerWith } from "./callers.ts";
 

@@ -3,14 +3,14 @@ import { FabricError } from "@revoada/fabric";
 import { restoredImagesAnnotation } from "@revoada/workload/internal/objects";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
-import { restartStep } from "../src/deploy/life/steps.ts";
-import { apiOf } from "../src/deploy/project-api.ts";
-import { stopServices } from "../src/deploy/removal.ts";
-import { pinned } from "../src/deploy/up/additions.ts";
-import { pullImages } from "../src/deploy/up/pull.ts";
-import { readPullRecord, recordPulled } from "../src/deploy/up/pull-record.ts";
-import { withPulled } from "../src/deploy/up/pulled.ts";
-import { containersIn, readRunning, type Workload } from "../src/deploy/workloads.ts";
+import { apiOf } from "../src/deploy/api/project-api.ts";
+import { readPullRecord, recordPulled } from "../src/deploy/cluster/pull-record.ts";
+import { restartStep } from "../src/deploy/cluster/restart.ts";
+import { stopServices } from "../src/deploy/cluster/stop.ts";
+import { pinned } from "../src/deploy/cluster/template-additions.ts";
+import { containersIn, readLiveWorkloads, type Workload } from "../src/deploy/cluster/workloads.ts";
+import { pullImages } from "../src/deploy/deployment/pull.ts";
+import { withRecordedImages } from "../src/deploy/deployment/recorded-images.ts";
 import { callerWith } from "./callers.ts";
 
 const tag = "registry.test/shop:stable";
@@ -42,15 +42,17 @@ async function restoredProject(kind: "Deployment" | "Job", imagePullPolicy = "If
     spec,
   } as Workload;
   const pull = async (version: number) =>
-    recordPulled(api, [pinned(wanted, containersIn(wanted)[0]!, tag + digest(version))], await readRunning(api));
+    recordPulled(api, [pinned(wanted, containersIn(wanted)[0]!, tag + digest(version))], await readLiveWorkloads(api));
   await pull(2);
   const annotations = {
     [restoredImagesAnnotation]: JSON.stringify([{ container: "app", image: tag, digest: digest(1) }]),
   };
   await api.apply({ ...wanted, metadata: { name: "app", annotations } });
   const plan = async (isChanged = false) => {
-    const running = await readRunning(api);
-    return withPulled(await readPullRecord(api, running), [{ workload: wanted, live: running[0], isChanged }])[0]!;
+    const running = await readLiveWorkloads(api);
+    return withRecordedImages(await readPullRecord(api, running), [
+      { workload: wanted, live: running[0], isChanged },
+    ])[0]!;
   };
   return { api, pull, plan };
 }
@@ -68,20 +70,20 @@ test.for(["IfNotPresent", "Always"])(
 test("a restored service keeps its image through an edit, and through down and up", async () => {
   const { api, plan } = await restoredProject("Deployment");
   expect(imageOf((await plan(true)).workload)).toBe(tag + digest(1));
-  await stopServices(api, await readRunning(api));
+  await stopServices(api, await readLiveWorkloads(api));
   expect(imageOf((await plan(true)).workload)).toBe(tag + digest(1));
 });
 
 test("a restored Job runs its image again, at a restart and at the next up", async () => {
   const { api, plan } = await restoredProject("Job");
-  await restartStep((await readRunning(api))[0]!, undefined).start?.(api);
-  expect(imageOf((await readRunning(api))[0]!.workload)).toBe(tag + digest(1));
+  await restartStep((await readLiveWorkloads(api))[0]!, undefined).start?.(api);
+  expect(imageOf((await readLiveWorkloads(api))[0]!.workload)).toBe(tag + digest(1));
   expect(imageOf((await plan(true)).workload)).toBe(tag + digest(1));
 });
 
 test("a pull ends the pin, also for a command that has read the workload before", async () => {
   const { api, pull, plan } = await restoredProject("Job");
-  const before = await readRunning(api);
+  const before = await readLiveWorkloads(api);
   await pull(3);
   expect(await plan()).toMatchObject({ isChanged: true });
   await stopServices(api, before);

@@ -2,12 +2,12 @@ import { translate } from "@revoada/compose";
 import type { ClusterClient } from "@revoada/compose/deploy";
 import { type Container, controllerOf, healthTimingsAnnotation } from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
-import { startVolumePod } from "../src/deploy/copy/volume-pod.ts";
-import { execInService } from "../src/deploy/exec.ts";
-import { apiOf } from "../src/deploy/project-api.ts";
-import { oneOffObjects } from "../src/deploy/run/one-off-pod.ts";
-import type { RunOptions } from "../src/deploy/run/options.ts";
-import { isWorkload, type Workload } from "../src/deploy/workloads.ts";
+import { apiOf } from "../src/deploy/api/project-api.ts";
+import { isWorkload, type Workload } from "../src/deploy/cluster/workloads.ts";
+import { startVolumePod } from "../src/deploy/commands/cp/volume-pod.ts";
+import { execInService } from "../src/deploy/commands/exec.ts";
+import { oneOffObjects } from "../src/deploy/commands/run/one-off-pod.ts";
+import type { RunOptions } from "../src/deploy/commands/run/options.ts";
 import { recordName } from "../src/names.ts";
 import { callerWith } from "./callers.ts";
 

@@ -6,7 +6,7 @@ import {
   type Node,
 } from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
-import { warnOfOlderNames } from "../src/deploy/up/older-names.ts";
+import { warnOfOlderNames } from "../src/deploy/cluster/node-support.ts";
 import { callerWith } from "./callers.ts";
 import { convert, find, warningsOf } from "./projects.ts";
 

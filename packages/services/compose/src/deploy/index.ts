@@ -3,13 +3,13 @@
  *
  * @packageDocumentation
  */
-export type { Caller, DeployEvent } from "./caller.ts";
-export type { ApiCall, ClusterClient, CommandStream, RemoteCommand } from "./client.ts";
+export type { Caller, DeployEvent } from "./api/caller.ts";
+export type { ApiCall, ClusterClient, CommandStream, RemoteCommand } from "./api/client.ts";
 export { type ProjectHistory, readHistory } from "./history/project-history.ts";
-export { planRollback, type RollbackOptions, type RollbackPlan } from "./history/rollback.ts";
-export { removeFromProject, undeleteVolumes } from "./lease/operations.ts";
+export { planRollback, type RollbackOptions, type RollbackPlan } from "./commands/rollback/rollback.ts";
+export { removeFromProject, undeleteVolumes } from "./commands/leased.ts";
 export { ComposeProgram, type ProjectSource } from "./local/compose-program.ts";
-export type { ProjectTarget } from "./project-api.ts";
-export type { DeployOutcome } from "./reach/outcome.ts";
-export { type DeploymentPlan, deployProject, planDeployment } from "./up/deployment.ts";
-export type { DeployOptions } from "./up/options.ts";
+export type { ProjectTarget } from "./api/project-api.ts";
+export type { DeployOutcome } from "./network/outcome.ts";
+export { type DeploymentPlan, deployProject, planDeployment } from "./commands/up.ts";
+export type { DeployOptions } from "./deployment/options.ts";

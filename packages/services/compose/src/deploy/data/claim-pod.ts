@@ -5,13 +5,14 @@ import { nodeTarAnnotation } from "@revoada/workload/internal/controller";
 import { stateOfPod } from "@revoada/workload/internal/objects";
 import type { Pod } from "@revoada/workload/objects";
 import { recordName } from "../../names.ts";
-import { isTrusted } from "../attributes.ts";
-import { helperPod, removeHelper, startHelper, usersOf, volumesOf } from "../helper-pods.ts";
-import { type Failure, runScript } from "../pod-script.ts";
-import type { ProjectApi } from "../project-api.ts";
-import { isRunning } from "../service-state.ts";
-import { containersIn, type Workload } from "../workloads.ts";
-import { type Pulls, pullsOf } from "./transfer-notes.ts";
+import type { Failure } from "../api/errors.ts";
+import type { ProjectApi } from "../api/project-api.ts";
+import { helperPod, removeHelper, startHelper, usersOf, volumesOf } from "../cluster/helper-pods.ts";
+import { runScript } from "../cluster/pod-script.ts";
+import { isRunning } from "../cluster/service-state.ts";
+import { containersIn, type Workload } from "../cluster/workloads.ts";
+import { isTrusted } from "./extended-attributes.ts";
+import { type Pulls, pullsOf } from "./record-annotations.ts";
 
 /** For projects whose own images have no shell or tar. */
 const fallbackImage = "docker.io/library/busybox:1.37";
@@ -93,7 +94,7 @@ export async function startClaimPod(
 }
 
 /** Stands in for the users of a claim that no workload mounts. Its resources make the helper ask for some, which a quota may demand. */
-export function standIn(claimName: string, { images, secrets }: Pulls): Workload {
+export function placeholderWorkload(claimName: string, { images, secrets }: Pulls): Workload {
   const containers = images.map((image) => ({ name: "", image, resources: {} }));
   const volumes = [{ name: "claim", persistentVolumeClaim: { claimName } }];
   const template = { spec: { containers, volumes, imagePullSecrets: secrets.map((name) => ({ name })) } };
@@ -118,7 +119,7 @@ export class ClaimPods implements AsyncDisposable {
 
   async on(claim: string, failure: Failure): Promise<Pod> {
     const found = usersOf(claim, this.#workloads);
-    const users = found.length > 0 ? found : [standIn(claim, this.#pulls)];
+    const users = found.length > 0 ? found : [placeholderWorkload(claim, this.#pulls)];
     const pod = this.#pods.get(claim) ?? (await startClaimPod(this.#api, { purpose: this.#purpose, users, failure }));
     this.#pods.set(claim, pod);
     return pod;

@@ -11,12 +11,12 @@ import {
 } from "@revoada/workload/internal/objects";
 import type { Pod } from "@revoada/workload/objects";
 import type { Translation } from "../../types.ts";
-import { note } from "../caller.ts";
-import { warningsAbout } from "../evidence.ts";
-import { helperPod, idleContainer, tryHelper, usersOf, volumesOf } from "../helper-pods.ts";
-import type { ProjectApi } from "../project-api.ts";
-import { containersIn, replicasOf, type Workload } from "../workloads.ts";
-import { requestOf, resize } from "./size.ts";
+import { note } from "../api/caller.ts";
+import type { ProjectApi } from "../api/project-api.ts";
+import { warningsAbout } from "../cluster/diagnostics.ts";
+import { helperPod, idleContainer, tryHelper, usersOf, volumesOf } from "../cluster/helper-pods.ts";
+import { containersIn, replicasOf, type Workload } from "../cluster/workloads.ts";
+import { requestOf, resize } from "./claim-size.ts";
 
 const deletionMs = 30_000;
 

@@ -5,17 +5,17 @@ import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import { repositoryOf } from "../../names.ts";
 import { parseRecord, recordData } from "../../record.ts";
 import type { Flags } from "../../types.ts";
-import type { DataLoss } from "../losses.ts";
-import { runScript } from "../pod-script.ts";
-import type { ProjectApi } from "../project-api.ts";
-import { refusal } from "../refusal.ts";
-import { containersIn, isJob, type Running, serviceOf, type Workload } from "../workloads.ts";
+import { refusal } from "../api/errors.ts";
+import type { ProjectApi } from "../api/project-api.ts";
+import { runScript } from "../cluster/pod-script.ts";
+import { containersIn, isJob, type LiveWorkload, serviceOf, type Workload } from "../cluster/workloads.ts";
+import type { DataLoss } from "./losses.ts";
 
 /** By service. */
 export type ImageVolumes = ReadonlyMap<string, readonly string[]>;
 
 /** The volumes of its images that the pod has no mount for, as its node reports them. Undefined if it has not looked. */
-export function fleetingVolumesOf({ status }: Pod): readonly string[] | undefined {
+export function ephemeralVolumesOf({ status }: Pod): readonly string[] | undefined {
   const ends = status?.containerStatuses?.flatMap(({ state }) => state?.terminated ?? []) ?? [];
   const text = [status?.message, ...ends.map(({ message }) => message)].join("; ");
   const paths = Array.from(
@@ -57,21 +57,24 @@ async function hasFiles(api: ProjectApi, pod: Pod, path: string): Promise<boolea
   return output !== "";
 }
 
-async function* fleetingData(
+async function* ephemeralData(
   api: ProjectApi,
-  services: readonly Running[],
+  services: readonly LiveWorkload[],
   abandoned: readonly string[] = [],
 ): AsyncGenerator<{ readonly service: string; readonly path: string }> {
   for (const { workload, pods } of services.filter((one) => !isJob(one.workload)))
     for (const pod of pods.filter((one) => !isPodFinished(one)))
-      for (const path of fleetingVolumesOf(pod) ?? []) {
+      for (const path of ephemeralVolumesOf(pod) ?? []) {
         const service = serviceOf(workload);
         if (!abandoned.includes(service + path) && (await hasFiles(api, pod, path))) yield { service, path };
       }
 }
 
 /** The services that have left the file, and whose image one of `created` runs. They may have been renamed. */
-export function succeededBy(obsolete: readonly Running[], created: readonly Workload[]): readonly Running[] {
+export function possiblyRenamed(
+  obsolete: readonly LiveWorkload[],
+  created: readonly Workload[],
+): readonly LiveWorkload[] {
   const imagesOf = (workload: Workload): readonly string[] =>
     containersIn(workload).map(({ image }) => repositoryOf(image));
   return obsolete.filter(({ workload }) =>
@@ -84,9 +87,13 @@ export function succeededBy(obsolete: readonly Running[], created: readonly Work
  *
  * `flags` are those of an `up`. The other commands that end pods have none.
  */
-export async function checkFleetingData(api: ProjectApi, replaced: readonly Running[], flags?: Flags): Promise<void> {
+export async function checkEphemeralData(
+  api: ProjectApi,
+  replaced: readonly LiveWorkload[],
+  flags?: Flags,
+): Promise<void> {
   if (flags?.renewAnonymous) return;
-  for await (const { service, path } of fleetingData(api, replaced, flags?.abandon)) {
+  for await (const { service, path } of ephemeralData(api, replaced, flags?.abandon)) {
     const save = `To keep them, run: revoada compose cp ${service}:${shellWord(path)} ./${service}-data, and mount that directory there`;
     const go =
       flags === undefined ? `run: revoada compose down ${service}` : `pass --abandon ${shellWord(service + path)}`;
@@ -97,8 +104,8 @@ export async function checkFleetingData(api: ProjectApi, replaced: readonly Runn
 }
 
 /** The files that end with the pods of these services. No backup has them. */
-export async function fleetingLosses(api: ProjectApi, removed: readonly Running[]): Promise<readonly DataLoss[]> {
-  const found = await Array.fromAsync(fleetingData(api, removed), ({ service, path }) => `${service}:${path}`);
+export async function ephemeralLosses(api: ProjectApi, removed: readonly LiveWorkload[]): Promise<readonly DataLoss[]> {
+  const found = await Array.fromAsync(ephemeralData(api, removed), ({ service, path }) => `${service}:${path}`);
   const lossOf = (site: string): DataLoss => ({
     what: `for good, the files in ${site}, a VOLUME of its image`,
     backup: "none",

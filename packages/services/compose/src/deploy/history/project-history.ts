@@ -2,7 +2,7 @@
 import { FabricError, isFabricError } from "@revoada/fabric";
 import { type AppHistory, type AppPoint, type History, markedPoint } from "@revoada/workload/internal/objects";
 import { recordName } from "../../names.ts";
-import { apiOf, type ProjectApi, type ProjectTarget } from "../project-api.ts";
+import { apiOf, type ProjectApi, type ProjectTarget } from "../api/project-api.ts";
 
 export const backupsAdvice = "For earlier data, run on a master: revoada backup list";
 
@@ -15,7 +15,7 @@ export interface ProjectHistory extends History<AppPoint> {
 }
 
 /** A history, or why the caller gets none. */
-export type Found =
+export type HistoryLookup =
   | {
       readonly history: ProjectHistory;
       /** True until the cluster has looked at the project. A leader of an earlier release never does. */
@@ -28,9 +28,9 @@ export type Found =
     };
 
 /** A project's history as an operation has found it, and the API through which it changes the project. */
-export type WithHistory = Found & { readonly api: ProjectApi };
+export type ProjectWithHistory = HistoryLookup & { readonly api: ProjectApi };
 
-export const olderCluster: NonNullable<Found["lack"]> = {
+export const olderCluster: NonNullable<HistoryLookup["lack"]> = {
   type: "older",
   why: "the cluster's release keeps no history of apps. Upgrade Revoada on all its machines",
 };
@@ -48,7 +48,7 @@ function defaultPointOf(history: History<AppPoint>): AppPoint | undefined {
   return history.points.findLast((point) => isBefore(point) && hasServices(point)) ?? marked;
 }
 
-export async function findHistory(api: ProjectApi): Promise<Found> {
+export async function findHistory(api: ProjectApi): Promise<HistoryLookup> {
   try {
     // Only a list tells a kind that the cluster lacks from an object that it has not written yet.
     const own = (await api.list<AppHistory>("AppHistory")).find(({ metadata }) => metadata.name === api.namespace);
@@ -63,7 +63,7 @@ export async function findHistory(api: ProjectApi): Promise<Found> {
   }
 }
 
-export async function withHistory(api: ProjectApi): Promise<WithHistory> {
+export async function withHistory(api: ProjectApi): Promise<ProjectWithHistory> {
   return { ...(await findHistory(api)), api };
 }
 

@@ -9,9 +9,9 @@ import {
   type HistoryRequestStatus,
   operationAnnotation,
 } from "@revoada/workload/internal/objects";
-import { Progress } from "../caller.ts";
-import { LeasedClient } from "../lease/leased-client.ts";
-import type { ProjectApi } from "../project-api.ts";
+import { Progress } from "../api/caller.ts";
+import type { ProjectApi } from "../api/project-api.ts";
+import { LeasedClient } from "../cluster/lease/leased-client.ts";
 
 const kind = "HistoryRequest";
 
@@ -38,7 +38,7 @@ export function requestOf({ client }: ProjectApi, spec: HistoryOrder): HistoryRe
 }
 
 /** Resolves with the status of a request that has succeeded. Rejects with the code of its failure, or with `COMPOSE_TIMEOUT`. */
-export async function follow(
+export async function awaitRequest(
   api: ProjectApi,
   { metadata: { name }, spec }: HistoryRequest,
   timeoutMs: number,
@@ -63,11 +63,15 @@ export async function follow(
 }
 
 /** For a request that is of no use once its command has ended. */
-export async function ask(api: ProjectApi, order: HistoryOrder, timeoutMs: number): Promise<HistoryRequestStatus> {
+export async function sendRequest(
+  api: ProjectApi,
+  order: HistoryOrder,
+  timeoutMs: number,
+): Promise<HistoryRequestStatus> {
   const request = requestOf(api, order);
   try {
     await api.create(request);
-    return await follow(api, request, timeoutMs);
+    return await awaitRequest(api, request, timeoutMs);
   } finally {
     await api.uninterrupted().delete(request).catch(ignore("the cluster deletes it later"));
   }

@@ -3,11 +3,11 @@ import { type FabricError, isFabricError } from "@revoada/fabric";
 import { type PersistentVolumeClaim, standbyProvisioner } from "@revoada/workload/internal/objects";
 import { keepsHistory } from "../../storage/claims.ts";
 import { mainClaim } from "../../storage/place.ts";
-import { note, warn } from "../caller.ts";
-import type { ProjectApi } from "../project-api.ts";
-import { refusal } from "../refusal.ts";
-import { findHistory, type Found, olderCluster, type WithHistory } from "./project-history.ts";
-import { ask } from "./requests.ts";
+import { note, warn } from "../api/caller.ts";
+import { refusal } from "../api/errors.ts";
+import type { ProjectApi } from "../api/project-api.ts";
+import { findHistory, type HistoryLookup, olderCluster, type ProjectWithHistory } from "./project-history.ts";
+import { sendRequest } from "./requests.ts";
 
 /** Outlasts an election, and the wait for the standbys. */
 const takeMs = 120_000;
@@ -15,7 +15,7 @@ const unseenMs = 20_000;
 const maxNoteLength = 200;
 
 /** Why a point is taken. */
-export interface Occasion {
+export interface PointCause {
   readonly reason: "update" | "interim";
   readonly note: string;
 }
@@ -30,7 +30,10 @@ function isInPool({ metadata }: PersistentVolumeClaim): boolean {
 }
 
 /** Rejects if the project has a history, and only the caller's rights are in the way. Otherwise it warns those who expect one. */
-async function goOnWithout(project: WithHistory, { type, why }: NonNullable<Found["lack"]>): Promise<undefined> {
+async function proceedWithoutPoint(
+  project: ProjectWithHistory,
+  { type, why }: NonNullable<HistoryLookup["lack"]>,
+): Promise<undefined> {
   const { api, history } = project;
   const claims = await api.listOwn<PersistentVolumeClaim>("PersistentVolumeClaim");
   const isExpected = claims.some(keepsHistory);
@@ -46,7 +49,7 @@ async function mustHaveHistory(api: ProjectApi): Promise<boolean> {
 }
 
 /** Undefined if the failure is an accident, and the caller could have had a point. */
-async function lackBehind(api: ProjectApi, { code, message }: FabricError): Promise<Found["lack"]> {
+async function diagnoseMissingHistory(api: ProjectApi, { code, message }: FabricError): Promise<HistoryLookup["lack"]> {
   if (code === "KUBERNETES_FORBIDDEN") return { type: "forbidden", why: message };
   // As on a primary of an earlier release.
   if (message.includes("keeps no history")) return { type: "data", why: message };
@@ -56,19 +59,23 @@ async function lackBehind(api: ProjectApi, { code, message }: FabricError): Prom
 }
 
 /** Resolves with the point's number, or with nothing if the caller gets no history. Rejects with `COMPOSE_REFUSED`. */
-export async function takePoint(project: WithHistory, { reason, note: text }: Occasion): Promise<number | undefined> {
+export async function takePoint(
+  project: ProjectWithHistory,
+  { reason, note: text }: PointCause,
+): Promise<number | undefined> {
   const { api, lack } = project;
-  if (lack !== undefined && !(lack.type === "data" && (await mustHaveHistory(api)))) return goOnWithout(project, lack);
+  if (lack !== undefined && !(lack.type === "data" && (await mustHaveHistory(api))))
+    return proceedWithoutPoint(project, lack);
   const short = text.length > maxNoteLength ? `${text.slice(0, maxNoteLength - 1)}…` : text;
   const timeoutMs = project.lack === undefined && project.isUnseen ? unseenMs : takeMs;
   try {
-    const { point } = await ask(api, { action: "take", reason, note: short }, timeoutMs);
+    const { point } = await sendRequest(api, { action: "take", reason, note: short }, timeoutMs);
     note(api.caller, `history: took point ${point}`);
     return point;
   } catch (error) {
     if (api.caller.signal.aborted || !isFabricError(error)) throw error;
-    const found = await lackBehind(api, error);
-    if (found !== undefined) return goOnWithout(project, found);
+    const found = await diagnoseMissingHistory(api, error);
+    if (found !== undefined) return proceedWithoutPoint(project, found);
     throw noPoint(error.message);
   }
 }

@@ -1,7 +1,7 @@
 /** Notes in the record a change that has taken no point, so that the last rollback no longer counts as done. */
 import type { ConfigMap } from "@revoada/workload/internal/objects";
 import { recordName } from "../../names.ts";
-import type { ProjectApi } from "../project-api.ts";
+import type { ProjectApi } from "../api/project-api.ts";
 import type { ProjectHistory } from "./project-history.ts";
 
 /** Names the rollback by its undo point, so the next rollback voids the note. */

@@ -6,7 +6,7 @@ import { unlessCode } from "@revoada/utils";
 import { runProgram } from "@revoada/utils/node";
 import { parse as parseYaml } from "yaml";
 import type { ComposeProject } from "../../types.ts";
-import { type Caller, warn } from "../caller.ts";
+import { type Caller, warn } from "../api/caller.ts";
 import { configOf, type ServiceConfig } from "./config.ts";
 import { defaultNameOf, nameBeforeRename } from "./marks.ts";
 

@@ -4,8 +4,8 @@ import { access, constants, lstat, readdir, realpath } from "node:fs/promises";
 import { FabricError } from "@revoada/fabric";
 import { messageOf, shellWord } from "@revoada/utils";
 import type { DataImport } from "../../types.ts";
-import type { Caller } from "../caller.ts";
-import { refusal } from "../refusal.ts";
+import type { Caller } from "../api/caller.ts";
+import { refusal } from "../api/errors.ts";
 import { requireTar } from "./tar.ts";
 
 /** An import whose `source` is no link, and is readable throughout. */

@@ -1,17 +1,13 @@
 /** The logins of `docker login`, as pull secrets. */
-import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { FabricError } from "@revoada/fabric";
 import { messageOf, Mutex, unlessMissing } from "@revoada/utils";
 import { runProgram } from "@revoada/utils/node";
 import type { Secret } from "@revoada/workload/internal/objects";
-import type { Caller } from "../caller.ts";
+import { loginLabel, loginName } from "../../names.ts";
+import type { Caller } from "../api/caller.ts";
 
-/** On a pull secret. It outlasts `down`, because the next `up` may come from a machine without the login. */
-export const loginLabel = "compose.revoada.dev/login";
-
-const namePrefix = "revoada-login-";
 const hub = "docker.io";
 const hubServer = "https://index.docker.io/v1/";
 const helperTimeoutMs = 60_000;
@@ -28,14 +24,6 @@ function hostOf(server: string): string {
 
 export function registryOf(image: string): string {
   return /^([^/]*[.:][^/]*|localhost)\//.test(image) ? hostOf(image) : hub;
-}
-
-export function loginName(registry: string): string {
-  return namePrefix + createHash("sha256").update(registry).digest("hex").slice(0, 10);
-}
-
-export function isLoginName(name: string): boolean {
-  return name.startsWith(namePrefix);
 }
 
 function parseJson<T>(text: string, source: string): Partial<T> {

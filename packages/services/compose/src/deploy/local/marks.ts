@@ -15,7 +15,7 @@ const note =
   "Written by revoada compose up. The data of these projects is in their clusters, and the files here may be old.";
 
 /** A project in one cluster. */
-export interface Holder {
+export interface ProjectIdentity {
   readonly id: string;
   readonly project: string;
   readonly server: string;
@@ -24,7 +24,7 @@ export interface Holder {
 }
 
 /** The marked directory is one from which this project is deployed. */
-export interface ProjectEntry extends Holder {
+export interface ProjectEntry extends ProjectIdentity {
   readonly directory: string;
   readonly inode: string;
   /** The project got its name from the directory, and keeps it when that is renamed. */
@@ -38,7 +38,7 @@ export interface ProjectEntry extends Holder {
 }
 
 /** This project has the data of a path. */
-export interface DataEntry extends Holder {
+export interface DataEntry extends ProjectIdentity {
   /** Relative to the marked directory. Empty for that itself. */
   readonly path: string;
   readonly place: string;

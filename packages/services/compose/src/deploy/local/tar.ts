@@ -2,14 +2,13 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { basename, dirname } from "node:path";
-import { text } from "node:stream/consumers";
 import { createInterface } from "node:readline";
+import { text } from "node:stream/consumers";
 import { messageOf } from "@revoada/utils";
 import { runProgram } from "@revoada/utils/node";
-import type { Caller } from "../caller.ts";
-import type { Failure } from "../pod-script.ts";
+import type { Caller } from "../api/caller.ts";
+import { type Failure, refusal } from "../api/errors.ts";
 import { markName } from "./marks.ts";
-import { refusal } from "../refusal.ts";
 
 /** Rejects with `COMPOSE_REFUSED` if it is not installed. */
 export async function requireTar(caller: Caller, volume: string): Promise<void> {

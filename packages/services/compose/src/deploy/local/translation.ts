@@ -1,7 +1,7 @@
 import { fromStored } from "../../pod/schedule.ts";
 import { needsOf, translate } from "../../translate.ts";
 import type { ComposeProject, Flags, LocalPath, TranslateOptions, Translation } from "../../types.ts";
-import { type Caller, warn } from "../caller.ts";
+import { type Caller, warn } from "../api/caller.ts";
 import type { ComposeProgram } from "./compose-program.ts";
 import { readLocalPath } from "./local-files.ts";
 

@@ -1,0 +1,136 @@
+/** What `up` checks of the cluster before it writes. A check that the user has no rights for is left out. */
+import { formatBytes, ignore, parseQuantity } from "@revoada/utils";
+import { dockerOptionsHandler, type Node, type PersistentVolumeClaim } from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
+import { recordName, repositoryOf } from "../../names.ts";
+import { hasCopies } from "../../storage/claims.ts";
+import type { Translation } from "../../types.ts";
+import { warn } from "../api/caller.ts";
+import { refusal } from "../api/errors.ts";
+import { keyOf, ProjectApi, unlessForbidden } from "../api/project-api.ts";
+import { isHelper } from "../cluster/helper-pods.ts";
+import { refuseRestoredCopy } from "../cluster/project-record.ts";
+import { containerNodes, containersIn, liveServicesOf, type LiveWorkload } from "../cluster/workloads.ts";
+import { checkLocalSize } from "../data/claim-size.ts";
+import { claimsIn, isLocal } from "../data/claims.ts";
+import type { LocalData } from "../local/local-data.ts";
+
+const deletionMs = 120_000;
+
+/** Whether the namespace exists. One that an administrator has prepared will do, but not one in which other programs run. */
+export async function checkNamespace(api: ProjectApi): Promise<boolean> {
+  const { namespace } = api;
+  const remedy = "Choose another name for the project with -p";
+  if (namespace === "default" || namespace.startsWith("kube-"))
+    throw refusal(`the namespace ${namespace} belongs to the cluster. ${remedy}`);
+  const state = await api
+    .waitFor(`the deletion of the namespace ${namespace}`, deletionMs, async () => {
+      const live = await api.get("Namespace", namespace);
+      if (live === undefined) return "absent";
+      if (live.metadata.deletionTimestamp === undefined) refuseRestoredCopy(live);
+      return live.metadata.deletionTimestamp === undefined && (api.owns(live) ? "own" : "other");
+    })
+    .catch(unlessForbidden);
+  if (state === "absent") return false;
+  const record = await api.get("ConfigMap", recordName);
+  // A user of one namespace may not see that.
+  refuseRestoredCopy(record);
+  if (state === "own" || record !== undefined) return true;
+  for (const kind of ["Deployment", "StatefulSet", "DaemonSet", "Job", "Pod"]) {
+    const objects = await api.list(kind).catch(unlessForbidden);
+    const foreign = objects?.find((object) => !api.owns(object) && !isHelper(object));
+    if (foreign !== undefined)
+      throw refusal(`the namespace ${namespace} is in use: it has the ${keyOf(foreign)}. ${remedy}`);
+  }
+  return true;
+}
+
+/** A file that has none of the running services is more likely a mistake than their replacement. */
+export function checkSameApp({ name, services }: Translation, running: readonly LiveWorkload[]): void {
+  const names = running.flatMap(liveServicesOf).map(({ service }) => service);
+  const images = running.flatMap(({ workload }) => containersIn(workload)).map(({ image }) => repositoryOf(image));
+  if (
+    names.length === 0 ||
+    services.some((one) => names.includes(one.name) || images.includes(repositoryOf(one.image)))
+  )
+    return;
+  const remedy = "For another app, choose a name with -p. To replace them, add --remove-orphans";
+  throw refusal(`the project ${name} runs only other services: ${names.join(", ")}. ${remedy}`);
+}
+
+export function checkNodes({ caller, client }: ProjectApi, translation: Translation, nodes: readonly Node[]): void {
+  const usable = containerNodes(nodes);
+  if (usable.length === 0)
+    throw refusal(`no node at ${client.origin} runs containers for Revoada. To see why, run on one: revoada doctor`);
+  const outdated = usable.filter(
+    ({ status }) => !status?.runtimeHandlers?.some(({ name }) => name === dockerOptionsHandler),
+  );
+  if (outdated.length > 0)
+    throw refusal(
+      `these nodes need Revoada 0.5.0 and containerd: ${outdated.map(({ metadata }) => metadata.name).join(", ")}`,
+    );
+  if (!translation.objects.some(hasCopies)) return;
+  if (usable.length === 1)
+    warn(caller, "--max-loss: the data has no copy, as only one machine runs containers. Add one with: revoada join");
+  // The third is needed only for its vote.
+  else if (nodes.length < 3)
+    warn(
+      caller,
+      "--max-loss: a failover needs three machines, and there are two. A small third will do: revoada join --vote-only",
+    );
+}
+
+async function isMissing(api: ProjectApi, storageClass: KubernetesObject): Promise<boolean> {
+  const exists = (await api.get("StorageClass", storageClass.metadata.name)) !== undefined;
+  // The cluster knows how short a maxLoss its sessions allow.
+  const check = api.dryRun(storageClass, (text) => warn(api.caller, `--max-loss: ${text}`));
+  await (exists ? check.catch(ignore("a class that exists is used as it is")) : check);
+  return !exists;
+}
+
+/** The StorageClasses to create. Projects share them, so none is changed or deleted. */
+export async function missingClasses(
+  api: ProjectApi,
+  translation: Translation,
+  liveClaims: readonly PersistentVolumeClaim[],
+): Promise<readonly KubernetesObject[]> {
+  const inUse = new Set(liveClaims.map(({ spec }) => spec?.storageClassName));
+  const own = translation.objects.filter(({ kind }) => kind === "StorageClass");
+  const missing: KubernetesObject[] = [];
+  for (const storageClass of own) {
+    const { name } = storageClass.metadata;
+    const answer = await isMissing(api, storageClass).catch(unlessForbidden);
+    if (answer === true) missing.push(storageClass);
+    if (answer !== undefined || inUse.has(name)) continue;
+    const remedy =
+      "Ask an administrator for a class of standby volumes, and give its name with --storage-class instead";
+    throw refusal(
+      `${hasCopies(storageClass) ? "--max-loss" : "--history"} needs the StorageClass ${name}, which you may not read or create. ${remedy}`,
+    );
+  }
+  const existing = await api.list("StorageClass").catch(unlessForbidden);
+  const known = [...own, ...(existing ?? [])].map(({ metadata }) => metadata.name);
+  for (const name of claimsIn(translation).flatMap(({ spec }) => spec?.storageClassName ?? []))
+    if (existing !== undefined && !known.includes(name) && !inUse.has(name))
+      throw refusal(`there is no StorageClass ${name}, known: ${known.join(", ")}`);
+  return missing;
+}
+
+export function checkRoom(translation: Translation, imports: readonly Pick<LocalData, "claim" | "bytes">[]): void {
+  for (const { metadata, spec } of claimsIn(translation).filter((claim) => !isLocal(claim))) {
+    const size = spec?.resources?.requests?.["storage"];
+    if (size === undefined) continue;
+    const bytes = imports.filter(({ claim }) => claim === metadata.name).reduce((sum, one) => sum + one.bytes, 0);
+    if (bytes > (parseQuantity(size) ?? Infinity))
+      throw refusal(`${formatBytes(bytes)} of data do not fit the claim ${metadata.name} of ${size}. Raise --size`);
+  }
+}
+
+export function checkLocalSizes(
+  translation: Translation,
+  live: readonly KubernetesObject[],
+  nodes: readonly Node[],
+): void {
+  for (const claim of claimsIn(translation).filter(isLocal))
+    if (!live.some(({ metadata }) => metadata.name === claim.metadata.name)) checkLocalSize(claim, nodes);
+}

@@ -1,0 +1,21 @@
+/** The deployer's operations for Revoada's own commands. Any release may change them. */
+export { copyFromService } from "../deploy/commands/cp/copy.ts";
+export { type FileEntry, listFiles, listVolumePaths } from "../deploy/commands/cp/list.ts";
+export type { Deletion } from "../deploy/commands/down/deletions.ts";
+export type { Removal } from "../deploy/commands/down/remove.ts";
+export { type DownOptions, isCopyOfProject } from "../deploy/commands/down/take-down.ts";
+export { execInService } from "../deploy/commands/exec.ts";
+export type { ExportResult } from "../deploy/commands/export/export.ts";
+export { copyIntoService, discardDeleted, exportProject, takeDown } from "../deploy/commands/leased.ts";
+export { readLogs } from "../deploy/commands/logs.ts";
+export { listProjects, type ProjectSummary } from "../deploy/commands/ls.ts";
+export { type ContainerSummary, listContainers } from "../deploy/commands/ps.ts";
+export { pullProject } from "../deploy/commands/pull.ts";
+export type { RunOptions } from "../deploy/commands/run/options.ts";
+export { runOneOff } from "../deploy/commands/run/run.ts";
+export type { LifecycleOptions } from "../deploy/commands/start-stop/selection.ts";
+export { restartProject, startProject } from "../deploy/commands/start-stop/start.ts";
+export { stopProject } from "../deploy/commands/start-stop/stop.ts";
+export { checkDirectory } from "../deploy/data/identity/own-directory.ts";
+export { lossOfClaim } from "../deploy/data/losses.ts";
+export { translateProject } from "../deploy/local/translation.ts";
