@@ -105,7 +105,7 @@ export function renderFacts(facts: readonly (readonly [string, Cell])[], paint: 
 
 /** Bytes become base64, since JSON and YAML have no form for them. */
 function jsonValue(value: PlainValue): PlainValue {
-  if (value instanceof Uint8Array) return Buffer.from(value).toString("base64");
+  if (value instanceof Uint8Array) return value.toBase64();
   if (Array.isArray(value)) return (value as readonly PlainValue[]).map(jsonValue);
   if (typeof value === "object" && value !== null) {
     return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, jsonValue(inner)]));

@@ -11,7 +11,6 @@ export { collectChunks } from "../util/chunks.ts";
 export { compareBytes, equalBytes, keyAfter } from "../util/compare-bytes.ts";
 export { isDiskFull } from "../util/disk-errors.ts";
 export { Heap } from "../util/heap.ts";
-export { fromHex, toHex, writeHex } from "../util/hex.ts";
 export { formatAddress, hostOf, isLoopback, parseAddress } from "../util/host-port.ts";
 export { mapAsync } from "../util/map-async.ts";
 export { Notifier } from "../util/notifier.ts";

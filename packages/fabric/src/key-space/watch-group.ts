@@ -1,7 +1,6 @@
 import { isFabricError } from "../errors.ts";
 import type { Clock } from "../seams/clock.ts";
 import type { SpaceRange } from "../seams/key-space.ts";
-import { toHex } from "../util/hex.ts";
 import { RangeIndex } from "../util/range-index.ts";
 import { sleep } from "../util/wait.ts";
 import type { SpaceChanges } from "./answers.ts";
@@ -76,7 +75,7 @@ export class WatchGroup {
 
   /** Undefined if it has to be repeated. Watches of the same range wake together, and share the answer. */
   read(request: ChangesRequest): Promise<SpaceChanges | undefined> {
-    const name = toHex(encodeSpaceRequest(request));
+    const name = encodeSpaceRequest(request).toHex();
     let answer = this.#reads.get(name);
     if (answer === undefined) {
       answer = this.#ask(request).finally(() => this.#reads.delete(name));

@@ -24,7 +24,6 @@ import {
 } from "../seams/key-space.ts";
 import { onAbort } from "../util/abort.ts";
 import { compareBytes } from "../util/compare-bytes.ts";
-import { toHex } from "../util/hex.ts";
 import { Notifier } from "../util/notifier.ts";
 
 /** A key space for tests. */
@@ -55,14 +54,14 @@ interface TimedLease {
 const longestTimerMs = 86_400_000;
 
 function select(entries: ReadonlyMap<string, SpaceEntry>, range: SpaceRange): SpaceEntry[] {
-  if (range.end === undefined) return [entries.get(toHex(range.key)) ?? []].flat();
+  if (range.end === undefined) return [entries.get(range.key.toHex()) ?? []].flat();
   const found = [...entries.values()].filter(({ key }) => isInSpaceRange(key, range));
   return found.toSorted((one, other) => compareBytes(one.key, other.key));
 }
 
 function set(entries: Map<string, SpaceEntry>, key: Uint8Array, entry: SpaceEntry | undefined): void {
-  if (entry === undefined) entries.delete(toHex(key));
-  else entries.set(toHex(key), entry);
+  if (entry === undefined) entries.delete(key.toHex());
+  else entries.set(key.toHex(), entry);
 }
 
 function deletionBytes({ key, entry }: SpaceChange): number {
@@ -100,7 +99,7 @@ class SpaceInMemory implements SpaceView {
   }
 
   get(key: Uint8Array): SpaceEntry | undefined {
-    return this.#entries.get(toHex(key));
+    return this.#entries.get(key.toHex());
   }
 
   keys(range: SpaceRange): Uint8Array[] {

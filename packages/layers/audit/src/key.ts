@@ -26,7 +26,7 @@ const signedBytes = (purpose: Purpose, text: string): Buffer => Buffer.from(`rev
 /** One line of JSON: the fields, the key, and a signature of all that precedes it. */
 export function signLine(purpose: Purpose, fields: object, key: AuditKey): string {
   const text = JSON.stringify({ ...fields, key: key.id }).slice(0, -1);
-  return `${text},"signature":"${Buffer.from(key.sign(signedBytes(purpose, text))).toString("hex")}"}`;
+  return `${text},"signature":"${key.sign(signedBytes(purpose, text)).toHex()}"}`;
 }
 
 /** The key that a line names, if its signature is valid. */

@@ -3,7 +3,6 @@ import { type KeySpace, keySpaceLimits, type SpaceOperation } from "@revoada/fab
 import { decodeSpaceAnswer, encodeSpaceRequest } from "@revoada/fabric/internal";
 import { keySpace } from "@revoada/fabric/key-space";
 import { memorySpace, seededRandom } from "@revoada/fabric/memory";
-import { toHex } from "@revoada/utils";
 import { expect, test, vi } from "vitest";
 import { all, history, put, type Replica, replica as upgradedReplica, write } from "./space-replica.ts";
 import { text } from "./support.ts";
@@ -280,7 +279,7 @@ test("commands and stored keys keep their format", async () => {
   const compare = [{ ...all, target: "lease", is: "<", value: 1n } as const];
   await space.txn({ compare, then: [put("a", -2n)], else: [{ type: "delete", ...all }] });
   const { entries } = await front.range({ start: Uint8Array.of(255), end: Uint8Array.of(255, 255, 255) });
-  expect([...log, ...entries.flatMap(({ key, value }) => [key, value])].map((bytes) => toHex(bytes)))
+  expect([...log, ...entries.flatMap(({ key, value }) => [key, value])].map((bytes) => bytes.toHex()))
     .toMatchInlineSnapshot(`
       [
         "84010a636f6e6581468301211903e8",

@@ -17,7 +17,7 @@ export function nodeIdOf(peer: PeerId): NodeId | undefined {
 
 /** The NodeId of a key: the same 32 bytes. */
 export function nodeIdOfKey(key: Ed25519PublicKey): NodeId {
-  return Buffer.from(key.raw).toString("hex") as NodeId;
+  return key.raw.toHex() as NodeId;
 }
 
 export function keyOf(node: NodeId): Ed25519PublicKey {

@@ -57,7 +57,7 @@ export function isPlain(address: string): boolean {
 
 /** The file format of pre-shared keys, which is all that pnet takes. */
 function swarmKey(key: Uint8Array): Uint8Array {
-  const text = `/key/swarm/psk/1.0.0/\n/base16/\n${Buffer.from(key).toString("hex")}`;
+  const text = `/key/swarm/psk/1.0.0/\n/base16/\n${key.toHex()}`;
   return new TextEncoder().encode(text);
 }
 

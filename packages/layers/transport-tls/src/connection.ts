@@ -111,7 +111,7 @@ export class Connection {
     this.#remoteProtocols = new RemoteProtocols(host.offers, {
       peer: wire.peer,
       channel: wire.channel,
-      session: Buffer.from(session).toString("hex"),
+      session: session.toHex(),
       signal: this.#abort.signal,
     });
     wire.onEnd = (reason, cause) => this.#onWireEnd(reason, cause);

@@ -63,7 +63,7 @@ export async function createAuthority(clusterName: string, nowMs: number, random
       await SubjectKeyIdentifierExtension.create(keys.publicKey),
     ],
   });
-  const privateKey = Buffer.from(await crypto.subtle.exportKey("pkcs8", keys.privateKey)).toString("base64");
+  const privateKey = new Uint8Array(await crypto.subtle.exportKey("pkcs8", keys.privateKey)).toBase64();
   return { privateKey, certificate: certificate.toString("pem") };
 }
 
@@ -71,7 +71,7 @@ function serial(random: Random): string {
   // RFC 5280 requires a positive serial number without a leading zero byte.
   const bytes = random.bytes(16);
   bytes[0] = ((bytes[0] as number) & 0x7f) | 0x40;
-  return Buffer.from(bytes).toString("hex");
+  return bytes.toHex();
 }
 
 /** Signs certificates with a cluster's authority. */

@@ -52,7 +52,7 @@ export function keyId(key: Uint8Array): string {
 /** The id of the key that a value is encrypted with; undefined for plaintext. */
 export function keyIdOfValue(value: Uint8Array): string | undefined {
   if (value.length < headerLength || !magic.equals(value.subarray(0, magic.length))) return undefined;
-  return Buffer.from(value.subarray(magic.length, headerLength)).toString("hex");
+  return value.subarray(magic.length, headerLength).toHex();
 }
 
 /** Encrypts a value and binds it to `context`, so that it cannot be decrypted under another catalog key. */

@@ -245,7 +245,7 @@ export class ClusterKeys implements ClusterAccess, ValueCipher, AsyncDisposable 
   }
 
   async #transform(method: "encrypt" | "decrypt", key: Uint8Array, value: Uint8Array): Promise<Uint8Array> {
-    const entry = { key: Buffer.from(key).toString("base64"), value: Buffer.from(value).toString("base64") };
+    const entry = { key: key.toBase64(), value: value.toBase64() };
     return new Uint8Array(Buffer.from(await this.#call(method, entry), "base64"));
   }
 

@@ -77,7 +77,7 @@ export class KeyService {
     const { keyring, random } = this.#options;
     const { key, value } = decodeEntry(entry);
     const [primary] = await keyring.keys();
-    return Buffer.from(encryptValue(primary, value, key, random)).toString("base64");
+    return encryptValue(primary, value, key, random).toBase64();
   }
 
   async decrypt(entry: EncodedEntry, caller: NodeId): Promise<string> {
@@ -87,7 +87,7 @@ export class KeyService {
       throw new SecretUnreadableError(key, "this node may read only the Secrets of its own pods; ask a master");
     const plain =
       decryptValue(await keyring.keys(), value, key) ?? decryptValue(await keyring.keys("linearizable"), value, key);
-    if (plain !== undefined) return Buffer.from(plain).toString("base64");
+    if (plain !== undefined) return plain.toBase64();
     throw new SecretUnreadableError(key, `it needs key ${keyIdOfValue(value)}; add it with revoada encryption import`);
   }
 
@@ -204,7 +204,7 @@ export class KeyService {
     const { tokenKey, tokenKeyId } = await signing.open();
     const { SignJWT } = await import("jose/jwt/sign");
     const iat = Math.floor(clock.wallMs() / 1000);
-    const jti = Buffer.from(random.bytes(16)).toString("hex");
+    const jti = random.bytes(16).toHex();
     const payload = { ...claims, iat, exp: iat + Math.ceil(ttlMs / 1000), jti };
     const token = await new SignJWT(payload).setProtectedHeader({ alg: "ES256", kid: tokenKeyId }).sign(tokenKey);
     return { token, credential: describeToken(payload, tokenKeyId) };

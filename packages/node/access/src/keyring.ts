@@ -58,7 +58,7 @@ const recordKey = new TextEncoder().encode("keyring");
 const keyLine = /^revoada-key-1:([0-9a-f]{64})$/;
 
 export function formatKeys(keys: Keys): Uint8Array {
-  return Buffer.from(keys.map((key) => `revoada-key-1:${Buffer.from(key).toString("hex")}\n`).join(""));
+  return Buffer.from(keys.map((key) => `revoada-key-1:${key.toHex()}\n`).join(""));
 }
 
 /** Parses a key file. The error does not quote the input, which may be secret. */
@@ -265,7 +265,7 @@ export class Keyring {
       const keys = change(state);
       if (keys === undefined) throw new KeysUnavailableError();
       if (state.record !== undefined && this.#isCurrent(state.record, keys)) return keys;
-      const seal = (id: NodeId): string => Buffer.from(sealFor(id, formatKeys(keys), random)).toString("base64");
+      const seal = (id: NodeId): string => sealFor(id, formatKeys(keys), random).toBase64();
       // A removed voter stays listed, or a master of an earlier release would add it again, with the keys.
       const holders = keyHolders(formation()).map((id) => [id, isRemoved?.(id) === true ? "" : seal(id)] as const);
       const spares = this.#spares().map((id) => [id, seal(id)] as const);

@@ -159,7 +159,7 @@ export class SigningKeyStore {
     const { clusterName, clock, random } = this.#options;
     const { createAuthority } = await import("./authority.ts");
     // Under the old name, verifiers would take the link for a self-signed certificate.
-    const name = `${clusterName}-${Buffer.from(random.bytes(4)).toString("hex")}`;
+    const name = `${clusterName}-${random.bytes(4).toHex()}`;
     const { privateKey, certificate } = await createAuthority(name, clock.wallMs(), random);
     const link = await (await old.authority()).crossSign(certificate);
     const replaced: PreviousKey = { kind: "authority", id: old.authorityId, untilMs, certificate: record.certificate };
@@ -182,7 +182,7 @@ export class SigningKeyStore {
 
   #newTokenKey(): { readonly publicKey: JWK; readonly token: string; readonly tokenKeyId: string } {
     const pair = generateKeyPairSync("ec", { namedCurve: "P-256" });
-    const kid = Buffer.from(this.#options.random.bytes(8)).toString("hex");
+    const kid = this.#options.random.bytes(8).toHex();
     return {
       publicKey: { ...pair.publicKey.export({ format: "jwk" }), kid, alg: "ES256", use: "sig" },
       token: pair.privateKey.export({ type: "pkcs8", format: "pem" }),
@@ -191,6 +191,6 @@ export class SigningKeyStore {
   }
 
   #seal(key: Uint8Array, secrets: PrivateKeys): string {
-    return Buffer.from(encryptValue(key, encodeJson(secrets), recordKey, this.#options.random)).toString("base64");
+    return encryptValue(key, encodeJson(secrets), recordKey, this.#options.random).toBase64();
   }
 }

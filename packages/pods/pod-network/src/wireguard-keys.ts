@@ -55,7 +55,7 @@ export class WireGuardKeys {
   /** The value of this node's annotation. Equal input gives an equal result. */
   signedKey(self: Place): string {
     const signature = this.#options.signer.identity.sign(Buffer.from(statement(this.publicKey, self)));
-    return `${this.publicKey} ${Buffer.from(signature).toString("base64")}`;
+    return `${this.publicKey} ${signature.toBase64()}`;
   }
 
   /** The nodes whose key is signed by the member of their name. */

@@ -1,6 +1,6 @@
 /** Makes a backup, records its outcome in the catalog, and deletes the backups that it replaces. */
 import { isFabricError } from "@revoada/fabric";
-import { ignore, messageOf, toHex } from "@revoada/utils";
+import { ignore, messageOf } from "@revoada/utils";
 import { copiesIn } from "./core/listing.ts";
 import { gapsOf, lacksOnlyChoices, reportOf } from "./core/manifest.ts";
 import type { BackupReport, BackupState } from "./core/types.ts";
@@ -37,7 +37,7 @@ async function writeOrMakeRoom(job: Job, lock: Lock, isConfigured: boolean): Ret
   const { host, restic } = job;
   const tooLarge: string[] = [];
   for (let pass = 1; ; pass += 1) {
-    const id = toHex(host.random.bytes(5));
+    const id = host.random.bytes(5).toHex();
     try {
       await restic.repairIndex();
       return await writeBackup(job, id, await readBackupState(host.catalog), tooLarge);

@@ -1,7 +1,7 @@
 /** Writes one backup: resources, volumes, content, and last the manifest, without which it does not count. */
 import { isDeepStrictEqual } from "node:util";
 import { type ContentHash, isFabricError } from "@revoada/fabric";
-import { messageOf, toHex, unlessAborted, unlessCode, waitAtMost } from "@revoada/utils";
+import { messageOf, unlessAborted, unlessCode, waitAtMost } from "@revoada/utils";
 import { ByteReader } from "@revoada/utils/node";
 import { isMemberNode, type Node } from "@revoada/workload/internal/objects";
 import type { Pod } from "@revoada/workload/objects";
@@ -81,7 +81,7 @@ async function readLeasedKeys({ catalog: { leases } }: BackupHost): Promise<read
   // A lease may end meanwhile.
   for (const { id, keys } of await leases.list())
     if (keys > 0) all.push((await leases.keys(id).catch(unlessCode("CATALOG_LEASE_NOT_FOUND"))) ?? []);
-  return all.flat().map((key) => toHex(key));
+  return all.flat().map((key) => key.toHex());
 }
 
 /** Stores a snapshot, and returns the volumes and blobs that it refers to: those that were there both before and after it began. */

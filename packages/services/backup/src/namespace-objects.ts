@@ -12,7 +12,6 @@ import {
 } from "@revoada/fabric";
 import { findResourceRef, formatResourceRef } from "@revoada/fabric/internal";
 import { objectCatalog, resourceKey, updateObject } from "@revoada/fabric/objects";
-import { toHex } from "@revoada/utils";
 import { storedFault, usableObject } from "@revoada/workload/internal/controller";
 import { accessRecordName, type RevisionCondition, refOf, refTo, valueOf } from "@revoada/workload/internal/objects";
 import { type KubernetesObject, objectOf } from "@revoada/workload/objects";
@@ -51,7 +50,7 @@ export async function readSaved(
   const visit = async (stored: RestoredEntry): Promise<void> => {
     const ref = findResourceRef(stored.key);
     if (ref === undefined || (ref.namespace !== namespace && !relatedKinds.includes(kindOfRef(ref)))) return;
-    if (leased.has(toHex(stored.key))) return;
+    if (leased.has(stored.key.toHex())) return;
     const value = (await host.plainValue?.(stored, keys, signal)) ?? stored.value;
     // A copy, which does not keep the rest of its chunk in memory.
     const entry = { key: resourceKey(ref), value: Uint8Array.from(value) };

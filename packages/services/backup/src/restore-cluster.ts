@@ -1,6 +1,5 @@
 /** Restores a whole cluster. All data is first put where nothing uses it; then one commit replaces the catalog. */
 import { privateKey } from "@revoada/fabric/objects";
-import { toHex } from "@revoada/utils";
 import { uuidOf } from "@revoada/workload/internal/controller";
 import {
   claimRange,
@@ -128,7 +127,7 @@ async function commit({ host, signal }: Job, plan: Plan, places: Relocation["pla
   const secretKey = privateKey(backupOwner, repositoryKey);
   const repository = await catalog.get(secretKey);
   const dropped = new Set(backup.manifest.leasedKeys);
-  if (next.settings === undefined) dropped.add(toHex(secretKey));
+  if (next.settings === undefined) dropped.add(secretKey.toHex());
   const { kept, change, notes } = await adaptationOf(host, plan);
   const relocation = { nodes, places, newUid: () => uuidOf(host.random.bytes(16)), wallMs: host.clock.wallMs() };
   const handovers = handoversFor(surveyed.saved, [], relocation);
@@ -145,7 +144,7 @@ async function commit({ host, signal }: Job, plan: Plan, places: Relocation["pla
       ...(repository ? [repository] : []),
     ],
     latestAccess: plan.latest,
-    drops: (key) => dropped.has(toHex(key)) || droppedRanges.some((range) => isWithin(range, key)),
+    drops: (key) => dropped.has(key.toHex()) || droppedRanges.some((range) => isWithin(range, key)),
     change(object) {
       if (isProjectRecord(object)) return withClaimSettings(withRenamedNodes(object, nodes), claims, fitted);
       const adapted = change(object);

@@ -4,7 +4,7 @@ import type { FileHandle } from "node:fs/promises";
 import type { Catalog, RestoredEntry, RestoreOptions } from "@revoada/fabric";
 import { findResourceRef, resourceRange } from "@revoada/fabric/internal";
 import { privateKey } from "@revoada/fabric/objects";
-import { compareBytes, mapAsync, toHex } from "@revoada/utils";
+import { compareBytes, mapAsync } from "@revoada/utils";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import { type Adaptation, adaptedKinds } from "./core/adaptation.ts";
 import { projectRecordName } from "./core/compose-project.ts";
@@ -132,8 +132,8 @@ export async function restoreTransform(
     for await (const batch of batches) {
       const last = batch.at(-1);
       const due = own.splice(0, last === undefined ? 0 : own.findLastIndex((one) => byKey(one, last) <= 0) + 1);
-      const replaced = new Set(due.map(({ key }) => toHex(key)));
-      const entries = batch.filter(({ key }) => !drops(key) && !(replaced.size > 0 && replaced.has(toHex(key))));
+      const replaced = new Set(due.map(({ key }) => key.toHex()));
+      const entries = batch.filter(({ key }) => !drops(key) && !(replaced.size > 0 && replaced.has(key.toHex())));
       yield [...entries.flatMap(restored), ...due].toSorted(byKey);
     }
     yield own;

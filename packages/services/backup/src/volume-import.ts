@@ -2,7 +2,7 @@
 import { chmod, mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { freeBytesAt, syncDirectory } from "@revoada/fabric/node";
-import { toHex, unlessMissing } from "@revoada/utils";
+import { unlessMissing } from "@revoada/utils";
 import { writeDurably } from "@revoada/utils/node";
 import { removeTree } from "@revoada/utils/runtime";
 import { unsoundMark } from "@revoada/workload/internal/objects";
@@ -60,7 +60,7 @@ export interface StageOrder {
 
 /** For a whole restore, whose claims do not exist yet. Returns the directory, which is marked until {@link sweepStaged}. */
 export async function stageVolume(host: BackupHost, order: StageOrder, call: Call): Promise<string> {
-  const name = encodeURIComponent(`${order.name.replace("/", "_").slice(0, 180)}_${toHex(host.random.bytes(8))}`);
+  const name = encodeURIComponent(`${order.name.replace("/", "_").slice(0, 180)}_${host.random.bytes(8).toHex()}`);
   const directory = join(volumesOf(host).directory, name);
   const { stagedMarks } = volumesOf(host);
   await mkdir(stagedMarks, { recursive: true, mode: 0o700 });

@@ -1,6 +1,5 @@
 /** All that reaches beyond the cluster. */
 import { type Fence, isFabricError, type ObjectValue } from "@revoada/fabric";
-import { toHex } from "@revoada/utils";
 import { responderAddress, serveChallenges } from "./challenge/responder.ts";
 import { addRoute } from "./challenge/route.ts";
 import { SelfCheck } from "./challenge/self-check.ts";
@@ -63,7 +62,7 @@ async function solveAndOrder(order: Order): Promise<KeyPair | Failure> {
   await using lego = await LegoSession.open(host, settings, variables);
   if (settings.dns !== undefined) return await orderWithLego(lego, order, variables);
   const route = { names, ingress, address: await responderAddress(host), port: settings.challengePort };
-  const probe = { token: toHex(host.random.bytes(16)), answer: toHex(host.random.bytes(16)) };
+  const probe = { token: host.random.bytes(16).toHex(), answer: host.random.bytes(16).toHex() };
   await using _responder = await serveChallenges(host, route, lego.directory, probe);
   await addRoute(host, fence, route);
   await new SelfCheck(host, settings.resolvers, route, probe).run();

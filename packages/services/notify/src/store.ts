@@ -1,7 +1,7 @@
 /** Targets and the journal in the catalog. Private keys are served by no face, and those below `secret/` are encrypted before they reach the log. */
 import type { CatalogEntry, CatalogOperation, Compare, Consistency, PrivateCatalog } from "@revoada/fabric";
 import { privateCatalog } from "@revoada/fabric/objects";
-import { Mutex, toHex, unlessFromFuture } from "@revoada/utils";
+import { Mutex, unlessFromFuture } from "@revoada/utils";
 import { emptyJournal, type Journal, pruned } from "./core/journal.ts";
 import { type Draft, merge, type Message, toMessage } from "./core/message.ts";
 import { NotifyError } from "./errors.ts";
@@ -132,7 +132,7 @@ export class Store {
   }
 
   newId(): string {
-    return toHex(this.#host.random.bytes(8));
+    return this.#host.random.bytes(8).toHex();
   }
 
   #write(firstRead: Consistency, plan: (stored: Stored) => readonly CatalogOperation[]): Promise<void> {

@@ -1,7 +1,7 @@
 /** The methods of the control socket. They are the only way to order a run or to set the window. */
 import { InvalidValueError } from "@revoada/fabric";
 import { maxRebootMs, NodeRestrictedError } from "@revoada/fabric/internal";
-import { FieldReader, formatSpan, hint, toHex } from "@revoada/utils";
+import { FieldReader, formatSpan, hint } from "@revoada/utils";
 import { cancel, isRunning, newRun, presentName } from "./core/run.ts";
 import { parseDays, parseHours, type RebootWindow } from "./core/window.ts";
 import { RebootError } from "./errors.ts";
@@ -86,7 +86,7 @@ export class Commands {
     if (obstacles.length > 0) throw new RebootError("REBOOT_REFUSED", `nothing was rebooted: ${someOf(obstacles)}`);
     if (!allowsDowntime) requireConsent(machines);
     const targets = machines.map(({ name, bootId = "" }) => ({ name, bootId }));
-    const order = { id: toHex(random.bytes(8)), targets, allowsDowntime, timeoutMs };
+    const order = { id: random.bytes(8).toHex(), targets, allowsDowntime, timeoutMs };
     const run = newRun({ ...order, source: isAll ? "all" : "named" }, Math.round(clock.wallMs()));
     await this.#store.update((state) => {
       requireNoRun(state);

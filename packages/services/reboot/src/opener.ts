@@ -1,5 +1,5 @@
 /** Begins a run when the window is open and machines need a reboot, on the leader. */
-import { isClockSet, joinWords, toHex } from "@revoada/utils";
+import { isClockSet, joinWords } from "@revoada/utils";
 import { newRun, type Target } from "./core/run.ts";
 import type { RebootWindow, WindowProgress } from "./core/window.ts";
 import { needsReboot } from "./host.ts";
@@ -69,7 +69,7 @@ export class Opener {
   async #write(seen: State, progress: WindowProgress, targets: readonly Target[]): Promise<void> {
     if (isSame(progress, seen.progress)) return;
     const { clock, random } = this.#host;
-    const id = toHex(random.bytes(8));
+    const id = random.bytes(8).toHex();
     const { run } = await this.#store.update((state) => {
       const { window } = state;
       if (window === undefined || !isSame([window, state.progress], [seen.window, seen.progress])) return state;

@@ -13,7 +13,6 @@ import { readNodeFile } from "@revoada/host";
 import { dataPaths } from "@revoada/host/client";
 import { auditOffline, markRolledBack } from "@revoada/host/internal";
 import { NotInitialisedError } from "@revoada/host/internal/client";
-import { toHex } from "@revoada/utils";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { confirmLoss, hasConsent, yesFlag } from "../losses.ts";
@@ -80,10 +79,10 @@ const verifyCommand: CommandSpec = {
 function printable(report: WalReport): Record<string, unknown> {
   return {
     ...report,
-    ...(report.groupId === undefined ? {} : { groupId: toHex(report.groupId) }),
+    ...(report.groupId === undefined ? {} : { groupId: report.groupId.toHex() }),
     groups: report.groups.map((group) => ({
       ...group,
-      groupId: toHex(group.groupId),
+      groupId: group.groupId.toHex(),
       firstIndex: group.base.index + 1,
     })),
   };
@@ -122,7 +121,7 @@ const repairCommand: CommandSpec = {
       if (does) await markRolledBack(dataPaths(log.directory));
       const repair = does ? await repairWal(log.disk, { random: systemRandom(), aside }) : plan;
       if (does) await auditOffline(dataPaths(log.directory), "wal.repair");
-      const groups = plan.groups.map((group) => ({ ...group, groupId: toHex(group.groupId) }));
+      const groups = plan.groups.map((group) => ({ ...group, groupId: group.groupId.toHex() }));
       const facts = { judgement, repaired: does, groups, aside: repair.aside ?? null, report: printable(plan.report) };
       show(
         invocation,

@@ -1,5 +1,4 @@
 /** What etcd refuses before it looks at the store, in the same order, and the caller's rights. */
-import { toHex } from "@revoada/utils";
 import type { Caller } from "./caller.ts";
 import { numberOf } from "./int64.ts";
 import { contains, isOpenEnded, oneKey } from "./key-range.ts";
@@ -74,6 +73,6 @@ function writesOf(branch: readonly RequestOp[]): { puts: Map<string, Uint8Array>
     new Map([...one.puts, ...other.puts]).forEach(put);
     deletions.push(...one.deletions, ...other.deletions);
   }
-  for (const { requestPut } of branch) if (requestPut) put(requestPut.key, toHex(requestPut.key));
+  for (const { requestPut } of branch) if (requestPut) put(requestPut.key, requestPut.key.toHex());
   return { puts, deletions };
 }

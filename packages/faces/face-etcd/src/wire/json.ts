@@ -85,7 +85,7 @@ export function toJson(type: MessageType, message: object): Record<string, unkno
 function writeValue({ type, resolvedType }: protobuf.Field, value: unknown): unknown {
   if (resolvedType instanceof protobuf.Type) return toJson(resolvedType, value as object);
   if (resolvedType !== null) return resolvedType.valuesById[value as number];
-  if (value instanceof Uint8Array) return Buffer.from(value.buffer, value.byteOffset, value.length).toString("base64");
+  if (value instanceof Uint8Array) return value.toBase64();
   if (type === "uint64") return String(BigInt.asUintN(64, bigintOf(value as Int64)));
   return type === "int64" ? String(bigintOf(value as Int64)) : value;
 }

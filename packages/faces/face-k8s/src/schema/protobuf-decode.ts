@@ -114,17 +114,13 @@ function repeatedTexts(bytes: Uint8Array, wanted: number): readonly string[] {
   return texts;
 }
 
-function toBase64(bytes: Uint8Array): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("base64");
-}
-
 function decodeValue(type: TypeReference, reader: ProtobufReader, wire: WireType, depth: number): unknown {
   if (type.kind === "struct") return decodeStruct(type.name, reader.bytes(), depth + 1);
   // A list within a map is a message that holds its items.
   if (type.kind === "list") return repeatedTexts(reader.bytes(), 1);
   if (type.kind === "map") throw new BodyInvalidError("proto: a map cannot be an element");
   if (type.name === "string") return reader.text();
-  if (type.name === "bytes") return toBase64(reader.bytes());
+  if (type.name === "bytes") return reader.bytes().toBase64();
   if (type.name === "float64") return reader.double();
   if (wire === 0) {
     const value = reader.varint();

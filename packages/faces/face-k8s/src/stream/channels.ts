@@ -27,7 +27,7 @@ export function channelsOf(socket: WebSocket, protocol: string): Channels {
       sendMessage(
         socket,
         isText
-          ? `${String.fromCharCode(zero + channel)}${Buffer.from(bytes).toString("base64")}`
+          ? `${String.fromCharCode(zero + channel)}${bytes.toBase64()}`
           : Buffer.concat([Uint8Array.of(channel), bytes]),
       ),
     close: () => socket.close(1000),

@@ -40,7 +40,7 @@ async function forwardInput(messages: Messages, stream: AgentStream): Promise<vo
 }
 
 function messagesOf({ channel, bytes }: AgentFrame): readonly object[] {
-  if (channel !== "exit") return [{ [channel]: { data: Buffer.from(bytes).toString("base64") } }];
+  if (channel !== "exit") return [{ [channel]: { data: bytes.toBase64() } }];
   const { code, signal, error } = JSON.parse(Buffer.from(bytes).toString()) as CommandExit;
   if (error !== undefined) fail(500, error);
   const exitCode = code ?? 128 + constants.signals[signal ?? "SIGKILL"];

@@ -144,7 +144,7 @@ async function* frames(file: AllocationFile, start: number, follow: boolean): As
   let Offset = start;
   for await (const chunk of file.read(start, follow)) {
     Offset += chunk.length;
-    yield JSON.stringify({ Data: Buffer.from(chunk).toString("base64"), File: file.path, Offset });
+    yield JSON.stringify({ Data: chunk.toBase64(), File: file.path, Offset });
   }
 }
 

@@ -47,7 +47,7 @@ const consulTemplate = {
   modulo: arithmetic((a, b) => a % b),
   minimum: arithmetic(Math.min),
   maximum: arithmetic(Math.max),
-  base64Decode: onText((text) => Buffer.from(atob(text), "latin1").toString()),
+  base64Decode: onText((text) => Buffer.from(Uint8Array.fromBase64(text)).toString()),
   base64Encode: onText((text) => Buffer.from(text).toString("base64")),
   base64URLDecode: onText((text) => Buffer.from(text, "base64url").toString()),
   base64URLEncode: onText((text) => Buffer.from(text).toString("base64").replaceAll("+", "-").replaceAll("/", "_")),

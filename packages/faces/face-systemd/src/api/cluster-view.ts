@@ -120,7 +120,7 @@ export class ClusterView extends EventEmitter<{ update: [Update] }> {
   /** Has the manager execute a request. `onJobs` is called before the notices about those jobs are emitted. */
   async request(request: Request, onJobs?: (jobs: readonly QueuedJob[]) => void): Promise<readonly QueuedJob[]> {
     const { objects, random } = this.context;
-    const ref = objectRef("UnitRequest", Buffer.from(random.bytes(12)).toString("hex"));
+    const ref = objectRef("UnitRequest", random.bytes(12).toHex());
     const replies: Reply[] = [];
     this.#pending.set(ref.name, (reply) => {
       replies.push(reply);

@@ -63,7 +63,7 @@ class Clients {
 
   constructor(view: ClusterView) {
     this.#view = view;
-    this.#busId = Buffer.from(view.context.random.bytes(16)).toString("hex");
+    this.#busId = view.context.random.bytes(16).toHex();
     view.on("update", (update) => this.#broadcast(update));
     view.once("update", () => this.#dropStaleReferences());
   }

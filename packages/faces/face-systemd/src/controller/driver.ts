@@ -143,7 +143,7 @@ export class Driver {
       table,
       state: structuredClone(state),
       logger,
-      newId: () => Buffer.from(random.bytes(16)).toString("hex"),
+      newId: () => random.bytes(16).toHex(),
     });
     const stored = new Map(units.map((one) => [one.ref.name, JSON.stringify(statusOf(one))]));
     return { manager, revision: this.#informer.revisionOf(managerRef), serial, stored };

@@ -213,7 +213,7 @@ function assignEnvironmentFile(settings: Settings, _key: string, text: string): 
 
 function decodeBase64(text: string): string {
   try {
-    return new TextDecoder("utf-8", { fatal: true }).decode(Uint8Array.from(atob(text), (byte) => byte.charCodeAt(0)));
+    return new TextDecoder("utf-8", { fatal: true }).decode(Uint8Array.fromBase64(text));
   } catch {
     throw new SettingError("expected UTF-8 text in base64");
   }

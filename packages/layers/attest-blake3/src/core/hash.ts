@@ -52,7 +52,7 @@ export function hashPair(hasher: Hasher, left: Uint8Array, right: Uint8Array): U
   return hasher.hash(pair);
 }
 
-/** Bytes in lower-case hex. */
+/** Bytes in lower-case hex. Also in browsers that lack `toHex`, where the web page verifies blocks. */
 export function hexOf(bytes: Uint8Array): Hash {
   return bytesToHex(bytes) as Hash;
 }

@@ -6,7 +6,6 @@ import {
   type ReplicaId,
   type StoreId,
 } from "@revoada/fabric";
-import { toHex, writeHex } from "@revoada/utils";
 import { checkConfiguration, maxReplicas } from "./configuration.ts";
 
 /*
@@ -33,8 +32,8 @@ export function encodeConfiguration(configuration: Configuration): Uint8Array {
   lists.forEach((list, position) => {
     view.setUint16(10 + position * 2, list.length);
     for (const replica of list) {
-      writeHex(replica.id, bytes, offset);
-      writeHex(replica.storeId, bytes, offset + idBytes);
+      bytes.set(Uint8Array.fromHex(replica.id), offset);
+      bytes.set(Uint8Array.fromHex(replica.storeId), offset + idBytes);
       offset += replicaBytes;
     }
   });
@@ -59,8 +58,8 @@ export function decodeConfiguration(bytes: Uint8Array): Configuration {
     const list: ReplicaId[] = [];
     for (let at = 0; at < count; at += 1, offset += replicaBytes) {
       list.push({
-        id: toHex(bytes, offset, offset + idBytes) as NodeId,
-        storeId: toHex(bytes, offset + idBytes, offset + idBytes + storeBytes) as StoreId,
+        id: bytes.subarray(offset, offset + idBytes).toHex() as NodeId,
+        storeId: bytes.subarray(offset + idBytes, offset + idBytes + storeBytes).toHex() as StoreId,
       });
     }
     return list;

@@ -139,7 +139,7 @@ export class RunGuard {
     this.#previousId = last?.run.id ?? "";
     // Nobody can refill an only voter, so it asks again. It leads if the learners that know better are stopped or were removed.
     this.#outdated = last?.outdated === true && !isOnlyVoter;
-    this.#run = { number: (last?.run.number ?? 0) + 1, id: Buffer.from(random.bytes(16)).toString("hex") };
+    this.#run = { number: (last?.run.number ?? 0) + 1, id: random.bytes(16).toHex() };
     this.#register = new RunRegister(electionTimeoutMs, last?.others);
     try {
       await this.#save();

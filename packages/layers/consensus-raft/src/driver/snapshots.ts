@@ -50,7 +50,7 @@ export class Snapshots<Command, Result> {
     this.#saveFailures = new TaskFailures("failed to save a snapshot", { ...dependencies, expectedLevel: "warn" });
     this.#library = new SnapshotLibrary({
       ...dependencies,
-      newId: () => Buffer.from(dependencies.random.bytes(16)).toString("hex"),
+      newId: () => dependencies.random.bytes(16).toHex(),
       takeSnapshot: () => runner.exclusive(() => runner.machine.snapshot()),
       baseOf: (position) => this.#baseOf(position),
       reaches: (index) => index + 1 >= dependencies.firstIndex(),

@@ -1,6 +1,5 @@
 import type { ConsensusStatus, Generation, LogIndex, NodeId, StoreId, Term } from "@revoada/fabric";
 import { shortId } from "@revoada/fabric/internal";
-import { toHex } from "@revoada/utils";
 import type { RaftCore } from "../core/raft-core.ts";
 import type { IdentityGuard } from "./identity-guard.ts";
 import type { ResolvedOptions } from "./options.ts";
@@ -21,7 +20,7 @@ export class StatusReporter<Command, Result> {
     identity: IdentityGuard | undefined,
   ) {
     this.#identity = identity;
-    this.#groupKey = toHex(options.groupId);
+    this.#groupKey = options.groupId.toHex();
     this.#options = options;
     this.#guard = guard;
   }

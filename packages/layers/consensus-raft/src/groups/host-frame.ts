@@ -168,5 +168,5 @@ export function groupOf(frame: Uint8Array): Uint8Array {
 
 /** A group id as it is used to look groups up, and in paths and labels. */
 export function groupKey(groupId: Uint8Array): string {
-  return Buffer.from(groupId.buffer, groupId.byteOffset, groupId.byteLength).toString("hex");
+  return groupId.toHex();
 }

@@ -169,7 +169,7 @@ class Host implements RaftHost, HostClockOwner {
       clock: this.#clock,
       metrics: this.#metrics,
       electionTimeoutMs: options.electionTimeoutMs,
-      epoch: Buffer.from(options.random.bytes(epochBytes)).toString("hex"),
+      epoch: options.random.bytes(epochBytes).toHex(),
       replica: (key) => this.#replicas.get(key),
       messagesDue: () => this.#clock.endTurn(),
     });

@@ -67,7 +67,7 @@ export class LogCompactedError extends FabricError {
 /** The group was deleted, with its vote, so its id cannot be reused. */
 export class LogForgottenError extends FabricError {
   constructor(groupId: Uint8Array) {
-    super("LOG_FORGOTTEN", `group ${Buffer.from(groupId).toString("hex")} was dropped from this log`);
+    super("LOG_FORGOTTEN", `group ${groupId.toHex()} was dropped from this log`);
   }
 }
 

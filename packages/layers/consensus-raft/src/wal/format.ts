@@ -176,7 +176,7 @@ export function decodeSegmentHeader(bytes: Uint8Array): DecodedHeader {
   const header: SegmentHeader = {
     version,
     shared: version > 1 && bytes[37] === 1,
-    storeId: Buffer.from(bytes.subarray(20, 36)).toString("hex") as StoreId,
+    storeId: bytes.subarray(20, 36).toHex() as StoreId,
     groupId: bytes.slice(40, 40 + groupLength),
     sequence: sequence as number,
     previousSequence: previousSequence as number,

@@ -224,5 +224,5 @@ export class WalImage {
 }
 
 function keyOf(id: Uint8Array): string {
-  return Buffer.from(id.buffer, id.byteOffset, id.length).toString("hex");
+  return id.toHex();
 }

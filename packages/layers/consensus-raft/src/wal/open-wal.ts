@@ -50,12 +50,11 @@ function refuseOtherLog(segment: ReadableSegment, request: OpenRequest): void {
   if (shared !== request.shared) throw new LogOtherClusterError(segment.name, kind(shared), kind(request.shared));
   const { groupId } = request;
   if (stored.length === 0 || groupId.length === 0 || Buffer.compare(stored, groupId) === 0) return;
-  const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString("hex");
-  throw new LogOtherClusterError(segment.name, hex(stored), hex(groupId));
+  throw new LogOtherClusterError(segment.name, stored.toHex(), groupId.toHex());
 }
 
 async function beginWal(request: OpenRequest): Promise<OpenedWal> {
-  const storeId = Buffer.from(request.random.bytes(16)).toString("hex") as StoreId;
+  const storeId = request.random.bytes(16).toHex() as StoreId;
   const image = new WalImage(request.shared);
   const position = { offset: 0, allocatedBytes: 0, nextBatch: 1, highestSequence: 0 };
   const writer = new SegmentWriter(writerOptions(request, storeId, request.groupId), position, { sequence: 0, end: 0 });

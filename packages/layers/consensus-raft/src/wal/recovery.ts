@@ -153,7 +153,7 @@ async function salvageShared(disk: Disk, directory: string, found: SegmentChain)
     if (isWhole && !replay.losers.has(group)) continue;
     lost = true;
     if (!isWhole) {
-      const reason = `entries of group ${Buffer.from(group.id).toString("hex")} after ${group.base.index} are missing`;
+      const reason = `entries of group ${group.id.toHex()} after ${group.base.index} are missing`;
       faults.push({ kind: "missing", segment: first.name, offset: 0, reason });
       group.reset(group.base);
     }

@@ -13,8 +13,7 @@ const verdicts: Readonly<Record<WalReport["verdict"], string>> = {
 export function formatWalReport(report: WalReport, members?: Configuration): string {
   const lines = [`log        ${report.directory}`, `verdict    ${verdicts[report.verdict]}`];
   if (report.storeId !== undefined) lines.push(`store      ${report.storeId}`);
-  if (report.groupId !== undefined && report.groupId.length > 0)
-    lines.push(`group      ${Buffer.from(report.groupId).toString("hex")}`);
+  if (report.groupId !== undefined && report.groupId.length > 0) lines.push(`group      ${report.groupId.toHex()}`);
   if (report.hardState !== undefined) {
     const { term, vote, commitIndex } = report.hardState;
     lines.push(`term       ${term}`, `vote       ${vote ?? "none"}`, `committed  ${commitIndex}`);
@@ -51,7 +50,7 @@ function groupRows(groups: readonly WalGroupReport[]): string[][] {
   const rows = [["GROUP", "STATE", "TERM", "VOTE", "COMMITTED", "BASE", "LAST"]];
   for (const { groupId, state, hardState, base, lastIndex } of groups) {
     const { term, vote, commitIndex } = hardState;
-    const id = Buffer.from(groupId).toString("hex");
+    const id = groupId.toHex();
     rows.push([id, state, `${term}`, vote ?? "none", `${commitIndex}`, `${base.index}`, `${lastIndex}`]);
   }
   return rows;

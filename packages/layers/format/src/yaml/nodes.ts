@@ -51,9 +51,7 @@ function tagged(text: string, type: string, offset: number): PlainValue {
 
 function textOfBase64(text: string, offset: number): string {
   try {
-    return new TextDecoder("utf-8", { ignoreBOM: true }).decode(
-      Uint8Array.from(atob(text), (char) => char.charCodeAt(0)),
-    );
+    return new TextDecoder("utf-8", { ignoreBOM: true }).decode(Uint8Array.fromBase64(text));
   } catch {
     throw new YamlFault("expected base64 behind !!binary", offset);
   }

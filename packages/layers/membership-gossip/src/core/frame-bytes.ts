@@ -1,6 +1,6 @@
 import { CborReader, type CborWriter } from "@revoada/fabric/cbor";
 import { cborMajor } from "@revoada/fabric/internal";
-import { readUint32, toHex, writeHex, writeUint32 } from "@revoada/utils";
+import { readUint32, writeUint32 } from "@revoada/utils";
 import { Refusal } from "./refusal.ts";
 
 // The subset of CBOR (RFC 8949) used by frames: unsigned integers, byte strings and definite-length lists, each in its
@@ -92,7 +92,7 @@ export class FrameReader {
 
   /** The first 8 bytes of an id, in hex. */
   prefix(): string {
-    return toHex(this.#from.bytes, this.skipBytes(prefixBytes), this.#from.offset);
+    return this.#from.bytes.subarray(this.skipBytes(prefixBytes), this.#from.offset).toHex();
   }
 
   /** Announces 8 bytes that are read as two times {@link int32}. */
@@ -110,10 +110,16 @@ export class FrameReader {
   }
 }
 
-/** Writes the first 8 bytes of an id, given in hex. */
+function digitOf(code: number): number {
+  return code < 58 ? code - 48 : code - 87;
+}
+
+/** Writes the first 8 bytes of an id, given in lower-case hex. */
 export function writePrefix(to: CborWriter, text: string): void {
   const at = to.head(cborMajor.bytes, prefixBytes).skip(prefixBytes);
-  writeHex(text, to.bytes, at, prefixBytes);
+  // A digest has a prefix for each member, and `setFromHex` on a subarray takes twice as long: 250 ns against 130.
+  for (let index = 0; index < prefixBytes; index++)
+    to.bytes[at + index] = (digitOf(text.charCodeAt(2 * index)) << 4) | digitOf(text.charCodeAt(2 * index + 1));
 }
 
 /** Writes 8 bytes, given as two integers of 32 bits. */

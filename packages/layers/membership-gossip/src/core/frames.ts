@@ -1,6 +1,6 @@
 import type { ClusterId } from "@revoada/fabric";
 import { CborWriter } from "@revoada/fabric/cbor";
-import { fromHex } from "@revoada/utils";
+import { clusterBytes } from "./cluster-bytes.ts";
 import { FrameReader, writeEight, writePrefix } from "./frame-bytes.ts";
 import type { ItemSpan } from "./item-memory.ts";
 import type { SignedItem } from "./items.ts";
@@ -63,17 +63,6 @@ const arity = { open: 2, digest: 4, exchange: 2, news: 1, beat: 3, watch: 0, wor
 const types: ReadonlyMap<number, Frame["type"]> = new Map(
   (Object.keys(kinds) as Frame["type"][]).map((type) => [kinds[type], type]),
 );
-
-let lastCluster: { readonly id: ClusterId; readonly bytes: Uint8Array } = {
-  id: "" as ClusterId,
-  bytes: new Uint8Array(0),
-};
-
-/** Caches the cluster id's bytes, which every frame carries. */
-function bytesOf(clusterId: ClusterId): Uint8Array {
-  if (lastCluster.id !== clusterId) lastCluster = { id: clusterId, bytes: fromHex(clusterId) };
-  return lastCluster.bytes;
-}
 
 function writeItems(to: CborWriter, items: readonly SignedItem[]): void {
   to.list(items.length);
@@ -149,7 +138,7 @@ export function encodeFrame(clusterId: ClusterId, frame: Frame): Uint8Array {
   writer.length = 0;
   writer.list(3 + arity[frame.type]);
   writer.integer(frameVersion);
-  writer.byteString(bytesOf(clusterId));
+  writer.byteString(clusterBytes(clusterId));
   writer.integer(kinds[frame.type]);
   writeBody(writer, frame);
   return writer.bytes.slice(0, writer.length);
@@ -253,7 +242,7 @@ export function decodeFrame(bytes: Uint8Array, clusterId: ClusterId, known?: Kno
   const from = new FrameReader(bytes);
   const fields = from.list(Number.MAX_SAFE_INTEGER);
   if (from.counter() !== frameVersion) throw new Refusal("version", "a frame of a format that is not known here");
-  if (!from.same(bytesOf(clusterId))) throw new Refusal("cluster", "a frame of another cluster");
+  if (!from.same(clusterBytes(clusterId))) throw new Refusal("cluster", "a frame of another cluster");
   const type = types.get(from.counter());
   if (type === undefined) throw new Refusal("malformed", "an unknown kind of frame");
   if (fields !== 3 + arity[type]) throw new Refusal("malformed", `a list of ${fields} for ${type}`);

@@ -1,6 +1,7 @@
 import { encodeCbor } from "@revoada/fabric/internal";
 import type { Address, ClusterId, NodeId } from "@revoada/fabric";
-import { equalBytes, fromHex } from "@revoada/utils";
+import { equalBytes } from "@revoada/utils";
+import { clusterBytes } from "./cluster-bytes.ts";
 import { utf8Length } from "./bytes.ts";
 import { limits } from "./limits.ts";
 import { Refusal } from "./refusal.ts";
@@ -87,8 +88,8 @@ export function encodeRecord(clusterId: ClusterId, record: GossipRecord): Uint8A
   return encodeCbor([
     recordDomain,
     formatVersion,
-    fromHex(clusterId),
-    fromHex(record.id),
+    clusterBytes(clusterId),
+    Uint8Array.fromHex(record.id),
     record.generation,
     record.incarnation,
     record.version,
@@ -105,8 +106,8 @@ export function encodePage(clusterId: ClusterId, page: Page): Uint8Array {
   return encodeCbor([
     pageDomain,
     formatVersion,
-    fromHex(clusterId),
-    fromHex(page.id),
+    clusterBytes(clusterId),
+    Uint8Array.fromHex(page.id),
     page.generation,
     page.number,
     page.version,
@@ -119,11 +120,11 @@ export function encodeVerdict(clusterId: ClusterId, verdict: Verdict): Uint8Arra
   return encodeCbor([
     verdictDomain,
     formatVersion,
-    fromHex(clusterId),
-    fromHex(verdict.observer),
+    clusterBytes(clusterId),
+    Uint8Array.fromHex(verdict.observer),
     verdict.observerGeneration,
     verdict.sequence,
-    fromHex(verdict.subject),
+    Uint8Array.fromHex(verdict.subject),
     verdict.generation,
     verdict.incarnation,
     opinions.indexOf(verdict.opinion),
@@ -132,7 +133,7 @@ export function encodeVerdict(clusterId: ClusterId, verdict: Verdict): Uint8Arra
 
 function checkHeader(fields: readonly unknown[], clusterId: ClusterId): void {
   if (fields[1] !== formatVersion) throw new Refusal("version", "an item of a format that is not known here");
-  if (!equalBytes(asBytes(fields[2], 32), fromHex(clusterId)))
+  if (!equalBytes(asBytes(fields[2], 32), clusterBytes(clusterId)))
     throw new Refusal("cluster", "an item of another cluster");
 }
 

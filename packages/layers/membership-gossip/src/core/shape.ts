@@ -1,6 +1,5 @@
 import { decodeCbor } from "@revoada/fabric/internal";
 import type { NodeId } from "@revoada/fabric";
-import { toHex } from "@revoada/utils";
 import { Refusal } from "./refusal.ts";
 
 /** Decodes untrusted bytes, with memory use bounded by the input size. */
@@ -45,7 +44,7 @@ export function asBytes(value: unknown, length: number): Uint8Array {
 
 /** A node id from its 32 bytes. */
 export function asNodeId(value: unknown): NodeId {
-  return toHex(asBytes(value, 32)) as NodeId;
+  return asBytes(value, 32).toHex() as NodeId;
 }
 
 /** A text of at most `maxLength` UTF-16 units. */

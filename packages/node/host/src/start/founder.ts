@@ -57,7 +57,7 @@ export async function writeFirstToken(parts: FoundingParts): Promise<void> {
 export async function admitBootstrapNodes(parts: FoundingParts, expectation: Expectation): Promise<void> {
   const { cluster, logger, clock, signal } = parts;
   const material = expectation.tokenMaterial();
-  const id = Buffer.from(material.subarray(0, 16)).toString("hex");
+  const id = material.subarray(0, 16).toHex();
   try {
     if (expectation.nodes.every((node) => cluster.formation().nodes.has(node.id))) return;
     const known = (await cluster.tokens({ signal })).find(({ tokenId }) => tokenId === id);

@@ -102,7 +102,7 @@ export class NodeWrites {
   /** Checks the shape of the transaction before anything is read, because conditions and conflicts tell something about their keys. */
   #expectations({ compare, then, else: otherwise, fence }: CatalogTransaction): ReadonlyMap<Write, number> {
     const { name } = this.#caller;
-    const conditions = new Map(compare.map((one) => [Buffer.from(one.key).toString("hex"), one]));
+    const conditions = new Map(compare.map((one) => [one.key.toHex(), one]));
     const expected = new Map<Write, number>();
     for (const write of then) {
       const { key } = write;
@@ -110,9 +110,9 @@ export class NodeWrites {
       const isOwnKey = isKey(key, sessionKey(name)) || isKey(key, patienceKey(name)) || contains(claims, key);
       if (write.type === "get" || (write.type === "delete" && write.end !== undefined)) refuse(write);
       if (ref === undefined ? !isOwnKey : ruleFor(ref) === undefined) refuse(write);
-      const condition = conditions.get(Buffer.from(key).toString("hex"));
+      const condition = conditions.get(key.toHex());
       if (condition?.target !== "modRevision" || condition.is !== "=") refuse(write, "it expects no revision");
-      conditions.delete(Buffer.from(key).toString("hex"));
+      conditions.delete(key.toHex());
       expected.set(write, condition.value);
     }
     if (compare.length !== then.length || otherwise.length > 0 || fence !== undefined)

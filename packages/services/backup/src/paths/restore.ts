@@ -1,7 +1,7 @@
 /** The part of a restore that concerns the paths of machines. */
 import { FabricError, isFabricError } from "@revoada/fabric";
 import { updateObject } from "@revoada/fabric/objects";
-import { formatBytes, toHex } from "@revoada/utils";
+import { formatBytes } from "@revoada/utils";
 import { usableObject } from "@revoada/workload/internal/controller";
 import { mirrorAnnotation, refOf, valueOf } from "@revoada/workload/internal/objects";
 import type { Pod } from "@revoada/workload/objects";
@@ -126,7 +126,7 @@ export class PathRestore {
     const filled: string[] = [];
     const neededBytes = new Map<string, number>();
     for (const entry of this.entries.filter(({ copy }) => copy !== undefined)) {
-      const order = { entry, repositories, id: toHex(this.#job.host.random.bytes(8)) };
+      const order = { entry, repositories, id: this.#job.host.random.bytes(8).toHex() };
       const target = await this.#on(entry, async (node) => {
         const found = await this.#job.ask(node, "examine-path", order);
         const disk = `${node} ${found.device}`;

@@ -7,7 +7,7 @@ import {
   readClaim,
   VolumeError,
 } from "@revoada/pod-host/internal/volumes";
-import { messageOf, sleepOrThrow, toHex } from "@revoada/utils";
+import { messageOf, sleepOrThrow } from "@revoada/utils";
 import {
   asStandbyVolume,
   fencedObjects,
@@ -80,7 +80,7 @@ async function plan(
   const primary = nodeOfVolume(volume) ?? nodeOfClaim(claim);
   if (directory === undefined || primary === undefined) refuse(`claim ${claimText(name)} has no local volume`);
   if (volume.spec?.mountOptions?.length) refuse("a standby volume takes no mountOptions");
-  const id = nextStandbyId(volume, toHex(random.bytes(6)));
+  const id = nextStandbyId(volume, random.bytes(6).toHex());
   const sizeBytes = sizeOf(claim, volume);
   await requireSupport(context, peers, id);
   const [usedBytes] = (await inspectNode(context, primary, { paths: [directory], withinMs: measureMs, signal })).sizes;

@@ -1,7 +1,7 @@
 /** Prepares pools for a restore. Until its commit names them in a PersistentVolume, the claims keep their present data. */
 import type { RestoredPools } from "@revoada/backup/internal";
 import { allStored, claimText, VolumeError } from "@revoada/pod-host/internal/volumes";
-import { sleepOrThrow, toHex } from "@revoada/utils";
+import { sleepOrThrow } from "@revoada/utils";
 import { usableObject } from "@revoada/workload/internal/controller";
 import { nextStandbyId, standbyIdOf, standbyKind } from "@revoada/workload/internal/objects";
 import { asDeleted, holdersOf, newRecord, type VolumeRecord } from "../core/record.ts";
@@ -20,7 +20,7 @@ export async function recordPool(
   { claim, node, sizeBytes, parameters, className, lease }: Parameters<RestoredPools["record"]>[0],
 ): Promise<string> {
   const metadata = { name: `${claim.namespace}-${claim.name}` };
-  const id = nextStandbyId({ apiVersion: "v1", kind: "PersistentVolume", metadata }, toHex(random.bytes(6)));
+  const id = nextStandbyId({ apiVersion: "v1", kind: "PersistentVolume", metadata }, random.bytes(6).toHex());
   const settings = settingsFrom(parameters);
   // Without an origin no holder makes files of its own, not even one of an earlier release.
   const record: VolumeRecord = {

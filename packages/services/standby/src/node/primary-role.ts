@@ -1,5 +1,5 @@
 import { VolumeError } from "@revoada/pod-host/internal/volumes";
-import { alignedDelayMs, messageOf, Notifier, toHex, waitAtMost } from "@revoada/utils";
+import { alignedDelayMs, messageOf, Notifier, waitAtMost } from "@revoada/utils";
 import type { KeptPoint, PointCause } from "../core/points.ts";
 import { isAheadOf, isOpen } from "../core/record.ts";
 import type { Report } from "../core/report.ts";
@@ -142,7 +142,7 @@ export class PrimaryRole implements Role {
   /** A snapshot for a backup, or a clone of `snapshot`. Its disposal rejects if it had to be deleted while it was read. */
   view(snapshot?: string): Promise<AsyncDisposable & { readonly path: string }> {
     const { store, node } = this.#context;
-    const name = toHex(node.random.bytes(8));
+    const name = node.random.bytes(8).toHex();
     const release = async (): Promise<void> => {
       if (!this.#views.delete(name)) throw this.#space.fullError();
       await this.#prune();
@@ -312,7 +312,7 @@ export class PrimaryRole implements Role {
   async #takeSnapshot(): Promise<string> {
     const { store, node, isBusy } = this.#context;
     if (isBusy() && (await this.#space.isShort()) && !(await this.#isMovingOut())) throw this.#space.fullError();
-    const name = nextSnapshotName(this.#since, store.state.newest, toHex(node.random.bytes(4)));
+    const name = nextSnapshotName(this.#since, store.state.newest, node.random.bytes(4).toHex());
     await store.pool.snapshot(this.#since, name);
     await store.update({ newest: name, snapshots: [...store.state.snapshots, name] });
     this.#space.noteChange();

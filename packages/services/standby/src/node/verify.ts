@@ -3,7 +3,7 @@ import { hash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { FabricError } from "@revoada/fabric";
 import { VolumeError } from "@revoada/pod-host/internal/volumes";
-import { sleepOrThrow, toHex, unlessAborted } from "@revoada/utils";
+import { sleepOrThrow, unlessAborted } from "@revoada/utils";
 import { keptFilesName, rescuedFilesName } from "../core/damage.ts";
 import { sinceOf } from "../core/snapshot-name.ts";
 import { cloneFloorBytes, headroomOf } from "../core/space.ts";
@@ -126,7 +126,7 @@ async function setDifferentAside(context: VerifyContext, clone: Clone, findings:
   const { store, record, node } = context;
   const { different, otherAttributes } = findings;
   if (different.count + otherAttributes.count === 0) return;
-  const name = keptFilesName(record().since, hasOriginals(context), toHex(node.random.bytes(4)));
+  const name = keptFilesName(record().since, hasOriginals(context), node.random.bytes(4).toHex());
   // Directories have attributes too, and only the whole clone keeps those.
   const isWhole = different.count > different.first.length || otherAttributes.count > 0;
   await store.exclusively(async () => {

@@ -189,7 +189,7 @@ export const mutations: readonly Mutation[] = [
     patches: [
       {
         file: "wal/open-wal.ts",
-        text: 'Buffer.from(request.random.bytes(16)).toString("hex") as StoreId;',
+        text: "request.random.bytes(16).toHex() as StoreId;",
         replacement: '"01".repeat(16) as StoreId;',
       },
     ],

@@ -134,7 +134,7 @@ export class SimulatedReplica {
     this.#world = world;
     this.#random = world.random.fork(`replica-${index}`);
     this.#latency = this.#random.fork("latency");
-    this.id = Buffer.from(this.#random.fork("identity").bytes(32)).toString("hex") as NodeId;
+    this.id = this.#random.fork("identity").bytes(32).toHex() as NodeId;
     this.#newDisk();
   }
 

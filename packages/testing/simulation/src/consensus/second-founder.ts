@@ -30,7 +30,7 @@ export class SecondFounder {
 
   constructor(world: SecondFounderDependencies) {
     this.#world = world;
-    this.#id = Buffer.from(world.random.bytes(32)).toString("hex") as NodeId;
+    this.#id = world.random.bytes(32).toHex() as NodeId;
     this.#disk = memoryDisk({ name: "second-founder", random: world.random.fork("disk") });
   }
 

@@ -161,6 +161,6 @@ export class SimulatedMachine {
   }
 
   #newStore(): StoreId {
-    return Buffer.from(this.#random.bytes(16)).toString("hex") as StoreId;
+    return this.#random.bytes(16).toHex() as StoreId;
   }
 }

@@ -66,7 +66,7 @@ export function paperSignatures(): Signatures {
       },
     },
     identity(number) {
-      const id = Buffer.from(seededRandom(`node ${number}`).bytes(32)).toString("hex") as NodeId;
+      const id = seededRandom(`node ${number}`).bytes(32).toHex() as NodeId;
       return { id, sign: (message) => paperSignature(id, message) };
     },
   };

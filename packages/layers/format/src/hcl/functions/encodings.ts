@@ -10,13 +10,9 @@ import { stringFunction } from "./strings.ts";
 
 export const encodingFunctions: Readonly<Record<string, HclFunction>> = {
   base64decode: decoder("base64", (text) =>
-    new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(
-      Uint8Array.from(atob(text), (byte) => byte.charCodeAt(0)),
-    ),
+    new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(Uint8Array.fromBase64(text)),
   ),
-  base64encode: stringFunction((text) =>
-    btoa(Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join("")),
-  ),
+  base64encode: stringFunction((text) => new TextEncoder().encode(text).toBase64()),
   csvdecode: decoder("CSV", csvDecode),
   jsondecode: decoder("JSON", jsonDecode),
   jsonencode: hclFunction(jsonEncode),

@@ -2,7 +2,7 @@
 import { setImmediate } from "node:timers/promises";
 import type { CatalogEntry, PrivateCatalog, Revision } from "@revoada/fabric";
 import { resourceRange } from "@revoada/fabric/internal";
-import { keyAfter, toHex } from "@revoada/utils";
+import { keyAfter } from "@revoada/utils";
 import { failoversAnnotation } from "@revoada/workload/internal/objects";
 
 const pageSize = 100;
@@ -17,7 +17,7 @@ async function scan(catalog: PrivateCatalog, revision: Revision): Promise<Map<st
   for (let { start } = allVolumes; ; await setImmediate()) {
     const page = { ...allVolumes, start, revision, limit: pageSize, count: false };
     const { entries, more } = await catalog.range(page, { consistency: "stale" });
-    for (const stored of entries.filter(hasFailedOver)) found.set(toHex(stored.key), stored);
+    for (const stored of entries.filter(hasFailedOver)) found.set(stored.key.toHex(), stored);
     const last = entries.at(-1);
     if (!more || last === undefined) return found;
     start = keyAfter(last.key);
@@ -41,7 +41,7 @@ export async function watchFailovers(
       if (batch.type === "progress") continue;
       let hasChanged = false;
       for (const event of batch.events) {
-        const key = toHex(event.type === "put" ? event.entry.key : event.key);
+        const key = (event.type === "put" ? event.entry.key : event.key).toHex();
         if (event.type === "put" && hasFailedOver(event.entry)) found.set(key, event.entry);
         else if (!found.delete(key)) continue;
         hasChanged = true;

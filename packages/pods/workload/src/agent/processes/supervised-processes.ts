@@ -436,7 +436,7 @@ export class SupervisedProcesses implements ProcessRuntime {
       receive: () => frames,
       send: async ({ channel, bytes }) => {
         if (channel !== "stdin" || !stdin) return;
-        const data = bytes.length === 0 ? {} : { data: Buffer.from(bytes).toString("base64") };
+        const data = bytes.length === 0 ? {} : { data: bytes.toBase64() };
         await this.#client.request({ verb: "input", pod: id, program, ...data });
       },
       async [Symbol.asyncDispose]() {

@@ -17,7 +17,7 @@ const tooLarge: Unresolved = { problem: `the environment is larger than ${maxTot
 
 /** Decodes base64 as UTF-8. */
 export function textOfBase64(text: string): string {
-  const bytes = Uint8Array.from(atob(text), (character) => character.charCodeAt(0));
+  const bytes = Uint8Array.fromBase64(text);
   return new TextDecoder().decode(bytes);
 }
 

@@ -23,10 +23,6 @@ const maxBytes = 64 * 1024 * 1024;
 const contents = new WeakMap<ConfigMap | Secret, ReadonlyMap<string, Uint8Array>>();
 const fitting = new WeakMap<PodSources, PodFacts["pod"]["spec"]>();
 
-function bytesOfBase64(text: string): Uint8Array {
-  return Uint8Array.from(atob(text), (character) => character.charCodeAt(0));
-}
-
 function contentOf(source: ConfigMap | Secret): ReadonlyMap<string, Uint8Array> {
   const known = contents.get(source);
   if (known !== undefined) return known;
@@ -37,7 +33,7 @@ function contentOf(source: ConfigMap | Secret): ReadonlyMap<string, Uint8Array> 
     ([key, text]) => [key, encoder.encode(text)] as const,
   );
   const encoded = Object.entries(isConfigMap ? binaryData : data).map(
-    ([key, text]) => [key, bytesOfBase64(text)] as const,
+    ([key, text]) => [key, Uint8Array.fromBase64(text)] as const,
   );
   const content = new Map([...encoded, ...texts]);
   contents.set(source, content);
