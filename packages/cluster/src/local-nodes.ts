@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { InvalidValueError } from "@revoada/fabric";
 import type { ClusterDeclaration, RunningCluster } from "@revoada/formation";
 import { ClusterAlreadyStartedError, ClusterNotStartedError } from "@revoada/formation/internal";
-import { ignore, Mutex, refuseUnknown, ReleaseStack } from "@revoada/utils";
+import { disposeAll, ignore, Mutex, refuseUnknown } from "@revoada/utils";
 import { declaredFace } from "./builtin-faces.ts";
 import { createNode, type CreateNodeOptions, defaultReadyMs, type Node } from "./create-node.ts";
 
@@ -32,7 +32,7 @@ export class LocalNodes implements AsyncDisposable {
   readonly #options: Required<LocalOptions>;
   readonly #nodes: Node[] = [];
   /** Present from the beginning of a start to that of a shutdown. */
-  #taken: ReleaseStack | undefined;
+  #taken: AsyncDisposableStack | undefined;
   #isRunning = false;
   /** Serializes starts and shutdowns. */
   readonly #mutex = new Mutex();
@@ -71,12 +71,12 @@ export class LocalNodes implements AsyncDisposable {
 
   async start(options: StartOptions = {}): Promise<void> {
     if (this.#taken !== undefined) throw new ClusterAlreadyStartedError(this.#declaration.id());
-    const taken = (this.#taken = new ReleaseStack());
+    const taken = (this.#taken = new AsyncDisposableStack());
     await this.#mutex.run(() =>
       this.#start(taken, options).catch(async (error: unknown) => {
         this.#taken = undefined;
         // Report the original error rather than a cleanup failure.
-        await taken.release().catch(ignore("the original error is thrown"));
+        await disposeAll(taken).catch(ignore("the original error is thrown"));
         throw error;
       }),
     );
@@ -87,7 +87,7 @@ export class LocalNodes implements AsyncDisposable {
     if (!this.#isRunning || taken === undefined) throw new ClusterNotStartedError(this.#declaration.id());
     this.#isRunning = false;
     this.#taken = undefined;
-    await this.#mutex.run(() => taken.release());
+    await this.#mutex.run(() => disposeAll(taken));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -95,7 +95,7 @@ export class LocalNodes implements AsyncDisposable {
     await (this.#isRunning ? this.shutdown() : this.#mutex.idle());
   }
 
-  async #start(taken: ReleaseStack, { timeoutMs = defaultReadyMs }: StartOptions): Promise<void> {
+  async #start(taken: AsyncDisposableStack, { timeoutMs = defaultReadyMs }: StartOptions): Promise<void> {
     const untilMs = performance.now() + timeoutMs;
     const { count } = this.#options;
     const nodes = this.#nodes;
@@ -103,7 +103,9 @@ export class LocalNodes implements AsyncDisposable {
     const root = await mkdtemp(join(tmpdir(), "revoada-"));
     taken.defer(() => removeTree(root));
     // All at once, since a node that is left alone waits for a quorum.
-    taken.defer(() => Promise.all(nodes.splice(0).map((node) => node.discard())));
+    taken.defer(async () => {
+      await Promise.all(nodes.splice(0).map((node) => node.discard()));
+    });
     for (let index = 0; index < count; index += 1) {
       const token = await nodes[0]?.joinToken({ uses: 1 });
       const entrance = { directory: join(root, String(index + 1)), declaration: this.#declaration, join: token };

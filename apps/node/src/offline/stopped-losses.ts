@@ -7,7 +7,7 @@ import { planRecovery } from "@revoada/formation";
 import { dataPaths } from "@revoada/host/client";
 import { readLastBackups } from "@revoada/host/internal";
 import type { LastBackups } from "@revoada/host/internal/client";
-import { ignore, ReleaseStack } from "@revoada/utils";
+import { disposeAll, ignore } from "@revoada/utils";
 import { backupOfClaim, unknownBackups } from "../cli/last-backups.ts";
 import type { Loss } from "../cli/losses.ts";
 import { livingAmong } from "./living.ts";
@@ -47,14 +47,14 @@ async function standingOf(directory: string): Promise<Standing> {
 
 /** For a node whose log cannot be opened. The caller has locked its directory. */
 export async function backupsInStore(directory: string): Promise<LastBackups> {
-  const taken = new ReleaseStack();
+  const taken = new AsyncDisposableStack();
   const read = async (): Promise<LastBackups> => {
     using catalog = localCatalog({ store: await openScratch(dataPaths(directory).store, taken) });
     return await readLastBackups(catalog);
   };
   return read()
     .catch(ignore("the store may be damaged too", unknownBackups))
-    .finally(() => taken.release());
+    .finally(() => disposeAll(taken));
 }
 
 /** Which of the files that a reset removes exist nowhere else, as far as the node can tell. */

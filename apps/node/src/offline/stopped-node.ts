@@ -13,7 +13,7 @@ import { readNodeFile } from "@revoada/host";
 import { dataPaths, type NodeFile } from "@revoada/host/client";
 import { DataDirectory, groupIdOf, openIdentity } from "@revoada/host/internal";
 import { NodeLeftError, NotInitialisedError, OtherStoreError } from "@revoada/host/internal/client";
-import { ReleaseStack } from "@revoada/utils";
+import { disposeAll } from "@revoada/utils";
 
 /** Whether a file is a lock. */
 const isLock = /^lock(\.|$)|-lock$/;
@@ -35,17 +35,17 @@ export interface StoppedNode extends AsyncDisposable {
 export async function openStoppedNode(directory: string): Promise<StoppedNode> {
   // Check first, because locking would create a missing directory.
   if ((await readNodeFile(dataPaths(directory))) === undefined) throw new NotInitialisedError(directory);
-  const taken = new ReleaseStack();
+  const taken = new AsyncDisposableStack();
   try {
     return await takeNode(directory, taken);
   } catch (error) {
-    await taken.release();
+    await disposeAll(taken);
     throw error;
   }
 }
 
 /** Opens a copy of a store, which ends with `taken`. */
-export async function openScratch(store: string, taken: ReleaseStack): Promise<OfflineOptions["scratch"]> {
+export async function openScratch(store: string, taken: AsyncDisposableStack): Promise<OfflineOptions["scratch"]> {
   const copy = `${store}.${Date.now()}.tmp`;
   taken.defer(() => rm(copy, { recursive: true, force: true }));
   // A daemon that was killed leaves its locks, of which one is a socket that cannot be copied.
@@ -56,7 +56,7 @@ export async function openScratch(store: string, taken: ReleaseStack): Promise<O
   return scratch;
 }
 
-async function takeNode(directory: string, taken: ReleaseStack): Promise<StoppedNode> {
+async function takeNode(directory: string, taken: AsyncDisposableStack): Promise<StoppedNode> {
   const data = taken.use(await DataDirectory.open(directory));
   const file = await data.readNode();
   if (file === undefined) throw new NotInitialisedError(directory);
@@ -87,6 +87,6 @@ async function takeNode(directory: string, taken: ReleaseStack): Promise<Stopped
       decodeConfiguration,
       nowMs: clock.wallMs(),
     },
-    [Symbol.asyncDispose]: () => taken.release(),
+    [Symbol.asyncDispose]: () => disposeAll(taken),
   };
 }

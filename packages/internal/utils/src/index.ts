@@ -2,6 +2,7 @@
 export * from "@revoada/fabric/internal/util";
 export * from "@revoada/fabric/util";
 export { readCounter, readUint32, uint32Bytes, writeCounter, writeUint32 } from "./big-endian.ts";
+export { deferOrRun, disposeAll, useOrDispose } from "./disposal.ts";
 export { readDuration, writeDuration } from "./go-duration.ts";
 export { HintFeed } from "./hint-feed.ts";
 export { formatIpv4, ipv4Number, isPublicIpv4 } from "./ipv4.ts";
@@ -15,7 +16,6 @@ export { type CutPair, cutPairs, type VoterPath, voterPaths } from "./paths/vote
 export { parseQuantity } from "./quantity.ts";
 export { quietLogger } from "./quiet-logger.ts";
 export { refuseUnknown, refuseUnknownToLayer, requireBooleans, requireOneOf } from "./refuse-unknown.ts";
-export { ReleaseStack } from "./release-stack.ts";
 export { RepeatedLines } from "./repeated-lines.ts";
 export { isResolverWord } from "./resolver-word.ts";
 export { SerialMap } from "./serial-map.ts";

@@ -1,5 +1,5 @@
 import type { FaceFactory } from "@revoada/fabric";
-import { ignore, ReleaseStack } from "@revoada/utils";
+import { disposeAll, ignore } from "@revoada/utils";
 import type { ClusterDeclaration } from "./declaration.ts";
 import { ClusterAlreadyStartedError, ClusterNotStartedError, UnknownFaceError } from "./errors.ts";
 import { ClusterOperations } from "./operations.ts";
@@ -16,7 +16,7 @@ export class ClusterMember extends ClusterOperations implements AsyncDisposable 
   #declaration: ClusterDeclaration;
   readonly #layers: ClusterLayers;
   #running: RunningCluster | undefined;
-  #stack: ReleaseStack | undefined;
+  #stack: AsyncDisposableStack | undefined;
   #starting: Promise<void> | undefined;
   #stopping: Promise<void> | undefined;
 
@@ -55,13 +55,13 @@ export class ClusterMember extends ClusterOperations implements AsyncDisposable 
 
   async #start(factory: FaceFactory): Promise<void> {
     await this.#stopping?.catch(ignore("its caller gets the error"));
-    const stack = new ReleaseStack();
+    const stack = new AsyncDisposableStack();
     try {
       this.#running = await RunningCluster.start(this.declaration, this.#layers, factory, stack);
       this.#stack = stack;
     } catch (error) {
       // Report the original error rather than a cleanup failure.
-      await stack.release().catch(ignore("the original error is thrown"));
+      await disposeAll(stack).catch(ignore("the original error is thrown"));
       throw error;
     }
   }
@@ -73,7 +73,7 @@ export class ClusterMember extends ClusterOperations implements AsyncDisposable 
     this.#declaration = this.declaration;
     this.#running = undefined;
     this.#stack = undefined;
-    this.#stopping = stack.release().finally(() => {
+    this.#stopping = disposeAll(stack).finally(() => {
       this.#stopping = undefined;
     });
     await this.#stopping;

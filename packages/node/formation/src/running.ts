@@ -15,16 +15,7 @@ import {
 } from "@revoada/fabric";
 import { NodeRestrictedError, voteOnlyKey } from "@revoada/fabric/internal";
 import { memberKeys } from "@revoada/topology";
-import {
-  alignedDelayMs,
-  clockErrorKey,
-  ClusterClock,
-  encodePaths,
-  isDiskFull,
-  pathsKey,
-  type ReleaseStack,
-  sleep,
-} from "@revoada/utils";
+import { alignedDelayMs, clockErrorKey, ClusterClock, encodePaths, isDiskFull, pathsKey, sleep } from "@revoada/utils";
 import { ActiveDeclaration, declaredKey, unadoptedSettings, understandBuiltIn } from "./active-declaration.ts";
 import { AdmissionProofs } from "./chain/admission-proofs.ts";
 import { ChainArchiver } from "./chain/archiver.ts";
@@ -179,7 +170,7 @@ export class RunningCluster {
     declaration: ClusterDeclaration,
     layers: ClusterLayers,
     factory: FaceFactory,
-    stack: ReleaseStack,
+    stack: AsyncDisposableStack,
   ): Promise<RunningCluster> {
     const origin = await layers.origin();
     requireOperators(declaration, origin.genesis);
@@ -198,7 +189,7 @@ export class RunningCluster {
       readonly declaration: ClusterDeclaration;
       readonly factory: FaceFactory;
     },
-    stack: ReleaseStack,
+    stack: AsyncDisposableStack,
   ) {
     const { declaration, layers, origin, store, transport } = parts;
     const stopped = <T extends { stop(): void | Promise<void> }>(part: T): T => {
@@ -475,7 +466,7 @@ export class RunningCluster {
   }
 
   /** Order: transport, membership, consensus, genesis, the loops, and the face last. */
-  async #startLayers(stack: ReleaseStack): Promise<void> {
+  async #startLayers(stack: AsyncDisposableStack): Promise<void> {
     const { transport, membership, consensus, machine, loop } = this;
     this.#skipper = this.#createSkipper();
     this.#follower.follow();
@@ -558,7 +549,7 @@ export class RunningCluster {
     for (const listener of this.#replicaListeners) listener();
   }
 
-  #shareCatalog(stack: ReleaseStack): Catalog {
+  #shareCatalog(stack: AsyncDisposableStack): Catalog {
     const shared = this.layers.sharedCatalog?.({
       transport: this.transport,
       local: this.catalog,
@@ -675,7 +666,7 @@ export class RunningCluster {
     return this.departures.request(options);
   }
 
-  #createCatalog(layer: CatalogLayer, stack: ReleaseStack): Catalog {
+  #createCatalog(layer: CatalogLayer, stack: AsyncDisposableStack): Catalog {
     const { consensus, transport, disk } = this;
     const isSupported = (kind: CommandKind): (() => boolean) => {
       const check = commandSupport(kind);

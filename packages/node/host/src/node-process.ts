@@ -13,7 +13,7 @@ import {
 import { shortId } from "@revoada/fabric/internal";
 import { controlRegistry, controlServer, type ControlServerOptions } from "@revoada/face-pure-raft";
 import type { ClusterDeclaration, ClusterMember, ClusterOperations } from "@revoada/formation";
-import { ignore, Mutex, type ReleaseStack, sleep, sleepAligned } from "@revoada/utils";
+import { deferOrRun, disposeAll, ignore, Mutex, sleep, sleepAligned, useOrDispose } from "@revoada/utils";
 import type { AuditNode, AuditReport, AuditSearch } from "./audit/report.ts";
 import { serveAudit } from "./audit/serve.ts";
 import { issueKubeconfig } from "./control/access-control.ts";
@@ -120,7 +120,7 @@ export class NodeProcess implements CoreNode {
   readonly cluster: ClusterOperations;
   readonly ended: Promise<NodeEnd>;
   readonly #parts: NodeParts;
-  readonly #taken: ReleaseStack;
+  readonly #taken: AsyncDisposableStack;
   readonly #abort = new AbortController();
   readonly #started = Promise.withResolvers<void>();
   readonly #startedMs: number;
@@ -131,7 +131,7 @@ export class NodeProcess implements CoreNode {
   readonly #saveMutex = new Mutex();
   #stopping: Promise<void> | undefined;
 
-  constructor(parts: NodeParts, taken: ReleaseStack) {
+  constructor(parts: NodeParts, taken: AsyncDisposableStack) {
     this.#parts = parts;
     this.#taken = taken;
     this.#file = parts.node.file;
@@ -147,21 +147,24 @@ export class NodeProcess implements CoreNode {
   async start(): Promise<void> {
     const { node, cluster, config, services, clock, metrics, logger, admin } = this.#parts;
     if (config.adminListen !== undefined)
-      this.#taken.defer(measureProcess(metrics, { version, startedMs: clock.wallMs() }, clock));
+      deferOrRun(this.#taken, measureProcess(metrics, { version, startedMs: clock.wallMs() }, clock));
     const founding = { ...this.#parts, signal: this.#abort.signal };
     await startDiscovery(founding);
     await cluster.start();
-    this.#taken.use(cluster);
+    useOrDispose(this.#taken, cluster);
     meetCluster(founding);
-    this.#taken.defer(() => node.peers.save());
-    this.#taken.defer(() => this.#abort.abort());
+    deferOrRun(this.#taken, () => node.peers.save());
+    deferOrRun(this.#taken, () => this.#abort.abort());
     void node.peers.follow(cluster.gossip(), () => cluster.formation(), this.#abort.signal);
     const [listen] = node.transport.listening();
     const moved = listen !== undefined && listen !== this.#file.listen ? { listen } : undefined;
     if (node.isUnsaved === true) void this.#saveOnceItFits(moved ?? {});
     else if (moved !== undefined) await this.#save(moved);
     const { consensus } = cluster.replica();
-    this.#taken.defer(consensus.onChange((status) => this.#watchReplica(status.role)));
+    deferOrRun(
+      this.#taken,
+      consensus.onChange((status) => this.#watchReplica(status.role)),
+    );
     this.#watchReplica(consensus.status().role);
     metrics.collect((page) => collectGauges(cluster, page));
     metrics.collect(() => collectReleases(cluster, metrics));
@@ -174,7 +177,7 @@ export class NodeProcess implements CoreNode {
     const control = controlRegistry();
     // The node's own methods come first, so that a service which takes one of their names is the one that fails.
     this.#registerControl(control);
-    await this.#taken.use(services).start({
+    await useOrDispose(this.#taken, services).start({
       ...this.#parts,
       options: config,
       control,
@@ -182,7 +185,7 @@ export class NodeProcess implements CoreNode {
       signal: AbortSignal.any([this.#parts.signal, this.#abort.signal]),
     });
     serveAudit(this.#auditNode(), control);
-    this.#taken.use(await this.#openControl(control));
+    useOrDispose(this.#taken, await this.#openControl(control));
     this.#started.resolve();
     void this.#watchExclusion();
     void this.#resumeRotation();
@@ -399,7 +402,7 @@ export class NodeProcess implements CoreNode {
     await this.#parts.services.set.beforeStop(isDisplaced || isDiscarded ? "left" : end.reason);
     if ((end.reason === "stopped" && !isDiscarded) || end.reason === "rotated") await this.#announceRestart();
     try {
-      await this.#taken.release();
+      await disposeAll(this.#taken);
       logger.info("stopped");
       this.#end(end);
     } catch (error) {

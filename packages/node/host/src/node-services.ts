@@ -21,7 +21,7 @@ import { objectCatalog } from "@revoada/fabric/objects";
 import { defaultFormats } from "@revoada/format";
 import { storedObjectCodec } from "@revoada/format/internal";
 import type { ClusterMember } from "@revoada/formation";
-import { ReleaseStack } from "@revoada/utils";
+import { deferOrRun, disposeAll, useOrDispose } from "@revoada/utils";
 import { askWitness } from "@revoada/utils/runtime";
 import { PodUses, WitnessedNodes } from "@revoada/workload/rights";
 import type { Composition } from "./composition.ts";
@@ -72,7 +72,7 @@ export class NodeServices implements AsyncDisposable {
   readonly #policySources = Promise.withResolvers<PolicySources>();
   readonly #formats = defaultFormats();
   #parts: StartedServices | undefined;
-  readonly #release = new ReleaseStack();
+  readonly #release = new AsyncDisposableStack();
 
   private constructor(composition: Composition, plugins: readonly FacePlugin[]) {
     this.#composition = composition;
@@ -111,7 +111,7 @@ export class NodeServices implements AsyncDisposable {
   /** Starts the services in order, then the faces. A face that fails to start is retried in the background. */
   async start(parts: ServiceOptions): Promise<void> {
     const abort = new AbortController();
-    this.#release.defer(() => abort.abort());
+    deferOrRun(this.#release, () => abort.abort());
     const { cluster } = parts;
     announcePublicAddress(cluster.gossip(), parts.options.publicAddress);
     const catalog = this.encryption.catalog(cluster.catalog());
@@ -120,7 +120,7 @@ export class NodeServices implements AsyncDisposable {
     const context = this.#composition.contextOf(
       this.#contextOf(parts, { catalog, nodes, access, signal: abort.signal }),
     );
-    await this.#release.use(this.set).start(context, parts.signal);
+    await useOrDispose(this.#release, this.set).start(context, parts.signal);
     const faces = this.#startFaces(parts, context, catalog, access);
     // While the faces load in their thread.
     if (this.#plugins.some(({ serve }) => serve !== undefined)) void access.preload();
@@ -213,7 +213,7 @@ export class NodeServices implements AsyncDisposable {
       metrics,
       signal,
     });
-    return this.#release.use(faces);
+    return useOrDispose(this.#release, faces);
   }
 
   #startAccess(parts: ServiceOptions, nodes: ClusterNodes, signal: AbortSignal): ClusterKeys {
@@ -240,17 +240,17 @@ export class NodeServices implements AsyncDisposable {
       random,
       logger,
     });
-    this.#release.use(access);
+    useOrDispose(this.#release, access);
     cluster.gossip().set(followsKeysFact, "1");
     return access;
   }
 
   #watchNodes({ cluster, clock }: ServiceOptions): ClusterNodes {
     const members = new RunningNodes(cluster, clock);
-    this.#release.defer(() => members[Symbol.dispose]());
+    deferOrRun(this.#release, () => members[Symbol.dispose]());
     const restartMs = (): number => sessionTimings(cluster.declaration.strategy.sessions).restartMs;
     const nodes = new WitnessedNodes({ nodes: members, ask: askWitness, restartMs, clock });
-    this.#release.defer(() => nodes[Symbol.dispose]());
+    deferOrRun(this.#release, () => nodes[Symbol.dispose]());
     return nodes;
   }
 
@@ -306,6 +306,6 @@ export class NodeServices implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#release.release();
+    await disposeAll(this.#release);
   }
 }

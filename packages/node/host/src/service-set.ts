@@ -18,13 +18,15 @@ import {
 import { describeShape } from "@revoada/fabric/internal";
 import { checkDuty } from "@revoada/formation/internal";
 import {
+  deferOrRun,
+  disposeAll,
   ignore,
   mapAsync,
   messageOf,
   refuseAsync,
-  ReleaseStack,
   toPlain,
   unlessAborted,
+  useOrDispose,
   waitAtMost,
 } from "@revoada/utils";
 import { ServiceFailedError } from "./errors.ts";
@@ -65,7 +67,7 @@ export class ServiceSet<Host extends SetHost> implements AsyncDisposable {
   readonly #entries = new Set<Entry<Host>>();
   readonly #running: Entry<Host>[] = [];
   readonly #failures: ServiceFailedError[] = [];
-  readonly #release = new ReleaseStack();
+  readonly #release = new AsyncDisposableStack();
   #host: Host | undefined;
   #leaving: Promise<void> | undefined;
 
@@ -129,14 +131,14 @@ export class ServiceSet<Host extends SetHost> implements AsyncDisposable {
   }
 
   async #startEntry(entry: Entry<Host>, host: Host, signal: AbortSignal): Promise<void> {
-    const taken = new ReleaseStack();
-    this.#release.defer(() => taken.release());
+    const taken = new AsyncDisposableStack();
+    deferOrRun(this.#release, () => disposeAll(taken));
     try {
-      for (const method of entry.instance.methods ?? []) taken.defer(register(method, host));
+      for (const method of entry.instance.methods ?? []) deferOrRun(taken, register(method, host));
       await startOne(entry, host, taken, signal);
       this.#running.push(entry);
     } catch (error) {
-      await taken.release();
+      await disposeAll(taken);
       signal.throwIfAborted();
       this.#entries.delete(entry);
       this.#fail(entry.service, error);
@@ -192,7 +194,7 @@ export class ServiceSet<Host extends SetHost> implements AsyncDisposable {
 
   /** Runs `leave` after the services' steps, and undoes them if one of them or `leave` rejects. */
   async aroundLeave(leave: () => Promise<void>): Promise<void> {
-    const undo = new ReleaseStack();
+    const undo = new AsyncDisposableStack();
     try {
       for (const entry of this.#running.toReversed())
         await this.#step(entry, async () => {
@@ -201,7 +203,7 @@ export class ServiceSet<Host extends SetHost> implements AsyncDisposable {
         });
       await leave();
     } catch (error) {
-      await undo.release().catch((cause: unknown) => this.#host?.logger.error("failed to undo a leave", { cause }));
+      await disposeAll(undo).catch((cause: unknown) => this.#host?.logger.error("failed to undo a leave", { cause }));
       throw error;
     }
   }
@@ -219,7 +221,7 @@ export class ServiceSet<Host extends SetHost> implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#release.release();
+    await disposeAll(this.#release);
   }
 
   #offers(): readonly Offer[] {
@@ -296,13 +298,13 @@ async function within(timeoutMs: number, work: Promise<void>, { clock }: SetHost
 async function startOne<Host extends SetHost>(
   { service, instance }: Entry<Host>,
   host: Host,
-  taken: ReleaseStack,
+  taken: AsyncDisposableStack,
   signal: AbortSignal,
 ): Promise<void> {
   const start = async (): Promise<void> => {
     const started = await instance.start(host);
     // A result that comes too late is disposed of at once.
-    if (typeof started?.[Symbol.asyncDispose] === "function") taken.use(started);
+    if (typeof started?.[Symbol.asyncDispose] === "function") useOrDispose(taken, started);
     else if (started !== undefined)
       host.logger.warn("ignoring what a service's start returned: it has no Symbol.asyncDispose", {
         service: service.name,

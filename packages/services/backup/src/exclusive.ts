@@ -1,6 +1,6 @@
 /** Work under the cluster's lock, and how any node ends it. */
 import { isFabricError, type LeaseId } from "@revoada/fabric";
-import { ignore, ReleaseStack, sleepOrThrow, waitAtMost, whenAborted } from "@revoada/utils";
+import { disposeAll, ignore, sleepOrThrow, waitAtMost, whenAborted } from "@revoada/utils";
 import type { Call, Request } from "./calls.ts";
 import { BackupError } from "./errors.ts";
 import type { BackupHost } from "./host.ts";
@@ -46,20 +46,20 @@ export class ExclusiveWork {
   ): Promise<T> {
     const end = new AbortController();
     const ended = Promise.withResolvers<void>();
-    const taken = new ReleaseStack();
+    const taken = new AsyncDisposableStack();
     taken.defer(ended.resolve);
     const take: TakeLock = async (cancel) => {
       if (cancel !== undefined) whenAborted(cancel, () => end.abort(cancel.reason));
       const lock = taken.use(await (isUrgent ? this.#preempt(call) : takeLock(this.#host, purpose)));
       whenAborted(lock.signal, () => end.abort(lock.signal.reason));
       this.#running.set(lock.lease, { end, ended: ended.promise });
-      taken.defer(() => this.#running.delete(lock.lease));
+      taken.defer(() => void this.#running.delete(lock.lease));
       return lock;
     };
     try {
       return await work({ ...call, signal: AbortSignal.any([call.signal, end.signal]) }, take);
     } finally {
-      await taken.release();
+      await disposeAll(taken);
     }
   }
 

@@ -1,5 +1,5 @@
 import { type AgentAccess, type AgentStream, type FaceUser, isFabricError } from "@revoada/fabric";
-import { messageOf, ReleaseStack, sleep, waitAtMost } from "@revoada/utils";
+import { disposeAll, messageOf, sleep, waitAtMost } from "@revoada/utils";
 import { containerStatusOf } from "@revoada/workload/internal/objects";
 import type { Pod } from "@revoada/workload/objects";
 import { hookAnnotations } from "./core/volumes.ts";
@@ -95,7 +95,7 @@ export async function betweenHooks<T>(
     return hooks.finally(() => (spentMs += clock.monotonicMs() - startedMs));
   };
   const begun: Pod[] = [];
-  const afterwards = new ReleaseStack();
+  const afterwards = new AsyncDisposableStack();
   afterwards.defer(() => context.onSpent(spentMs));
   // Also after a failure or a cancellation: a hook may release a lock.
   afterwards.defer(async () => {
@@ -116,6 +116,6 @@ export async function betweenHooks<T>(
     }
     return await work();
   } finally {
-    await afterwards.release();
+    await disposeAll(afterwards);
   }
 }

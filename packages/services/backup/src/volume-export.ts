@@ -2,7 +2,7 @@
 import { basename, dirname } from "node:path";
 import { isFabricError } from "@revoada/fabric";
 import { freeBytesAt } from "@revoada/fabric/node";
-import { dayMs, ReleaseStack } from "@revoada/utils";
+import { dayMs, disposeAll, useOrDispose } from "@revoada/utils";
 import { standbyIdAt } from "@revoada/workload/internal/objects";
 import type { Pod } from "@revoada/workload/objects";
 import type { Call } from "./calls.ts";
@@ -103,7 +103,7 @@ async function quiesced(host: BackupHost, order: ExportOrder, call: Call, plan: 
 class Archives implements AsyncDisposable {
   readonly #host: BackupHost;
   readonly #call: Call;
-  readonly #release = new ReleaseStack();
+  readonly #release = new AsyncDisposableStack();
   readonly #pending: (() => Promise<void>)[] = [];
 
   constructor(host: BackupHost, call: Call) {
@@ -117,7 +117,7 @@ class Archives implements AsyncDisposable {
     const snapshot = await volumes.snapshot?.(id);
     if (snapshot === undefined)
       throw new BackupError("BACKUP_FAILED", `node ${this.#host.nodeName} runs without standby volumes`);
-    this.#release.defer(() => snapshot[Symbol.asyncDispose]());
+    useOrDispose(this.#release, snapshot);
     this.#pending.push(async () => {
       const { signal } = this.#call;
       const totalBytes = await measure(this.#host, { path: snapshot.path, without }, signal);
@@ -143,7 +143,7 @@ class Archives implements AsyncDisposable {
       return this.#send({ totalBytes, isEmpty }, volumes.pack(path, signal, { ...options, into: undefined }));
     }
     const file = await scratchFile(this.#host);
-    this.#release.defer(() => file.close());
+    useOrDispose(this.#release, file);
     for await (const _ of volumes.pack(path, signal, { ...options, into: file.fd }));
     const { size } = await file.stat();
     this.#pending.push(() => this.#send({ totalBytes: size, isExact: true, isEmpty }, chunksOf(file)));
@@ -154,7 +154,7 @@ class Archives implements AsyncDisposable {
   }
 
   [Symbol.asyncDispose](): Promise<void> {
-    return this.#release.release();
+    return disposeAll(this.#release);
   }
 
   async #send(start: ArchiveStart, chunks: AsyncIterable<Uint8Array>): Promise<void> {
@@ -164,19 +164,18 @@ class Archives implements AsyncDisposable {
 }
 
 /** Where the files of an entry are. A path of the machine is held open, so that no program can put a link in its place. */
-async function treeOf(entry: VolumeEntry, release: ReleaseStack): Promise<Tree> {
+async function treeOf(entry: VolumeEntry, release: AsyncDisposableStack): Promise<Tree> {
   const { path = "", without } = entry;
   if (!isPathEntry(entry)) return { path, without };
   const { resolved = path, isFile, own = [] } = entry;
-  const directory = release.use(await openDirectory(isFile ? dirname(resolved) : resolved));
+  const directory = useOrDispose(release, await openDirectory(isFile ? dirname(resolved) : resolved));
   if (isFile) return { path: directory.path, file: basename(resolved) };
   return { path: directory.path, without: [...(without ?? []), ...own] };
 }
 
 /** Emits the archives, and returns the method. */
 export async function exportVolumes(host: BackupHost, order: ExportOrder, call: Call): Promise<string> {
-  const release = new ReleaseStack();
-  await using _ = { [Symbol.asyncDispose]: () => release.release() };
+  await using release = new AsyncDisposableStack();
   await using archives = new Archives(host, call);
   const changed: string[] = [];
   // A hook may write a dump as large as the volume.

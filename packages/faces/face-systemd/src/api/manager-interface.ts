@@ -90,7 +90,7 @@ function lookupMethods(view: ClusterView): Methods {
     ];
   };
   const byInvocation = (bytes: number[]): [string] => {
-    const id = bytes.toHex();
+    const id = Uint8Array.from(bytes).toHex();
     if (view.table.all().some(({ state }) => state.invocationId === id)) return [unitPath(id)];
     throw systemdError("NoUnitForInvocationID", `No unit with the specified invocation ID ${id} known.`);
   };

@@ -2,7 +2,7 @@ import { resolve } from "node:path";
 import { type FabricError, type FabricFace, type FacePlugin, silentLogger } from "@revoada/fabric";
 import { nodeDisk } from "@revoada/fabric/node";
 import { type ClusterDeclaration, ClusterMember } from "@revoada/formation";
-import { ClusterClock, FailureMonitor, onIgnoredDefect, ReleaseStack, RepeatedLines } from "@revoada/utils";
+import { ClusterClock, disposeAll, FailureMonitor, onIgnoredDefect, RepeatedLines } from "@revoada/utils";
 import type { Recorder } from "../audit/call.ts";
 import type { Composition } from "../composition.ts";
 import { DataDirectory, readNodeFile } from "../data-directory/data-directory.ts";
@@ -58,7 +58,7 @@ export async function startCore(
     return NodeServices.create(composition, declared === undefined ? faces : [declared, ...faces]);
   };
   // Released in reverse order when the start fails or the node stops.
-  const taken = new ReleaseStack();
+  const taken = new AsyncDisposableStack();
   try {
     // Load and bind before writing anything, so that a missing package or a port conflict does not leave a new cluster on disk.
     const services = declaration && (await createServices(declaration));
@@ -90,7 +90,7 @@ export async function startCore(
       taken,
     );
   } catch (error) {
-    await taken.release();
+    await disposeAll(taken);
     throw rootOf(error);
   }
 }
@@ -104,7 +104,7 @@ async function run(
   parts: PrepareOptions & Omit<NodeParts, "cluster">,
   composition: Composition,
   failures: FailureMonitor,
-  taken: ReleaseStack,
+  taken: AsyncDisposableStack,
 ): Promise<StartedCore> {
   const { config, layers, data, node, disk, clock, random, logger, metrics } = parts;
   const { promise: damaged, resolve: onDamage } = Promise.withResolvers<FabricError>();
@@ -115,8 +115,12 @@ async function run(
   const diskGauge = taken.use(composition.openDisk(data.paths.directory, clock, logger));
   let hasDiverged = false;
   // These run after the member has closed log and store.
-  taken.defer(() => forks.isFound && forks.setAside(layers, { disk, clock, random, logger, metrics }));
-  taken.defer(() => hasDiverged && layers.discardStore(data.paths.store));
+  taken.defer(async () => {
+    if (forks.isFound) await forks.setAside(layers, { disk, clock, random, logger, metrics });
+  });
+  taken.defer(async () => {
+    if (hasDiverged) await layers.discardStore(data.paths.store);
+  });
   const stamp = new Stamp(data.paths, logger);
   await stamp.check(node.origin.founding);
   // Released before a fork is set aside, whose mark it would replace.

@@ -1,5 +1,5 @@
 import type { Protocol, Revision, ServiceInstance } from "@revoada/fabric";
-import { auditFields, auditVerb, fieldOf, Notifier, ReleaseStack, retry } from "@revoada/utils";
+import { auditFields, auditVerb, disposeAll, fieldOf, Notifier, retry } from "@revoada/utils";
 import type { BackupService } from "../backups.ts";
 import type { BackupStatus } from "../core/types.ts";
 import { onlyVotes } from "../nodes.ts";
@@ -55,7 +55,7 @@ export function nodeBackups(restic: string): ServiceInstance<BackupNeeds> {
       return message === undefined ? [] : [{ subject: "backup", message, failsHealth: true }];
     },
     start(context) {
-      const taken = new ReleaseStack();
+      const taken = new AsyncDisposableStack();
       taken.defer(async () => (await service)?.[Symbol.asyncDispose]());
       taken.defer(() => stop.abort());
       taken.defer(context.transport.handle(protocol, { onStream: async (stream) => (await open()).serve(stream) }));
@@ -65,7 +65,7 @@ export function nodeBackups(restic: string): ServiceInstance<BackupNeeds> {
         await untilNeeded(context, signal);
         status = (await open()).follow();
       });
-      return { [Symbol.asyncDispose]: () => taken.release() };
+      return { [Symbol.asyncDispose]: () => disposeAll(taken) };
     },
   };
 }
