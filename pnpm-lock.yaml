@@ -254,6 +254,9 @@ importers:
       '@revoada/attest-blake3':
         specifier: workspace:^
         version: link:../../packages/layers/attest-blake3
+      '@revoada/builtin-services':
+        specifier: workspace:^
+        version: link:../../packages/services/builtin-services
       '@revoada/catalog':
         specifier: workspace:^
         version: link:../../packages/layers/catalog
@@ -361,6 +364,9 @@ importers:
       '@revoada/backup':
         specifier: workspace:^
         version: link:../../packages/services/backup
+      '@revoada/builtin-services':
+        specifier: workspace:^
+        version: link:../../packages/services/builtin-services
       '@revoada/catalog':
         specifier: workspace:^
         version: link:../../packages/layers/catalog
@@ -376,6 +382,9 @@ importers:
       '@revoada/content-p2p':
         specifier: workspace:^
         version: link:../../packages/layers/content-p2p
+      '@revoada/control':
+        specifier: workspace:^
+        version: link:../../packages/node/control
       '@revoada/csi':
         specifier: workspace:^
         version: link:../../packages/pods/csi
@@ -698,6 +707,12 @@ importers:
       '@revoada/attest-blake3':
         specifier: workspace:^
         version: link:../layers/attest-blake3
+      '@revoada/backup':
+        specifier: workspace:^
+        version: link:../services/backup
+      '@revoada/builtin-services':
+        specifier: workspace:^
+        version: link:../services/builtin-services
       '@revoada/catalog':
         specifier: workspace:^
         version: link:../layers/catalog
@@ -904,6 +919,9 @@ importers:
 
   packages/faces/face-pure-raft:
     dependencies:
+      '@revoada/control':
+        specifier: workspace:^
+        version: link:../../node/control
       '@revoada/format':
         specifier: workspace:^
         version: link:../../layers/format
@@ -1320,9 +1338,6 @@ importers:
       '@revoada/utils':
         specifier: workspace:^
         version: link:../../internal/utils
-      '@revoada/workload':
-        specifier: workspace:^
-        version: link:../../pods/workload
       jose:
         specifier: 'catalog:'
         version: 6.3.3
@@ -1339,6 +1354,9 @@ importers:
       '@revoada/fabric':
         specifier: workspace:^
         version: link:../../fabric
+      '@revoada/workload':
+        specifier: workspace:^
+        version: link:../../pods/workload
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.13
@@ -1348,6 +1366,31 @@ importers:
       yaml:
         specifier: 'catalog:'
         version: 2.9.1
+
+  packages/node/control:
+    dependencies:
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../internal/utils
+    devDependencies:
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../../fabric
+      '@types/node':
+        specifier: 'catalog:'
+        version: 26.6.13
+      cbor-x:
+        specifier: 'catalog:'
+        version: 1.6.12
+      cborg:
+        specifier: 'catalog:'
+        version: 7.0.1
+      fast-check:
+        specifier: 'catalog:'
+        version: 5.0.1
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
 
   packages/node/federation:
     dependencies:
@@ -1404,37 +1447,25 @@ importers:
       '@revoada/audit':
         specifier: workspace:^
         version: link:../../layers/audit
-      '@revoada/backup':
+      '@revoada/control':
         specifier: workspace:^
-        version: link:../../services/backup
+        version: link:../control
       '@revoada/discovery':
         specifier: workspace:^
         version: link:../../layers/discovery
-      '@revoada/face-pure-raft':
-        specifier: workspace:^
-        version: link:../../faces/face-pure-raft
       '@revoada/format':
         specifier: workspace:^
         version: link:../../layers/format
       '@revoada/formation':
         specifier: workspace:^
         version: link:../formation
-      '@revoada/pod-host':
-        specifier: workspace:^
-        version: link:../../pods/pod-host
       '@revoada/topology':
         specifier: workspace:^
         version: link:../../layers/topology
       '@revoada/utils':
         specifier: workspace:^
         version: link:../../internal/utils
-      '@revoada/workload':
-        specifier: workspace:^
-        version: link:../../pods/workload
     devDependencies:
-      '@revoada/content-p2p':
-        specifier: workspace:^
-        version: link:../../layers/content-p2p
       '@revoada/discovery-libp2p':
         specifier: workspace:^
         version: link:../../layers/discovery-libp2p
@@ -1444,6 +1475,9 @@ importers:
       '@revoada/transport-tls':
         specifier: workspace:^
         version: link:../../layers/transport-tls
+      '@revoada/workload':
+        specifier: workspace:^
+        version: link:../../pods/workload
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.13
@@ -1488,9 +1522,6 @@ importers:
       '@revoada/access':
         specifier: workspace:^
         version: link:../../node/access
-      '@revoada/backup':
-        specifier: workspace:^
-        version: link:../../services/backup
       '@revoada/format':
         specifier: workspace:^
         version: link:../../layers/format
@@ -1613,6 +1644,9 @@ importers:
       '@revoada/format':
         specifier: workspace:^
         version: link:../../layers/format
+      '@revoada/pod-host':
+        specifier: workspace:^
+        version: link:../../pods/pod-host
       '@revoada/utils':
         specifier: workspace:^
         version: link:../../internal/utils
@@ -1620,6 +1654,52 @@ importers:
         specifier: workspace:^
         version: link:../../pods/workload
     devDependencies:
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../../fabric
+      '@types/node':
+        specifier: 'catalog:'
+        version: 26.6.13
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/services/builtin-services:
+    dependencies:
+      '@revoada/access':
+        specifier: workspace:^
+        version: link:../../node/access
+      '@revoada/attest-blake3':
+        specifier: workspace:^
+        version: link:../../layers/attest-blake3
+      '@revoada/backup':
+        specifier: workspace:^
+        version: link:../backup
+      '@revoada/format':
+        specifier: workspace:^
+        version: link:../../layers/format
+      '@revoada/formation':
+        specifier: workspace:^
+        version: link:../../node/formation
+      '@revoada/host':
+        specifier: workspace:^
+        version: link:../../node/host
+      '@revoada/pod-host':
+        specifier: workspace:^
+        version: link:../../pods/pod-host
+      '@revoada/topology':
+        specifier: workspace:^
+        version: link:../../layers/topology
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../internal/utils
+      '@revoada/workload':
+        specifier: workspace:^
+        version: link:../../pods/workload
+    devDependencies:
+      '@revoada/content-p2p':
+        specifier: workspace:^
+        version: link:../../layers/content-p2p
       '@revoada/fabric':
         specifier: workspace:^
         version: link:../../fabric
@@ -1754,9 +1834,6 @@ importers:
 
   packages/services/standby:
     dependencies:
-      '@revoada/backup':
-        specifier: workspace:^
-        version: link:../backup
       '@revoada/pod-host':
         specifier: workspace:^
         version: link:../../pods/pod-host
@@ -1810,6 +1887,9 @@ importers:
 
   packages/testing/harness:
     dependencies:
+      '@revoada/builtin-services':
+        specifier: workspace:^
+        version: link:../../services/builtin-services
       '@revoada/csi':
         specifier: workspace:^
         version: link:../../pods/csi
@@ -1884,6 +1964,9 @@ importers:
       '@revoada/membership-gossip':
         specifier: workspace:^
         version: link:../../layers/membership-gossip
+      '@revoada/pod-host':
+        specifier: workspace:^
+        version: link:../../pods/pod-host
       '@revoada/standby':
         specifier: workspace:^
         version: link:../../services/standby

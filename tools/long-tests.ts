@@ -50,6 +50,7 @@ export const leftToFullRun: readonly string[] = [
   // Further cases of the formation and its faces.
   ...inPackage("cluster", "incidents", "key-spaces", "local-nodes", "returning"),
   ...inPackage("node/host", "thread/restarts"),
+  ...inPackage("services/builtin-services", "controllers"),
   ...inPackage("faces/face-k8s", "serve/budget"),
   ...inPackage("faces/face-nomad", "damaged-objects", "disconnect", "tasks"),
   ...daemons("cosigning", "credentials", "discovering", "divergence", "etcd-credentials", "expecting", "incidents"),

@@ -63,16 +63,6 @@ describe("a rule about code", () => {
     expect(rules.facesAreNamedOnce(parseSource(path, 'await import("@revoada/face-k8s/plugin");'))).toHaveLength(count);
   });
 
-  test.for([
-    ["node-process.ts", 'import type { A } from "@revoada/pod-host/client";', 1],
-    ["control/control.ts", 'await import("../services/addresses.ts");', 1],
-    ["control/control.ts", 'import { a } from "../service-set.ts";', 0],
-    ["services/addresses.ts", 'import { a } from "@revoada/backup";', 0],
-    ["plugins.ts", 'export { a } from "./services/factories.ts";', 0],
-  ] as const)("finds a feature in host's %s with %s %i times", ([path, text, count]) => {
-    expect(rules.hostCoreNamesNoFeature(parseSource(`packages/node/host/src/${path}`, text))).toHaveLength(count);
-  });
-
   test("finds nothing in a file that keeps them all", () => {
     const source = parseSource("packages/layers/catalog/src/core/sample.ts", good);
     for (const [, rule] of samples) expect(rule(source)).toEqual([]);

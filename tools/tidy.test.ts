@@ -83,7 +83,6 @@ describe("sources", () => {
   test("focus and skip no test", () => expect(broken(rules.noFocusedOrSkippedTests)).toEqual([]));
   test("leave nothing marked as unfinished", () => expect(broken(rules.nothingUnfinished)).toEqual([]));
   test("name the built-in faces in one file", () => expect(broken(rules.facesAreNamedOnce)).toEqual([]));
-  test("keep features out of the core of host", () => expect(broken(rules.hostCoreNamesNoFeature)).toEqual([]));
   test("keep functions within 70 lines", () => expect(broken(rules.functionsAreShort)).toEqual([]));
 
   test("keep pure cores pure, with everything that they import", () => {

@@ -30,6 +30,7 @@ const urlModules = [
   "packages/layers/content-p2p/src/hash/worker-main.ts",
   "packages/faces/face-nomad/src/worker/render-templates.ts",
   "packages/faces/face-pure-raft/src/reading-thread.ts",
+  "packages/services/builtin-services/src/controllers/task.ts",
   "packages/services/what-if/src/thread.ts",
 ];
 

@@ -1,7 +1,6 @@
 /**
  * The house rules that one file shows: each takes a parsed file and tells what breaks it, as `path:line: what`.
  */
-import { posix } from "node:path";
 import { identifierName, lineAt, placeOf, walk, type ParsedSource, type SyntaxNode } from "./source.ts";
 
 export type Rule = (source: ParsedSource) => readonly string[];
@@ -81,20 +80,6 @@ export const facesAreNamedOnce: Rule = (source) =>
         (match) => `${source.path}:${lineAt(source, match.index)}: ${match[0]} outside builtins.ts`,
       )
     : [];
-
-/** The files of `host` but its services and its entry points. */
-const hostCore = /^packages\/node\/host\/src\/(?!services\/|(?:index|client|plugins|node)\.ts$)/;
-const featureOfHost = /^(?:@revoada\/(?:pod-host|backup|content-p2p)(?:\/|$)|packages\/node\/host\/src\/services\/)/;
-
-/** A feature is a service: it reaches the core through the contract, and the core never imports it, not even its types. */
-export const hostCoreNamesNoFeature: Rule = ({ path, specifiers }) => {
-  if (!hostCore.test(path)) return [];
-  const target = (specifier: string): string =>
-    specifier.startsWith(".") ? posix.join(posix.dirname(path), specifier) : specifier;
-  return specifiers
-    .filter((specifier) => featureOfHost.test(target(specifier)))
-    .map((specifier) => `${path}: the core of host imports ${specifier}`);
-};
 
 const maxFunctionLines = 70;
 

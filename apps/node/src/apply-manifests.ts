@@ -1,4 +1,5 @@
 /** Applies manifests through a client as `revoada apply` does. */
+import { applyCompleted } from "@revoada/control/client";
 import {
   type AppliedResource,
   type Face,
@@ -8,7 +9,6 @@ import {
   type ResourceRef,
 } from "@revoada/fabric";
 import { formatResourceRef } from "@revoada/fabric/internal";
-import { applyCompleted } from "@revoada/face-pure-raft/internal/client";
 import { defaultFormats } from "@revoada/format";
 import { inNamespace } from "@revoada/format/internal";
 import { builtinFaces } from "./builtins.ts";

@@ -1,3 +1,5 @@
+import type { NodeStatus } from "@revoada/builtin-services/internal/client";
+import { type ControlClient, controlClient } from "@revoada/control/client";
 import {
   isFabricError,
   type AgentFrame,
@@ -10,7 +12,6 @@ import {
   type OperatorSignature,
   type PlainValue,
 } from "@revoada/fabric";
-import { controlClient, type ControlClient } from "@revoada/face-pure-raft";
 import type { DroppedShift, WaitingShift } from "@revoada/formation/internal";
 import {
   type ArchiveReport,
@@ -20,7 +21,6 @@ import {
   findSocket,
   type FormationReport,
   type HealthReport,
-  type NodeStatus,
   type OperatorReport,
   type PendingReport,
   type ProgressReport,

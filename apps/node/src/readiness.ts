@@ -1,6 +1,7 @@
 /** What "ready" means for `revoada wait`, `init` and `join`. Each check returns what is missing, or undefined. */
+import type { NodeStatus } from "@revoada/builtin-services/internal/client";
 import { shortId } from "@revoada/fabric/internal";
-import { areVotersChanging, type MemberStatusLine, type NodeStatus } from "@revoada/host/internal/client";
+import { areVotersChanging, type MemberStatusLine } from "@revoada/host/internal/client";
 import {
   conditionOf,
   diskPressureTaint,

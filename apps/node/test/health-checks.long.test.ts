@@ -1,5 +1,5 @@
+import type { HostedNode } from "@revoada/builtin-services";
 import { healthChecksKey } from "@revoada/fabric";
-import type { HostedNode } from "@revoada/host";
 import { expect, test } from "vitest";
 import { desk } from "./desk.ts";
 

@@ -1,8 +1,8 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { NodeStatus } from "@revoada/builtin-services/internal/client";
 import { ClusterDeclaration } from "@revoada/cluster";
 import { prescribedHomelab, prescribedSolo, type NodeId } from "@revoada/fabric";
-import type { NodeStatus } from "@revoada/host/internal/client";
 import { toPlain } from "@revoada/utils";
 import { describe, expect, test } from "vitest";
 import type { Paint } from "../src/cli/output.ts";

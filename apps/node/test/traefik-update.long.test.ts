@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { HostedNode } from "@revoada/builtin-services";
 import { healthChecksKey } from "@revoada/fabric";
-import type { HostedNode } from "@revoada/host";
 import { withGuard } from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
 import { connectNode } from "../src/client.ts";

@@ -1,10 +1,10 @@
 import { spawnSync } from "node:child_process";
 import { cpSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { localSnapshots } from "@revoada/builtin-services/internal/client";
 import type { Node } from "@revoada/cluster";
 import { type Lease, silentLogger } from "@revoada/fabric";
 import { compareTokens } from "@revoada/fabric/internal";
-import { localSnapshots } from "@revoada/host/internal/client";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { parseFaces } from "../src/config/face-setting.ts";
 import type { NodeConfig } from "../src/config/node-config.ts";

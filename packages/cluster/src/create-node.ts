@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import type { HostedNode, NodeOptions } from "@revoada/builtin-services";
 import { FabricError } from "@revoada/fabric";
-import type { HostedNode, NodeEnd, NodeOptions } from "@revoada/host";
+import type { NodeEnd } from "@revoada/host";
 import type { NodeLayers } from "@revoada/host/internal";
 import { areVotersChanging } from "@revoada/host/internal/client";
 import { ignore, refuseUnknown, requireBooleans } from "@revoada/utils";
@@ -42,25 +43,26 @@ const faceFailureMs = 5_000;
  */
 export async function createNode({ layers: own = {}, restarts = true, ...given }: CreateNodeOptions): Promise<Node> {
   requireBooleans("node", { restarts }, ["restarts"]);
-  const [{ hostNode, runAgain }, { defaultLayers }] = await Promise.all([
+  const [{ hostWholeNode }, { runAgain }, { defaultLayers, peerFace }] = await Promise.all([
+    import("@revoada/builtin-services"),
     import("@revoada/host/node"),
     import("./default-layers.ts"),
   ]);
   const defaults = defaultLayers();
   const replaced = typeof own === "function" ? await own(defaults) : own;
   refuseUnknown("layers", replaced, Object.keys(defaults) as (keyof NodeLayers)[]);
-  const parts = { layers: { ...defaults, ...replaced }, declaredFace };
+  const parts = { layers: { ...defaults, ...replaced }, peerFace, declaredFace };
   // The default `identify` speaks only to the default transport.
   const cannotBeDialled = replaced.transport !== undefined && replaced.identify === undefined;
   const options = cannotBeDialled ? { ...given, dialBack: given.dialBack ?? false } : given;
-  let current = await hostNode(options, parts);
+  let current = await hostWholeNode(options, parts);
   let restarting: Promise<unknown> | undefined;
   let runs = 0;
   const run = async (): Promise<NodeEnd> => {
     // The cluster may have switched its declaration since the options were compared with it.
     // A directory that has vanished meanwhile is no reason to found another one.
     const again = { ...options, bootstrap: false, signal: undefined, accept: async () => undefined };
-    if (runs++ > 0) await (restarting = hostNode(again, parts).then((next) => (current = next)));
+    if (runs++ > 0) await (restarting = hostWholeNode(again, parts).then((next) => (current = next)));
     return current.ended;
   };
   const stopped = new AbortController();

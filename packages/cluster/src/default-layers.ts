@@ -5,9 +5,10 @@ import { discardFileStore } from "@revoada/catalog/internal";
 import { raft, walLogStore, type WalOptions } from "@revoada/consensus-raft";
 import type { Configuration, Generation, ReplicaId } from "@revoada/fabric";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
-import { pureRaftFace } from "@revoada/face-pure-raft";
+import { pureRaftFace, remoteFace, serveFace } from "@revoada/face-pure-raft";
 import { defaultFormats } from "@revoada/format";
 import { commandCodec } from "@revoada/formation/internal";
+import type { HostParts } from "@revoada/host";
 import type { NodeLayers } from "@revoada/host/internal";
 import { gossipMembership } from "@revoada/membership-gossip";
 import { keyProbe, tlsTransport } from "@revoada/transport-tls";
@@ -30,6 +31,9 @@ const walSizes: Pick<WalOptions, "cacheBytes" | "segmentBytes"> = {
   // A start verifies whole segments, including their compacted entries.
   segmentBytes: 16 * 1024 * 1024,
 };
+
+/** The protocol of the native face between nodes. */
+export const peerFace: HostParts["peerFace"] = { serve: serveFace, connect: remoteFace };
 
 /** TLS, gossip, Raft over the write-ahead log, the store in a file, and the native face. */
 export function defaultLayers(): NodeLayers {

@@ -24,26 +24,21 @@ export {
   RunningCluster,
   type TopologyResolver,
 } from "@revoada/formation";
-export type { NodeOptions } from "@revoada/host";
+export type { NodeOptions } from "@revoada/builtin-services";
 export type { AuditOptions } from "@revoada/host/internal/client";
+export { backups } from "@revoada/backup/service";
 export {
-  backups,
   containers,
-  content,
-  type ContentOptions,
   csi,
   devicePlugins,
-  type DiscoverySource,
-  dns,
-  libp2p,
   nfs,
-  type NodeService,
   processes,
-  seeds,
+  type ProcessOptions,
   type WorkloadOptions,
   workloads,
-} from "@revoada/host/plugins";
-export type { ProcessOptions } from "@revoada/pod-host";
+} from "@revoada/pod-host";
+export { content, type ContentOptions } from "@revoada/builtin-services/content";
+export { type DiscoverySource, dns, libp2p, type NodeService, seeds } from "@revoada/host/plugins";
 export { quorum3m, solo } from "@revoada/topology";
 export { Cluster, ClusterBuilder } from "./cluster.ts";
 export { createNode, type CreateNodeOptions, type Node } from "./create-node.ts";

@@ -3,6 +3,7 @@ import { randomBytes } from "node:crypto";
 import { createReadStream, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { localSnapshots } from "@revoada/builtin-services/internal/client";
 import {
   backups,
   Cluster,
@@ -16,7 +17,6 @@ import {
 import { type KeySpace, keySpaceLimits } from "@revoada/fabric";
 import { keySpaceContract, realTime } from "@revoada/fabric/contract/catalog";
 import { keySpace } from "@revoada/fabric/key-space";
-import { localSnapshots } from "@revoada/host/internal/client";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { everything, nextDeletion, put, spaceFace } from "./space-face.ts";
 

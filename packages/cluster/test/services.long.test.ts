@@ -1,10 +1,9 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Cluster, createNode, type NodeService, prescribedSolo, solo, workloads } from "@revoada/cluster";
+import { Cluster, createNode, type NodeService, prescribedSolo, solo } from "@revoada/cluster";
 import { serviceKey } from "@revoada/fabric";
 import { controlClient } from "@revoada/face-pure-raft";
-import type { Provided } from "@revoada/host/internal/client";
 import { expect, onTestFinished, test, vi } from "vitest";
 
 const declaration = Cluster.builder().facePureRaft("raw").strategy(prescribedSolo()).topology(solo()).declaration();
@@ -57,26 +56,4 @@ test("a service streams answers, is audited despite a rule that throws, refuses 
   await node.stop();
   await node.discard();
   expect(steps).toEqual(["stopped", "cleaned"]);
-});
-
-test("`provides` and `provided` of earlier releases reach services and runtimes", async () => {
-  const registry = { addresses: [], url: async () => "http://127.0.0.1:5000" };
-  const mirror: NodeService = { name: "mirror", create: () => ({ start: () => undefined, provides: { registry } }) };
-  const seen = Promise.withResolvers<Provided>();
-  const service = workloads({
-    runtimes: [
-      {
-        name: "own",
-        async open({ provided }) {
-          seen.resolve(provided);
-          return undefined;
-        },
-      },
-    ],
-  });
-  await using node = await createNode({ ...place(), services: [mirror, service] });
-  const provided = await seen.promise;
-  expect(Object.keys(provided)).toEqual(["programs", "registry"]);
-  expect(provided.registry).toBe(registry);
-  expect(node.status().duties.map(({ duty }) => duty)).toContain("workloads");
 });

@@ -1,9 +1,9 @@
 /** Remembers a node's former address until it has found its cluster from the new one, also across restarts. Health explains a missing quorum with it. */
 import { rmSync } from "node:fs";
 import { join } from "node:path";
+import { formerAddressKey } from "@revoada/builtin-services/internal/client";
 import type { NodeService, ServiceHost } from "@revoada/fabric";
 import { readJsonFile, replaceFile } from "@revoada/fabric/node";
-import { formerAddressKey } from "@revoada/host/internal/client";
 import { onAbort } from "@revoada/utils";
 
 type Needs = Pick<ServiceHost, "directory" | "signal" | "logger"> & {

@@ -4,8 +4,8 @@
  * A node that moves alone dials the others where they were. Only two that have both moved need mDNS, and each then misses the other. libp2p stalls
  * the node while it loads, and its memory is never given back, so it stays off until then.
  */
+import { formerAddressKey } from "@revoada/builtin-services/internal/client";
 import { type NodeService, replicasOf, type ServiceHost } from "@revoada/fabric";
-import { formerAddressKey } from "@revoada/host/internal/client";
 import { TaskFailures } from "@revoada/utils";
 
 /** How long members are missing before the search begins. With a quorum, that outlasts a failover and a machine's reboot. */

@@ -1,6 +1,6 @@
 /** The data that goes with the resources that `revoada delete` removes. */
+import type { LastBackups } from "@revoada/builtin-services/internal/client";
 import type { CatalogObject, ResourceReader, ResourceRef } from "@revoada/fabric";
-import type { LastBackups } from "@revoada/host/internal/client";
 import type { PersistentVolume } from "@revoada/workload/internal/objects";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import type { Loss } from "./losses.ts";

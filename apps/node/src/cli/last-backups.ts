@@ -1,6 +1,6 @@
 /** Asks the daemon which backup has the data that a command would destroy. */
+import type { LastBackup, LastBackups } from "@revoada/builtin-services/internal/client";
 import { isFabricError } from "@revoada/fabric";
-import type { LastBackup, LastBackups } from "@revoada/host/internal/client";
 import type { NodeClient } from "../client.ts";
 import type { Invocation } from "./command.ts";
 

@@ -1,5 +1,5 @@
 /** What `leave` and `node remove` say before they act. */
-import type { LostVolume, RemovalPlan } from "@revoada/host/internal/client";
+import type { LostVolume, RemovalPlan } from "@revoada/builtin-services/internal/client";
 import { shellWord } from "@revoada/utils";
 import type { Destruction } from "./losses.ts";
 import { oneLine } from "./output.ts";

@@ -1,9 +1,9 @@
 /** What `files` and `fetch` of `revoada backup` and `revoada volume` share. */
 import { lstat, stat } from "node:fs/promises";
 import { join, posix, resolve } from "node:path";
-import type { FileOrder } from "@revoada/backup/internal";
 import { isFabricError } from "@revoada/fabric";
 import { CliFileError } from "@revoada/host/internal/client";
+import type { FileOrder } from "@revoada/pod-host/internal/keys";
 import type { FileLine } from "@revoada/pod-host/internal/volumes";
 import { formatBytes, ignore } from "@revoada/utils";
 import { formatPointTime } from "@revoada/workload/internal/objects";

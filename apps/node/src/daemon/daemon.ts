@@ -1,10 +1,9 @@
 import { existsSync } from "node:fs";
-import { createNode, type CreateNodeOptions, type Node } from "@revoada/cluster";
+import { createNode, type CreateNodeOptions, type Node, type NodeService } from "@revoada/cluster";
 import { type Auditor, FabricError, type Logger } from "@revoada/fabric";
 import { readNodeFile } from "@revoada/host";
 import { dataPaths } from "@revoada/host/client";
 import { NameChangedError, NotInitialisedError } from "@revoada/host/internal/client";
-import type { NodeService } from "@revoada/host/plugins";
 import { ignore, Mutex, toPlain } from "@revoada/utils";
 import { addressWatch } from "../address/address-watch.ts";
 import { awaitListen } from "../address/await-address.ts";

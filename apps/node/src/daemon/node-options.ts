@@ -1,26 +1,27 @@
 /** Translates settings into options of `createNode`. */
 import { appChecks } from "@revoada/apps";
-import { defaultPodRange } from "@revoada/fabric/internal";
-import type { HistoryLimits } from "@revoada/formation";
-import { appHistories } from "@revoada/history";
-import type { AskedExpectation, NodeOptions } from "@revoada/host";
-import { parseExpectedNodes, parseJoinToken } from "@revoada/host/internal";
-import { readBounded } from "@revoada/host/internal/client";
 import {
   backups,
   containers,
   content,
   csi,
   devicePlugins,
-  nfs,
+  type DiscoverySource,
   dns,
   libp2p,
+  nfs,
+  type NodeOptions,
+  type NodeService,
   processes,
   seeds,
   workloads,
-  type DiscoverySource,
-  type NodeService,
-} from "@revoada/host/plugins";
+} from "@revoada/cluster";
+import { defaultPodRange } from "@revoada/fabric/internal";
+import type { HistoryLimits } from "@revoada/formation";
+import { appHistories } from "@revoada/history";
+import type { AskedExpectation } from "@revoada/host";
+import { parseExpectedNodes, parseJoinToken } from "@revoada/host/internal";
+import { readBounded } from "@revoada/host/internal/client";
 import { automaticHttps } from "@revoada/https";
 import { notifications } from "@revoada/notify";
 import { reboots } from "@revoada/reboot";

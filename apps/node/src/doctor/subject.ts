@@ -1,4 +1,5 @@
-import { defaultListen, type NodeStatus } from "@revoada/host/internal/client";
+import type { NodeStatus } from "@revoada/builtin-services/internal/client";
+import { defaultListen } from "@revoada/host/internal/client";
 import type { NetworkReport } from "@revoada/pod-host/internal/client";
 import { fieldOf, isPublicIpv4, splitAddress } from "@revoada/utils";
 import type { NodeConfig } from "../config/node-config.ts";

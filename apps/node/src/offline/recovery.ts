@@ -1,12 +1,13 @@
 import { join } from "node:path";
 import { lacksKeys } from "@revoada/access/internal";
+import { type LastBackup, readLastBackups } from "@revoada/builtin-services/internal/client";
 import { localCatalog } from "@revoada/catalog";
-import { planRecovery, type RecoveryPlan } from "@revoada/formation";
 import type { NodeId } from "@revoada/fabric";
+import { planRecovery, type RecoveryPlan } from "@revoada/formation";
 import { readNodeFile } from "@revoada/host";
 import { dataPaths } from "@revoada/host/client";
-import { auditOffline, DataDirectory, markRolledBack, readLastBackups } from "@revoada/host/internal";
-import { type LastBackup, NotInitialisedError } from "@revoada/host/internal/client";
+import { auditOffline, DataDirectory, markRolledBack } from "@revoada/host/internal";
+import { NotInitialisedError } from "@revoada/host/internal/client";
 import { couldAgree, livingAmong } from "./living.ts";
 import { openStoppedNode } from "./stopped-node.ts";
 

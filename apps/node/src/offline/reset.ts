@@ -5,7 +5,7 @@ import { isKeyFile } from "@revoada/access/internal";
 import { isFabricError } from "@revoada/fabric";
 import { auditOffline, DataDirectory } from "@revoada/host/internal";
 import { DataUnavailableError, foundedMark, resetMark } from "@revoada/host/internal/client";
-import { csi, devicePlugins, nfs } from "@revoada/host/plugins";
+import { csi, devicePlugins, nfs } from "@revoada/pod-host";
 import {
   containerDirectory,
   keepVolumes,

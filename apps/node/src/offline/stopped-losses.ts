@@ -1,12 +1,11 @@
 /** What only a stopped node has, for the commands that delete its files. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { type LastBackups, readLastBackups } from "@revoada/builtin-services/internal/client";
 import { localCatalog } from "@revoada/catalog";
 import { isFabricError } from "@revoada/fabric";
 import { planRecovery } from "@revoada/formation";
 import { dataPaths } from "@revoada/host/client";
-import { readLastBackups } from "@revoada/host/internal";
-import type { LastBackups } from "@revoada/host/internal/client";
 import { disposeAll, ignore } from "@revoada/utils";
 import { backupOfClaim, unknownBackups } from "../cli/last-backups.ts";
 import type { Loss } from "../cli/losses.ts";

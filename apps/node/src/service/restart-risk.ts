@@ -1,7 +1,8 @@
 /** Judges whether a node may restart. It reads only what the daemons of all releases report. */
+import type { NodeStatus } from "@revoada/builtin-services/internal/client";
 import type { NodeId } from "@revoada/fabric";
 import { shortId } from "@revoada/fabric/internal";
-import type { MemberStatusLine, NodeStatus } from "@revoada/host/internal/client";
+import type { MemberStatusLine } from "@revoada/host/internal/client";
 
 /** The part of a node's status that a restart depends on. */
 export type RestartFacts = Pick<NodeStatus, "id" | "condition" | "replica" | "members"> & {

@@ -5,9 +5,9 @@
  * grant.
  */
 import { setTimeout as sleep } from "node:timers/promises";
+import type { NodeStatus } from "@revoada/builtin-services/internal/client";
 import { isFabricError, type Lease } from "@revoada/fabric";
 import { shortId } from "@revoada/fabric/internal";
-import type { NodeStatus } from "@revoada/host/internal/client";
 import { messageOf } from "@revoada/utils";
 import { connectNode, type NodeClient } from "../client.ts";
 import { ServiceError, UpgradeDeferredError } from "../errors.ts";

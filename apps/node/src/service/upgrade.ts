@@ -1,7 +1,8 @@
 /** `revoada service upgrade`: lets the service run this installation. The package calls it after each installation. */
 import { spawnSync } from "node:child_process";
 import { existsSync, readlinkSync } from "node:fs";
-import { type NodeStatus, version } from "@revoada/host/internal/client";
+import type { NodeStatus } from "@revoada/builtin-services/internal/client";
+import { version } from "@revoada/host/internal/client";
 import { compareVersions } from "@revoada/topology/internal";
 import { ServiceError, UpgradeDeferredError } from "../errors.ts";
 import { systemctl, unitName, unitPath, writeUnit } from "./install.ts";

@@ -1,5 +1,5 @@
+import type { NodeStatus } from "@revoada/builtin-services/internal/client";
 import { FabricError, isFabricError } from "@revoada/fabric";
-import type { NodeStatus } from "@revoada/host/internal/client";
 import { shellWord } from "@revoada/utils";
 import { systemctl, unitName } from "../service/install.ts";
 import { connectService, whileServiceWorks } from "./service-start.ts";

@@ -1,5 +1,5 @@
+import type { NodeStatus } from "@revoada/builtin-services/internal/client";
 import { isFabricError } from "@revoada/fabric";
-import type { NodeStatus } from "@revoada/host/internal/client";
 import { connectNode, type NodeClient } from "../client.ts";
 import { SetupUnfinishedError } from "../errors.ts";
 import { whyNodeNotReady } from "../readiness.ts";

@@ -1,7 +1,7 @@
 import { join } from "node:path";
+import type { NodeStatus } from "@revoada/builtin-services/internal/client";
 import { prescribedHomelab } from "@revoada/fabric";
 import { until } from "@revoada/harness";
-import type { NodeStatus } from "@revoada/host/internal/client";
 import { expect, test } from "vitest";
 import { revoada } from "./cli.ts";
 import { Daemon, strategyFile, workspace } from "./daemons.ts";

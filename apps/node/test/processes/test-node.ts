@@ -1,6 +1,6 @@
+import type { NodeStatus } from "@revoada/builtin-services/internal/client";
 import { isFabricError } from "@revoada/fabric";
 import { until } from "@revoada/harness";
-import type { NodeStatus } from "@revoada/host/internal/client";
 import { expect } from "vitest";
 import { connectNode, type NodeClient } from "../../src/client.ts";
 import { type Finished, revoada } from "./cli.ts";

@@ -1,3 +1,4 @@
+import { parseRevisions } from "@revoada/control/internal";
 import {
   type AppliedResource,
   type Catalog,
@@ -22,7 +23,6 @@ import { resourceKey } from "@revoada/fabric/objects";
 import type { BodyReader } from "./body-reader.ts";
 import { FaceConflictError } from "./errors.ts";
 import type { EncodedResource } from "./read-body.ts";
-import { parseRevisions } from "./wire/verbs.ts";
 
 /** Attempts of an apply under concurrent changes. */
 const maxAttempts = 8;

@@ -1,5 +1,5 @@
+import { FaceNotRunningError } from "@revoada/control/internal";
 import type { FaceManifest } from "@revoada/fabric";
-import { FaceNotRunningError } from "./errors.ts";
 
 /** Start and shutdown, which the local and the remote face share. */
 export class FaceLifecycle {

@@ -1,3 +1,4 @@
+import { FaceNotRunningError } from "@revoada/control/internal";
 import {
   type AppliedResource,
   type Catalog,
@@ -21,7 +22,7 @@ import { parseResourceSelector, type ResourceWatchEvent } from "@revoada/fabric/
 import { parseResourceRef, resourceKey } from "@revoada/fabric/objects";
 import { applyBody } from "./apply.ts";
 import { BodyReader } from "./body-reader.ts";
-import { FaceConflictError, FaceNotRunningError, FaceResourceNotFoundError } from "./errors.ts";
+import { FaceConflictError, FaceResourceNotFoundError } from "./errors.ts";
 import { FaceLifecycle } from "./face-lifecycle.ts";
 import { faceLeases } from "./leases.ts";
 import { linkSignals } from "./link-signals.ts";

@@ -3,9 +3,14 @@
  *
  * @packageDocumentation
  */
-export { controlClient, type ControlClient, type ControlClientOptions } from "./control/client.ts";
-export { controlRegistry, type ControlRegistry } from "./control/registry.ts";
-export { controlServer, type ControlServer, type ControlServerOptions } from "./control/server.ts";
+export { type ControlClient, controlClient, type ControlClientOptions } from "@revoada/control/client";
+export {
+  controlRegistry,
+  type ControlRegistry,
+  controlServer,
+  type ControlServer,
+  type ControlServerOptions,
+} from "@revoada/control";
 export { pureRaftFace, type PureRaftFaceOptions } from "./face.ts";
 export { remoteFace, type RemoteFaceOptions } from "./peers/remote-face.ts";
 export { serveFace, type ServeFaceOptions } from "./peers/serve-face.ts";

@@ -1,3 +1,4 @@
+import { FaceDuplicateResourceError } from "@revoada/control/internal";
 import {
   type Face,
   type FormatRegistry,
@@ -8,7 +9,6 @@ import {
 } from "@revoada/fabric";
 import { resourceKey } from "@revoada/fabric/objects";
 import { decodeStored, encodeStoredBody, storedBody } from "@revoada/format";
-import { FaceDuplicateResourceError } from "./errors.ts";
 
 /** The fields of an apply that decoding needs. */
 export type BodyInput = Pick<Parameters<Face["apply"]>[0], "format" | "body" | "source">;

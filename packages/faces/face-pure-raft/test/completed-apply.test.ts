@@ -1,7 +1,7 @@
+import { applyCompleted, type CompletedApply } from "@revoada/control/client";
 import { type Face, type FaceKinds, InvalidValueError, type ObjectValue } from "@revoada/fabric";
 import { defaultFormats } from "@revoada/format";
 import { expect, test } from "vitest";
-import { applyCompleted, type CompletedApply } from "../src/completed-apply.ts";
 import { bytesOf, codeOf, machine, machines, startedFace, textOf } from "./support/fixtures.ts";
 
 type Store = Parameters<typeof applyCompleted>[0];

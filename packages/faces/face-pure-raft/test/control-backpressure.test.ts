@@ -3,11 +3,11 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { connect, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { FramedSocket } from "@revoada/control/internal";
 import { silentLogger } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
 import { controlClient, controlRegistry, controlServer } from "@revoada/face-pure-raft";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { FramedSocket } from "../src/control/framed-socket.ts";
 import { startedFace } from "./support/fixtures.ts";
 
 const mebibyte = 1_048_576;

@@ -3,6 +3,7 @@ import { connect, createServer, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { queryObjects } from "node:v8";
+import { encodeWire, FrameReader, maxFrameBytes, maxSocketPathBytes, preface } from "@revoada/control/internal";
 import { FabricError, type Logger, type Revision, silentLogger } from "@revoada/fabric";
 import { faceContract, realTime } from "@revoada/fabric/contract/face";
 import { virtualClock } from "@revoada/fabric/memory";
@@ -16,9 +17,6 @@ import {
   type ControlServer,
 } from "@revoada/face-pure-raft";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
-import { FrameReader, maxFrameBytes, preface } from "../src/control/frame-reader.ts";
-import { maxSocketPathBytes } from "../src/control/socket-path.ts";
-import { encodeWire } from "../src/wire/encode.ts";
 import { faceFixture } from "./support/contract.ts";
 import {
   codeOf,

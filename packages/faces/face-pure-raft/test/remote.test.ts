@@ -1,3 +1,4 @@
+import { decodeWire, encodeWire } from "@revoada/control/internal";
 import { FabricError, type Face, type LeaseId, type NodeId, type Revision, type Transport } from "@revoada/fabric";
 import type { ResourceWatchEvent } from "@revoada/fabric/internal";
 import { memoryNetwork, type MemoryNetwork } from "@revoada/fabric/memory";
@@ -5,8 +6,6 @@ import { systemClock } from "@revoada/fabric/node";
 import { remoteFace, serveFace } from "@revoada/face-pure-raft";
 import { expect, test } from "vitest";
 import { faceProtocol } from "../src/peers/messages.ts";
-import { decodeWire } from "../src/wire/decode.ts";
-import { encodeWire } from "../src/wire/encode.ts";
 import { WatchPosition } from "../src/peers/watch-position.ts";
 import { codeOf, collect, machine, machines, startedFace, streamOf, type LocalFace } from "./support/fixtures.ts";
 

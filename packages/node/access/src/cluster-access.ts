@@ -14,14 +14,15 @@ import {
   type ReadOptions,
   type ServerCertificate,
 } from "@revoada/fabric";
-import { objectCatalog, type ObjectCodec, privateCatalog } from "@revoada/fabric/objects";
+import { privateCatalog } from "@revoada/fabric/objects";
 import { alignedDelayMs, TaskFailures } from "@revoada/utils";
+import type { PodTokenRequest } from "./bound-pods.ts";
 import { Credentials } from "./credentials.ts";
 import { accessOwner, type ValueCipher } from "./encrypted-catalog.ts";
 import { KeysUnavailableError, rotationAdvice } from "./errors.ts";
 import { expiryProblem } from "./expiry.ts";
 import { decodeJson, encodeJson } from "./json-entry.ts";
-import type { CallerLimits, IssuedToken, KeyService, PodTokenRequest } from "./key-service.ts";
+import type { CallerLimits, IssuedToken, KeyService } from "./key-service.ts";
 import { keyHolders, Keyring } from "./keyring.ts";
 import { Ledger } from "./ledger.ts";
 import { SigningKeyStore } from "./signing-keys.ts";
@@ -53,7 +54,6 @@ export interface ClusterKeysOptions extends CallerLimits {
   readonly clusterName: string;
   /** The catalog as stored, without decryption. */
   readonly catalog: PrivateCatalog;
-  readonly codec: ObjectCodec;
   readonly keyFile: string;
   readonly nodes: Pick<ClusterNodes, "formation" | "list" | "onChange">;
   /** True for a removed voter that still has its seat. No keys are sealed for it. */
@@ -280,18 +280,10 @@ export class ClusterKeys implements ClusterAccess, ValueCipher, AsyncDisposable 
   }
 
   async #run(method: Method, request: unknown, caller: NodeId): Promise<unknown> {
-    this.#service ??= import("./key-service.ts").then((module) => {
-      const objects = objectCatalog(this.#options.catalog, this.#options.codec);
-      const { signal } = this.#stop;
-      return new module.KeyService({
-        ...this.#options,
-        objects,
-        signal,
-        keyring: this.keyring,
-        signing: this.#signing,
-        ledger: this.#ledger,
-      });
-    });
+    this.#service ??= import("./key-service.ts").then(
+      ({ KeyService }) =>
+        new KeyService({ ...this.#options, keyring: this.keyring, signing: this.#signing, ledger: this.#ledger }),
+    );
     return (await this.#service)[method](request as never, caller);
   }
 

@@ -1,9 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import type { Clock, ClusterNodes, Consistency, FaceUser, NodeId, Random } from "@revoada/fabric";
 import { findResourceRef, NodeRestrictedError } from "@revoada/fabric/internal";
-import { isMirrorPod, type PodUsesOptions, tokenLifetime } from "@revoada/workload/internal/controller";
-import { objectOf, type Pod } from "@revoada/workload/objects";
-import { PodUses } from "@revoada/workload/rights";
+import type { BoundPods, PodTokenRequest } from "./bound-pods.ts";
 import { decryptValue, encryptValue, keyIdOfValue } from "./cipher.ts";
 import { isSensitive } from "./encrypted-catalog.ts";
 import { AccessDeniedError, SecretUnreadableError } from "./errors.ts";
@@ -14,20 +12,10 @@ import { joinPem, type PublicKeys } from "./signing-record.ts";
 
 const serverCertificateTtlMs = 365 * 86_400_000;
 const maxServerNames = 256;
-const apiAudience = "https://kubernetes.default.svc";
 
 export interface IssuedToken {
   readonly token: string;
   readonly expiresMs: number;
-}
-
-/** A request for the token of a pod's service account. */
-export interface PodTokenRequest {
-  readonly namespace: string;
-  readonly name: string;
-  readonly uid: string;
-  readonly audience: string | undefined;
-  readonly ttlMs: number;
 }
 
 /** A catalog key and its value, in base64. */
@@ -40,11 +28,11 @@ interface EncodedEntry {
 export interface CallerLimits {
   /** False for one with full rights. Default: all are restricted. */
   readonly isRestricted?: (node: NodeId) => boolean;
-  /** An index to share with others. */
-  readonly uses?: PodUses;
+  /** Without it, such a caller may read no Secret, and no node gets the token of a pod. */
+  readonly pods?: BoundPods;
 }
 
-export interface KeyServiceOptions extends PodUsesOptions, CallerLimits {
+export interface KeyServiceOptions extends CallerLimits {
   readonly keyring: Keyring;
   readonly signing: SigningKeyStore;
   readonly ledger: Ledger;
@@ -60,11 +48,9 @@ export interface KeyServiceOptions extends PodUsesOptions, CallerLimits {
  */
 export class KeyService {
   readonly #options: KeyServiceOptions;
-  readonly #uses: PodUses;
 
   constructor(options: KeyServiceOptions) {
     this.#options = options;
-    this.#uses = options.uses ?? new PodUses(options);
   }
 
   async publicKeys(): Promise<PublicKeys> {
@@ -142,34 +128,12 @@ export class KeyService {
     return { token, expiresMs: credential.expiresMs };
   }
 
-  async issuePodToken(
-    { namespace, name, uid, audience, ttlMs }: PodTokenRequest,
-    caller: NodeId,
-  ): Promise<IssuedToken> {
-    const { objects } = this.#options;
-    const stored = await objects.get({ kind: "Pod", namespace, name });
-    const pod = stored && objectOf<Pod>(stored);
-    if (pod?.metadata.uid !== uid || pod.spec.nodeName !== this.#nameOf(caller))
-      throw new AccessDeniedError(`pod ${namespace}/${name} is not bound to this node`);
-    // The node has written that pod itself, with any namespace and service account.
-    if (isMirrorPod(pod) && this.#isRestricted(caller)) throw new NodeRestrictedError("get a token for a static pod");
-    const accountName = pod.spec.serviceAccountName || "default";
-    const account = await objects.get({ kind: "ServiceAccount", namespace, name: accountName });
-    if (account === undefined) throw new AccessDeniedError(`serviceaccount "${accountName}" not found`);
-    // The uid that clients see for an account that was stored without one changes in a restore, which the pod outlasts.
-    const serviceaccount = { name: accountName, uid: objectOf(account).metadata.uid };
-    const nodeName = this.#nameOf(caller);
-    const storedNode = await objects.get({ kind: "Node", name: nodeName });
-    const node = { name: nodeName, uid: storedNode && objectOf(storedNode).metadata.uid };
-    const aud = audience || apiAudience;
-    const lifetime = tokenLifetime({ ttlMs, isForPod: aud === apiAudience, nowMs: this.#options.clock.wallMs() });
-    const claims = {
-      iss: "https://kubernetes.default.svc.cluster.local",
-      sub: `system:serviceaccount:${namespace}:${accountName}`,
-      aud: [aud],
-      "kubernetes.io": { namespace, serviceaccount, pod: { name, uid }, node, ...lifetime.claims },
-    };
-    const { token, credential } = await this.#signToken(claims, lifetime.ttlMs);
+  async issuePodToken(request: PodTokenRequest, caller: NodeId): Promise<IssuedToken> {
+    const { pods } = this.#options;
+    if (pods === undefined) throw new AccessDeniedError("this node knows no pods");
+    const grant = await pods.grantToken(this.#nameOf(caller), request, { countsMirrors: !this.#isRestricted(caller) });
+    if ("refusal" in grant) throw new AccessDeniedError(grant.refusal);
+    const { token, credential } = await this.#signToken(grant.claims, grant.ttlMs);
     return { token, expiresMs: credential.expiresMs };
   }
 
@@ -192,8 +156,9 @@ export class KeyService {
 
   async #isUsedOn(node: NodeId, key: Uint8Array): Promise<boolean> {
     const secret = findResourceRef(key);
-    if (secret === undefined) return false;
-    return this.#uses.isUsedOn(this.#nameOf(node), secret, { countsMirrors: !this.#isRestricted(node) });
+    const { pods } = this.#options;
+    if (secret === undefined || pods === undefined) return false;
+    return pods.isUsedOn(this.#nameOf(node), secret, { countsMirrors: !this.#isRestricted(node) });
   }
 
   async #signToken(

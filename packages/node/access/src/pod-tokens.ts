@@ -1,10 +1,10 @@
 import type { Clock } from "@revoada/fabric";
 import { isFromFuture } from "@revoada/utils";
-import type { NodeAgentOptions } from "@revoada/workload/agent";
-import { durationMs } from "@revoada/workload/objects";
 import type { ClusterKeys } from "./cluster-access.ts";
 
 const defaultSeconds = 3600;
+/** The longest lifetime that Kubernetes accepts. */
+const maxSeconds = 2 ** 32;
 /** Like the kubelet, renew a token after 80 % of its lifetime. */
 const renewalShare = 0.8;
 
@@ -15,17 +15,23 @@ interface CachedToken {
   readonly dropMs: number;
 }
 
+/** Resolves with the token for a `serviceAccountToken` source of a pod's projected volume. */
+export type PodTokenIssuer = (
+  pod: { readonly metadata: { readonly namespace?: string; readonly name: string; readonly uid?: string } },
+  source: { readonly audience?: string; readonly expirationSeconds?: number | bigint },
+) => Promise<string>;
+
 /** Issues and caches the tokens of projected volumes. They are also renewed after a rotation of the token key. If a renewal fails, the previous token is used until it expires. */
 export function podTokenIssuer(
   keys: Pick<ClusterKeys, "issuePodToken" | "isCurrentToken">,
   clock: Clock,
-): NonNullable<NodeAgentOptions["issueToken"]> {
+): PodTokenIssuer {
   const cache = new Map<string, CachedToken>();
   return async ({ metadata }, { audience, expirationSeconds = defaultSeconds }) => {
     const { namespace = "default", name, uid = "" } = metadata;
     const nowMs = clock.wallMs();
     for (const [key, { dropMs }] of cache) if (dropMs <= nowMs) cache.delete(key);
-    const ttlMs = durationMs(expirationSeconds);
+    const ttlMs = 1000 * Math.max(-maxSeconds, Math.min(Number(expirationSeconds), maxSeconds));
     const key = JSON.stringify([uid, audience, ttlMs]);
     const cached = cache.get(key);
     const isFresh = cached !== undefined && nowMs < cached.renewMs && !isFromFuture(cached.issuedMs, nowMs);

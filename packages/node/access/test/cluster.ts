@@ -4,8 +4,10 @@ import { join } from "node:path";
 import { identityFromSeed } from "@revoada/attest-blake3";
 import { type Catalog, type Clock, type Formation, type NodeId, type NodeRecord, silentLogger } from "@revoada/fabric";
 import { memoryCatalog, memoryNetwork, seededRandom, type VirtualClock, virtualClock } from "@revoada/fabric/memory";
+import { objectCatalog } from "@revoada/fabric/objects";
 import { defaultFormats } from "@revoada/format";
 import { storedObjectCodec } from "@revoada/format/internal";
+import { boundPods } from "@revoada/workload/rights";
 import { onTestFinished } from "vitest";
 import { ClusterKeys } from "../src/cluster-access.ts";
 import { followsKeysFact } from "../src/credentials.ts";
@@ -38,6 +40,9 @@ export async function cluster(count: number, masters: number, wallMs = Date.UTC(
   };
   /** Sets the nodes' wall clock without running their timers. */
   const setTime = (toMs: number) => void (time.offsetMs = toMs - clock.wallMs());
+  const objects = objectCatalog(catalog, storedObjectCodec(defaultFormats()));
+  const stop = new AbortController();
+  onTestFinished(() => stop.abort());
   const access = await Promise.all(
     ids.map(async (node, index) => {
       const transport = network.transport(node);
@@ -47,7 +52,7 @@ export async function cluster(count: number, masters: number, wallMs = Date.UTC(
         seed: seeds[index]!,
         clusterName: "test",
         catalog,
-        codec: storedObjectCodec(defaultFormats()),
+        pods: boundPods({ objects, clock: settable, logger: silentLogger, signal: stop.signal }),
         keyFile: join(folder, `${index}.key`),
         nodes: { formation: () => formation, list: () => members, onChange: () => () => {} },
         transport,

@@ -7,10 +7,9 @@
  * @packageDocumentation
  */
 export { readNodeFile } from "./data-directory/data-directory.ts";
+export type { HostParts } from "./host-parts.ts";
 export type { NodeEnd } from "./node-process.ts";
-export type { FindTopology } from "./options.ts";
-export { hostNode, type NodeOptions } from "./services/host-node.ts";
-export type { HostedNode } from "./services/released/types.ts";
+export type { CoreOptions as NodeOptions, FindTopology } from "./options.ts";
 export type { AskedExpectation } from "./start/expect/together.ts";
+export { type HostedNode, hostNode } from "./start/host-node.ts";
 export { runAgain } from "./start/run-again.ts";
-export type { HostParts } from "./start/start-core.ts";

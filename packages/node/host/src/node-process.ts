@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { loadOrCreateIdentity } from "@revoada/attest-blake3";
 import { loadIdentity } from "@revoada/attest-blake3/internal";
 import type { AuditLog } from "@revoada/audit";
+import { controlRegistry, controlServer, type ControlServerOptions } from "@revoada/control";
 import {
   type ClusterOverview,
   type FabricError,
@@ -11,7 +12,6 @@ import {
   type ServiceKey,
 } from "@revoada/fabric";
 import { shortId } from "@revoada/fabric/internal";
-import { controlRegistry, controlServer, type ControlServerOptions } from "@revoada/face-pure-raft";
 import type { ClusterDeclaration, ClusterMember, ClusterOperations } from "@revoada/formation";
 import { deferOrRun, disposeAll, ignore, Mutex, sleep, sleepAligned, useOrDispose } from "@revoada/utils";
 import type { AuditNode, AuditReport, AuditSearch } from "./audit/report.ts";

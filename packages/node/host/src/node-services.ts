@@ -1,6 +1,6 @@
 import { hkdfSync } from "node:crypto";
 import { join } from "node:path";
-import { type ClusterKeys, Encryption, nodePolicy, type PolicySources } from "@revoada/access";
+import { type ClusterKeys, Encryption } from "@revoada/access";
 import { decryptWithKeyFile, followsKeysFact } from "@revoada/access/internal";
 import type { AuditLog } from "@revoada/audit";
 import {
@@ -8,7 +8,6 @@ import {
   type ClusterNodes,
   type ClusterOverview,
   type Control,
-  type Duty,
   FabricError,
   type FacePlugin,
   type NodeId,
@@ -22,20 +21,17 @@ import { defaultFormats } from "@revoada/format";
 import { storedObjectCodec } from "@revoada/format/internal";
 import type { ClusterMember } from "@revoada/formation";
 import { deferOrRun, disposeAll, useOrDispose } from "@revoada/utils";
-import { askWitness } from "@revoada/utils/runtime";
-import { PodUses, WitnessedNodes } from "@revoada/workload/rights";
-import type { Composition } from "./composition.ts";
 import { ServiceMissingError } from "./errors.ts";
 import { RunningNodes } from "./faces/cluster-nodes.ts";
 import { FaceHost, type FaceReport } from "./faces/face-host.ts";
+import type { NodeFeatures, NodeRights } from "./host-parts.ts";
 import type { NodeEnvironment } from "./layers.ts";
-import { formationObjects } from "./monitoring/formation-objects.ts";
 import type { MetricsRegistry } from "./monitoring/metrics.ts";
 import type { CoreOptions } from "./options.ts";
 import { advertisedAddresses } from "./peers/addresses.ts";
 import { announcePublicAddress } from "./peers/public-address.ts";
 import { ServiceSet } from "./service-set.ts";
-import { type CoreContext, faceCatalogKey, hasVolumesKey } from "./service.ts";
+import { type CoreContext, faceCatalogKey, hasRuntimeKey, hasVolumesKey, type NodeService } from "./service.ts";
 import type { PreparedNode } from "./start/prepared-node.ts";
 import type { TaskRunner } from "./thread/task-runner.ts";
 import { version } from "./version.ts";
@@ -55,7 +51,6 @@ export interface ServiceOptions extends NodeEnvironment {
 }
 
 interface StartedServices {
-  readonly cluster: ClusterMember;
   readonly access: ClusterKeys;
   readonly nodes: ClusterNodes;
   readonly faces: FaceHost | undefined;
@@ -66,29 +61,26 @@ interface StartedServices {
 export class NodeServices implements AsyncDisposable {
   readonly encryption: Encryption = new Encryption();
   readonly set: ServiceSet<CoreContext> = new ServiceSet();
-  readonly #composition: Composition;
+  readonly #features: NodeFeatures;
   readonly #plugins: readonly FacePlugin[];
-  readonly #started = Promise.withResolvers<StartedServices>();
-  readonly #policySources = Promise.withResolvers<PolicySources>();
   readonly #formats = defaultFormats();
   #parts: StartedServices | undefined;
   readonly #release = new AsyncDisposableStack();
 
-  private constructor(composition: Composition, plugins: readonly FacePlugin[]) {
-    this.#composition = composition;
+  private constructor(features: NodeFeatures, plugins: readonly FacePlugin[]) {
+    this.#features = features;
     this.#plugins = plugins;
   }
 
-  static async create(composition: Composition, faces: readonly FacePlugin[]): Promise<NodeServices> {
-    const services = new NodeServices(composition, faces);
-    await composition.addServices(services.set, faces);
-    return services;
-  }
-
-  /** The master duties of these services. They wait until the services have started. */
-  duties(): readonly Duty[] {
-    const ofFaces = this.#plugins.length > 0 ? [formationObjects(this.#started.promise, this.#formats)] : [];
-    return [...this.set.duties(), ...ofFaces];
+  static async create(
+    features: NodeFeatures,
+    services: readonly NodeService[],
+    faces: readonly FacePlugin[],
+  ): Promise<NodeServices> {
+    const created = new NodeServices(features, faces);
+    await created.set.add(services);
+    await features.complete(created.set, faces);
+    return created;
   }
 
   /** The catalog of the native face, through which snapshots are restored. */
@@ -102,10 +94,18 @@ export class NodeServices implements AsyncDisposable {
     return (await this.set.find(hasVolumesKey)?.(this.#parts.context, node)) ?? false;
   }
 
+  async hasRuntime(name: string): Promise<boolean> {
+    return (await this.set.find(hasRuntimeKey)?.(this.context, name)) ?? false;
+  }
+
+  get listableKinds(): NodeRights["listableKinds"] {
+    return this.#features.rights.listableKinds;
+  }
+
   /** What restricted nodes may do. Questions about their pods wait until the services have started. */
   nodePolicy(): NodePolicy {
     const podRange = this.set.find(podAccessKey)?.podRange ?? defaultPodRange;
-    return nodePolicy({ sources: this.#policySources.promise, codec: storedObjectCodec(this.#formats), podRange });
+    return this.#features.rights.policy({ codec: storedObjectCodec(this.#formats), podRange });
   }
 
   /** Starts the services in order, then the faces. A face that fails to start is retried in the background. */
@@ -117,15 +117,12 @@ export class NodeServices implements AsyncDisposable {
     const catalog = this.encryption.catalog(cluster.catalog());
     const nodes = this.#watchNodes(parts);
     const access = this.#startAccess(parts, nodes, abort.signal);
-    const context = this.#composition.contextOf(
-      this.#contextOf(parts, { catalog, nodes, access, signal: abort.signal }),
-    );
+    const context = this.#contextOf(parts, { catalog, nodes, access, signal: abort.signal });
     await useOrDispose(this.#release, this.set).start(context, parts.signal);
     const faces = this.#startFaces(parts, context, catalog, access);
     // While the faces load in their thread.
     if (this.#plugins.some(({ serve }) => serve !== undefined)) void access.preload();
-    this.#parts = { cluster, access, nodes, faces, context };
-    this.#started.resolve(this.#parts);
+    this.#parts = { access, nodes, faces, context };
   }
 
   #contextOf(parts: ServiceOptions, own: Pick<CoreContext, "catalog" | "nodes" | "access" | "signal">): CoreContext {
@@ -220,10 +217,7 @@ export class NodeServices implements AsyncDisposable {
     const { cluster, node, options, clock, random, logger } = parts;
     const rights = cluster.rights();
     const names = cluster.names();
-    const codec = storedObjectCodec(this.#formats);
-    const objects = objectCatalog(cluster.catalog(), codec);
-    const uses = new PodUses({ objects, clock, logger, signal });
-    this.#policySources.resolve({ uses, objects });
+    const objects = objectCatalog(cluster.catalog(), storedObjectCodec(this.#formats));
     const access = this.encryption.start({
       node: node.identity.identity.id,
       seed: node.identity.seed,
@@ -233,9 +227,8 @@ export class NodeServices implements AsyncDisposable {
       isRestricted: (peer) => rights.isRestricted(peer),
       isRemoved: (peer) => names.isRemoved(peer),
       transport: node.transport,
-      codec,
       nodes,
-      uses,
+      pods: this.#features.rights.start({ objects, clock, logger, signal }),
       clock,
       random,
       logger,
@@ -249,7 +242,7 @@ export class NodeServices implements AsyncDisposable {
     const members = new RunningNodes(cluster, clock);
     deferOrRun(this.#release, () => members[Symbol.dispose]());
     const restartMs = (): number => sessionTimings(cluster.declaration.strategy.sessions).restartMs;
-    const nodes = new WitnessedNodes({ nodes: members, ask: askWitness, restartMs, clock });
+    const nodes = this.#features.watchNodes({ nodes: members, restartMs, clock });
     deferOrRun(this.#release, () => nodes[Symbol.dispose]());
     return nodes;
   }
@@ -274,9 +267,9 @@ export class NodeServices implements AsyncDisposable {
     return api;
   }
 
-  /** What the composition adds to `status`. */
+  /** What the features add to `status`. */
   statusFields(): object {
-    return this.#composition.statusOf((key) => this.set.find(key));
+    return this.#features.statusOf((key) => this.set.find(key));
   }
 
   get faces(): FaceHost | undefined {

@@ -1,10 +1,10 @@
 /**
- * Only what runs a node. Unlike the root, it does not load what removes the programs of a stopped one.
+ * Only what runs a node.
  *
  * Plumbing between Revoada's packages.
  *
  * @internal
  * @packageDocumentation
  */
-export { hostNode } from "./services/host-node.ts";
+export { hostNode } from "./start/host-node.ts";
 export { runAgain } from "./start/run-again.ts";

@@ -16,9 +16,10 @@ import { isVisitable, refuseAsync, refuseUnknown, requireBooleans } from "@revoa
 import { type AuditOptions, checkAuditOptions } from "./audit/options.ts";
 import { nodeNamePattern } from "./checks.ts";
 import type { DiscoverySource } from "./peers/sources.ts";
+import type { NodeService } from "./service.ts";
 import type { AskedExpectation } from "./start/expect/together.ts";
 
-/** The options of a node, without those of its services. */
+/** The options of a node that the host reads itself. */
 export interface CoreOptions {
   /** The data directory. It is created if needed. If it belongs to a cluster, the node resumes there. */
   readonly directory: string;
@@ -62,6 +63,8 @@ export interface CoreOptions {
   readonly faces?: readonly FacePlugin[] | undefined;
   /** The memory limit of the thread of faces and controllers, at least 128 MiB. Default: a quarter of the machine's, from 256 MiB to 4 GiB. */
   readonly faceMemoryBytes?: number | undefined;
+  /** Such as `workloads()` and `content()`. A node with a face has `workloads()` without runtimes by default. */
+  readonly services?: readonly NodeService[] | undefined;
   /** Work for the masters. Must be the same on every node. */
   readonly duties?: readonly Duty[] | undefined;
   /** How the formation loop decides, in order. Must be the same on every node. */
@@ -123,6 +126,7 @@ export const coreOptionNames: readonly (keyof CoreOptions)[] = [
   "signal",
   "faceMemoryBytes",
   "audit",
+  "services",
 ];
 
 /** Checks what no layer checks before the data directory is written. Throws `FABRIC_INVALID_VALUE`. */
@@ -145,6 +149,9 @@ export function checkOptions(options: CoreOptions): void {
     throw new InvalidValueError("bootstrap", true, `no bootstrap together with ${rival}`);
   refuseUnknown("history", options.history ?? {}, ["keepRevisions", "keepMs", "maxBytes"]);
   refuseUnknown("chainArchive", options.chainArchive ?? {}, ["directory", "keepBlocks"]);
+  const { services = [] } = options;
+  const repeated = services.find((one, index) => services.findIndex((other) => other.name === one.name) < index);
+  if (repeated !== undefined) throw new InvalidValueError("services", repeated.name, "each service once");
   for (const duty of options.duties ?? []) checkDuty(duty);
   for (const policy of options.policies ?? []) refuseAsync(`policy ${policy.name}`, policy, ["decide"]);
   checkAuditOptions(options.audit ?? {});

@@ -49,9 +49,6 @@ export interface MethodReport {
   readonly streams: boolean;
 }
 
-/** A shared offer tolerates others under its key. The last one counts. */
-export type Offer = ServiceOffer & { readonly isShared?: boolean };
-
 /** What the set itself uses of a node. */
 type SetHost = Pick<ServiceHost, "control" | "clock" | "logger">;
 
@@ -88,7 +85,7 @@ export class ServiceSet<Host extends SetHost> implements AsyncDisposable {
 
   /** The API under a key, or undefined. */
   find<Api>(key: ServiceKey<Api>): Api | undefined {
-    return this.#offers().findLast(({ name }) => name === key.name)?.api as Api | undefined;
+    return this.#offers().find(({ name }) => name === key.name)?.api as Api | undefined;
   }
 
   /** A duty can be due before its service has started. */
@@ -224,7 +221,7 @@ export class ServiceSet<Host extends SetHost> implements AsyncDisposable {
     await disposeAll(this.#release);
   }
 
-  #offers(): readonly Offer[] {
+  #offers(): readonly ServiceOffer[] {
     return [...this.#entries].flatMap(({ instance }) => instance.offers ?? []);
   }
 
@@ -240,8 +237,7 @@ export class ServiceSet<Host extends SetHost> implements AsyncDisposable {
     refuseAsync("service", instance, ["wrapCatalog", "valueBytes"]);
     for (const { name, audit = {} } of instance.methods ?? [])
       refuseAsync(`${name}.audit`, audit, ["input", "result", "skips"]);
-    const exclusive = (offers: readonly Offer[]): string[] => offers.flatMap((one) => (one.isShared ? [] : one.name));
-    const taken = exclusive(instance.offers ?? []).find((name) => exclusive(this.#offers()).includes(name));
+    const taken = instance.offers?.find((offer) => this.#offers().some(({ name }) => name === offer.name))?.name;
     if (taken !== undefined) throw new InvalidValueError("offers", taken, "a key that no other service offers");
   }
 

@@ -4,6 +4,7 @@ import {
   type Catalog,
   type ClusterAccess,
   type NodeId,
+  type NodeService as AnyHostService,
   type ServiceHost,
   type ServiceKey,
   serviceKey,
@@ -46,9 +47,12 @@ export interface CoreContext extends ServiceHost {
   readonly serviceProblems: () => readonly ServiceProblem[];
   /** The state of this node's faces, which start after the services. */
   readonly faceReports?: () => readonly FaceReport[];
-  /** Runs the built-in controllers and those of faces. Not for other services. */
+  /** Runs work in the thread of faces. Only for the service of the controllers. */
   readonly tasks: TaskRunner;
 }
+
+/** A service of `@revoada/fabric` that may use all that this host gives it. */
+export type NodeService<Needs = CoreContext> = AnyHostService<Needs>;
 
 /** Wraps the catalog of the native face, through which snapshots are restored. */
 export const faceCatalogKey: ServiceKey<(catalog: Catalog) => Catalog> = serviceKey("revoada.face-catalog");
@@ -60,3 +64,7 @@ export const hasVolumesKey: ServiceKey<(context: CoreContext, node: NodeId) => P
 /** Waits for an API to answer at an address that servers share, and resolves with the reason if it does not. */
 export const apiProbeKey: ServiceKey<(address: string, port: number) => Promise<string | undefined>> =
   serviceKey("revoada.api-probe");
+
+/** Tells whether the member with a name has a runtime, whose programs may outlast its removal. */
+export const hasRuntimeKey: ServiceKey<(context: CoreContext, name: string) => Promise<boolean>> =
+  serviceKey("revoada.has-runtime");

@@ -1,6 +1,6 @@
+import { controlRegistry } from "@revoada/control";
 import { type NodeService, type ServiceHost, type ServiceInstance, serviceKey, silentLogger } from "@revoada/fabric";
 import { virtualClock } from "@revoada/fabric/memory";
-import { controlRegistry } from "@revoada/face-pure-raft";
 import { expect, test, vi } from "vitest";
 import { ServiceSet } from "../src/service-set.ts";
 

@@ -1,6 +1,6 @@
-import { archiveFilesKey, backupVolumesKey } from "@revoada/backup/internal/service";
 import type { ServiceInstance } from "@revoada/fabric";
 import { podAccessKey } from "@revoada/fabric/internal";
+import { archiveFilesKey, backupVolumesKey } from "./volumes/backup-access.ts";
 import { programsKey } from "./keys.ts";
 import type { NodePrograms } from "./programs.ts";
 

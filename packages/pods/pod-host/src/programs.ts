@@ -1,5 +1,5 @@
-import type { BackupVolumes } from "@revoada/backup";
 import type { PodAccess } from "@revoada/fabric";
+import type { BackupVolumes } from "./volumes/backup-access.ts";
 
 /** The programs of a node. */
 export interface NodePrograms extends PodAccess {

@@ -9,5 +9,7 @@
  */
 export { WitnessedNodes, type WitnessedNodesOptions } from "./driver/witnessed-nodes.ts";
 export { nodeAuthorizer } from "./node-rights/authorizer.ts";
+export { boundPods } from "./node-rights/bound-pods.ts";
 export { PodUses } from "./node-rights/pod-uses.ts";
+export { kindsOpenToNodes } from "./node-rights/reads.ts";
 export type { NodeAuthorizerOptions } from "./node-rights/scope.ts";

@@ -1,5 +1,4 @@
 import type {
-  AgentAccess,
   Catalog,
   Clock,
   ClusterNodes,
@@ -13,11 +12,8 @@ import type {
   Random,
   RestoredEntry,
 } from "@revoada/fabric";
-import type { ByteSource } from "@revoada/utils";
-import type { NodeAgent } from "@revoada/workload/agent";
+import type { ArchiveFiles, BackupVolumes, ClaimName } from "@revoada/pod-host/internal/keys";
 import type { KubernetesObject } from "@revoada/workload/objects";
-import type { FileOrder } from "./core/types.ts";
-import type { RestoredPools } from "./pools.ts";
 
 /** The cluster's encryption keys and credentials. */
 export interface BackupKeys {
@@ -48,61 +44,6 @@ export interface LostImage {
   /** Makes it pullable by its digest, once all its blobs have been put. */
   link(): Promise<void>;
 }
-
-/** A PersistentVolumeClaim. */
-export interface ClaimName {
-  readonly namespace: string;
-  readonly name: string;
-}
-
-/** The local volumes of a node. */
-export interface BackupVolumes extends Pick<NodeAgent, "whileFrozen"> {
-  /** The parent of their directories. */
-  readonly directory: string;
-  /** Has a file for each directory that a restore may still delete. The host removes it before a pod uses the directory of that name. */
-  readonly stagedMarks: string;
-  /** The disk space that temporary copies must leave free. */
-  readonly reserveBytes: number;
-  readonly agents: AgentAccess;
-  /** Rejects as `whileFrozen` would if the selected pods cannot be frozen. */
-  readonly checkFreezer?: ((selects: Parameters<NodeAgent["whileFrozen"]>[0]) => Promise<void>) | undefined;
-  /** A read-only directory with the present files of the standby volume with this id. */
-  readonly snapshot?: ((id: string) => Promise<AsyncDisposable & { readonly path: string }>) | undefined;
-  /** Loads the code of standby volumes. Absent on a node that runs without them. */
-  readonly pools?: (() => Promise<RestoredPools>) | undefined;
-  /** A directory as a tar archive, which goes to the descriptor `into` if there is one. Throws if a file changes meanwhile, unless `mayChange`. */
-  pack(
-    directory: string,
-    signal: AbortSignal,
-    options: {
-      readonly mayChange: boolean;
-      readonly into: number | undefined;
-      /** Relative paths to leave out. A directory among them is kept, empty. */
-      readonly without?: readonly string[] | undefined;
-      /** The relative path of the only entry to take. */
-      readonly only?: string;
-      /** The name of the only entry to take, beside the directory itself. */
-      readonly file?: string | undefined;
-    },
-  ): AsyncIterable<Uint8Array>;
-  /** Fills an empty directory, and sets its own owner and mode. `reserveBytes` is for another disk than that of the volumes. */
-  unpack(chunks: ByteSource, directory: string, signal: AbortSignal, reserveBytes?: number): Promise<void>;
-  /** Holds a claim while `copy` has {@link BackupVolumes.fill} run on `node`. Then stops its pods and gives it the new directory. The former one stays. Its writes go through `objects`. */
-  replace(
-    claim: ClaimName,
-    node: string,
-    copy: (hold: string) => Promise<string>,
-    signal: AbortSignal,
-    objects?: ObjectCatalog,
-  ): Promise<void>;
-  /** Keeps new pods off claims until the disposal, or until this node dies. Rejects with `VOLUME_BUSY` if one is held already. */
-  readonly hold?: ((claims: readonly ClaimName[], signal: AbortSignal) => Promise<AsyncDisposable>) | undefined;
-  /** Makes a directory for a held claim, lets `write` fill it, and returns it. It is deleted unless the claim gets it. */
-  fill(claim: ClaimName, hold: string, write: (directory: string) => Promise<void>): Promise<string>;
-}
-
-/** Answers an order from the archive of a volume, which it may open more than once. */
-export type ArchiveFiles = (open: () => AsyncIterable<Uint8Array>, order: FileOrder) => AsyncIterable<Uint8Array>;
 
 /** A Compose project at a point of its history. */
 export interface AppPointSource {

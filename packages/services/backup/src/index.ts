@@ -21,6 +21,7 @@ export type {
   RepositoryOrder,
   RestoreOrder,
 } from "./core/types.ts";
-export type { ArchiveFiles, BackupContent, BackupHost, BackupKeys, BackupVolumes, ReadAppPoint } from "./host.ts";
+export type { ArchiveFiles, BackupVolumes } from "@revoada/pod-host/internal/keys";
+export type { BackupContent, BackupHost, BackupKeys, ReadAppPoint } from "./host.ts";
 export { readSnapshotNotes, restoreSnapshot } from "./restore-snapshot.ts";
 export { readBackupState } from "./store.ts";

@@ -1,10 +1,11 @@
 import type { CatalogObject, ObjectListOptions } from "@revoada/fabric";
+import type { BackupVolumes } from "@revoada/pod-host/internal/keys";
 import { storedFault, usableObject } from "@revoada/workload/internal/controller";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import type { VolumeEntry } from "./core/manifest.ts";
 import { volumeEntries } from "./core/volumes.ts";
 import { BackupError } from "./errors.ts";
-import type { BackupHost, BackupVolumes } from "./host.ts";
+import type { BackupHost } from "./host.ts";
 
 /** The valid objects of a kind. Read in small pages, because Raft shares this thread. */
 export async function listObjects<T extends KubernetesObject>(

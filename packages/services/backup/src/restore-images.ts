@@ -1,6 +1,7 @@
 /** Has the images of a backup at hand before a restore stops anything. */
 import { isFabricError, type RestoredEntry } from "@revoada/fabric";
 import { findResourceRef } from "@revoada/fabric/internal";
+import type { ClaimName } from "@revoada/pod-host/internal/keys";
 import { messageOf } from "@revoada/utils";
 import {
   describePulls,
@@ -20,7 +21,7 @@ import { programKinds } from "./core/omitted.ts";
 import { relocated, type Relocation } from "./core/relocation.ts";
 import type { RestoreOrder } from "./core/types.ts";
 import { BackupError, isUnknownVerb } from "./errors.ts";
-import type { ClaimName, LostImage } from "./host.ts";
+import type { LostImage } from "./host.ts";
 import type { Job } from "./job.ts";
 import type { Lock } from "./lock.ts";
 import { readPresent, readSaved, validObjects } from "./namespace-objects.ts";

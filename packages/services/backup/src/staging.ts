@@ -3,6 +3,7 @@ import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { FabricError, isFabricError } from "@revoada/fabric";
 import { freeBytesAt } from "@revoada/fabric/node";
+import type { RestoredPools } from "@revoada/pod-host/internal/keys";
 import { mapAsync, messageOf } from "@revoada/utils";
 import { writeDurably } from "@revoada/utils/node";
 import { standbyIdAt, standbyKind, standbyPlace, unsoundMark } from "@revoada/workload/internal/objects";
@@ -17,7 +18,6 @@ import type { Lock } from "./lock.ts";
 import { listVolumes, volumesOf } from "./objects.ts";
 import type { OpenedBackup } from "./opened-backup.ts";
 import { checkedDirectory } from "./placement.ts";
-import type { RestoredPools } from "./pools.ts";
 import { mustWait, type Targets } from "./targets.ts";
 
 /** The node of volumes that a partial backup lacks. No machine can have this name, so their pods wait. */

@@ -1,17 +1,17 @@
 /** Decides how each volume of a restore is prepared, and checks that all fit. Changes nothing. */
+import type { PoolRoom, RestoredPools } from "@revoada/pod-host/internal/keys";
 import { ignore } from "@revoada/utils";
 import { parseStandbySettings } from "@revoada/workload/internal/objects";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import { isUnsound, type VolumeEntry } from "./core/manifest.ts";
 import { bytesNeeded, type Need, type NodeRoom, overfullNotes, whyNoRoom } from "./core/room.ts";
 import { type Storage, storageNotes, storagesFor, type StorageView } from "./core/storage.ts";
-import type { PoolRoom, RestoreOrder } from "./core/types.ts";
+import type { RestoreOrder } from "./core/types.ts";
 import { BackupError, isUnknownVerb } from "./errors.ts";
 import type { BackupHost } from "./host.ts";
 import type { Job } from "./job.ts";
 import { leftOutNotes } from "./left-out.ts";
 import { listObjects, listVolumes } from "./objects.ts";
-import type { RestoredPools } from "./pools.ts";
 
 export type Storages = ReadonlyMap<string, Storage>;
 

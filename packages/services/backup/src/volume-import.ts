@@ -2,14 +2,14 @@
 import { chmod, mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { freeBytesAt, syncDirectory } from "@revoada/fabric/node";
+import type { ClaimName, PoolRoom } from "@revoada/pod-host/internal/keys";
 import { unlessMissing } from "@revoada/utils";
 import { writeDurably } from "@revoada/utils/node";
 import { removeTree } from "@revoada/utils/runtime";
 import { unsoundMark } from "@revoada/workload/internal/objects";
 import type { Call } from "./calls.ts";
-import type { PoolRoom } from "./core/types.ts";
 import { BackupError } from "./errors.ts";
-import type { BackupHost, ClaimName } from "./host.ts";
+import type { BackupHost } from "./host.ts";
 import { volumesOf } from "./objects.ts";
 import { sweepPaths } from "./paths/import.ts";
 import { run } from "./program.ts";

@@ -1,7 +1,7 @@
 /** Gives a point of a project to the backup service, which makes a copy of the app from it. */
-import type { AppPointSource, ClaimName } from "@revoada/backup/internal";
+import type { AppPointSource } from "@revoada/backup/internal";
 import type { ServiceHost } from "@revoada/fabric";
-import { standbyKey } from "@revoada/pod-host/internal";
+import { type ClaimName, standbyKey } from "@revoada/pod-host/internal/keys";
 import { readPointFiles } from "@revoada/pod-host/internal/volumes";
 import { withRestoredImages } from "@revoada/workload/internal/objects";
 import { refuse } from "./core/refusal.ts";

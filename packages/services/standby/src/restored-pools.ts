@@ -1,4 +1,4 @@
-import type { RestoredPools } from "@revoada/backup/internal";
+import type { RestoredPools } from "@revoada/pod-host/internal/keys";
 import type { CommandContext } from "./commands/context.ts";
 import { recordPool, refusalOn, replicatePool, sweepPools } from "./commands/prepare.ts";
 import { holdersOf, type VolumeRecord } from "./core/record.ts";

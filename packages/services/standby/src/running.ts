@@ -1,9 +1,13 @@
 import { join } from "node:path";
-import type { RestoredPools } from "@revoada/backup/internal";
 import type { PlainValue, ServiceHost, ServiceStatus, VolumeMounter } from "@revoada/fabric";
 import { NodeRestrictedError, sessionTimings } from "@revoada/fabric/internal";
-import { programsKey, type StandbyAccess, type StandbyMoveOptions } from "@revoada/pod-host/internal";
 import type { MoveProgress, VolumeLine } from "@revoada/pod-host/internal/client";
+import {
+  programsKey,
+  type RestoredPools,
+  type StandbyAccess,
+  type StandbyMoveOptions,
+} from "@revoada/pod-host/internal/keys";
 import { type ClaimName, claimText, isTrusted, parseClaimName } from "@revoada/pod-host/internal/volumes";
 import { FieldReader, waitAtMost, whenAborted } from "@revoada/utils";
 import type { History, HistoryPoint } from "@revoada/workload/internal/objects";

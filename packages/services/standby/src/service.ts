@@ -7,7 +7,7 @@ import {
   type ServiceMethod,
   type VolumeMounter,
 } from "@revoada/fabric";
-import { standbyKey } from "@revoada/pod-host/internal";
+import { standbyKey } from "@revoada/pod-host/internal/keys";
 import { auditedName, fieldOf, ignore, joinWords, retry, whenAborted } from "@revoada/utils";
 import { untilFirstUse } from "./first-use.ts";
 import { historiesKey } from "./history.ts";

@@ -1,9 +1,9 @@
 import { catalogLimits } from "@revoada/catalog";
 import { maxLargeValueBytes, mayBeLarge } from "@revoada/content-p2p/internal";
+import { applyCompleted, type CompletedApply } from "@revoada/control/client";
 import type { AppliedResource, ObjectValue, ResourceDocument } from "@revoada/fabric";
 import { formatResourceRef } from "@revoada/fabric/internal";
 import { resourceKey } from "@revoada/fabric/objects";
-import { applyCompleted, type CompletedApply } from "@revoada/face-pure-raft/internal/client";
 import { defaultFormats, encodeStored } from "@revoada/format";
 import { withNamespaces } from "../../apply-manifests.ts";
 import type { NodeClient } from "../../client.ts";

@@ -1,9 +1,10 @@
 import { realpath, stat, writeFile } from "node:fs/promises";
 import { basename, resolve } from "node:path";
+import type { BlobLine, ProviderLine, Removal } from "@revoada/builtin-services/internal/client";
 import type { NamedFile } from "@revoada/content-p2p/internal";
 import { isFabricError } from "@revoada/fabric";
 import { shortId } from "@revoada/fabric/internal";
-import { type BlobLine, CliFileError, type ProviderLine, type Removal } from "@revoada/host/internal/client";
+import { CliFileError } from "@revoada/host/internal/client";
 import { formatBytes, formatSpan, unlessMissing } from "@revoada/utils";
 import { writeDurably } from "@revoada/utils/node";
 import type { CommandSpec, Invocation } from "../command.ts";

@@ -1,6 +1,6 @@
+import type { LostVolume, RemovalPlan } from "@revoada/builtin-services/internal/client";
 import { FabricError, type FormationCommand, isFabricError } from "@revoada/fabric";
 import { shortId } from "@revoada/fabric/internal";
-import type { LostVolume, RemovalPlan } from "@revoada/host/internal/client";
 import { toPlain } from "@revoada/utils";
 import type { NodeClient } from "../../client.ts";
 import { CliValueError } from "../../errors.ts";

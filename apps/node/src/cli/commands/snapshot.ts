@@ -1,8 +1,9 @@
 import { createReadStream } from "node:fs";
 import { access, constants } from "node:fs/promises";
 import { resolve } from "node:path";
+import { localSnapshots } from "@revoada/builtin-services/internal/client";
 import { isFabricError } from "@revoada/fabric";
-import { CliFileError, localSnapshots } from "@revoada/host/internal/client";
+import { CliFileError } from "@revoada/host/internal/client";
 import { formatBytes, formatSpan, ignore } from "@revoada/utils";
 import { writeDurably } from "@revoada/utils/node";
 import type { NodeClient } from "../../client.ts";

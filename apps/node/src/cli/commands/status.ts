@@ -1,6 +1,7 @@
+import type { NodeStatus } from "@revoada/builtin-services/internal/client";
 import { isFabricError, type NodeId, type RiskReport, type ServiceProblem } from "@revoada/fabric";
 import { shortId } from "@revoada/fabric/internal";
-import { type FormationReport, type HealthReport, type NodeStatus, version } from "@revoada/host/internal/client";
+import { type FormationReport, type HealthReport, version } from "@revoada/host/internal/client";
 import { formatSpan, ignore } from "@revoada/utils";
 import type { NodeClient } from "../../client.ts";
 import { appFacts, type AppsSummary, summarizeApps } from "../app-report.ts";

@@ -1,5 +1,5 @@
+import type { NodeStatus } from "@revoada/builtin-services/internal/client";
 import { FabricError, isFabricError } from "@revoada/fabric";
-import type { NodeStatus } from "@revoada/host/internal/client";
 import { messageOf } from "@revoada/utils";
 import type { Node } from "@revoada/workload/internal/objects";
 import { isAccessDenied, type NodeClient } from "../../client.ts";

@@ -1,6 +1,5 @@
+import { decodeWire, FaceProtocolError } from "@revoada/control/internal";
 import type { Protocol } from "@revoada/fabric";
-import { FaceProtocolError } from "../errors.ts";
-import { decodeWire } from "../wire/decode.ts";
 
 /** The protocol by which nodes call each other's faces. */
 export const faceProtocol: Protocol = { name: "/revoada/face/1", channel: "bulk" };

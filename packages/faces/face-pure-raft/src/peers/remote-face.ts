@@ -1,4 +1,15 @@
 import {
+  compact,
+  encodeWire,
+  inPieces,
+  parseAnswer,
+  parseChunk,
+  parseWatchEvent,
+  unaryVerbs,
+  watchParameters,
+  writeVerbs,
+} from "@revoada/control/internal";
+import {
   type Face,
   type FaceLeases,
   type FaceManifest,
@@ -14,9 +25,6 @@ import { parseResourceSelector, type ResourceWatchEvent } from "@revoada/fabric/
 import { mapAsync, type ReplicaPool, urgentMessenger } from "@revoada/utils";
 import { FaceLifecycle } from "../face-lifecycle.ts";
 import { linkSignals } from "../link-signals.ts";
-import { compact, encodeWire } from "../wire/encode.ts";
-import { parseAnswer, writeVerbs } from "../wire/answer.ts";
-import { inPieces, parseChunk, parseWatchEvent, unaryVerbs, watchParameters } from "../wire/verbs.ts";
 import { stateEvents } from "../watch-events.ts";
 import { facePool } from "./replica-pool.ts";
 import { WatchPosition } from "./watch-position.ts";

@@ -1,8 +1,7 @@
+import { carriedError, encodeWire, FaceProtocolError, OutcomeUnknownError } from "@revoada/control/internal";
 import type { Messenger, NodeId } from "@revoada/fabric";
 import { ReplicaPool } from "@revoada/utils";
-import { FaceNoReplicaError, FaceProtocolError, OutcomeUnknownError } from "../errors.ts";
-import { encodeWire } from "../wire/encode.ts";
-import { carriedError } from "../wire/failure.ts";
+import { FaceNoReplicaError } from "../errors.ts";
 import { faceProtocol, openMessage } from "./messages.ts";
 
 /** The faces of the replicas. `onResources` is called with the resource count of each response. */

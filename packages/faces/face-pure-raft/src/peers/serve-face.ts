@@ -1,4 +1,14 @@
 import {
+  encodeWire,
+  FaceProtocolError,
+  type Failure,
+  failureOf,
+  inPieces,
+  isUnaryVerb,
+  runUnary,
+  runWatch,
+} from "@revoada/control/internal";
+import {
   type Duplex,
   type Face,
   type Logger,
@@ -8,11 +18,8 @@ import {
   silentLogger,
 } from "@revoada/fabric";
 import { handleWithUrgent, ignore } from "@revoada/utils";
-import { FaceBusyError, FaceInternalError, FaceProtocolError } from "../errors.ts";
+import { FaceBusyError, FaceInternalError } from "../errors.ts";
 import { linkSignals } from "../link-signals.ts";
-import { encodeWire } from "../wire/encode.ts";
-import { type Failure, failureOf } from "../wire/failure.ts";
-import { inPieces, isUnaryVerb, runUnary, runWatch } from "../wire/verbs.ts";
 import { faceProtocol, openMessage } from "./messages.ts";
 
 export interface ServeFaceOptions {

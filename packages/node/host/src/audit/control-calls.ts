@@ -1,5 +1,5 @@
+import type { ControlServerOptions } from "@revoada/control";
 import type { MethodAudit } from "@revoada/fabric";
-import type { ControlServerOptions } from "@revoada/face-pure-raft";
 import { auditFields, auditVerb, fieldOf, joinWords } from "@revoada/utils";
 import { AuditedCall, type Facts, type Recorder, type Rule } from "./call.ts";
 import { faceRules, leaseRules } from "./facts.ts";

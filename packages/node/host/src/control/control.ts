@@ -80,7 +80,7 @@ export function registerControl(control: Control, host: ControlHost): void {
   control.register("chain.export", (parameters) => pieces(exportedChain(host, parameters)));
   answer("token.create", (parameters, signal) => createToken(host, parameters, signal));
   registerAccessControl(answer, host.services, cluster.origin().genesis.clusterId);
-  registerOperatorControl(answer, cluster, host.wallMs);
+  registerOperatorControl(answer, host);
   registerSwitchControl(answer, host);
   answer("chain.archive", (parameters, signal) => archive(host, parameters, signal));
   registerApprovalControl(answer, cluster, host.attestor);

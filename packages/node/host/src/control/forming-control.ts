@@ -1,5 +1,5 @@
+import { controlRegistry, controlServer, type ControlServer } from "@revoada/control";
 import { FabricError, type Logger } from "@revoada/fabric";
-import { controlRegistry, controlServer, type ControlServer } from "@revoada/face-pure-raft";
 
 /** The methods that client commands call first. */
 const methods = ["status", "health", "formation", "identity"] as const;

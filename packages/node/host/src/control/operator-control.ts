@@ -8,15 +8,11 @@ import {
   type Transition,
 } from "@revoada/fabric";
 import { NodeRestrictedError, UnknownIdError } from "@revoada/fabric/internal";
-import { objectCatalog } from "@revoada/fabric/objects";
-import { defaultFormats } from "@revoada/format";
-import { storedObjectCodec } from "@revoada/format/internal";
 import type { ClusterMember, ClusterOperations } from "@revoada/formation";
 import { shiftRoles, shiftVerbs } from "@revoada/formation/internal";
 import { FieldReader } from "@revoada/utils";
-import type { Node } from "@revoada/workload/internal/objects";
-import { objectOf } from "@revoada/workload/objects";
 import { listNodes } from "../faces/cluster-nodes.ts";
+import type { NodeServices } from "../node-services.ts";
 import { type Answer, wholeNumber } from "./plain.ts";
 
 /** One join token as `token list` shows it. */
@@ -38,6 +34,12 @@ export interface ShiftReport {
   readonly dryRun: boolean;
   readonly transitions: readonly Transition[];
   readonly generation: number;
+}
+
+interface OperatorHost {
+  readonly cluster: ClusterMember;
+  readonly services: Pick<NodeServices, "hasRuntime">;
+  readonly wallMs: () => number;
 }
 
 /** The fewest characters that an id may be shortened to. */
@@ -97,7 +99,7 @@ export function removalTimeoutOf(fields: FieldReader): number {
 }
 
 /** Registers the control methods for tokens and membership. `wallMs` is used for display only. */
-export function registerOperatorControl(answer: Answer, cluster: ClusterMember, wallMs: () => number): void {
+export function registerOperatorControl(answer: Answer, { cluster, services, wallMs }: OperatorHost): void {
   answer("token.list", async (_parameters, signal) => {
     const nowMs = wallMs();
     return { tokens: (await cluster.tokens({ signal })).map((record) => lineOf(record, nowMs)) };
@@ -122,7 +124,7 @@ export function registerOperatorControl(answer: Answer, cluster: ClusterMember, 
     fields.finish();
     const { nodes, tombstones } = cluster.formation();
     const removed = resolveNode(given, new Set([...nodes.keys(), ...tombstones]), membersOf(cluster));
-    const mayStillRun = await mayRunUnseen(cluster, removed);
+    const mayStillRun = await mayRunUnseen({ cluster, services }, removed);
     await cluster.remove(removed, { timeoutMs });
     return { removed, ...(mayStillRun ? { mayStillRun } : {}) };
   });
@@ -152,12 +154,9 @@ async function restrict(
 }
 
 /** True for a node that has a runtime and does not answer. It does not learn of its removal, so its programs go on. */
-async function mayRunUnseen(cluster: ClusterMember, node: NodeId): Promise<boolean> {
+async function mayRunUnseen({ cluster, services }: Omit<OperatorHost, "wallMs">, node: NodeId): Promise<boolean> {
   const silent = membersOf(cluster).find(({ id, isAlive }) => id === node && !isAlive);
-  if (silent === undefined) return false;
-  const objects = objectCatalog(cluster.catalog(), storedObjectCodec(defaultFormats()));
-  const stored = await objects.get({ kind: "Node", name: silent.name }, { consistency: "stale" });
-  return stored !== undefined && (objectOf<Node>(stored).status?.runtimeHandlers?.length ?? 0) > 0;
+  return silent !== undefined && services.hasRuntime(silent.name);
 }
 
 /** The members with their names. */

@@ -1,9 +1,9 @@
 import { chmod, mkdtemp, readdir, readFile, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { maxSocketPathBytes } from "@revoada/control/internal";
 import { FabricError, isFabricError, type NodeId, parseNodeId } from "@revoada/fabric";
 import { type DirectoryLock, freeBytesAt, lockDirectory, makeDirectories } from "@revoada/fabric/node";
-import { maxSocketPathBytes } from "@revoada/face-pure-raft/internal";
 import { ignore } from "@revoada/utils";
 import { replaceDurably, writeDurably } from "@revoada/utils/node";
 import { nodeNamePattern } from "../checks.ts";

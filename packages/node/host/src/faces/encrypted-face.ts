@@ -1,14 +1,18 @@
 import type { Encryption } from "@revoada/access";
-import { FaceNotRunningError } from "@revoada/face-pure-raft/internal";
-import type { ClusterLayers } from "@revoada/formation";
+import { FaceNotRunningError } from "@revoada/control/internal";
 import { type Catalog, type Face, type FaceComponents, type FaceFactory, type NodeId } from "@revoada/fabric";
-import { serveFace } from "@revoada/face-pure-raft";
+import type { ClusterLayers } from "@revoada/formation";
+import type { NodeRights, PeerFace } from "../host-parts.ts";
 import { restrictedFace } from "./restricted-face.ts";
+
+interface EncryptedFaceParts extends Pick<PeerFace, "serve">, Pick<NodeRights, "listableKinds"> {
+  readonly encryption: Encryption;
+}
 
 /** The native face over the encrypting catalog. Each peer with a limited role is served by an instance of its own, which does not decrypt. */
 export function encryptedFace(
   factory: FaceFactory,
-  encryption: Encryption,
+  { encryption, serve, listableKinds }: EncryptedFaceParts,
 ): Pick<ClusterLayers, "faces" | "serveFace"> {
   let components: FaceComponents;
   const create: FaceFactory["create"] = (given) => {
@@ -32,9 +36,9 @@ export function encryptedFace(
         // This node would pass the peer's writes on as its own. The peer tries another one.
         if (limits?.isCurrent() === false) throw new FaceNotRunningError(face.manifest.face.name);
         const own = faceOver(limits?.catalogFor(peer) ?? components.catalog);
-        return limits?.isRestricted(peer) === true ? restrictedFace(own) : own;
+        return limits?.isRestricted(peer) === true ? restrictedFace(own, listableKinds) : own;
       };
-      const withdraw = serveFace({ transport, face, faceFor });
+      const withdraw = serve({ transport, face, faceFor });
       return () => {
         withdraw();
         for (const one of faces.values()) void one.shutdown();

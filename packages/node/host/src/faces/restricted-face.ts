@@ -1,4 +1,3 @@
-import { kindsListedByNodes } from "@revoada/access/internal";
 import { FabricError, type Face, isFabricError, type ResourceSelector } from "@revoada/fabric";
 import { formatResourceRef, NodeRestrictedError } from "@revoada/fabric/internal";
 
@@ -8,16 +7,15 @@ function refusal(action: string): () => never {
   };
 }
 
-function requireListable({ kind }: ResourceSelector): void {
-  if (!kindsListedByNodes.has(kind))
-    throw new NodeRestrictedError(kind === undefined ? "list all kinds" : `list resources of the kind ${kind}`);
-}
-
 /**
  * The native face of a restricted node's command line. `face` is over the node's view of the catalog, which enforces the limits. This turns what would
  * look like an empty list or a missing resource into a refusal, and leaves all writing to the agent.
  */
-export function restrictedFace(face: Face): Face {
+export function restrictedFace(face: Face, listableKinds: ReadonlySet<string | undefined>): Face {
+  const requireListable = ({ kind }: ResourceSelector): void => {
+    if (!listableKinds.has(kind))
+      throw new NodeRestrictedError(kind === undefined ? "list all kinds" : `list resources of the kind ${kind}`);
+  };
   const useLeases = refusal("use leases");
   return {
     manifest: face.manifest,

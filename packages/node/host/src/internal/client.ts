@@ -26,14 +26,11 @@ export {
   NotInitialisedError,
   OtherClusterError,
   OtherStoreError,
+  ServiceMissingError,
+  stopAndReset,
 } from "../errors.ts";
 export { readBounded } from "../files.ts";
 export type { FormationReport, MemberStatusLine } from "../monitoring/status.ts";
 export { areVotersChanging } from "../monitoring/voters.ts";
 export type { MethodReport } from "../service-set.ts";
-export type { BlobLine, ProviderLine, Removal } from "../services/content/blob-verbs.ts";
-export { formerAddressKey } from "../services/overview/address-change.ts";
-export type { NodeStatus, Provided } from "../services/released/types.ts";
-export type { LastBackup, LastBackups, LostVolume, RemovalPlan } from "../services/removal/reports.ts";
-export { localSnapshots } from "../services/snapshots/files.ts";
 export { version } from "../version.ts";

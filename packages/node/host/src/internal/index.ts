@@ -10,7 +10,6 @@ export {
 export { loadPeers } from "../data-directory/peers-file.ts";
 export { markRolledBack } from "../data-directory/stamp.ts";
 export type { NodeLayers } from "../layers.ts";
-export { readLastBackups } from "../services/removal/service.ts";
 export { checkExpectation, parseExpectedNodes } from "../start/expect/expectation.ts";
 export { openIdentity, parseJoinToken } from "../start/prepare.ts";
 export { groupIdOf } from "../start/prepared-node.ts";

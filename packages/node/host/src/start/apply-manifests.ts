@@ -1,3 +1,4 @@
+import { applyCompleted } from "@revoada/control/client";
 import {
   type Clock,
   FabricError,
@@ -10,7 +11,6 @@ import {
 } from "@revoada/fabric";
 import { formatResourceRef } from "@revoada/fabric/internal";
 import { objectCatalog, parseResourceRef } from "@revoada/fabric/objects";
-import { applyCompleted } from "@revoada/face-pure-raft/internal/client";
 import { inNamespace, storedObjectCodec } from "@revoada/format/internal";
 import type { ClusterLayers } from "@revoada/formation";
 

@@ -1,12 +1,12 @@
 import type { Consensus, FabricError, FaceFactory, LogStore } from "@revoada/fabric";
-import { remoteFace } from "@revoada/face-pure-raft";
 import { ClusterDeclaration, type ClusterLayers, controllersDuty } from "@revoada/formation";
 import type { ConsensusParts } from "@revoada/formation/internal";
-import type { DiskGauge } from "../composition.ts";
 import { encryptedFace } from "../faces/encrypted-face.ts";
+import type { PeerFace } from "../host-parts.ts";
 import type { NodeServices } from "../node-services.ts";
 import { archiveOf, topologiesOf } from "../options.ts";
 import { advertisedAddresses, cachedHostAddresses } from "../peers/addresses.ts";
+import type { Ballast } from "../services/disk/ballast.ts";
 import { applyManifests } from "./apply-manifests.ts";
 import type { Forks } from "./forks.ts";
 import { openedLogStore } from "./opened-log.ts";
@@ -17,7 +17,8 @@ export interface LayerOptions extends PrepareOptions {
   readonly node: PreparedNode;
   readonly services: NodeServices;
   readonly forks: Forks;
-  readonly diskGauge: DiskGauge;
+  readonly peerFace: PeerFace;
+  readonly diskGauge: Pick<Ballast, "measure" | "diskBytes">;
   readonly onDamage: (error: FabricError) => void;
 }
 
@@ -72,13 +73,13 @@ export function memberLayers(options: LayerOptions): ClusterLayers {
     nodePolicy: services.nodePolicy(),
     hasVolumes: (id) => services.hasVolumes(id),
     formats: layers.formats,
-    ...encryptedFace(native, encryption),
-    remoteFace,
+    ...encryptedFace(native, { encryption, serve: options.peerFace.serve, listableKinds: services.listableKinds }),
+    remoteFace: options.peerFace.connect,
     apply: applyManifests(services.plugins, layers.formats, logger, clock),
     ...(config.policies === undefined ? {} : { policies: config.policies }),
     duties: [
       controllersDuty(config.history, archiveOf(config)),
-      ...[...services.duties(), ...(config.duties ?? [])].map((duty) => encryption.duty(duty)),
+      ...[...services.set.duties(), ...(config.duties ?? [])].map((duty) => encryption.duty(duty)),
     ],
   };
 }

@@ -15,7 +15,10 @@ async function loadPlugin({ module, settings }: PluginSource): Promise<FacePlugi
 const control = new Channel<ThreadOwnerApi, ThreadApi>(workerData as MessagePort, {
   ping: () => undefined,
   async preload([source, part]) {
-    await (source === undefined ? import("@revoada/workload") : (await loadPlugin(source))[part]?.());
+    await (await loadPlugin(source))[part]?.();
+  },
+  async preloadModule([url]) {
+    await import(url);
   },
   // Unlike `--expose-gc`, this changes nothing for the rest of the process. The session has no socket.
   async collectGarbage() {
@@ -31,7 +34,7 @@ onIgnoredDefect((reason, error) => control.notify("ignoredDefect", [reason, toPo
 
 parentPort?.on("message", (port: TaskPort) =>
   acceptTask(port, async (task, services) => {
-    if (task.kind !== "workloads") return runTask({ ...task, plugin: await loadPlugin(task.plugin) }, services);
+    if (task.kind !== "service") return runTask({ ...task, plugin: await loadPlugin(task.plugin) }, services);
     return runTask({ ...task, plugin: task.plugin && (await loadPlugin(task.plugin)) }, services);
   }),
 );

@@ -45,8 +45,9 @@ export interface NodeState {
 export interface ThreadApi {
   ping(): void;
   collectGarbage(): Promise<void>;
-  /** Imports a part of a face, or without one the built-in controllers. */
-  preload(source: PluginSource | undefined, part: "serve" | "controller"): Promise<void>;
+  /** Imports a part of a face. */
+  preload(source: PluginSource, part: "serve" | "controller"): Promise<void>;
+  preloadModule(url: string): Promise<void>;
 }
 
 /** The calls of a thread as a whole to the node. */

@@ -3,7 +3,7 @@ import type { FacePlugin, Logger, Metrics } from "@revoada/fabric";
 import { isDefect } from "@revoada/utils";
 import { loadFace } from "../faces/checked-face.ts";
 import type { PluginSource } from "./protocol.ts";
-import { runTask, type Task, type TaskServices } from "./task.ts";
+import { runTask, type ServiceTask, type Task, type TaskServices } from "./task.ts";
 import { Thread, ThreadFailedError } from "./thread.ts";
 import type { ThreadLimits } from "./watchdog.ts";
 
@@ -68,12 +68,12 @@ export class TaskRunner implements AsyncDisposable {
     if (serve !== undefined && source !== undefined) this.#threadOf(`face/${name}`).preload(structuredClone(source));
   }
 
-  /** Lets a thread import the built-in controllers, so that a takeover does not wait for that. */
-  preloadWorkloads(): void {
-    this.#threadOf("workloads").preload(undefined);
+  /** Lets a thread import the work of a service, so that a takeover does not wait for that. */
+  preloadService({ name, module }: ServiceTask): void {
+    this.#threadOf(name).preloadModule(module);
   }
 
-  /** The same for the controller of a face, whose import would hold up the built-in ones. */
+  /** The same for the controller of a face, whose import would hold up the other tasks. */
   preloadController({ name, source }: FacePlugin): void {
     if (source !== undefined) this.#threadOf(`controller/${name}`).preload(structuredClone(source), "controller");
   }
@@ -81,10 +81,10 @@ export class TaskRunner implements AsyncDisposable {
   /** Runs a task until the signal aborts. Rejects if it fails to start, or with `FACE_THREAD_FAILED`; the caller starts it again. */
   async run(task: Task, services: TaskServices): Promise<void> {
     services.signal.throwIfAborted();
-    if (task.kind === "workloads") {
+    if (task.kind === "service") {
       const source = task.plugin?.source;
       if (task.plugin !== undefined && source === undefined) return runTask(task, services);
-      return this.#runInThread(task.kind, { ...task, plugin: structuredClone(source) }, services);
+      return this.#runInThread(task.name, { ...task, plugin: structuredClone(source) }, services);
     }
     const { plugin } = task;
     if (task.kind === "face" && plugin.source === undefined) {

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import type {
   Catalog,
   FabricStrategy,
+  FaceControllerContext,
   FaceEndpoint,
   FaceNode,
   FacePlugin,
@@ -13,18 +14,17 @@ import type {
   ServedFaceManifest,
 } from "@revoada/fabric";
 import { keySpace } from "@revoada/fabric/key-space";
-import { objectCatalog, privateCatalog } from "@revoada/fabric/objects";
+import { objectCatalog, type ObjectCodec, privateCatalog } from "@revoada/fabric/objects";
 import { defaultFormats } from "@revoada/format";
 import { storedObjectCodec } from "@revoada/format/internal";
 import { loadController, loadFace } from "../faces/checked-face.ts";
-import { lazyReviewer } from "./lazy-reviewer.ts";
 import { SharedCodec } from "./shared-codec.ts";
 
 const sharedBytes = 16 * 1024 * 1024;
 /** One for all built-in tasks of this thread. */
 const sharedCodec = new SharedCodec(storedObjectCodec(defaultFormats()), sharedBytes);
 
-/** Work whose cost users control: a served face, the controller of a face, or the built-in controllers with the scheduler. */
+/** Work whose cost users control: a served face, the controller of a face, or the work of a service. */
 export type Task<Plugin = FacePlugin> =
   /** The face gets a directory below `node.directory`. */
   | {
@@ -35,8 +35,31 @@ export type Task<Plugin = FacePlugin> =
       readonly memoryBytes?: number;
     }
   | { readonly kind: "controller"; readonly plugin: Plugin }
-  /** `plugin` reviews the controllers' writes. */
-  | { readonly kind: "workloads"; readonly plugin?: Plugin | undefined; readonly eventKeepMs?: number | undefined };
+  | (ServiceTask & { readonly kind: "service"; readonly plugin?: Plugin | undefined; readonly settings?: unknown });
+
+/** Work of a service that can run in a thread. */
+export interface ServiceTask {
+  /** Its name in reports of restarts. */
+  readonly name: string;
+  /** The URL of a {@link ServiceTaskModule}. */
+  readonly module: string;
+}
+
+/** The module of a {@link ServiceTask}. */
+export interface ServiceTaskModule {
+  startTask(parts: ServiceTaskParts): Promise<AsyncDisposable>;
+}
+
+/** What the work of a service starts with, in whichever thread it runs. */
+export interface ServiceTaskParts {
+  readonly services: TaskServices;
+  readonly codec: ObjectCodec;
+  /** A copy of the task's settings. */
+  readonly settings: unknown;
+  /** The face that the task was given, and the context for its parts. */
+  readonly plugin: FacePlugin | undefined;
+  readonly pluginContext: FaceControllerContext;
+}
 
 /** What a task uses of its node. */
 export interface TaskServices extends Omit<ServedFaceContext, "node" | "objects" | "keys" | "space" | "formats"> {
@@ -70,23 +93,15 @@ function isBuiltIn({ plugin }: Task): boolean {
 }
 
 async function start(task: Task, services: TaskServices): Promise<AsyncDisposable | void> {
-  const { catalog, askSpace, leases, strategy, onFace, auditLog, ...context } = services;
-  const { access, nodes, random, signal } = context;
+  const { catalog, askSpace, leases: _leases, strategy: _strategy, onFace, auditLog, ...context } = services;
+  const { signal } = context;
   const formats = defaultFormats();
   const codec = isBuiltIn(task) ? sharedCodec : storedObjectCodec(formats);
   const objects = objectCatalog(catalog, codec);
-  if (task.kind === "workloads") {
-    const { workloadDuty } = await import("@revoada/workload");
-    return workloadDuty({
-      ...{ codec, random, leases },
-      reviewer: lazyReviewer(task.plugin, { ...context, objects }),
-      eventKeepMs: task.eventKeepMs,
-      nodes: () => nodes,
-      placement: () => strategy().placement,
-      sessions: () => strategy().sessions,
-      certificateAuthority: () => access.certificateAuthority(),
-      onAuthorityChange: (listener) => access.onChange?.(listener) ?? (() => undefined),
-    }).start(services);
+  if (task.kind === "service") {
+    const module = (await import(task.module)) as ServiceTaskModule;
+    const { settings, plugin } = task;
+    return module.startTask({ services, codec, settings, plugin, pluginContext: { ...context, objects } });
   }
   if (task.kind === "controller") {
     const controller = await loadController(task.plugin);

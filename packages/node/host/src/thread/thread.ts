@@ -66,8 +66,12 @@ export class Thread implements AsyncDisposable {
   }
 
   /** Imports code ahead of the task that needs it, and leaves it to that task to report a failure. */
-  preload(source: PluginSource | undefined, part: "serve" | "controller" = "serve"): void {
+  preload(source: PluginSource, part: "serve" | "controller" = "serve"): void {
     this.#control.call("preload", [source, part]).catch(ignore("the task reports the failure"));
+  }
+
+  preloadModule(url: string): void {
+    this.#control.call("preloadModule", [url]).catch(ignore("the task reports the failure"));
   }
 
   /** Like `runTask`, but also rejects when the thread fails. A task that does not stop in time is cut off from the node. */

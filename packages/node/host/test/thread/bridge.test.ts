@@ -34,7 +34,7 @@ async function bridge(given: Partial<TaskServices> = {}) {
   onTestFinished(() => channel.close());
   const task = await new Promise<TaskServices>((resolve) => {
     acceptTask(port, async (_task, services) => resolve(services));
-    void channel.call("run", [{ kind: "workloads" }]);
+    void channel.call("run", [{ kind: "service", name: "test", module: "" }]);
   });
   return { node, task, channel, failure: failure.promise, roundTrip: () => task.catalog.get(key(0)) };
 }

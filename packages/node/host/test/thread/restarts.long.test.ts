@@ -2,15 +2,13 @@ import { once } from "node:events";
 import { createServer } from "node:net";
 import { type FacePlugin, silentLogger } from "@revoada/fabric";
 import { virtualClock } from "@revoada/fabric/memory";
-import { objectCatalog } from "@revoada/fabric/objects";
-import { defaultFormats } from "@revoada/format";
-import { storedObjectCodec } from "@revoada/format/internal";
+import { retry } from "@revoada/utils";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { FaceHost } from "../../src/faces/face-host.ts";
 import { createMetrics } from "../../src/monitoring/metrics.ts";
 import type { TaskRunnerOptions } from "../../src/thread/task-runner.ts";
-import { runBuiltInControllers } from "../../src/services/controllers.ts";
 import { facePlugin } from "./faulty-face.ts";
+import { idleTask } from "./idle-task.ts";
 import { testServices } from "./services.ts";
 
 const faulty = facePlugin({ listen: "127.0.0.1:0" });
@@ -98,7 +96,7 @@ test("a face whose chosen port was taken during its restart gets another one", a
 
 test("a face that crashes at every start backs off, and takes the others with it only once", async () => {
   const { services, tasks, clock, until } = host([faulty, facePlugin({ name: "bad", atStart: "exit" })]);
-  void runBuiltInControllers(tasks, services);
+  void retry("the task failed", services, () => tasks.run({ kind: "service", ...idleTask }, services));
   const run = vi.spyOn(tasks, "run");
   const counts = () => Object.fromEntries(tasks.restarts().map(({ task, count }) => [task, count]));
   await until("failed", "failed");
@@ -107,22 +105,6 @@ test("a face that crashes at every start backs off, and takes the others with it
   await clock.advanceAsync(999);
   expect(run).toHaveBeenCalledTimes(3);
   clock.advance(1);
-  await expect.poll(counts).toEqual({ "face/bad": 3, "face/faulty": 1, workloads: 1 });
+  await expect.poll(counts).toEqual({ "face/bad": 3, "face/faulty": 1, idle: 1 });
   await ask(await until("serving", "failed"));
-});
-
-test("the built-in controllers need no thread until the first workload, and then make its pods there", async () => {
-  const services = testServices();
-  const objects = objectCatalog(services.catalog, storedObjectCodec(defaultFormats()));
-  const put = (ref: { group?: string; kind: string; namespace?: string; name: string }, value = {}) =>
-    objects.write({ writes: [{ type: "put", ref, value: { metadata: { name: ref.name }, ...value } }] });
-  const count = async (kind: string) => (await objects.list({ kind })).items.length;
-  void runBuiltInControllers(services.tasks, services);
-  await put({ kind: "Namespace", name: "default" });
-  await expect.poll(() => count("ServiceAccount")).toBe(1);
-  expect(services.tasks.isInUse).toBe(false);
-  const template = { spec: { restartPolicy: "Never", containers: [{ name: "main", command: ["true"] }] } };
-  await put({ group: "batch", kind: "Job", namespace: "default", name: "once" }, { spec: { template } });
-  await expect.poll(() => count("Pod")).toBe(1);
-  expect(services.tasks.isInUse).toBe(true);
 });

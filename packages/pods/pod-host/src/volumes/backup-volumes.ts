@@ -1,5 +1,5 @@
-import type { BackupVolumes } from "@revoada/backup";
 import { standbyIdOf } from "@revoada/workload/internal/objects";
+import type { BackupVolumes } from "./backup-access.ts";
 import { programsKey } from "../keys.ts";
 import { stagedMarks } from "../pods/local-volumes.ts";
 import { pack, unpack } from "./archive.ts";

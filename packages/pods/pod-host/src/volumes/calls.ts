@@ -1,7 +1,7 @@
 /** The protocol between nodes: one request in JSON, then answers until the stream ends. The first byte of an answer is its type. */
-import type { FileOrder } from "@revoada/backup/internal";
 import { type ClusterNode, type Duplex, FabricError, InvalidValueError, isFabricError } from "@revoada/fabric";
 import { FieldReader, messageOf, waitAtMost, whenAborted } from "@revoada/utils";
+import type { FileOrder } from "./backup-access.ts";
 import { type ClaimName, type VolumeNode, volumeProtocol } from "./context.ts";
 import { VolumeError } from "./errors.ts";
 import { readFileOrder } from "./files/order.ts";

@@ -1,5 +1,5 @@
-import type { RestoredPools } from "@revoada/backup/internal";
 import { type ServiceKey, serviceKey } from "@revoada/fabric";
+import type { RestoredPools } from "./restored-pools.ts";
 import type { ClaimName } from "./context.ts";
 import type { MoveProgress, VolumeLine } from "./reports.ts";
 

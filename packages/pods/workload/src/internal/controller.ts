@@ -55,8 +55,7 @@ export type { FaceWorkerContext, FaceWorkerModule, ProgramSpec } from "../faces/
 export type { AdmissionModule, WriteReviewer } from "../faces/write-reviewer.ts";
 export { tokenLifetime } from "../helpers/token-lifetime.ts";
 export { uuidOf } from "../helpers/uuid.ts";
-export { isMirrorPod, type PodUsesOptions } from "../node-rights/pod-uses.ts";
-export { kindsOpenToNodes } from "../node-rights/reads.ts";
+export { isMirrorPod } from "../node-rights/pod-uses.ts";
 export type { KeyRange } from "../node-rights/scope.ts";
 export { apiAudience, Authenticator, type OutsideIssuer, tokenIssuer, withoutToken } from "../rbac/authenticator.ts";
 export {

@@ -1,8 +1,8 @@
 /** Whether the volumes of a restore fit beside the present data, and which flags would make them. */
+import type { PoolRoom } from "@revoada/pod-host/internal/keys";
 import { formatBytes } from "@revoada/utils";
 import { localClass } from "@revoada/workload/internal/objects";
 import { minStandbyBytes } from "./storage.ts";
-import type { PoolRoom } from "./types.ts";
 
 const mebibyte = 2 ** 20;
 /** A pool holds this much more than its claim and still has room for snapshots. It covers the headers of an archive too. */

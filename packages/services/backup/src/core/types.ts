@@ -1,3 +1,5 @@
+import type { FileOrder } from "@revoada/pod-host/internal/keys";
+
 /** A restic repository. */
 export interface BackupRepository {
   /** An absolute directory, or a location such as `s3:host/bucket` or `sftp:host:/path`. */
@@ -203,14 +205,6 @@ export interface RestoreOrder extends BackupOrder {
   readonly dryRun?: boolean | undefined;
 }
 
-/** What to read of a volume. */
-export interface FileOrder {
-  /** From the top of the volume. No symbolic link in it is followed. */
-  readonly path: string;
-  /** A `list` has what is directly in a directory, and `list-all` everything below it. Each message is a list in JSON. A `fetch` gives a tar archive. */
-  readonly action: "list" | "list-all" | "fetch";
-}
-
 /** What to read of a backup. */
 export interface BackupFileOrder extends BackupOrder, FileOrder {
   /** As `namespace/claim`, or the `[NODE:]/PATH` of a machine. */
@@ -227,15 +221,3 @@ export type FileAnswer =
   | { readonly progress: BackupProgress }
   | { readonly source: FileSource }
   | { readonly bytes: Uint8Array };
-
-/** The room of a node for the pools of standby volumes. */
-export interface PoolRoom {
-  /** What all new pools together may take. */
-  readonly spareBytes: number;
-  /** They take it from the disk that has the local volumes. */
-  readonly sharesDisk: boolean;
-  /** Why it can make none. */
-  readonly obstacle?: string | undefined;
-  /** The ids of the pools that earlier restores have replaced. */
-  readonly formerPools: readonly string[];
-}

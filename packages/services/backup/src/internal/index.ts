@@ -12,11 +12,9 @@ export type {
   BackupRetention,
   BackupStatus,
   FileAnswer,
-  FileOrder,
   FileSource,
 } from "../core/types.ts";
 export { readClaimBackups } from "../coverage.ts";
-export type { AppPointSource, ClaimName } from "../host.ts";
-export type { RestoredPools } from "../pools.ts";
+export type { AppPointSource } from "../host.ts";
 export { readBackupState } from "../store.ts";
 export { codec } from "../stored-entries.ts";

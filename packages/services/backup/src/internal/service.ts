@@ -2,11 +2,9 @@
 export { readPathBackups } from "../service/coverage.ts";
 export {
   appPointKey,
-  archiveFilesKey,
   backupContentKey,
   backupsKey,
   backupStateKey,
-  backupVolumesKey,
   linkCheckKey,
   type NodeBackups,
 } from "../service/keys.ts";

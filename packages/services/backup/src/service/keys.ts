@@ -1,8 +1,8 @@
-import { type OverviewRepository, type ServiceHost, type ServiceKey, serviceKey } from "@revoada/fabric";
+import { type OverviewRepository, type ServiceKey, serviceKey } from "@revoada/fabric";
 import { privateKey } from "@revoada/fabric/objects";
 import type { Backups } from "../backups.ts";
 import type { BackupStatus } from "../core/types.ts";
-import type { ArchiveFiles, BackupContent, BackupVolumes, ReadAppPoint } from "../host.ts";
+import type { BackupContent, ReadAppPoint } from "../host.ts";
 
 /** The backups of a node. */
 export interface NodeBackups {
@@ -19,13 +19,6 @@ export const backupsKey: ServiceKey<NodeBackups> = serviceKey("revoada.backups")
 
 /** The blobs of pushed images and files. Without it, a backup holds none. */
 export const backupContentKey: ServiceKey<() => Promise<BackupContent>> = serviceKey("revoada.backup-content");
-
-/** The local volumes of a node. Without it, a backup holds none of that node. */
-export const backupVolumesKey: ServiceKey<(host: ServiceHost) => Promise<BackupVolumes | undefined>> =
-  serviceKey("revoada.backup-volumes");
-
-/** Without it, no single files can be read from a backup. */
-export const archiveFilesKey: ServiceKey<ArchiveFiles> = serviceKey("revoada.archive-files");
 
 /** Without it, no copy can be made from the history of a project. */
 export const appPointKey: ServiceKey<ReadAppPoint> = serviceKey("revoada.app-point");

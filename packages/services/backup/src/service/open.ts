@@ -1,7 +1,8 @@
 import { resolve } from "node:path";
+import { archiveFilesKey, backupVolumesKey } from "@revoada/pod-host/internal/keys";
 import { type BackupService, openBackups } from "../backups.ts";
 import type { BackupHost } from "../host.ts";
-import { appPointKey, archiveFilesKey, backupContentKey, backupVolumesKey, linkCheckKey } from "./keys.ts";
+import { appPointKey, backupContentKey, linkCheckKey } from "./keys.ts";
 import type { BackupNeeds } from "./needs.ts";
 
 export async function openOn(

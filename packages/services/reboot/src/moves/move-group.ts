@@ -1,6 +1,6 @@
 /** The three ways in which pods change their node. */
 import { FabricError, isFabricError } from "@revoada/fabric";
-import { standbyKey } from "@revoada/pod-host/internal";
+import { standbyKey } from "@revoada/pod-host/internal/keys";
 import { sleepOrThrow } from "@revoada/utils";
 import { displacedPod } from "@revoada/workload/internal/agent";
 import {

@@ -1,6 +1,6 @@
 /** `revoada volume move` for standby volumes. The command asks for the two steps, and the controller takes them. */
-import type { StandbyMoveOptions } from "@revoada/pod-host/internal";
 import type { MoveProgress } from "@revoada/pod-host/internal/client";
+import type { StandbyMoveOptions } from "@revoada/pod-host/internal/keys";
 import {
   checkPods,
   type ClaimName,

@@ -1,5 +1,5 @@
 /** Prepares pools for a restore. Until its commit names them in a PersistentVolume, the claims keep their present data. */
-import type { RestoredPools } from "@revoada/backup/internal";
+import type { RestoredPools } from "@revoada/pod-host/internal/keys";
 import { allStored, claimText, VolumeError } from "@revoada/pod-host/internal/volumes";
 import { sleepOrThrow } from "@revoada/utils";
 import { usableObject } from "@revoada/workload/internal/controller";

@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
-import { programsKey } from "@revoada/pod-host/internal";
+import { programsKey } from "@revoada/pod-host/internal/keys";
 import { allStored, volumeDirectory, type VolumeNode, whyDiskMissing } from "@revoada/pod-host/internal/volumes";
 import { shellWord } from "@revoada/utils";
 import { removeTree } from "@revoada/utils/runtime";

@@ -1,6 +1,7 @@
 import { access, mkdir } from "node:fs/promises";
 import { join } from "node:path";
-import type { MemberStatusLine, NodeStatus } from "@revoada/host/internal/client";
+import type { NodeStatus } from "@revoada/builtin-services/internal/client";
+import type { MemberStatusLine } from "@revoada/host/internal/client";
 import { ignore } from "@revoada/utils";
 import { stablePort } from "../ports.ts";
 import { closely, until } from "../waiting.ts";

@@ -5,7 +5,6 @@ import type { Clock, Logger } from "@revoada/fabric";
 import { diskReserveOf } from "@revoada/formation/internal/defaults";
 import { ignore } from "@revoada/utils";
 import { diskSpaceAt } from "@revoada/utils/node";
-import type { DiskGauge } from "../../composition.ts";
 
 const mebibyte = 1_048_576;
 const maxBallastBytes = 32 * mebibyte;
@@ -14,7 +13,7 @@ const ampleBytes = 1_024 * mebibyte;
 const delayMs = 60_000;
 
 /** A file that holds room for the day when another program fills the disk. The node deletes it then, and writes it again once there is room. */
-export class Ballast implements DiskGauge {
+export class Ballast implements AsyncDisposable {
   /** The size of the disk, as of the last measurement. */
   diskBytes = 0;
   readonly #path: string;

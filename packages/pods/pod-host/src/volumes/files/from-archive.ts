@@ -1,6 +1,6 @@
 /** Finds files in the archive of a volume. That has no index, so it is read from its start, as far as needed. */
-import type { FileOrder } from "@revoada/backup/internal";
 import type { ByteSource } from "@revoada/utils";
+import type { FileOrder } from "../backup-access.ts";
 import { damaged } from "../archive-format.ts";
 import { VolumeError } from "../errors.ts";
 import { archiveEnd, entriesOf, type Entry, entryBytes, lineOf } from "./entries.ts";

@@ -1,8 +1,8 @@
 /** Finds files in a read-only directory. Each step starts at a descriptor, so a path may have any length. */
 import { constants } from "node:fs";
 import { lstat, open, opendir, readlink } from "node:fs/promises";
-import type { FileOrder } from "@revoada/backup/internal";
 import { unlessCode } from "@revoada/utils";
+import type { FileOrder } from "../backup-access.ts";
 import { pack } from "../archive.ts";
 import { VolumeError } from "../errors.ts";
 import { type FileLine, lineMessages, modeText, namesIn, noDirectory, noSuchFile, textOf } from "./order.ts";

@@ -1,9 +1,9 @@
 /** Reads the files of a point on the volume's primary. */
-import type { FileOrder } from "@revoada/backup/internal";
 import type { PlainValue } from "@revoada/fabric";
 import { NodeRestrictedError } from "@revoada/fabric/internal";
 import { FieldReader } from "@revoada/utils";
 import { primaryOf } from "@revoada/workload/internal/objects";
+import type { FileOrder } from "../backup-access.ts";
 import { callNode } from "../answers.ts";
 import { parseClaimName } from "../calls.ts";
 import { readClaim } from "../claims.ts";

@@ -1,8 +1,8 @@
 /** What a user asks of the files of a backup or of a point. Inside this folder a name is a Latin-1 text of its bytes, because it need not be UTF-8. */
 import { posix } from "node:path";
-import type { FileOrder } from "@revoada/backup/internal";
 import { InvalidValueError } from "@revoada/fabric";
 import type { FieldReader } from "@revoada/utils";
+import type { FileOrder } from "../backup-access.ts";
 import { VolumeError } from "../errors.ts";
 
 /** A line of `revoada volume files` and `revoada backup files`. */

@@ -1,0 +1,44 @@
+import {
+  type ClusterOverview,
+  InvalidValueError,
+  type NodeService,
+  overviewKey,
+  type ServiceInstance,
+} from "@revoada/fabric";
+import { ServiceMissingError } from "@revoada/host/internal/client";
+import { callOverview, type CoreContext, forwardedOverview } from "@revoada/host/internal/service";
+import { observerKey } from "../incidents/service.ts";
+
+async function open(context: CoreContext): Promise<ClusterOverview> {
+  const observer = await context.service(observerKey);
+  if (observer === undefined) throw new ServiceMissingError(observerKey.name);
+  return (await import("./overview.ts")).openOverview(context, observer);
+}
+
+function create(): ServiceInstance<CoreContext> {
+  const started = Promise.withResolvers<CoreContext>();
+  let opened: ClusterOverview | undefined;
+  const overview = forwardedOverview(async (...call) => {
+    opened ??= await open(await started.promise);
+    return callOverview(opened, ...call);
+  });
+  return {
+    start: started.resolve,
+    offers: [overviewKey.offer(overview)],
+    methods: [
+      { name: "incident.list", answer: () => overview.incidents() },
+      {
+        name: "incident.evidence",
+        answer(id) {
+          if (typeof id !== "string") throw new InvalidValueError("incident", id, "the id of an incident");
+          return overview.evidence(id);
+        },
+      },
+    ],
+  };
+}
+
+/** Gathers incidents, health, apps, backups, addresses and volumes for the page and the commands. Loads the code on first use. */
+export function overviewService(): NodeService<CoreContext> {
+  return { name: "overview", create };
+}
