@@ -78,3 +78,6 @@ export function isLoginName(name: string): boolean {
 }
 
 export const importMarkName = "revoada-compose-import";
+
+/** On a pod template: its service restarts with a dependency that is recreated. */
+export const restartsWithAnnotation: string = "compose.revoada.dev/restarts-with";

@@ -1,11 +1,10 @@
 import type { Translation } from "@revoada/compose";
 import type { ClusterClient } from "@revoada/compose/deploy";
 import { FabricError } from "@revoada/fabric";
-import { addressOfAnnotation, apiAddressReason, endingsHandler, type Node } from "@revoada/workload/internal/objects";
+import { addressOfAnnotation, apiAddressReason, type Node } from "@revoada/workload/internal/objects";
 import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { ProjectApi } from "../src/deploy/api/project-api.ts";
-import { checkStableAddresses } from "../src/deploy/cluster/node-support.ts";
 import type { Workload } from "../src/deploy/cluster/workloads.ts";
 import { withFollowers } from "../src/deploy/deployment/plan.ts";
 import { awaitAddress, type ExposedObject, seesClients } from "../src/deploy/network/addresses.ts";
@@ -175,18 +174,6 @@ test("a pod from before its dependency had a stable address follows that one's u
   };
   expect([restarts(true), restarts(true, "2027-01-03")]).toEqual([true, true]);
   expect([restarts(false), restarts(true, "2027-01-02")]).toEqual([false, false]);
-});
-
-test("a node of an earlier release is refused a service that depends on another", () => {
-  const nodeWith = (...handlers: string[]) =>
-    ({
-      metadata: { name: "attic" },
-      status: { runtimeHandlers: handlers.map((name) => ({ name })) },
-    }) as unknown as Node;
-  const proxied = convert({ api: {}, front: { depends_on: { api: {} } } });
-  expect(() => checkStableAddresses(proxied, [nodeWith("cri")])).toThrow(/front could keep a dead address.*attic/);
-  checkStableAddresses(proxied, [nodeWith("cri", endingsHandler)]);
-  checkStableAddresses(convert({ api: {} }), [nodeWith("cri")]);
 });
 
 function machine(address: string, external?: string): Node {

@@ -1,6 +1,5 @@
 import {
   type CronJob,
-  endingsHandler,
   matchesBothDaysAnnotation,
   skipsOverlapsAnnotation,
   startAfterAnnotation,
@@ -71,7 +70,7 @@ test.each([
   [convert({ web: { umask: 23 } }), "web could not start with its umask on these nodes: attic"],
 ])("what a node of an earlier release would get wrong is refused", (translation, problem) => {
   const check = (...handlers: readonly string[]) => {
-    const runtimeHandlers = ["cri", endingsHandler, ...handlers].map((name) => ({ name }));
+    const runtimeHandlers = ["cri", ...handlers].map((name) => ({ name }));
     checkNewerKeys(withScheduledJobs(translation), [
       { apiVersion: "v1", kind: "Node", metadata: { name: "attic" }, status: { runtimeHandlers } },
     ]);

@@ -1,7 +1,9 @@
-import { type ClusterClient, removeFromProject, undeleteVolumes } from "@revoada/compose/deploy";
-import { ifGone } from "@revoada/workload/internal/objects";
+import { type ApiCall, type ClusterClient, removeFromProject, undeleteVolumes } from "@revoada/compose/deploy";
+import { FabricError } from "@revoada/fabric";
+import { ifGone, leaseOf } from "@revoada/workload/internal/objects";
 import type { Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
+import { apiLeases } from "../src/deploy/cluster/lease/api-leases.ts";
 import { discardDeleted, takeDown } from "../src/deploy/commands/leased.ts";
 import { projectLabel, serviceLabel } from "../src/names.ts";
 import { HistoryCluster } from "./history-cluster.ts";
@@ -67,4 +69,21 @@ test.for([
   expect(deleted).toContain("/api/v1/namespaces/shop/persistentvolumeclaims/data");
   expect(cluster.said).toContain(`web stops once node attic is back: node attic does not answer. ${ifGone("attic")}`);
   expect(cluster.said).toContain("the claim data is deleted once node attic is back or removed");
+});
+
+test.for([
+  { namespace: { deletionTimestamp: "2027-01-01T00:00:00Z" }, code: "FACE_RESOURCE_NOT_FOUND" },
+  { namespace: "FACE_RESOURCE_NOT_FOUND", code: "FACE_RESOURCE_NOT_FOUND" },
+  { namespace: {}, code: "KUBERNETES_FORBIDDEN" },
+  { namespace: "KUBERNETES_FORBIDDEN", code: "KUBERNETES_FORBIDDEN" },
+])("a forbidden lease in the namespace $namespace rejects with $code", async ({ namespace, code }, { signal }) => {
+  const call = async (path: string, { method }: ApiCall) => {
+    if (method === "POST") throw new FabricError("KUBERNETES_FORBIDDEN", "refused");
+    if (path.includes("leases")) throw new FabricError("FACE_RESOURCE_NOT_FOUND", path);
+    if (typeof namespace === "string") throw new FabricError(namespace, path);
+    return { metadata: namespace };
+  };
+  const lease = leaseOf("shop", { id: "1", what: "compose up", who: "me", sinceMs: 0, renewedMs: 0 });
+  const leases = apiLeases({ call } as unknown as ClusterClient, "shop");
+  await expect(leases.write(lease, undefined, signal)).rejects.toMatchObject({ code });
 });

@@ -87,13 +87,10 @@ function clusterWith(exit: object) {
   return { target: { client, name: "shop", caller: callerWith() }, commands };
 }
 
-test("on a node of an earlier release, exec sets the user with programs of the image, and refuses to detach", async () => {
-  const { target, commands } = clusterWith({ error: "stat /.revoada/exec: no such file or directory" });
-  await execInService(target, { service: "web", command: ["id"], user: "git" });
-  expect(commands.at(-1)).toEqual(["sh", "-c", expect.stringContaining("gosu"), "sh", "git", "id"]);
-  await expect(execInService(target, { service: "web", command: ["id"], detaches: true })).rejects.toThrow(
-    "node attic",
-  );
+test("exec leaves the user and the detaching to the node, in a single command", async () => {
+  const { target, commands } = clusterWith({ code: 0 });
+  await execInService(target, { service: "web", command: ["id"], user: "git", detaches: true });
+  expect(commands).toEqual([["/.revoada/exec", '{"user":"git","detach":true}', "id"]]);
 });
 
 test("exec takes a relative directory, as it did in release 0.5.0", async () => {

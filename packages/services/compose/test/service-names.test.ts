@@ -1,13 +1,6 @@
 import type { Translation } from "@revoada/compose";
-import {
-  dnsAliasesAnnotation,
-  dnsScopesAnnotation,
-  endingsHandler,
-  type Node,
-} from "@revoada/workload/internal/objects";
+import { dnsAliasesAnnotation, dnsScopesAnnotation } from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
-import { warnOfOlderNames } from "../src/deploy/cluster/node-support.ts";
-import { callerWith } from "./callers.ts";
 import { convert, find, warningsOf } from "./projects.ts";
 
 const annotationsOf = (result: Translation, name: string) => find(result, "Service", name).metadata.annotations ?? {};
@@ -69,13 +62,4 @@ test("a service without a network has no name, and one in the host's network kee
   const result = convert({ lone: { network_mode: "none" }, hub: { network_mode: "host" } });
   expect(scopesOf(result, "lone")).toEqual([]);
   expect(scopesOf(result, "hub")).toBeNull();
-});
-
-test("up warns of the nodes whose release has no such names, and of no others", () => {
-  const node = (name: string, ...handlers: string[]) =>
-    ({ metadata: { name }, status: { runtimeHandlers: handlers.map((one) => ({ name: one })) } }) as unknown as Node;
-  const caller = callerWith();
-  warnOfOlderNames(caller, [node("attic", "cri", endingsHandler), node("router", "process")]);
-  warnOfOlderNames(caller, [node("attic", "cri", endingsHandler), node("cellar", "cri")]);
-  expect(caller.events).toEqual([{ type: "warning", text: expect.stringMatching(/127\.0\.0\.11.* nodes: cellar\./) }]);
 });

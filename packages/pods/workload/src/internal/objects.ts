@@ -79,7 +79,6 @@ export { dormantAnnotation } from "../contract/dormant.ts";
 export {
   endedAnnotation,
   type Ending,
-  endingsHandler,
   endingsOf,
   isAtRest,
   parseEndings,
@@ -123,7 +122,7 @@ export {
   undoFlags,
 } from "../contract/history-text.ts";
 export { formatPointTime } from "../contract/history-time.ts";
-export { historyPointVariable, isViewer } from "../contract/history-viewer.ts";
+export { isViewer } from "../contract/history-viewer.ts";
 export {
   filesRollbackPrefix,
   type History,

@@ -1,4 +1,4 @@
-/** Earlier releases imported a large read-only directory as data. This compares such a copy with the local files. */
+/** Compares the local files with a large read-only directory that an earlier release has imported as data, and so never updated. */
 import type { LocalTree, TreeEntry } from "../deploy/local/local-tree.ts";
 
 /** Lists the files at and below `$1` for {@link compareFrozen}. */

@@ -1,7 +1,15 @@
-/** Lets `up` leave pods running that a release before 0.6.0 has started. Pods outlast upgrades of the cluster. */
+/** Reads the workloads and pods that earlier releases have made. They outlast upgrades of the cluster, and `up` does not replace them without need. */
 import { addressOfAnnotation, healthTimingsAnnotation } from "@revoada/workload/internal/objects";
 import type { KubernetesObject } from "@revoada/workload/objects";
-import { dependenciesOf, isJob, type LiveWorkload, type Workload } from "../deploy/cluster/workloads.ts";
+import {
+  annotationOf,
+  dependenciesOf,
+  dependsOn,
+  isJob,
+  type LiveWorkload,
+  type Workload,
+} from "../deploy/cluster/workloads.ts";
+import { restartsWithAnnotation } from "../names.ts";
 
 /** The dependencies of which the service may know a pod's own address, which their next update ends. `services` are the project's Services. */
 export function unstableDependenciesOf(
@@ -20,7 +28,7 @@ export function unstableDependenciesOf(
     .filter((name) => live.pods.some(({ metadata }) => !hadAddress(name, metadata.creationTimestamp ?? "")));
 }
 
-/** The workload as an earlier release would have written its template. Undefined unless that is how `live` has it. */
+/** Returns `wanted` without the health timings in its template, which releases before 0.7.0 did not write. Undefined unless `live` lacks them too. */
 export function withoutNewTimings(live: Workload, wanted: Workload): Workload | undefined {
   const { metadata, spec } = wanted.spec.template;
   const { [healthTimingsAnnotation]: timings, ...annotations } = metadata?.annotations ?? {};
@@ -28,4 +36,9 @@ export function withoutNewTimings(live: Workload, wanted: Workload): Workload | 
   const isEdited = (live.metadata.annotations?.[healthTimingsAnnotation] ?? timings) !== timings;
   if (timings === undefined || !isOld || isEdited) return undefined;
   return { ...wanted, spec: { ...wanted.spec, template: { metadata: { ...metadata, annotations }, spec } } };
+}
+
+/** Guesses whether a service restarts with a dependency. Releases before 0.6.0 recorded only that it restarts with some. */
+export function guessFollows(running: LiveWorkload, dependency: LiveWorkload): boolean {
+  return annotationOf(running.workload, restartsWithAnnotation) !== undefined && dependsOn(running, dependency);
 }

@@ -27,22 +27,6 @@ function mountPointsIn(context: Context, uses: readonly Mount[], all: readonly M
   return [...new Set(points)].toSorted();
 }
 
-/** Whether the data at `place` may be only an earlier release's import of a large directory, and can be moved. */
-export function isFrozenCopy(context: Context, uses: readonly Mount[], place: ClaimPlace): boolean {
-  const { record, options } = context;
-  const volume = uses[0]?.volume ?? "";
-  const text = placeText(place) ?? "";
-  const overlaps = ([other, at]: readonly [string, string]): boolean =>
-    other !== volume && (isWithin(at, text) || isWithin(text, at));
-  return (
-    options.isOneOff !== true &&
-    record.places.get(volume) === text &&
-    !record.written.has(volume) &&
-    ![...record.places].some(overlaps) &&
-    !uses.some(({ service }) => options.untouched?.includes(service.name))
-  );
-}
-
 /** `asData` is the place that it would have as data. */
 export function follow(
   context: Context,

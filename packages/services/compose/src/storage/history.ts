@@ -112,26 +112,6 @@ export function retire(history: History, volume: string): void {
   forgetSource(history, volume);
 }
 
-/** A record of an earlier release knows neither services nor mounts. The workloads do, unless the project is down. */
-export function recallUsage({ record, options }: History): void {
-  if (record.services.size > 0) return;
-  for (const volume of record.places.keys()) {
-    const service = serviceOfVolume(volume);
-    if (service !== undefined) record.services.set(service, "");
-  }
-  for (const path of record.flags.keys()) {
-    const service = /^services\.(.+)\.[^.]+$/.exec(path)?.[1];
-    if (service !== undefined) record.services.set(service, "");
-  }
-  for (const { name, image, places } of options.cluster?.services ?? []) {
-    record.services.set(name, repositoryOf(image));
-    for (const [target, mounted] of places) {
-      const [volume] = [...record.places].find(([, place]) => place === mounted) ?? [];
-      if (volume !== undefined) record.mounts.set(`${name}:${target}`, volume);
-    }
-  }
-}
-
 /** Whether the services and their mounts are those of the last `up`. */
 export function isUnedited({ record, services }: History, mounts: readonly Mount[]): boolean {
   return (

@@ -1,4 +1,5 @@
 /** Brings the record up to date with what has been renamed, abandoned or renewed since the last `up`. */
+import { recallUsage } from "../migrations/record.ts";
 import { volumeKey } from "../settings.ts";
 import {
   askedRenames,
@@ -7,7 +8,6 @@ import {
   isLeftAlone,
   isUnedited,
   ofImage,
-  recallUsage,
   retire,
   serviceOfVolume,
 } from "./history.ts";

@@ -2,9 +2,10 @@
 import { posix } from "node:path";
 import { shellWord } from "@revoada/utils";
 import type { Context } from "../context.ts";
+import { isFrozenCopy } from "../migrations/record.ts";
 import type { DataImport, FollowedPath, LocalPath } from "../types.ts";
 import { chosenPlace, isProvided, mainPlace } from "./data-places.ts";
-import { type ClaimPlace, follow, isFrozenCopy } from "./followed.ts";
+import { type ClaimPlace, follow } from "./followed.ts";
 import { recordedPlaceOf } from "./history.ts";
 import { hasContent, localAt, whyNotShipped } from "./local-files.ts";
 import { isConfigurationTarget, isWithin, localPathOf, type Mount } from "./mounts.ts";

@@ -26,7 +26,7 @@ export function warn({ report }: Caller, text: string): void {
   report({ type: "warning", text });
 }
 
-/** For an operation that may check the same things again. */
+/** Returns a caller that hears each warning once, for an operation that may check the same things again. */
 export function warningOnce(caller: Caller): Caller {
   const shown = new Set<string>();
   const report = (event: DeployEvent): void => {

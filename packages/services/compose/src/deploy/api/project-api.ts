@@ -37,7 +37,7 @@ const collections: Readonly<Record<string, string>> = {
 };
 
 const unlessAbsent: (error: unknown) => undefined = unlessCode("FACE_RESOURCE_NOT_FOUND");
-/** For what a user with rights in one namespace cannot see. */
+/** Turns a 403 into undefined, for what a user with rights in one namespace cannot see. */
 export const unlessForbidden: (error: unknown) => undefined = unlessCode("KUBERNETES_FORBIDDEN");
 
 /** Names an object within a project, also in messages. */
@@ -71,7 +71,7 @@ export class ProjectApi {
     this.caller = caller;
   }
 
-  /** For short steps that must finish after an interrupt. */
+  /** Returns an API that ignores the user's interrupt for a minute, for short steps that must finish. */
   uninterrupted(): ProjectApi {
     return this.withSignal(AbortSignal.timeout(finishMs));
   }

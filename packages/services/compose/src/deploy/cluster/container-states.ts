@@ -4,7 +4,7 @@ import type { Pod } from "@revoada/workload/objects";
 import { podsOf, stateOfService } from "./service-state.ts";
 import type { LiveService } from "./workloads.ts";
 
-/** As under Docker. `dead` is a container whose machine does not answer. */
+/** The state of a container, in Docker's words. `dead` is one whose machine does not answer. */
 export type ContainerState = "created" | "running" | "restarting" | "removing" | "exited" | "dead";
 
 export function stateOfContainer(pod: Pod): ContainerState {

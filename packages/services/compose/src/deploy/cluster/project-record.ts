@@ -7,12 +7,12 @@ import { isClaimedData, ofImage } from "../../storage/history.ts";
 import { refusal } from "../api/errors.ts";
 import { keyOf } from "../api/project-api.ts";
 
-/** For any of its objects. */
+/** Tells whether an object belongs to a project that was restored under another name, and so is cut off from the network. */
 export function isRestoredCopy(object: KubernetesObject | undefined): boolean {
   return object?.metadata.labels?.[copyLabel] !== undefined;
 }
 
-/** The files would give it back its hosts, its ports and the live project's network shares. */
+/** Refuses to deploy over a restored copy. The files would give it back its hosts, its ports and the live project's network shares. */
 export function refuseRestoredCopy(object: KubernetesObject | undefined): void {
   if (object === undefined || !isRestoredCopy(object)) return;
   const { name, namespace = name, labels } = object.metadata;

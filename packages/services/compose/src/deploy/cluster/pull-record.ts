@@ -15,7 +15,7 @@ const restoredSuffix = ".restored";
 export interface PulledImage {
   /** `TAG@DIGEST`, or only the tag for an image that came from no registry. */
   readonly image: string;
-  /** True if a restore or a rollback has chosen it. The tag may then name the version that ruined the data. */
+  /** Whether a restore or a rollback has chosen the image. The tag may then name the version that ruined the data. */
   readonly isRestored: boolean;
 }
 

@@ -28,6 +28,27 @@ const settleAfterCrashMs = 15_000;
 const maxRestarts = 3;
 const mending = "To mend files on its volumes, use revoada compose cp or revoada compose run";
 
+/** What a rollout does for one workload. */
+export interface Step {
+  readonly workload: Workload;
+  readonly live: LiveWorkload | undefined;
+  /** Whether it gets new containers. */
+  readonly isChanged: boolean;
+  /** Whether its definition has changed. */
+  readonly isEdited?: boolean;
+  /** By container: the `VOLUME`s of its image, once a pull has shown them. */
+  readonly imageVolumes?: Readonly<Record<string, readonly string[]>>;
+  /** The dependencies whose new pods it might not find. */
+  readonly unstableDependencies?: readonly string[];
+  /** Whether it gets new containers only because it is stopped or has ended. */
+  readonly isStart?: boolean;
+  /** The containers that stay on the images of a restore or a rollback. */
+  readonly restored?: readonly string[];
+  /** Present if the service keeps what the cluster has. It is then called instead of writing `workload`. */
+  readonly start?: (api: ProjectApi) => Promise<void>;
+}
+
+/** How long a rollout waits, and for what. */
 export interface RolloutOptions {
   /** Default: {@link defaultTimeoutMs}, and the time that the health checks allow. */
   readonly timeoutMs?: number | undefined;
@@ -169,24 +190,4 @@ export async function rollOut(api: ProjectApi, steps: readonly Step[], patience:
   const remedy = isCrashing ? `See why with: revoada compose logs. ${mending}` : "To wait longer, repeat this command";
   const message = `after ${formatSpan(limitMs())}, ${reasons.join("; ")}. ${remedy}`;
   throw new FabricError("COMPOSE_TIMEOUT", message, { retryable: true });
-}
-
-/** What `up` does for one service. */
-export interface Step {
-  readonly workload: Workload;
-  readonly live: LiveWorkload | undefined;
-  /** Whether it gets new containers. */
-  readonly isChanged: boolean;
-  /** True if its definition has changed. */
-  readonly isEdited?: boolean;
-  /** By container: the `VOLUME`s of its image, once a pull has shown them. */
-  readonly imageVolumes?: Readonly<Record<string, readonly string[]>>;
-  /** The dependencies whose new pods it might not find. */
-  readonly unstableDependencies?: readonly string[];
-  /** True if it gets them only because it is stopped or has ended. */
-  readonly isStart?: boolean;
-  /** The containers that stay on the images of a restore or a rollback. */
-  readonly restored?: readonly string[];
-  /** Present if the service keeps what the cluster has. It is then called instead of writing `workload`. */
-  readonly start?: (api: ProjectApi) => Promise<void>;
 }

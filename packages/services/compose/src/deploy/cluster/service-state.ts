@@ -77,7 +77,7 @@ export function hasCompleted(workload: Workload): boolean {
   return successes.length > 0 && successes.length >= replicasOf(workload);
 }
 
-/** True if it is stopped or has ended, wholly or in part, so that `start` and `up` start it. */
+/** Tells whether a workload is stopped or has ended, wholly or in part, so that `start` and `up` start it. */
 export function needsStart(workload: Workload): boolean {
   const hasFailed = isJob(workload) && isConditionTrue(workload.status?.conditions, "Failed");
   return isStopped(workload) || hasCompleted(workload) || hasFailed || currentEndings(workload).length > 0;

@@ -73,7 +73,7 @@ export function runningReplicasOf(workload: Workload): number {
   return replicasOf(workload) || Number(workload.metadata.annotations?.[replicasAnnotation] ?? 0);
 }
 
-/** True if its owner has stopped it. */
+/** Tells whether the user has stopped the workload. */
 export function isStopped(workload: Workload): boolean {
   return isJob(workload) ? workload.spec.suspend === true : replicasOf(workload) < runningReplicasOf(workload);
 }
@@ -179,7 +179,7 @@ export function belongsTo(services: readonly string[], { metadata }: KubernetesO
   return services.some((name) => serviceLabelValue(name) === metadata.labels?.[serviceLabel]);
 }
 
-/** True for the value of an annotation under which a service can end for good. */
+/** Tells whether a service with this restart policy can end for good. */
 export function canEnd(policy: string | undefined): boolean {
   return /^(no|on-failure)\b/.test(policy ?? "");
 }

@@ -24,7 +24,7 @@ export interface ContainerSummary {
   readonly isHealthy: boolean;
   /** Null unless it has ended. */
   readonly exitCode: number | null;
-  /** For people. */
+  /** The state in words, for people. */
   readonly status: string;
   /** Such as `192.0.2.1:8080->80/tcp`. */
   readonly ports: readonly string[];
@@ -33,7 +33,7 @@ export interface ContainerSummary {
 /** What a project runs now. */
 export interface ContainerList {
   readonly containers: readonly ContainerSummary[];
-  /** Those of `run`. */
+  /** The containers of `run`. */
   readonly oneOffs: readonly ContainerSummary[];
   readonly urls: readonly string[];
   /** What is wrong with the certificates of the URLs. */

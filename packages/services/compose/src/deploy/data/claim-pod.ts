@@ -14,7 +14,7 @@ import { containersIn, type Workload } from "../cluster/workloads.ts";
 import { isTrusted } from "./extended-attributes.ts";
 import { type Pulls, pullsOf } from "./record-annotations.ts";
 
-/** For projects whose own images have no shell or tar. */
+/** The image of the helper for projects whose own images have no shell or tar. */
 const fallbackImage = "docker.io/library/busybox:1.37";
 const mountPath = "/revoada-claims";
 const lifetimeSeconds = 7 * 86_400;

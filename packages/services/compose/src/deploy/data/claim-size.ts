@@ -1,4 +1,4 @@
-/** A claim never shrinks, so a mistyped size must not last. */
+/** Checks and changes the size of a claim. A claim never shrinks, so a mistyped size must not last. */
 import { FabricError } from "@revoada/fabric";
 import { formatBytes, ignore, parseQuantity } from "@revoada/utils";
 import type { Event, Node, PersistentVolumeClaim } from "@revoada/workload/internal/objects";
@@ -9,7 +9,7 @@ import type { ProjectApi } from "../api/project-api.ts";
 const growthMs = 20_000;
 /** A local claim's size is not enforced, and an estimate that is merely too high does no harm. */
 const typoFactor = 10;
-/** Also above the default size, whatever the disk. */
+/** No size up to this is taken for a typo, however small the disk. It is above the default size. */
 const leastTypoBytes = 2 ** 36;
 
 export const requestOf = (claim: PersistentVolumeClaim | undefined): string | undefined =>
@@ -52,10 +52,7 @@ export async function resize(
   const failure = (await resizeFailures(api, claim)).find((event) => !known.includes(JSON.stringify(event)));
   if (failure === undefined) return warn(api.caller, `claim ${name}: still has ${present}; see revoada health`);
   const earlier = { ...claim, spec: { ...claim.spec, resources: { requests: { storage: present } } } };
-  await api
-    .uninterrupted()
-    .apply(earlier)
-    .catch(ignore("an older API refuses it, and takes any size above the present"));
+  await api.uninterrupted().apply(earlier).catch(ignore("the failure to grow matters more"));
   throw new FabricError(
     "COMPOSE_NO_VOLUME",
     `the claim ${name} stays at ${present}, and cannot have ${wanted}: ${failure.message}`,

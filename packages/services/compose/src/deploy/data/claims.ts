@@ -1,4 +1,4 @@
-/** Only the nodes know whether they can keep a volume, so `up` tries a new claim before it changes a service. */
+/** Creates and grows a project's claims. Only the nodes know whether they can keep a volume, so a new claim is tried before a service changes. */
 import { FabricError } from "@revoada/fabric";
 import { ignore } from "@revoada/utils";
 import {

@@ -29,7 +29,7 @@ export function isTrusted({ containers }: Pod["spec"]): boolean {
   );
 }
 
-/** Undefined if the container has only another tar. */
+/** Finds GNU tar in a container. Resolves with undefined if it has only another tar. */
 export async function findGnuTar(
   api: ProjectApi,
   shell: Pick<PodScript, "pod" | "prefix" | "failure">,

@@ -14,7 +14,7 @@ export interface DataLoss {
 /** Gets the losses before anything has changed, if there are any. Rejects to change nothing. */
 export type ConfirmLosses = (losses: readonly DataLoss[]) => Promise<void>;
 
-/** Undefined if the cluster does not tell. */
+/** Learns a claim's last backup from a dry run of its deletion. Resolves with undefined if the cluster does not tell. */
 export async function askForBackup(api: ProjectApi, claim: string): Promise<BackupNotice | undefined> {
   const warnings: string[] = [];
   await api.client

@@ -5,6 +5,7 @@ import { isFabricError } from "@revoada/fabric";
 import { restartAnnotation } from "@revoada/workload/internal/objects";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import { unstableDependenciesOf, withoutNewTimings } from "../../migrations/pods.ts";
+import { restartsWithAnnotation } from "../../names.ts";
 import { asStored, isScheduled } from "../../pod/schedule.ts";
 import type { Translation } from "../../types.ts";
 import { warn } from "../api/caller.ts";
@@ -32,7 +33,6 @@ import { withRecordedImages } from "./recorded-images.ts";
 
 /** On a Job, which is immutable: the digest of its translated spec. */
 const digestAnnotation = "compose.revoada.dev/digest";
-export const restartsWithAnnotation = "compose.revoada.dev/restarts-with";
 
 function annotated(workload: Workload, { services }: Translation): Workload {
   const { metadata, spec } = workload;

@@ -47,7 +47,7 @@ export async function openSource(
   });
 }
 
-/** Only a bind mount can be a single file. */
+/** Plans the import that the setting `from` asks for. A file is a tar archive, except that a bind mount can be a single file. */
 async function importFromSetting(volume: ClaimedVolume, path: string): Promise<DataImport> {
   const isFile = (await stat(path).catch(ignore("inspectData says why")))?.isFile() === true;
   const isArchive = isFile && (volume.kind !== "bind" || path.endsWith(".tar"));

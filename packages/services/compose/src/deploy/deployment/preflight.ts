@@ -7,7 +7,7 @@ import { hasCopies } from "../../storage/claims.ts";
 import type { Translation } from "../../types.ts";
 import { warn } from "../api/caller.ts";
 import { refusal } from "../api/errors.ts";
-import { keyOf, ProjectApi, unlessForbidden } from "../api/project-api.ts";
+import { keyOf, type ProjectApi, unlessForbidden } from "../api/project-api.ts";
 import { isHelper } from "../cluster/helper-pods.ts";
 import { refuseRestoredCopy } from "../cluster/project-record.ts";
 import { containerNodes, containersIn, liveServicesOf, type LiveWorkload } from "../cluster/workloads.ts";
@@ -62,13 +62,11 @@ export function checkNodes({ caller, client }: ProjectApi, translation: Translat
   const usable = containerNodes(nodes);
   if (usable.length === 0)
     throw refusal(`no node at ${client.origin} runs containers for Revoada. To see why, run on one: revoada doctor`);
-  const outdated = usable.filter(
+  const withoutContainerd = usable.filter(
     ({ status }) => !status?.runtimeHandlers?.some(({ name }) => name === dockerOptionsHandler),
   );
-  if (outdated.length > 0)
-    throw refusal(
-      `these nodes need Revoada 0.5.0 and containerd: ${outdated.map(({ metadata }) => metadata.name).join(", ")}`,
-    );
+  if (withoutContainerd.length > 0)
+    throw refusal(`these nodes need containerd: ${withoutContainerd.map(({ metadata }) => metadata.name).join(", ")}`);
   if (!translation.objects.some(hasCopies)) return;
   if (usable.length === 1)
     warn(caller, "--max-loss: the data has no copy, as only one machine runs containers. Add one with: revoada join");

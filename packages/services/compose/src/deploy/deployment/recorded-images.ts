@@ -5,7 +5,7 @@ import type { Step } from "../cluster/rollout.ts";
 import { pinned, recreated, tagOf } from "../cluster/template-additions.ts";
 import { containersIn, digestOf, type LiveWorkload } from "../cluster/workloads.ts";
 
-/** True if the service runs these bytes, or will when it starts. */
+/** Tells whether the service runs this image, or will when it starts. */
 function runs({ workload, pods }: LiveWorkload, container: string, tag: string, image: string): boolean {
   if (tag + restoredDigestsOf(workload).get(container) === image) return true;
   return pods.length > 0 && pods.every((pod) => tag + digestOf(pod, container) === image);

@@ -8,7 +8,7 @@ import { configOf } from "../local/config.ts";
 import type { DeployOptions } from "./options.ts";
 
 export interface Selection {
-  /** It also has the untouched services that are enabled or exist, because they decide where the others run. */
+  /** The project, also with the untouched services that are enabled or exist, because they decide where the others run. */
   readonly project: ComposeProject;
   /** The services that are neither created, updated, started nor removed. */
   readonly untouched: readonly string[];

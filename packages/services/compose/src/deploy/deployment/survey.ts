@@ -5,12 +5,7 @@ import type { KubernetesObject } from "@revoada/workload/objects";
 import { recordName } from "../../names.ts";
 import type { ComposeProject, TranslateOptions, Translation } from "../../types.ts";
 import { keyOf, type ProjectApi, unlessForbidden } from "../api/project-api.ts";
-import {
-  checkNewerKeys,
-  checkRestartPolicies,
-  checkStableAddresses,
-  warnOfOlderNames,
-} from "../cluster/node-support.ts";
+import { checkNewerKeys } from "../cluster/node-support.ts";
 import { belongsTo, containerNodes, type LiveWorkload, readLiveWorkloads } from "../cluster/workloads.ts";
 import { warnOfLostImports } from "../data/await-standbys.ts";
 import { localDirectoriesOf } from "../data/identity/local-directories.ts";
@@ -46,7 +41,7 @@ export interface Survey extends Selection {
   readonly classes: readonly KubernetesObject[];
   readonly imports: readonly LocalData[];
   readonly followed: readonly ReadOnlyCopy[];
-  /** That of the last `up`. */
+  /** The record of the last `up`. */
   readonly record: KubernetesObject | undefined;
 }
 
@@ -66,10 +61,7 @@ export function obsoleteOf({ translation, untouched, running }: Survey): readonl
 
 function checkAgainstNodes(api: ProjectApi, translation: Translation, nodes: readonly Node[]): void {
   checkNodes(api, translation, nodes);
-  checkRestartPolicies(translation, nodes);
-  checkStableAddresses(translation, nodes);
   checkNewerKeys(translation, nodes);
-  warnOfOlderNames(api.caller, nodes);
 }
 
 /** Reads and checks, and changes nothing. */

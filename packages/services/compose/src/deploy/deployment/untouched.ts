@@ -110,7 +110,7 @@ export function checkOrphans(
   }
 }
 
-/** As `up` has written it, without what the cluster has added. */
+/** Returns the Service as `up` has written it, without what the cluster has added. */
 function withOwnFields({ apiVersion, kind, metadata, spec }: Service): Service {
   const { name, labels = {}, annotations = {} } = metadata;
   const { clusterIP: _address, clusterIPs: _addresses, healthCheckNodePort: _port, ...wanted } = spec ?? {};

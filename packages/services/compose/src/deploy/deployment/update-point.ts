@@ -106,7 +106,7 @@ function faultOf({ running }: Survey, { defaultPoint }: ProjectHistory, isUnfini
   return failing && defaultPoint !== undefined ? `while ${serviceOf(failing.workload)} failed` : undefined;
 }
 
-/** Undefined if this `up` changes nothing. `steps` are those after the pulls. */
+/** Returns the reason and note of the point to take, or undefined if this `up` changes nothing. `steps` are those after the pulls. */
 export async function pointCauseOf(
   api: ProjectApi,
   found: Survey,

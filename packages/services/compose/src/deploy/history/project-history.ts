@@ -18,21 +18,21 @@ export interface ProjectHistory extends History<AppPoint> {
 export type HistoryLookup =
   | {
       readonly history: ProjectHistory;
-      /** True until the cluster has looked at the project. A leader of an earlier release never does. */
+      /** Whether the cluster has yet to look at the project. One without the service `appHistories` never does. */
       readonly isUnseen: boolean;
       readonly lack?: undefined;
     }
   | {
       readonly history?: undefined;
-      readonly lack: { readonly type: "older" | "forbidden" | "data"; readonly why: string };
+      readonly lack: { readonly type: "service" | "forbidden" | "data"; readonly why: string };
     };
 
 /** A project's history as an operation has found it, and the API through which it changes the project. */
 export type ProjectWithHistory = HistoryLookup & { readonly api: ProjectApi };
 
-export const olderCluster: NonNullable<HistoryLookup["lack"]> = {
-  type: "older",
-  why: "the cluster's release keeps no history of apps. Upgrade Revoada on all its machines",
+export const noHistoryService: NonNullable<HistoryLookup["lack"]> = {
+  type: "service",
+  why: "the cluster runs no service that keeps the history of apps",
 };
 
 export function hasServices({ images }: AppPoint): boolean {
@@ -57,7 +57,7 @@ export async function findHistory(api: ProjectApi): Promise<HistoryLookup> {
     const defaultPoint = defaultPointOf({ points })?.number;
     return { history: { points, lastRollback, claim, warnings, defaultPoint }, isUnseen: own === undefined };
   } catch (error) {
-    if (isFabricError(error, "FACE_RESOURCE_NOT_FOUND")) return { lack: olderCluster };
+    if (isFabricError(error, "FACE_RESOURCE_NOT_FOUND")) return { lack: noHistoryService };
     if (isFabricError(error, "KUBERNETES_FORBIDDEN")) return { lack: { type: "forbidden", why: error.message } };
     throw error;
   }

@@ -62,7 +62,7 @@ export async function awaitRequest(
   throw new FabricError(status.code ?? "KUBERNETES_FAILED", status.message ?? `the request ${name} has failed`);
 }
 
-/** For a request that is of no use once its command has ended. */
+/** Creates a request, waits for its outcome, and deletes it, also after an interrupt. */
 export async function sendRequest(
   api: ProjectApi,
   order: HistoryOrder,

@@ -6,7 +6,7 @@ import { mainClaim } from "../../storage/place.ts";
 import { note, warn } from "../api/caller.ts";
 import { refusal } from "../api/errors.ts";
 import type { ProjectApi } from "../api/project-api.ts";
-import { findHistory, type HistoryLookup, olderCluster, type ProjectWithHistory } from "./project-history.ts";
+import { findHistory, type HistoryLookup, noHistoryService, type ProjectWithHistory } from "./project-history.ts";
 import { sendRequest } from "./requests.ts";
 
 /** Outlasts an election, and the wait for the standbys. */
@@ -24,7 +24,7 @@ function noPoint(why: string): FabricError {
   return refusal(`cannot take a point to go back to: ${why}. To go on without one, add --skip-snapshot`);
 }
 
-/** True also in a class that the cluster's owner has named. */
+/** Tells whether a claim has a standby volume, also in a class that the cluster's owner has named. */
 function isInPool({ metadata }: PersistentVolumeClaim): boolean {
   return metadata.annotations?.["volume.kubernetes.io/storage-provisioner"] === standbyProvisioner;
 }
@@ -48,14 +48,12 @@ async function mustHaveHistory(api: ProjectApi): Promise<boolean> {
   return claim?.spec?.volumeName !== undefined && keepsHistory(claim);
 }
 
-/** Undefined if the failure is an accident, and the caller could have had a point. */
+/** Returns why the project has no history, or undefined for a transient error. */
 async function diagnoseMissingHistory(api: ProjectApi, { code, message }: FabricError): Promise<HistoryLookup["lack"]> {
   if (code === "KUBERNETES_FORBIDDEN") return { type: "forbidden", why: message };
-  // As on a primary of an earlier release.
-  if (message.includes("keeps no history")) return { type: "data", why: message };
   const late = await findHistory(api);
   if (late.lack !== undefined) return (await mustHaveHistory(api)) ? undefined : late.lack;
-  return late.isUnseen && code === "COMPOSE_TIMEOUT" ? olderCluster : undefined;
+  return late.isUnseen && code === "COMPOSE_TIMEOUT" ? noHistoryService : undefined;
 }
 
 /** Resolves with the point's number, or with nothing if the caller gets no history. Rejects with `COMPOSE_REFUSED`. */

@@ -22,7 +22,7 @@ export interface ServiceConfig {
   readonly triggers?: { readonly manual?: boolean; readonly schedule?: readonly unknown[] };
 }
 
-/** Its `services` include the jobs. */
+/** Reads Compose's output, with the jobs among its `services`. */
 export function configOf({ config }: Pick<ComposeProject, "config">): Config {
   const { services, jobs } = config as Config;
   return { ...(config as Config), services: { ...services, ...jobs } };

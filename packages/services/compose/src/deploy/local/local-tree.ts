@@ -17,7 +17,7 @@ export interface TreeEntry {
 }
 
 export interface LocalTree {
-  /** It is no link. */
+  /** The real path of the directory or file. */
   readonly root: string;
   /** Parents come first. */
   readonly entries: readonly TreeEntry[];

@@ -57,7 +57,7 @@ export function withOrigin(record: KubernetesObject, { images, isMarked, ...text
 
 export const mayBeThisHost = ({ host }: Origin): boolean => host === undefined || host === hostname();
 
-/** For messages. */
+/** Names the directory for a message, with its machine if that is another. */
 export const whereIs = (origin: Origin): string =>
   mayBeThisHost(origin) ? `${origin.directory}` : `${origin.host}:${origin.directory}`;
 

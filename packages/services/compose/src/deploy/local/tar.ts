@@ -16,7 +16,7 @@ export async function requireTar(caller: Caller, volume: string): Promise<void> 
     throw refusal(`copying ${volume} needs the program tar, which is not installed`);
 }
 
-/** Only GNU tar keeps attributes. */
+/** Tells whether the caller has GNU tar, the only one that keeps extended attributes. */
 export async function hasGnuTar(caller: Caller): Promise<boolean> {
   return (await runProgram(["tar", "--version"], caller, { timeoutMs: 30_000 }))?.stdout.includes("GNU") === true;
 }

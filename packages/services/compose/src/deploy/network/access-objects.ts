@@ -31,7 +31,7 @@ import { originOf } from "../local/origin.ts";
 import { chosenClass, describeGuard, type IngressClass } from "./guards.ts";
 
 export interface FoundAccess extends AccessFacts {
-  /** Undefined if the user may not list them. */
+  /** The cluster's IngressClasses, or undefined if the user may not list them. */
   readonly classes: readonly IngressClass[] | undefined;
 }
 

@@ -10,16 +10,16 @@ import { asksForCertificate, certificateOf, certificateProblem } from "./hosts.t
 import { visitHost, whyPartial } from "./visit.ts";
 
 const httpsPort = 443;
-/** For the controller and the certificate, once the app listens. Outlasts a failed order and the next. */
+/** How long the ingress controller and the certificate may take once the app listens. Outlasts a failed order and the next. */
 const routeMs = 120_000;
-/** For the controller on the other machines, once one answers. */
+/** How long the controller on the other machines may take once one answers. */
 const partialMs = 10_000;
 
 export interface HostCheck {
   /** By default, those of all services. */
   readonly urls?: readonly string[];
   readonly gaps: HostGaps;
-  /** For the app. Its first start can take many minutes. */
+  /** How long the app may take to listen. Its first start can take many minutes. */
   readonly timeoutMs: number;
   /** If true, only the app is asked, through the API. */
   readonly skipsVisit: boolean;
@@ -36,7 +36,7 @@ export interface HostsChecked {
 interface Route {
   readonly ingress: string;
   readonly host: string;
-  /** Undefined if its check is off. */
+  /** The path to request, or undefined if the host's check is off. */
   readonly path: string | undefined;
   /** The service's name in the Compose file. */
   readonly program: string;
@@ -62,7 +62,7 @@ function routesOf(ingress: ExposedObject): readonly Route[] {
   });
 }
 
-/** Undefined if the API does not let this user ask, or the app refuses alike. Then the visit decides. */
+/** Asks the app through the API's proxy. Resolves with undefined if the API or the app answers 403, so that the visit decides. */
 async function askApp(api: ProjectApi, { service, port, path = "/" }: Route): Promise<Answer | "silent" | undefined> {
   const { signal } = api.caller;
   // Resolved first, so that no `..` leads out of the proxy's path.

@@ -35,7 +35,7 @@ function masqueraded(object: ExposedObject): ExposedObject {
   return isPublished(object) ? { ...object, spec: { ...object.spec, externalTrafficPolicy: "Cluster" } } : object;
 }
 
-/** True if pods can run on a machine that visitors do not reach. Ports that see their clients would have no address there. */
+/** Tells whether pods can run on a machine that visitors do not reach. Ports that see their clients would have no address there. */
 function hasInnerMachines(nodes: readonly Node[]): boolean {
   const entrances = entrancesOf(nodes, () => false);
   const runsPods = ({ status }: Node): boolean => status?.runtimeHandlers?.some(({ name }) => name === "cri") === true;
@@ -62,7 +62,7 @@ function obstacleOf(live: ExposedObject | undefined, nodes: readonly Node[]): ke
   return needsDnsRecords(nodes, addressesOf(live)) ? "public" : "no-pool";
 }
 
-/** As {@link publishPorts}. Ports that have never seen their clients do without them rather than without a good address, unless one is for mail. */
+/** Publishes the ports. Those that have never seen their clients' addresses give that up for a stable address, unless one is for mail. */
 export async function publish(api: ProjectApi, translation: Translation, nodes: readonly Node[]): Promise<void> {
   if (translation.clientAddress?.isPromised !== false) return publishPorts(api, translation, nodes);
   const plain = { ...translation, objects: translation.objects.map(masqueraded) };

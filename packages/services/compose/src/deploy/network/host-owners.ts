@@ -10,7 +10,7 @@ import { serviceOf } from "../cluster/workloads.ts";
 import { type ExposedObject, hostsOf } from "./addresses.ts";
 import { asksForCertificate, certificateOf } from "./hosts.ts";
 
-/** For automatic HTTPS to notice a move. */
+/** How long automatic HTTPS may take to notice that a host has moved. */
 const settleMs = 10_000;
 
 /** A host that another namespace no longer serves. The Secret of its certificate still reserves it there. */
@@ -44,7 +44,7 @@ function howToMove(host: string, rival: ExposedObject): string {
   return `To move it here, first run "${compose} up ${flagsWithout(host, rival)}" in that project's directory, or "${compose} down"`;
 }
 
-/** Undefined if the user may not see the owner's. */
+/** Lists the Ingresses that could serve a host, or returns undefined if the user may not see those of its owner. */
 async function ingressesFor(api: ProjectApi, owner: string | undefined): Promise<readonly ExposedObject[] | undefined> {
   const { client, caller } = api;
   const all = await client

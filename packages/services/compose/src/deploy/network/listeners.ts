@@ -28,7 +28,7 @@ export function isListenedOn(table: string, address: string, port: number): bool
   return listenersOn(table, [port]).some((listener) => reached.test(listener));
 }
 
-/** Undefined if it listens at one of the ports, or if `table` is not the kernel's. Many apps publish a port that they do not use. */
+/** Says why none of the ports takes connections. Returns undefined if one does, since many apps publish unused ports, or if `table` is unreadable. */
 export function whyNotListening(table: string, ports: readonly number[]): string | undefined {
   if (!table.includes("local_address")) return undefined;
   const addresses = listenersOn(table, ports);

@@ -19,7 +19,7 @@ function clashes(own: ContainerPort, { hostPort, protocol = "TCP", hostIP = "" }
   return own.hostPort === hostPort && own.protocol === protocol && ["", "0.0.0.0", own.hostIP].includes(hostIP);
 }
 
-/** Undefined if it could be any. */
+/** Returns the node on which the workload will run, or undefined if it could be any. */
 function nodeOf(workload: Workload, running: readonly LiveWorkload[]): string | undefined {
   const live = running.find((one) => keyOf(one.workload) === keyOf(workload));
   return workload.spec.template.spec.nodeSelector?.["kubernetes.io/hostname"] ?? live?.pods[0]?.spec.nodeName;
@@ -50,7 +50,7 @@ export async function checkLoopbackPorts(
   }
 }
 
-/** Their affinity yields to a machine that is full or cordoned. */
+/** Warns if services that share loopback ports run on different nodes. Their affinity yields to one that is full or cordoned. */
 export function warnIfApart({ caller }: ProjectApi, running: readonly LiveWorkload[]): void {
   const pods = running
     .flatMap((service) => service.pods)

@@ -9,14 +9,28 @@ import {
   type ProjectLease,
   projectLeaseRef,
 } from "@revoada/workload/internal/objects";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import type { ClusterClient } from "../../api/client.ts";
 
 const applying = { fieldManager: "revoada-compose", force: "true" };
 const unlessChanged = unlessCode("FACE_CONFLICT", "FACE_RESOURCE_NOT_FOUND");
 
-function meansNoNamespace(error: unknown): error is FabricError {
-  if (isFabricError(error, "FACE_RESOURCE_NOT_FOUND")) return true;
-  return isFabricError(error, "KUBERNETES_FORBIDDEN") && error.message.includes("is being terminated");
+/** Tells whether a write has failed because its namespace is missing or being deleted. The latter has the same code as a lack of rights. */
+async function meansNoNamespace(
+  { code }: FabricError,
+  client: ClusterClient,
+  namespace: string,
+  signal: AbortSignal,
+): Promise<boolean> {
+  if (code !== "KUBERNETES_FORBIDDEN") return code === "FACE_RESOURCE_NOT_FOUND";
+  try {
+    const { metadata } = await client.call<KubernetesObject>(`/api/v1/namespaces/${namespace}`, { signal });
+    return metadata.deletionTimestamp !== undefined;
+  } catch (error) {
+    if (isFabricError(error, "KUBERNETES_FORBIDDEN")) return false;
+    if (isFabricError(error, "FACE_RESOURCE_NOT_FOUND")) return true;
+    throw error;
+  }
 }
 
 /** Opens the lease of a project. Its creation rejects with `FACE_RESOURCE_NOT_FOUND` while the namespace is missing or being deleted. */
@@ -28,7 +42,7 @@ export function apiLeases(client: ClusterClient, namespace: string): LeaseStore 
   const create = (body: ProjectLease, signal: AbortSignal): Promise<ProjectLease | undefined> =>
     client.call<ProjectLease>(collection, { method: "POST", body, signal }).catch(async (error: unknown) => {
       if (isFabricError(error, "FACE_CONFLICT")) return undefined;
-      if (!meansNoNamespace(error)) throw error;
+      if (!isFabricError(error) || !(await meansNoNamespace(error, client, namespace, signal))) throw error;
       // A restore has the lease before it brings the namespace back.
       if ((await read(signal)) !== undefined) return undefined;
       throw new FabricError("FACE_RESOURCE_NOT_FOUND", error.message, { cause: error });
@@ -49,7 +63,7 @@ export function apiLeases(client: ClusterClient, namespace: string): LeaseStore 
       return (await client.call(path, { method: "DELETE", body, signal }).catch(unlessChanged)) !== undefined;
     },
     async nowMs(signal) {
-      // The API gives each write its own time. One of an earlier release answers with ours.
+      // The API gives each write its own time. One of 0.6.0 answers with ours.
       const body = leaseOf(namespace, { id: "", what: "", who: "", sinceMs: 0, renewedMs: Date.now() });
       const call = { method: "PATCH", query: { ...applying, dryRun: "All" }, body, signal } as const;
       return operationOf((await client.call<ProjectLease>(path, call).catch(unlessChanged)) ?? body).renewedMs;

@@ -118,7 +118,7 @@ export class LeasedClient implements ClusterClient {
   }
 
   async #fenced<T>(signal: AbortSignal, send: (fence: Readonly<Record<string, string>>) => Promise<T>): Promise<T> {
-    // The API of an earlier release ignores the fence.
+    // The API of 0.6.0 ignores the fence.
     this.signal.throwIfAborted();
     const held = this.#held;
     try {

@@ -7,7 +7,6 @@ import {
   type Container,
   describePoint,
   historyPointAnnotation,
-  historyPointVariable,
 } from "@revoada/workload/internal/objects";
 import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import { recordName } from "../../../names.ts";
@@ -27,10 +26,10 @@ import { type ProjectHistory, requireHistory } from "../../history/project-histo
 import { copyFailure } from "./destination-rules.ts";
 import type { PathAccess, ServicePath } from "./path-access.ts";
 
-/** Prints the point that the node shows, the volume's directory, and the path. With `$3`, a link at its end is followed too. */
+/** Prints the volume's directory and the path. With `$3`, a link at its end is followed too. */
 const resolveScript = `real() { readlink -f "$1" 2>/dev/null || printf %s "$1"; }
   if [ -n "$3" ] || [ "$1" = "$2" ]; then path=$(real "$2"); else path=$(real "\${2%/*}")/\${2##*/}; fi
-  printf '%s\\0%s\\0%s' "$${historyPointVariable}" "$(real "$1")" "$path"`;
+  printf '%s\\0%s' "$(real "$1")" "$path"`;
 
 /** By the path in its container, where each volume of a service is. The record also knows services that are down or gone. */
 export function placesOf(
@@ -66,7 +65,7 @@ export function placesAt(
   return own.length === 0 ? undefined : new Map(own.map(([site, place]) => [splitSite(site).target, `claim ${place}`]));
 }
 
-/** Those of the paths whose files the history has. */
+/** Returns the mount paths whose files the history has. */
 export function pathsIn({ claim }: ProjectHistory, places: ReadonlyMap<string, string>): readonly string[] {
   return [...places].flatMap(([path, place]) => (claim && isWithin(place, `claim ${claim}`) ? path : [])).toSorted();
 }
@@ -134,11 +133,8 @@ export async function openPathAt(
     const shell = { pod, failure: copyFailure };
     const root = pathInPod(claim, subPath);
     const words = [root, posix.join(root, posix.relative(target, path)), follows ? "follow" : ""];
-    const [shown, realRoot = "", found = ""] = (await runScript(api, { ...shell, script: resolveScript, words })).split(
-      "\0",
-    );
-    if (shown !== String(point.number))
-      throw copyFailure("the node that has the data would show the present files. Upgrade Revoada there");
+    const resolved = await runScript(api, { ...shell, script: resolveScript, words });
+    const [realRoot = "", found = ""] = resolved.split("\0");
     if (!isWithin(realRoot, pathInPod(claim, "")) || !isWithin(found, realRoot))
       throw copyFailure(`a link in ${path} is absolute, or leads out of its volume. Name the path that it leads to`);
     const confirm = async (): Promise<void> => {

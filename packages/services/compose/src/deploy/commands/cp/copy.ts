@@ -27,7 +27,7 @@ const scripts = {
   directory: `[ -d "$1" ] || mkdir "$1"; ${untar}`,
   /** The directory itself keeps its owner and mode. */
   contents: `cd "$1"; trap "chown $(stat -c %u:%g .) . 2>/dev/null || :; chmod $(stat -c %a .) . 2>/dev/null || :" EXIT; ${untar}`,
-  /** It is written in place, because it may be a mount. Takes the owner, the mode, the time, and whether those apply to an existing file too. */
+  /** Writes one file in place, because it may be a mount. Takes the owner, the mode, the time, and whether those apply to an existing file too. */
   file: `all=$5; [ -e "$1" ] || all=new; umask 077; cat >"$1"
     [ -z "$all" ] || { chown "$2" "$1" 2>/dev/null || [ "$all" = new ] || chown "$2" "$1"; chmod "$3" "$1"; }
     touch -c -d "@$4" "$1" 2>/dev/null || :`,

@@ -43,13 +43,9 @@ export interface PathAccess extends AsyncDisposable {
   readonly confirm?: () => Promise<void>;
 }
 
-async function inContainer(
-  api: ProjectApi,
-  pod: Pod,
-  path: string,
-  prefix: readonly string[],
-): Promise<PathAccess | undefined> {
-  const shell = { pod, prefix, failure: copyFailure };
+/** Reaches the path as root in a running container. Resolves with undefined if its image lacks the tools. */
+async function inContainer(api: ProjectApi, pod: Pod, path: string): Promise<PathAccess | undefined> {
+  const shell = { pod, prefix: dockerExecWords({ user: "0:0" }), failure: copyFailure };
   const tools = await runScript(api, { ...shell, script: findTools }).catch(
     unlessCode("COMPOSE_COPY_FAILED", "AGENT_FAILED", "KUBERNETES_FAILED"),
   );
@@ -67,11 +63,10 @@ async function inRunning(
   const isOnVolume = sourceAt(service, path) === "volume";
   const isUnfit = recentCrash([pod], Date.now()) ?? service.container.securityContext?.capabilities?.drop;
   if (isOnVolume && isUnfit !== undefined) return undefined;
-  const asRoot = await inContainer(api, pod, path, dockerExecWords({ user: "0:0" }));
-  // A helper gets the node's.
+  const asRoot = await inContainer(api, pod, path);
+  // A helper pod gets the node's GNU tar.
   if (asRoot && isOnVolume && keepsAttributes && (await findGnuTar(api, asRoot.shell)) === undefined) return undefined;
-  // A node of an earlier release has only the container's own user.
-  return asRoot ?? (isOnVolume ? undefined : inContainer(api, pod, path, []));
+  return asRoot;
 }
 
 async function inHelper(

@@ -18,14 +18,14 @@ export interface UnpackOptions {
 
 const attributesTimeoutMs = 3_600_000;
 
-/** As `getfattr --dump` prints a path or a name. */
+/** Escapes a path or a name as `getfattr --dump` does. */
 function escaped(bytes: Buffer): string {
   return bytes
     .toString("latin1")
     .replaceAll(/[^\w./-]/g, (one) => `\\${one.charCodeAt(0).toString(8).padStart(3, "0")}`);
 }
 
-/** Node.js has no call for it. */
+/** Sets extended attributes with `setfattr`, since Node.js has no call for that. */
 async function setAttributes(caller: Caller, byPath: ReadonlyMap<string, readonly string[]>): Promise<void> {
   if (byPath.size === 0) return;
   const input = Array.from(

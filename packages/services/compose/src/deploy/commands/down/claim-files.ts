@@ -50,7 +50,7 @@ export class ClaimFiles implements AsyncDisposable {
     return found;
   }
 
-  /** Those of a deletion's volumes that are still there. A rollback or a restore can have brought back an earlier state. */
+  /** Returns the volumes of a deletion whose files are still there. A rollback or a restore can have brought back an earlier state. */
   async stillDeleted({ id, volumes }: DeletionPart): Promise<readonly DeletedVolume[]> {
     const found: DeletedVolume[] = [];
     for (const one of volumes)

@@ -66,7 +66,7 @@ function exclusionsOf(
   return names.length === 0 ? {} : { "revoada.dev/backup-exclude": names.join() };
 }
 
-/** It runs the image of `helper`, which has a shell. The claim decides on which node. */
+/** Makes the suspended Job that removes a deletion's files. It runs the image of `helper`, which has a shell, on the claim's node. */
 function sweeperOf(
   id: string,
   claim: string,
@@ -133,12 +133,12 @@ function partOf(job: Job): DeletionPart {
   return { id, job, volumes, expiresMs };
 }
 
-/** Also those whose week has passed. */
+/** Lists the Jobs of deletions, also of those whose week has passed. */
 export function listSweepers(api: ProjectApi, id?: string): Promise<readonly Job[]> {
   return api.list<Job>("Job", { labelSelector: id === undefined ? deletionLabel : `${deletionLabel}=${id}` });
 }
 
-/** Those that can be had back, the oldest first. */
+/** Lists the parts of the deletions that can still be undone, the oldest first. */
 export async function listParts(api: ProjectApi): Promise<readonly DeletionPart[]> {
   const waiting = (await listSweepers(api)).filter(({ spec, metadata }) => spec.suspend && !metadata.deletionTimestamp);
   return waiting.map(partOf).toSorted((one, other) => one.expiresMs - other.expiresMs);
@@ -179,7 +179,7 @@ export function begunMsOf(id: string, parts: readonly DeletionPart[]): number {
   return Math.max(0, ...volumes.map(({ place }) => emptiedMsOf(place, parts.slice(0, first))));
 }
 
-/** For messages. */
+/** Lists deletions for a message. */
 export function listText(parts: readonly DeletionPart[]): string {
   const textOf = ({ id, volumes, expiresMs }: Deletion): string =>
     `${id} (${volumes.join(", ")}; kept until ${new Date(expiresMs).toISOString().slice(0, 19)}Z)`;

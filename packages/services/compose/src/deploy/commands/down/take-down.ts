@@ -67,7 +67,7 @@ async function deleteData(api: ProjectApi, claims: readonly KubernetesObject[]):
     await api.waitFor(`the deletion of the ${keyOf(claim)}`, deletionMs, () => hasEnded(api, claim));
 }
 
-/** Its namespace has the rest of what was restored, and would keep the name from being used. */
+/** Deletes the namespace of a restored copy, which has the rest of what was restored, and would keep the name from being used. */
 async function deleteCopy(api: ProjectApi): Promise<boolean> {
   const namespace = await api.get("Namespace", api.namespace).catch(unlessForbidden);
   if (namespace === undefined || !isRestoredCopy(namespace)) return false;

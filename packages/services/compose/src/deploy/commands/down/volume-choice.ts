@@ -1,4 +1,5 @@
 /** Which volumes `down --volumes` deletes, and what that does to the record. It deletes no more than Docker would. */
+import { knowsUsage, mayBeExternal } from "../../../migrations/record.ts";
 import type { ProjectRecord } from "../../../record.ts";
 import { isClaimedData, ofImage, overlaps, serviceOfVolume, splitSite } from "../../../storage/history.ts";
 import { followsLocal } from "../../../storage/place.ts";
@@ -49,14 +50,12 @@ function whyKept(record: ProjectRecord, one: DeletedVolume, { services, isExtern
   const recorded = record.external.get(name);
   const external = isExternal(volume) ?? (recorded === undefined ? undefined : recorded === "true");
   if (external === true) return "external";
-  // Earlier releases have not recorded which are. Each has a name of its own, and so this directory.
-  if (external === undefined && /(^|\/)named\//.test(claimPathOf(place).subPath))
+  if (external === undefined && mayBeExternal(claimPathOf(place).subPath))
     return "may be external; run this in the project's directory";
   const users = usersOf(one);
   const other = services && users.find((user) => !services.includes(user));
   if (other !== undefined) return `${other} mounts it`;
-  // Release 0.5.0 has recorded no mounts.
-  return users.length === 0 && record.services.size > 0 ? "no service mounts it" : undefined;
+  return users.length === 0 && knowsUsage(record) ? "no service mounts it" : undefined;
 }
 
 export function chooseVolumes(

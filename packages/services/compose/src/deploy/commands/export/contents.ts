@@ -20,7 +20,7 @@ export interface Contents {
   readonly leftOut: ExportManifest["leftOut"];
 }
 
-/** Its path in an export. None lies in another, and none is hidden. */
+/** Returns the path of a volume in an export. No such path lies in another, and none is hidden. */
 export function pathOf(volume: string): string {
   return `${volumeKindOf(volume)}/${encodeURIComponent(volume.replace(/^\.\//, "")).replace(/^\./, "%2E")}`;
 }

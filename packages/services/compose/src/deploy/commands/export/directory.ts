@@ -14,7 +14,7 @@ import { restoreScriptName, restoreScriptOf } from "./restore-script.ts";
 
 const syncTimeoutMs = 3_600_000;
 
-/** Only root can, and not on every file system. */
+/** Tells whether files here can be given to other owners. Only root can do that, and not on every file system. */
 async function canKeepOwners(directory: string): Promise<boolean> {
   const probe = join(directory, "probe");
   await mkdir(probe, 0o700);

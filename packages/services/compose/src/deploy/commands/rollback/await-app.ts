@@ -46,7 +46,7 @@ function publishedPorts(
   });
 }
 
-/** It counts as changed, so that a container which is about to exit is not taken for ready. */
+/** Makes a step that only waits for a service. It counts as changed, so that a container which is about to exit is not taken for ready. */
 function watchStep(live: LiveWorkload): Step {
   return { workload: live.workload, live, isChanged: true, start: async () => undefined };
 }

@@ -107,7 +107,7 @@ async function giveUp(leased: LeasedTarget, request: HistoryRequest): Promise<st
     (error: unknown) => (isFabricError(error, "HISTORY_EXPIRED", "HISTORY_REFUSED") ? "Nothing was rolled back" : ""),
   );
   if (outcome !== "") return outcome;
-  // A leader of an earlier release does not know of the lease, but then does not begin.
+  // A leader of 0.6.0 does not know of the lease, but then does not begin.
   await api.withSignal(AbortSignal.timeout(giveUpMs)).delete(request).catch(ignore("the cluster deletes it later"));
   const end = isReleased ? "The rollback is given up" : "The rollback ends within seconds";
   return `${end}. To see whether it was done, run: revoada compose history`;

@@ -22,7 +22,7 @@ import { planRunContext, type RunContext } from "./run-context.ts";
 /** From the end of the output to the status that has the exit code. */
 const exitMs = 120_000;
 const tailBytes = 4096;
-const tooOld = /awaitsAttach is unknown/;
+/** Nodes give an unknown user the same reason as a Secret that is still on its way, so only the text tells them apart. */
 const unknownUser = /the image has no "|is no valid id|expected USER/;
 
 /** A container of `run`. */
@@ -58,10 +58,8 @@ async function start(api: ProjectApi, name: string, objects: OneOffObjects): Pro
     return { ...object, metadata: { ...object.metadata, labels, ownerReferences } };
   };
   for (const object of objects.others) await api.apply(owned(object));
-  const pod = await startHelper(api, owned(objects.pod), (text) => tooOld.test(text) || unknownUser.test(text));
+  const pod = await startHelper(api, owned(objects.pod), (text) => unknownUser.test(text));
   const { phase, text } = stateOfPod(pod);
-  if (tooOld.test(text))
-    throw failure(`node ${pod.spec.nodeName} has an earlier release of Revoada. Upgrade it, or add --detach`);
   const exit = statusOf(pod)?.state?.terminated;
   if (phase === "blocked" || exit?.reason === "StartError")
     throw failure(`${name} cannot start: ${exit?.message ?? text}`);
@@ -81,7 +79,7 @@ function awaitExit(api: ProjectApi, name: string): Promise<number> {
   });
 }
 
-/** As under Docker, the container outlasts a connection that breaks. */
+/** Attaches to the container, and resolves with its exit code. As under Docker, the container outlasts a connection that breaks. */
 async function follow(api: ProjectApi, pod: Pod, { tty = false, attach }: RunOptions): Promise<number> {
   const { name } = pod.metadata;
   try {

@@ -1,12 +1,12 @@
+import { guessFollows } from "../../../migrations/pods.ts";
 import { followsAnnotation } from "../../../names.ts";
 import { note } from "../../api/caller.ts";
 import { apiOf, type ProjectApi, type ProjectTarget } from "../../api/project-api.ts";
 import { withLease } from "../../cluster/lease/with-lease.ts";
 import { restartStep, startStep } from "../../cluster/restart.ts";
 import { rollOut, type Step } from "../../cluster/rollout.ts";
-import { annotationOf, dependsOn, type LiveWorkload, serviceOf } from "../../cluster/workloads.ts";
+import { dependsOn, type LiveWorkload, serviceOf } from "../../cluster/workloads.ts";
 import { checkEphemeralData } from "../../data/image-volumes.ts";
-import { restartsWithAnnotation } from "../../deployment/plan.ts";
 import { checkEditedFiles } from "./edited-files.ts";
 import { closureOf, hasAny, isEnabled, type LifecycleOptions, notUp, readServices } from "./selection.ts";
 
@@ -14,9 +14,7 @@ import { closureOf, hasAny, isEnabled, type LifecycleOptions, notUp, readService
 function follows(running: LiveWorkload, dependency: LiveWorkload): boolean {
   const { workload } = running;
   const json = workload.metadata.annotations?.[followsAnnotation];
-  // Earlier releases have only recorded that it follows some dependency.
-  if (json === undefined)
-    return annotationOf(workload, restartsWithAnnotation) !== undefined && dependsOn(running, dependency);
+  if (json === undefined) return guessFollows(running, dependency);
   return (JSON.parse(json) as readonly string[]).includes(dependency.workload.metadata.name);
 }
 

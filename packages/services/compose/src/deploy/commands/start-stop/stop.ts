@@ -3,7 +3,6 @@ import { recordName } from "../../../names.ts";
 import { note } from "../../api/caller.ts";
 import { apiOf, type ProjectApi, type ProjectTarget } from "../../api/project-api.ts";
 import { withLease } from "../../cluster/lease/with-lease.ts";
-import { checkDependants } from "../../cluster/node-support.ts";
 import { stopWorkload } from "../../cluster/restart.ts";
 import { hasCompleted } from "../../cluster/service-state.ts";
 import { endInOrder } from "../../cluster/stop.ts";
@@ -31,11 +30,6 @@ async function stop(api: ProjectApi, options: LifecycleOptions): Promise<void> {
   if (services.length > 0) refusePartOfPod(all.filter(isChosen), services);
   // One that has completed stays so, with its log.
   const chosen = all.filter((one) => isChosen(one) && !hasCompleted(one.workload));
-  await checkDependants(
-    api,
-    chosen,
-    all.filter((one) => !isChosen(one)),
-  );
   await checkEphemeralData(api, chosen);
   if (chosen.length > 0) await noteUnsavedChange(api, (await findHistory(api)).history);
   await endInOrder(api, chosen.map(withPodsToEnd), { verb: "stopping", write: stopWorkload, graceSeconds });

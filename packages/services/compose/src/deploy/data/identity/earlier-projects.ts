@@ -63,7 +63,7 @@ async function locateProject(
 const adviceToFind = ({ project, server }: ProjectIdentity): string =>
   `the project ${project} at ${server}, which this cluster lacks. To go on with that project, choose its cluster with --context, or restore its backup here`;
 
-/** Undefined if the user may not list them. */
+/** Lists the cluster's other projects, or returns undefined if the user may not. */
 async function listOtherProjects({
   client,
   caller,

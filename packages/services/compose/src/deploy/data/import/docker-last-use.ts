@@ -23,7 +23,7 @@ export async function hasRunSince(
   return Date.parse(details?.State?.FinishedAt ?? "") > sinceMs;
 }
 
-/** Also notices containers that have been removed since, if this user can read the volume. */
+/** Tells whether a volume's files have changed, if this user can read them. This also notices containers that have been removed since. */
 export async function hasChangedSince(
   { obstacle }: DockerInventory,
   { CreatedAt: created = "", Mountpoint: root }: DockerVolume,

@@ -45,7 +45,7 @@ class DockerSource implements DataSource {
   readonly #project: ComposeProject;
   readonly #docker: DockerInventory;
   readonly #cluster: ClusterState;
-  /** Those of the project. */
+  /** The containers of the project. */
   readonly #containers: readonly DockerContainer[];
 
   constructor(caller: Caller, project: ComposeProject, docker: DockerInventory, cluster: ClusterState) {
@@ -123,7 +123,7 @@ class DockerSource implements DataSource {
     return this.#docker.containers.filter(({ Mounts }) => Mounts?.some(({ Name }) => Name === name));
   }
 
-  /** Those that mount a directory of the project. */
+  /** Returns the project's containers that mount the directory of this volume. */
   #bindersOf({ volume }: ClaimedVolume): readonly DockerContainer[] {
     const path = resolve(this.#project.directory, volume);
     return this.#containers.filter(({ Mounts }) => Mounts?.some(({ Source }) => isWithin(Source, path)));

@@ -1,4 +1,4 @@
-/** Brings the claims' copies of followed paths up to date. It asks the claim, which a failover or restore may have set back. */
+/** Brings the read-only copies up to date. It asks the claim for its version, which a failover or restore may have set back. */
 import { posix } from "node:path";
 import { ignore, messageOf } from "@revoada/utils";
 import { controllerOf } from "@revoada/workload/internal/objects";

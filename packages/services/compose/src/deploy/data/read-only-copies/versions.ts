@@ -1,4 +1,4 @@
-/** Gives each followed path a version. It is in the templates of its services, so an edit restarts them, as with shipped files. */
+/** Gives each read-only copy a version. The version is in the templates of its services, so an edit restarts them. */
 import { posix } from "node:path";
 import { formatBytes, messageOf } from "@revoada/utils";
 import { digest } from "../../../names.ts";
@@ -16,9 +16,9 @@ import {
 import { type LocalTree, readTree } from "../../local/local-tree.ts";
 import { requireTar } from "../../local/tar.ts";
 
-/** A followed path, as this `up` has found it. */
+/** A read-only bind mount that is too large for a Secret. A claim has a copy, which follows the local files. */
 export interface ReadOnlyCopy extends FollowedPath {
-  /** Undefined if this checkout lacks it. */
+  /** The local files, or undefined if this checkout lacks them. */
   readonly tree: LocalTree | undefined;
   readonly bytes: number;
   readonly version: string | undefined;
@@ -32,7 +32,7 @@ export const homeOf = ({ subPath }: Pick<FollowedPath, "subPath">): string => po
 const annotationFor = (path: Pick<FollowedPath, "subPath">): string =>
   `followed.compose.revoada.dev/${posix.basename(homeOf(path))}`;
 
-/** Undefined if no followed path is at `subPath`. */
+/** Returns the version of the read-only copy that a workload mounts from `subPath`, if it has one there. */
 export function followedVersionAt(workload: Workload, subPath: string): string | undefined {
   return annotationOf(workload, annotationFor({ subPath }));
 }
@@ -49,7 +49,7 @@ async function inspect(caller: Caller, path: FollowedPath, running: readonly Liv
   return { ...path, tree, bytes: tree.bytes, version, liveVersion };
 }
 
-/** Those that the translation's workloads mount. Rejects with `COMPOSE_REFUSED` if one could not be sent. */
+/** Reads the local files of the read-only copies that the workloads mount. Rejects with `COMPOSE_REFUSED` if one could not be sent. */
 export function inspectReadOnlyCopies(
   caller: Caller,
   { followed = [], objects }: Translation,
@@ -70,7 +70,7 @@ export function withVersions(translation: Translation, followed: readonly ReadOn
   return { ...translation, objects };
 }
 
-/** For a dry run. */
+/** Says what `up` would do to a copy, for a dry run. */
 export function describeReadOnlyCopy({ version, liveVersion, bytes }: ReadOnlyCopy): string {
   return version === liveVersion ? "keep" : `update, of ${formatBytes(bytes)}`;
 }
