@@ -2,6 +2,7 @@ import type { NodeId } from "@revoada/fabric";
 import type { MemberStatusLine } from "@revoada/host/internal/client";
 import { describe, expect, test } from "vitest";
 import { configFileOf, upgradedUnit } from "../src/service/installed-unit.ts";
+import { refuseOldMembers } from "../src/service/old-releases.ts";
 import { type RestartFacts, restartKindOf, restartRisk } from "../src/service/restart-risk.ts";
 import { renderUnit } from "../src/service/unit.ts";
 
@@ -120,5 +121,21 @@ describe("a restart", () => {
     expect(restartRisk(statusOf({ a: {}, b: down, c: down }, { quorum: false }))).toBe(
       "the cluster has no quorum, voter b is down, voter c is down",
     );
+  });
+});
+
+describe("an upgrade", () => {
+  const check = (version: string, lines: Parameters<typeof statusOf>[0]) => () =>
+    refuseOldMembers({ ...statusOf(lines), version });
+
+  test("is refused while a member runs a release before the last", () => {
+    const refusal = expect.objectContaining({ code: "CLUSTER_RELEASE_TOO_OLD" });
+    expect(check("0.6.0", { a: {}, b: { version: "0.5.0" } })).toThrow(refusal);
+    expect(check("0.1.0", { a: {}, b: {} })).toThrow(refusal);
+  });
+
+  test("goes ahead from the last release, and on an old node that runs alone", () => {
+    expect(check("0.6.0", { a: {}, b: { version: "0.6.0" }, c: { ...down, version: "0.5.0" } })).not.toThrow();
+    expect(check("0.4.0", { a: {}, b: down })).not.toThrow();
   });
 });

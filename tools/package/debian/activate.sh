@@ -12,6 +12,11 @@ if [ "$1" = configure ]; then
     exit 1
   fi
   chmod 755 "$release"
+  # Once the link has changed, any restart runs the new release, so an upgrade from one that is too old must stop here.
+  if [ -z "${DPKG_ROOT:-}" ] && is_our_unit && ! "$release/revoada" service upgrade --check; then
+    rm -rf "$release"
+    exit 1
+  fi
   # After a power cut, the link must not lead to half a release.
   sync -f "$release"
   ln -sfn "releases/${release##*/}" "$program/next"

@@ -3,6 +3,19 @@ export * from "@revoada/fabric/internal/util";
 export * from "@revoada/fabric/util";
 export { readCounter, readUint32, uint32Bytes, writeCounter, writeUint32 } from "./big-endian.ts";
 export { deferOrRun, disposeAll, useOrDispose } from "./disposal.ts";
+export {
+  clusterAllows,
+  type ClusterFeature,
+  clusterFeatures,
+  clusterVersionOf,
+  committedVersionOf,
+  memberAllows,
+  oldestPeerVersion,
+  ownVersion,
+  versionKeys,
+  versionOfMember,
+  versionOfRelease,
+} from "./cluster-version.ts";
 export { readDuration, writeDuration } from "./go-duration.ts";
 export { HintFeed } from "./hint-feed.ts";
 export { formatIpv4, ipv4Number, isPublicIpv4 } from "./ipv4.ts";

@@ -179,3 +179,13 @@ export class NameLostError extends FabricError {
     );
   }
 }
+
+/** A node whose release is too old to run beside this one. Nothing was changed. */
+export class ReleaseTooOldError extends FabricError {
+  constructor(who: string, requiredVersion: number) {
+    super(
+      "CLUSTER_RELEASE_TOO_OLD",
+      `${who} runs a release before 0.${requiredVersion}.0: upgrade it to that one first, or stop all nodes and upgrade them at once`,
+    );
+  }
+}

@@ -22,8 +22,7 @@ export const protocols: Readonly<
     | "path"
     | "fullSizePath"
     | "reach"
-    | "time"
-    | "clock",
+    | "time",
     Protocol
   >
 > = {
@@ -35,9 +34,9 @@ export const protocols: Readonly<
   sealed: { name: "/revoada/sealed/1", channel: "gossip" },
   /** Newcomer → any node, with a token. */
   join: { name: "/revoada/join/1", channel: "join" },
-  /** The same, with the name that the newcomer asks for. */
+  /** The same, with the name that the newcomer asks for. Only 0.6.0 and earlier releases send it. */
   namedJoin: { name: "/revoada/join/2", channel: "join" },
-  /** The same, from a newcomer that wants to be dialled back first. */
+  /** The same, from a newcomer that may ask to be dialled back first. */
   dialledJoin: { name: "/revoada/join/3", channel: "join" },
   /** A member → leader: confirm and commit my name. */
   name: { name: "/revoada/name/1", channel: "gossip" },
@@ -67,6 +66,4 @@ export const protocols: Readonly<
   reach: { name: "/revoada/reach/1", channel: "gossip" },
   /** Any node → voter: return your machine's wall clock, and the cluster's time. */
   time: { name: "/revoada/time/1", channel: "gossip" },
-  /** The same between releases of which one is before 0.5, with one time only. */
-  clock: { name: "/revoada/clock/1", channel: "consensus" },
 };

@@ -1,8 +1,7 @@
-import type { Clock, Consensus, Formation, Logger, MembershipView, NodeId, WaitOptions } from "@revoada/fabric";
+import type { Clock, Consensus, Formation, Logger, NodeId, WaitOptions } from "@revoada/fabric";
 import { sleep, TaskFailures, waitAtMost } from "@revoada/utils";
-import { commandsKey } from "./command-support.ts";
 import { refusedForNow } from "./errors.ts";
-import { commandKinds, sealEnvelope } from "./machine/envelope.ts";
+import { sealEnvelope } from "./machine/envelope.ts";
 import { openResult } from "./machine/result.ts";
 import { encodeTimedSkip } from "./machine/skip.ts";
 import type { ClusterLayers } from "./parts.ts";
@@ -12,7 +11,6 @@ export interface RevisionSkipperOptions {
   readonly self: NodeId;
   readonly consensus: Pick<Consensus<Uint8Array, Uint8Array>, "propose" | "readBarrier" | "status">;
   readonly formation: () => Formation;
-  readonly view: () => MembershipView;
   readonly clock: Clock;
   /** Resolves once `clock` shows the cluster's time. */
   readonly timeKnown: () => Promise<void>;
@@ -21,9 +19,6 @@ export interface RevisionSkipperOptions {
 }
 
 const retryMs = 200;
-/** How long after a quorum has formed gossip may take to tell the releases of the running members. */
-const gossipMs = 1_000;
-const upgradeCheckMs = 5_000;
 const holdBackMs = 3_000;
 
 /** After a start from an older state, commits the command that skips revisions, and holds this node's clients back until then. */
@@ -88,7 +83,6 @@ export class RevisionSkipper {
     const { consensus, clock, logger, signal } = this.#options;
     await consensus.readBarrier({ signal });
     await this.#options.timeKnown();
-    await this.#untilUpgraded();
     try {
       const command = sealEnvelope("timedSkip", encodeTimedSkip(clock.wallMs()));
       openResult((await consensus.propose(command, { signal })).result);
@@ -97,26 +91,5 @@ export class RevisionSkipper {
       throw error;
     }
     logger.warn("skipped revisions, because this node's data was repaired or copied; watchers start anew");
-  }
-
-  /** An older replica would stop at the command. Members that are down are not waited for: they may be the reason for the rollback. */
-  async #untilUpgraded(): Promise<void> {
-    const { logger, signal } = this.#options;
-    if (this.#knownKinds().includes(undefined)) await sleep(gossipMs, this.#options);
-    while (this.#knownKinds().some((kind) => kind !== undefined && kind < commandKinds.timedSkip)) {
-      if (this.holdsBack) logger.warn("revisions may be used twice until all members run this release");
-      this.#open();
-      await sleep(upgradeCheckMs, this.#options);
-      signal.throwIfAborted();
-    }
-  }
-
-  /** The highest kind of command that each member can apply; undefined if gossip has not heard of the member. */
-  #knownKinds(): readonly (number | undefined)[] {
-    const { members } = this.#options.view();
-    return [...this.#options.formation().nodes.keys()].map((id) => {
-      const keys = members.get(id)?.keys;
-      return keys === undefined || keys.size === 0 ? undefined : Number(keys.get(commandsKey) ?? 0);
-    });
   }
 }

@@ -23,7 +23,6 @@ import { FormationView } from "./chain/formation-view.ts";
 import { RemovalNotice } from "./chain/removal.ts";
 import { Sealer } from "./chain/sealer.ts";
 import type { ClusterDeclaration } from "./declaration.ts";
-import { commandSupport, commandsKey, knownCommands, storeFormatKey, versionSupport } from "./command-support.ts";
 import { DiskSpace } from "./disk-space.ts";
 import { Duties } from "./duties/duties.ts";
 import { LogLeadership } from "./duties/leadership.ts";
@@ -53,10 +52,11 @@ import { PathProbes } from "./paths/path-probes.ts";
 import { proposeGenesis } from "./propose-genesis.ts";
 import { reportingLag } from "./lag.ts";
 import { protocols } from "./protocols.ts";
-import { upgradeKeys } from "./releases.ts";
 import { RevisionSkipper } from "./revision-skipper.ts";
 import { StallDetector } from "./stall-detector.ts";
 import { StateCheck } from "./state-check.ts";
+import { releaseKeys } from "./version/gossip.ts";
+import { VersionMonitor } from "./version/monitor.ts";
 
 /** How long a leader tries to have its leadership confirmed before it gives another replica an answer about a lease. */
 const leaseAnswerMs = 5_000;
@@ -164,6 +164,7 @@ export class RunningCluster {
   #skipper: RevisionSkipper | undefined;
   readonly #clockSync: ClockSync;
   readonly #paths: PathProbes;
+  readonly #versions: VersionMonitor;
   readonly #follower: FormationFollower;
 
   static async start(
@@ -180,7 +181,8 @@ export class RunningCluster {
     stack.defer(() => transport.shutdown());
     const running = new RunningCluster({ declaration, layers, factory, origin, store, transport }, stack);
     await running.#startLayers(stack);
-    running.#allowStoreUpgrade();
+    // Not before, so that the former release can still open the store of a node whose start was refused.
+    store.upgrade?.allowWhen(() => true);
     return running;
   }
 
@@ -229,11 +231,14 @@ export class RunningCluster {
     this.#clockSync = stopped(this.#createClockSync());
     this.#paths = stopped(this.#createPathProbes());
     this.time = new ClockCheck({ consensus, clock, sync: this.#clockSync });
-    this.loop = new FormationLoop({ ...shared, time: this.time, policies, hasVolumes: layers.hasVolumes });
+    this.#versions = this.#createVersionMonitor();
+    const { hasVolumes } = layers;
+    this.loop = new FormationLoop({ ...shared, time: this.time, versions: this.#versions, policies, hasVolumes });
     const tools = { ...shared, loop: this.loop, leader: () => this.#leader() };
     this.names = stopped(new NodeNames(tools, () => this.#follower.follow()));
     this.rights = new NodeRights({ ...tools, names: this.names, policy: layers.nodePolicy });
-    stopped(new JoinServer({ ...tools, names: this.names, rights: this.rights, identify: layers.identify }));
+    const { names, rights } = this;
+    stopped(new JoinServer({ ...tools, names, rights, identify: layers.identify, release: origin.version }));
     this.orders = stopped(new OrderServer({ ...tools, names: this.names }));
     this.approvals = stopped(new ApprovalServer({ ...tools, isRestricted: (id) => this.rights.isRestricted(id) }));
     this.successions = stopped(new SuccessionServer(tools));
@@ -296,21 +301,6 @@ export class RunningCluster {
     });
   }
 
-  /** @deprecated Use {@link formationView}. */
-  get directory(): FormationView {
-    return this.formationView;
-  }
-
-  /** @deprecated Use {@link activeDeclaration}. */
-  get inForce(): ActiveDeclaration {
-    return this.activeDeclaration;
-  }
-
-  /** @deprecated Use {@link orders}. */
-  get desk(): OrderServer {
-    return this.orders;
-  }
-
   /** Settings of the active strategy that take effect at this node's next start. */
   unadopted(): readonly string[] {
     return unadoptedSettings(this.#started, this.activeDeclaration.current);
@@ -348,12 +338,9 @@ export class RunningCluster {
     });
   }
 
-  /** A node must be able to return to the previous release until the last node is upgraded. */
-  #allowStoreUpgrade(): void {
-    const { upgrade } = this.store;
-    if (upgrade === undefined) return;
-    const check = versionSupport(storeFormatKey, upgrade.format);
-    upgrade.allowWhen(() => check(this.formationView.formation(), this.membership.view()));
+  #createVersionMonitor(): VersionMonitor {
+    const { consensus, membership, formationView } = this;
+    return new VersionMonitor({ ...this.#common, consensus, membership, formation: () => formationView.formation() });
   }
 
   #createMembership(): Membership {
@@ -366,13 +353,10 @@ export class RunningCluster {
         [memberKeys.storeId, origin.storeId],
         [memberKeys.zone, origin.zone],
         ...(origin.rack === undefined ? [] : [[memberKeys.rack, origin.rack] as const]),
-        [memberKeys.version, origin.version],
         ...(origin.voteOnly === true ? [[voteOnlyKey, "1"] as const] : []),
-        [commandsKey, knownCommands],
         [pathsKey, encodePaths(new Map())],
-        ...(store.upgrade === undefined ? [] : [[storeFormatKey, String(store.upgrade.format)] as const]),
         [declaredKey, this.activeDeclaration.mark()],
-        ...upgradeKeys(origin, this.formationView.formation().nodes.get(transport.localId)),
+        ...releaseKeys(origin, store, this.formationView.formation().nodes.get(transport.localId)),
       ]),
       isKnown: (id) => this.formationView.isKnown(id),
       peers: () => [...this.formationView.formation().nodes.keys()],
@@ -472,12 +456,15 @@ export class RunningCluster {
     this.#follower.follow();
     await transport.start();
     await membership.start();
+    await this.#versions.refuseOldCluster();
+    this.#versions.publish();
     const holdsReplica = (): boolean => this.holdsReplica();
     void followMembers({ ...this.#common, membership, holdsReplica, signal: this.#abort.signal });
     stack.defer(
       machine.onApplied(() => {
         this.#follower.follow();
         this.disk?.applied();
+        this.#versions.publish();
         if (this.#role() === "leader") this.formationView.announce();
       }),
     );
@@ -531,7 +518,6 @@ export class RunningCluster {
       timeKnown: () => this.#clockSync.known(this.#abort.signal),
       consensus: this.consensus,
       formation: () => this.formationView.formation(),
-      view: () => this.membership.view(),
       signal: this.#abort.signal,
     });
   }
@@ -668,13 +654,8 @@ export class RunningCluster {
 
   #createCatalog(layer: CatalogLayer, stack: AsyncDisposableStack): Catalog {
     const { consensus, transport, disk } = this;
-    const isSupported = (kind: CommandKind): (() => boolean) => {
-      const check = commandSupport(kind);
-      return () => check(this.formationView.formation(), this.membership.view());
-    };
     const readBarrier: typeof consensus.readBarrier = (options) =>
       reportingLag(consensus.readBarrier(options), consensus, this.layers.clock);
-    const knowsHints = isSupported("hints");
     const catalog = layer.create({
       store: this.store,
       propose: (command, options) => {
@@ -685,12 +666,12 @@ export class RunningCluster {
           : consensus.propose(sealed, options);
         return proposal.then(({ result }) => result);
       },
-      mayBatch: isSupported("puts"),
-      mayFingerprint: isSupported("fingerprints"),
-      mayHint: () => knowsHints() && !this.#isLimited(transport.localId),
-      mayUseSpaces: isSupported("spaces"),
-      mayUseSpaceTrees: isSupported("spaceTrees"),
-      mayTimeRestores: isSupported("timedRestore"),
+      mayBatch: () => true,
+      mayFingerprint: () => true,
+      mayHint: () => !this.#isLimited(transport.localId),
+      mayUseSpaces: () => true,
+      mayUseSpaceTrees: () => true,
+      mayTimeRestores: () => true,
       ...(disk && { diskRoom: () => disk.room() }),
       logStatus: () => ({ ...consensus.status(), clusterId: this.formationView.clusterId }),
       leadership: new LogLeadership({ consensus, readBarrier, transport, leader: () => this.#leader() }),

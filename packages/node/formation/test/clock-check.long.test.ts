@@ -4,7 +4,6 @@ import { memoryNetwork, virtualClock, type VirtualClock } from "@revoada/fabric/
 import { ClusterClock } from "@revoada/utils";
 import { expect, test } from "vitest";
 import { ClockSync } from "../src/clocks/clock-sync.ts";
-import { encodeCanonical } from "../src/codec.ts";
 import { ClockCheck } from "../src/loop/clock-check.ts";
 import type { FormationState } from "../src/machine/formation-state.ts";
 import { formed, TestNode, type ClusterKit } from "./doubles/cluster-kit.ts";
@@ -274,18 +273,6 @@ test("all nodes follow within two seconds when all clocks are set", async () => 
   await voters.elect("a");
   for (const host of [voters.clock, ...voters.hosts.values()]) host.jumpWall(96 * hourMs);
   await voters.clock.advanceAsync(2_000);
-  expect(voters.misled()).toEqual([]);
-});
-
-test("voters of an earlier release correct a wrong clock", async () => {
-  const voters = await Voters.of(3);
-  for (const name of ["b", "c"]) {
-    voters.stop(name);
-    const onRequest = async (): Promise<Uint8Array> => encodeCanonical({ version: 1, wallMs: voters.wallMs() });
-    voters.transports.get(name)?.handle({ name: "/revoada/clock/1", channel: "consensus" }, { onRequest });
-  }
-  voters.jump("a", hourMs);
-  await voters.elect("a");
   expect(voters.misled()).toEqual([]);
 });
 

@@ -79,7 +79,7 @@ test("without a valid token, nobody is dialled", async () => {
   expect(dialled).toEqual([]);
 });
 
-test("a member of a release without the protocol admits the newcomer, under its name", async () => {
+test("a newcomer refuses a cluster whose release lacks the protocol, before it is admitted", async () => {
   const kit = new ClusterKit();
   const { layers } = kit.founder;
   const open = layers.transport;
@@ -92,6 +92,7 @@ test("a member of a release without the protocol admits the newcomer, under its 
   };
   Object.assign(layers, { transport, identify: async () => ({ why: "no answer" }) });
   await kit.run(kit.founder.cluster.start());
-  const joined = await ask(kit, await kit.token(), { addresses: ["192.0.2.5:7400"], dialBack: "always" });
-  expect(joined.isNamed).toBe(true);
+  const asked = ask(kit, await kit.token(), { addresses: ["192.0.2.5:7400"] });
+  await expect(asked).rejects.toMatchObject({ code: "CLUSTER_RELEASE_TOO_OLD" });
+  expect(isMember(kit)).toBe(false);
 });

@@ -1,6 +1,6 @@
 import { type Formation, type Logger, type NodeId, replicasOf, silentLogger, type Transition } from "@revoada/fabric";
 import type { Policy } from "@revoada/topology";
-import { describe, expect, test, vi } from "vitest";
+import { describe, expect, test } from "vitest";
 import { ClusterKit, type TestNode } from "./doubles/cluster-kit.ts";
 import { nodeId, storeId } from "./doubles/keys.ts";
 import { PlannedFailure } from "./doubles/ledger.ts";
@@ -105,27 +105,21 @@ describe("the loop of the leader", () => {
     expectChainVerifies(kit, kit.founder);
   });
 
-  test.each([17, 18, 19])(
-    "gives no vote to an older release once the log has kind %i, until it is upgraded",
-    async (kind) => {
-      const { kit, nodes } = await formed("b", "c", "d");
-      const spare = nodes.find(({ name }) => !configured(kit).includes(nodeId(name)))!;
-      const { membership } = spare.cluster.running();
-      vi.spyOn(kit.founder.cluster.running().machine, "usesSpaces").mockReturnValue(kind < 19);
-      vi.spyOn(kit.founder.cluster.running().machine, "usesSpaceTrees").mockReturnValue(kind === 18);
-      vi.spyOn(kit.founder.cluster.running().machine, "hasSkipped").mockReturnValue(kind === 19);
-      await kit.clock.advanceAsync(6000);
-      membership.set("commands", String(kind - 1));
-      kit.gossip.say(
-        configured(kit).find((id) => id !== nodeId("a"))!,
-        { status: "dead", evidence: "closed" },
-      );
-      await kit.clock.advanceAsync(60_000);
-      expect(configured(kit)).not.toContain(nodeId(spare.name));
-      membership.set("commands", String(kind));
-      await kit.clock.runUntil(() => configured(kit).includes(nodeId(spare.name)), { withinMs: 60_000 });
-    },
-  );
+  test("gives no vote to a member that is older than the cluster, until it is upgraded", async () => {
+    const { kit, nodes } = await formed("b", "c", "d");
+    const spare = nodes.find(({ name }) => !configured(kit).includes(nodeId(name)))!;
+    const { membership } = spare.cluster.running();
+    await kit.clock.advanceAsync(6000);
+    membership.set("member-version", "6");
+    kit.gossip.say(
+      configured(kit).find((id) => id !== nodeId("a"))!,
+      { status: "dead", evidence: "closed" },
+    );
+    await kit.clock.advanceAsync(60_000);
+    expect(configured(kit)).not.toContain(nodeId(spare.name));
+    membership.set("member-version", "7");
+    await kit.clock.runUntil(() => configured(kit).includes(nodeId(spare.name)), { withinMs: 60_000 });
+  });
 
   test("dates the eviction of a leader that died after a quiet time by the clocks of the voters", async () => {
     const { kit, nodes } = await formed("b", "c", "d", "e");

@@ -191,26 +191,9 @@ describe("the name of a dead member", () => {
   });
 });
 
-describe("while a member runs an older release", () => {
-  async function mixed() {
-    const { kit, nodes } = await formed("b", "c");
-    publish(kit, "c", { commands: "13", name: "old" });
-    return { kit, b: nodes[1] as TestNode };
-  }
-
-  test("no name is committed, until it is upgraded", async () => {
-    const { kit, b } = await mixed();
-    await claim(b, "db");
-    await join(kit, "d", "new");
-    expect(namesOf(kit.founder).revision).toBe(0);
-    publish(kit, "c", { commands: "14" });
-    await claim(b, "db", false);
-    expect(namesOf(kit.founder).of(nodeId("b"))).toBe("db");
-  });
-
-  test("the name that it gossips is refused to new nodes and to members that start", async () => {
-    const { kit, b } = await mixed();
-    await expect(join(kit, "d", "old")).rejects.toMatchObject(taken);
-    await expect(claim(b, "old")).rejects.toMatchObject(taken);
-  });
+test("a name that a member only gossips is refused to new nodes and to members that start", async () => {
+  const { kit, nodes } = await formed("b", "c");
+  publish(kit, "c", { name: "old" });
+  await expect(join(kit, "d", "old")).rejects.toMatchObject(taken);
+  await expect(claim(nodes[1] as TestNode, "old")).rejects.toMatchObject(taken);
 });

@@ -1,13 +1,11 @@
 import { ClusterMember } from "@revoada/formation";
 import type { Catalog, LimitedPeer, LimitedRole } from "@revoada/fabric";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { type CommandKind, commandKinds, sealEnvelope } from "../src/machine/envelope.ts";
 import type { ConsensusParts } from "../src/parts.ts";
 import { protocols } from "../src/protocols.ts";
 import { ClusterKit, TestNode } from "./doubles/cluster-kit.ts";
 import { nodeId } from "./doubles/keys.ts";
-
-const olderRelease = String(commandKinds.name);
 
 /** A founder with a policy, and two further masters. */
 async function setUp() {
@@ -37,10 +35,6 @@ async function setUp() {
     isRestricted: (key: string) => rights().isRestricted(nodeId(key)),
     mayPropose: (key: string, kind: CommandKind) =>
       seen.parts?.mayPropose(nodeId(key), sealEnvelope(kind, new Uint8Array(1))),
-    runs(key: string, commands: string) {
-      const before = kit.gossip.members.get(nodeId(key))?.keys ?? [];
-      kit.gossip.say(nodeId(key), { keys: new Map([...before, ["commands", commands]]) });
-    },
   };
 }
 
@@ -99,36 +93,15 @@ describe("full rights", () => {
     expect(["w", "next"].map(isRestricted)).toEqual([true, true]);
   });
 
-  test("stay with a node that joined beside an older release, until it is restricted", async () => {
-    const { kit, cluster, join, rights, runs, isRestricted } = await setUp();
-    runs("b", olderRelease);
+  test("stay with a node that joined before the cluster restricted nodes, until it is restricted", async () => {
+    const { kit, join, rights, isRestricted } = await setUp();
+    vi.spyOn(rights(), "enforce").mockResolvedValueOnce();
     await join("old", { limitedTo: "worker" });
-    expect(cluster.running().machine.formation.state?.fullRights).toBeUndefined();
-    runs("b", String(commandKinds.rights));
     await join("new", { limitedTo: "worker" });
     expect(rights().withFullRights()).toEqual([[nodeId("old"), "earlier-release"]]);
     expect(["old", "new"].map(isRestricted)).toEqual([false, true]);
     await kit.run(rights().restrict([nodeId("old")]));
     expect([rights().withFullRights(), isRestricted("old")]).toEqual([[], true]);
-  });
-
-  test("are neither withdrawn nor granted while a replica runs an older release", async () => {
-    const { kit, join, rights, runs } = await setUp();
-    runs("b", olderRelease);
-    await join("w", { limitedTo: "worker" });
-    const refused = { code: "CLUSTER_RESTRICT_REFUSED", message: expect.stringMatching(/remove b$/) };
-    await expect(kit.run(rights().restrict([nodeId("w")]))).rejects.toMatchObject(refused);
-    await expect(join("x", { limitedTo: "worker", fullRights: true })).rejects.toMatchObject(refused);
-  });
-
-  test("cannot be kept by a worker that claims to run an older release", async () => {
-    const { kit, join, rights, runs, isRestricted } = await setUp();
-    runs("b", olderRelease);
-    await join("w", { limitedTo: "worker" });
-    runs("b", String(commandKinds.rights));
-    runs("w", "1");
-    await kit.run(rights().restrict([nodeId("w")]));
-    expect(isRestricted("w")).toBe(true);
   });
 
   test("cannot be withdrawn from a node that may become a master", async () => {

@@ -7,12 +7,11 @@ import { isPodReady, type Pod, type PodSpec } from "@revoada/workload/objects";
 import { afterAll, describe, expect, onTestFinished, test } from "vitest";
 import { unenforcedOnNode } from "../src/agent/processes/isolator.ts";
 import { memoryVolumeBytes } from "../src/core/agent/memory-volumes.ts";
-import { protocolVersion } from "../src/supervisor/protocol.ts";
 import { AgentFixture } from "./support/agent-fixture.ts";
 import { isRoot, SharedRuntime } from "./support/process-fixture.ts";
 import { VirtualRuntime } from "./support/virtual-runtime.ts";
 
-const mayMount = isRoot && (await unenforcedOnNode(protocolVersion)).length === 0;
+const mayMount = isRoot && (await unenforcedOnNode()).length === 0;
 const shared = new SharedRuntime();
 afterAll(() => shared[Symbol.asyncDispose]());
 

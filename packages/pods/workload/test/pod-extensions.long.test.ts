@@ -224,7 +224,7 @@ test("a node whose object is deleted registers again", async () => {
   const ref = { kind: "Node", name: "one" };
   await fixture.objects.write({ writes: [{ type: "delete", ref }] });
   const node = await fixture.until(ref, (object) => object !== undefined);
-  const runtimeHandlers = ["process", "history-point", "namespace-users"].map((name) => ({ name }));
+  const runtimeHandlers = ["process", "history-point"].map((name) => ({ name }));
   expect(node?.value).toMatchObject({ status: { runtimeHandlers } });
 });
 

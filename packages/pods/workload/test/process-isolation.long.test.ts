@@ -5,12 +5,11 @@ import type { AgentFrame, RunIsolation, RunMount, RunSpec } from "@revoada/fabri
 import { isMemoryMount, removeTree } from "@revoada/utils/runtime";
 import type { ProcessRuntime } from "@revoada/workload/agent";
 import { afterAll, beforeEach, describe, expect, test } from "vitest";
-import { isolate, unenforcedOnNode } from "../src/agent/processes/isolator.ts";
-import { protocolVersion } from "../src/supervisor/protocol.ts";
+import { unenforcedOnNode } from "../src/agent/processes/isolator.ts";
 import { idOfNamespace, isRoot, SharedRuntime, shell } from "./support/process-fixture.ts";
 
 const pod = { id: "isolated", namespace: "default", name: "isolated", ports: [], hostNetwork: false };
-const isCapable = (await unenforcedOnNode(protocolVersion)).length === 0;
+const isCapable = (await unenforcedOnNode()).length === 0;
 const shared = new SharedRuntime();
 let runtime: ProcessRuntime;
 let base: string;
@@ -66,17 +65,6 @@ describe.skipIf(process.platform !== "linux")("on any node", () => {
     const bounding = await output("grep CapBnd /proc/self/status", { boundingCapabilities: [] });
     const notes = (await runtime.pods())[0]?.runs[0]?.notes.join();
     expect(notes?.includes("dropped capabilities")).toBe(!/\t0+$/.test(bounding));
-  });
-
-  test("a supervisor of an older release is asked for nothing, and everything is named", async () => {
-    const command = { file: "/bin/true", args: [], environment: {}, workingDirectory: "/", mounts: [], scratch: base };
-    const isolation = { ...server, noNewPrivileges: true, paths: [{ path: "/", access: "read-only" } as const] };
-    expect(await isolate(command, isolation, { allowsNodeUser: true, supervisorVersion: 3, directory: base })).toEqual({
-      command: { ...command, paths: [], privileges: { ambient: [], noNewPrivileges: false } },
-      notes: [
-        "not enforced, because the node's supervisor is from an older release: the ban on new privileges, dropped capabilities, added capabilities, read-only and hidden paths",
-      ],
-    });
   });
 });
 

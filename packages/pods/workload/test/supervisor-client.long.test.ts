@@ -3,10 +3,10 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { silentLogger } from "@revoada/fabric";
+import type { FabricError } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
 import { processRuntime } from "@revoada/workload/agent";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { SupervisorClient } from "../src/agent/processes/supervisor-client.ts";
 import { protocolVersion } from "../src/supervisor/protocol.ts";
 
@@ -47,21 +47,26 @@ test("the first client notices when the supervisor drops it, and reconnects to t
   expect(await client.hello()).toMatchObject({ pid });
 });
 
+const refused = { code: "RUNTIME_SUPERVISOR_TOO_OLD", message: expect.stringMatching(/kill 4711$/) };
+
 test.each([
-  [1, [{ remedy: "follow the release notes, drain the node, then run: kill 4711" }]],
+  [1, refused],
   // That of 0.5.0, which cannot pause.
-  [5, [{ remedy: "follow the release notes, drain the node, then run: kill 4711" }]],
-  [protocolVersion, []],
-])("a supervisor of version %i causes the warnings %j", async (version, expected) => {
+  [5, refused],
+  // That of 0.6.0.
+  [6, {}],
+  [protocolVersion, {}],
+])("a supervisor of version %i is refused only if it is older than the last release's", async (version, expected) => {
   const directory = mkdtempSync(join(tmpdir(), "revoada-client-"));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const hello = `${JSON.stringify({ id: 1, result: { version, pid: 4711, limits: [] } })}\n`;
   await using server = createServer((socket) => socket.on("data", () => socket.write(hello)));
   await once(server.listen(join(directory, "supervisor.sock")), "listening");
-  const warn = vi.fn();
-  const runtime = await processRuntime({ directory, address: "127.0.0.1", logger: { ...silentLogger, warn } });
-  await runtime[Symbol.asyncDispose]();
-  expect(warn.mock.calls.map(([, fields]) => fields)).toEqual(expected);
+  const outcome = await processRuntime({ directory, address: "127.0.0.1" }).then(
+    (runtime) => runtime[Symbol.asyncDispose]().then(() => ({})),
+    ({ code, message }: FabricError) => ({ code, message }),
+  );
+  expect(outcome).toEqual(expected);
 });
 
 test("lists that are asked for during another share one new request", async () => {

@@ -80,6 +80,14 @@ export const serviceInstallCommand: CommandSpec = {
   },
 };
 
+/** Not even `--force` passes this, because the new daemon would refuse too. */
+async function refuseOldReleasesOf(invocation: Invocation, config: string): Promise<void> {
+  const settings = await settingsOf(invocation, config).catch(ignore("the check of the settings reports it"));
+  if (settings === undefined) return;
+  const { refuseOldReleases } = await import("../../service/old-releases.ts");
+  await refuseOldReleases(settings.dataDir);
+}
+
 /** `revoada service upgrade`. */
 export const serviceUpgradeCommand: CommandSpec = {
   path: ["service", "upgrade"],
@@ -93,6 +101,7 @@ export const serviceUpgradeCommand: CommandSpec = {
     { name: "force", summary: "restart without checking the quorum or the settings" },
     { name: "allow-downgrade", summary: "also replace a daemon of a newer release" },
     { name: "no-restart", summary: "only update the unit" },
+    { name: "check", summary: "only refuse a cluster or a supervisor that is too old for this release" },
   ],
   examples: [
     { command: "revoada service upgrade", meaning: "after npm install, or if the package said that it waits" },
@@ -105,12 +114,14 @@ export const serviceUpgradeCommand: CommandSpec = {
     const unit = installedUnit();
     if (unit === undefined) throw new ServiceError(`there is no ${unitName}: run revoada init or revoada join`);
     if (process.getuid?.() !== 0) throw new ServiceError("only root can upgrade the service");
-    // First, because needrestart runs right after apt, and must not restart a daemon that has to wait.
+    const config = configFileOf(unit);
+    if (config !== undefined) await refuseOldReleasesOf(invocation, config);
+    if (invocation.has("check")) return;
+    // Early, because needrestart runs right after apt, and must not restart a daemon that has to wait.
     const { exemptFromNeedrestart } = await import("../../service/needrestart.ts");
     await exemptFromNeedrestart("/").catch((error: unknown) =>
       io.stderr.write(`warning: needrestart may restart the daemon out of turn: ${messageOf(error)}\n`),
     );
-    const config = configFileOf(unit);
     if (config === undefined) throw new ServiceError(`${unitName} names no --config: restart it yourself`);
     const { requireValidSettings, upgradeService } = await import("../../service/upgrade.ts");
     if (!invocation.has("force")) requireValidSettings(ownCommand(), config);

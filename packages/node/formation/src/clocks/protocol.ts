@@ -1,4 +1,4 @@
-import { InvalidValueError, isFabricError, type Messenger, type NodeId, type WaitOptions } from "@revoada/fabric";
+import { InvalidValueError, type Messenger, type NodeId, type WaitOptions } from "@revoada/fabric";
 import { FieldReader } from "@revoada/utils";
 import { decodeCanonical, encodeCanonical } from "../codec.ts";
 import { protocols } from "../protocols.ts";
@@ -7,32 +7,19 @@ import type { ClockReading } from "./median.ts";
 
 /** Answers other nodes' questions for the time, until the returned function is called. */
 export function serveClock(transport: Messenger, read: () => ClockReading): () => void {
-  const withdrawTime = transport.handle(protocols.time, {
+  return transport.handle(protocols.time, {
     async onRequest() {
       const { machineMs, clusterMs } = read();
       const known = clusterMs === undefined ? {} : { clusterMs: Math.floor(clusterMs) };
       return encodeCanonical({ version: 1, wallMs: Math.floor(machineMs), ...known });
     },
   });
-  const withdrawClock = transport.handle(protocols.clock, {
-    async onRequest() {
-      const { machineMs, clusterMs = machineMs } = read();
-      return encodeCanonical({ version: 1, wallMs: Math.floor(clusterMs) });
-    },
-  });
-  return () => {
-    withdrawTime();
-    withdrawClock();
-  };
 }
 
-/** Asks a node of any release for the time. Rejects with an error of the transport, or `FABRIC_INVALID_VALUE`. */
+/** Asks a node for the time. Rejects with an error of the transport, or `FABRIC_INVALID_VALUE`. */
 export async function askClock(transport: Messenger, peer: NodeId, options: WaitOptions): Promise<ClockReading> {
   const request = encodeCanonical({ version: 1 });
-  const answer = await transport.request(peer, protocols.time, request, options).catch((error: unknown) => {
-    if (!isFabricError(error, "TRANSPORT_UNSUPPORTED")) throw error;
-    return transport.request(peer, protocols.clock, request, options);
-  });
+  const answer = await transport.request(peer, protocols.time, request, options);
   const fields = new FieldReader(decodeCanonical(answer, "clock"), "clock");
   const version = fields.number("version");
   if (version !== 1) throw new InvalidValueError("clock.version", version, "1");

@@ -14,6 +14,7 @@ export {
   NameLostError,
   NameTakenError,
   OperatorKeysError,
+  ReleaseTooOldError,
   UnknownFaceError,
 } from "../errors.ts";
 export { type BrokenInvariant, type ClusterHealth, withheldReasons } from "../health.ts";
@@ -30,4 +31,4 @@ export { ClusterMachine } from "../machine/machine.ts";
 export { encodeTokenCommand } from "../machine/token-machine.ts";
 export { shiftRoles, shiftVerbs } from "../operator/shift.ts";
 export type { CatalogLayer, ClusterOrigin, ConsensusParts, MembershipParts, SharedCatalogParts } from "../parts.ts";
-export { type PendingUpgrade, pendingUpgrade, releaseOf } from "../releases.ts";
+export { type PendingUpgrade, pendingUpgrade, releaseOf } from "../version/releases.ts";

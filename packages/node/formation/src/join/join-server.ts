@@ -7,11 +7,11 @@ import {
   type MachineStore,
 } from "@revoada/fabric";
 import { shortId } from "@revoada/fabric/internal";
-import { RepeatedLines } from "@revoada/utils";
+import { oldestPeerVersion, RepeatedLines, versionOfRelease } from "@revoada/utils";
 import { askLeader } from "../ask-leader.ts";
 import { decodeCanonical, encodeCanonical } from "../codec.ts";
 import { withDeadline } from "../deadline.ts";
-import { JoinRefusedError, NameTakenError, toResetService } from "../errors.ts";
+import { JoinRefusedError, NameTakenError, ReleaseTooOldError, toResetService } from "../errors.ts";
 import { parseNodeName } from "../machine/names.ts";
 import { stepsOf } from "../machine/orders.ts";
 import { readToken, tokenFault } from "../machine/token-machine.ts";
@@ -35,6 +35,8 @@ export interface JoinServerOptions extends LeaderTools {
   readonly names: NodeNames;
   readonly rights: NodeRights;
   readonly genesis: Genesis;
+  /** The release that this node runs. */
+  readonly release: string;
   readonly identify: ClusterLayers["identify"];
 }
 
@@ -176,6 +178,8 @@ export class JoinServer {
     const { genesis, machine, formationView, logger } = this.#options;
     const { name } = wishes;
     this.#checkProof(request, channelBinding, genesis.clusterId);
+    const tooOld = this.#refuseOldRelease(request, name);
+    if (tooOld !== undefined) return tooOld;
     // After the proof, so that no stranger can make a member connect anywhere.
     const notReached = await this.#dialBack(request, wishes.dialBack);
     if (notReached.length > 0) return encodeJoinAnswer({ notReached });
@@ -198,6 +202,20 @@ export class JoinServer {
     });
   }
 
+  /** Returns the answer to a newcomer whose release is older than the cluster. */
+  #refuseOldRelease({ node, version }: JoinRequest, name: string | undefined): Uint8Array | undefined {
+    const { machine, release } = this.#options;
+    const committed = machine.formation.state?.clusterVersion ?? oldestPeerVersion;
+    // A request names only the release, and a build between two releases still has the number of the last one.
+    const required = Math.min(committed, versionOfRelease(release) ?? committed);
+    if ((versionOfRelease(version) ?? required) >= required) return undefined;
+    const { code, message } = new ReleaseTooOldError("the joining node", required);
+    const reason = `${code}: ${message}`;
+    this.#lines.write("warn", "join refused", node, { peer: node, reason }, code);
+    // Old releases show the reason of no other refusal, and only those that ask for a name know this one.
+    return encodeJoinAnswer(name === undefined ? { refused: true } : { nameTaken: reason, retryable: false });
+  }
+
   /** The failures for which the newcomer is refused. */
   async #dialBack(
     { node, addresses, tokenId }: JoinRequest,
@@ -214,7 +232,7 @@ export class JoinServer {
   }
 
   async #commit(request: JoinRequest, name: string | undefined): Promise<void> {
-    const { store, formationView, loop, names, rights, logger } = this.#options;
+    const { store, formationView, loop, names, rights } = this.#options;
     const { storeId, generation, zone, version, tokenId, node } = request;
     if (names.isRemoved(node)) throw new NameTakenError(`this node was removed: reset it first. ${toResetService}`);
     const limitedTo = readToken(store, tokenId)?.limitedTo;
@@ -229,12 +247,7 @@ export class JoinServer {
       await loop.commitAfterOthers(transitions, reason, { check });
     };
     // Before the admission, so that the node is restricted from its first moment.
-    const outdated = limitedTo === undefined || formationView.isKnown(node) ? [] : await rights.enforce();
-    if (outdated.length > 0)
-      logger.warn("a node with a role limit joins with full rights, because members may run an older release", {
-        node: shortId(node),
-        members: outdated.map(shortId),
-      });
+    if (limitedTo !== undefined && !formationView.isKnown(node)) await rights.enforce();
     await (name === undefined ? admit() : names.admit({ node, name, ...limits }, admit));
   }
 

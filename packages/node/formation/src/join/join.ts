@@ -13,8 +13,9 @@ import {
   type Transport,
 } from "@revoada/fabric";
 import { shortId } from "@revoada/fabric/internal";
+import { ignore, oldestPeerVersion } from "@revoada/utils";
 import { decodeAnswer } from "../chain/formation-view.ts";
-import { JoinRefusedError, JoinUnreachableError, NameTakenError } from "../errors.ts";
+import { JoinRefusedError, JoinUnreachableError, NameTakenError, ReleaseTooOldError } from "../errors.ts";
 import { protocols } from "../protocols.ts";
 import { dialBackError } from "./dial-back.ts";
 import { decodeJoinAnswer, encodeJoinRequest, encodeNamedRequest, type JoinAnswer } from "./messages.ts";
@@ -33,7 +34,7 @@ export interface JoinOptions {
   readonly addresses: readonly Address[];
   /**
    * Has the leader connect to one of `addresses` before it admits this node: `always`, or only with an `unlimited` token, which is not one for
-   * workers or observers. Needs `name`. A leader before 0.6 admits without that.
+   * workers or observers. Needs `name`.
    */
   readonly dialBack?: "always" | "unlimited";
   /** Further addresses of voters, beside those in the token. Called at each attempt. */
@@ -62,8 +63,8 @@ export interface Joined {
  * admit this node. Recoveries in the chain are accepted only if the token names them.
  *
  * Tries every address of every voter in the token until one admits this node or refuses it for good. Rejects with `JOIN_REFUSED`, retryable where the
- * cluster could not decide, with `CLUSTER_NAME_TAKEN`, retryable where the holder may be dead, with `JOIN_DIAL_BACK_FAILED`, or with
- * `JOIN_UNREACHABLE`.
+ * cluster could not decide, with `CLUSTER_NAME_TAKEN`, retryable where the holder may be dead, with `JOIN_DIAL_BACK_FAILED`, with
+ * `CLUSTER_RELEASE_TOO_OLD`, or with `JOIN_UNREACHABLE`.
  */
 export async function joinCluster(options: JoinOptions): Promise<Joined> {
   const { token, transport, signal, name, dialBack } = options;
@@ -77,7 +78,7 @@ export async function joinCluster(options: JoinOptions): Promise<Joined> {
       const signals = [signal, options.voterDeadline?.()].filter((one) => one !== undefined);
       return await askVoter(voter, { ...options, signal: AbortSignal.any(signals) });
     } catch (error) {
-      if (isFabricError(error, "CLUSTER_NAME_TAKEN", "JOIN_DIAL_BACK_FAILED")) throw error;
+      if (isFabricError(error, "CLUSTER_NAME_TAKEN", "CLUSTER_RELEASE_TOO_OLD", "JOIN_DIAL_BACK_FAILED")) throw error;
       if (error instanceof JoinRefusedError && !error.retryable) throw error;
       if (error instanceof JoinRefusedError) undecided = error;
       cause = error;
@@ -87,21 +88,23 @@ export async function joinCluster(options: JoinOptions): Promise<Joined> {
   throw undecided ?? new JoinUnreachableError(token.addresses, cause);
 }
 
-/** Asks for less and less, until the voter's release knows the protocol. */
+/** A voter that offers only the first protocol runs an old release. One that offers none is still starting. */
 async function askVoter(voter: NodeId, options: JoinOptions): Promise<Joined> {
-  const { dialBack, ...undialled } = options;
-  const { name, ...unnamed } = undialled;
-  try {
-    return await openAndAsk(voter, options);
-  } catch (error) {
-    if (name === undefined || !isFabricError(error, "TRANSPORT_UNSUPPORTED")) throw error;
-    return askVoter(voter, dialBack === undefined ? unnamed : undialled);
+  const { transport, signal } = options;
+  for (let offersFirst = false; ; offersFirst = true) {
+    try {
+      return await openAndAsk(voter, options);
+    } catch (error) {
+      if (!isFabricError(error, "TRANSPORT_UNSUPPORTED")) throw error;
+      if (offersFirst) throw new ReleaseTooOldError(`node ${shortId(voter)}`, oldestPeerVersion);
+      const probe = await transport.open(voter, protocols.join, signal === undefined ? {} : { signal });
+      await probe.close().catch(ignore("nothing was sent"));
+    }
   }
 }
 
-function protocolOf({ name, dialBack }: JoinOptions): Protocol {
-  if (name === undefined) return protocols.join;
-  return dialBack === undefined ? protocols.namedJoin : protocols.dialledJoin;
+function protocolOf({ name }: JoinOptions): Protocol {
+  return name === undefined ? protocols.join : protocols.dialledJoin;
 }
 
 async function openAndAsk(voter: NodeId, options: JoinOptions): Promise<Joined> {

@@ -7,9 +7,8 @@ import {
   parseNodeId,
 } from "@revoada/fabric";
 import { shortId } from "@revoada/fabric/internal";
-import { askLeader, pause, retryWhileRetryable } from "../ask-leader.ts";
+import { askLeader, retryWhileRetryable } from "../ask-leader.ts";
 import { encodeCanonical, openMessage } from "../codec.ts";
-import { commandSupport } from "../command-support.ts";
 import { CommandRefusedError, NameLostError, NameTakenError, refusedForNow } from "../errors.ts";
 import { replicasByPreference } from "../gossip-keys.ts";
 import { sealEnvelope } from "../machine/envelope.ts";
@@ -31,22 +30,17 @@ import { judgeMember, judgeNewcomer, nameKey, type NameFacts } from "./name-rule
 const requestTimeoutMs = 10_000;
 /** Short, so that a request that an outage swallowed is soon repeated. */
 const peerTimeoutMs = 2_000;
-/** How long a node under a leader of an older release waits to hear the names of the other members. */
-const gossipWaitMs = 3_000;
 
 /**
  * The committed names of the members. Replicas read them from their state, other nodes fetch them from a replica.
  *
- * Nothing is committed until every member runs a release that can apply it. Until then the names in gossip count.
+ * A member that has not claimed its name yet goes by the one in its gossip.
  */
 export class NodeNames {
   readonly #options: LeaderTools;
   readonly #withdrawals: (() => void)[] = [];
-  readonly #isSupported = commandSupport("name");
   /** On the leader: the names of admissions in progress. */
   readonly #admitting = new Set<string>();
-  /** On the leader: the names of nodes that it admitted while it could not commit them. */
-  readonly #promised = new Map<NodeId, string>();
   readonly #onFetched: (() => void) | undefined;
   #fetched: Names = noNames;
   #fetches = 0;
@@ -95,13 +89,6 @@ export class NodeNames {
     if (!this.isRemoved(node)) await this.#commit({ node, name: removedName(node), replaces: [] });
   }
 
-  /** False while another member runs a release that could not apply {@link markRemoved}. */
-  mayMarkRemoved(node: NodeId): boolean {
-    const { names, formation, view } = this.#facts();
-    const others = new Map([...formation.nodes].filter(([id]) => id !== node));
-    return names.revision > 0 || this.#isSupported({ ...formation, nodes: others }, view);
-  }
-
   /** On a node without a replica, fetches the names if those that it knows do not fit the formation and gossip. Rejects as a request does. */
   async refresh(): Promise<void> {
     const { transport } = this.#options;
@@ -130,32 +117,25 @@ export class NodeNames {
   }
 
   /**
-   * Has the leader confirm this node's name, and commit it if it can. Waits for a leader until the signal aborts, and resolves with the monotonic time at
+   * Has the leader confirm this node's name and commit it. Waits for a leader until the signal aborts, and resolves with the monotonic time at
    * which it sent the request that was answered. Rejects with `CLUSTER_NAME_TAKEN` or `CLUSTER_NAME_LOST`.
    */
   async claim(name: string, options: { readonly isStarting: boolean; readonly signal: AbortSignal }): Promise<number> {
     const { isStarting, signal } = options;
     const claim = { node: this.#options.attestor.identity.id, name, isStarting };
     let askedMs = 0;
-    try {
-      await retryWhileRetryable(this.#options, "claiming the name", signal, () => {
-        if (this.isRemoved(claim.node)) throw new NameLostError(name, "removal");
-        askedMs = this.#options.clock.monotonicMs();
-        return askLeader(this.#options, {
-          protocol: protocols.name,
-          payload: encodeCanonical({ version: 1, name, isStarting }),
-          decode: () => undefined,
-          onLeader: () => this.#claimHere(claim),
-          signal,
-          timeoutMs: peerTimeoutMs,
-        });
+    await retryWhileRetryable(this.#options, "claiming the name", signal, () => {
+      if (this.isRemoved(claim.node)) throw new NameLostError(name, "removal");
+      askedMs = this.#options.clock.monotonicMs();
+      return askLeader(this.#options, {
+        protocol: protocols.name,
+        payload: encodeCanonical({ version: 1, name, isStarting }),
+        decode: () => undefined,
+        onLeader: () => this.#claimHere(claim),
+        signal,
+        timeoutMs: peerTimeoutMs,
       });
-    } catch (error) {
-      if (!isFabricError(error, "TRANSPORT_UNSUPPORTED")) throw error;
-      // The leader runs an older release.
-      if (isStarting) await this.#hearOthers(signal);
-      judgeMember(this.#facts(), claim);
-    }
+    });
     return askedMs;
   }
 
@@ -172,11 +152,8 @@ export class NodeNames {
       await consensus.readBarrier({ timeoutMs: requestTimeoutMs });
       if (this.isDisplaced(node)) throw new NameTakenError("another machine took the name of this node over");
       const replaces = judgeNewcomer(this.#facts(), newcomer);
-      // Asked before the admission: gossip does not know the release of the new node yet.
-      const mayCommit = this.#mayCommit();
       await admit();
-      if (!mayCommit) this.#promised.set(node, name);
-      else if (this.of(node) !== name) await this.#commit({ node, name, replaces });
+      if (this.of(node) !== name) await this.#commit({ node, name, replaces });
       for (const id of replaces)
         logger.warn("a new node took over the name of a dead one", { name, node: shortId(node), from: shortId(id) });
     } finally {
@@ -192,25 +169,8 @@ export class NodeNames {
   #facts(): NameFacts {
     const { formationView, membership, clock } = this.#options;
     const view = membership.view();
-    const uncommitted = (id: NodeId): string | undefined =>
-      view.members.get(id)?.keys.get(nameKey) ?? this.#promised.get(id);
+    const uncommitted = (id: NodeId): string | undefined => view.members.get(id)?.keys.get(nameKey);
     return { names: this.#names(), formation: formationView.formation(), view, wallMs: clock.wallMs(), uncommitted };
-  }
-
-  /** After the first name, every replica has had to know the command. So a dead member that gossip has forgotten blocks nothing. */
-  #mayCommit(): boolean {
-    const { names, formation, view } = this.#facts();
-    return names.revision > 0 || this.#isSupported(formation, view);
-  }
-
-  async #hearOthers(signal: AbortSignal): Promise<void> {
-    const { clock } = this.#options;
-    for (const untilMs = clock.monotonicMs() + gossipWaitMs; clock.monotonicMs() < untilMs;) {
-      const { formation, view, uncommitted } = this.#facts();
-      const others = [...formation.nodes].filter(([id, { state }]) => id !== view.self && state !== "failed");
-      if (others.every(([id]) => uncommitted(id) !== undefined)) return;
-      await pause(clock, signal);
-    }
   }
 
   async #serveClaim(payload: Uint8Array, peer: NodeId): Promise<Uint8Array> {
@@ -228,7 +188,7 @@ export class NodeNames {
     if (consensus.status().role !== "leader") throw refusedForNow("RAFT_NOT_LEADER", "this node does not lead");
     await consensus.readBarrier({ timeoutMs: requestTimeoutMs });
     judgeMember(this.#facts(), claim);
-    if (this.of(node) === undefined && this.#mayCommit()) await this.#commit({ node, name, replaces: [] });
+    if (this.of(node) === undefined) await this.#commit({ node, name, replaces: [] });
   }
 
   async #commit(command: NameCommand): Promise<void> {
@@ -240,7 +200,6 @@ export class NodeNames {
       // The command is safe to repeat.
       throw new CommandRefusedError("RAFT_NO_QUORUM", error.message, { retryable: true, cause: error });
     }
-    this.#promised.delete(command.node);
   }
 }
 

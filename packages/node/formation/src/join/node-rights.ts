@@ -1,9 +1,7 @@
 import type { Catalog, LimitedPeer, NodeId, NodePolicy } from "@revoada/fabric";
 import { shortId } from "@revoada/fabric/internal";
-import { pause } from "../ask-leader.ts";
-import { commandsKey, commandsOf } from "../command-support.ts";
 import { CommandRefusedError } from "../errors.ts";
-import { commandKinds, sealEnvelope } from "../machine/envelope.ts";
+import { sealEnvelope } from "../machine/envelope.ts";
 import { encodeRightsCommand, fullRightsIn, type FullRights } from "../machine/full-rights.ts";
 import { openResult } from "../machine/result.ts";
 import type { LeaderTools } from "../operator/tools.ts";
@@ -17,8 +15,6 @@ export interface NodeRightsOptions extends LeaderTools {
 }
 
 const commitTimeoutMs = 10_000;
-/** How long to wait for the release of a member that gossip does not know yet. */
-const gossipWaitMs = 3_000;
 
 /**
  * Which members are restricted: those with a role limit, unless the state machine lists them as having full rights. Only a node with a current
@@ -65,28 +61,16 @@ export class NodeRights {
     return limited;
   }
 
-  /**
-   * Has the cluster restrict the nodes that join from now on. Resolves with the members that keep it from doing so, because they are not known to run
-   * a release that can.
-   */
-  async enforce(signal: AbortSignal = new AbortController().signal): Promise<readonly NodeId[]> {
-    if (this.#options.policy === undefined || this.#isEnforced()) return [];
-    const outdated = await this.#awaitOutdated([], signal);
-    if (outdated.length === 0) await this.#commit([], signal);
-    return outdated;
+  /** Has the cluster restrict the nodes that join from now on. */
+  async enforce(signal: AbortSignal = new AbortController().signal): Promise<void> {
+    if (this.#options.policy !== undefined && !this.#isEnforced()) await this.#commit([], signal);
   }
 
-  /** Like {@link enforce}, but rejects with `CLUSTER_RESTRICT_REFUSED` while there are such members. Restricts `nodes` too, for good. */
+  /** Like {@link enforce}, and restricts `nodes` too, for good. Rejects with `CLUSTER_RESTRICT_REFUSED`. */
   async restrict(nodes: readonly NodeId[], signal: AbortSignal = new AbortController().signal): Promise<void> {
     if (this.#options.policy === undefined)
       throw new CommandRefusedError("CLUSTER_RESTRICT_REFUSED", "the layers of this node have no nodePolicy");
-    const outdated = this.#isEnforced() ? [] : await this.#awaitOutdated(nodes, signal);
-    if (outdated.length === 0) return this.#commit(nodes, signal);
-    const names = outdated.map((id) => this.#options.names.of(id) ?? shortId(id)).join(", ");
-    throw new CommandRefusedError(
-      "CLUSTER_RESTRICT_REFUSED",
-      `workers have full rights until all members run this release: upgrade, start or remove ${names}`,
-    );
+    await this.#commit(nodes, signal);
   }
 
   #isUnlimited(peer: NodeId): boolean {
@@ -96,29 +80,6 @@ export class NodeRights {
 
   #isEnforced(): boolean {
     return this.#options.machine.formation.state?.fullRights !== undefined;
-  }
-
-  async #awaitOutdated(restricted: readonly NodeId[], signal: AbortSignal): Promise<readonly NodeId[]> {
-    const { clock, membership } = this.#options;
-    for (const untilMs = clock.monotonicMs() + gossipWaitMs; ; await pause(clock, signal)) {
-      const outdated = this.#outdated(restricted);
-      const isHeard = (id: NodeId): boolean => membership.view().members.get(id)?.keys.has(commandsKey) === true;
-      if (outdated.every(isHeard) || clock.monotonicMs() >= untilMs) return outdated;
-    }
-  }
-
-  /**
-   * An older replica would stop at the command, and any older node with full rights would pass on the writes of a restricted one. A worker that is
-   * about to be restricted does neither, and only needs a committed name.
-   */
-  #outdated(restricted: readonly NodeId[]): readonly NodeId[] {
-    const { formationView, membership, names } = this.#options;
-    const formation = formationView.formation();
-    return [...formation.nodes].flatMap(([id, { limitedTo, replica }]) => {
-      const isHarmless = limitedTo === "worker" && replica === "none" && restricted.includes(id);
-      if (isHarmless && names.of(id) !== undefined) return [];
-      return commandsOf(id, formation, membership.view()) >= commandKinds.rights ? [] : [id];
-    });
   }
 
   async #commit(nodes: readonly NodeId[], signal: AbortSignal): Promise<void> {

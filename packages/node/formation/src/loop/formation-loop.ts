@@ -21,7 +21,6 @@ import { type Policy, topologyReactor, type TopologyReactor } from "@revoada/top
 import { type LeaderSituation, nextLeaderAction, ReplicationObserver } from "@revoada/topology/internal";
 import { alignedDelayMs, TaskFailures } from "@revoada/utils";
 import type { Sealer } from "../chain/sealer.ts";
-import { membersWithout } from "../command-support.ts";
 import { CommandRefusedError } from "../errors.ts";
 import type { ActiveDeclaration } from "../active-declaration.ts";
 import { encodeDecided, encodeDecision } from "../machine/decision.ts";
@@ -31,6 +30,7 @@ import type { FormationState } from "../machine/formation-state.ts";
 import type { ClusterMachine } from "../machine/machine.ts";
 import { encodeDropOrder, encodeKeepOrder } from "../machine/orders.ts";
 import { openResult } from "../machine/result.ts";
+import type { VersionMonitor } from "../version/monitor.ts";
 import { AbsentNodes, type AbsentNodesOptions, withRemovedAsDead } from "./absent-nodes.ts";
 import type { ClockCheck } from "./clock-check.ts";
 import { OutageGrace } from "./outage-grace.ts";
@@ -47,6 +47,7 @@ export interface FormationLoopOptions extends AbsentNodesOptions {
   readonly machine: ClusterMachine;
   readonly store: MachineStore;
   readonly sealer: Sealer;
+  readonly versions: Pick<VersionMonitor, "raise" | "refuseOldMembers">;
   readonly clock: Clock;
   /** The time that commands are stamped with. */
   readonly time: Pick<ClockCheck, "isReady" | "nowMs" | "ready" | "verdict">;
@@ -91,7 +92,6 @@ export class FormationLoop {
   #again = false;
   #stopWatching: (() => void) | undefined;
   #term = -1;
-  #outdated: readonly NodeId[] = [];
   readonly #failures: TaskFailures;
 
   constructor(options: FormationLoopOptions) {
@@ -313,6 +313,7 @@ export class FormationLoop {
     }
     for (let round = 0; round < maxActionsPerTick; round += 1) if (!(await this.#round())) break;
     if (this.#leads()?.term === this.#term) await this.#dropOrders(this.#term);
+    if (this.#leads()?.term === this.#term) await this.#options.versions.raise(this.#abort.signal);
   }
 
   /** Carries out the next action; true if another may follow. */
@@ -364,7 +365,7 @@ export class FormationLoop {
     const progress = new Map(status.progress);
     const givenUp = new Map(this.#givenUp.at(formation.generation));
     // Such a replica acknowledges entries before it stops at them, so it would seem to have caught up.
-    for (const id of this.#findOutdated()) {
+    for (const id of this.#options.versions.refuseOldMembers()) {
       const reported = progress.get(id);
       if (reported !== undefined) progress.set(id, { ...reported, matchIndex: 0 as LogIndex });
       givenUp.set(id, nowMs);
@@ -392,19 +393,6 @@ export class FormationLoop {
         : { declaredMark: activeDeclaration.mark(formation.declared.declaration) }),
       ...(switchEnd === undefined ? {} : { switchEnd }),
     };
-  }
-
-  /** The members whose release cannot apply the log. Logs each one once. */
-  #findOutdated(): readonly NodeId[] {
-    const { machine, membership, logger } = this.#options;
-    const known = this.#outdated;
-    const needed = machine.hasSkipped() ? "timedSkip" : machine.usesSpaceTrees() ? "spaceTrees" : "spaces";
-    this.#outdated = machine.hasSkipped() || machine.usesSpaces() ? membersWithout(needed, membership.view()) : [];
-    for (const id of this.#outdated.filter((one) => !known.includes(one)))
-      logger.warn("a node's release cannot read this cluster's data, so it cannot vote; upgrade it", {
-        node: shortId(id),
-      });
-    return this.#outdated;
   }
 
   #reactor(): TopologyReactor {

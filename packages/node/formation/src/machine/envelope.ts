@@ -2,7 +2,8 @@ import { allocateBytes } from "@revoada/utils";
 import { NewerCommandError } from "../errors.ts";
 
 /**
- * Which part of the one machine a command is for. The numbers are the wire format and never change their meaning.
+ * Which part of the one machine a command is for. The numbers are the wire format and never change their meaning. A release stops at a
+ * kind that it does not know.
  *
  * @internal
  */
@@ -14,32 +15,34 @@ export const commandKinds = {
   catalog: 5,
   decided: 6,
   cosignature: 7,
-  /** A catalog command that involves leases. Versions without leases stop at it instead of refusing what others accept. */
+  /** A catalog command that involves leases. */
   leases: 8,
   /** An operator's order that waits for an approval, or is dropped. */
   order: 9,
-  /** Drops an archived part of the chain. Versions without archives stop at it. */
+  /** Drops an archived part of the chain. */
   drop: 10,
-  /** A catalog command that holds a batch of puts. Versions without batches stop at it. */
+  /** A catalog command that holds a batch of puts. */
   puts: 11,
-  /** A catalog command that stores fingerprints of values. Versions without fingerprints stop at it. */
+  /** A catalog command that stores fingerprints of values. */
   fingerprints: 12,
-  /** A batch of puts whose hints replicas trust. Versions without hints stop at it. */
+  /** A batch of puts whose hints replicas trust. */
   hints: 13,
-  /** Commits the name of a node. Versions without committed names stop at it. */
+  /** Commits the name of a node. */
   name: 14,
-  /** Follows a recovery, and skips the revisions that lost entries may have had. Versions that do not skip them stop at it. */
+  /** Follows a recovery, and skips the revisions that lost entries may have had. */
   skip: 15,
-  /** Restricts nodes with a role limit. Versions that would not enforce that stop at it. */
+  /** Restricts nodes with a role limit. */
   rights: 16,
-  /** A catalog command for a key space. Versions without key spaces stop at it. */
+  /** A catalog command for a key space. */
   spaces: 17,
-  /** Like `spaces`, and lets key spaces move into trees of their own. Versions without those stop at it. */
+  /** Like `spaces`, and lets key spaces move into trees of their own. */
   spaceTrees: 18,
-  /** Like `skip`, with the time that decides how far. Versions that skip a fixed count stop at it. */
+  /** Like `skip`, with the time that decides how far. */
   timedSkip: 19,
   /** A catalog command that commits a restore, and skips revisions like `timedSkip`. */
   timedRestore: 20,
+  /** Raises the cluster version. */
+  clusterVersion: 21,
 } as const;
 export type CommandKind = keyof typeof commandKinds;
 

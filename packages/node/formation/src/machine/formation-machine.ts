@@ -28,6 +28,7 @@ import {
   writeMarks,
   type FormationState,
 } from "./formation-state.ts";
+import { versionAfterCommand } from "./cluster-version.ts";
 import { fullRightsAfterCommand, fullRightsAfterSteps } from "./full-rights.ts";
 import { namesAfterCommand, namesAfterSteps } from "./names.ts";
 import { ordersAfter, ordersAfterApproval } from "./orders.ts";
@@ -149,6 +150,14 @@ export class FormationMachine implements SubMachine {
     return this.#change(transaction, (state) => ({
       height: state.head.height,
       next: { ...state, fullRights: fullRightsAfterCommand(state.fullRights, state.formation, body) },
+    }));
+  }
+
+  /** Raises the cluster version. */
+  applyVersion(transaction: StoreTransaction, body: Uint8Array): Uint8Array {
+    return this.#change(transaction, (state) => ({
+      height: state.head.height,
+      next: { ...state, clusterVersion: versionAfterCommand(state.clusterVersion, body) },
     }));
   }
 

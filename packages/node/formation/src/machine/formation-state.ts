@@ -41,6 +41,8 @@ export interface FormationState extends ChainRuleState {
   readonly names: Names;
   /** The nodes with a role limit that are not restricted. Undefined while none is. */
   readonly fullRights?: FullRights | undefined;
+  /** The lowest version that a member may run. Undefined until all members have run 0.7.0 or later. */
+  readonly clusterVersion?: number | undefined;
   /** The last block that was archived and dropped; genesis if none was. */
   readonly base: ChainHead;
 }
@@ -61,6 +63,7 @@ const keys = {
   operatorSigned: textKey("operator-signed"),
   orders: textKey("orders"),
   fullRights: textKey("full-rights"),
+  clusterVersion: textKey("cluster-version"),
 } as const;
 
 /** The state after genesis. */
@@ -102,6 +105,7 @@ export function writeMarks(transaction: StoreTransaction, before: FormationState
   if (after.operatorSigned !== before.operatorSigned) writeHead(transaction, keys.operatorSigned, after.operatorSigned);
   if (after.orders !== before.orders) put(keys.orders, after.orders);
   if (after.fullRights !== before.fullRights) put(keys.fullRights, after.fullRights);
+  if (after.clusterVersion !== before.clusterVersion) put(keys.clusterVersion, after.clusterVersion);
   if (after.names !== before.names) writeNames(transaction, before.names, after.names);
 }
 
@@ -161,6 +165,7 @@ export function loadState(store: StoreReader, attestor: BlockAttestor): Formatio
     orders: scalar(keys.orders, founded.orders),
     names: loadNames(store),
     fullRights: scalar<FullRights | undefined>(keys.fullRights, undefined),
+    clusterVersion: scalar<number | undefined>(keys.clusterVersion, undefined),
     base: baseHead(store) ?? founded.base,
   };
 }

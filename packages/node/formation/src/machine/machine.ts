@@ -90,21 +90,6 @@ export class ClusterMachine implements StateMachine<Uint8Array, Uint8Array> {
     return this.#position;
   }
 
-  /** True once the cluster has written to a key space. */
-  usesSpaces(): boolean {
-    return this.#catalog.usesSpaces?.(this.#store) === true;
-  }
-
-  /** True once key spaces may have trees of their own. */
-  usesSpaceTrees(): boolean {
-    return this.#catalog.usesSpaceTrees?.(this.#store) === true;
-  }
-
-  /** True once revisions were skipped by the clock. */
-  hasSkipped(): boolean {
-    return this.#catalog.hasSkipped?.(this.#store) === true;
-  }
-
   flushedIndex(): LogIndex {
     return this.#flushed;
   }
@@ -272,6 +257,8 @@ export class ClusterMachine implements StateMachine<Uint8Array, Uint8Array> {
         return this.formation.applyName(transaction, body);
       case "rights":
         return this.formation.applyRights(transaction, body);
+      case "clusterVersion":
+        return this.formation.applyVersion(transaction, body);
       case "token":
         return this.#tokens.apply(transaction, body, context);
       case "skip":

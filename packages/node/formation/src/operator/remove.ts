@@ -44,11 +44,6 @@ export async function removeNode(tools: RemovalTools, node: NodeId, signal: Abor
 async function removeInSeat(tools: RemovalTools, node: NodeId): Promise<boolean> {
   const state = formationOf(tools);
   if (!isDead(tools, node, state)) return false;
-  if (!tools.names.mayMarkRemoved(node))
-    throw new CommandRefusedError(
-      "CLUSTER_REMOVE_REFUSED",
-      `no node can take the vote of ${shortId(node)}: let another join first, or upgrade the other members`,
-    );
   // This puts the removal into the chain, and under the operator's signature if the cluster requires one.
   if (state.formation.nodes.get(node)?.flags.includes("quarantined") !== true) {
     const check = (): void => requireHeir(tools, node, formationOf(tools), "CLUSTER_REMOVE_REFUSED");

@@ -101,6 +101,7 @@ export class TestNode {
   store: TestStore = new TestStore();
   joined: Joined | undefined;
   starts = 0;
+  release = "1";
   founding: boolean | undefined;
   layers: ClusterLayers;
   /** How it understands a declaration that was committed since the founding. */
@@ -134,7 +135,7 @@ export class TestNode {
     try {
       const { attestor } = this;
       const addresses = [memoryAddress(nodeId(this.name))];
-      const facts = { storeId: storeId(this.disk), generation: 1, zone: `zone-${this.name}`, version: "1" };
+      const facts = { storeId: storeId(this.disk), generation: 1, zone: `zone-${this.name}`, version: this.release };
       return await joinCluster({ attestor, transport, token, addresses, ...facts, ...naming });
     } finally {
       await transport.shutdown();
@@ -144,7 +145,12 @@ export class TestNode {
   origin(): ClusterOrigin {
     this.starts += 1;
     const founding = this.founding ?? (this.name === "a" && this.starts === 1);
-    const facts = { storeId: storeId(this.disk), generation: this.starts, zone: `zone-${this.name}`, version: "1" };
+    const facts = {
+      storeId: storeId(this.disk),
+      generation: this.starts,
+      zone: `zone-${this.name}`,
+      version: this.release,
+    };
     return {
       genesis: this.kit.genesis,
       founding,

@@ -11,7 +11,6 @@ import {
   type PlainValue,
   type ServiceProblem,
 } from "@revoada/fabric";
-import { shortId } from "@revoada/fabric/internal";
 import type { ChainLimits, ClusterMember } from "@revoada/formation";
 import type { BrokenInvariant, ClusterHealth } from "@revoada/formation/internal";
 import { defaultKeepBlocks } from "@revoada/formation/internal/defaults";
@@ -133,14 +132,9 @@ async function createToken(
     throw new InvalidValueError(fields.at("role"), role, "worker or observer: other nodes always have full rights");
   requireUnlimited(host.cluster, "create tokens");
   const named = label === undefined ? {} : { label };
-  const rights = host.cluster.rights();
-  const names = host.cluster.names();
-  const outdated = limits.limitedTo === undefined || fullRights ? [] : await rights.enforce(signal);
+  if (limits.limitedTo !== undefined && !fullRights) await host.cluster.rights().enforce(signal);
   const created = await host.cluster.createToken({ ttlMs, uses, signal, fullRights, ...named, ...limits });
-  const token = host.attestor.encodeToken(created);
-  if (outdated.length === 0) return { token };
-  const members = outdated.map((id) => names.of(id) ?? shortId(id)).join(", ");
-  return { token, warning: `nodes join with full rights until all members run this release; upgrade ${members}` };
+  return { token: host.attestor.encodeToken(created) };
 }
 
 /** A token's role limit. `master` means no limit. */

@@ -1,9 +1,8 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { ignore } from "@revoada/utils";
+import { clusterAllows, ignore } from "@revoada/utils";
 import { processRuntime } from "@revoada/workload/agent";
-import { defaultUserPolicy } from "@revoada/workload/internal/agent";
-import { earlierNodesCheck } from "./earlier-nodes.ts";
+import { defaultUserPolicy, openProcessRuntime } from "@revoada/workload/internal/agent";
 import type { ProcessOptions } from "./options.ts";
 import type { OpenedRuntime, RuntimeContext } from "./runtime-plugin.ts";
 
@@ -11,7 +10,7 @@ import type { OpenedRuntime, RuntimeContext } from "./runtime-plugin.ts";
 export async function stopProcesses(dataDirectory: string, graceMs: number): Promise<void> {
   const directory = processDirectory(dataDirectory);
   if (!existsSync(directory)) return;
-  await using runtime = await processRuntime({ directory, address: "127.0.0.1" });
+  await using runtime = await openProcessRuntime({ directory, address: "127.0.0.1" });
   await runtime.shutdown({ graceMs });
 }
 
@@ -30,7 +29,7 @@ export async function openProcesses(
   const runtime = await processRuntime({
     directory: processDirectory(directory),
     users: { allowNodeUser: ownUser, allowedIds: [...defaultUserPolicy.allowedIds, ...ids] },
-    hasEarlierNodes: earlierNodesCheck(context),
+    hasEarlierNodes: async () => !clusterAllows(context.nodes, "namespaceUsers"),
     ...(searchPath === undefined ? {} : { searchPath }),
     address,
     witness,

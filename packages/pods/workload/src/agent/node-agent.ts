@@ -27,7 +27,6 @@ import { KeyedMutex, unlessAborted } from "@revoada/utils";
 import { confinementHandler, dockerOptionsHandler, umaskHandler } from "../contract/docker-options.ts";
 import { endingsHandler } from "../contract/endings.ts";
 import { historyPointHandler } from "../contract/history-viewer.ts";
-import { namespaceUsersHandler } from "../contract/namespace-users.ts";
 import { isSingletonPod, isStaticUid } from "../contract/pod-marks.ts";
 import { type NodeRegistration, registeredNode, runtimeProblemOf } from "../contract/registered-node.ts";
 import { type BackOffLimits, defaultBackOff } from "../core/agent/back-off.ts";
@@ -418,7 +417,6 @@ class RunningAgent implements NodeAgent {
     const handlers = runtimes.flatMap(({ manifest: { name, dockerOptions } }) =>
       dockerOptions === true ? [name, dockerOptionsHandler, endingsHandler, umaskHandler, confinementHandler] : [name],
     );
-    const users = runtimes.some((runtime) => runtime.defaultUser !== undefined) ? [namespaceUsersHandler] : [];
     const { publicAddress = "none" } = node;
     const registration: NodeRegistration = {
       id: node.id,
@@ -427,7 +425,7 @@ class RunningAgent implements NodeAgent {
       capacity: this.#capacity(),
       devices: await this.#devices.resources(),
       // An empty list says that the node runs no pods.
-      runtimes: handlers.length === 0 ? [] : [...handlers, historyPointHandler, ...users],
+      runtimes: handlers.length === 0 ? [] : [...handlers, historyPointHandler],
       addresses: [
         { type: "InternalIP", address: node.address },
         ...(publicAddress === "none" ? [] : [{ type: "ExternalIP", address: publicAddress }]),

@@ -3,6 +3,8 @@ export { AgentError } from "../agent/calls/call-errors.ts";
 export { measureDirectories, reserveOf } from "../agent/eviction/disk-usage.ts";
 export { removeDevices } from "../agent/node-devices.ts";
 export { staticPodProblem } from "../agent/pods/static-pods.ts";
+export { openProcessRuntime } from "../agent/processes/process-runtime.ts";
+export { refuseOldSupervisor } from "../agent/processes/supervisor-socket.ts";
 export { removePluginMounts } from "../agent/volumes/volume-plugins.ts";
 export { archiveLimitOf } from "../contract/archive-limit.ts";
 export { backupNotice, type BackupNotice, readBackupNotice } from "../contract/backup-notice.ts";

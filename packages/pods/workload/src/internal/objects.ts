@@ -163,7 +163,6 @@ export {
   whyNoDirectory,
 } from "../contract/local-volume.ts";
 export { agentStartedKey, lostSessionOf, sessionEndedReason } from "../contract/lost-session.ts";
-export { lacksNamespaceUsers } from "../contract/namespace-users.ts";
 export { hasLastingNetworkFault, networkTaint } from "../contract/network-fault.ts";
 export { identityOfPod, type PodIdentity, policyModeKey } from "../contract/network-policies.ts";
 export { nodePortBlock, nodePortRange } from "../contract/node-ports.ts";

@@ -6,9 +6,12 @@ import type { LaunchCommand } from "./launch.ts";
  * The protocol between daemon and supervisor: JSON lines over a Unix socket.
  *
  * A supervisor outlives upgrades of the daemon, so both sides ignore unknown fields and no field may change its
- * meaning. Raise the version for a fix that is worth restarting the programs: the daemon warns about older supervisors.
+ * meaning. Raise the version for a fix that is worth restarting the programs.
  */
 export const protocolVersion: number = 6;
+
+/** The oldest supervisor that the daemon drives: that of the last release. It refuses older ones. */
+export const oldestProtocolVersion: number = 6;
 
 const maxLineBytes: number = 4 * 1024 * 1024;
 
@@ -83,12 +86,12 @@ export type SupervisorRequest =
   | { readonly verb: "input"; readonly pod: string; readonly program: string; readonly data?: string }
   /** The session of the node lasts until this `process.hrtime.bigint()`, in decimal digits. */
   | { readonly verb: "session"; readonly untilNs: string; readonly graceMs?: number }
-  /** The pod's exclusive programs outlast the session by this time; null for ever. Since version 3. */
+  /** The pod's exclusive programs outlast the session by this time; null for ever. */
   | { readonly verb: "patience"; readonly pod: string; readonly patienceMs: number | null }
-  /** The pod's exclusive programs are paused instead of stopped, for at most this time. Since version 6, like `resume`. */
+  /** The pod's exclusive programs are paused instead of stopped, for at most this time. */
   | { readonly verb: "allow-pause"; readonly pod: string; readonly limitMs: number }
   | { readonly verb: "resume"; readonly pod: string }
-  /** Answers for this node while a program runs. Since version 3. */
+  /** Answers for this node while a program runs. */
   | { readonly verb: "witness"; readonly node: WitnessedNode }
   /** Stops everything, and ends the supervisor. */
   | { readonly verb: "shutdown"; readonly graceMs: number };

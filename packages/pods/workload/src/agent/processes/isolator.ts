@@ -7,9 +7,6 @@ import { ownCapabilities, type Privileges } from "../../supervisor/privileges.ts
 import { findTool, isRoot } from "../../supervisor/setup-tools.ts";
 import { resolvePathRules, runTool } from "./user-paths.ts";
 
-/** The first version of the supervisor's protocol that has `privileges` and `paths`. */
-const isolatingVersion = 4;
-
 /** Why this node cannot enforce each kind of isolation; undefined where it can. */
 interface Obstacles {
   readonly privileges: string | undefined;
@@ -19,12 +16,9 @@ interface Obstacles {
 
 let mayMount = false;
 
-async function findObstacles(supervisorVersion: number, needsPaths: boolean): Promise<Obstacles> {
+async function findObstacles(needsPaths: boolean): Promise<Obstacles> {
   const missing = ["setpriv", "mount", "unshare", "nsenter"].find((name) => findTool(name) === undefined);
-  const common =
-    supervisorVersion < isolatingVersion
-      ? "the node's supervisor is from an older release"
-      : missing && `this node lacks ${missing} (package util-linux)`;
+  const common = missing && `this node lacks ${missing} (package util-linux)`;
   if (common !== undefined) return { privileges: common, capabilities: common, paths: common };
   if (needsPaths)
     mayMount ||= (await runTool([...unshareMounts, "mount", "-n", "-t", "tmpfs", "tmpfs", "/dev"])) !== undefined;
@@ -50,9 +44,9 @@ function notesOn(isolation: RunIsolation, obstacles: Obstacles): readonly string
 }
 
 /** What no program of this node gets, whatever it asks for. */
-export async function unenforcedOnNode(supervisorVersion: number): Promise<readonly string[]> {
+export async function unenforcedOnNode(): Promise<readonly string[]> {
   const all = { noNewPrivileges: true, boundingCapabilities: [], ambientCapabilities: [harmlessCapability] };
-  return notesOn({ ...all, paths: [{ path: "/", access: "read-only" }] }, await findObstacles(supervisorVersion, true));
+  return notesOn({ ...all, paths: [{ path: "/", access: "read-only" }] }, await findObstacles(true));
 }
 
 const numbersOf = (names: readonly string[]): readonly number[] =>
@@ -93,7 +87,6 @@ function switchVariables(
 export interface IsolationContext {
   /** The node's policy lets programs run as the daemon's user. */
   readonly allowsNodeUser: boolean;
-  readonly supervisorVersion: number;
   /** Holds the program's private directories. */
   readonly directory: string;
 }
@@ -112,7 +105,7 @@ export async function isolate(
       "container has runAsNonRoot and would run as root: set runAsUser",
     );
   const allowsRoot = isRoot && context.allowsNodeUser;
-  const obstacles = await findObstacles(context.supervisorVersion, rules.length > 0);
+  const obstacles = await findObstacles(rules.length > 0);
   const granted = grantCapabilities(obstacles.capabilities === undefined ? isolation : {}, allowsRoot);
   const noNewPrivileges = isolation.noNewPrivileges === true && obstacles.privileges === undefined;
   const startsAsRoot = isolation.switchesUser === true && isolation.refusesRoot !== true && allowsRoot;

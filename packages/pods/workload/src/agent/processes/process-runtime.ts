@@ -5,6 +5,7 @@ import type { WitnessedNode } from "@revoada/utils/runtime";
 import type { UserPolicy } from "../../core/agent/user-policy.ts";
 import type { LogLimits } from "../../supervisor/log-file.ts";
 import type { PortRange } from "./host-ports.ts";
+import { refuseOldSupervisor } from "./supervisor-socket.ts";
 
 /** Settings of the process runtime. */
 export interface ProcessRuntimeOptions {
@@ -42,9 +43,15 @@ export interface ProcessRuntime extends PodRuntime {
  * Runs commands installed on the node, each pod in its own cgroup. Anyone who may create pods can then start programs
  * here.
  *
- * Resolves once the supervisor answers; rejects with `RUNTIME_UNAVAILABLE`.
+ * Resolves once the supervisor answers; rejects with `RUNTIME_UNAVAILABLE` or `RUNTIME_SUPERVISOR_TOO_OLD`.
  */
 export async function processRuntime(options: ProcessRuntimeOptions): Promise<ProcessRuntime> {
+  await refuseOldSupervisor(options.directory);
+  return openProcessRuntime(options);
+}
+
+/** Like {@link processRuntime}, but accepts a supervisor of any release. Use it only to shut that down. */
+export async function openProcessRuntime(options: ProcessRuntimeOptions): Promise<ProcessRuntime> {
   mkdirSync(join(options.directory, "pods"), { recursive: true, mode: 0o700 });
   const directory = realpathSync(options.directory);
   // A node that runs no processes does not load the implementation.

@@ -1,7 +1,5 @@
-import { createHash } from "node:crypto";
-import { existsSync, lstatSync, mkdirSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { mkdir, readdir, readFile, rename, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import {
@@ -41,7 +39,7 @@ import { ControlGroup, sendSignal } from "../../supervisor/control-groups.ts";
 import type { LaunchCommand } from "../../supervisor/launch.ts";
 import { defaultLogLimits } from "../../supervisor/log-file.ts";
 import { ProcessFamily } from "../../supervisor/process-table.ts";
-import { protocolVersion, type RunRecord, type StartRun, type SupervisorRequest } from "../../supervisor/protocol.ts";
+import type { RunRecord, StartRun } from "../../supervisor/protocol.ts";
 import { markOf } from "../../supervisor/run.ts";
 import type { ProcessUsage } from "../metrics/process-usage.ts";
 import { isReachable } from "./access-rights.ts";
@@ -53,36 +51,17 @@ import { execBeside } from "./process-exec.ts";
 import { resizeRun } from "./process-resize.ts";
 import type { ProcessRuntime, ProcessRuntimeOptions } from "./process-runtime.ts";
 import { SupervisorClient } from "./supervisor-client.ts";
+import { instanceOf, socketPath } from "./supervisor-socket.ts";
 import { NamespaceUsers } from "./users/namespace-users.ts";
 
 /** The longest delay of a timer. With a longer one, the supervisor would kill at once. */
 const maxGraceMs = 2 ** 31 - 1;
-
-/** Safely below the size of `sun_path` (unix(7)). */
-const maxSocketPathBytes = 100;
 
 const testPodId = "start-check";
 
 const idPattern = /^[a-z0-9][a-z0-9-]{0,62}$/;
 /** Program names become directory and cgroup names. */
 const programPattern = /^[^./\0][^/\0]*$/;
-
-/** A cgroup name that is unique to this directory. */
-function instanceOf(directory: string): string {
-  return createHash("sha256").update(directory).digest("hex").slice(0, 12);
-}
-
-function socketPath(directory: string): string {
-  const path = join(directory, "supervisor.sock");
-  if (Buffer.byteLength(path) <= maxSocketPathBytes) return path;
-  const short = join(tmpdir(), `revoada-${instanceOf(directory)}`);
-  mkdirSync(short, { recursive: true, mode: 0o700 });
-  const { uid, mode } = lstatSync(short);
-  // Access to the socket allows starting programs.
-  if (uid !== process.getuid?.() || (mode & 0o777) !== 0o700)
-    throw new PodRuntimeError("RUNTIME_UNAVAILABLE", `${short} is accessible to other users`);
-  return join(short, "supervisor.sock");
-}
 
 /** Runs pods as processes of a supervisor that outlives the node. */
 export class SupervisedProcesses implements ProcessRuntime {
@@ -105,8 +84,6 @@ export class SupervisedProcesses implements ProcessRuntime {
   readonly #released = new Set<string>();
   /** By pod, then by program: what is not enforced of the isolation that its latest run asked for. */
   readonly #isolationNotes = new Map<string, Map<string, readonly string[] | undefined>>();
-  /** An older supervisor does not report which runs are starting. */
-  readonly #starting = new Set<StartRun>();
   #mounting: Promise<void> = Promise.resolve();
   #execs = 0;
   readonly #execMutex = new Mutex();
@@ -154,18 +131,14 @@ export class SupervisedProcesses implements ProcessRuntime {
   }
 
   async open(): Promise<void> {
-    const { tracking, limits, version, pid } = await this.#client.hello();
-    if (version < protocolVersion)
-      this.#options.logger?.warn("the supervisor is from an older release and lacks its fixes", {
-        remedy: `follow the release notes, drain the node, then run: kill ${pid}`,
-      });
+    const { tracking, limits } = await this.#client.hello();
     const containment = tracking === "control-group";
     this.#manifest = { ...this.#manifest, containment, memoryLimits: limits.includes("memory") };
     for (const id of await readdir(join(this.#options.directory, "pods"))) await this.#recover(id);
     for (const { pod, program } of this.#pods.size === 0 ? [] : await this.#client.list()) {
       const spec = await this.#client
         .request<StartRun>({ verb: "describe", pod, program })
-        .catch(ignore("the run has ended, or the supervisor is too old"));
+        .catch(ignore("the run has ended"));
       if (spec === undefined) continue;
       this.#noteIsolation(spec);
       const held = this.#pods.get(pod);
@@ -174,8 +147,8 @@ export class SupervisedProcesses implements ProcessRuntime {
     await this.#startWitness();
   }
 
-  async unenforced(): Promise<readonly string[]> {
-    return unenforcedOnNode((await this.#client.hello()).version);
+  unenforced(): Promise<readonly string[]> {
+    return unenforcedOnNode();
   }
 
   mountMemory(directory: string, options: MemoryMountOptions): Promise<void> {
@@ -187,16 +160,7 @@ export class SupervisedProcesses implements ProcessRuntime {
 
   async #startWitness(): Promise<void> {
     const node = this.#options.witness;
-    if (node !== undefined) await this.#requestIfKnown({ verb: "witness", node });
-  }
-
-  /** A supervisor of an earlier release refuses newer verbs; `open` has warned of it. */
-  async #requestIfKnown(request: SupervisorRequest): Promise<void> {
-    try {
-      await this.#client.request(request);
-    } catch (error) {
-      if ((error as PodRuntimeError).code !== "RUNTIME_UNSUPPORTED") throw error;
-    }
+    if (node !== undefined) await this.#client.request({ verb: "witness", node });
   }
 
   async #recover(id: string): Promise<void> {
@@ -265,10 +229,7 @@ export class SupervisedProcesses implements ProcessRuntime {
       reservesUser: this.#namespaceUsers !== undefined,
     };
     this.#noteIsolation(start);
-    this.#starting.add(start);
-    const started = this.#client
-      .request<RunRecord>({ verb: "start", ...start })
-      .finally(() => this.#starting.delete(start));
+    const started = this.#client.request<RunRecord>({ verb: "start", ...start });
     // A start that hangs on a volume ends only with its process.
     const signal = spec.mounts.some(({ isExternal }) => isExternal) ? options.signal : undefined;
     const forget =
@@ -416,7 +377,7 @@ export class SupervisedProcesses implements ProcessRuntime {
   async #exec(id: string, program: string, options: RunExecOptions): Promise<AgentStream> {
     const record = await this.#running(id, program);
     // Until its volumes are mounted, the process is in the host's mount namespace, which the command would join.
-    if (record.isStarting === true || this.#starting.values().some((one) => one.pod === id && one.program === program))
+    if (record.isStarting === true)
       throw new PodRuntimeError("RUNTIME_NOT_RUNNING", `${program} of pod ${id} is still starting`);
     const spec = await this.#client.request<StartRun>({ verb: "describe", pod: id, program });
     const [name = "", ...args] = options.command;
@@ -478,11 +439,11 @@ export class SupervisedProcesses implements ProcessRuntime {
   }
 
   setPatience(pod: string, patienceMs: number): Promise<void> {
-    return this.#requestIfKnown({ verb: "patience", pod, patienceMs: patienceMs === Infinity ? null : patienceMs });
+    return this.#client.request({ verb: "patience", pod, patienceMs: patienceMs === Infinity ? null : patienceMs });
   }
 
   allowPause(pod: string, limitMs: number): Promise<void> {
-    return this.#requestIfKnown({ verb: "allow-pause", pod, limitMs });
+    return this.#client.request({ verb: "allow-pause", pod, limitMs });
   }
 
   async resume(pod: string): Promise<void> {
@@ -562,7 +523,6 @@ export class SupervisedProcesses implements ProcessRuntime {
       return { command, notes: this.#isolationNotes.get(id)?.get(name) };
     return isolate(command, isolation, {
       allowsNodeUser: this.#users.allowNodeUser,
-      supervisorVersion: (await this.#client.hello()).version,
       directory: this.#path(id, "private", name),
     });
   }
