@@ -26,6 +26,7 @@ export { encodePaths, pathsKey, type ProbeOutcome } from "./paths/path-facts.ts"
 export { encodePublicAddress, isVisitable, publicAddressKey, publicAddressOf } from "./paths/public-address.ts";
 export { visitorPorts } from "./paths/visitor-ports.ts";
 export { type CutPair, cutPairs, type VoterPath, voterPaths } from "./paths/voter-paths.ts";
+export { poll } from "./poll.ts";
 export { parseQuantity } from "./quantity.ts";
 export { quietLogger } from "./quiet-logger.ts";
 export { refuseUnknown, refuseUnknownToLayer, requireBooleans, requireOneOf } from "./refuse-unknown.ts";

@@ -7,7 +7,7 @@ import {
   claimText,
   VolumeError,
 } from "@revoada/pod-host/internal/volumes";
-import { sleepOrThrow } from "@revoada/utils";
+import { poll } from "@revoada/utils";
 import { type HistoryPoint, holdRef, type VolumeHold } from "@revoada/workload/internal/objects";
 import { objectOf } from "@revoada/workload/objects";
 import type { KeptPoint } from "../core/points.ts";
@@ -34,23 +34,27 @@ interface Closed {
 }
 
 /** Repeats a step until it has a result, also through an election. `whyNot` is the error once the patience has run out. */
-async function until<Result>(
+async function persist<Result>(
   context: CommandContext,
   step: () => Promise<Result | undefined>,
   whyNot: string,
 ): Promise<Result> {
-  const deadlineMs = context.clock.monotonicMs() + patienceMs;
-  for (; ; await sleepOrThrow(pollMs, context)) {
-    const isLate = context.clock.monotonicMs() > deadlineMs;
+  let failure: unknown;
+  const attempt = async (): Promise<Result | undefined> => {
+    failure = undefined;
     try {
-      const result = await step();
-      if (result !== undefined) return result;
+      return await step();
     } catch (error) {
       const mayPass = isFabricError(error) && (error.retryable || error.code === "RAFT_OUTCOME_UNKNOWN");
-      if (!mayPass || error instanceof VolumeError || isLate) throw error;
+      if (!mayPass || error instanceof VolumeError) throw error;
+      failure = error;
+      return undefined;
     }
-    if (isLate) throw new VolumeError("VOLUME_BUSY", whyNot);
-  }
+  };
+  const { clock, signal } = context;
+  const result = await poll(attempt, { clock, signal, intervalMs: pollMs, withinMs: patienceMs });
+  if (result === undefined) throw failure ?? new VolumeError("VOLUME_BUSY", whyNot);
+  return result;
 }
 
 /** One order, from its hold to its commit. */
@@ -77,23 +81,23 @@ class Rollback {
       ...record,
       pendingRollback: { hold: this.#hold.id, to: targetIn(context, record, this.#order.to).number },
     });
-    await until(context, () => changeRecord(context, this.#before.id, withPending).then(() => true), this.#unsettled);
+    await persist(context, () => changeRecord(context, this.#before.id, withPending).then(() => true), this.#unsettled);
   }
 
   /** Waits until the primary has closed its term, and makes a point of the snapshot that has every write. */
   async takeUndo(): Promise<HistoryPoint> {
     const { claim, primary } = this.#before;
     const whyNot = `a pod may still use ${this.#name} on node ${primary}, or its pool fails: see revoada health`;
-    await until(this.#context, () => this.#closed(), whyNot);
+    await persist(this.#context, () => this.#closed(), whyNot);
     const cause = { reason: "rollback", note: `to point ${this.#order.to}` } as const;
-    return until(this.#context, () => takePoint(this.#context, claim, cause), this.#unsettled);
+    return persist(this.#context, () => takePoint(this.#context, claim, cause), this.#unsettled);
   }
 
   /** Only `RAFT_OUTCOME_UNKNOWN` leaves open whether it has happened. */
   commit(undo: HistoryPoint): Promise<RecordedRollback> {
     // The commit ends the hold, which must not end the search for its outcome.
     const context = { ...this.#context, signal: new AbortController().signal };
-    return until(context, () => this.#attemptCommit(undo), this.#unsettled).catch((cause: unknown) => {
+    return persist(context, () => this.#attemptCommit(undo), this.#unsettled).catch((cause: unknown) => {
       const message = `it is not known whether ${this.#name} was rolled back; repeat the command to finish it`;
       throw this.#isInDoubt ? new FabricError("RAFT_OUTCOME_UNKNOWN", message, { cause }) : cause;
     });
@@ -184,7 +188,7 @@ function holdFor(
       hold: await acquireHold(context, [claim], { reason, target: record.primary, signal: context.signal }),
     };
   };
-  return until(context, attempt, `claim ${claimText(claim)} is ${reason} by another command`);
+  return persist(context, attempt, `claim ${claimText(claim)} is ${reason} by another command`);
 }
 
 /** Yields lines for people, and returns the rollback. It ignores `onStep`. */
