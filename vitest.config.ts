@@ -28,7 +28,7 @@ function within(folder: string, patterns: readonly string[]): string[] {
 /** They take hours, so they are a project of their own. */
 const campaigns = "test/seeds.long.test.ts";
 
-/** The limits only end what has failed, so they are sized for a busy machine. `test/processes/waiting.ts` has the same deadline. */
+/** The limits only end what has failed, so they are sized for a busy machine. The harness's `waiting.ts` has the same deadline. */
 const withDaemons = {
   globalSetup: [join(root, "tools/bundle-for-tests.ts")],
   testTimeout: 420_000,

@@ -1,12 +1,11 @@
 /** The program as users get it. */
-import { execFile, execFileSync } from "node:child_process";
+import { execFileSync } from "node:child_process";
 import { chmodSync, cpSync, existsSync, symlinkSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { promisify } from "node:util";
+import { bundleInto, bundler, repository } from "@revoada/harness";
 import { TemporaryDirectory } from "./leftovers.ts";
 
-const bundler = join(import.meta.dirname, "../../../tools/package/bundle-main.ts");
-const launcher = join(import.meta.dirname, "../../../tools/package/revoada.sh");
+const launcher = join(repository, "tools/package/revoada.sh");
 
 /** The main file, within a bundle. */
 export const bundleMain = "node_modules/@revoada/node/dist/main.js";
@@ -57,7 +56,5 @@ export function packagedCommand(source: string | undefined = chosenBundle): stri
 /** Bundles the working tree into `directory`, unless the run or the tests have a bundle already. Resolves with its main file. */
 export async function bundle(directory: string): Promise<string> {
   const existing = chosenBundle === undefined ? process.env["BUNDLED_PROGRAM"] : join(chosenBundle, bundleMain);
-  if (existing !== undefined) return existing;
-  const { stdout } = await promisify(execFile)(process.execPath, [bundler, directory]);
-  return stdout.trim();
+  return existing ?? (await bundleInto(directory));
 }

@@ -1,5 +1,6 @@
 import { globSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { pathOf } from "@revoada/harness";
 import {
   accessLabel,
   accessObject,
@@ -10,7 +11,6 @@ import {
 } from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
 import { type Desk, desk } from "./desk.ts";
-import { pathOf } from "./processes/traefik-image.ts";
 
 const labels = { "compose.revoada.dev/project": "shop", "compose.revoada.dev/service": "web" };
 const metadata = { name: "web", namespace: "shop", labels };

@@ -1,18 +1,17 @@
-import { execFileSync, spawnSync } from "node:child_process";
-import { readFileSync, writeFileSync } from "node:fs";
+import { spawnSync } from "node:child_process";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
-import { setTimeout as sleep } from "node:timers/promises";
+import { applyObjects, listObjects, until } from "@revoada/harness";
 import { isWhole } from "@revoada/harness/daemons";
-import { Machine, testImage } from "@revoada/harness/machines";
+import { formCluster, Hub, Machine, testImage } from "@revoada/harness/machines";
 import { connectNode } from "@revoada/node";
 import { isPodReady, type Pod } from "@revoada/workload/objects";
 import { packagedCommand } from "../packaged.ts";
 import { AddressRecord, nowMs, type Visit } from "./record.ts";
 
 const addresses = { revoada: "192.0.2.100", keepalived: "192.0.2.200" };
-const withinMs = 90_000;
 const httpd = "busybox httpd -f -p 0.0.0.0:8080 -h /etc";
 const metadata = { name: "web", namespace: "default", labels: { app: "web" } };
 const container = {
@@ -42,10 +41,9 @@ const objects = [
 export class Server extends Machine {
   readonly mac: string;
   readonly #number: number;
-  readonly #hub: Machine;
-  #port = "";
+  readonly #hub: Hub;
 
-  constructor(directory: string, number: number, hub: Machine) {
+  constructor(directory: string, number: number, hub: Hub) {
     super(join(directory, `n${number}`));
     this.mac = `02:00:00:00:00:${number}`;
     this.#number = number;
@@ -53,17 +51,9 @@ export class Server extends Machine {
   }
 
   async boot(...flags: readonly string[]): Promise<void> {
-    await this.powerOn();
-    this.#port = `port${this.pid}`;
+    await this.#hub.boot(this, { address: `192.0.2.${this.#number}`, mac: this.mac, gateway: this.#hub.address });
     // Off the bridge, the port would itself answer ARP for the gateway.
-    const cable = `ip link add ${this.#port} master hub arp off up type veth peer eth0 netns ${this.pid}`;
-    execFileSync("nsenter", [`--target=${this.#hub.pid}`, "--net", ...cable.split(" ")]);
-    await this.run(
-      "sh",
-      "-ec",
-      `ip link set eth0 address ${this.mac} up; ip address add 192.0.2.${this.#number}/24 dev eth0`,
-    );
-    await this.run("ip", "route", "add", "default", "via", "192.0.2.1");
+    await this.#hub.run("ip", "link", "set", this.#hub.portOf(this.pid), "arp", "off");
     await this.startService("httpd", httpd.split(" "));
     await this.startContainerd();
     await this.startNode(...flags);
@@ -71,13 +61,12 @@ export class Server extends Machine {
 
   /** The machine keeps its carrier, as when a switch further on fails. */
   async setConnected(isConnected: boolean): Promise<void> {
-    await this.#hub.run("ip", "link", "set", this.#port, ...(isConnected ? ["master", "hub"] : ["nomaster"]));
+    await this.#hub.setConnected(this.pid, isConnected);
   }
 
   startNode(...flags: readonly string[]): Promise<void> {
-    const up = `up --name n${this.#number} --listen 192.0.2.${this.#number}:7400 --resolv-conf /dev/null`.split(" ");
-    const paths = ["--data-dir", this.dataDirectory, "--containers", this.socket];
-    return this.startService("revoada", [packagedCommand(), ...up, ...paths, ...flags]);
+    const place = `--name n${this.#number} --listen 192.0.2.${this.#number}:7400 --resolv-conf /dev/null`.split(" ");
+    return this.startDaemon([packagedCommand()], ...place, "--containers", this.socket, ...flags);
   }
 
   /** With its default timing. */
@@ -106,8 +95,7 @@ export class Server extends Machine {
   async isSettled(): Promise<boolean> {
     await using node = await connectNode(this.dataDirectory);
     const status = await node.status();
-    const { items } = await node.face.list({ kind: "Pod" }, { format: "json" });
-    const pods = items.map(({ body }) => JSON.parse(Buffer.from(body).toString()) as Pod);
+    const pods = await listObjects<Pod>(node.face, { kind: "Pod" });
     const isForwarding = status.runtimes.some(({ name, state }) => name === "services" && state === "running");
     return isForwarding && pods.length === 3 && pods.every(isPodReady) && isWhole(status, 3);
   }
@@ -117,28 +105,27 @@ export class Server extends Machine {
 export class Segment implements AsyncDisposable {
   readonly revoada: AddressRecord = new AddressRecord();
   readonly keepalived: AddressRecord = new AddressRecord();
-  readonly #hub: Machine;
+  readonly #hub: Hub;
   readonly #servers: readonly Server[];
 
   constructor(directory: string) {
-    this.#hub = new Machine(join(directory, "hub"));
+    this.#hub = new Hub(join(directory, "hub"), "192.0.2.1");
     this.#servers = [11, 12, 13].map((number) => new Server(directory, number, this.#hub));
   }
 
   async start(): Promise<void> {
-    const [first, ...others] = this.#servers as [Server, ...Server[]];
-    await this.#hub.powerOn();
-    const bridge = "ip link add hub address 02:00:00:00:00:01 up type bridge; ip link set hub promisc on";
-    await this.#hub.run("sh", "-ec", `${bridge}; ip address add 192.0.2.1/24 dev hub`);
-    await first.boot("--bootstrap", "--strategy", "homelab");
-    const token = join(first.dataDirectory, "join-token");
-    await this.until("the join token", () => readFileSync(token).length > 0);
-    await Promise.all(others.map((server) => server.boot("--join", token)));
+    const first = this.#servers[0] as Server;
+    await this.#hub.start();
+    await this.#hub.run("ip", "link", "set", "hub", "promisc", "on");
+    await formCluster(this.#servers, {
+      start: (server, flags) => server.boot(...flags),
+      founderFlags: ["--strategy", "homelab"],
+    });
     await using node = await connectNode(first.dataDirectory);
     await this.until("three voters", async () => isWhole(await node.status(), 3));
     const pool = `address set --pool ${addresses.revoada} --api none --data-dir`.split(" ");
     await first.run(packagedCommand(), ...pool, first.dataDirectory);
-    for (const object of objects) await node.face.apply({ format: "json", body: Buffer.from(JSON.stringify(object)) });
+    await applyObjects(node.face, ...objects);
     await this.untilSettled();
     this.#observe();
   }
@@ -171,20 +158,12 @@ export class Segment implements AsyncDisposable {
   }
 
   async until(what: string, isMet: () => boolean | Promise<boolean>): Promise<void> {
-    let failure = "";
-    for (const endMs = nowMs() + withinMs; nowMs() < endMs; await sleep(100)) {
-      try {
-        if (await isMet()) return;
-      } catch (error) {
-        failure = ` (${String(error)})`;
-      }
-    }
-    throw new Error(`timed out waiting for ${what}${failure}\n${this.logs()}`);
+    await until(() => `${what}\n${this.logs()}`, isMet, { retriesErrors: true });
   }
 
   /** The last lines of each node. */
   logs(): string {
-    const files = this.#servers.map(({ directory }) => join(directory, "revoada.log"));
+    const files = this.#servers.map(({ daemonLog }) => daemonLog);
     return spawnSync("tail", ["-n", "20", ...files], { encoding: "utf8" }).stdout;
   }
 

@@ -1,5 +1,5 @@
-import { spawnSync } from "node:child_process";
 import { setTimeout as sleep } from "node:timers/promises";
+import { whyMissing } from "@revoada/harness";
 import { whyNoContainers } from "@revoada/harness/machines";
 import { TemporaryDirectory } from "../leftovers.ts";
 import type { Scope } from "../scope.ts";
@@ -91,10 +91,7 @@ function tableOf({ name }: Fault, rounds: readonly Round[]): string {
 }
 
 async function measure(fault: Fault, { quick, rounds: count = quick ? 2 : 20, say }: Scope): Promise<string> {
-  const missing = ["keepalived", "arping", "python3"].find(
-    (program) => spawnSync("sh", ["-c", `command -v ${program}`]).status !== 0,
-  );
-  const obstacle = whyNoContainers() ?? (missing && `needs ${missing}`);
+  const obstacle = whyNoContainers() ?? whyMissing("keepalived", "arping", "python3");
   if (obstacle !== undefined) return `Not measured: ${obstacle}.`;
   await using directory = new TemporaryDirectory("addresses");
   await using segment = new Segment(directory.path);

@@ -1,11 +1,11 @@
 import { execFileSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { pathOf } from "@revoada/harness";
 import { registryCommand } from "@revoada/harness/machines";
 import { StandbyCluster, whyNoStandbys } from "../standby/cluster.ts";
 import type { ClusterOptions } from "../volumes/cluster.ts";
 import { hubAddress } from "../volumes/server.ts";
-import { pathOf } from "./images.ts";
 
 /** The ACME directory of pebble. */
 export const authorityUrl: string = `https://${hubAddress}:14000/dir`;

@@ -2,6 +2,7 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { appendFileSync, chownSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { pathOf } from "@revoada/harness";
 import { buildImage, type ImageRecipe, publishArchive } from "@revoada/harness/machines";
 import { postgresDirectory } from "../chaos/host.ts";
 
@@ -28,11 +29,6 @@ const postgresStart = `
     echo "create database \${POSTGRES_DB:-$POSTGRES_USER}" | postgres --single template1
   fi
   exec "$@"`;
-
-/** Empty if the program is not on the PATH. */
-export function pathOf(program: string): string {
-  return spawnSync("sh", ["-c", `command -v ${program}`], { encoding: "utf8" }).stdout.trim();
-}
 
 /** Copies a file or directory of the host into an image. */
 export function copy(root: string, source: string, target: string = source): void {

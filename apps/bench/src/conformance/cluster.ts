@@ -2,17 +2,14 @@ import { once } from "node:events";
 import { appendFileSync, copyFileSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { createInterface } from "node:readline";
-import { setTimeout as sleep } from "node:timers/promises";
-import { fileURLToPath } from "node:url";
 import type { NodeStatus } from "@revoada/builtin-services/internal/client";
-import { Machine } from "@revoada/harness/machines";
+import { programOf, sourceMain, until } from "@revoada/harness";
+import { Hub, Machine } from "@revoada/harness/machines";
 import { connectNode } from "@revoada/node";
-import { runTool } from "./run-tool.ts";
 import type { Suite } from "./suite.ts";
 import { focusOn, type Result, Transcript } from "./transcript.ts";
 
-const daemon = fileURLToPath(new URL("src/main.ts", import.meta.resolve("@revoada/node/package.json")));
-const revoada = [process.execPath, "--conditions=@revoada/source", daemon];
+const revoada = programOf(sourceMain);
 const clientAddress = "192.0.2.1";
 const addresses = { a: "192.0.2.11", b: "192.0.2.12" };
 type NodeName = keyof typeof addresses;
@@ -25,7 +22,7 @@ export class TestCluster implements AsyncDisposable {
   readonly #logs: string;
   readonly #suite: Suite;
   readonly #signal: AbortSignal;
-  readonly #machines: Readonly<Record<NodeName | "client", Machine>>;
+  readonly #machines: Readonly<Record<NodeName, Machine> & { client: Hub }>;
 
   /** Its logs go to the directory `logs`, under the name of `directory`. */
   constructor(directory: string, logs: string, suite: Suite, signal: AbortSignal) {
@@ -34,18 +31,13 @@ export class TestCluster implements AsyncDisposable {
     this.#suite = suite;
     this.#signal = signal;
     const machine = (name: string): Machine => new Machine(join(directory, name));
-    this.#machines = { a: machine("a"), b: machine("b"), client: machine("client") };
+    this.#machines = { a: machine("a"), b: machine("b"), client: new Hub(join(directory, "client"), clientAddress) };
     mkdirSync(this.#logs);
   }
 
   async start(): Promise<void> {
     const { a, client } = this.#machines;
-    await client.powerOn();
-    await client.run(
-      "sh",
-      "-ec",
-      `ip link add hub address 02:00:00:00:00:01 up type bridge; ip address add ${clientAddress}/24 dev hub`,
-    );
+    await client.start();
     await Promise.all(nodeNames.map((name) => this.#boot(name)));
 
     writeFileSync(this.#path("resolv.conf"), `nameserver ${clientAddress}\n`);
@@ -105,25 +97,16 @@ export class TestCluster implements AsyncDisposable {
 
   async #boot(name: NodeName): Promise<void> {
     const machine = this.#machines[name];
-    await machine.powerOn();
-    const link = `ip link add port-${name} master hub up type veth peer eth0 netns ${machine.pid}`;
-    await runTool(["nsenter", `--target=${this.#machines.client.pid}`, "--net", ...link.split(" ")], {
-      signal: this.#signal,
-    });
-    await machine.run(
-      "sh",
-      "-ec",
-      `ip link set eth0 up; ip address add ${addresses[name]}/24 dev eth0; ip route add default via ${clientAddress}`,
-    );
+    await this.#machines.client.boot(machine, { address: addresses[name], gateway: clientAddress });
     await machine.startContainerd();
     await machine.importImage(this.#suite.images);
   }
 
   #up(name: NodeName, ...flags: readonly string[]): Promise<void> {
     const machine = this.#machines[name];
-    const place = ["--name", name, "--listen", `${addresses[name]}:7400`, "--data-dir", machine.dataDirectory];
+    const place = ["--name", name, "--listen", `${addresses[name]}:7400`];
     const runtime = ["--containers", machine.socket, "--resolv-conf", this.#path("resolv.conf")];
-    return machine.startService("revoada", [...revoada, "up", ...place, ...runtime, ...flags]);
+    return machine.startDaemon(revoada, ...place, ...runtime, ...flags);
   }
 
   #untilStatus(name: NodeName, fits: (status: NodeStatus) => boolean): Promise<void> {
@@ -136,20 +119,20 @@ export class TestCluster implements AsyncDisposable {
 
   /** Repeats an attempt while that node starts. */
   async #until<Value>(name: NodeName, attempt: () => Promise<Value>): Promise<Value> {
-    const endMs = performance.now() + startMs;
-    for (;;) {
-      await sleep(500, undefined, { signal: this.#signal });
+    let failure: unknown;
+    const ask = async (): Promise<{ readonly value: Value } | undefined> => {
       try {
-        return await attempt();
-      } catch (cause) {
-        const isAlive = await this.#machines[name].run("sh", "-c", 'kill -0 "$(cat /run/revoada.pid)"').then(
-          () => true,
-          () => false,
-        );
-        if (!isAlive || performance.now() > endMs)
-          throw new Error(`node ${name} did not start; see ${this.#logs}: ${String(cause)}`, { cause });
+        return { value: await attempt() };
+      } catch (error) {
+        failure = error;
+        await this.#machines[name].run("sh", "-c", 'kill -0 "$(cat /run/revoada.pid)"').catch(() => {
+          throw new Error(`node ${name} has exited; see ${this.#logs}`, { cause: error });
+        });
+        return undefined;
       }
-    }
+    };
+    const what = (): string => `node ${name} to start; see ${this.#logs}: ${String(failure)}`;
+    return (await until(what, ask, { withinMs: startMs, intervalMs: 500, signal: this.#signal })).value;
   }
 
   #path(name: string): string {

@@ -25,15 +25,7 @@ export async function measure({ quick, rounds: count = quick ? 3 : 15, say }: Sc
   const flags = `--bootstrap --strategy solo --listen ${address}:7400 --processes on --resolv-conf /dev/null`.split(
     " ",
   );
-  await machine.startService("revoada", [
-    packagedCommand(),
-    "up",
-    ...flags,
-    "--data-dir",
-    machine.dataDirectory,
-    "--containers",
-    machine.socket,
-  ]);
+  await machine.startDaemon([packagedCommand()], ...flags, "--containers", machine.socket);
 
   const rounds: Round[] = [];
   // Round 0 warms up.

@@ -4,6 +4,7 @@ import { get, type IncomingMessage } from "node:http";
 import { createServer, type Socket } from "node:net";
 import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
+import { until } from "@revoada/harness";
 import { cgroupOf, CriClient, Machine, ownerOf, testImage } from "@revoada/harness/machines";
 import { connectNode } from "@revoada/node";
 import type { Round } from "./containers.ts";
@@ -17,13 +18,7 @@ const nodePort = 30_000;
 const script = `port=\${PORT:-8080}; busybox httpd -p $port -h /etc; echo $port | busybox nc ${address} ${callbackPort}; trap exit TERM; sleep 600 & wait`;
 const command = ["sh", "-c", script];
 
-async function until<Result>(attempt: () => Promise<Result | false>, pauseMs: number): Promise<Result> {
-  for (;;) {
-    const result = await attempt().catch(() => false as const);
-    if (result !== false) return result;
-    await sleep(pauseMs, undefined, { signal });
-  }
-}
+const every = (intervalMs: number) => ({ intervalMs, withinMs: 100_000, retriesErrors: true, signal });
 
 async function request(host: string | undefined, port: number): Promise<string> {
   const [response] = (await once(get({ host, port, path: "/hosts", agent: false, signal }), "response")) as [
@@ -33,7 +28,7 @@ async function request(host: string | undefined, port: number): Promise<string> 
 }
 
 await using callbacks = createServer().listen(callbackPort, address);
-await using node = await until(() => connectNode(machine.dataDirectory), 200);
+await using node = await until("the daemon", () => connectNode(machine.dataDirectory), every(200));
 using cri = new CriClient(machine.socket);
 
 async function timeToAnswer(start: () => Promise<unknown>): Promise<number> {
@@ -81,17 +76,22 @@ async function deploy(app: "container" | "process"): Promise<Partial<Round>> {
   const result: Partial<Round> = { [app]: await timeToAnswer(() => apply("apps/v1", "Deployment", app, spec)) };
   if (app === "container") {
     const answeredMs = performance.now();
-    await until(() => request(address, nodePort), 5);
+    await until("the Service", () => request(address, nodePort), every(5));
     result.endpoint = performance.now() - answeredMs;
   }
   await node.face.delete({ group: "apps", kind: "Deployment", namespace: "default", name: app });
-  await until(async () => (await node.face.list({ kind: "Pod" }, { format: "json" })).items.length === 0, 100);
+  await until(
+    "the end of the pod",
+    async () => (await node.face.list({ kind: "Pod" }, { format: "json" })).items.length === 0,
+    every(100),
+  );
   return result;
 }
 
 await until(
+  "Services to work",
   async () => (await node.status()).runtimes.some(({ name, state }) => name === "services" && state === "running"),
-  200,
+  every(200),
 );
 await apply("v1", "Service", "web", {
   type: "NodePort",

@@ -1,6 +1,7 @@
 /** Fetches while processes are killed or stopped. A blob that ends up incomplete or damaged fails the run. */
 import { contentHash } from "@revoada/content-p2p";
 import { seededRandom } from "@revoada/fabric/memory";
+import { until } from "@revoada/harness";
 import { elapsedMs, pause } from "../host.ts";
 import type { Scope } from "../scope.ts";
 import { figure } from "../table.ts";
@@ -11,22 +12,21 @@ import { tableOf, type Row } from "./rows.ts";
 const percent = (bytes: number, needed: number): string => `${figure(100 * Math.max(0, bytes / needed - 1), 2)} %`;
 
 async function untilReceived(peer: Peer, bytes: number): Promise<void> {
-  const deadlineMs = performance.now() + 60_000;
-  while (peer.bytes("received") < bytes) {
-    if (performance.now() > deadlineMs) throw new Error("a fetch made no progress");
-    await pause(5);
-  }
+  await until("a fetch to make progress", () => peer.bytes("received") >= bytes, { withinMs: 60_000, intervalMs: 5 });
 }
 
 /** Repeats a call whose process, or every holder, was killed. */
-async function retry(call: () => Promise<unknown>): Promise<unknown> {
-  for (const deadlineMs = performance.now() + 120_000; ; await pause(20)) {
+async function retry(call: () => Promise<unknown>): Promise<void> {
+  const succeeds = async (): Promise<boolean> => {
     try {
-      return await call();
+      await call();
+      return true;
     } catch (error) {
-      if (performance.now() > deadlineMs || !/worker (has )?ended|no reachable node/.test(String(error))) throw error;
+      if (/worker (has )?ended|no reachable node/.test(String(error))) return false;
+      throw error;
     }
-  }
+  };
+  await until("a live worker and a reachable holder", succeeds, { withinMs: 120_000, intervalMs: 20 });
 }
 
 /** Five holders, of which two get a signal at half of a fetch. A stopped process is a black hole: its connections stay open. */

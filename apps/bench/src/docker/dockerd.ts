@@ -1,11 +1,10 @@
 /** A real dockerd on a machine of namespaces. */
-import { execFileSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { whyMissing } from "@revoada/harness";
 import { cgroupOf, type Machine, ownerOf, whyNoContainers } from "@revoada/harness/machines";
-import { pathOf } from "../apps/images.ts";
 
-/** The address that {@link bootDockerMachine} gives by default. */
+/** The address of the machine with Docker beside a cluster. */
 export const dockerAddress = "192.0.2.20";
 
 /** A running dockerd. It ends with its machine. */
@@ -20,20 +19,7 @@ export interface Dockerd {
 
 /** Why {@link startDocker} cannot run on this host; undefined if it can. */
 export function whyNoDocker(): string | undefined {
-  const absent = ["dockerd", "docker-compose", "iptables", "curl"].find((name) => pathOf(name) === "");
-  return absent === undefined ? whyNoContainers() : `needs ${absent}`;
-}
-
-/** Powers on a further machine at the bridge of a cluster's hub. It has no route out. */
-export async function bootDockerMachine(
-  machine: Machine,
-  hub: Machine,
-  address: string = dockerAddress,
-): Promise<void> {
-  await machine.powerOn();
-  const cable = `ip link add port${machine.pid} master hub up type veth peer eth0 netns ${machine.pid}`;
-  execFileSync("nsenter", [`--target=${hub.pid}`, "--net", ...cable.split(" ")]);
-  await machine.run("sh", "-ec", `ip link set eth0 up; ip address add ${address}/24 dev eth0`);
+  return whyMissing("dockerd", "docker-compose", "iptables", "curl") ?? whyNoContainers();
 }
 
 /** Starts containerd and dockerd on a machine that is on. `moreSettings` go into `daemon.json`. */

@@ -1,8 +1,7 @@
 import { execFile } from "node:child_process";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { stablePort } from "@revoada/harness";
+import { programOf, sourceMain, stablePort } from "@revoada/harness";
 import { type Daemon, Fleet } from "../fleet.ts";
 import { residentBytesOf, treeCpuSecondsOf } from "../host.ts";
 import { noteEnding, startOrDispose, TemporaryDirectory } from "../leftovers.ts";
@@ -10,7 +9,6 @@ import type { ClientFiles } from "./client.ts";
 import { Servers, type Roles, type Server } from "./servers.ts";
 
 const size = 3;
-const sourceMain = fileURLToPath(new URL("src/main.ts", import.meta.resolve("@revoada/node/package.json")));
 
 /** How the daemons run. */
 export interface FaceClusterOptions {
@@ -39,7 +37,7 @@ export class FaceCluster extends Servers {
   private constructor(endpoints: readonly string[], options: FaceClusterOptions) {
     super();
     const { tls = false, command } = options;
-    const program = command === undefined ? [process.execPath, "--conditions=@revoada/source", sourceMain] : [command];
+    const program = command === undefined ? programOf(sourceMain) : [command];
     const fleet = new Fleet({
       directory: this.#directory,
       size,

@@ -2,7 +2,7 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { inspect } from "node:util";
-import { pathOf } from "../apps/images.ts";
+import { pathOf } from "@revoada/harness";
 import { whyNoDocker } from "../docker/dockerd.ts";
 import { bundle } from "../packaged.ts";
 import { type Difference, differences } from "./differences.ts";

@@ -1,7 +1,8 @@
 /** The images of the histories, in the directory of a registry. */
 import { copyFileSync, cpSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { copy, copyLibraries, pathOf, publishImage } from "../apps/images.ts";
+import { pathOf } from "@revoada/harness";
+import { copy, copyLibraries, publishImage } from "../apps/images.ts";
 
 /** Nothing in this name says that the image is a proxy. */
 export const frontImage = "histories/door:1";

@@ -3,6 +3,7 @@ import { appendFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
+import { atMost } from "@revoada/harness";
 import type { Difference } from "./differences.ts";
 import { AppImage } from "./images.ts";
 import { type Expectation, type Files, judge, judgeRefusal, type Observation } from "./judge.ts";
@@ -11,7 +12,6 @@ import { Reference } from "./reference.ts";
 import { readFiles, Side } from "./side.ts";
 import type { CommandResult, Stage } from "./stage.ts";
 import { describeStep, edited, type History, type Step, wordsOf } from "./steps.ts";
-import { pollUntil } from "./waiting.ts";
 
 /** A container that crashes for the third time waits 20 s. */
 const convergeMs = 60_000;
@@ -135,7 +135,10 @@ export class Player implements Disposable {
       const seen = isWorthAVisit ? { ...unvisited, answer: await this.#ours.visit() } : unvisited;
       return { seen, findings: judge(expected, seen) };
     };
-    const result = await pollUntil(look, ({ findings }) => findings.length === 0, convergeMs, this.#signal);
+    let result = await look();
+    const hasConverged = async (): Promise<boolean> => (result = await look()).findings.length === 0;
+    if (result.findings.length > 0)
+      await atMost(hasConverged, { withinMs: convergeMs, intervalMs: 300, signal: this.#signal });
     this.#ours.accept(result.seen);
     this.#expected = expected;
     return result;

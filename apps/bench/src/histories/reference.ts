@@ -8,12 +8,12 @@ import { type IncomingMessage, request } from "node:http";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { isDeepStrictEqual } from "node:util";
+import { atMost } from "@revoada/harness";
 import { type Difference, hasOtherDependencies, keptFiles, updatedBy } from "./differences.ts";
 import type { Expectation, Files } from "./judge.ts";
 import { configOf, type Project, type Role, type Store, storesOf } from "./project.ts";
 import { type HeldDirectory, readFiles, roleOf, type Side } from "./side.ts";
 import { type Step, wordsOf } from "./steps.ts";
-import { pollUntil } from "./waiting.ts";
 
 const settleMs = 120_000;
 /** How long nginx may need to resolve a name again. */
@@ -146,7 +146,9 @@ export class Reference {
     const app = side.find("app");
     if (app === undefined || side.find("front") === undefined) return side.visit(record);
     const patienceMs = side.project.proxy === "plain" ? 0 : resolveMs;
-    const answer = await pollUntil(() => side.visit(record), Boolean, patienceMs, this.#signal);
+    let answer: string | undefined;
+    const isAnswered = async (): Promise<boolean> => Boolean((answer = await side.visit(record)));
+    await atMost(isAnswered, { withinMs: patienceMs, intervalMs: 300, signal: this.#signal });
     if (answer !== undefined || side.project.proxy !== "plain") return answer;
     this.#differences.add("kept address");
     return side.askApp(app, record);
@@ -165,7 +167,7 @@ export class Reference {
       const active = (await this.#containers()).filter(({ State }) => ["running", "restarting"].includes(State));
       return active.length === this.#side.processes().length;
     };
-    if (!(await pollUntil(isSettled, Boolean, settleMs, this.#signal)))
+    if (!(await atMost(isSettled, { withinMs: settleMs, intervalMs: 300, signal: this.#signal })))
       throw new Error(`Docker has not come to rest: ${JSON.stringify(this.#side.look())}`);
   }
 

@@ -4,10 +4,11 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import type { ResourceSelector } from "@revoada/fabric";
-import { Machine, registryCommand } from "@revoada/harness/machines";
+import { listObjects } from "@revoada/harness";
+import { Hub, Machine, registryCommand } from "@revoada/harness/machines";
 import { connectNode } from "@revoada/node";
 import type { KubernetesObject } from "@revoada/workload/objects";
-import { bootDockerMachine, dockerAddress, type Dockerd, startDocker } from "../docker/dockerd.ts";
+import { dockerAddress, type Dockerd, startDocker } from "../docker/dockerd.ts";
 import { hubAddress, Server } from "../volumes/server.ts";
 import { publishFront } from "./images.ts";
 import { registryPort } from "./project.ts";
@@ -68,18 +69,15 @@ async function startNode(node: Server, kubeconfig: string): Promise<void> {
   writeFileSync(kubeconfig, await node.revoada("kubeconfig"), { mode: 0o600 });
 }
 
-async function startOtherMachine(machine: Machine, hub: Machine): Promise<Dockerd> {
-  await bootDockerMachine(machine, hub);
+async function startOtherMachine(machine: Machine, hub: Hub): Promise<Dockerd> {
+  await hub.boot(machine, { address: dockerAddress });
   // Each project has a network, and the default pools hold only 31.
   const pools = [{ base: "172.20.0.0/16", size: 24 }];
   return startDocker(machine, { "insecure-registries": [registry], "default-address-pools": pools });
 }
 
 async function objectsOf(face: Face, namespace: string): Promise<readonly KubernetesObject[]> {
-  const list = async (selector: ResourceSelector): Promise<readonly KubernetesObject[]> => {
-    const { items } = await face.list(selector, { format: "json" });
-    return items.map(({ body }) => JSON.parse(Buffer.from(body).toString()) as KubernetesObject);
-  };
+  const list = (selector: ResourceSelector) => listObjects<KubernetesObject>(face, selector);
   const namespaces = await list({ group: "", kind: "Namespace" });
   const lists = await Promise.all(writtenKinds.map((selector) => list({ ...selector, namespace })));
   return [...namespaces.filter(({ metadata }) => `${metadata.name}-`.startsWith(`${namespace}-`)), ...lists.flat()];
@@ -87,19 +85,14 @@ async function objectsOf(face: Face, namespace: string): Promise<readonly Kubern
 
 /** `main` is the main file of a bundle. The machines end with `resources`. */
 export async function startStage(directory: string, main: string, resources: AsyncDisposableStack): Promise<Stage> {
-  const hub = resources.use(new Machine(join(directory, "hub")));
+  const hub = resources.use(new Hub(join(directory, "hub"), hubAddress));
   const program = [process.execPath, main];
   const node = resources.use(new Server(directory, 1, hub, { program, hasContainers: true, servesKubernetes: true }));
   const other = resources.use(new Machine(join(directory, "docker")));
   const images = join(directory, "registry");
   const kubeconfig = join(hub.directory, "kubeconfig");
   publishFront(images);
-  await hub.powerOn();
-  await hub.run(
-    "sh",
-    "-ec",
-    `ip link add hub address 02:00:00:00:00:fe up type bridge; ip address add ${hubAddress}/24 dev hub`,
-  );
+  await hub.start();
   await hub.startService("registry", registryCommand({ directory: images, address: hubAddress, port: registryPort }));
   const [dockerd] = await Promise.all([startOtherMachine(other, hub), startNode(node, kubeconfig)]);
   const client = resources.use(await connectNode(node.dataDirectory));

@@ -1,6 +1,7 @@
 /** Breaks apps in twenty ways. `revoada apps` and the messages must agree with a visitor. */
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { atMost } from "@revoada/harness";
 import { whyNoApps } from "../apps/cluster.ts";
 import { bundle } from "../packaged.ts";
 import { figure, tableBy, words } from "../table.ts";
@@ -59,8 +60,7 @@ function chosenBreaks(only: readonly string[] | undefined): readonly Break[] {
 
 /** The judge finds out if the time was up. */
 async function waitAtMost({ signal }: Stage, withinMs: number, isDone: () => boolean): Promise<void> {
-  const endMs = Date.now() + withinMs;
-  while (!isDone() && Date.now() < endMs) await sleep(500, undefined, { signal });
+  await atMost(isDone, { withinMs, intervalMs: 500, signal });
 }
 
 function appsOf({ observer }: Stage, { app }: Break): readonly string[] {

@@ -1,7 +1,8 @@
 /** Orders and follows runs of `revoada reboot`. */
+import { until } from "@revoada/harness";
 import type { RebootReport, RunReport } from "@revoada/reboot";
 import type { GuestHome } from "./guest-home.ts";
-import { until } from "./until.ts";
+import { patiently } from "./patience.ts";
 
 const runMs = 20 * 60_000;
 
@@ -25,7 +26,7 @@ export async function followRun(stage: Stage, begin: () => Promise<unknown>): Pr
     printed = Math.max(printed, run.log.at(-1)?.number ?? 0);
     return run.state !== "running" && run;
   };
-  return until<RunReport>(stage, "the end of the run", look, runMs);
+  return until<RunReport>("the end of the run", look, patiently(stage, runMs));
 }
 
 /** Types the command, and closes the terminal once the cluster has the order. */

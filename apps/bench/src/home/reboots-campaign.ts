@@ -2,6 +2,7 @@
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { AppsReport } from "@revoada/fabric";
+import { until } from "@revoada/harness";
 import type { DebianGuest } from "@revoada/harness/machines";
 import type { RebootReport } from "@revoada/reboot";
 import { messageOf } from "@revoada/utils";
@@ -11,7 +12,7 @@ import { GuestHome, whyNoGuestHome } from "./guest-home.ts";
 import type { HomeApp } from "./home-app.ts";
 import { followRun, order } from "./reboot-runs.ts";
 import { SteadyVisitors } from "./steady-visitors.ts";
-import { until } from "./until.ts";
+import { patiently } from "./patience.ts";
 
 /** The first few have one of each kind. */
 const allApps: readonly HomeApp[] = [
@@ -124,8 +125,10 @@ async function rebootByHand(stage: Stage): Promise<void> {
   const guest = await busiestOf(stage);
   const sinceMs = Date.now();
   await home.type("systemd-run --quiet --on-active 1 --timer-property AccuracySec=1ms systemctl reboot", guest);
-  await until(stage, "the boot", () =>
-    firmware.downtimes.some(({ fromMs, toMs }) => fromMs > sinceMs && toMs < Infinity),
+  await until(
+    "the boot",
+    () => firmware.downtimes.some(({ fromMs, toMs }) => fromMs > sinceMs && toMs < Infinity),
+    patiently(stage),
   );
   await home.type("revoada wait; until revoada health >/dev/null; do sleep 2; done", guest);
 }
@@ -139,11 +142,15 @@ async function stayOff(stage: Stage): Promise<void> {
   const { state, reason = "" } = await followRun(stage, () => order(stage, "revoada reboot --all --timeout 90s"));
   const off = firmware.downtimes.at(-1)?.name ?? "";
   if (state !== "stopped" || !reason.startsWith(`${off}-`)) find(`the run is ${state}: ${reason}`);
-  await until(stage, "a message that names the machine", () => messages().some(({ text }) => text.includes(reason)));
+  await until(
+    "a message that names the machine",
+    () => messages().some(({ text }) => text.includes(reason)),
+    patiently(stage),
+  );
   firmware.bootMs = bootMs;
   const isResolved = async (): Promise<boolean> =>
     (await home.call<RebootReport>("reboot.status")).run?.state === "resolved";
-  await until(stage, "the machine's return to resolve the stop", isResolved);
+  await until("the machine's return to resolve the stop", isResolved, patiently(stage));
   // Its return must not set the run going again.
   await sleep(30_000, undefined, { signal: stage.signal });
   expectReboots(stage, sinceMs, [off]);
@@ -159,7 +166,7 @@ const parts: Readonly<Record<string, (stage: Stage) => Promise<void>>> = {
 
 async function untilAllAnswer(stage: Pick<Stage, "signal" | "visitors">): Promise<void> {
   const nowMs = Date.now();
-  await until(stage, "all apps to answer", () => stage.visitors.haveAnswers(nowMs));
+  await until("all apps to answer", () => stage.visitors.haveAnswers(nowMs), patiently(stage));
 }
 
 async function play(name: string, stage: Stage): Promise<void> {
@@ -192,7 +199,7 @@ export async function runReboots(options: RebootsOptions): Promise<readonly stri
   await home.start(options);
   for (const app of apps) await home.install(app);
   const hasCopy = ({ copies = [] }: Claim): boolean => copies.some(({ ageMs }) => ageMs !== undefined);
-  await until({ signal }, "the first copies", async () => (await claimsOf({ home })).every(hasCopy));
+  await until("the first copies", async () => (await claimsOf({ home })).every(hasCopy), patiently({ signal }));
   await using firmware = new Firmware(home.machines, home.members, (error) =>
     findings.push(`a boot failed: ${messageOf(error)}`),
   );
@@ -208,6 +215,6 @@ export async function runReboots(options: RebootsOptions): Promise<readonly stri
   // Silence proves nothing if no message could have arrived.
   const count = home.messages().length;
   await home.type("revoada notify test", home.machines.a);
-  await until({ signal }, "the test message", () => home.messages().length > count);
+  await until("the test message", () => home.messages().length > count, patiently({ signal }));
   return findings;
 }

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { chmodSync, mkdtempSync, readdirSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
+import { applyObjects, listObjects, until } from "@revoada/harness";
 import { Machine, testImage } from "@revoada/harness/machines";
 import { connectNode } from "@revoada/node";
 import type { Pod } from "@revoada/workload/objects";
@@ -130,34 +130,20 @@ class Run {
   }
 
   async #up(): Promise<void> {
-    const { dataDirectory, socket } = this.#machine;
-    await this.#machine.startService("revoada", [
-      ...[
-        ...this.#scenario.program,
-        "up",
-        "--bootstrap",
-        "--topology",
-        "solo",
-        "--strategy",
-        "solo",
-        "--processes",
-        "on",
-      ],
-      ...["--data-dir", dataDirectory, "--containers", socket, "--listen", `${address}:7400`],
-    ]);
+    const flags = `--bootstrap --topology solo --strategy solo --processes on --listen ${address}:7400`.split(" ");
+    await this.#machine.startDaemon(this.#scenario.program, ...flags, "--containers", this.#machine.socket);
     await this.#until("the daemon starts", () => this.#apply(named("ConfigMap", "probe")));
   }
 
   async #apply(...objects: readonly object[]): Promise<void> {
     await using node = await connectNode(this.#machine.dataDirectory);
-    for (const object of objects) await node.face.apply({ format: "json", body: Buffer.from(JSON.stringify(object)) });
+    await applyObjects(node.face, ...objects);
   }
 
   async #statuses(): Promise<Readonly<Record<string, Pod["status"]>>> {
     await using node = await connectNode(this.#machine.dataDirectory);
-    const { items } = await node.face.list({ kind: "Pod" }, { format: "json" });
-    const statusOf = (body: Uint8Array) => (JSON.parse(Buffer.from(body).toString()) as Pod).status;
-    return Object.fromEntries(items.map(({ ref, body }) => [ref.name, { ...statusOf(body), conditions: [] }]));
+    const pods = await listObjects<Pod>(node.face, { kind: "Pod" });
+    return Object.fromEntries(pods.map(({ metadata, status }) => [metadata.name, { ...status, conditions: [] }]));
   }
 
   #phases(step: string, wanted: Readonly<Record<string, string | undefined>>): Promise<void> {
@@ -170,21 +156,17 @@ class Run {
 
   async #until(step: string, check: () => unknown): Promise<void> {
     const { stepMs, report } = this.#scenario;
-    for (const deadlineMs = performance.now() + stepMs; ; await sleep(stepMs / 100)) {
-      try {
-        await check();
-        return report(step);
-      } catch (cause) {
-        if (performance.now() < deadlineMs) continue;
-        const pods = JSON.stringify(await this.#statuses().catch(String));
-        const state = await this.#machine.run(
-          "sh",
-          "-c",
-          "tail -20 $HOME/revoada.log; ps -eo stat,wchan:24,args | cut -c-200",
-        );
-        throw new Error(`not so: ${step}\n${pods}\n${state}`, { cause });
-      }
-    }
+    const describe = async (): Promise<string> => {
+      const pods = JSON.stringify(await this.#statuses().catch(String));
+      const script = "tail -20 $HOME/revoada.log; ps -eo stat,wchan:24,args | cut -c-200";
+      return `this: ${step}\n${pods}\n${await this.#machine.run("sh", "-c", script)}`;
+    };
+    const holds = async (): Promise<true> => {
+      await check();
+      return true;
+    };
+    await until(describe, holds, { withinMs: stepMs, intervalMs: stepMs / 100, retriesErrors: true });
+    report(step);
   }
 }
 

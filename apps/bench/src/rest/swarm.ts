@@ -5,9 +5,9 @@
  * resolve to containers. An app is bound to one machine, because Docker's volumes are local.
  */
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
-import { Machine, testImage } from "@revoada/harness/machines";
-import { bootDockerMachine, type Dockerd, startDocker } from "../docker/dockerd.ts";
+import { until } from "@revoada/harness";
+import { Hub, Machine, testImage } from "@revoada/harness/machines";
+import { type Dockerd, startDocker } from "../docker/dockerd.ts";
 import { startOrDispose } from "../leftovers.ts";
 import { hubAddress } from "../volumes/server.ts";
 import { type App, apps, database, visit, web } from "./app.ts";
@@ -53,7 +53,7 @@ function servicesOf({ name, port }: App, nodeId: string): readonly object[] {
 export class SwarmSide implements Side, AsyncDisposable {
   readonly daemon = "dockerd";
   readonly machines: readonly Machine[];
-  readonly #hub: Machine;
+  readonly #hub: Hub;
   readonly #managers: Manager[] = [];
 
   static open(directory: string): Promise<SwarmSide> {
@@ -61,7 +61,7 @@ export class SwarmSide implements Side, AsyncDisposable {
   }
 
   private constructor(directory: string) {
-    this.#hub = new Machine(join(directory, "hub"));
+    this.#hub = new Hub(join(directory, "hub"), hubAddress);
     this.machines = Array.from({ length: managerCount }, (_, at) => new Machine(join(directory, `d${at + 1}`)));
   }
 
@@ -86,8 +86,7 @@ export class SwarmSide implements Side, AsyncDisposable {
   }
 
   async #start(): Promise<void> {
-    await this.#hub.powerOn();
-    await this.#hub.run("sh", "-ec", `ip link add hub up type bridge; ip address add ${hubAddress}/24 dev hub`);
+    await this.#hub.start();
     for (const [index, machine] of this.machines.entries()) await this.#addManager(machine, `192.0.2.${index + 1}`);
     for (const [index, app] of apps.entries()) {
       const { Swarm } = await call<{ Swarm: { NodeID: string } }>(this.#manager(index), "/info");
@@ -98,7 +97,7 @@ export class SwarmSide implements Side, AsyncDisposable {
   }
 
   async #addManager(machine: Machine, address: string): Promise<void> {
-    await bootDockerMachine(machine, this.#hub, address);
+    await this.#hub.boot(machine, { address });
     const manager = { machine, address, dockerd: await startDocker(machine) };
     await manager.dockerd.loadImage(join(machine.directory, "busybox.tar"));
     const own = { ListenAddr: `${address}:${swarmPort}`, AdvertiseAddr: address };
@@ -113,15 +112,11 @@ export class SwarmSide implements Side, AsyncDisposable {
   }
 
   async #untilAppsAnswer(): Promise<void> {
-    const deadlineMs = performance.now() + startTimeoutMs;
-    for (;;) {
-      try {
-        return await this.check();
-      } catch (cause) {
-        if (performance.now() < deadlineMs) await sleep(1_000);
-        else throw new Error(`Docker's apps do not answer: ${await this.#taskErrors()}`, { cause });
-      }
-    }
+    await until(
+      async () => `Docker's apps to answer: ${await this.#taskErrors()}`,
+      () => this.check().then(() => true),
+      { withinMs: startTimeoutMs, intervalMs: 1_000, retriesErrors: true },
+    );
   }
 
   async #taskErrors(): Promise<string> {

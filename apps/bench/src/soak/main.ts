@@ -1,9 +1,9 @@
 /** `pnpm soak`: the packaged program under a steady load on three machines, and whether its memory and disk level off. */
-import { spawnSync } from "node:child_process";
 import { appendFileSync, cpSync, globSync, mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
+import { whyMissing } from "@revoada/harness";
 import { whyNoContainers } from "@revoada/harness/machines";
 import { missing } from "../chaos/host.ts";
 import { say } from "../host.ts";
@@ -25,8 +25,7 @@ interface Command extends Omit<SoakOptions, "command" | "signal"> {
 }
 
 function checkHost(): void {
-  const absent = ["btrfs", "restic"].find((name) => spawnSync("sh", ["-c", `command -v ${name}`]).status !== 0);
-  const reason = whyNoContainers() ?? missing("images") ?? (absent && `needs ${absent}`);
+  const reason = whyNoContainers() ?? missing("images") ?? whyMissing("btrfs", "restic");
   if (reason !== undefined) throw new Error(`cannot run here: ${reason}`);
 }
 

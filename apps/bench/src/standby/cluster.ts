@@ -1,6 +1,6 @@
-import { spawnSync } from "node:child_process";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Incident } from "@revoada/fabric";
+import { until, whyMissing } from "@revoada/harness";
 import { whyNoContainers } from "@revoada/harness/machines";
 import { connectNode } from "@revoada/node";
 import { missing } from "../chaos/host.ts";
@@ -24,8 +24,7 @@ export interface Claim {
 /** Why a {@link StandbyCluster} and its databases cannot run on this host; undefined if they can. */
 export function whyNoStandbys(): string | undefined {
   const programs = ["btrfs", "kubectl", "perl", "socat", "sqlite3"];
-  const absent = programs.find((name) => spawnSync("sh", ["-c", `command -v ${name}`]).status !== 0);
-  return whyNoContainers() ?? missing("images") ?? missing("postgres") ?? (absent && `needs ${absent}`);
+  return whyNoContainers() ?? missing("images") ?? missing("postgres") ?? whyMissing(...programs);
 }
 
 /** A cluster with standby volumes, and the faults of its machines. */
@@ -124,8 +123,7 @@ export class StandbyCluster extends Cluster {
 
   /** Resolves while the machine sends or receives a copy. */
   async untilCopying(server: Server, verb: "send" | "receive"): Promise<void> {
-    const signal = AbortSignal.timeout(60_000);
-    while (!server.isRunning("btrfs", verb)) await sleep(10, undefined, { signal });
+    await until(`btrfs ${verb}`, () => server.isRunning("btrfs", verb), { withinMs: 60_000, intervalMs: 10 });
   }
 
   override async [Symbol.asyncDispose](): Promise<void> {

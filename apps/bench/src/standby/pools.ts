@@ -3,8 +3,8 @@ import { execFile } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { closeSync, globSync, openSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
+import { until } from "@revoada/harness";
 import { command } from "../chaos/host.ts";
 import { attempt } from "../leftovers.ts";
 import type { Server } from "../volumes/server.ts";
@@ -36,13 +36,12 @@ export async function cutOffImage(image: string): Promise<void> {
 
 /** Resolves once no loop device has the image, which nothing may use any more. */
 export async function releaseImage(image: string): Promise<void> {
-  const signal = AbortSignal.timeout(120_000);
   for (const line of devicesOf(image, "AUTOCLEAR")) {
     const [device = "", autoclear] = line.split(" ");
     // One that frees itself may belong to another program a moment later.
     if (autoclear === "0") attempt(() => command("losetup", ["--detach", device]));
   }
-  while (devicesOf(image).length > 0) await sleep(100, undefined, { signal });
+  await until(`the release of ${image}`, () => devicesOf(image).length === 0, { withinMs: 120_000 });
 }
 
 /** Frees the loop devices of a machine that is off. Its next boot then reads the pools from their images. */

@@ -4,11 +4,10 @@ import { once } from "node:events";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { setTimeout as sleep } from "node:timers/promises";
+import { eventually, type WaitOptions } from "@revoada/harness";
 
 /** Without KVM, the guest is some thirty times slower than its host. */
 const patienceMs = 1_800_000;
-const pollMs = 2_000;
 
 /** Runs a script, shows what it prints, and resolves with that. Rejects if it fails. */
 async function bash(prelude: string, script: string, directory: string, isQuiet: boolean): Promise<string> {
@@ -32,15 +31,9 @@ function quote(word: string): string {
   return `'${word.replaceAll("'", String.raw`'\''`)}'`;
 }
 
-/** Repeats a check until it resolves. */
-export async function eventually<T>(check: () => Promise<T>, withinMs = 300_000): Promise<T> {
-  for (const untilMs = performance.now() + withinMs; ; await sleep(pollMs)) {
-    try {
-      return await check();
-    } catch (error) {
-      if (performance.now() > untilMs) throw error;
-    }
-  }
+/** The options of a wait for the emulated guest. */
+export function slowly(withinMs = 300_000): WaitOptions {
+  return { withinMs, intervalMs: 2_000 };
 }
 
 /** A machine at 192.0.2.11. Its gateway is the workstation, which leads nowhere. */
@@ -84,7 +77,7 @@ export class Guest {
   /** Resolves once one can log in. */
   async connect(): Promise<void> {
     await this.#order("qmp_capabilities");
-    await eventually(() => this.ask("true"), patienceMs);
+    await eventually(() => this.ask("true"), slowly(patienceMs));
   }
 
   /** Types a script on the workstation, where `ssh` and `scp` know the guest's key. */

@@ -4,6 +4,7 @@ import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, write
 import { homedir } from "node:os";
 import { basename, join } from "node:path";
 import { parseArgs } from "node:util";
+import { pathOf } from "@revoada/harness";
 import { steps } from "./steps.ts";
 
 const names = Object.keys(steps);
@@ -72,7 +73,7 @@ if (chosen[0] !== from || chosen.at(-1) !== until) refuse(`there are no steps fr
 if (given !== undefined && !chosen.includes("install")) refuse("--package needs the step install");
 if (given !== undefined && !(given.endsWith(".deb") && existsSync(given))) refuse(`${given} is no .deb file`);
 if (process.getuid?.() !== 0) refuse("this is not root");
-const missing = programs.filter((name) => spawnSync("sh", ["-c", `command -v ${name}`]).status !== 0);
+const missing = programs.filter((name) => pathOf(name) === "");
 if (missing.length > 0) refuse(`missing: ${missing.join(", ")}`);
 if (from !== "boot" && !existsSync(join(workstation, "disk.qcow2"))) refuse("there is no earlier run");
 

@@ -1,6 +1,7 @@
 /** A standby volume on the guest's own kernel and btrfs-progs, between two nodes on its loopback address. */
 import assert from "node:assert/strict";
-import { eventually, type Guest } from "./guest.ts";
+import { eventually } from "@revoada/harness";
+import { type Guest, slowly } from "./guest.ts";
 
 const manifests = `apiVersion: storage.k8s.io/v1
 kind: StorageClass
@@ -37,19 +38,22 @@ async function startNodes(guest: Guest): Promise<void> {
     revoada strategy show solo -o yaml | sed -E 's/^name.*/name: patient/; s/(Ms: [0-9]+)$/\\10/' >${home}/patient.yaml
     echo 'sessions: { ttlMs: 60000, restartMs: 180000 }' >>${home}/patient.yaml`);
   await up("a", `--bootstrap --strategy ${home}/patient.yaml`);
-  await eventually(() => guest.ask(`revoada health --data-dir ${home}/a`));
+  await eventually(() => guest.ask(`revoada health --data-dir ${home}/a`), slowly());
   await up("b", `--join ${home}/a/join-token`);
-  await eventually(() => guest.ask(`revoada health --data-dir ${home}/b`));
+  await eventually(() => guest.ask(`revoada health --data-dir ${home}/b`), slowly());
 }
 
 async function copyVerifyAndMove(guest: Guest): Promise<void> {
   const revoada = (words: string): Promise<string> => guest.run(`REVOADA_DATA_DIR=${home}/a revoada ${words}`);
   const inPod = (script: string): Promise<string> =>
-    eventually(() => revoada(`exec album-0 -- sh -ec 'mountpoint -q /mnt; ${script}'`), 600_000);
+    eventually(() => revoada(`exec album-0 -- sh -ec 'mountpoint -q /mnt; ${script}'`), slowly(600_000));
   const standbyNode = (): Promise<string> =>
-    eventually(async () => / ([ab]) \(\d/.exec(await revoada("volume ls"))?.[1] ?? assert.fail("there is no copy"));
+    eventually(
+      async () => / ([ab]) \(\d/.exec(await revoada("volume ls"))?.[1] ?? assert.fail("there is no copy"),
+      slowly(),
+    );
 
-  await eventually(() => revoada(`apply -f - <<'END'\n${manifests}END`));
+  await eventually(() => revoada(`apply -f - <<'END'\n${manifests}END`), slowly());
   await inPod("head -c 4M /dev/urandom >/mnt/first; sync");
   const target = await standbyNode();
   assert.match(await revoada("volume verify photos"), /sound, and equal to the primary/);
@@ -66,12 +70,12 @@ async function pauseAndResume(guest: Guest): Promise<void> {
   const group = await guest.ask(`sed 's|^0::|/sys/fs/cgroup|' /proc/${pid}/cgroup`);
   const isFrozen = async (): Promise<boolean> => /^frozen 1$/m.test(await guest.ask(`cat ${group}/cgroup.events`));
   const revoada = `REVOADA_DATA_DIR=${home}/a revoada`;
-  await eventually(() => guest.ask(`${revoada} get pod album-0 -o yaml | grep revoada.dev/pause-limit`));
+  await eventually(() => guest.ask(`${revoada} get pod album-0 -o yaml | grep revoada.dev/pause-limit`), slowly());
   await guest.run("systemctl kill --kill-whom main --signal STOP node-a");
-  await eventually(async () => assert.ok(await isFrozen()));
+  await eventually(async () => assert.ok(await isFrozen()), slowly());
   await guest.run("systemctl kill --kill-whom main --signal KILL node-a");
-  await eventually(async () => assert.ok(!(await isFrozen())), 600_000);
-  await eventually(() => guest.ask(`${revoada} exec album-0 -- cksum /mnt/first`));
+  await eventually(async () => assert.ok(!(await isFrozen())), slowly(600_000));
+  await eventually(() => guest.ask(`${revoada} exec album-0 -- cksum /mnt/first`), slowly());
   assert.equal(await guest.ask("pgrep --exact --full '.*sleep 100000'"), pid);
 }
 

@@ -2,8 +2,9 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { eventually } from "@revoada/harness";
 import { buildImage, sandboxImageIn } from "@revoada/harness/machines";
-import { eventually, type Guest } from "./guest.ts";
+import { type Guest, slowly } from "./guest.ts";
 import { standby } from "./standby.ts";
 
 /** A block of a page of the manual, by the comment in its first line. */
@@ -61,14 +62,14 @@ async function init(guest: Guest): Promise<void> {
 async function app(guest: Guest): Promise<void> {
   // Under emulation, the first request for the API's schemas outlasts kubectl's timeout.
   await ask(guest, "ssh root@192.0.2.11 revoada kubeconfig >kubeconfig");
-  await eventually(() => ask(guest, "kubectl explain deployment; kubectl explain service"));
+  await eventually(() => ask(guest, "kubectl explain deployment; kubectl explain service"), slowly());
   // The rules of a Service can likewise take longer than the page's curl waits.
   const block = page("on the workstation", "deployment.md");
-  assert.match(await eventually(() => guest.workstation(block)), /hello from web-/);
+  assert.match(await eventually(() => guest.workstation(block), slowly()), /hello from web-/);
   await guest.workstation(`kubectl apply -f '${join(import.meta.dirname, "programs.yaml")}'
     kubectl rollout status deployment/db; kubectl rollout status deployment/process`);
-  await eventually(() => expectAnswers(guest));
-  await eventually(() => inDatabase(guest, "wget -qO- http://process.default.svc.cluster.local"), 60_000);
+  await eventually(() => expectAnswers(guest), slowly());
+  await eventually(() => inDatabase(guest, "wget -qO- http://process.default.svc.cluster.local"), slowly(60_000));
   // The guest is the only machine, so the command exits with 1.
   assert.match(await guest.run(`! ${page("on any machine, before the loss", "deployment.md")}`), /quorum/);
 }
@@ -106,7 +107,7 @@ async function firewall(guest: Guest): Promise<void> {
     "apt install -y --no-install-recommends ufw; ufw allow proto tcp to any port 22,80; ufw --force enable",
   );
   await assert.rejects(expectAnswers(guest));
-  await eventually(async () => assert.match(await guest.ask("! revoada health"), /does not forward/));
+  await eventually(async () => assert.match(await guest.ask("! revoada health"), /does not forward/), slowly());
   const report = await guest.ask("revoada doctor --json || true");
   const { checks } = JSON.parse(report) as { readonly checks: readonly Readonly<Record<string, string>>[] };
   for (const { detail, remedy = "" } of checks.filter(({ check }) => check === "firewall")) {
@@ -114,7 +115,7 @@ async function firewall(guest: Guest): Promise<void> {
     await guest.ask(remedy);
   }
   // Probes take a few seconds to see the repair.
-  assert.match(await eventually(() => guest.ask("revoada doctor")), /^ok +firewall/m);
+  assert.match(await eventually(() => guest.ask("revoada doctor"), slowly()), /^ok +firewall/m);
   await expectAnswers(guest);
   await inDatabase(guest, "wget -qO- http://process.default.svc.cluster.local");
 }
@@ -126,7 +127,7 @@ async function backup(guest: Guest): Promise<void> {
     revoada backup create`);
   await inDatabase(guest, "echo damaged >/data/table");
   await guest.run("revoada backup restore latest --claim data --namespace default --replace --yes");
-  await eventually(async () => assert.equal(await inDatabase(guest, "cat /data/table"), "saved"));
+  await eventually(async () => assert.equal(await inDatabase(guest, "cat /data/table"), "saved"), slowly());
 }
 
 async function reboot(guest: Guest): Promise<void> {
@@ -135,9 +136,9 @@ async function reboot(guest: Guest): Promise<void> {
   await inDatabase(guest, ": >/data/log");
   await guest.ask("systemd-run --quiet --on-active=1 systemctl reboot");
   await ask(guest, "ssh -O exit root@192.0.2.11");
-  await eventually(async () => assert.notEqual(await bootId(), before));
-  await eventually(() => expectAnswers(guest), 600_000);
-  assert.equal(await eventually(() => inDatabase(guest, "cat /data/table /data/log")), "saved\nflushed");
+  await eventually(async () => assert.notEqual(await bootId(), before), slowly());
+  await eventually(() => expectAnswers(guest), slowly(600_000));
+  assert.equal(await eventually(() => inDatabase(guest, "cat /data/table /data/log"), slowly()), "saved\nflushed");
   const shutdown = await guest.ask("journalctl --boot -1 --output cat _PID=1");
   // The journal also has the boot, at which a slow guest gives up on its serial console.
   assert.deepEqual(shutdown.match(/^(?!dev-ttyS0).*(timed out|Killing process|Failed unmounting).*$/gm), null);
@@ -154,9 +155,9 @@ async function upgrade(guest: Guest): Promise<void> {
   await guest.workstation("scp newer.deb root@192.0.2.11:");
   assert.match(await guest.run("apt install -y ./newer.deb"), /this node runs/);
   assert.notEqual(await daemon(), daemonBefore);
-  await eventually(() => guest.ask("revoada health"));
-  await eventually(() => inDatabase(guest, "true"));
-  await eventually(() => expectAnswers(guest));
+  await eventually(() => guest.ask("revoada health"), slowly());
+  await eventually(() => inDatabase(guest, "true"), slowly());
+  await eventually(() => expectAnswers(guest), slowly());
   assert.equal(await guest.ask(programs), programsBefore);
 }
 

@@ -1,10 +1,10 @@
 import { spawnSync } from "node:child_process";
 import { chmodSync, existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { type FabricStrategy, quorumSizeOf } from "@revoada/fabric";
+import { until } from "@revoada/harness";
 import { isWhole } from "@revoada/harness/daemons";
-import { Machine } from "@revoada/harness/machines";
+import { formCluster, Hub } from "@revoada/harness/machines";
 import { connectNode } from "@revoada/node";
 import type { Event, Node } from "@revoada/workload/internal/objects";
 import { hubAddress, Server, type ServerOptions } from "./server.ts";
@@ -28,36 +28,27 @@ function strategyFile(directory: string, strategy: FabricStrategy): string {
 
 /** Three machines on one bridge. */
 export class Cluster implements AsyncDisposable {
-  readonly hub: Machine;
+  readonly hub: Hub;
   readonly servers: readonly [Server, Server, Server];
   readonly #options: ClusterOptions;
 
   constructor(directory: string, options: ClusterOptions = {}) {
     // The database does not run as root.
     chmodSync(directory, 0o755);
-    this.hub = new Machine(join(directory, "hub"));
+    this.hub = new Hub(join(directory, "hub"), hubAddress);
     const server = (number: number): Server => new Server(directory, number, this.hub, options);
     this.servers = [server(1), server(2), server(3)];
     this.#options = options;
   }
 
   async start(): Promise<void> {
-    const [first, ...others] = this.servers;
-    const { strategy } = this.#options;
-    await this.hub.powerOn();
-    await this.hub.run(
-      "sh",
-      "-ec",
-      `ip link add hub address 02:00:00:00:00:fe up type bridge; ip address add ${hubAddress}/24 dev hub`,
-    );
-    await first.boot(
-      "--bootstrap",
-      "--strategy",
-      strategy === undefined ? "homelab" : strategyFile(this.hub.directory, strategy),
-    );
-    const token = join(first.dataDirectory, "join-token");
-    await this.until("the join token", () => existsSync(token));
-    await Promise.all(others.map((server) => server.boot("--join", token)));
+    const { strategy, signal } = this.#options;
+    await this.hub.start();
+    await formCluster(this.servers, {
+      start: (server, flags) => server.boot(...flags),
+      founderFlags: ["--strategy", strategy === undefined ? "homelab" : strategyFile(this.hub.directory, strategy)],
+      signal,
+    });
     if (strategy === undefined || quorumSizeOf(strategy) > 1) await this.untilWhole();
   }
 
@@ -83,22 +74,14 @@ export class Cluster implements AsyncDisposable {
     await this.until("the nodes to clean up", async () => (await this.servers[0].list<Node>("Node")).every(isClean));
   }
 
-  async until<Found>(
+  /** Also waits through errors. At the deadline, its own error has the events and the ends of the logs. */
+  until<Found>(
     what: string,
     find: () => Found | false | undefined | Promise<Found | false | undefined>,
     withinMs: number = defaultWaitMs,
   ): Promise<Found> {
-    let cause: unknown;
-    for (const endMs = performance.now() + withinMs; performance.now() < endMs; await sleep(100)) {
-      this.#options.signal?.throwIfAborted();
-      try {
-        const found = await find();
-        if (found !== false && found !== undefined) return found;
-      } catch (error) {
-        cause = error;
-      }
-    }
-    throw new Error(`timed out waiting for ${what}\n${await this.diagnosis()}`, { cause });
+    const { signal } = this.#options;
+    return until(async () => `${what}\n${await this.diagnosis()}`, find, { withinMs, retriesErrors: true, signal });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

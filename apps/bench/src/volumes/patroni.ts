@@ -1,7 +1,7 @@
 /** Installs Patroni with the commands of the manual, and kills the machine of its primary under writing clients. */
-import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { whyMissing } from "@revoada/harness";
 import { whyNoContainers } from "@revoada/harness/machines";
 import { missing } from "../chaos/host.ts";
 import { bundle } from "../packaged.ts";
@@ -24,8 +24,7 @@ export interface PatroniOptions {
 
 /** Why {@link killPrimaries} cannot run on this host; undefined if it can. */
 export function whyNoPatroni(): string | undefined {
-  const absent = ["patroni", "kubectl"].find((name) => spawnSync("sh", ["-c", `command -v ${name}`]).status !== 0);
-  return whyNoContainers() ?? missing("postgres") ?? (absent && `needs ${absent}`);
+  return whyNoContainers() ?? missing("postgres") ?? whyMissing("patroni", "kubectl");
 }
 
 /** The first group of a pattern in the page on databases. */

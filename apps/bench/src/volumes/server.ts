@@ -1,11 +1,9 @@
-import { execFileSync, spawnSync } from "node:child_process";
+import { spawnSync } from "node:child_process";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { fileURLToPath } from "node:url";
-import { Machine, ownerOf } from "@revoada/harness/machines";
+import { applyObjects, listObjects, programOf, sourceMain } from "@revoada/harness";
+import { type Hub, Machine, ownerOf } from "@revoada/harness/machines";
 import { connectNode } from "@revoada/node";
-
-const sources = fileURLToPath(new URL("src/main.ts", import.meta.resolve("@revoada/node/package.json")));
 
 /** The address of the bridge between the servers. It is their gateway, and has no route onwards. */
 export const hubAddress = "192.0.2.254";
@@ -45,12 +43,12 @@ export class Server extends Machine {
   readonly address: string;
   readonly #options: ServerOptions;
   readonly #number: number;
-  readonly #hub: Machine;
+  readonly #hub: Hub;
 
-  constructor(directory: string, number: number, hub: Machine, options: ServerOptions) {
+  constructor(directory: string, number: number, hub: Hub, options: ServerOptions) {
     super(join(directory, `n${number}`));
     this.name = `n${number}`;
-    this.program = options.program ?? [process.execPath, "--conditions=@revoada/source", options.main ?? sources];
+    this.program = options.program ?? programOf(options.main ?? sourceMain);
     this.address = `192.0.2.${number}`;
     this.#options = options;
     this.#number = number;
@@ -58,49 +56,34 @@ export class Server extends Machine {
   }
 
   async boot(...flags: readonly string[]): Promise<void> {
-    await this.powerOn();
-    const { address } = this;
-    const { hasContainers = false, bootScript = "" } = this.#options;
-    const cable = `ip link add port${this.pid} master hub up type veth peer eth0 netns ${this.pid}`;
-    execFileSync("nsenter", [`--target=${this.#hub.pid}`, "--net", ...cable.split(" ")]);
-    await this.run(
-      "sh",
-      "-ec",
-      `ip link set eth0 address 02:00:00:00:00:0${this.#number} up; ip address add ${address}/24 dev eth0
-      ip route add default via ${hubAddress}
-      ${bootScript}`,
-    );
+    const { hasContainers = false, bootScript } = this.#options;
+    await this.#hub.boot(this, { address: this.address, mac: `02:00:00:00:00:0${this.#number}`, gateway: hubAddress });
+    if (bootScript !== undefined) await this.run("sh", "-ec", bootScript);
     if (hasContainers) await this.startContainerd();
-    await this.#startDaemon(flags);
+    await this.#startNode(flags);
   }
 
   /** Its programs keep running. */
   async restartDaemon(): Promise<void> {
-    await this.#stopDaemon();
-    await this.#startDaemon([]);
+    await this.stopDaemon();
+    await this.#startNode([]);
   }
 
-  async #stopDaemon(): Promise<void> {
-    await this.signalService("revoada", "TERM");
-    await this.run("sh", "-c", 'while [ -e "/proc/$(cat /run/revoada.pid)/exe" ]; do sleep 0.1; done');
-  }
-
-  async #startDaemon(flags: readonly string[]): Promise<void> {
+  async #startNode(flags: readonly string[]): Promise<void> {
     const { address } = this;
     const { servesKubernetes = false, hasContainers = false, faces = [] } = this.#options;
-    const up = `up --name ${this.name} --listen ${address}:7400 --processes on`.split(" ");
+    const up = `--name ${this.name} --listen ${address}:7400 --processes on`.split(" ");
     up.push("--containers", hasContainers ? this.socket : "off", ...(this.#options.flags ?? []));
     if (servesKubernetes) up.push("--face", `kubernetes?listen=${address}:6443`);
     for (const face of faces) up.push("--face", face);
-    const paths = ["--data-dir", this.dataDirectory, "--kubelet-dir", this.kubeletDirectory];
     // Through System V memory, PostgreSQL would notice a copy of itself on another machine.
     // Linux divides a busy CPU among sessions, so each daemon gets one.
     const program = ["setsid", "unshare", "--ipc", ...this.program];
-    await this.startService("revoada", [...program, ...up, ...paths, ...flags]);
+    await this.startDaemon(program, ...up, "--kubelet-dir", this.kubeletDirectory, ...flags);
   }
 
   async setConnected(isConnected: boolean): Promise<void> {
-    await this.#hub.run("ip", "link", "set", `port${this.pid}`, ...(isConnected ? ["master", "hub"] : ["nomaster"]));
+    await this.#hub.setConnected(this.pid, isConnected);
   }
 
   /** Ends all its processes. The cable goes first, because a machine that dies closes no connection. */
@@ -146,12 +129,11 @@ export class Server extends Machine {
 
   async apply(...objects: readonly object[]): Promise<void> {
     await using node = await connectNode(this.dataDirectory);
-    for (const object of objects) await node.face.apply({ format: "json", body: Buffer.from(JSON.stringify(object)) });
+    await applyObjects(node.face, ...objects);
   }
 
   async list<Type>(kind: string, group = ""): Promise<readonly Type[]> {
     await using node = await connectNode(this.dataDirectory);
-    const { items } = await node.face.list({ group, kind }, { format: "json" });
-    return items.map(({ body }) => JSON.parse(Buffer.from(body).toString()) as Type);
+    return await listObjects<Type>(node.face, { group, kind });
   }
 }

@@ -3,10 +3,11 @@ import { appendFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { AppsReport } from "@revoada/fabric";
+import { until } from "@revoada/harness";
 import { messageOf } from "@revoada/utils";
 import { certificateScript } from "../home/certificates.ts";
 import { inGuest, whyNoGuestHome } from "../home/guest-home.ts";
-import { until } from "../home/until.ts";
+import { patiently } from "../home/patience.ts";
 import { judgeDiary } from "./claims.ts";
 import { type AppName, appNames, type PlanOptions, planYear, type YearEvent } from "./plan.ts";
 import { type Outcome, play } from "./play.ts";
@@ -89,15 +90,19 @@ async function playAll(year: Year, plan: readonly YearEvent[], outcomes: Outcome
 /** After the last chores nothing may be left to warn of. Silence proves nothing if no message could have arrived. */
 async function closeYear(year: Year): Promise<void> {
   const { home } = year;
-  await until(year, "the last warnings to end", async () => {
-    for (const guest of home.members) {
-      const { problems = [] } = await healthOf(year, guest);
-      if (problems.length > 0) throw new Error(problems.map(({ message }) => message).join("; "));
-    }
-    return true;
-  });
+  await until(
+    "the last warnings to end",
+    async () => {
+      for (const guest of home.members) {
+        const { problems = [] } = await healthOf(year, guest);
+        if (problems.length > 0) throw new Error(problems.map(({ message }) => message).join("; "));
+      }
+      return true;
+    },
+    patiently(year),
+  );
   await home.onMaster("revoada backup verify; revoada apps --check; revoada notify test");
-  await until(year, "the test message", () => noticesOf(year).some(({ event }) => event === "test"));
+  await until("the test message", () => noticesOf(year).some(({ event }) => event === "test"), patiently(year));
 }
 
 async function judgeYear(year: Year, outcomes: readonly Outcome[], directory: string): Promise<readonly string[]> {

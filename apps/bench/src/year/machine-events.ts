@@ -1,11 +1,12 @@
 /** What happens to the machines and the network, and what the manual tells their owner to do then. */
 import { setTimeout as sleep } from "node:timers/promises";
+import { until } from "@revoada/harness";
 import type { DebianGuest } from "@revoada/harness/machines";
 import { messageOf } from "@revoada/utils";
 import { Firmware } from "../home/firmware.ts";
 import { messageMs } from "../home/judge.ts";
 import { followRun, order } from "../home/reboot-runs.ts";
-import { until } from "../home/until.ts";
+import { patiently } from "../home/patience.ts";
 import { expectAnswer, healthOf, nodeOf, type Stage, untilAnswers } from "./stage.ts";
 import type { WatchedApp } from "./watched-app.ts";
 import { mountDropIn } from "./year-home.ts";
@@ -23,7 +24,7 @@ interface Prediction {
 /** The apps that would outlast the loss of a node, by `revoada what-if`. */
 async function survivorsOf(stage: Stage, node: string): Promise<readonly WatchedApp[]> {
   const ask = (): Promise<readonly Prediction[]> => stage.home.call("what-if", { nodes: [node] });
-  const [{ outages } = { outages: [] }] = await until(stage, "a prediction", ask);
+  const [{ outages } = { outages: [] }] = await until("a prediction", ask, patiently(stage));
   const survivors = stage.year.apps.filter(
     ({ name }) => !outages.some(({ id, kind }) => id.includes(`/${name}/`) || kind === "quorum" || kind === "address"),
   );
@@ -42,8 +43,10 @@ async function lose(stage: Stage, node: string, strike: () => Promise<void>): Pr
     stage.signal.throwIfAborted();
     find(`what-if said that they survive the loss of ${node}, but the owner ${messageOf(error)}`);
   });
-  await until(stage, "the outage that what-if foretold", () =>
-    others.every(({ visitor }) => visitor.hasFailed(sinceMs)),
+  await until(
+    "the outage that what-if foretold",
+    () => others.every(({ visitor }) => visitor.hasFailed(sinceMs)),
+    patiently(stage),
   );
   return others;
 }
@@ -103,7 +106,11 @@ export async function reboot(stage: Stage): Promise<void> {
   const sinceMs = Date.now();
   // A shell in the guest would hold its shutdown up.
   await home.type("systemd-run --quiet --on-active 1 --timer-property AccuracySec=1ms systemctl reboot", guest);
-  const { fromMs } = await until(stage, "the boot", async () => firmware.downtimes.find(({ toMs }) => toMs < Infinity));
+  const { fromMs } = await until(
+    "the boot",
+    async () => firmware.downtimes.find(({ toMs }) => toMs < Infinity),
+    patiently(stage),
+  );
   year.say(`  the shutdown of ${guest.name} took ${Math.round((fromMs - sinceMs) / 1000)} s`);
 }
 
@@ -125,7 +132,7 @@ export async function fillDisk(stage: Stage): Promise<void> {
     const { ok, problems = [] } = await healthOf(stage, guest);
     return !ok && problems.some(({ message }) => /disk|space/.test(message));
   };
-  await until(stage, "health to name the disk", namesDisk);
+  await until("health to name the disk", namesDisk, patiently(stage));
   await sleep(40_000, undefined, { signal });
   await home.type("revoada health || true; revoada apps || true", guest);
   act("free space");
@@ -135,7 +142,7 @@ export async function fillDisk(stage: Stage): Promise<void> {
 async function untilListens(stage: Stage, guest: DebianGuest, prefix: string): Promise<void> {
   const listens = (): Promise<boolean> =>
     stage.home.ask(async (node) => (await node.status()).listen.some((one) => one.startsWith(prefix)), [guest]);
-  await until(stage, `${guest.name} to listen at ${prefix}`, listens);
+  await until(`${guest.name} to listen at ${prefix}`, listens, patiently(stage));
 }
 
 export async function changeAddress(stage: Stage): Promise<void> {
@@ -151,7 +158,7 @@ export async function replaceRouter(stage: Stage): Promise<void> {
     const { problems = [] } = await home.ask((node) => node.health());
     return /revoada address set --pool [\d.-]+/.exec(problems.map(({ message }) => message).join("\n"))?.[0];
   };
-  const command = await until(stage, "health to name the command", advice);
+  const command = await until("health to name the command", advice, patiently(stage));
   act("the command that health names");
   const output = await home.onMaster(`${command} --yes`);
   act("a new kubeconfig");

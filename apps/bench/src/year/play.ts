@@ -1,7 +1,8 @@
 /** Plays one event, and judges what the apps have after it. */
 import { addAbortListener } from "node:events";
+import { until } from "@revoada/harness";
 import { messageOf } from "@revoada/utils";
-import { until } from "../home/until.ts";
+import { patiently } from "../home/patience.ts";
 import * as apps from "./app-events.ts";
 import { outagesOf, type Span } from "./claims.ts";
 import * as machines from "./machine-events.ts";
@@ -50,12 +51,16 @@ export interface Outcome extends Played, Span {
 
 /** Reads the app, and holds that against its edition and its records. Resolves with the time of the writes that were lost as stated. */
 async function audit({ year, find }: Stage, app: WatchedApp): Promise<number> {
-  const reading = await until(year, `a reading of ${app.name}`, () => app.visitor.read());
+  const reading = await until(`a reading of ${app.name}`, () => app.visitor.read(), patiently(year));
   const endMs = Date.now() + statementMs;
-  const incidents = await until(year, "the incidents", async () => {
-    const present = await incidentsOf(year);
-    return (app.checkRecords(reading, present).length === 0 || Date.now() > endMs) && present;
-  });
+  const incidents = await until(
+    "the incidents",
+    async () => {
+      const present = await incidentsOf(year);
+      return (app.checkRecords(reading, present).length === 0 || Date.now() > endMs) && present;
+    },
+    patiently(year),
+  );
   for (const finding of [...app.checkVersion(reading), ...app.checkRecords(reading, incidents)])
     find(`${app.name} ${finding}`);
   return app.accept(reading, incidents);

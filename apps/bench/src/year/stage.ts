@@ -1,8 +1,9 @@
 /** What the events of a year share, and the owner's waits. */
 import type { Incident } from "@revoada/fabric";
+import { until } from "@revoada/harness";
 import type { DebianGuest } from "@revoada/harness/machines";
 import type { HealthReport } from "@revoada/host/internal/client";
-import { until } from "../home/until.ts";
+import { patiently } from "../home/patience.ts";
 import type { Claim } from "../standby/cluster.ts";
 import type { Notice } from "./claims.ts";
 import type { AppName, YearEvent } from "./plan.ts";
@@ -62,16 +63,20 @@ async function claimsOf({ home }: Pick<Year, "home">): Promise<readonly Claim[]>
 export function nodeOf(stage: Stage, { name }: WatchedApp = stage.app): Promise<string> {
   const ask = async (): Promise<string | undefined> =>
     (await claimsOf(stage)).find(({ namespace }) => namespace === name)?.node;
-  return until(stage, `the node of ${name}`, ask);
+  return until(`the node of ${name}`, ask, patiently(stage));
 }
 
 export async function untilAnswers(year: Pick<Year, "signal">, apps: readonly WatchedApp[]): Promise<void> {
   const nowMs = Date.now();
-  await until(year, "answers", () => {
-    const silent = apps.filter(({ visitor }) => !visitor.answers(nowMs)).map(({ name }) => name);
-    if (silent.length > 0) throw new Error(`none from ${silent.join(", ")}`);
-    return true;
-  });
+  await until(
+    "answers",
+    () => {
+      const silent = apps.filter(({ visitor }) => !visitor.answers(nowMs)).map(({ name }) => name);
+      if (silent.length > 0) throw new Error(`none from ${silent.join(", ")}`);
+      return true;
+    },
+    patiently(year),
+  );
 }
 
 /** Until `revoada health` passes on all machines, which includes the copies of the volumes. */
@@ -84,7 +89,7 @@ export async function untilHealthy(year: Pick<Year, "home" | "signal">): Promise
     }
     return true;
   };
-  await until(year, "health", isHealthy);
+  await until("health", isHealthy, patiently(year));
 }
 
 /** For a command that has said that the app answers: the very next request must. */

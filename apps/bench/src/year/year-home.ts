@@ -6,8 +6,8 @@ import {
   type DebianGuest,
   DhcpRouter,
   type ImageRecipe,
-  type Lan,
   registryCommand,
+  type RouterLan,
   routerName,
   Visitor,
 } from "@revoada/harness/machines";
@@ -28,8 +28,8 @@ const earlierCommit = "4d48c3b";
 const hubName = "registry-1.docker.io";
 /** In the router's own network namespace, whichever address that has. */
 const anyAddress = "0.0.0.0";
-const firstLan: Lan = { prefix: "192.0.2", gateway: 1 };
-const secondLan: Lan = { prefix: "192.168.50", gateway: 254 };
+const firstLan: RouterLan = { prefix: "192.0.2", gateway: 1 };
+const secondLan: RouterLan = { prefix: "192.168.50", gateway: 254 };
 
 const hubCertificateScript = `openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=hub \
   -addext subjectAltName=DNS:${hubName} -keyout /mnt/hub.pem -out /mnt/hub.crt; cat /mnt/hub.crt >>/mnt/hub.pem`;

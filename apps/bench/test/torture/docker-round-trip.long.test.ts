@@ -2,12 +2,13 @@
 import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { pathOf } from "@revoada/harness";
 import { buildImage, Machine } from "@revoada/harness/machines";
 import { expect, onTestFinished, test } from "vitest";
 import { GiteaClient, giteaUser } from "../../src/apps/gitea-client.ts";
-import { gitea, pathOf, postgres, redis } from "../../src/apps/images.ts";
+import { gitea, postgres, redis } from "../../src/apps/images.ts";
 import { missing } from "../../src/chaos/host.ts";
-import { bootDockerMachine, dockerAddress, startDocker, whyNoDocker } from "../../src/docker/dockerd.ts";
+import { dockerAddress, startDocker, whyNoDocker } from "../../src/docker/dockerd.ts";
 import { Cluster } from "../../src/volumes/cluster.ts";
 
 const absent = ["docker", "git", "gitea", "redis-server"].find((name) => pathOf(name) === "");
@@ -21,10 +22,9 @@ async function startMachines(directory: string, stack: AsyncDisposableStack) {
   const cluster = stack.use(new Cluster(directory, { hasContainers: true, servesKubernetes: true }));
   const machine = stack.use(new Machine(join(directory, "docker")));
   const [node] = cluster.servers;
-  await cluster.hub.powerOn();
-  await cluster.hub.run("sh", "-ec", "ip link add hub up type bridge; ip address add 192.0.2.254/24 dev hub");
+  await cluster.hub.start();
   await node.boot("--bootstrap", "--topology", "solo", "--strategy", "solo");
-  await bootDockerMachine(machine, cluster.hub);
+  await cluster.hub.boot(machine, { address: dockerAddress });
   const docker = await startDocker(machine);
   for (const recipe of [gitea(1), postgres, redis]) {
     const archive = join(directory, "image.tar");

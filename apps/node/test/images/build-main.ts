@@ -2,8 +2,8 @@
 import { execFileSync } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { pathOf } from "@revoada/harness";
 import { DebianGuest, guestFiles } from "@revoada/harness/machines";
-import { pathOf } from "../processes/traefik-image.ts";
 import { guideImages, imageFolder } from "./built-images.ts";
 
 const buildTimeoutMs = 600_000;

@@ -1,7 +1,7 @@
 /** Tries every cell of the table in SECURITY.md with ordinary clients. */
-import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { pathOf } from "@revoada/harness";
 import { whyNoContainers } from "@revoada/harness/machines";
 import { describe, expect, test, vi } from "vitest";
 import { CallersCluster, master } from "./callers-cluster.ts";
@@ -143,9 +143,7 @@ test("the table has the rows that are tried here, and yes or no in each cell", (
   expect(new Set(rows.flatMap((row) => row.slice(2)))).toEqual(new Set(["yes", "no"]));
 });
 
-const hasClients = ["kubectl", "curl", "supervisorctl", "busctl"].every(
-  (name) => spawnSync("sh", ["-c", `command -v ${name}`]).status === 0,
-);
+const hasClients = ["kubectl", "curl", "supervisorctl", "busctl"].every((name) => pathOf(name) !== "");
 
 describe.skipIf(whyNoContainers() !== undefined || !hasClients)("on a running cluster", () => {
   let cluster: CallersCluster;

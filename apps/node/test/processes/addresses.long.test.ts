@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "no
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { program } from "@revoada/harness";
-import { Machine, testImage, whyNoContainers } from "@revoada/harness/machines";
+import { Hub, Machine, testImage, whyNoContainers } from "@revoada/harness/machines";
 import type { AddressOrder, AddressReport } from "@revoada/pod-host/internal/client";
 import { toPlain } from "@revoada/utils";
 import { afterEach, describe, expect, test } from "vitest";
@@ -23,7 +23,7 @@ const frontWitness = "198.51.100.1";
 const addressOf = (name: Name) => `192.0.2.${11 + "abcd".indexOf(name)}`;
 
 /** `a` has containers and processes, `b` and the worker `d` only processes, and `c` no runtime. The desk is their switch, gateway and client. */
-let machines: Record<Name | "desk", Machine>;
+let machines: Record<Name, Machine> & { desk: Hub };
 let directory: string;
 const running = new Set<Name>();
 const desk = (script: string) => machines.desk.run("sh", "-ec", script);
@@ -102,32 +102,26 @@ async function untilMoved(address: string, from: Name): Promise<void> {
 }
 
 async function boot(name: Name): Promise<void> {
-  await machines[name].powerOn();
-  const cable = `ip link add to-${name} master hub up type veth peer eth0 netns ${machines[name].pid}`;
-  execFileSync("nsenter", [`--target=${machines.desk.pid}`, "--net", ...cable.split(" ")]);
-  const link = `ip link set eth0 address 02:00:00:00:00:0${name} up; ip address add ${addressOf(name)}/24 dev eth0`;
-  await machines[name].run("sh", "-ec", `${link}; ip route add default via 192.0.2.1`);
+  const { desk: hub } = machines;
+  await hub.boot(machines[name], { address: addressOf(name), mac: `02:00:00:00:00:0${name}`, gateway: hub.address });
   if (name === "a") await machines.a.startContainerd();
 }
 
 async function up(name: Name, ...flags: string[]): Promise<void> {
-  await machines[name].startService("revoada", [
-    ...[...program, "up", "--name", name, "--listen", "0.0.0.0:7400", ...flags],
-    ...["--data-dir", machines[name].dataDirectory],
+  await machines[name].startDaemon(
+    program,
+    ...["--name", name, "--listen", "0.0.0.0:7400", ...flags],
     ...(name === "d" ? [] : ["--face", "kubernetes?listen=0.0.0.0:6443"]),
     ...["--containers", name === "a" ? machines.a.socket : "off", "--processes", name === "c" ? "off" : "own-user"],
     ...["--address-hook", join(directory, "hook"), "--resolv-conf", join(directory, "resolv.conf")],
-  ]);
+  );
   await nodeOn(machines[name]).status();
   running.add(name);
 }
 
-const untilExited = (name: Name) =>
-  machines[name].run("sh", "-c", 'while [ -e "/proc/$(cat /run/revoada.pid)" ]; do sleep 0.1; done');
-
 async function kill(name: Name): Promise<void> {
   running.delete(name);
-  await desk(`ip link delete to-${name}`);
+  await desk(`ip link delete ${machines.desk.portOf(machines[name].pid)}`);
   await machines[name].powerOff();
 }
 
@@ -141,13 +135,18 @@ describe.skipIf(whyNoContainers() !== undefined || !existsSync("/usr/bin/arping"
     start: async () => {
       directory = mkdtempSync(join(tmpdir(), "revoada-addresses-"));
       const machine = (name: string) => new Machine(join(directory, name));
-      machines = { a: machine("a"), b: machine("b"), c: machine("c"), d: machine("d"), desk: machine("desk") };
+      machines = {
+        a: machine("a"),
+        b: machine("b"),
+        c: machine("c"),
+        d: machine("d"),
+        desk: new Hub(join(directory, "desk"), "192.0.2.1"),
+      };
       writeFileSync(join(directory, "resolv.conf"), "nameserver 192.0.2.1\n");
       const hook = `#!/bin/sh\necho "$REVOADA_NODE $*" >>${directory}/hook.log\n`;
       writeFileSync(join(directory, "hook"), hook, { mode: 0o755 });
-      await machines.desk.powerOn();
-      await desk(`ip link add hub address 02:00:00:00:00:01 up type bridge
-      ip address add 192.0.2.1/24 dev hub; ip address add ${taken}/32 dev hub`);
+      await machines.desk.start();
+      await desk(`ip address add ${taken}/32 dev hub`);
       await Promise.all(names.map(boot));
     },
     logs: () => logsOn(machines),
@@ -229,7 +228,7 @@ describe.skipIf(whyNoContainers() !== undefined || !existsSync("/usr/bin/arping"
     ]);
     for (const name of new Set([holder, "b"] as const)) {
       await machines[name].signalService("revoada", "TERM");
-      await untilExited(name);
+      await machines[name].untilDaemonExits();
       // The next holder first asks the network whether the address is free.
       expect(carriers(api)).not.toContain(name);
       await untilMoved(api, name);
@@ -249,9 +248,9 @@ describe.skipIf(whyNoContainers() !== undefined || !existsSync("/usr/bin/arping"
   test("a holder that is cut off has let go before another takes over", async () => {
     const holder = await holderOf(api);
     // Its link keeps the carrier, and the desk still answers ARP on it.
-    await desk(`ip link set to-${holder} nomaster`);
+    await machines.desk.setConnected(machines[holder].pid, false);
     await untilMoved(api, holder);
-    await desk(`ip link set to-${holder} master hub`);
+    await machines.desk.setConnected(machines[holder].pid, true);
     await expect.poll(askApi).toBe("ok");
     await untilWhole();
   });
@@ -292,7 +291,7 @@ describe.skipIf(whyNoContainers() !== undefined || !existsSync("/usr/bin/arping"
     await expect.poll(async () => (await lineOf(local))?.holder).toBe("d");
     await expect.poll(() => get(local)).toBe("192.0.2.1");
     await ask((node) => node.leave(), "d");
-    await untilExited("d");
+    await machines.d.untilDaemonExits();
     expect(await machines.d.run("sh", "-c", "ip address; nft list ruleset")).not.toMatch(/revoada|:rv/);
     expect(carriers(local)).not.toEqual([]);
   });

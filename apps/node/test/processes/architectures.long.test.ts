@@ -2,11 +2,11 @@
  * Node a passes for a machine of the other architecture. Every image holds this machine's busybox, and only states its architecture, so a
  * program would run anywhere: where it does run is the cluster's choice.
  */
-import { execFileSync, spawnSync } from "node:child_process";
+import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { eventually, nodeArguments, program } from "@revoada/harness";
+import { eventually, nodeArguments, pathOf, program } from "@revoada/harness";
 import { buildImage, whyNoContainers } from "@revoada/harness/machines";
 import { whyNoStandbyVolumes } from "@revoada/standby/internal";
 import { type Event, nodesOfStandby, type PersistentVolume } from "@revoada/workload/internal/objects";
@@ -16,7 +16,7 @@ import { stringify } from "yaml";
 import { addresses, ContainerCluster } from "./container-cluster.ts";
 import { sharesCluster } from "./shared-cluster.ts";
 
-const hasCompose = spawnSync("sh", ["-c", "command -v docker-compose"]).status === 0;
+const hasCompose = pathOf("docker-compose") !== "";
 const obstacle =
   whyNoContainers() ?? (await whyNoStandbyVolumes()) ?? (hasCompose ? undefined : "needs docker-compose");
 if (obstacle !== undefined) process.stderr.write(`SKIPPED: mixed architectures ${obstacle}\n`);

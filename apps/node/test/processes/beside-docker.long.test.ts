@@ -1,10 +1,9 @@
-import { eventually, program } from "@revoada/harness";
+import { eventually, pathOf, program } from "@revoada/harness";
 import { testImage, whyNoContainers } from "@revoada/harness/machines";
 import { describe, expect, test } from "vitest";
 import { addresses, ContainerCluster, type NodeName, routerAddress } from "./container-cluster.ts";
 import { bootUfw, DockerHost } from "./docker-host.ts";
 import { sharesCluster } from "./shared-cluster.ts";
-import { pathOf } from "./traefik-image.ts";
 
 const programs = ["dockerd", "docker", "iptables-nft", "iptables-legacy", "ufw", "curl", "arping"];
 const missing = programs.find((name) => pathOf(name) === "");

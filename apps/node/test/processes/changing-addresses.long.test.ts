@@ -1,12 +1,11 @@
 import { writeFileSync } from "node:fs";
-import { eventually } from "@revoada/harness";
+import { eventually, pathOf } from "@revoada/harness";
 import { testImage, whyNoContainers } from "@revoada/harness/machines";
 import type { Node, Service } from "@revoada/workload/internal/objects";
 import type { Pod } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
 import { addresses, ContainerCluster, type NodeName } from "./container-cluster.ts";
 import { sharesCluster } from "./shared-cluster.ts";
-import { pathOf } from "./traefik-image.ts";
 
 const obstacle = whyNoContainers() ?? (pathOf("curl") === "" ? "needs curl" : undefined);
 if (obstacle !== undefined) process.stderr.write(`SKIPPED: nodes that change their addresses ${obstacle}\n`);

@@ -1,13 +1,13 @@
 import { createHash } from "node:crypto";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { eventually, program } from "@revoada/harness";
+import { eventually, pathOf, program } from "@revoada/harness";
 import { testImage, whyNoContainers } from "@revoada/harness/machines";
 import { afterEach, describe, expect, test } from "vitest";
 import { stringify } from "yaml";
 import { ContainerCluster, routerAddress } from "./container-cluster.ts";
 import { sharesCluster } from "./shared-cluster.ts";
-import { buildTraefikImage, manifestWithoutGuards, pathOf } from "./traefik-image.ts";
+import { buildTraefikImage, manifestWithoutGuards } from "./traefik-image.ts";
 
 const missing = ["traefik", "docker-compose", "kubectl", "restic", "arping", "curl"].find(
   (name) => pathOf(name) === "",

@@ -1,9 +1,9 @@
 import { join } from "node:path";
-import { eventually, program } from "@revoada/harness";
+import { eventually, pathOf, program } from "@revoada/harness";
 import { describe, expect, test } from "vitest";
 import { machine, obstacle, project, server, sharesComposeMachine } from "./compose-machine.ts";
 import { Pebble, pebblePrograms } from "./pebble.ts";
-import { buildTraefikImage, pathOf } from "./traefik-image.ts";
+import { buildTraefikImage } from "./traefik-image.ts";
 
 const missing = ["traefik", ...pebblePrograms].find((name) => pathOf(name) === "");
 if (missing !== undefined) process.stderr.write(`SKIPPED: moving a host between projects needs ${missing}\n`);

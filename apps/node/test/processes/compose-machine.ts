@@ -1,20 +1,16 @@
 /** One machine with containerd and a private registry, on which the tests of a file run their Compose projects side by side. */
-import { spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { program } from "@revoada/harness";
+import { program, whyMissing } from "@revoada/harness";
 import { Machine, testImage, whyNoContainers } from "@revoada/harness/machines";
 import { expect } from "vitest";
 import { stringify } from "yaml";
 import { logsOn } from "./container-cluster.ts";
 import { sharesCluster } from "./shared-cluster.ts";
 
-const missing = ["docker-compose", "kubectl", "script", "openssl"].find(
-  (name) => spawnSync("sh", ["-c", `command -v ${name}`]).status !== 0,
-);
-export const obstacle = whyNoContainers() ?? (missing && `needs ${missing}`);
+export const obstacle = whyNoContainers() ?? whyMissing("docker-compose", "kubectl", "script", "openssl");
 if (obstacle !== undefined) process.stderr.write(`SKIPPED: revoada compose ${obstacle}\n`);
 
 export const registry = "127.0.0.1:5000";
@@ -65,10 +61,10 @@ export async function bootMachine(): Promise<void> {
 
 /** Makes these words `revoada`, and starts the daemon with them. */
 export async function startDaemon(release: readonly string[], face = "kubernetes"): Promise<void> {
-  const { directory, dataDirectory } = machine;
+  const { directory } = machine;
   writeFileSync(join(directory, "bin/revoada"), `#!/bin/sh\nexec ${release.join(" ")} "$@"`, { mode: 0o755 });
   const flags = `--bootstrap --topology solo --strategy solo --name attic --listen 192.0.2.11:7400 --face=${face}`;
-  await machine.startService("revoada", [...release, "up", ...flags.split(" "), `--data-dir=${dataDirectory}`]);
+  await machine.startDaemon(release, ...flags.split(" "));
 }
 
 export function sharesComposeMachine(release: readonly string[] = program, face?: string): void {

@@ -1,9 +1,8 @@
-import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { eventually, program } from "@revoada/harness";
-import { Machine } from "@revoada/harness/machines";
+import { basename, join } from "node:path";
+import { applyObjects, eventually, listObjects, program } from "@revoada/harness";
+import { formCluster, Hub, Machine } from "@revoada/harness/machines";
 import { isPodReady, type Pod } from "@revoada/workload/objects";
 import { type NodeClient } from "../../src/client.ts";
 import type { Logs } from "./logs.ts";
@@ -17,8 +16,8 @@ export type NodeName = keyof typeof addresses;
 const mainOf = (name: string) => ({ pod: { namespace: "default", name }, container: "main" });
 
 /** The daemon that runs on a machine as its service `revoada`. */
-export function nodeOn({ dataDirectory, directory }: Machine): TestNode {
-  return new TestNode(dataDirectory, join(directory, "revoada.log"));
+export function nodeOn({ dataDirectory, daemonLog }: Machine): TestNode {
+  return new TestNode(dataDirectory, daemonLog);
 }
 
 export function logsOn(machines: Readonly<Record<string, Machine>>): Logs {
@@ -28,14 +27,13 @@ export function logsOn(machines: Readonly<Record<string, Machine>>): Logs {
 /** Three machines with containerd, and a router that also acts as the outside world. */
 export class ContainerCluster implements AsyncDisposable {
   readonly directory = mkdtempSync(join(tmpdir(), "revoada-pods-"));
-  readonly router = new Machine(join(this.directory, "router"));
+  readonly router = new Hub(join(this.directory, "router"), routerAddress);
   readonly a = new Machine(join(this.directory, "a"));
   readonly b = new Machine(join(this.directory, "b"));
   readonly c = new Machine(join(this.directory, "c"));
   /** The node that {@link start} joins with a worker token. It serves no face. */
   readonly #worker: NodeName | undefined;
   #lastLogs: Logs | undefined;
-  #boots = 0;
 
   constructor(options: { readonly worker?: NodeName } = {}) {
     this.#worker = options.worker;
@@ -44,13 +42,8 @@ export class ContainerCluster implements AsyncDisposable {
   /** Powers all machines on, without nodes. */
   async powerOn(): Promise<void> {
     writeFileSync(join(this.directory, "resolv.conf"), `nameserver ${routerAddress}\n`);
-    await this.router.powerOn();
-    await this.router.run(
-      "sh",
-      "-ec",
-      `ip link add hub address 02:00:00:00:00:01 up type bridge; echo 1 >/proc/sys/net/ipv4/ip_forward
-      ip address add ${routerAddress}/24 dev hub; ip address add 198.51.100.1/24 dev hub`,
-    );
+    await this.router.start();
+    await this.router.run("sh", "-ec", "echo 1 >/proc/sys/net/ipv4/ip_forward; ip address add 198.51.100.1/24 dev hub");
     await Promise.all((["a", "b", "c"] as const).map((name) => this.boot(name)));
   }
 
@@ -58,34 +51,22 @@ export class ContainerCluster implements AsyncDisposable {
     await this.powerOn();
     // Two nodes that may vote are too few for three seats.
     const strategy = this.#worker === undefined ? "homelab" : "solo";
-    await this.up("a", "--bootstrap", "--strategy", strategy, ...flags);
-    const joinNode = async (name: NodeName): Promise<void> => {
-      if (name !== this.#worker) return this.up(name, "--join", join(this.a.dataDirectory, "join-token"), ...flags);
+    const start = async ({ directory }: Machine, formationFlags: readonly string[]): Promise<void> => {
+      const name = basename(directory) as NodeName;
+      if (name !== this.#worker) return this.up(name, ...formationFlags, ...flags);
       await this.ready("a");
       await this.up(name, "--join", await this.ask("a", (node) => node.createToken({ role: "worker" })));
     };
-    await Promise.all([joinNode("b"), joinNode("c")]);
+    await formCluster([this.a, this.b, this.c], { start, founderFlags: ["--strategy", strategy] });
     await this.ready("a", "b", "c");
   }
 
   async boot(name: NodeName): Promise<void> {
     const machine = this[name];
-    const port = `port${(this.#boots += 1)}`;
     const address = addresses[name];
-    await machine.powerOn();
-    execFileSync("nsenter", [
-      `--target=${this.router.pid}`,
-      "--net",
-      ...`ip link add ${port} master hub up type veth peer eth0 netns ${machine.pid}`.split(" "),
-    ]);
+    await this.router.boot(machine, { address, mac: `02:00:00:00:00:0${name}`, gateway: address.replace(/\d+$/, "1") });
     // The link in the machine's own /run lets the node find its runtime without a setting.
-    await machine.run(
-      "sh",
-      "-ec",
-      `ip link set eth0 address 02:00:00:00:00:0${name} up; ip address add ${address}/24 dev eth0
-      ip route add default via ${address.replace(/\d+$/, "1")}
-      mkdir /run/containerd; ln -s ${machine.socket} /run/containerd/containerd.sock`,
-    );
+    await machine.run("sh", "-ec", `mkdir /run/containerd; ln -s ${machine.socket} /run/containerd/containerd.sock`);
     await machine.startContainerd();
   }
 
@@ -93,14 +74,13 @@ export class ContainerCluster implements AsyncDisposable {
     const listen = flags.includes("--listen")
       ? []
       : ["--listen", `${name === "router" ? routerAddress : addresses[name]}:7400`];
-    const place = ["--data-dir", this[name].dataDirectory, "--resolv-conf", join(this.directory, "resolv.conf")];
-    await this[name].startService("revoada", [...program, "up", "--name", name, ...listen, ...place, ...flags]);
+    const place = ["--resolv-conf", join(this.directory, "resolv.conf")];
+    await this[name].startDaemon(program, "--name", name, ...listen, ...place, ...flags);
     await this.node(name).status();
   }
 
-  async down(name: NodeName): Promise<void> {
-    await this[name].signalService("revoada", "TERM");
-    await this[name].run("sh", "-c", 'while [ -e "/proc/$(cat /run/revoada.pid)" ]; do sleep 0.1; done');
+  down(name: NodeName): Promise<void> {
+    return this[name].stopDaemon();
   }
 
   node(name: NodeName | "router"): TestNode {
@@ -125,13 +105,11 @@ export class ContainerCluster implements AsyncDisposable {
   }
 
   async apply(...objects: readonly object[]): Promise<void> {
-    for (const object of objects)
-      await this.ask("a", (node) => node.face.apply({ format: "json", body: Buffer.from(JSON.stringify(object)) }));
+    await this.ask("a", ({ face }) => applyObjects(face, ...objects));
   }
 
-  async list<T>(kind: string): Promise<T[]> {
-    const { items } = await this.ask("a", (node) => node.face.list({ kind }, { format: "json" }));
-    return items.map(({ body }) => JSON.parse(Buffer.from(body).toString()));
+  list<T>(kind: string): Promise<T[]> {
+    return this.ask("a", ({ face }) => listObjects<T>(face, { kind }));
   }
 
   /** Waits until the app has exactly `count` pods, all ready and accepted. */

@@ -4,9 +4,9 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { eventually, until } from "@revoada/harness";
+import { Lan, whyNoNamespaces } from "@revoada/harness/machines";
 import { expect, test } from "vitest";
 import { Daemon, solo, workspace } from "./daemons.ts";
-import { Lan, whyNoNamespaces } from "./lan.ts";
 import { untilAllActive, untilReady } from "./test-node.ts";
 
 const hasTools = ["skopeo", "umoci"].every((tool) => spawnSync(tool, ["--version"]).status === 0);

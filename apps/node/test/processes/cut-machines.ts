@@ -1,11 +1,10 @@
 /** Machines on one switch whose pairs can be cut, with an app on a standby volume behind a floating address. */
-import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { eventually, program, until } from "@revoada/harness";
-import { Machine, testImage, Visitor, whyNoContainers } from "@revoada/harness/machines";
+import { applyObjects, eventually, listObjects, program, until } from "@revoada/harness";
+import { formCluster, Hub, Machine, testImage, Visitor, whyNoContainers } from "@revoada/harness/machines";
 import type { VolumeLine } from "@revoada/pod-host/internal/client";
 import { whyNoStandbyVolumes } from "@revoada/standby/internal";
 import { toPlain } from "@revoada/utils";
@@ -95,7 +94,7 @@ export class CutMachines implements AsyncDisposable {
   readonly visitor: Visitor;
   readonly #worker: string | undefined;
   readonly #directory = mkdtempSync(join(tmpdir(), "revoada-cuts-"));
-  readonly #desk = new Machine(join(this.#directory, "desk"));
+  readonly #desk = new Hub(join(this.#directory, "desk"), "192.0.2.1");
   readonly #machines: Readonly<Record<string, Machine>>;
 
   /** `worker` joins with a worker token, and so has no replica. */
@@ -111,16 +110,10 @@ export class CutMachines implements AsyncDisposable {
   async start(): Promise<void> {
     const [first = "", ...others] = this.names;
     writeFileSync(join(this.#directory, "resolv.conf"), "nameserver 192.0.2.1\n");
-    await this.#desk.powerOn();
-    const hub = "ip link add hub address 02:00:00:00:00:01 up type bridge; ip address add 192.0.2.1/24 dev hub";
-    await this.#desk.run("sh", "-ec", hub);
+    await this.#desk.start();
     await Promise.all(this.names.map((name) => this.#boot(name)));
-    await this.#up(first, "--bootstrap");
-    await Promise.all(
-      others
-        .slice(0, 2)
-        .map((name) => this.#up(name, "--join", join(this.#machine(first).dataDirectory, "join-token"))),
-    );
+    const voters = this.names.slice(0, 3).map((name) => this.#machine(name));
+    await formCluster(voters, { start: ({ directory }, flags) => this.#up(basename(directory), ...flags) });
     await untilReady(...this.names.slice(0, 3).map((name) => this.node(name)));
     for (const name of others.slice(2))
       await this.#up(
@@ -131,8 +124,7 @@ export class CutMachines implements AsyncDisposable {
     await untilReady(...this.names.map((name) => this.node(name)));
     await this.node(first).ask(async (node) => {
       await node.control.call("address.set", toPlain({ pool: [floatingAddress] }));
-      for (const object of objects)
-        await node.face.apply({ format: "json", body: Buffer.from(JSON.stringify(object)) });
+      await applyObjects(node.face, ...objects);
     });
     await eventually(() => this.visitor.write());
   }
@@ -157,8 +149,7 @@ export class CutMachines implements AsyncDisposable {
   /** As the leader has them. */
   async list<Type extends KubernetesObject>(kind: string): Promise<readonly Type[]> {
     const leader = this.node(await this.leader());
-    const { items } = await leader.ask((node) => node.face.list({ kind }, { format: "json" }));
-    return items.map(({ body }) => JSON.parse(Buffer.from(body).toString()) as Type);
+    return leader.ask(({ face }) => listObjects<Type>(face, { kind }));
   }
 
   pod(): Promise<Pod> {
@@ -231,24 +222,15 @@ export class CutMachines implements AsyncDisposable {
 
   async #boot(name: string): Promise<void> {
     const machine = this.#machine(name);
-    await machine.powerOn();
-    const cable = `ip link add to-${name} master hub up type veth peer eth0 netns ${machine.pid}`;
-    execFileSync("nsenter", [`--target=${this.#desk.pid}`, "--net", ...cable.split(" ")]);
-    await machine.run(
-      "sh",
-      "-ec",
-      `ip link set eth0 address 02:00:00:00:00:0${name} up; ip address add 192.0.2.${11 + this.names.indexOf(name)}/24 dev eth0
-      ip route add default via 192.0.2.1`,
-    );
+    const address = `192.0.2.${11 + this.names.indexOf(name)}`;
+    await this.#desk.boot(machine, { address, mac: `02:00:00:00:00:0${name}`, gateway: this.#desk.address });
     await machine.startContainerd();
   }
 
   async #up(name: string, ...flags: readonly string[]): Promise<void> {
     const machine = this.#machine(name);
-    await machine.startService("revoada", [
-      ...[...program, "up", "--name", name, "--listen", "0.0.0.0:7400", "--data-dir", machine.dataDirectory],
-      ...["--containers", machine.socket, "--resolv-conf", join(this.#directory, "resolv.conf"), ...flags],
-    ]);
+    const runtime = ["--containers", machine.socket, "--resolv-conf", join(this.#directory, "resolv.conf")];
+    await machine.startDaemon(program, "--name", name, "--listen", "0.0.0.0:7400", ...runtime, ...flags);
     await this.node(name).status();
   }
 }

@@ -1,5 +1,4 @@
 /** Types the page on databases into Debian machines. They have no internet, so they are given the image. */
-import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -8,7 +7,7 @@ import {
   buildImage,
   DebianGuest,
   debianRoot,
-  Machine,
+  Hub,
   sandboxImageOfGuests,
   whyNoContainers,
 } from "@revoada/harness/machines";
@@ -28,7 +27,7 @@ const install = `
   apt update`;
 
 let folder: string;
-let workstation: Machine;
+let workstation: Hub;
 let guests: readonly DebianGuest[];
 let node: string;
 let home: DebianGuest;
@@ -42,8 +41,7 @@ function block(place: string): string {
 function boot(guest: DebianGuest): Promise<void> {
   const host = 11 + guests.indexOf(guest);
   return guest.powerOn((pid) => {
-    const cable = `ip link add port${pid} master hub up type veth peer eth0 netns ${pid}`;
-    execFileSync("nsenter", [`--target=${workstation.pid}`, "--net", ...cable.split(" ")]);
+    workstation.addCable(pid);
     return guest.run(`ip link set eth0 address 02:00:00:00:00:${host} up; ip address add 192.0.2.${host}/24 dev eth0
       ip route add default via 192.0.2.1; echo nameserver 192.0.2.1 >/etc/resolv.conf`);
   });
@@ -69,11 +67,8 @@ describe.skipIf(!canRun)("a database on three machines", () => {
         config: { Cmd: ["sh", "-c", "trap exit TERM; sleep 1000000 & wait"] },
       });
       guests = ["a", "b", "c"].map((name) => new DebianGuest(name, join(folder, name), shared));
-      workstation = new Machine(join(folder, "workstation"));
-      await workstation.powerOn();
-      await onWorkstation(
-        "ip link add hub address 02:00:00:00:00:01 up type bridge; ip address add 192.0.2.1/24 dev hub",
-      );
+      workstation = new Hub(join(folder, "workstation"), "192.0.2.1");
+      await workstation.start();
       await Promise.all(
         guests.map((guest) => boot(guest).then(() => guest.run(`${install}\n${block("on each machine")}`))),
       );

@@ -2,10 +2,10 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { type Host, Lan, whyNoNamespaces } from "@revoada/harness/machines";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { revoada } from "./cli.ts";
 import { Daemon, workspace } from "./daemons.ts";
-import { Lan, whyNoNamespaces, type Host } from "./lan.ts";
 import { untilReady } from "./test-node.ts";
 
 /** One machine: a host in the network, a data directory with its key, and the daemon that runs on it. */

@@ -1,9 +1,8 @@
 /** Debian's dockerd and ufw on the machines of a test. Neither touches the host: a machine has its own network and mounts. */
 import { cpSync, existsSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { eventually } from "@revoada/harness";
+import { eventually, pathOf } from "@revoada/harness";
 import { cgroupOf, type Machine, ownerOf, testImage } from "@revoada/harness/machines";
-import { pathOf } from "./traefik-image.ts";
 
 export interface DockerSettings {
   readonly iptables: "iptables-nft" | "iptables-legacy";

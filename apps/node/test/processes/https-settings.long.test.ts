@@ -1,13 +1,12 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { eventually } from "@revoada/harness";
+import { eventually, pathOf } from "@revoada/harness";
 import { whyNoContainers } from "@revoada/harness/machines";
 import type { HttpsReport } from "@revoada/https/internal";
 import { describe, expect, test } from "vitest";
 import { ContainerCluster } from "./container-cluster.ts";
 import { externalAccount, Pebble, pebblePrograms } from "./pebble.ts";
 import { sharesCluster } from "./shared-cluster.ts";
-import { pathOf } from "./traefik-image.ts";
 
 const missing = pebblePrograms.find((program) => pathOf(program) === "");
 const obstacle = whyNoContainers() ?? (missing && `needs ${missing}`);

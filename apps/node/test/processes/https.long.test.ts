@@ -2,7 +2,7 @@ import { X509Certificate } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { defaultPodRange } from "@revoada/fabric/internal";
-import { eventually } from "@revoada/harness";
+import { eventually, pathOf } from "@revoada/harness";
 import { whyNoContainers } from "@revoada/harness/machines";
 import { certificatesOf } from "@revoada/https";
 import type { HttpsReport } from "@revoada/https/internal";
@@ -10,7 +10,7 @@ import { describe, expect, test } from "vitest";
 import { addresses, ContainerCluster, type NodeName, routerAddress } from "./container-cluster.ts";
 import { Pebble, pebblePrograms } from "./pebble.ts";
 import { sharesCluster } from "./shared-cluster.ts";
-import { buildTraefikImage, pathOf } from "./traefik-image.ts";
+import { buildTraefikImage } from "./traefik-image.ts";
 
 const missing = ["traefik", "kubectl", ...pebblePrograms].find((program) => pathOf(program) === "");
 const obstacle = whyNoContainers() ?? (missing && `needs ${missing}`);

@@ -1,12 +1,12 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Incident } from "@revoada/fabric";
-import { eventually } from "@revoada/harness";
+import { eventually, pathOf } from "@revoada/harness";
 import { testImage, whyNoContainers } from "@revoada/harness/machines";
 import { beforeAll, describe, expect, test } from "vitest";
 import { addresses, ContainerCluster, routerAddress } from "./container-cluster.ts";
 import { sharesCluster } from "./shared-cluster.ts";
-import { buildTraefikImage, pathOf } from "./traefik-image.ts";
+import { buildTraefikImage } from "./traefik-image.ts";
 
 const missing = ["traefik", "kubectl", "arping", "curl", "openssl"].find((program) => pathOf(program) === "");
 const obstacle = whyNoContainers() ?? (missing && `needs ${missing}`);

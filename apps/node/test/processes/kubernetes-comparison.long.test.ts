@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { eventually } from "@revoada/harness";
+import { eventually, pathOf } from "@revoada/harness";
 import { whyNoContainers } from "@revoada/harness/machines";
 import { describe, expect, test } from "vitest";
 import { answerDifferences, type Difference, objectDifferences } from "./comparison/differences.ts";
@@ -28,7 +28,7 @@ import { sharesCluster } from "./shared-cluster.ts";
 const python = "/usr/bin/python3";
 const programs = ["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubelet", "kubectl", "curl"];
 const missing =
-  programs.find((program) => spawnSync("sh", ["-c", `command -v ${program}`]).status !== 0) ??
+  programs.find((program) => pathOf(program) === "") ??
   (spawnSync(python, ["-c", "import kubernetes"]).status === 0 ? undefined : "python3-kubernetes");
 const obstacle = whyNoContainers() ?? (missing && `needs ${missing}`);
 if (obstacle !== undefined) process.stderr.write(`SKIPPED: the comparison with Kubernetes ${obstacle}\n`);

@@ -2,12 +2,11 @@
 import { copyFileSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { until } from "@revoada/harness";
+import { pathOf, until } from "@revoada/harness";
 import { buildImage, DebianGuest, type GuestOptions, sandboxImageOfGuests, typeInto } from "@revoada/harness/machines";
 import { journalsOf } from "./journals.ts";
 import { copyPackages } from "./packages.ts";
 import { sharesCluster } from "./shared-cluster.ts";
-import { pathOf } from "./traefik-image.ts";
 
 export interface LoneGuest {
   readonly type: (block: string) => Promise<string>;

@@ -7,7 +7,7 @@ import {
   type DebianGuest,
   DhcpRouter,
   type ImageRecipe,
-  type Lan,
+  type RouterLan,
   routerName,
   Visitor,
 } from "@revoada/harness/machines";
@@ -19,8 +19,8 @@ import { sharesCluster } from "./shared-cluster.ts";
 const obstacle = whyNoGuideMachines("dnsmasq") ?? (await whyNoStandbyVolumes());
 if (obstacle !== undefined) process.stderr.write(`SKIPPED: a new router: ${obstacle}\n`);
 
-const firstLan: Lan = { prefix: "192.0.2", gateway: 1 };
-const secondLan: Lan = { prefix: "198.51.100", gateway: 254 };
+const firstLan: RouterLan = { prefix: "192.0.2", gateway: 1 };
+const secondLan: RouterLan = { prefix: "198.51.100", gateway: 254 };
 const firstHosts = { 10: 10, 11: 11, 12: 12, 13: 13 };
 const appName = "notes.home.arpa";
 
@@ -114,7 +114,7 @@ async function expectWhole(): Promise<void> {
 }
 
 /** Waits until health names a command, and types that. Resolves with its output once the visitor has an answer. */
-async function followAdvice({ prefix, gateway }: Lan): Promise<string> {
+async function followAdvice({ prefix, gateway }: RouterLan): Promise<string> {
   const { a, b, c } = machines;
   const command = `revoada address set --pool ${prefix}.100-${prefix}.109`;
   await timed("until the quorum is back", () => eventually(() => a.run("revoada wait --timeout 60s")));

@@ -1,8 +1,8 @@
 import { execFile, spawnSync } from "node:child_process";
 import { promisify } from "node:util";
+import { whyNoNamespaces } from "@revoada/harness/machines";
 import { expect, test } from "vitest";
 import { workspace } from "./daemons.ts";
-import { whyNoNamespaces } from "./lan.ts";
 
 const obstacle = whyNoNamespaces() ?? (spawnSync("nft", ["--version"]).status === 0 ? undefined : "nft is missing");
 if (obstacle !== undefined) process.stderr.write(`SKIPPED: outages of the whole network: ${obstacle}\n`);

@@ -4,7 +4,7 @@ import { existsSync, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
-import { eventually } from "@revoada/harness";
+import { eventually, pathOf } from "@revoada/harness";
 import { type Machine, testImage, whyNoContainers } from "@revoada/harness/machines";
 import { ignore } from "@revoada/utils";
 import type { Browser, Locator, Page } from "playwright-core";
@@ -14,7 +14,7 @@ import { serveCrowd } from "../page/crowd.ts";
 import { follow, openPage, see } from "../page/visiting.ts";
 import { ContainerCluster } from "./container-cluster.ts";
 import { sharesCluster } from "./shared-cluster.ts";
-import { buildTraefikImage, pathOf } from "./traefik-image.ts";
+import { buildTraefikImage } from "./traefik-image.ts";
 
 const missing = ["traefik", "kubectl", "curl", "socat"].find((program) => pathOf(program) === "");
 const obstacle = whyNoContainers() ?? (missing && `needs ${missing}`);

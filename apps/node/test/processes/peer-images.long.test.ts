@@ -1,7 +1,6 @@
-import { spawnSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { eventually, program } from "@revoada/harness";
+import { eventually, pathOf, program } from "@revoada/harness";
 import { buildImage, whyNoContainers } from "@revoada/harness/machines";
 import { whyNoStandbyVolumes } from "@revoada/standby/internal";
 import { nodesOfStandby, type PersistentVolume } from "@revoada/workload/internal/objects";
@@ -10,7 +9,7 @@ import { stringify } from "yaml";
 import { ContainerCluster } from "./container-cluster.ts";
 import { sharesCluster } from "./shared-cluster.ts";
 
-const hasCompose = spawnSync("sh", ["-c", "command -v docker-compose"]).status === 0;
+const hasCompose = pathOf("docker-compose") !== "";
 const obstacle =
   whyNoContainers() ?? (await whyNoStandbyVolumes()) ?? (hasCompose ? undefined : "needs docker-compose");
 if (obstacle !== undefined) process.stderr.write(`SKIPPED: images from peers ${obstacle}\n`);

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { eventually } from "@revoada/harness";
+import { eventually, pathOf } from "@revoada/harness";
 import { testImage, whyNoContainers } from "@revoada/harness/machines";
 import type { AddressReport, NetworkReport } from "@revoada/pod-host/internal/client";
 import type { Node } from "@revoada/workload/internal/objects";
@@ -8,7 +8,6 @@ import { beforeEach, describe, expect, test } from "vitest";
 import { revoada } from "./cli.ts";
 import { addresses, ContainerCluster, type NodeName } from "./container-cluster.ts";
 import { sharesCluster } from "./shared-cluster.ts";
-import { pathOf } from "./traefik-image.ts";
 
 const missing = ["arping", "curl"].find((program) => pathOf(program) === "");
 const obstacle = whyNoContainers() ?? (missing && `needs ${missing}`);

@@ -1,12 +1,8 @@
 import { spawnSync } from "node:child_process";
 import { copyFileSync, mkdirSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { pathOf } from "@revoada/harness";
 import { buildImage } from "@revoada/harness/machines";
-
-/** Empty if the program is missing. */
-export function pathOf(program: string): string {
-  return spawnSync("sh", ["-c", `command -v ${program}`], { encoding: "utf8" }).stdout.trim();
-}
 
 /** Builds the image that the manifest names, from this machine's `traefik`. */
 export function buildTraefikImage(archive: string, manifest: string): void {

@@ -1,8 +1,10 @@
 /**
- * What tests, benchmarks and the demonstration need wherever their daemons run: the program, free ports, and waiting.
+ * What tests, benchmarks and the demonstration need wherever their daemons run: programs, objects, free ports, and waiting.
  *
  * @packageDocumentation
  */
+export { pathOf, whyMissing } from "./host-programs.ts";
+export { applyObjects, listObjects } from "./objects.ts";
 export { stablePort } from "./ports.ts";
 export {
   bundleInto,
@@ -14,4 +16,4 @@ export {
   repository,
   sourceMain,
 } from "./program.ts";
-export { closely, deadlineMs, eventually, until, type WaitOptions, WaitTimeoutError } from "./waiting.ts";
+export { atMost, closely, deadlineMs, eventually, until, type WaitOptions } from "./waiting.ts";

@@ -1,9 +1,9 @@
 import { execFileSync } from "node:child_process";
 import { cpSync } from "node:fs";
 import { join } from "node:path";
+import { pathOf } from "@revoada/harness";
 import { buildImage, type Machine } from "@revoada/harness/machines";
-import { pathOf } from "../../../src/apps/images.ts";
-import { bootDockerMachine, startDocker, whyNoDocker } from "../../../src/docker/dockerd.ts";
+import { dockerAddress, startDocker, whyNoDocker } from "../../../src/docker/dockerd.ts";
 import { type StandbyCluster, whyNoStandbys } from "../../../src/standby/cluster.ts";
 
 /** Runs `compose` with these words and variables on the project, and resolves with its output. */
@@ -46,7 +46,7 @@ function copyProject({ directory }: Machine, name = "project"): string {
 
 /** Starts dockerd on a further machine of the cluster's hub. */
 export async function prepareDocker(machine: Machine, cluster: StandbyCluster, archive: string): Promise<Compose> {
-  await bootDockerMachine(machine, cluster.hub);
+  await cluster.hub.boot(machine, { address: dockerAddress });
   const dockerd = await startDocker(machine);
   await dockerd.loadImage(archive);
   const project = copyProject(machine);

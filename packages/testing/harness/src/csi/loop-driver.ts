@@ -1,10 +1,10 @@
-import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { ability } from "@revoada/csi/internal/testing";
 import { KeyedMutex } from "@revoada/utils";
 import { runTool } from "@revoada/utils/runtime";
+import { whyMissing } from "../host-programs.ts";
 import { type DriverCall, DriverRefusal, serveDriver } from "./driver-server.ts";
 import { type LoopDevice, openLoopDevice, revoke } from "./loop-device.ts";
 
@@ -14,10 +14,7 @@ const failedPrecondition = 9;
 /** Why a {@link LoopDriver} cannot run on this host; undefined if it can. */
 export function whyNoLoopDriver(): string | undefined {
   if (process.getuid?.() !== 0 || !existsSync("/dev/loop-control")) return "needs root and loop devices";
-  const missing = ["losetup", "mkfs.ext4", "mkfs.xfs", "perl"].find(
-    (name) => spawnSync("sh", ["-c", `command -v ${name}`]).status !== 0,
-  );
-  return missing && `needs ${missing}`;
+  return whyMissing("losetup", "mkfs.ext4", "mkfs.xfs", "perl");
 }
 
 /** A node that the driver serves. */

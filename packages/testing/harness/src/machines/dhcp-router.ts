@@ -5,7 +5,7 @@ import type { DebianGuest } from "./debian-guest.ts";
 import type { Machine } from "./machine.ts";
 
 /** A /24 by its first three numbers, and the router's own last number. */
-export interface Lan {
+export interface RouterLan {
   readonly prefix: string;
   readonly gateway: number;
 }
@@ -32,7 +32,7 @@ export class DhcpRouter {
   readonly #machine: Machine;
   readonly #options: DhcpOptions;
   readonly #leases: string;
-  #lan: Lan | undefined;
+  #lan: RouterLan | undefined;
 
   constructor(machine: Machine, options: DhcpOptions = {}) {
     this.#machine = machine;
@@ -41,7 +41,7 @@ export class DhcpRouter {
   }
 
   /** Takes the place of the present router, of whose leases it knows nothing. `hosts` is as for {@link reserve}. */
-  async install(lan: Lan, hosts: Readonly<Record<number, number>>): Promise<void> {
+  async install(lan: RouterLan, hosts: Readonly<Record<number, number>>): Promise<void> {
     const machine = this.#machine;
     const { renewalSeconds = 3, names = [] } = this.#options;
     const own = `${lan.prefix}.${lan.gateway}`;

@@ -1,12 +1,13 @@
 /** The machines of the getting-started page. They have no internet, so what the guides download is put there beforehand. */
-import { execFileSync, spawnSync } from "node:child_process";
 import { copyFileSync, existsSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { pathOf, whyMissing } from "../host-programs.ts";
 import { until } from "../waiting.ts";
 import { DebianGuest, debianRoot, type GuestOptions, sandboxImageOfGuests } from "./debian-guest.ts";
+import { Hub } from "./hub.ts";
 import { buildImage, type ImageRecipe } from "./image.ts";
-import { Machine, whyNoContainers } from "./machine.ts";
+import { whyNoContainers } from "./machine.ts";
 
 /** The gateway and name server of the guests. */
 export const routerAddress = "192.0.2.1";
@@ -18,16 +19,13 @@ const typingMs = 200_000;
 const terminal = `set -o pipefail; touch ~/.terminal; . ~/.terminal
   trap '{ export -p; echo "cd $PWD"; } >~/.terminal' EXIT`;
 
-/** Empty if the program is missing. */
-function pathOf(program: string): string {
-  return spawnSync("sh", ["-c", `command -v ${program}`], { encoding: "utf8" }).stdout.trim();
-}
-
 /** Why {@link GuestMachines} cannot run on this host; undefined if they can. */
 export function whyNoGuestMachines(...programs: readonly string[]): string | undefined {
-  const missing = ["kubectl", ...programs].find((program) => pathOf(program) === "");
-  if (missing !== undefined) return `needs ${missing}`;
-  return whyNoContainers() ?? (existsSync(debianRoot) ? undefined : "needs .ci/install");
+  return (
+    whyMissing("kubectl", ...programs) ??
+    whyNoContainers() ??
+    (existsSync(debianRoot) ? undefined : "needs .ci/install")
+  );
 }
 
 /** Types a block as a user would, with all its output. */
@@ -49,7 +47,7 @@ export class GuestMachines implements AsyncDisposable {
   /** `/mnt` on each guest. */
   readonly shared: string = join(this.#folder, "shared");
   /** Also stands in for the internet. */
-  readonly router: Machine = new Machine(join(this.#folder, "router"));
+  readonly router: Hub = new Hub(join(this.#folder, "router"), routerAddress);
   readonly workstation: DebianGuest;
   readonly a: DebianGuest;
   readonly b: DebianGuest;
@@ -58,7 +56,7 @@ export class GuestMachines implements AsyncDisposable {
   readonly members: readonly DebianGuest[];
   readonly #guests: DebianGuest[];
   readonly #logs: Record<string, string> = {};
-  readonly #ports = new Map<DebianGuest, string>();
+  readonly #pids = new Map<DebianGuest, number>();
   readonly #wiring: Wiring;
   readonly #options: GuestOptions;
 
@@ -87,12 +85,11 @@ export class GuestMachines implements AsyncDisposable {
     }));
     for (const [index, recipe] of [...sleepers, ...recipes].entries())
       buildImage(join(this.shared, `image-${index}.tar`), recipe);
-    await this.router.powerOn();
+    await this.router.start();
     await this.router.run(
       "sh",
       "-ec",
-      `ip link add hub address 02:00:00:00:00:01 up type bridge; ip address add ${routerAddress}/24 dev hub
-      mkdir /run/upper /run/work; mount -t overlay -o lowerdir=/etc,upperdir=/run/upper,workdir=/run/work etc /etc
+      `mkdir /run/upper /run/work; mount -t overlay -o lowerdir=/etc,upperdir=/run/upper,workdir=/run/work etc /etc
       rm -f /etc/resolv.conf; echo nameserver ${routerAddress} >/etc/resolv.conf`,
     );
     await this.plugIn(this.workstation);
@@ -124,9 +121,8 @@ export class GuestMachines implements AsyncDisposable {
   plugIn(guest: DebianGuest): Promise<void> {
     const host = 10 + this.#guests.indexOf(guest);
     return guest.powerOn(async (pid) => {
-      this.#ports.set(guest, `port${pid}`);
-      const cable = `ip link add port${pid} master hub up type veth peer eth0 netns ${pid}`;
-      execFileSync("nsenter", [`--target=${this.router.pid}`, "--net", ...cable.split(" ")]);
+      this.#pids.set(guest, pid);
+      this.router.addCable(pid);
       await guest.run(`ip link set eth0 address 02:00:00:00:00:${host} up`);
       await this.#wiring(guest, host);
     });
@@ -134,8 +130,7 @@ export class GuestMachines implements AsyncDisposable {
 
   /** Lets the switch pass the frames of a running guest, or drop them. Its link stays up, as behind a second switch. */
   async setConnected(guest: DebianGuest, isConnected: boolean): Promise<void> {
-    const membership = isConnected ? ["master", "hub"] : ["nomaster"];
-    await this.router.run("ip", "link", "set", this.#ports.get(guest) ?? "", ...membership);
+    await this.router.setConnected(this.#pids.get(guest) ?? 0, isConnected);
   }
 
   /** The link goes first, because the kernel would tell the peers of the killed processes. */

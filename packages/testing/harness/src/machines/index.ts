@@ -1,5 +1,5 @@
 /**
- * Isolated machines with a containerd of their own, and a visitor of their apps, for tests and benchmarks.
+ * Isolated machines and Debian guests, their networks and images, and a visitor of their apps.
  *
  * @packageDocumentation
  */
@@ -13,7 +13,7 @@ export {
   sandboxImageIn,
   sandboxImageOfGuests,
 } from "./debian-guest.ts";
-export { askForAddress, type DhcpOptions, DhcpRouter, type Lan, routerName } from "./dhcp-router.ts";
+export { askForAddress, type DhcpOptions, DhcpRouter, type RouterLan, routerName } from "./dhcp-router.ts";
 export {
   GuestMachines,
   homeWiring,
@@ -22,6 +22,9 @@ export {
   whyNoGuestMachines,
   type Wiring,
 } from "./guest-machines.ts";
+export { formCluster } from "./form-cluster.ts";
+export { Hub } from "./hub.ts";
+export { type Host, Lan, type Side, whyNoNamespaces } from "./lan.ts";
 export { buildImage, type ImageRecipe } from "./image.ts";
 export { publishArchive, registryCommand, type RegistrySettings } from "./registry.ts";
 export { Machine, testImage, whyNoContainers } from "./machine.ts";

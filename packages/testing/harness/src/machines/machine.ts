@@ -2,10 +2,11 @@ import { type ChildProcess, execFile, spawn, spawnSync, type StdioOptions } from
 import { once } from "node:events";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { CriClient, ownerOf, removeCgroups } from "@revoada/runtime-cri/internal/testing";
 import { ignore } from "@revoada/utils";
+import { whyMissing } from "../host-programs.ts";
+import { until } from "../waiting.ts";
 import { buildImage, busybox } from "./image.ts";
 
 /** Busybox. Present on every machine, where it also serves as the sandbox image. */
@@ -18,9 +19,8 @@ const timeoutMs = 120_000;
 /** Why a {@link Machine} cannot run on this host; undefined if it can. */
 export function whyNoContainers(): string | undefined {
   if (process.platform !== "linux" || process.getuid?.() !== 0) return "needs root on Linux";
-  const programs = ["containerd", "ctr", "runc", "nft", "ip", "nsenter", "tar", busybox];
-  const missing = programs.find((program) => spawnSync("sh", ["-c", `command -v ${program}`]).status !== 0);
-  if (missing !== undefined) return `needs ${missing}`;
+  const missing = whyMissing("containerd", "ctr", "runc", "nft", "ip", "nsenter", "tar", busybox);
+  if (missing !== undefined) return missing;
   if (spawnSync("ldd", [busybox]).status === 0) return "needs a static busybox";
   if (cniPlugins === undefined) return "needs the CNI plugins";
   return spawnSync("unshare", [...namespaces, "--fork", "--mount-proc", "true"]).status === 0
@@ -60,6 +60,8 @@ export class Machine implements AsyncDisposable {
   readonly hostsDirectory: string;
   /** For a node on this machine. */
   readonly dataDirectory: string;
+  /** Receives the output of that node's daemon. */
+  readonly daemonLog: string;
   /** For a CRI runtime on this machine. Its cgroups are removed with the machine. */
   readonly runtimeDirectory: string;
   /** Its init process, as the host sees it. */
@@ -72,6 +74,7 @@ export class Machine implements AsyncDisposable {
     this.cniDirectory = join(directory, "cni");
     this.hostsDirectory = join(directory, "certs.d");
     this.dataDirectory = join(directory, "data");
+    this.daemonLog = join(directory, "revoada.log");
     this.runtimeDirectory = join(this.dataDirectory, "pods", "containers");
     mkdirSync(this.cniDirectory, { recursive: true });
   }
@@ -127,6 +130,26 @@ export class Machine implements AsyncDisposable {
     await this.run("sh", "-c", `kill -${signal} "$(cat /run/${name}.pid)"`);
   }
 
+  /** Runs `revoada up` on {@link dataDirectory}, as the service `revoada`. `program` stands for `revoada`. */
+  startDaemon(program: readonly string[], ...flags: readonly string[]): Promise<void> {
+    return this.startService("revoada", [...program, "up", "--data-dir", this.dataDirectory, ...flags]);
+  }
+
+  /** Stops the daemon gracefully. Its programs keep running. */
+  async stopDaemon(): Promise<void> {
+    await this.signalService("revoada", "TERM");
+    await this.untilDaemonExits();
+  }
+
+  async untilDaemonExits(): Promise<void> {
+    await this.run("sh", "-c", 'while [ -e "/proc/$(cat /run/revoada.pid)" ]; do sleep 0.1; done');
+  }
+
+  /** Empty until the daemon has started. */
+  readDaemonLog(): string {
+    return existsSync(this.daemonLog) ? readFileSync(this.daemonLog, "utf8") : "";
+  }
+
   async startContainerd(): Promise<void> {
     const config = join(this.directory, "containerd.toml");
     const archive = join(this.directory, "busybox.tar");
@@ -134,16 +157,16 @@ export class Machine implements AsyncDisposable {
     // With a closed port as its proxy, pulls from anywhere but loopback fail without a DNS query.
     await this.startService("containerd", ["env", "HTTPS_PROXY=http://127.0.0.1:1", "containerd", "--config", config]);
     using client = new CriClient(this.socket);
-    const signal = AbortSignal.timeout(timeoutMs);
+    const patience = { withinMs: timeoutMs, intervalMs: 20 };
     const status = () =>
       client.call("ImageStatus", { image: { image: testImage } }).catch(ignore("containerd is starting"));
     if (!existsSync(archive)) {
       buildImage(archive, { name: testImage, config: { Cmd: ["sleep", "1000000"] } });
       // `ctr` waits for a missing socket, but fails on one that is bound and does not listen yet.
-      while ((await status()) === undefined) await sleep(20, undefined, { signal });
+      await until("containerd", status, patience);
       await this.importImage(archive);
     }
-    while (!(await status())?.image) await sleep(20, undefined, { signal });
+    await until("the test image", async () => Boolean((await status())?.image), patience);
   }
 
   async importImage(archive: string): Promise<void> {

@@ -1,9 +1,11 @@
+/** Hosts in one network that can be cut in two. */
 import { execFileSync } from "node:child_process";
 
-/** Hosts in one network that can be cut in two. */
 const sides = ["left", "right"] as const;
+/** One half of a {@link Lan}. */
 export type Side = (typeof sides)[number];
 
+/** A member of a {@link Lan}. */
 export interface Host {
   /** The network namespace that it is. */
   readonly namespace: string;
