@@ -42,6 +42,7 @@ const samples: readonly (readonly [string, rules.Rule, string])[] = [
     `import type { Stats } from "node:fs"; export type Mine = Stats;`,
   ],
   ["the clock in a core", rules.coreIsPure, "export const now = (): number => Date.now();"],
+  ["Temporal's clock in a core", rules.coreIsPure, "export const now = (): unknown => Temporal.Now.instant();"],
   ["randomness in a core", rules.coreIsPure, "export const roll = (): number => Math.random();"],
   ["a timer in a core", rules.coreIsPure, "export const later = (): unknown => setTimeout(() => {}, 1);"],
   ["a promise in a core", rules.coreIsPure, "export interface Reader { read(): Promise<number>; }"],

@@ -149,12 +149,9 @@ export const coreIsPure: Rule = (source) => {
     const place = (): string => placeOf(source, node);
     if (node.type === "AwaitExpression") found.push(`${place()}: await in a pure core`);
     if (isFunction(node) && node["async"] === true) found.push(`${place()}: async function in a pure core`);
-    if (
-      node.type === "MemberExpression" &&
-      identifierName(node["object"]) === "Math" &&
-      identifierName(node["property"]) === "random"
-    ) {
-      found.push(`${place()}: Math.random in a pure core`);
+    if (node.type === "MemberExpression") {
+      const member = `${identifierName(node["object"])}.${identifierName(node["property"])}`;
+      if (member === "Math.random" || member === "Temporal.Now") found.push(`${place()}: ${member} in a pure core`);
     }
     const name = identifierName(node);
     if (name !== undefined && impureGlobals.has(name) && !isOnlyAName(node, ancestors.at(-1))) {

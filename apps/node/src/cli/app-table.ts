@@ -1,6 +1,6 @@
 /** How `revoada apps` shows apps. */
 import type { App, AppBackup, AppsReport, AppSurvival } from "@revoada/fabric";
-import { formatSpan } from "@revoada/utils";
+import { formatAge } from "@revoada/utils";
 import { isFaulty } from "./app-report.ts";
 import { type Cell, type Paint, renderFacts, renderTable, type Style } from "./output.ts";
 
@@ -24,7 +24,7 @@ const survivalWords: Readonly<Record<AppSurvival["state"], string>> = {
 
 const timeOf = (timeMs: number): string => new Date(timeMs).toISOString().replace(/\.\d+/, "");
 const spanOf = (timeMs: number | undefined, nowMs: number): string =>
-  timeMs === undefined ? "-" : formatSpan(Math.max(0, nowMs - timeMs));
+  timeMs === undefined ? "-" : formatAge(timeMs, nowMs);
 
 function stateOf({ state, isMuted }: App): Cell {
   return { text: isMuted ? `${state}, muted` : state, style: styles[state] };

@@ -1,6 +1,6 @@
 /** The one rule for destroying: say what is lost and its last backup, and ask. Without a terminal, refuse unless `--yes`. */
 import { FabricError } from "@revoada/fabric";
-import { formatSpan, unlessAborted } from "@revoada/utils";
+import { formatAge, unlessAborted } from "@revoada/utils";
 import type { FlagSpec, Invocation } from "./command.ts";
 import { outputOf } from "./commands/common.ts";
 import type { CliIo } from "./io.ts";
@@ -35,7 +35,7 @@ export interface Destruction {
 function backupText(backup: NonNullable<Loss["backup"]>): string {
   if (backup === "none") return "NO BACKUP";
   if (backup === "unknown") return "last backup unknown; see revoada backup list on a master";
-  const age = formatSpan(Math.max(0, Date.now() - backup.startedMs));
+  const age = formatAge(backup.startedMs, Date.now());
   const { id, without = [] } = backup;
   const lack = without.length === 0 ? "" : `, but NO BACKUP of ${without.join(", ")}`;
   return `last backup ${age} old${id === undefined ? "" : ` (${id})`}${lack}`;

@@ -1,6 +1,6 @@
 import { isFabricError, type PlainValue } from "@revoada/fabric";
 import { writeJson, writeYaml } from "@revoada/format/write";
-import { formatSpan } from "@revoada/utils";
+import { formatAge } from "@revoada/utils";
 import type { FlagSpec } from "./command.ts";
 import type { CliIo, CliOutput } from "./io.ts";
 
@@ -62,7 +62,7 @@ export function counted(number: number, word: string): string {
 /** The age of a Kubernetes timestamp. */
 export function ageOf(time: string | null | undefined, nowMs: number): string {
   const timeMs = Date.parse(time ?? "");
-  return Number.isNaN(timeMs) ? "unknown" : formatSpan(Math.max(0, nowMs - timeMs));
+  return Number.isNaN(timeMs) ? "unknown" : formatAge(timeMs, nowMs);
 }
 
 /** Renders a table with two spaces between columns and no trailing whitespace. */

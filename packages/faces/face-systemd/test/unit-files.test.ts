@@ -1,6 +1,5 @@
 import { parseResourceRef } from "@revoada/fabric/objects";
 import { isUnitFile, objectsOfFile, warningsOfFile } from "@revoada/face-systemd/files";
-import { dayMs, fromUtcParts, toUtcParts } from "@revoada/utils";
 import { describe, expect, test } from "vitest";
 import { renderProperties } from "../src/api/transient.ts";
 import { startTransient } from "../src/api/unit-methods.ts";
@@ -96,13 +95,6 @@ test.for([
 ] as const)("the calendar event %s is %s and next elapses at %s", ([text, normalized, next]) => {
   expect(formatCalendar(parseCalendar(text))).toBe(normalized);
   expect(nextElapseMs(parseCalendar(text), Date.parse("2030-03-30T12:00Z"))).toBe(Date.parse(next));
-});
-
-test("date arithmetic agrees with Date from 1970 to 2200", () => {
-  const instants = Array.from({ length: 12_000 }, (_, week) => week * (7 * dayMs + 61_000));
-  const parts = instants.map((atMs) => new Date(atMs).toISOString().split(/\D/, 6).map(Number));
-  expect(instants.map(toUtcParts)).toEqual(parts);
-  expect(parts.map(fromUtcParts)).toEqual(instants);
 });
 
 describe("applying a file", () => {

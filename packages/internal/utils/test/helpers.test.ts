@@ -5,7 +5,8 @@ import { sleep } from "@revoada/fabric/util";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { readDuration, writeDuration } from "../src/go-duration.ts";
-import { fromUtcParts, toUtcParts } from "../src/utc.ts";
+import { zonedTime, zoneOffsetMs } from "../src/time/zoned-time.ts";
+import { formatAge } from "../src/units.ts";
 
 function manualWait() {
   const timers = new Set<() => void>();
@@ -78,14 +79,16 @@ test.each(["", "-", "5", "5min", "1h30", ".s", "1d", "1s ", "1h-1m", `${"9".repe
   },
 );
 
-test("UTC parts agree with Date from year 0 to 9999", async () => {
-  await fc.assert(
-    fc.property(fc.integer({ min: -62_167_219_200, max: 253_402_300_799 }), (second) => {
-      const parts = new Date(second * 1000).toISOString().split(/\D/, 6).map(Number);
-      expect(toUtcParts(second * 1000)).toEqual(parts);
-      expect(fromUtcParts(parts)).toBe(second * 1000);
-    }),
-  );
+test("a time zone has the names that Intl accepts, and no others", () => {
+  const winterMs = Date.parse("2027-01-09T12:00Z");
+  const zones = ["utc", "europe/berlin", "Asia/Kathmandu", "PST"];
+  expect(zones.map((zone) => zoneOffsetMs(winterMs + 0.5, zone) / 60_000)).toEqual([0, 60, 345, -480]);
+  expect(zonedTime(Date.parse("2027-07-09T12:00Z"), "Europe/Berlin").hour).toBe(14);
+  for (const zone of ["", "Mars/Olympus", "T12:00Z"]) expect(() => zonedTime(winterMs, zone)).toThrow(RangeError);
+});
+
+test("an age is never negative", () => {
+  expect([formatAge(0, 200_000), formatAge(5_000, 0)]).toEqual(["3m20s", "0s"]);
 });
 
 test("a heap returns the retained items in order", async () => {

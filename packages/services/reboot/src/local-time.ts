@@ -1,14 +1,11 @@
 /** Time zones, which the core does not know. */
 import { InvalidValueError } from "@revoada/fabric";
+import { zoneOffsetMs } from "@revoada/utils";
 import { openingAt, type RebootWindow } from "./core/window.ts";
-
-function formatOf(timeZone: string): Intl.DateTimeFormat {
-  return new Intl.DateTimeFormat("en-US", { timeZone, timeZoneName: "longOffset" });
-}
 
 export function parseTimeZone(value: unknown, path: string): string {
   try {
-    if (typeof value === "string" && formatOf(value).resolvedOptions().timeZone !== "") return value;
+    if (typeof value === "string" && Number.isFinite(zoneOffsetMs(0, value))) return value;
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;
   }
@@ -17,8 +14,5 @@ export function parseTimeZone(value: unknown, path: string): string {
 
 /** Names the opening of the window that a time is in. Undefined while the window is closed. */
 export function openingOf(window: RebootWindow, wallMs: number): number | undefined {
-  const [, sign, hours = "0", minutes = "0"] =
-    /GMT([+-])(\d\d):(\d\d)/.exec(formatOf(window.timeZone).format(wallMs)) ?? [];
-  const offsetMinutes = (sign === "-" ? -1 : 1) * (60 * Number(hours) + Number(minutes));
-  return openingAt(window, Math.floor(wallMs / 60_000) + offsetMinutes);
+  return openingAt(window, Math.floor((wallMs + zoneOffsetMs(wallMs, window.timeZone)) / 60_000));
 }

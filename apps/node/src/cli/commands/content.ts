@@ -5,7 +5,7 @@ import type { NamedFile } from "@revoada/content-p2p/internal";
 import { isFabricError } from "@revoada/fabric";
 import { shortId } from "@revoada/fabric/internal";
 import { CliFileError } from "@revoada/host/internal/client";
-import { formatBytes, formatSpan, unlessMissing } from "@revoada/utils";
+import { formatAge, formatBytes, unlessMissing } from "@revoada/utils";
 import { writeDurably } from "@revoada/utils/node";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { withContent, type ContentClient } from "../content-client.ts";
@@ -20,7 +20,7 @@ const blobArgument = { name: "NAME|HASH", required: true } as const;
 const sizeOf = ({ size }: BlobLine): string => (size === undefined ? "-" : formatBytes(size));
 const namesOf = ({ names, hash }: BlobLine): string => names.filter((name) => name !== hash).join(", ") || "-";
 const localOf = ({ local, pinned }: BlobLine): string => (pinned ? `${local}, pinned` : local);
-const ago = (ms: number | undefined): string => (ms === undefined ? "-" : `${formatSpan(Date.now() - ms)} ago`);
+const ago = (ms: number | undefined): string => (ms === undefined ? "-" : `${formatAge(ms, Date.now())} ago`);
 
 const add: CommandSpec = {
   path: ["content", "add"],

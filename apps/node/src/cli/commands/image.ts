@@ -1,6 +1,6 @@
 import type { ImageInfo, ImportedImage } from "@revoada/content-p2p/internal";
 import { FabricError } from "@revoada/fabric";
-import { dayMs, formatBytes, formatSpan } from "@revoada/utils";
+import { dayMs, formatAge, formatBytes } from "@revoada/utils";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { withContent } from "../content-client.ts";
 import { askLastBackups } from "../last-backups.ts";
@@ -41,7 +41,7 @@ const list: CommandSpec = {
       name,
       digest.slice(0, 19),
       formatBytes(size),
-      formatSpan(Date.now() - pushedMs),
+      formatAge(pushedMs, Date.now()),
     ]);
     show(invocation, { images }, (paint) =>
       rows.length === 0 ? "no images\n" : renderTable(["IMAGE", "DIGEST", "SIZE", "AGE"], rows, paint),

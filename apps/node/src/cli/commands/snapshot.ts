@@ -4,7 +4,7 @@ import { resolve } from "node:path";
 import { localSnapshots } from "@revoada/builtin-services/internal/client";
 import { isFabricError } from "@revoada/fabric";
 import { CliFileError } from "@revoada/host/internal/client";
-import { formatBytes, formatSpan, ignore } from "@revoada/utils";
+import { formatAge, formatBytes, ignore } from "@revoada/utils";
 import { writeDurably } from "@revoada/utils/node";
 import type { NodeClient } from "../../client.ts";
 import { CliUsageError } from "../../errors.ts";
@@ -61,7 +61,7 @@ export const snapshotListCommand: CommandSpec = {
       throw new CliFileError("read", directory, error);
     });
     const rows = snapshots.map(({ savedMs, cluster, revision, bytes, path }) => {
-      return [formatSpan(Math.max(0, Date.now() - savedMs)), cluster, String(revision), formatBytes(bytes), path];
+      return [formatAge(savedMs, Date.now()), cluster, String(revision), formatBytes(bytes), path];
     });
     show(invocation, { snapshots }, (paint) =>
       rows.length === 0

@@ -2,7 +2,7 @@ import type { NodeStatus } from "@revoada/builtin-services/internal/client";
 import { isFabricError, type NodeId, type RiskReport, type ServiceProblem } from "@revoada/fabric";
 import { shortId } from "@revoada/fabric/internal";
 import { type FormationReport, type HealthReport, version } from "@revoada/host/internal/client";
-import { formatSpan, ignore } from "@revoada/utils";
+import { formatAge, formatSpan, ignore } from "@revoada/utils";
 import type { NodeClient } from "../../client.ts";
 import { appFacts, type AppsSummary, summarizeApps } from "../app-report.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
@@ -118,7 +118,7 @@ function auditFacts({ audit }: NodeStatus): readonly (readonly [string, Cell])[]
 function backupFacts({ backup }: NodeStatus): readonly (readonly [string, Cell])[] {
   if (backup === undefined) return [];
   const { success, problem, running } = backup;
-  const last = success ? `${success.id}, ${formatSpan(Math.max(0, Date.now() - success.startedMs))} old` : "none yet";
+  const last = success ? `${success.id}, ${formatAge(success.startedMs, Date.now())} old` : "none yet";
   const text = [last, running && `a ${running} is running`, problem].filter(Boolean).join("; ");
   return [["backup", problem === undefined ? text : { text, style: "red" }]];
 }

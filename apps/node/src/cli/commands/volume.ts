@@ -1,5 +1,5 @@
 import type { MoveProgress, VolumeLine } from "@revoada/pod-host/internal/client";
-import { formatBytes, formatSpan } from "@revoada/utils";
+import { formatAge, formatBytes } from "@revoada/utils";
 import { CliValueError } from "../../errors.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
 import { type Cell, renderTable } from "../output.ts";
@@ -33,7 +33,7 @@ function copiesText({ copies }: VolumeLine): string {
 function verifiedCell({ copies, verifiedAtMs, damagedOn = [] }: VolumeLine): Cell {
   if (copies === undefined) return "-";
   if (damagedOn.length > 0) return { text: `damaged on ${damagedOn.join(",")}`, style: "red" };
-  return verifiedAtMs === undefined ? "never" : `${formatSpan(Math.max(0, Date.now() - verifiedAtMs))} ago`;
+  return verifiedAtMs === undefined ? "never" : `${formatAge(verifiedAtMs, Date.now())} ago`;
 }
 
 function tableOf(volumes: readonly VolumeLine[], paint: Parameters<typeof renderTable>[2]): string {

@@ -1,4 +1,4 @@
-import { dayMs, fromUtcParts, toUtcParts } from "@revoada/utils";
+import { dayMs, zoneOffsetMs } from "@revoada/utils";
 import { SettingError } from "./words.ts";
 
 /** `from`, `from..to`, `from/step` or `from..to/step`. */
@@ -46,17 +46,26 @@ function invalid(): never {
   throw new SettingError("expected a calendar event such as Mon..Fri *-*-* 22:30:00");
 }
 
-const zoneFormats = new Map<string, Intl.DateTimeFormat>();
-
-/** The offset of a zone from UTC at an instant. Throws a RangeError for an unknown zone. */
 function offsetMs(zone: string | undefined, atMs: number): number {
-  if (zone === undefined || zone === "UTC") return 0;
-  const format = zoneFormats.getOrInsertComputed(
-    zone,
-    () => new Intl.DateTimeFormat("en", { timeZone: zone, timeZoneName: "longOffset" }),
-  );
-  const [, sign, hours = 0, minutes = 0] = /GMT([+-])(\d+):(\d+)/.exec(format.format(atMs)) ?? [];
-  return (sign === "-" ? -60_000 : 60_000) * (Number(hours) * 60 + Number(minutes));
+  return zone === undefined || zone === "UTC" ? 0 : zoneOffsetMs(atMs, zone);
+}
+
+/** Year, month, day, hour, minute and second. A search takes thousands of steps, for which `Temporal` is too slow. */
+function toUtcParts(atMs: number): number[] {
+  const at = new Date(atMs);
+  return [
+    at.getUTCFullYear(),
+    at.getUTCMonth() + 1,
+    at.getUTCDate(),
+    at.getUTCHours(),
+    at.getUTCMinutes(),
+    at.getUTCSeconds(),
+  ];
+}
+
+/** The inverse of {@link toUtcParts}. A part that is too large carries over. */
+function fromUtcParts([year = 1970, month = 1, ...rest]: readonly number[]): number {
+  return Date.UTC(year, month - 1, ...rest);
 }
 
 function parseZone(text: string): string {

@@ -1,17 +1,11 @@
 import type { NodeService, ServiceProblem } from "@revoada/fabric";
-import { clockErrorKey } from "@revoada/utils";
+import { clockErrorKey, formatRoundedSpan } from "@revoada/utils";
 import type { CoreContext } from "../service.ts";
 
 type Needs = Pick<CoreContext, "cluster" | "nodes">;
 
 /** The cluster corrects any error for itself. Programs see their machine's clock, and few mind less than this. */
 const harmfulSeconds = 60;
-
-function spanOf(seconds: number): string {
-  if (seconds < 120) return `${seconds} s`;
-  if (seconds < 7_200) return `${Math.round(seconds / 60)} minutes`;
-  return seconds < 172_800 ? `${Math.round(seconds / 3_600)} hours` : `${Math.round(seconds / 86_400)} days`;
-}
 
 function problemsOf({ cluster, nodes }: Needs): readonly ServiceProblem[] {
   if (!cluster.isRunning()) return [];
@@ -21,7 +15,7 @@ function problemsOf({ cluster, nodes }: Needs): readonly ServiceProblem[] {
     const aheadSeconds = Number(member?.keys.get(clockErrorKey) ?? "");
     if (member?.status !== "alive" || !Number.isSafeInteger(aheadSeconds) || aheadSeconds === 0) return [];
     const seconds = Math.abs(aheadSeconds);
-    const error = `${spanOf(seconds)} ${aheadSeconds > 0 ? "ahead of" : "behind"} the cluster's`;
+    const error = `${formatRoundedSpan(1000 * seconds)} ${aheadSeconds > 0 ? "ahead of" : "behind"} the cluster's`;
     const message = `the clock of ${name} is ${error}. Run there: timedatectl set-ntp true`;
     // A node that joined with a worker's token is not trusted to fail the health of all others.
     const isTrusted = id === self || nodes.formation().nodes.get(id)?.limitedTo !== "worker";

@@ -1,5 +1,5 @@
 /** What the commands for volumes and for Compose projects both say about a history. */
-import { formatSpan } from "@revoada/utils";
+import { formatAge } from "@revoada/utils";
 import { formatPointTime } from "./history-time.ts";
 import type { History, HistoryPoint, PastRollback, PointReason } from "./history.ts";
 
@@ -10,10 +10,6 @@ const reasonTexts: Readonly<Record<PointReason, string>> = {
   rollback: "before a rollback",
   manual: "on request",
 };
-
-function ageOf(atMs: number, nowMs: number): string {
-  return formatSpan(Math.max(0, nowMs - atMs));
-}
 
 /** `point 7 (2027-01-04 14:00:03 UTC, before an update)`. */
 export function describePoint({ number, atMs, reason }: HistoryPoint): string {
@@ -40,14 +36,14 @@ export function pointTable(
       number === lastRollback?.undo && "undoes the last rollback",
     ];
     const remark = notes.filter(Boolean).join("; ") || "-";
-    return [String(number), formatPointTime(atMs), ageOf(atMs, nowMs), reasonTexts[reason], remark];
+    return [String(number), formatPointTime(atMs), formatAge(atMs, nowMs), reasonTexts[reason], remark];
   });
   return { headings: ["POINT", "TIME", "AGE", "TAKEN", "NOTE"], rows };
 }
 
 /** A sentence about the writes that a rollback to this point sets aside. */
 export function describeSetAside({ lastRollback }: History, point: HistoryPoint, nowMs: number): string {
-  const since = (atMs: number): string => `since ${formatPointTime(atMs)} (${ageOf(atMs, nowMs)} ago)`;
+  const since = (atMs: number): string => `since ${formatPointTime(atMs)} (${formatAge(atMs, nowMs)} ago)`;
   const kept = "They are kept in a new point, so the rollback can be undone";
   if (lastRollback === undefined || point.number > lastRollback.undo || point.number < lastRollback.to)
     return `All writes ${since(point.atMs)} are set aside. ${kept}`;
@@ -62,6 +58,6 @@ export function undoFlags({ points }: History, { to, undo }: Pick<PastRollback, 
 
 /** Sentences for a command that repeats the last rollback. */
 export function describeRepeat({ to, atMs }: PastRollback, nowMs: number): string {
-  const done = `The rollback to point ${to} was already done ${ageOf(atMs, nowMs)} ago, and the writes since then stay`;
+  const done = `The rollback to point ${to} was already done ${formatAge(atMs, nowMs)} ago, and the writes since then stay`;
   return `${done}. To set those aside too, use: --to ${to} --again`;
 }

@@ -1,5 +1,5 @@
 /** Which backups must stay. All lists are oldest first. */
-import { dayMs, fromUtcParts, toUtcParts } from "@revoada/utils";
+import { dayMs, zonedTime } from "@revoada/utils";
 import { isFaultless, type StoredBackup, type StoredCopy } from "./listing.ts";
 import type { BackupRetention, BackupState, ListedBackup } from "./types.ts";
 
@@ -11,7 +11,10 @@ const periods: Readonly<Record<keyof BackupRetention, (timeMs: number) => number
   daily: (timeMs) => Math.floor(timeMs / dayMs),
   // Day 0 was a Thursday, and weeks begin on Monday.
   weekly: (timeMs) => Math.floor((timeMs / dayMs + 3) / 7),
-  monthly: (timeMs) => fromUtcParts(toUtcParts(timeMs).slice(0, 2)),
+  monthly: (timeMs) => {
+    const { year, month } = zonedTime(timeMs);
+    return 12 * year + month;
+  },
 };
 
 export interface HeldCopy extends StoredCopy {

@@ -1,8 +1,9 @@
 /** Words the faults and recoveries of apps. Of an app, it passes on only the name and the fault's message, which quotes no output. */
 import type { App } from "@revoada/fabric";
+import { formatRoundedSpan } from "@revoada/utils";
 import type { Fault } from "./app-history.ts";
 import { type Draft, maxTitleLength } from "./message.ts";
-import { formatDuration, formatNames, formatTime } from "./text.ts";
+import { formatNames, formatTime } from "./text.ts";
 
 const namesInTitle = 3;
 export const namesInLine = 12;
@@ -92,7 +93,7 @@ function recoverySentence(recoveries: readonly Recovery[], maxNames: number): st
   const [verb = hasRecovered, other] = new Set(recoveries.map(recoveryVerb));
   const lengthsMs = recoveries.map(({ sinceMs, untilMs }) => untilMs - sinceMs);
   const longestMs = Math.max(...lengthsMs);
-  const after = `${Math.min(...lengthsMs) < longestMs / 2 ? "up to " : ""}${formatDuration(longestMs)}`;
+  const after = `${Math.min(...lengthsMs) < longestMs / 2 ? "up to " : ""}${formatRoundedSpan(longestMs)}`;
   return `${sentence(recoveries, other === undefined ? verb : hasRecovered, maxNames)}, after ${after}`;
 }
 

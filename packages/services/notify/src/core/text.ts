@@ -1,4 +1,4 @@
-import { toUtcParts } from "@revoada/utils";
+import { zonedTime } from "@revoada/utils";
 
 /** Cuts a text to `length` UTF-16 units, never within a character. */
 export function truncate(text: string, length: number): string {
@@ -11,15 +11,8 @@ export function oneLine(text: string, length: number): string {
 }
 
 export function formatTime(timeMs: number): string {
-  const parts = toUtcParts(timeMs).map((part) => String(part).padStart(2, "0"));
-  return `${parts.slice(0, 3).join("-")} ${parts.slice(3).join(":")} UTC`;
-}
-
-export function formatDuration(durationMs: number): string {
-  const minutes = Math.round(durationMs / 60_000);
-  if (durationMs < 59_500) return `${Math.max(1, Math.round(durationMs / 1000))} s`;
-  if (minutes < 120) return `${minutes} min`;
-  return minutes < 48 * 60 ? `${Math.round(minutes / 60)} h` : `${Math.round(minutes / (24 * 60))} days`;
+  const time = zonedTime(timeMs).toPlainDateTime().toString({ smallestUnit: "second" });
+  return `${time.replace("T", " ")} UTC`;
 }
 
 /** Such as `a, b and c`, or `a, b and 5 more`. */
