@@ -1,6 +1,16 @@
 import { uint32Bytes } from "@revoada/utils";
+import {
+  controlFrame,
+  dataFrames,
+  finFlag,
+  finFrame,
+  frameTypes,
+  readFrames,
+  type SpdyFrame,
+  SpdyHeaderCodec,
+  type SpdyHeaders,
+} from "@revoada/utils/spdy";
 import { ByteQueue } from "./byte-queue.ts";
-import { SpdyHeaderCodec, type SpdyHeaders } from "./spdy-headers.ts";
 import type { Wire } from "./wire.ts";
 
 /** One stream of a connection, opened by the client. */
@@ -12,51 +22,8 @@ export interface SpdyStream {
   end(): Promise<void>;
 }
 
-const frameTypes = { synStream: 1, synReply: 2, reset: 3, ping: 6, goAway: 7 } as const;
-const finished = 1;
 const maxFrameBytes = 1024 * 1024;
 const maxStreams = 1000;
-const maxDataBytes = 32 * 1024;
-
-interface Frame {
-  /** 0 for data. */
-  readonly type: number;
-  readonly streamId: number;
-  readonly flags: number;
-  readonly payload: Buffer;
-}
-
-async function* framesOf(wire: Wire): AsyncGenerator<Frame, void, undefined> {
-  let rest = Buffer.alloc(0);
-  for await (const chunk of wire.read()) {
-    rest = rest.length === 0 ? Buffer.from(chunk) : Buffer.concat([rest, chunk]);
-    while (rest.length >= 8) {
-      const length = rest.readUIntBE(5, 3);
-      if (length > maxFrameBytes) throw new Error(`a frame of ${length} bytes is too long`);
-      if (rest.length < 8 + length) break;
-      const isControl = (rest[0] as number) >= 0x80;
-      yield {
-        type: isControl ? rest.readUInt16BE(2) : 0,
-        streamId: isControl ? 0 : rest.readUInt32BE(0),
-        flags: rest[4] as number,
-        payload: rest.subarray(8, 8 + length),
-      };
-      rest = rest.subarray(8 + length);
-    }
-  }
-}
-
-function frameHead(first: number, flags: number, length: number): Buffer {
-  const head = Buffer.alloc(8);
-  head.writeUInt32BE(first >>> 0, 0);
-  head.writeUInt32BE(length, 4);
-  head[4] = flags;
-  return head;
-}
-
-function controlFrame(type: number, payload: Buffer): Buffer {
-  return Buffer.concat([frameHead(0x80030000 + type, 0, payload.length), payload]);
-}
 
 /** The subset of a SPDY/3.1 server that Kubernetes clients use: client-initiated streams, no flow control. */
 export class SpdyConnection {
@@ -73,19 +40,20 @@ export class SpdyConnection {
   async run(): Promise<void> {
     using headers = new SpdyHeaderCodec();
     try {
-      for await (const frame of framesOf(this.#wire)) if (!(await this.#take(frame, headers))) break;
+      for await (const frame of readFrames(this.#wire.read(), maxFrameBytes))
+        if (!(await this.#take(frame, headers))) break;
     } finally {
       for (const queue of this.#incoming.values()) queue.end();
     }
   }
 
   /** Resolves with false at the end of the connection. */
-  async #take({ type, streamId, flags, payload }: Frame, headers: SpdyHeaderCodec): Promise<boolean> {
+  async #take({ type, streamId, flags, payload }: SpdyFrame, headers: SpdyHeaderCodec): Promise<boolean> {
     switch (type) {
-      case 0: {
+      case frameTypes.data: {
         const queue = this.#incoming.get(streamId);
         await queue?.push(payload);
-        if ((flags & finished) !== 0) queue?.end();
+        if ((flags & finFlag) !== 0) queue?.end();
         return true;
       }
       case frameTypes.synStream:
@@ -108,7 +76,7 @@ export class SpdyConnection {
     const headers = await codec.decode(payload.subarray(10));
     if (this.#incoming.size >= maxStreams) throw new Error(`more than ${maxStreams} streams are open`);
     const queue = new ByteQueue();
-    if ((flags & finished) !== 0) queue.end();
+    if ((flags & finFlag) !== 0) queue.end();
     this.#incoming.set(id, queue);
     const reply = Buffer.concat([uint32Bytes(id), await codec.encode(new Map())]);
     await this.#wire.write(controlFrame(frameTypes.synReply, reply));
@@ -116,14 +84,11 @@ export class SpdyConnection {
       headers,
       read: () => queue.read(),
       write: async (bytes) => {
-        for (let offset = 0; offset < bytes.length; offset += maxDataBytes) {
-          const part = bytes.subarray(offset, offset + maxDataBytes);
-          await this.#wire.write(Buffer.concat([frameHead(id, 0, part.length), part]));
-        }
+        for (const frame of dataFrames(id, bytes)) await this.#wire.write(frame);
       },
       end: async () => {
         this.#incoming.delete(id);
-        await this.#wire.write(frameHead(id, finished, 0));
+        await this.#wire.write(finFrame(id));
       },
     });
   }

@@ -5,7 +5,7 @@ import type { Duplex } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import type { AgentAccess, AgentFrame } from "@revoada/fabric";
 import { afterAll, expect, test } from "vitest";
-import { SpdyHeaderCodec } from "../../src/stream/spdy-headers.ts";
+import { SpdyHeaderCodec } from "@revoada/utils/spdy";
 import { adminClient, created } from "../support/client.ts";
 import { testAgent } from "../support/test-agent.ts";
 import { startTestFace } from "../support/test-face.ts";

@@ -1,15 +1,18 @@
 import { request } from "node:http";
 import type { Socket } from "node:net";
 import { uint32Bytes } from "@revoada/utils";
+import {
+  controlFrame,
+  dataFrames,
+  finFlag,
+  finFrame,
+  frameTypes,
+  readFrames,
+  type SpdyFrame,
+  storedHeaders,
+} from "@revoada/utils/spdy";
 
-const headerBytes = 8;
-/** The control bit and protocol version 3. */
-const controlPrefix = 0x8003;
-const frameType = { synStream: 1, synReply: 2, reset: 3 } as const;
-const finFlag = 1;
-const maxDataBytes = 64 * 1024;
 const handshakeTimeoutMs = 30_000;
-const zlibHeader = Buffer.from([0x78, 0x01]);
 
 /** Receives the data of one stream. The connection reads on once the promise resolves. */
 type Receiver = (bytes: Buffer) => Promise<void> | void;
@@ -19,21 +22,6 @@ export interface SpdyStream {
   write(bytes: Uint8Array): Promise<void>;
   /** Resolves when the server has closed its half, or the connection is gone. */
   readonly ended: Promise<void>;
-}
-
-/** A stored deflate block (RFC 1951, 3.2.4). */
-function storedBlock(bytes: Buffer): Buffer {
-  const head = Buffer.alloc(5);
-  head.writeUInt16LE(bytes.length, 1);
-  head.writeUInt16LE(~bytes.length & 0xffff, 3);
-  return Buffer.concat([head, bytes]);
-}
-
-function headerBlock(headers: Readonly<Record<string, string>>): Buffer {
-  const entries = Object.entries(headers);
-  const texts = entries.flat().flatMap((text) => [uint32Bytes(text.length), Buffer.from(text, "latin1")]);
-  // The empty block is a sync flush, without which the server waits for more.
-  return Buffer.concat([Buffer.concat([uint32Bytes(entries.length), ...texts]), Buffer.alloc(0)].map(storedBlock));
 }
 
 /**
@@ -48,7 +36,8 @@ export class SpdyClient {
 
   private constructor(socket: Socket, head: Buffer) {
     this.#socket = socket.setNoDelay();
-    void this.#read(head);
+    if (head.length > 0) socket.unshift(head);
+    void this.#read();
   }
 
   static connect(url: string, protocol: string): Promise<SpdyClient> {
@@ -67,23 +56,17 @@ export class SpdyClient {
     const accepted = Promise.withResolvers<void>();
     const ended = Promise.withResolvers<void>();
     this.#streams.set(id, { receive, accept: accepted.resolve, end: ended.resolve });
-    // After the id: no associated stream, priority or slot. All header blocks form one zlib stream.
-    const body = Buffer.concat([
-      uint32Bytes(id),
-      Buffer.alloc(6),
-      ...(id === 1 ? [zlibHeader] : []),
-      headerBlock(headers),
-    ]);
-    void this.#send(controlPrefix * 2 ** 16 + frameType.synStream, 0, body);
+    const block = storedHeaders(new Map(Object.entries(headers)), id === 1);
+    // After the id: no associated stream, priority or slot.
+    void this.#send(controlFrame(frameTypes.synStream, Buffer.concat([uint32Bytes(id), Buffer.alloc(6), block])));
     // The server drops data that arrives before its reply.
     const writable = Promise.race([accepted.promise, ended.promise]);
     return {
       ended: ended.promise,
       write: async (bytes) => {
         await writable;
-        if (bytes.length === 0) await this.#send(id, finFlag, bytes);
-        for (let at = 0; at < bytes.length; at += maxDataBytes)
-          await this.#send(id, 0, bytes.subarray(at, at + maxDataBytes));
+        if (bytes.length === 0) await this.#send(finFrame(id));
+        for (const frame of dataFrames(id, bytes)) await this.#send(frame);
       },
     };
   }
@@ -92,39 +75,25 @@ export class SpdyClient {
     this.#socket.destroy();
   }
 
-  #send(firstWord: number, flags: number, body: Uint8Array): Promise<void> {
-    const frame = Buffer.concat([uint32Bytes(firstWord), uint32Bytes(flags * 2 ** 24 + body.length), body]);
+  #send(frame: Buffer): Promise<void> {
     return new Promise((resolve) => void this.#socket.write(frame, () => resolve()));
   }
 
-  async #read(head: Buffer): Promise<void> {
-    let pending = head;
+  async #read(): Promise<void> {
     try {
-      for await (const chunk of this.#socket) {
-        pending = Buffer.concat([pending, chunk as Buffer]);
-        while (pending.length >= headerBytes) {
-          const length = headerBytes + pending.readUIntBE(5, 3);
-          if (pending.length < length) break;
-          await this.#dispatch(pending.subarray(0, length));
-          pending = pending.subarray(length);
-        }
-      }
+      for await (const frame of readFrames(this.#socket)) await this.#dispatch(frame);
     } catch {
       // A broken connection ends its streams like a closed one; callers notice the missing status.
     }
     for (const stream of this.#streams.values()) stream.end();
   }
 
-  async #dispatch(frame: Buffer): Promise<void> {
-    if (frame.readUInt16BE(0) === controlPrefix) {
-      const type = frame.readUInt16BE(2);
-      const stream = this.#streams.get(frame.readUInt32BE(headerBytes));
-      if (type === frameType.synReply) stream?.accept();
-      if (type === frameType.reset) stream?.end();
-      return;
-    }
-    const stream = this.#streams.get(frame.readUInt32BE(0));
-    if (frame.length > headerBytes) await stream?.receive(frame.subarray(headerBytes));
-    if ((frame.readUInt8(4) & finFlag) !== 0) stream?.end();
+  async #dispatch({ type, streamId, flags, payload }: SpdyFrame): Promise<void> {
+    if (type === frameTypes.synReply) this.#streams.get(payload.readUInt32BE(0))?.accept();
+    if (type === frameTypes.reset) this.#streams.get(payload.readUInt32BE(0))?.end();
+    if (type !== frameTypes.data) return;
+    const stream = this.#streams.get(streamId);
+    if (payload.length > 0) await stream?.receive(payload);
+    if ((flags & finFlag) !== 0) stream?.end();
   }
 }

@@ -23,6 +23,7 @@ const spdyDictionary: Buffer = Buffer.concat([
 const maxHeaders = 100;
 const maxHeaderBytes = 64 * 1024;
 
+/** The headers of a stream, by names in lower case. */
 export type SpdyHeaders = ReadonlyMap<string, string>;
 
 function parseHeaders(block: Buffer): SpdyHeaders {
@@ -42,6 +43,27 @@ function parseHeaders(block: Buffer): SpdyHeaders {
     headers.set(name, text());
   }
   return headers;
+}
+
+function headerBlock(headers: SpdyHeaders): Buffer {
+  const count = Buffer.alloc(4);
+  count.writeUInt32BE(headers.size);
+  return Buffer.concat([count, ...[...headers].flat().map(lengthPrefixed)]);
+}
+
+/** A stored deflate block (RFC 1951, §3.2.4). */
+function storedBlock(bytes: Buffer): Buffer {
+  const head = Buffer.alloc(5);
+  head.writeUInt16LE(bytes.length, 1);
+  head.writeUInt16LE(~bytes.length & 0xffff, 3);
+  return Buffer.concat([head, bytes]);
+}
+
+/** Encodes headers without compressing them, which needs no zlib state. All blocks of a connection form one zlib stream, which the first begins. */
+export function storedHeaders(headers: SpdyHeaders, isFirst: boolean): Buffer {
+  const zlibHeader = Buffer.from(isFirst ? [0x78, 0x01] : []);
+  // The empty block is a sync flush, without which the receiver waits for more.
+  return Buffer.concat([zlibHeader, storedBlock(headerBlock(headers)), storedBlock(Buffer.alloc(0))]);
 }
 
 /** Without a size, `read` returns only the first chunk. */
@@ -68,9 +90,7 @@ export class SpdyHeaderCodec implements Disposable {
   }
 
   async encode(headers: SpdyHeaders): Promise<Buffer> {
-    const count = Buffer.alloc(4);
-    count.writeUInt32BE(headers.size);
-    const block = Buffer.concat([count, ...[...headers].flat().map(lengthPrefixed)]);
+    const block = headerBlock(headers);
     const stream = this.#deflate;
     return new Promise((resolve) => {
       stream.write(block);
