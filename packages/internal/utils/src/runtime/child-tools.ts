@@ -1,50 +1,30 @@
-import { spawn } from "node:child_process";
 import { readFile } from "node:fs/promises";
 import { PodRuntimeError } from "@revoada/fabric";
 import { isWithin, type MountEntry, parseMountTable } from "@revoada/fabric/internal/node";
+import { messageOf } from "@revoada/fabric/internal/util";
+import { runProgram } from "../node/run-program.ts";
 
-const maxOutputLength = 65_536;
+/** From util-linux 2.39 on, `mount` prefers move_mount(2), which does not follow a pinned target. */
+const environment = { PATH: "/usr/sbin:/usr/bin:/sbin:/bin", LIBMOUNT_FORCE_MOUNT2: "always" };
 
 /**
- * Runs a system program that may hang on a mount, and resolves with its output. On a timeout (default: 30 s) or abort it kills the program
- * and rejects at once, because a process that waits for a device may never exit. Rejects with `RUNTIME_UNAVAILABLE`.
+ * Runs a system program that may hang on a mount, and resolves with its output. A timeout (default: 30 s) or an abort kills the program. Rejects with
+ * `RUNTIME_UNAVAILABLE`.
  */
-export function runTool(
-  [file = "", ...args]: readonly string[],
-  options: { readonly signal?: AbortSignal; readonly timeoutMs?: number } = {},
+export async function runTool(
+  command: readonly string[],
+  { signal, timeoutMs = 30_000 }: { readonly signal?: AbortSignal; readonly timeoutMs?: number } = {},
 ): Promise<string> {
-  const { signal, timeoutMs = 30_000 } = options;
-  // From util-linux 2.39 on, `mount` prefers move_mount(2), which does not follow a pinned target.
-  const env = { PATH: "/usr/sbin:/usr/bin:/sbin:/bin", LIBMOUNT_FORCE_MOUNT2: "always" };
-  return new Promise((resolve, reject) => {
-    signal?.throwIfAborted();
-    const child = spawn(file, args, {
-      env,
-      signal,
-      killSignal: "SIGKILL",
-      cwd: "/",
-      stdio: ["ignore", "pipe", "pipe"],
-    });
-    const output = { stdout: "", stderr: "" };
-    const fail = (reason: string): void => {
-      clearTimeout(timer);
-      child.kill("SIGKILL");
-      child.unref();
-      for (const stream of [child.stdout, child.stderr]) stream.destroy();
-      reject(new PodRuntimeError("RUNTIME_UNAVAILABLE", reason));
-    };
-    const timer = setTimeout(() => fail(`no answer within ${timeoutMs / 1000} s: the volume may hang`), timeoutMs);
-    for (const name of ["stdout", "stderr"] as const)
-      child[name]
-        .setEncoding("utf8")
-        .on("data", (text: string) => (output[name] = (output[name] + text).slice(0, maxOutputLength)));
-    child.on("error", (error) => fail(error.message));
-    child.on("close", (code, killedBy) => {
-      clearTimeout(timer);
-      if (code === 0) resolve(output.stdout);
-      else fail(output.stderr.split("\n")[0] || `${file} ended with ${code ?? killedBy}`);
-    });
+  signal?.throwIfAborted();
+  const failure = (reason: string): Error => new PodRuntimeError("RUNTIME_UNAVAILABLE", reason);
+  const context = { environment, workingDirectory: "/", signal };
+  const result = await runProgram(command, context, { timeoutMs, killSignal: "SIGKILL" }).catch((error: unknown) => {
+    throw failure(messageOf(error));
   });
+  if (result === undefined) throw failure(`${command[0]} is not installed`);
+  if (result.isSuccess) return result.stdout;
+  if (result.status === "timeout") throw failure(`no answer within ${timeoutMs / 1000} s: the volume may hang`);
+  throw failure(result.stderr.split("\n", 1)[0] || `${command[0]} ended with ${result.status}`);
 }
 
 /** The mounts at or below a path that has no symbolic links, oldest first. Touches none of them. */

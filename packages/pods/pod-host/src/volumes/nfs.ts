@@ -15,7 +15,7 @@ const abortRounds = 4;
 const blindly = ["--no-mtab", "--no-canonicalize", "--internal-only"];
 
 const advice: readonly (readonly [RegExp, string])[] = [
-  [/^spawn .* ENOENT/, "install mount.nfs on the node, on Debian with nfs-common"],
+  [/ is not installed$/, "install mount.nfs on the node, on Debian with nfs-common"],
   [/No such device/, "the node's kernel has no NFS client"],
   [/Failed to resolve/, "a Service is written NAME.NAMESPACE.svc"],
 ];

@@ -1,9 +1,8 @@
 /** Finds and runs lego. */
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { stat } from "node:fs/promises";
 import { delimiter, isAbsolute, join } from "node:path";
-import { ignore, waitAtMost } from "@revoada/utils";
+import { ignore } from "@revoada/utils";
+import { runProgram } from "@revoada/utils/node";
 import type { HttpsHost } from "../host.ts";
 import type { Variables } from "../settings.ts";
 
@@ -26,7 +25,7 @@ export async function findLego(): Promise<Program | undefined> {
   return undefined;
 }
 
-export interface RunOptions extends Pick<HttpsHost, "clock" | "signal"> {
+export interface RunOptions extends Pick<HttpsHost, "signal"> {
   readonly directory: string;
   readonly variables: Variables;
   readonly timeoutMs: number;
@@ -40,27 +39,31 @@ export interface Exit {
   readonly output: string;
 }
 
-export async function runProgram({ path }: Program, words: readonly string[], options: RunOptions): Promise<Exit> {
-  const { directory, variables, timeoutMs, signal } = options;
-  signal.throwIfAborted();
+/** Runs lego, and keeps the end of what it has printed. */
+export async function runLego({ path }: Program, words: readonly string[], options: RunOptions): Promise<Exit> {
+  const { directory, variables, timeoutMs } = options;
   const own = Object.fromEntries(Object.entries(process.env).filter(([name]) => inherited.test(name)));
-  const env = { ...own, HOME: directory, ...variables };
-  const child = spawn(path, words, { env, cwd: directory, stdio: ["ignore", "pipe", "pipe"] });
-  const closed = once(child, "close");
+  const stalled = new AbortController();
+  const signal = AbortSignal.any([options.signal, stalled.signal]);
+  const context = { environment: { ...own, HOME: directory, ...variables }, workingDirectory: directory, signal };
   let output = "";
-  const streams = [child.stdout, child.stderr];
-  const stalled = Promise.withResolvers<undefined>();
-  for (const stream of streams)
-    stream.setEncoding("utf8").on("data", (text: string) => {
-      output = (output + text).slice(-maxOutputLength);
-      if (options.isStalled?.(output) === true) stalled.resolve(undefined);
+  const write = (text: string): void => {
+    output = (output + text).slice(-maxOutputLength);
+    if (options.isStalled?.(output) === true) stalled.abort();
+  };
+  try {
+    const result = await runProgram([path, ...words], context, {
+      timeoutMs,
+      killSignal: "SIGKILL",
+      output: { write },
+      errors: { write },
     });
-  const ended = await waitAtMost(timeoutMs, Promise.race([closed, stalled.promise]), options);
-  if (ended !== undefined) return { code: ended[0] ?? ended[1], output };
-  child.kill("SIGKILL");
-  // A provider's script may still hold the pipes.
-  for (const stream of streams) stream.destroy();
-  await closed;
-  signal.throwIfAborted();
-  return { code: undefined, output };
+    if (result === undefined || result.status === "error")
+      throw new Error(result?.stderr ?? `${path} is not installed`);
+    return { code: result.status === "timeout" ? undefined : result.status, output };
+  } catch (error) {
+    options.signal.throwIfAborted();
+    if (stalled.signal.aborted) return { code: undefined, output };
+    throw error;
+  }
 }

@@ -8,7 +8,7 @@ import type { Settings, Variables } from "../settings.ts";
 import { type Account, AccountFiles } from "./account-files.ts";
 import { bindingFlags, type Dialect, dialectOf, majorOf, runCommand, variablesFor } from "./flags.ts";
 import { endedBeforeValidation, failureOf, isStalled, lacksProvider } from "./output.ts";
-import { type Exit, findLego, type Program, runProgram } from "./program.ts";
+import { type Exit, findLego, type Program, runLego } from "./program.ts";
 
 const releases = "https://github.com/go-acme/lego/releases";
 const registerTimeoutMs = 90_000;
@@ -24,7 +24,7 @@ export function missingLego({ node }: LegoHost): string {
 }
 
 function askProgram(host: LegoHost, program: Program, directory: string, words: readonly string[]): Promise<Exit> {
-  return runProgram(program, words, { ...host, directory, variables: {}, timeoutMs: minuteMs });
+  return runLego(program, words, { ...host, directory, variables: {}, timeoutMs: minuteMs });
 }
 
 async function readDialect(host: LegoHost, program: Program, directory: string): Promise<Dialect> {
@@ -152,7 +152,7 @@ export class LegoSession implements AsyncDisposable {
     }
     const binding = bindingFlags(dialect, variables, account !== undefined);
     const command = runCommand(dialect, settings, directory, [...flags, ...binding], renewal);
-    const exit = await runProgram(program, command, { ...host, directory, variables, timeoutMs, isStalled });
+    const exit = await runLego(program, command, { ...host, directory, variables, timeoutMs, isStalled });
     if (!lacksProvider(exit)) return exit;
     throw new HttpsError("HTTPS_NO_LEGO", await this.#missingProvider());
   }
