@@ -1,9 +1,8 @@
 import type { IncomingMessage } from "node:http";
 import { FabricError } from "@revoada/fabric";
-import { collectChunks, isRecord } from "@revoada/utils";
+import { readAnswer, statusMessageOf } from "@revoada/utils/kubernetes";
 
 export const answerTimeoutMs = 30_000;
-const maxAnswerBytes = 256 * 1024 * 1024;
 
 const codes: Readonly<Record<number, string>> = {
   401: "KUBERNETES_UNAUTHORIZED",
@@ -17,17 +16,18 @@ const codes: Readonly<Record<number, string>> = {
   504: "KUBERNETES_UNREACHABLE",
 };
 
-export async function textOf(response: IncomingMessage): Promise<string> {
-  const tooLarge = (bytes: number) => new FabricError("KUBERNETES_FAILED", `an answer of ${bytes} bytes is too large`);
-  return Buffer.concat(await collectChunks(response, maxAnswerBytes, tooLarge)).toString();
+function tooLarge(bytes: number): FabricError {
+  return new FabricError("KUBERNETES_FAILED", `an answer of ${bytes} bytes is too large`);
+}
+
+export function textOf(response: IncomingMessage): Promise<string> {
+  return readAnswer(response, tooLarge);
 }
 
 /** The error for an answer that is not a success. */
 export async function refusalOf(response: IncomingMessage): Promise<FabricError> {
-  const { statusCode = 0, statusMessage, headers } = response;
-  const text = await textOf(response);
-  const status: unknown = headers["content-type"]?.startsWith("application/json") ? JSON.parse(text) : undefined;
-  const message = isRecord(status) ? String(status["message"]) : `HTTP ${statusCode} ${statusMessage}`;
+  const { statusCode = 0, statusMessage } = response;
+  const message = (await statusMessageOf(response, tooLarge)) ?? `HTTP ${statusCode} ${statusMessage}`;
   const expired = "the cluster does not accept your credentials. For new ones, run on a master: revoada kubeconfig";
   return new FabricError(codes[statusCode] ?? "KUBERNETES_FAILED", statusCode === 401 ? expired : message);
 }

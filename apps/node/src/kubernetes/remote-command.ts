@@ -1,23 +1,16 @@
 /** The client's side of `pods/exec` and `pods/attach`, over the WebSocket protocol `v5.channel.k8s.io`. */
 import { once } from "node:events";
-import type { Agent } from "node:https";
 import type { CommandStream, RemoteCommand } from "@revoada/compose/deploy";
 import { unlessAborted } from "@revoada/utils";
+import type { ApiTarget } from "@revoada/utils/kubernetes";
 import { createWebSocketStream, WebSocket } from "ws";
 import { answerTimeoutMs, refusalOf } from "./answers.ts";
 
 const channels = { stdin: 0, stdout: 1, stderr: 2, status: 3, resize: 4, close: 255 } as const;
 
-/** What a connection to the API needs. */
-export interface Target {
-  readonly url: URL;
-  readonly agent: Agent;
-  readonly headers: Readonly<Record<string, string>>;
-}
-
 /** The API, as one command needs it. */
 interface Server {
-  targetOf(query: URLSearchParams): Target;
+  targetOf(query: URLSearchParams): ApiTarget;
   failure(cause: unknown): unknown;
 }
 

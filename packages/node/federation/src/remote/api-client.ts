@@ -1,11 +1,8 @@
 import type { IncomingMessage } from "node:http";
-import { Agent, request } from "node:https";
-import type { Duplex } from "node:stream";
-import { callbackify } from "node:util";
 import { FabricError, isFabricError, type PlainValue } from "@revoada/fabric";
 import { writeJson } from "@revoada/format";
-import { collectChunks, messageOf, unlessAborted } from "@revoada/utils";
-import { addressesOf, connectHost, firstSuccess, startTls } from "@revoada/utils/node";
+import { messageOf } from "@revoada/utils";
+import { KubernetesApi, readAnswer, statusMessageOf } from "@revoada/utils/kubernetes";
 import { unanswered } from "../errors.ts";
 import { at, parseJson, textAt } from "./json.ts";
 import type { Endpoint } from "./kubeconfig.ts";
@@ -21,11 +18,6 @@ interface Call {
 /** The server ends a watch after this time, so a connection that is silent for longer is dead. */
 const watchSeconds = 60;
 const silenceMs = (watchSeconds + 15) * 1_000;
-/** Idle connections are closed before the server closes them under a request. */
-const idleMs = 4_000;
-const connectTimeoutMs = 10_000;
-const staggerMs = 500;
-const maxAnswerBytes = 256 * 1024 * 1024;
 const maxEventLength = 16 * 1024 * 1024;
 
 const codes: Readonly<Record<number, string>> = {
@@ -38,23 +30,17 @@ const codes: Readonly<Record<number, string>> = {
   422: "FORMAT_INVALID",
 };
 
-/** Requests to a Kubernetes API, with the errors of a face. Idle connections do not keep the process alive. */
+/** Requests to a Kubernetes API, with the errors of a face. */
 export class ApiClient {
-  readonly #endpoint: Endpoint;
-  readonly #agent: Agent;
+  readonly #api: KubernetesApi;
 
   constructor(endpoint: Endpoint) {
-    this.#endpoint = endpoint;
-    this.#agent = new Agent({ keepAlive: true, timeout: idleMs });
-    this.#agent.createConnection = (_options, done) => {
-      if (done !== undefined) callbackify(connect)(endpoint, done);
-      return undefined;
-    };
+    this.#api = new KubernetesApi(endpoint);
   }
 
   async call(path: string, call: Call): Promise<PlainValue> {
     try {
-      return parseJson(await textOf(await this.#open(path, call)));
+      return parseJson(await readAnswer(await this.#open(path, call), tooLarge));
     } catch (error) {
       throw this.#failure(error, call);
     }
@@ -86,31 +72,11 @@ export class ApiClient {
 
   async #open(path: string, call: Call): Promise<IncomingMessage> {
     const { write, query, accept = "application/json", signal } = call;
-    const body = Buffer.from(write === undefined ? "" : writeJson(write.body));
-    const type = write?.method === "PATCH" ? "application/apply-patch+yaml" : "application/json";
-    const answered = new Promise<IncomingMessage>((resolve, reject) => {
-      const sent = request(this.#endpoint.server, {
-        agent: this.#agent,
-        method: write?.method ?? "GET",
-        path: `${path}?${new URLSearchParams(query).toString()}`,
-        headers: {
-          accept,
-          authorization: `Bearer ${this.#endpoint.token}`,
-          ...(write && { "content-type": type, "content-length": body.length }),
-        },
-        timeout: silenceMs,
-        signal,
-      });
-      sent.on("timeout", () => sent.destroy(new Error(`silent for ${silenceMs} ms`)));
-      sent.on("response", resolve).on("error", reject).end(body);
-    });
-    // A request that still waits for its connection does not report an abort.
-    const response = await (signal === undefined ? answered : unlessAborted(answered, signal));
-    const { statusCode = 0, statusMessage = "", headers } = response;
+    const json = write && writeJson(write.body);
+    const response = await this.#api.send(path, { method: write?.method, query, json, accept, silenceMs, signal });
+    const { statusCode = 0, statusMessage = "" } = response;
     if (statusCode >= 200 && statusCode < 300) return response;
-    const text = await textOf(response);
-    const isJson = headers["content-type"]?.startsWith("application/json") === true;
-    throw statusError(statusCode, isJson ? textAt(parseJson(text), "message") : statusMessage, call);
+    throw statusError(statusCode, (await statusMessageOf(response, tooLarge)) ?? statusMessage, call);
   }
 
   #failure(error: unknown, { write, signal }: Call): unknown {
@@ -118,33 +84,9 @@ export class ApiClient {
     if (isFabricError(error)) return error;
     return unanswered(
       write ? "write" : "read",
-      `${this.#endpoint.server.origin}: ${messageOf(error) || textAt(error, "code")}`,
+      `${this.#api.endpoint.server.origin}: ${messageOf(error) || textAt(error, "code")}`,
     );
   }
-}
-
-/** Connects to the first address of the server that completes a handshake. */
-async function connect({ server, authority: ca }: Endpoint): Promise<Duplex> {
-  const host = server.hostname.replaceAll(/[[\]]/g, "");
-  const port = Number(server.port || 443);
-  const late = new AbortController();
-  const timer = setTimeout(
-    () => late.abort(new Error(`no connection within ${connectTimeoutMs} ms`)),
-    connectTimeoutMs,
-  );
-  try {
-    const addresses = await addressesOf(host, late.signal);
-    return await firstSuccess(addresses, { staggerMs, signal: late.signal }, async (address, { signal }) => {
-      const socket = await connectHost({ host: address, port }, signal);
-      return startTls(socket.setNoDelay(), { host, ca, signal });
-    });
-  } finally {
-    clearTimeout(timer);
-  }
-}
-
-async function textOf(response: IncomingMessage): Promise<string> {
-  return Buffer.concat(await collectChunks(response, maxAnswerBytes, tooLarge)).toString();
 }
 
 function tooLarge(bytes: number): FabricError {
