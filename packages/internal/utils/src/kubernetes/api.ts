@@ -64,6 +64,7 @@ export class KubernetesApi implements Disposable {
   async send(path: string, { method, query, json, accept, silenceMs, signal }: ApiRequest): Promise<IncomingMessage> {
     const search = new URLSearchParams(query);
     const { url, agent, headers } = this.targetOf(path, search);
+    const escapedPath = path.replaceAll(/[^!-~]+/g, encodeURIComponent);
     const body = Buffer.from(json ?? "");
     const type = method === "PATCH" ? "application/apply-patch+yaml" : "application/json";
     const content = json !== undefined && { "content-type": type, "content-length": body.length };
@@ -72,7 +73,7 @@ export class KubernetesApi implements Disposable {
         agent,
         method,
         // A URL would resolve the name `..` of an object to another object.
-        path: `${this.endpoint.server.pathname.replace(/\/$/, "")}${path}?${search.toString()}`,
+        path: `${this.endpoint.server.pathname.replace(/\/$/, "")}${escapedPath}?${search.toString()}`,
         headers: { ...(accept !== undefined && { accept }), ...headers, ...content },
         signal,
       });

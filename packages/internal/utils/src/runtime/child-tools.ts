@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { PodRuntimeError } from "@revoada/fabric";
 import { isWithin, type MountEntry, parseMountTable } from "@revoada/fabric/internal/node";
-import { messageOf } from "@revoada/fabric/internal/util";
+import { messageOf } from "@revoada/fabric/util";
 import { runProgram } from "../node/run-program.ts";
 
 /** From util-linux 2.39 on, `mount` prefers move_mount(2), which does not follow a pinned target. */

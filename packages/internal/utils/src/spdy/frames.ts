@@ -22,7 +22,7 @@ export interface SpdyFrame {
 /** Splits the bytes of a connection into frames. Throws for a payload of more than `maxBytes`. */
 export async function* readFrames(
   chunks: AsyncIterable<Uint8Array>,
-  maxBytes = Infinity,
+  maxBytes: number = Infinity,
 ): AsyncGenerator<SpdyFrame, void, undefined> {
   let rest = Buffer.alloc(0);
   for await (const chunk of chunks) {
