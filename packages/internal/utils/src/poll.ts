@@ -7,7 +7,8 @@ export interface PollOptions {
   readonly signal?: AbortSignal | undefined;
   /** The pause after each attempt. */
   readonly intervalMs: number;
-  readonly withinMs: number;
+  /** A function, for a limit that may grow during the wait. */
+  readonly withinMs: number | (() => number);
 }
 
 /**
@@ -19,13 +20,13 @@ export async function poll<T>(
   options: PollOptions,
 ): Promise<T | undefined> {
   const { clock, intervalMs, withinMs } = options;
-  const endMs = clock.monotonicMs() + withinMs;
+  const startedMs = clock.monotonicMs();
   for (;;) {
-    // Decided before the attempt, so that a stall during one does not end the wait without another look.
-    const isLast = clock.monotonicMs() >= endMs;
+    // Read before the attempt, so that a stall during one does not end the wait without another look.
+    const waitedMs = clock.monotonicMs() - startedMs;
     const answer = await ask();
     if (answer !== undefined && answer !== false) return answer;
-    if (isLast) return undefined;
+    if (waitedMs >= (typeof withinMs === "number" ? withinMs : withinMs())) return undefined;
     await sleepOrThrow(intervalMs, options);
   }
 }

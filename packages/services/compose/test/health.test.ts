@@ -55,7 +55,14 @@ async function outcomeOf(ofFile: object | undefined, ofImage: object, patience: 
     const lists = { deployments: [workload], replicasets: [set], pods: [podWith(ofImage, nowMs >= 900_000)] };
     return { items: Reflect.get(lists, path.split("/").at(-1) ?? "") ?? [] };
   });
-  api.pause = async () => void (nowMs += 10_000);
+  api.clock = {
+    ...api.clock,
+    schedule(_delayMs, callback) {
+      nowMs += 10_000;
+      const turn = setImmediate(callback);
+      return () => clearImmediate(turn);
+    },
+  };
   const end = await rollOut(api, [{ workload, live: undefined, isChanged: true }], patience).catch(({ code }) => code);
   return `${end ?? "healthy"} ${Math.floor(nowMs / 60_000)}`;
 }

@@ -1,6 +1,6 @@
-import { setTimeout as sleep } from "node:timers/promises";
-import { FabricError, InvariantError } from "@revoada/fabric";
-import { formatSpan, unlessCode } from "@revoada/utils";
+import { type Clock, FabricError, InvariantError } from "@revoada/fabric";
+import { systemClock } from "@revoada/fabric/node";
+import { formatSpan, poll, sleepOrThrow, unlessCode } from "@revoada/utils";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import { namespaceOf, projectLabel } from "../../names.ts";
 import { asStored, fromStored } from "../../pod/schedule.ts";
@@ -64,6 +64,8 @@ export class ProjectApi {
   readonly client: ClusterClient;
   readonly namespace: string;
   readonly caller: Caller;
+  /** Times the waits. Tests replace it. */
+  clock: Clock = systemClock();
 
   constructor(client: ClusterClient, namespace: string, caller: Caller) {
     this.client = client;
@@ -81,8 +83,7 @@ export class ProjectApi {
   }
 
   pause(delayMs: number): Promise<void> {
-    const { signal } = this.caller;
-    return sleep(delayMs, undefined, { signal }).catch(() => signal.throwIfAborted());
+    return sleepOrThrow(delayMs, { clock: this.clock, signal: this.caller.signal });
   }
 
   owns({ metadata }: KubernetesObject): boolean {
@@ -148,17 +149,8 @@ export class ProjectApi {
   }
 
   /** Repeats `check` until it has a result. Resolves with nothing once the time is up, which may grow meanwhile. */
-  async poll<T>(
-    timeoutMs: number | (() => number),
-    check: () => Promise<T | undefined | false>,
-  ): Promise<T | undefined> {
-    const startedMs = performance.now();
-    for (;;) {
-      const result = await check();
-      if (result !== undefined && result !== false) return result;
-      if (performance.now() - startedMs >= (typeof timeoutMs === "number" ? timeoutMs : timeoutMs())) return undefined;
-      await this.pause(pollMs);
-    }
+  poll<T>(timeoutMs: number | (() => number), check: () => Promise<T | undefined | false>): Promise<T | undefined> {
+    return poll(check, { clock: this.clock, signal: this.caller.signal, intervalMs: pollMs, withinMs: timeoutMs });
   }
 
   /** As {@link poll}, but rejects with `COMPOSE_TIMEOUT`. */
