@@ -186,6 +186,9 @@ catalogs:
     typescript:
       specifier: 7.1.2
       version: 7.1.2
+    valibot:
+      specifier: 1.6.0
+      version: 1.6.0
     vitest:
       specifier: 5.1.2
       version: 5.1.2
@@ -454,6 +457,9 @@ importers:
       '@revoada/runtime-cri':
         specifier: workspace:^
         version: link:../../packages/pods/runtime-cri
+      '@revoada/service-kit':
+        specifier: workspace:^
+        version: link:../../packages/node/service-kit
       '@revoada/standby':
         specifier: workspace:^
         version: link:../../packages/services/standby
@@ -1485,6 +1491,25 @@ importers:
         specifier: 'catalog:'
         version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
 
+  packages/node/service-kit:
+    dependencies:
+      '@revoada/utils':
+        specifier: workspace:^
+        version: link:../../internal/utils
+      valibot:
+        specifier: 'catalog:'
+        version: 1.6.0(typescript@7.1.2)
+    devDependencies:
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../../fabric
+      '@types/node':
+        specifier: 'catalog:'
+        version: 26.6.13
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
+
   packages/pods/csi:
     dependencies:
       '@revoada/utils':
@@ -1787,6 +1812,9 @@ importers:
 
   packages/services/notify:
     dependencies:
+      '@revoada/service-kit':
+        specifier: workspace:^
+        version: link:../../node/service-kit
       '@revoada/utils':
         specifier: workspace:^
         version: link:../../internal/utils
@@ -4700,6 +4728,14 @@ packages:
   utf8-codec@1.0.0:
     resolution: {integrity: sha512-S/QSLezp3qvG4ld5PUfXiH7mCFxLKjSVZRFkB3DOjgwHuJPFDkInAXc/anf7BAbHt/D38ozDzL+QMZ6/7gsI6w==}
 
+  valibot@1.6.0:
+    resolution: {integrity: sha512-r8Cpu38zehdfONp8KbtWDDAFR3S3sklmSm0hAn61yC5WUKJvMr4LTds+c3kQqkjw4bKliHlo29doqZk0mbiTXQ==}
+    peerDependencies:
+      typescript: '>=5'
+    peerDependenciesMeta:
+      typescript:
+        optional: true
+
   validate-npm-package-name@5.0.1:
     resolution: {integrity: sha512-OljLrQ9SQdOUqTaQxqL5dEfZWrXExyyWsozYlAWFawPVNuD83igl7uJD2RTkNMbniIYgt8l81eCJGIdQF7avLQ==}
     engines: {node: ^14.17.0 || ^16.13.0 || >=18.0.0}
@@ -7467,6 +7503,10 @@ snapshots:
   unlimited-timeout@0.1.0: {}
 
   utf8-codec@1.0.0: {}
+
+  valibot@1.6.0(typescript@7.1.2):
+    optionalDependencies:
+      typescript: 7.1.2
 
   validate-npm-package-name@5.0.1: {}
 

@@ -62,6 +62,7 @@ catalog:
   sherif: 1.13.0
   turbo: 2.11.20
   typescript: 7.1.2
+  valibot: 1.6.0
   vitest: 5.1.2
   ws: 8.23.4
   yaml: 2.9.1

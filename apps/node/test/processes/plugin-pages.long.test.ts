@@ -91,6 +91,7 @@ test.skipIf(!canRun)(
   async () => {
     const { typed, checked } = await type("services.md", "revoada call door.set state=closed; revoada health");
     expect(typed).toMatch(/door +cellar is closed\n[^]*door\.set [^]*door +cellar is open\n[^]*door\.set +ok .*open/);
+    expect(typed).toContain("opening 1 of all doors\n");
     expect(checked).toMatch(/^cellar is closed\n[^]*healthy/);
   },
 );

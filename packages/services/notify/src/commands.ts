@@ -1,38 +1,27 @@
-/** The methods behind `revoada notify`. */
+/** What `revoada notify` does on the node. */
 import { isFabricError } from "@revoada/fabric";
-import { NodeRestrictedError } from "@revoada/fabric/internal";
-import { fieldOf } from "@revoada/utils";
+import { hasReplica } from "@revoada/service-kit/internal";
 import { queuedFor, withFailure } from "./core/journal.ts";
 import { testDraft } from "./delivery-queue.ts";
 import { NotifyError } from "./errors.ts";
-import { hasQuorum, hasReplica, isLimited, type NotifyHost, outdatedReplicas, senderOf } from "./host.ts";
+import { hasQuorum, type NotifyHost, outdatedReplicas, senderOf } from "./host.ts";
+import type { TargetLine, TargetOrder } from "./methods.ts";
+import type { TargetEntry } from "./records.ts";
 import { send } from "./send/send.ts";
-import { findTarget, Store, type Stored, type TargetEntry } from "./store.ts";
-import { parseName, parseTarget, serverOf, type Target, type TargetKind } from "./target.ts";
-
-/** A line of `revoada notify list` or `test`. It holds no secret. */
-export interface TargetLine {
-  readonly name: string;
-  readonly kind: TargetKind;
-  /** The server's domain, and the recipient of mail. Absent if the target cannot be decrypted. */
-  readonly destination?: string | undefined;
-  /** How many messages await delivery. */
-  readonly queued: number;
-  readonly error?: string | undefined;
-}
+import { findTarget, Store, type Stored } from "./store.ts";
+import { parseName, parseTarget, serverOf, type Target } from "./target.ts";
 
 export class Commands {
   readonly #host: NotifyHost;
   readonly #store: Store;
 
   constructor(host: NotifyHost) {
-    if (isLimited(host, host.node.id)) throw new NodeRestrictedError("manage notifications");
     this.#host = host;
     this.#store = new Store(host);
   }
 
-  async add(parameters: unknown): Promise<{ readonly name: string }> {
-    const target = parseTarget(parameters);
+  async add(order: TargetOrder): Promise<{ readonly name: string }> {
+    const target = parseTarget(order);
     if (this.#host.nodes.leader() !== undefined && senderOf(this.#host) === undefined)
       throw new NotifyError("NOTIFY_NO_SENDER", "no voter can send notifications; upgrade one first");
     // Such a node would take the target for ntfy, and could become the sender.
@@ -43,9 +32,8 @@ export class Commands {
     return { name: target.name };
   }
 
-  async remove(parameters: unknown): Promise<{ readonly name: string }> {
-    const name = parseName(fieldOf(parameters, "name"));
-    await this.#store.remove(name);
+  async remove(name: string): Promise<{ readonly name: string }> {
+    await this.#store.remove(parseName(name));
     return { name };
   }
 
@@ -56,8 +44,7 @@ export class Commands {
     );
   }
 
-  async test(parameters: unknown): Promise<readonly TargetLine[]> {
-    const name = fieldOf(parameters, "name") ?? undefined;
+  async test(name: string | undefined): Promise<readonly TargetLine[]> {
     const stored = await this.#read();
     const entries = name === undefined ? stored.targets : [findTarget(stored.targets, parseName(name))];
     if (entries.length === 0)

@@ -5,9 +5,10 @@ import { type Journal, queuedFor, withDelivered, withFailure, withPause } from "
 import type { Draft, Message } from "./core/message.ts";
 import { retryAfterOf } from "./errors.ts";
 import { isSender, type NotifyHost } from "./host.ts";
+import type { TargetEntry } from "./records.ts";
 import type { Relay } from "./relay.ts";
 import { maxRetryAfterMs } from "./send/replies.ts";
-import type { Store, Stored, TargetEntry } from "./store.ts";
+import type { Store, Stored } from "./store.ts";
 
 const heartbeatMs = 60_000;
 const minRetryMs = 500;

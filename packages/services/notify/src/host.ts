@@ -1,5 +1,6 @@
 /** What the service needs of its node, and which node sends. */
-import { type ClusterNode, type NodeId, type Protocol, replicasOf, type ServiceHost } from "@revoada/fabric";
+import { type ClusterNode, type NodeId, replicasOf, type ServiceHost } from "@revoada/fabric";
+import { hasReplica } from "@revoada/service-kit/internal";
 
 export type NotifyHost = Pick<
   ServiceHost,
@@ -18,22 +19,8 @@ export type NotifyHost = Pick<
 
 /** Also the owner of its catalog keys, its folder, and the gossip key of the nodes that run it. */
 export const serviceName = "notify";
-export const peerProtocol: Protocol = { name: "/revoada/notify/1", channel: "gossip" };
-export const relayProtocol: Protocol = { name: "/revoada/notify-relay/1", channel: "gossip" };
 /** The value of the gossip key. Nodes with `1` neither relay nor know Gotify and Telegram. */
 export const serviceVersion = "2";
-export const targetsKey: Uint8Array = Buffer.from("targets");
-
-/** True for a node with a worker or observer token, and for a stranger. */
-export function isLimited({ nodes }: NotifyHost, node: NodeId): boolean {
-  const record = nodes.formation().nodes.get(node);
-  return record === undefined || record.limitedTo !== undefined;
-}
-
-/** The nodes that can read the targets without a quorum. */
-export function hasReplica(host: NotifyHost, node: NodeId): boolean {
-  return !isLimited(host, node) && host.nodes.formation().nodes.get(node)?.replica !== "none";
-}
 
 /** The leader or, if it runs without this service, the first live voter that has it. */
 export function senderOf({ nodes }: NotifyHost): NodeId | undefined {

@@ -1,2 +1,2 @@
 /** For Revoada's own packages. Any release may change it. */
-export type { TargetLine } from "./commands.ts";
+export { addTarget, listTargets, removeTarget, type TargetLine, testTargets } from "./methods.ts";

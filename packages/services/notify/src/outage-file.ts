@@ -1,9 +1,10 @@
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { makeDirectories } from "@revoada/fabric/node";
+import { validate } from "@revoada/service-kit";
 import { ignore } from "@revoada/utils";
 import { writeDurably } from "@revoada/utils/node";
-import { type Outage, parseOutage } from "./peers.ts";
+import { type Outage, outageSchema } from "./calls.ts";
 
 /** Carries an outage over a restart. It holds no secret. */
 export interface OutageFile {
@@ -16,7 +17,7 @@ export function outageFile(folder: string): OutageFile {
   return {
     read: () =>
       readFile(path, "utf8")
-        .then((text) => parseOutage(JSON.parse(text), "outage"))
+        .then((text) => validate(outageSchema, JSON.parse(text), "outage"))
         .catch(ignore("without the file, an outage is at worst reported twice")),
     async write(outage) {
       if (outage === undefined) return rm(path, { force: true });

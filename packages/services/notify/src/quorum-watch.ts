@@ -3,15 +3,18 @@
  * what was sent.
  */
 import { overviewKey, rebootsKey, replicasOf } from "@revoada/fabric";
+import { hasReplica } from "@revoada/service-kit/internal";
 import { unlessFromFuture } from "@revoada/utils";
+import type { Outage } from "./calls.ts";
 import { rebootMs, startOf } from "./core/incidents.ts";
 import type { Draft } from "./core/message.ts";
 import { formatTime } from "./core/text.ts";
 import type { DeliveryQueue } from "./delivery-queue.ts";
-import { hasQuorum, hasReplica, type NotifyHost } from "./host.ts";
+import { hasQuorum, type NotifyHost } from "./host.ts";
 import type { OutageFile } from "./outage-file.ts";
-import { askNodes, type Outage } from "./peers.ts";
-import type { Store, TargetEntry } from "./store.ts";
+import { askNodes } from "./peers.ts";
+import type { TargetEntry } from "./records.ts";
+import type { Store } from "./store.ts";
 
 /** Longer than an election on slow machines. */
 const graceMs = 10_000;

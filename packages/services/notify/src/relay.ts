@@ -1,54 +1,19 @@
 /** Sends a message from this node or, if that fails, through another. Only one node tries at a time, so the target gets it once. */
-import { type ClusterNode, InvalidValueError, isFabricError, type NodeId } from "@revoada/fabric";
-import { FieldReader, ignore, isDefect, messageOf, setBounded } from "@revoada/utils";
-import { maxLineLength, type Message } from "./core/message.ts";
-import { oneLine } from "./core/text.ts";
+import { type ClusterNode, isFabricError, type NodeId } from "@revoada/fabric";
+import { hasReplica } from "@revoada/service-kit/internal";
+import { ignore, isDefect, messageOf, setBounded } from "@revoada/utils";
+import { type RelayAnswer, relayCall, type RelayRequest } from "./calls.ts";
+import type { Message } from "./core/message.ts";
 import { NotifyError, retryAfterOf } from "./errors.ts";
-import { hasReplica, type NotifyHost, outdatedReplicas, relayProtocol, serviceName } from "./host.ts";
-import { listOf, parseId } from "./peers.ts";
+import { type NotifyHost, outdatedReplicas, serviceName } from "./host.ts";
+import type { TargetEntry } from "./records.ts";
 import { maxRetryAfterMs } from "./send/replies.ts";
 import { type Send, sendTimeoutMs } from "./send/send.ts";
-import type { Store, TargetEntry } from "./store.ts";
+import type { Store } from "./store.ts";
 
 const maxPeers = 6;
 const timeoutMs = sendTimeoutMs + 5_000;
 const maxRemembered = 256;
-
-function encode(value: object): Uint8Array {
-  return Buffer.from(JSON.stringify(value));
-}
-
-function fieldsOf(bytes: Uint8Array, path: string): FieldReader {
-  return new FieldReader(JSON.parse(Buffer.from(bytes).toString()), path);
-}
-
-function parseLine(value: unknown, path: string): string {
-  if (typeof value === "string") return oneLine(value, maxLineLength);
-  throw new InvalidValueError(path, value, "a string");
-}
-
-function parseMessage(value: unknown, path: string): Message {
-  const fields = new FieldReader(value, path);
-  return {
-    id: fields.read("id", parseId),
-    cluster: fields.read("cluster", parseLine),
-    // A later release may have more events.
-    event: fields.read("event", parseLine) as Message["event"],
-    severity: fields.oneOf("severity", ["critical", "warning", "ok"]),
-    title: fields.read("title", parseLine),
-    lines: fields.read("lines", listOf(parseLine)),
-    action: fields.read("action", parseLine),
-    timeMs: fields.number("timeMs"),
-  };
-}
-
-function parseFailure(value: unknown, path: string): NotifyError {
-  const fields = new FieldReader(value, path);
-  const code = fields.boolean("isRejected") ? "NOTIFY_REJECTED" : "NOTIFY_UNDELIVERED";
-  const delayMs = fields.take("retryAfterMs");
-  const retryAfterMs = typeof delayMs === "number" ? Math.min(delayMs, maxRetryAfterMs) : undefined;
-  return new NotifyError(code, fields.read("message", parseLine), retryAfterMs);
-}
 
 export class Relay {
   readonly #host: NotifyHost;
@@ -93,19 +58,16 @@ export class Relay {
   }
 
   /** Serves the request of another node. It needs no quorum. */
-  async answer(request: Uint8Array): Promise<Uint8Array> {
-    const fields = fieldsOf(request, "relay");
-    const id = fields.read("target", parseId);
-    const message = fields.read("message", parseMessage);
+  async answer({ target: id, message }: RelayRequest): Promise<RelayAnswer> {
     const target = (await this.#store.read("stale")).targets.find((one) => one.id === id);
     if (target === undefined) throw new NotifyError("NOTIFY_NOT_FOUND", `there is no target with the id ${id}`);
     try {
       await this.#sendHere(target, message);
-      return encode({});
+      return {};
     } catch (error) {
       if (!isFabricError(error)) throw error;
       const isRejected = error.code === "NOTIFY_REJECTED";
-      return encode({ failure: { message: messageOf(error), isRejected, retryAfterMs: retryAfterOf(error) } });
+      return { failure: { message: messageOf(error), isRejected, retryAfterMs: retryAfterOf(error) } };
     }
   }
 
@@ -144,13 +106,12 @@ export class Relay {
 
   /** False if the node gave no answer. */
   async #sendThrough(peer: NodeId, target: TargetEntry, message: Message): Promise<boolean> {
-    const { transport, signal } = this.#host;
-    const answer = await transport
-      .request(peer, relayProtocol, encode({ target: target.id, message }), { timeoutMs, signal })
+    const answer = await relayCall
+      .ask(this.#host, peer, { target: target.id, message }, { timeoutMs })
       .catch(ignore("the node is down, or does not know the target yet"));
-    if (answer === undefined) return false;
-    const failure = fieldsOf(answer, "answer").optional("failure", parseFailure);
-    if (failure !== undefined) throw failure;
-    return true;
+    if (answer?.failure === undefined) return answer !== undefined;
+    const { message: reason, isRejected, retryAfterMs } = answer.failure;
+    const delayMs = typeof retryAfterMs === "number" ? Math.min(retryAfterMs, maxRetryAfterMs) : undefined;
+    throw new NotifyError(isRejected ? "NOTIFY_REJECTED" : "NOTIFY_UNDELIVERED", reason, delayMs);
   }
 }

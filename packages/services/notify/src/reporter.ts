@@ -1,5 +1,6 @@
 /** Looks for events and queues their messages. A node has a new one each time that it becomes the sender. */
 import { appsKey, healthChecksKey, overviewKey, rebootsKey, risksKey } from "@revoada/fabric";
+import { isLimited } from "@revoada/service-kit/internal";
 import { unlessFromFuture } from "@revoada/utils";
 import { AppTracker } from "./core/apps.ts";
 import { asReported, ConditionTracker } from "./core/conditions.ts";
@@ -15,7 +16,7 @@ import { IncidentTracker } from "./core/incidents.ts";
 import { identityOf, type NodeProblem, ProblemTracker, withoutOutput } from "./core/problems.ts";
 import { isOfReboot, isStop, stopDraft } from "./core/reboots.ts";
 import { withheldProblems } from "./core/same-cause.ts";
-import { isLimited, type NotifyHost, serviceName } from "./host.ts";
+import { type NotifyHost, serviceName } from "./host.ts";
 import { askNodes } from "./peers.ts";
 import type { Store } from "./store.ts";
 

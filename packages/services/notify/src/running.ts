@@ -1,16 +1,18 @@
 /** The loops of a replica while the cluster has targets. */
 import { join } from "node:path";
 import { isFabricError, type ServiceProblem } from "@revoada/fabric";
+import { hasReplica } from "@revoada/service-kit/internal";
 import { sleepAligned, TaskFailures } from "@revoada/utils";
+import type { Outage } from "./calls.ts";
 import { DeliveryQueue } from "./delivery-queue.ts";
-import { hasReplica, isSender, type NotifyHost, serviceName } from "./host.ts";
+import { isSender, type NotifyHost, serviceName } from "./host.ts";
 import { outageFile, type OutageFile } from "./outage-file.ts";
-import type { Outage } from "./peers.ts";
 import { QuorumWatch } from "./quorum-watch.ts";
+import type { TargetEntry } from "./records.ts";
 import { Relay } from "./relay.ts";
 import { Reporter } from "./reporter.ts";
 import { send, type Send } from "./send/send.ts";
-import { Store, type TargetEntry } from "./store.ts";
+import { Store } from "./store.ts";
 
 const tickMs = 2_000;
 const surveyMs = 30_000;

@@ -1,93 +1,58 @@
 /** The service. Until the cluster has a target, it watches one key and loads nothing more. */
-import type { NodeService, Revision, ServiceInstance, ServiceMethod } from "@revoada/fabric";
-import { NodeRestrictedError } from "@revoada/fabric/internal";
-import { privateKey } from "@revoada/fabric/objects";
-import { fieldOf, joinWords, keepWatching, Notifier, waitAtMost, whenAborted } from "@revoada/utils";
+import type { NodeService, ServiceCall } from "@revoada/fabric";
+import { defineService } from "@revoada/service-kit";
+import { hasReplica, untilRoles } from "@revoada/service-kit/internal";
+import { relayCall, reportCall } from "./calls.ts";
+import type { Commands } from "./commands.ts";
 import { NotifyError } from "./errors.ts";
-import {
-  hasReplica,
-  isLimited,
-  type NotifyHost,
-  peerProtocol,
-  relayProtocol,
-  serviceName,
-  serviceVersion,
-  targetsKey,
-} from "./host.ts";
+import { type NotifyHost, serviceName, serviceVersion } from "./host.ts";
+import { addTarget, listTargets, removeTarget, testTargets } from "./methods.ts";
+import { ownReport } from "./peers.ts";
+import { targetList } from "./records.ts";
 import type { RunningNotifications } from "./running.ts";
 
-const progressMs = 3_600_000;
-/** A survey may be waiting for another service, and must not hold up a restart. */
-const stopMs = 500;
-
-/** False if the watch ended first. */
-async function awaitTargets({ cluster, signal }: NotifyHost): Promise<boolean> {
-  const catalog = cluster.catalog();
-  const start = privateKey(serviceName, targetsKey);
-  const { entries, revision } = await catalog.range({ start }, { consistency: "stale", signal });
-  if (entries.length > 0) return true;
-  for await (const batch of catalog.watch({ start, fromRevision: (revision + 1) as Revision, progressMs, signal }))
-    if (batch.type !== "progress") return batch.type === "events";
-  return false;
+async function commandsOf({ host, signal }: ServiceCall): Promise<Commands> {
+  return new (await import("./commands.ts")).Commands({ ...host, signal });
 }
 
-function methodOf(verb: "add" | "list" | "remove" | "test"): ServiceMethod<NotifyHost> {
-  return {
-    name: `notify.${verb}`,
-    // From the result, because a mistyped name may be a URL.
-    audit: { result: (result) => ({ resource: joinWords([result].flat().map((one) => fieldOf(one, "name"))) }) },
-    async answer(parameters, { host, signal }) {
-      const { Commands } = await import("./commands.ts");
-      return new Commands({ ...host, signal })[verb](parameters);
-    },
-  };
-}
-
-function create(): ServiceInstance<NotifyHost> {
-  let running: RunningNotifications | undefined;
-  const run = (host: NotifyHost): Promise<void> => {
-    const { node, nodes, cluster, transport, signal } = host;
-    const withdraw = transport.handle(peerProtocol, {
-      async onRequest(_payload, { peer }) {
-        if (isLimited(host, peer)) throw new NodeRestrictedError("read the problems of other nodes");
-        return Buffer.from(JSON.stringify((await import("./peers.ts")).ownReport(host, running?.outage)));
+/** Tests load loops that reach nothing outside of the cluster. */
+export function notifyService(load: (host: NotifyHost) => Promise<RunningNotifications>): NodeService {
+  return defineService(serviceName, () => {
+    let running: RunningNotifications | undefined;
+    return {
+      start: ({ cluster }) => void cluster.gossip().set(serviceName, serviceVersion),
+      // Not `runsOn`: a node that loses its replica first reports the end of an outage.
+      async untilUsed(host) {
+        await untilRoles(host, () => hasReplica(host, host.node.id));
+        await targetList.untilStored(host);
       },
-    });
-    const withdrawRelay = transport.handle(relayProtocol, {
-      async onRequest(payload, { peer }) {
-        if (isLimited(host, peer)) throw new NodeRestrictedError("send notifications");
-        if (running === undefined) throw new NotifyError("NOTIFY_NOT_FOUND", "this node knows no target");
-        return running.relay.answer(payload);
+      async run(host) {
+        running = await load(host);
+        await running.run();
+        running = undefined;
       },
-    });
-    const changed = new Notifier();
-    for (const stop of [withdraw, withdrawRelay, nodes.onChange(() => changed.notify())]) whenAborted(signal, stop);
-    cluster.gossip().set(serviceName, serviceVersion);
-    return keepWatching("cannot watch the targets of notifications", host, async () => {
-      await changed.until(() => hasReplica(host, node.id), signal);
-      if (!(await awaitTargets(host))) return;
-      running = new (await import("./running.ts")).RunningNotifications(host);
-      await running.run();
-      running = undefined;
-    });
-  };
-  return {
-    start(host) {
-      const end = new AbortController();
-      const ended = run({ ...host, logger: host.logger.child({ layer: serviceName }), signal: end.signal });
-      return {
-        async [Symbol.asyncDispose]() {
-          end.abort();
-          await waitAtMost(stopMs, ended, host);
-        },
-      };
-    },
-    methods: (["add", "list", "remove", "test"] as const).map(methodOf),
-    problems: () => running?.problems ?? [],
-  };
+      failureMessage: "cannot watch the targets of notifications",
+      // A survey may be waiting for another service, and must not hold up a restart.
+      stopTimeoutMs: 500,
+      calls: [
+        reportCall.handle((_input, { host }) => ownReport(host, running?.outage)),
+        relayCall.handle((request) => {
+          if (running === undefined) throw new NotifyError("NOTIFY_NOT_FOUND", "this node knows no target");
+          return running.relay.answer(request);
+        }),
+      ],
+      methods: [
+        addTarget.handle(async (order, call) => (await commandsOf(call)).add(order)),
+        listTargets.handle(async (_input, call) => (await commandsOf(call)).list()),
+        removeTarget.handle(async ({ name }, call) => (await commandsOf(call)).remove(name)),
+        testTargets.handle(async ({ name }, call) => (await commandsOf(call)).test(name ?? undefined)),
+      ],
+      problems: () => running?.problems ?? [],
+    };
+  });
 }
 
 /** Sends messages to the targets of `revoada notify add`. Give it to every node. */
 export function notifications(): NodeService {
-  return { name: serviceName, create };
+  return notifyService(async (host) => new (await import("./running.ts")).RunningNotifications(host));
 }

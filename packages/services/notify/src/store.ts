@@ -1,44 +1,21 @@
-/** Targets and the journal in the catalog. Private keys are served by no face, and those below `secret/` are encrypted before they reach the log. */
-import type { CatalogEntry, CatalogOperation, Compare, Consistency, PrivateCatalog } from "@revoada/fabric";
-import { privateCatalog } from "@revoada/fabric/objects";
+/** Reads and changes the targets and the journal. */
+import type { Consistency } from "@revoada/fabric";
+import { type RecordTransaction, transact } from "@revoada/service-kit";
 import { Mutex, unlessFromFuture } from "@revoada/utils";
 import { emptyJournal, type Journal, pruned } from "./core/journal.ts";
 import { type Draft, merge, type Message, toMessage } from "./core/message.ts";
 import { NotifyError } from "./errors.ts";
-import { type NotifyHost, serviceName, targetsKey } from "./host.ts";
+import type { NotifyHost } from "./host.ts";
+import { journalRecord, type TargetEntry, targetList, targetSecrets } from "./records.ts";
 import type { Target } from "./target.ts";
 
 const maxTargets = 16;
-const maxAttempts = 16;
-const journalKey = Buffer.from("journal");
-const secretKey = (id: string): Uint8Array => Buffer.from(`secret/${id}`);
-
-/** What is not secret of a target. */
-export interface TargetEntry extends Pick<Target, "name" | "kind"> {
-  /** Random, so that a new target inherits nothing from an earlier one of its name. */
-  readonly id: string;
-  readonly addedMs: number;
-}
 
 export interface Stored {
   readonly targets: readonly TargetEntry[];
   readonly journal: Journal;
   /** False until the journal is first written, and after a restore. */
   readonly isJournalStored: boolean;
-  /** Holds while nothing of this has changed. */
-  readonly compare: readonly Compare[];
-}
-
-function put(key: Uint8Array, value: object): CatalogOperation {
-  return { type: "put", key, value: Buffer.from(JSON.stringify({ version: 1, ...value })) };
-}
-
-function decode({ value }: CatalogEntry): unknown {
-  return JSON.parse(Buffer.from(value).toString());
-}
-
-function unchanged(key: Uint8Array, entry: CatalogEntry | undefined): Compare {
-  return { key, target: "modRevision", is: "=", value: entry?.modRevision ?? 0 };
 }
 
 export function findTarget(targets: readonly TargetEntry[], name: string): TargetEntry {
@@ -49,37 +26,24 @@ export function findTarget(targets: readonly TargetEntry[], name: string): Targe
 
 export class Store {
   readonly #host: NotifyHost;
-  readonly #keys: PrivateCatalog;
   readonly #mutex = new Mutex();
   /** A replica without a vote cannot decrypt once the voters are gone. */
   readonly #secrets = new Map<string, Target>();
 
   constructor(host: NotifyHost) {
     this.#host = host;
-    this.#keys = privateCatalog(host.catalog, serviceName);
   }
 
-  async read(consistency: Consistency): Promise<Stored> {
-    const { clock, signal } = this.#host;
-    const written = await this.#keys.get(journalKey, { consistency, signal });
-    const list = await this.#keys.get(targetsKey, { consistency, signal });
-    const targets = list === undefined ? [] : (decode(list) as Pick<Stored, "targets">).targets;
-    for (const id of this.#secrets.keys()) if (!targets.some((one) => one.id === id)) this.#secrets.delete(id);
-    const compare = [unchanged(journalKey, written), unchanged(targetsKey, list)];
-    // Only a restore writes both keys at one revision. The snapshot's queue and incidents are history then.
-    if (written !== undefined && written.modRevision !== list?.modRevision)
-      return { targets, journal: decode(written) as Journal, isJournalStored: true, compare };
-    const addedMs = written === undefined ? targets[0]?.addedMs : undefined;
-    return { targets, journal: emptyJournal(addedMs ?? clock.wallMs()), isJournalStored: false, compare };
+  read(consistency: Consistency): Promise<Stored> {
+    return transact(this.#host, (records) => this.#read(records), { consistency });
   }
 
   /** Decrypts a target. A voter needs no quorum for it. */
   async open({ id, name }: TargetEntry): Promise<Target> {
     const known = this.#secrets.get(id);
     if (known !== undefined) return known;
-    const entry = await this.#keys.get(secretKey(id), { consistency: "stale", signal: this.#host.signal });
-    if (entry === undefined) throw new NotifyError("NOTIFY_NOT_FOUND", `the target ${name} was removed`);
-    const target = decode(entry) as Target;
+    const target = await targetSecrets.at(id).get(this.#host, { consistency: "stale" });
+    if (target === undefined) throw new NotifyError("NOTIFY_NOT_FOUND", `the target ${name} was removed`);
     this.#secrets.set(id, target);
     return target;
   }
@@ -87,28 +51,30 @@ export class Store {
   add(target: Target): Promise<void> {
     const { name, kind } = target;
     const entry: TargetEntry = { id: this.newId(), name, kind, addedMs: Math.round(this.#host.clock.wallMs()) };
-    return this.#write("linearizable", ({ targets }) => {
+    return this.#write("linearizable", ({ targets }, records) => {
       if (targets.some((one) => one.name === name))
         throw new NotifyError("NOTIFY_INVALID", `the target ${name} exists. Remove it, or choose another --name`);
       if (targets.length >= maxTargets)
         throw new NotifyError("NOTIFY_INVALID", `a cluster has at most ${maxTargets} targets`);
-      return [put(targetsKey, { targets: [...targets, entry] }), put(secretKey(entry.id), target)];
+      records.set(targetList, { targets: [...targets, entry] });
+      records.set(targetSecrets.at(entry.id), target);
     });
   }
 
   remove(name: string): Promise<void> {
-    return this.#write("linearizable", (stored) => {
+    return this.#write("linearizable", (stored, records) => {
       const { id } = findTarget(stored.targets, name);
       const targets = stored.targets.filter((one) => one.id !== id);
-      if (targets.length > 0) return [put(targetsKey, { targets }), { type: "delete", key: secretKey(id) }];
-      return [targetsKey, journalKey, secretKey(id)].map((key) => ({ type: "delete", key }));
+      records.set(targetList, targets.length > 0 ? { targets } : undefined);
+      if (targets.length === 0) records.set(journalRecord, undefined);
+      records.set(targetSecrets.at(id), undefined);
     });
   }
 
   /** Changes the journal and queues the drafts, in one write or none. `change` may be called again. */
   update(change: (journal: Journal) => Journal & { readonly drafts?: readonly Draft[] }): Promise<void> {
-    return this.#write("stale", ({ targets, journal, isJournalStored }) => {
-      if (targets.length === 0) return [];
+    return this.#write("stale", ({ targets, journal, isJournalStored }, records) => {
+      if (targets.length === 0) return;
       const nowMs = this.#host.clock.wallMs();
       const { drafts = [], ...changed } = change({
         ...journal,
@@ -118,7 +84,7 @@ export class Store {
       const added = merge(drafts).map((draft) => ({ message: this.stamp(draft), targets: receivers }));
       const ids = targets.map(({ id }) => id);
       const next = pruned({ ...changed, queue: [...changed.queue, ...added] }, ids, nowMs);
-      return isJournalStored && JSON.stringify(next) === JSON.stringify(journal) ? [] : [put(journalKey, next)];
+      if (!isJournalStored || JSON.stringify(next) !== JSON.stringify(journal)) records.set(journalRecord, next);
     });
   }
 
@@ -135,15 +101,24 @@ export class Store {
     return this.#host.random.bytes(8).toHex();
   }
 
-  #write(firstRead: Consistency, plan: (stored: Stored) => readonly CatalogOperation[]): Promise<void> {
-    return this.#mutex.run(async () => {
-      for (let attempt = 0; attempt < maxAttempts; attempt += 1) {
-        const stored = await this.read(attempt === 0 ? firstRead : "linearizable");
-        const transaction = { compare: stored.compare, then: plan(stored), else: [] };
-        if (transaction.then.length === 0) return;
-        if ((await this.#keys.txn(transaction, { signal: this.#host.signal })).succeeded) return;
-      }
-      throw new NotifyError("NOTIFY_BUSY", `the notifications changed ${maxAttempts} times during one write`);
-    });
+  async #read(records: RecordTransaction): Promise<Stored> {
+    const written = await records.read(journalRecord);
+    const list = await records.read(targetList);
+    const targets = list?.value.targets ?? [];
+    for (const id of this.#secrets.keys()) if (!targets.some((one) => one.id === id)) this.#secrets.delete(id);
+    // Only a restore writes both keys at one revision. The snapshot's queue and incidents are history then.
+    // `isRestored` cannot tell: journals that were stored without a blank before them would count as restored.
+    if (written !== undefined && written.revision !== list?.revision)
+      return { targets, journal: written.value, isJournalStored: true };
+    const addedMs = written === undefined ? targets[0]?.addedMs : undefined;
+    return { targets, journal: emptyJournal(addedMs ?? this.#host.clock.wallMs()), isJournalStored: false };
+  }
+
+  #write(consistency: Consistency, plan: (stored: Stored, records: RecordTransaction) => void): Promise<void> {
+    const conflict = (attempts: number): Error =>
+      new NotifyError("NOTIFY_BUSY", `the notifications changed ${attempts} times during one write`);
+    return this.#mutex.run(() =>
+      transact(this.#host, async (records) => plan(await this.#read(records), records), { consistency, conflict }),
+    );
   }
 }

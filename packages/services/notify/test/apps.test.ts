@@ -64,7 +64,7 @@ describe("an app", () => {
     const sinceMs = world.clock.wallMs();
     world.setApp("photos", "failing", fault("job", "the job dump keeps failing"));
     expect(await world.pass(200)).toHaveLength(1);
-    world.leader = world.b;
+    world.cluster.elect("b");
     world.setApp("photos", "down", { sinceMs });
     expect(await world.pass(56)).toEqual([]);
     expect(await world.pass(10)).toEqual([down]);
@@ -111,12 +111,12 @@ describe("an app", () => {
     const sinceMs = world.clock.wallMs();
     world.setApp("photos", "down");
     await world.pass(50);
-    world.leader = world.b;
+    world.cluster.elect("b");
     world.setApp("photos", "unknown");
     await world.pass(10);
     world.setApp("photos", "down", { sinceMs });
     expect(await world.pass(6)).toEqual([down]);
-    world.leader = world.c;
+    world.cluster.elect("c");
     world.setApp("photos", "down", fault("proxy", "it answers 502"));
     expect(await world.pass(200)).toEqual([]);
   });
@@ -156,10 +156,10 @@ describe("an app", () => {
 
   test("that restarts after a lost quorum adds nothing to its messages", async () => {
     const world = await start("photos");
-    world.setQuorum(false);
+    world.cluster.setQuorum(false);
     world.setApp("photos", "down");
     await world.pass(200);
-    world.setQuorum(true);
+    world.cluster.setQuorum(true);
     await world.pass(30);
     world.setApp("photos", "up");
     await world.pass(100);
@@ -252,12 +252,12 @@ describe("one cause", () => {
       failsHealth: true,
     });
     world.setApp("photos", "down", fault("address", "192.0.2.5 does not answer", "address/192.0.2.5"));
-    world.b.problems = [unreachable("192.0.2.5")];
+    world.b.otherProblems = [unreachable("192.0.2.5")];
     await world.pass(400);
-    world.leader = world.c;
+    world.cluster.elect("c");
     await world.pass(400);
     expect(world.sent.map(({ event }) => event)).toEqual(["app"]);
-    world.b.problems.push(unreachable("192.0.2.50"));
+    world.b.otherProblems.push(unreachable("192.0.2.50"));
     expect(await world.pass(360)).toEqual(["health problem: address"]);
   });
 });
@@ -379,7 +379,7 @@ describe("a lost machine", () => {
     world.lose(world.c, { state: "repairing", needs: ["Start it"], programs: [pod("photos")] });
     world.setApp("photos", "down", onC);
     await world.pass(40);
-    world.leader = world.b;
+    world.cluster.elect("b");
     expect(await world.pass(12)).toEqual(["photos is down; c is lost, and the cluster needs you"]);
     world.setApp("photos", "up");
     expect(await world.pass(70)).toEqual(["photos answers again, after 52 s"]);

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { Commands } from "../src/commands.ts";
+import { addTarget, listTargets, removeTarget } from "../src/methods.ts";
 import { World } from "./world.ts";
 
 const recovered = "c is lost, and the cluster has recovered";
@@ -13,39 +13,39 @@ describe("a leader without an uplink", () => {
     world.lose(world.c);
     await world.pass(100);
     expect(world.sent.map(({ target, from }) => `${target} ${from}`)).toEqual(["heartbeat b", "ntfy b", "heartbeat b"]);
-    expect(world.a.running?.problems).toEqual([]);
+    expect(world.a.problems()).toEqual([]);
   });
 
   test("passes over a voter of release 0.5, and fails health only when no voter reaches the target", async () => {
-    const world = await World.start(({ b }) => b.keys.set("notify", "1"));
+    const world = await World.start(({ b }) => b.facts.set("notify", "1"));
     world.a.hasUplink = false;
     world.c.hasUplink = false;
     world.lose(world.worker);
     expect(await world.pass(20)).toEqual([]);
-    expect(world.a.running?.problems).toMatchObject([{ message: expect.stringContaining("ENETUNREACH") }]);
+    expect(world.a.problems()).toMatchObject([{ message: expect.stringContaining("ENETUNREACH") }]);
     world.c.hasUplink = true;
     await world.pass(40);
     expect(world.sent).toMatchObject([{ from: "c" }]);
-    expect(world.a.running?.problems).toEqual([]);
+    expect(world.a.problems()).toEqual([]);
   });
 
   test("causes no duplicate by asking again after a lost answer", async () => {
     const world = await World.start();
     world.a.hasUplink = false;
-    world.losesRelayAnswers = true;
+    world.cluster.losesAnswer = ({ name }) => name.includes("relay");
     world.lose(world.c);
     await world.pass(20);
-    world.losesRelayAnswers = false;
+    world.cluster.losesAnswer = () => false;
     await world.pass(40);
     expect(world.sent).toHaveLength(1);
-    expect(await new Commands(world.hostOf(world.b)).list()).toMatchObject([{ queued: 0 }]);
+    expect(await listTargets.call(world.b.control)).toMatchObject([{ queued: 0 }]);
   });
 
   test("does not silence the message about a lost quorum", async () => {
     const world = await World.start();
     world.a.hasUplink = false;
     world.b.hasUplink = false;
-    world.setQuorum(false);
+    world.cluster.setQuorum(false);
     expect(await world.pass(30)).toEqual(["quorum lost, as seen from a"]);
   });
 });
@@ -56,14 +56,12 @@ describe("delivery", () => {
     world.failure = (target) => (target === "smtp" ? "NOTIFY_UNDELIVERED" : undefined);
     world.lose(world.c);
     expect(await world.pass(30)).toEqual([recovered]);
-    expect(world.b.running?.problems).toMatchObject([
-      { message: expect.stringMatching(/^cannot notify smtp: refused/) },
-    ]);
-    world.leader = world.b;
+    expect(world.b.problems()).toMatchObject([{ message: expect.stringMatching(/^cannot notify smtp: refused/) }]);
+    world.cluster.elect("b");
     world.failure = () => undefined;
     await world.pass(10);
     expect(world.sent.slice(1)).toMatchObject([{ target: "smtp", from: "b", id: world.sent[0]?.id }]);
-    expect(world.b.running?.problems).toEqual([]);
+    expect(world.b.problems()).toEqual([]);
   });
 
   test("a message that the target rejects does not block the next", async () => {
@@ -73,7 +71,8 @@ describe("delivery", () => {
     await world.pass(10);
     world.boot(world.c);
     expect(await world.pass(30)).toEqual(["c is back"]);
-    expect(await new Commands(world.hostOf(world.b)).list()).toMatchObject([{ queued: 0, error: undefined }]);
+    const [line] = await listTargets.call(world.b.control);
+    expect([line?.queued, line?.error]).toEqual([0, undefined]);
   });
 
   test("a target that rejects all messages for a while gets them in order afterwards", async () => {
@@ -83,7 +82,7 @@ describe("delivery", () => {
     await world.pass(10);
     world.boot(world.c);
     await world.pass(60);
-    expect(world.b.running?.problems).toHaveLength(1);
+    expect(world.b.problems()).toHaveLength(1);
     world.failure = () => undefined;
     expect(await world.pass(120)).toEqual([recovered, "c is back"]);
   });
@@ -107,31 +106,32 @@ describe("delivery", () => {
     world.failure = () => undefined;
     world.boot(world.c);
     await world.pass(20);
-    world.leader = world.b;
+    world.cluster.elect("b");
     await world.pass(76);
     expect(world.requests).toBe(1);
     expect(await world.pass(20)).toEqual([recovered, "c is back"]);
   });
 
   test("Telegram is refused until the last voter knows it", async () => {
-    const world = await World.start(({ c }) => c.keys.set("notify", "1"));
-    const commands = new Commands(world.hostOf(world.a));
+    const world = await World.start(({ c }) => c.facts.set("notify", "1"));
     const target = { kind: "telegram", url: "https://telegram.example/bot1:x/sendMessage?chat_id=1" };
-    await expect(commands.add(target)).rejects.toThrow("c cannot send to telegram; upgrade it first");
-    world.c.keys.set("notify", "2");
-    expect(await commands.add(target)).toEqual({ name: "telegram" });
+    await expect(addTarget.call(world.a.control, target)).rejects.toThrow(
+      "c cannot send to telegram; upgrade it first",
+    );
+    world.c.facts.set("notify", "2");
+    expect(await addTarget.call(world.a.control, target)).toEqual({ name: "telegram" });
   });
 
   test("after the last target is removed, no key and no timer remains", async () => {
     const world = await World.start();
-    await new Commands(world.hostOf(world.b)).remove({ name: "ntfy" });
+    await removeTarget.call(world.b.control, { name: "ntfy" });
     await world.pass(4);
     expect((await world.catalog.range({ start: Uint8Array.of(0), end: Uint8Array.of(255, 255) })).count).toBe(0);
     expect(world.clock.pending()).toBe(0);
   });
 
-  test("a restricted worker cannot manage targets", () => {
-    const world = new World();
-    expect(() => new Commands(world.hostOf(world.worker))).toThrow(/manage notifications/);
+  test("a restricted worker cannot manage targets", async () => {
+    const world = await World.start();
+    await expect(listTargets.call(world.worker.control)).rejects.toThrow(/manage notifications/);
   });
 });

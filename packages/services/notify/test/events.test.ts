@@ -28,7 +28,7 @@ test("a quiet hour writes nothing, and sends only one node's heartbeats", async 
 
 describe("incidents", () => {
   test("under a leader of an earlier release, one voter reports a loss, that it needs a person, and its end", async () => {
-    const world = await World.start(({ a }) => a.keys.clear());
+    const world = await World.start(({ a }) => a.facts.clear());
     world.lose(world.worker, { state: "repairing" });
     expect(await world.pass(60)).toEqual(["worker is lost, and the repair is under way"]);
     Object.assign(world.incidents[0]!, { needs: ["Run: revoada node remove worker --gone"] });
@@ -97,7 +97,7 @@ describe("incidents", () => {
     world.boot(world.c);
     await world.pass(230);
     // An ordered reboot records no incident.
-    world.c.end.abort();
+    world.c.crash();
     expect(await world.pass(150)).toEqual([]);
     expect(await world.pass(60)).toEqual([recovered]);
   });
@@ -121,7 +121,7 @@ describe("conditions", () => {
     const world = await World.start();
     for (let round = 0; round < 12; round += 1) {
       for (const [index, machine] of world.machines.entries())
-        machine.problems = round % 6 === 5 ? [] : [problem("standby", `the copy is ${round + index} s old`)];
+        machine.otherProblems = round % 6 === 5 ? [] : [problem("standby", `the copy is ${round + index} s old`)];
       await world.pass(80);
     }
     expect(world.sent).toMatchObject([{ lines: [expect.stringMatching(/^From a, b, c and 1 more: the copy/)] }]);
@@ -129,28 +129,28 @@ describe("conditions", () => {
   });
 
   test("a problem of a restricted worker alone is reported, and does not end with its silence", async () => {
-    const world = await World.start(({ worker }) => worker.problems.push(problem("pods", "no\ncontainerd")));
+    const world = await World.start(({ worker }) => worker.otherProblems.push(problem("pods", "no\ncontainerd")));
     expect(await world.pass(280)).toEqual([]);
     await world.pass(100);
     expect(world.sent).toMatchObject([{ lines: ["From restricted node worker: no containerd"] }]);
-    world.worker.end.abort();
+    world.worker.crash();
     expect(await world.pass(700)).toEqual([]);
   });
 
   test("a further warning of the same subject is reported too, and neither again by a new leader", async () => {
-    const world = await World.start(({ b }) => b.problems.push(problem("pods", "node-1 is full")));
+    const world = await World.start(({ b }) => b.otherProblems.push(problem("pods", "node-1 is full")));
     expect(await world.pass(360)).toHaveLength(1);
-    world.c.problems = [problem("pods", "node-2 is nearly full", false)];
+    world.c.otherProblems = [problem("pods", "node-2 is nearly full", false)];
     expect(await world.pass(360)).toHaveLength(1);
-    world.leader = world.b;
+    world.cluster.elect("b");
     expect(await world.pass(360)).toEqual([]);
   });
 
   test("a new problem is reported after a message that counted more of its subject", async () => {
     const copy = (claim: string) => problem("standby", `the copy of ${claim} on node b is not updated: no room`);
-    const world = await World.start(({ b }) => b.problems.push(copy("blog"), copy("wiki")));
+    const world = await World.start(({ b }) => b.otherProblems.push(copy("blog"), copy("wiki")));
     expect(await world.pass(360)).toHaveLength(1);
-    world.b.problems = [copy("photos")];
+    world.b.otherProblems = [copy("photos")];
     expect(await world.pass(360)).toEqual(["health problem: standby"]);
     expect(world.sent[1]?.lines).toEqual([`From b: ${copy("photos").message}`]);
     expect(await world.pass(900)).toEqual([]);
@@ -159,7 +159,7 @@ describe("conditions", () => {
   test("a problem whose reason and amounts change stays one problem", async () => {
     const world = await World.start();
     for (const message of ["b is 50 s behind: slow", "b is 7 minutes behind: no route", "b is 2 h behind: slow"]) {
-      world.b.problems = [problem("clock", message)];
+      world.b.otherProblems = [problem("clock", message)];
       await world.pass(360);
     }
     expect(world.sent).toHaveLength(1);
@@ -168,7 +168,7 @@ describe("conditions", () => {
   test("a subject whose problems keep changing their words is reported once", async () => {
     const world = await World.start();
     for (let round = 0; round < 10; round += 1) {
-      world.b.problems = [problem("lamps", `lamp-${round} is dark`)];
+      world.b.otherProblems = [problem("lamps", `lamp-${round} is dark`)];
       await world.pass(90);
     }
     expect(world.sent).toHaveLength(1);
@@ -176,20 +176,20 @@ describe("conditions", () => {
 
   test("the problems that release 0.5 has counted are not repeated, and it finds their count again", async () => {
     const world = await World.start(async (it) => {
-      it.b.problems = [problem("pods", "node-1 is full"), problem("pods", "node-2 is full")];
+      it.b.otherProblems = [problem("pods", "node-1 is full"), problem("pods", "node-2 is full")];
       const problems = [{ key: "pods", count: 2, nodes: ["b"] }];
-      await new Store(it.hostOf(it.a)).update((journal) => ({ ...journal, problems }));
+      await new Store(it.a.host).update((journal) => ({ ...journal, problems }));
     });
     expect(await world.pass(400)).toEqual([]);
-    const { journal } = await new Store(world.hostOf(world.a)).read("stale");
+    const { journal } = await new Store(world.a.host).read("stale");
     expect(journal.problems).toMatchObject([{ key: "pods", count: 2 }]);
-    world.b.problems = [problem("pods", "node-3 is full")];
+    world.b.otherProblems = [problem("pods", "node-3 is full")];
     expect(await world.pass(360)).toEqual(["health problem: pods"]);
   });
 
   test("what a backup's hook printed is not sent", async () => {
     const failed = "the last backup failed: the hook of pod photos/db-0 failed: it ended with 1";
-    const world = await World.start(({ a }) => a.problems.push(problem("backup", `${failed}: password\ns3cret`)));
+    const world = await World.start(({ a }) => a.otherProblems.push(problem("backup", `${failed}: password\ns3cret`)));
     await world.pass(360);
     expect(world.sent).toMatchObject([{ lines: [`From a: ${failed}`] }]);
   });
@@ -197,7 +197,7 @@ describe("conditions", () => {
   test("a problem that names a lost node is sent only if it outlasts the loss", async () => {
     const world = await World.start();
     world.lose(world.c);
-    world.b.problems = [problem("standby", "the copy of default/db on node c is not updated: no answer")];
+    world.b.otherProblems = [problem("standby", "the copy of default/db on node c is not updated: no answer")];
     expect(await world.pass(400)).toEqual([recovered]);
     world.boot(world.c);
     expect(await world.pass(400)).toEqual(["c is back", "health problem: standby"]);
@@ -246,7 +246,7 @@ describe("conditions", () => {
         token("system:x", 365, 1),
       ];
     });
-    world.leader = world.b;
+    world.cluster.elect("b");
     await world.pass(60);
     expect(world.sent.map(({ title }) => title)).toEqual(["a token of ci expires soon"]);
   });
@@ -257,22 +257,22 @@ describe("a lost quorum", () => {
 
   test("is reported once by several survivors, also if they restart, and stops the heartbeat", async () => {
     const world = await World.start((it) => it.add("heartbeat"));
-    world.setQuorum(false);
+    world.cluster.setQuorum(false);
     expect(await world.pass(20)).toEqual([lost]);
     for (const machine of world.machines) world.boot(machine);
     await world.pass(100);
-    world.machines.find(({ name }) => name === world.sent[1]?.from)?.end.abort();
+    world.machines.find(({ name }) => name === world.sent[1]?.from)?.crash();
     await world.pass(20);
     expect(world.sent).toHaveLength(2);
     for (const machine of world.machines) world.boot(machine);
-    world.setQuorum(true);
+    world.cluster.setQuorum(true);
     expect(await world.pass(20)).toEqual(["the quorum is back"]);
   });
 
   test("is reported by a node that boots alone, after the others had time to boot", async () => {
     const world = await World.start();
-    for (const { end } of world.machines) end.abort();
-    world.setQuorum(false);
+    for (const machine of world.machines) machine.crash();
+    world.cluster.setQuorum(false);
     world.boot(world.c);
     expect(await world.pass(50)).toEqual([]);
     expect(await world.pass(20)).toEqual([lost]);
@@ -283,12 +283,12 @@ describe("a lost quorum", () => {
 
   test("is not hidden by a node that remembers an earlier one", async () => {
     const world = await World.start();
-    world.setQuorum(false);
+    world.cluster.setQuorum(false);
     await world.pass(20);
-    world.c.end.abort();
-    world.setQuorum(true);
+    world.c.crash();
+    world.cluster.setQuorum(true);
     await world.pass(20);
-    world.setQuorum(false);
+    world.cluster.setQuorum(false);
     world.boot(world.c);
     expect(await world.pass(30)).toEqual([lost]);
   });
@@ -302,7 +302,7 @@ describe("a lost quorum", () => {
   test("is folded if it keeps recurring", async () => {
     const world = await World.start();
     for (let round = 0; round < 12; round += 1) {
-      world.setQuorum(round % 2 === 1);
+      world.cluster.setQuorum(round % 2 === 1);
       await world.pass(30);
     }
     expect(world.sent).toHaveLength(5);

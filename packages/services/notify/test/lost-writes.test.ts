@@ -26,7 +26,7 @@ test("a failover after that message gets its own, once, also under another leade
   expect(await world.pass(60)).toEqual([recovered]);
   Object.assign(world.incidents[0]!, { volumes: volumes(world) });
   expect(await world.pass(10)).toEqual([line]);
-  world.leader = world.b;
+  world.cluster.elect("b");
   expect(await world.pass(200)).toEqual([]);
 });
 

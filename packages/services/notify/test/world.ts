@@ -1,69 +1,55 @@
-/** Three voters and a restricted worker on a virtual clock. The loops are real; the test sets what the nodes observe. */
+/** Three voters and a restricted worker that run the service. The test sets what the other services of the nodes report. */
 import {
   type App,
   appsKey,
-  FabricError,
   healthChecksKey,
   type Incident,
   type IssuedCredential,
-  type NodeId,
+  type NodeService,
   overviewKey,
-  type PrivateCatalog,
-  type Protocol,
   rebootsKey,
   type Risk,
   risksKey,
   type RiskWarning,
+  type ServiceHost,
   type ServiceProblem,
-  silentLogger,
 } from "@revoada/fabric";
-import { memoryCatalog, seededRandom, virtualClock } from "@revoada/fabric/memory";
+import { TestCluster, type TestNode } from "@revoada/service-kit/testing";
 import { expect, onTestFinished } from "vitest";
+import type { Outage } from "../src/calls.ts";
 import type { Message } from "../src/core/message.ts";
 import { NotifyError } from "../src/errors.ts";
-import { type NotifyHost, relayProtocol, serviceVersion } from "../src/host.ts";
-import { type Outage, ownReport } from "../src/peers.ts";
+import { serviceVersion } from "../src/host.ts";
 import { RunningNotifications } from "../src/running.ts";
+import { notifyService } from "../src/service.ts";
 import { Store } from "../src/store.ts";
 import type { TargetKind } from "../src/target.ts";
 
-class Machine {
-  readonly name: string;
-  readonly keys = new Map([["notify", serviceVersion]]);
-  end = new AbortController();
-  generation = 0;
-  hasQuorum = true;
-  hasUplink = true;
-  problems: ServiceProblem[] = [];
-  file: Outage | undefined;
-  running: RunningNotifications | undefined;
-
-  constructor(name: string) {
-    this.name = name;
-  }
-
-  get isAlive(): boolean {
-    return !this.end.signal.aborted;
-  }
-}
+/** A node, and what surrounds it. */
+type Machine = TestNode & { hasUplink: boolean; otherProblems: ServiceProblem[]; file?: Outage | undefined };
 
 export class World {
-  readonly clock = virtualClock({ wallMs: Date.UTC(2027, 0, 1) });
-  readonly catalog = memoryCatalog();
-  readonly a = new Machine("a");
-  readonly b = new Machine("b");
-  readonly c = new Machine("c");
-  readonly worker = new Machine("worker");
+  readonly cluster: TestCluster = new TestCluster({
+    workers: ["worker"],
+    wallMs: Date.UTC(2027, 0, 1),
+    services: (node) => (node.facts.has("notify") ? [this.#serviceOf(node as Machine)] : []),
+    extend: (host, node) => ({
+      service: ({ name }) => this.#offersOf(node as Machine)[name] as never,
+      // The test decides which release a node claims to run.
+      cluster: { ...host.cluster, gossip: () => ({ set() {} }) } as unknown as ServiceHost["cluster"],
+    }),
+  });
+  readonly clock = this.cluster.clock;
+  readonly catalog = this.cluster.catalog;
+  readonly a = this.#machine("a");
+  readonly b = this.#machine("b");
+  readonly c = this.#machine("c");
+  readonly worker = this.#machine("worker");
   readonly machines = [this.a, this.b, this.c, this.worker];
   readonly sent: (Message & { readonly target: string; readonly from: string })[] = [];
   readonly incidents: Incident[] = [];
-  readonly #random = seededRandom(1);
-  readonly #errors: unknown[] = [];
-  leader = this.a;
-  learners: Machine[] = [];
   rebooting: string | undefined;
   stoppedRun: { id: string; reason: string } | undefined;
-  term = 1;
   risks: Risk[] = [];
   warnings: RiskWarning[] = [];
   assessmentMs = 0;
@@ -73,26 +59,29 @@ export class World {
   /** The requests that have reached a target. */
   requests = 0;
   retryAfterMs: number | undefined;
-  losesRelayAnswers = false;
   failure: (target: string, message: Message) => "NOTIFY_UNDELIVERED" | "NOTIFY_REJECTED" | undefined = () => undefined;
 
   static async start(prepare?: (world: World) => unknown): Promise<World> {
     const world = new World();
     await world.add("ntfy");
     await prepare?.(world);
-    for (const machine of world.machines) world.boot(machine);
-    onTestFinished(() => expect(world.#errors).toEqual([]));
+    await world.cluster.start();
+    onTestFinished(async () => {
+      await world.cluster[Symbol.asyncDispose]();
+      expect(world.cluster.logs.filter(({ level }) => level === "error")).toEqual([]);
+    });
     await world.pass(5);
     return world;
   }
 
   add(kind: TargetKind): Promise<void> {
-    return new Store(this.hostOf(this.leader)).add({ name: kind, kind, url: "http://127.0.0.1/topic" });
+    return new Store(this.cluster.leader.host).add({ name: kind, kind, url: "http://127.0.0.1/topic" });
   }
 
   /** The titles that a target gets in the next seconds. */
   async pass(seconds: number, target = "ntfy"): Promise<readonly string[]> {
     const before = this.sent.length;
+    await new Promise(setImmediate);
     // Cheaper than a turn of the event loop for each timer.
     for (let passed = 0; passed < seconds; passed += 2) {
       this.clock.advance(2_000);
@@ -101,28 +90,14 @@ export class World {
     return this.sent.slice(before).flatMap((one) => (one.target === target ? one.title : []));
   }
 
-  boot(machine: Machine): void {
-    machine.end.abort();
-    machine.end = new AbortController();
-    machine.generation += 1;
-    if (!machine.keys.has("notify")) return;
-    machine.running = new RunningNotifications(this.hostOf(machine), {
-      file: { read: async () => machine.file, write: async (outage) => void (machine.file = outage) },
-      send: async ({ name }, message) => {
-        if (!machine.hasUplink) throw new NotifyError("NOTIFY_UNDELIVERED", "connect ENETUNREACH");
-        this.requests += 1;
-        const code = this.failure(name, message);
-        if (code !== undefined) throw new NotifyError(code, "refused", this.retryAfterMs);
-        this.sent.push({ ...message, target: name, from: machine.name });
-      },
-    });
-    void machine.running.run();
+  boot(machine: TestNode): void {
+    void machine.start();
   }
 
-  lose({ name, end }: Machine, facts: Partial<Incident> = {}): void {
-    end.abort();
+  lose(machine: TestNode, facts: Partial<Incident> = {}): void {
+    machine.crash();
     const id = String(this.incidents.length);
-    const nodes = [{ id: name as NodeId, name }];
+    const nodes = [{ id: machine.id, name: machine.name }];
     this.incidents.unshift({
       id,
       kind: "node",
@@ -158,25 +133,37 @@ export class World {
     });
   }
 
-  setQuorum(hasQuorum: boolean): void {
-    if (hasQuorum) this.term += 1;
-    for (const machine of this.machines) machine.hasQuorum = hasQuorum;
+  #machine(name: string): Machine {
+    const node = this.cluster.node(name);
+    node.facts.set("notify", serviceVersion);
+    return Object.assign(node, { hasUplink: true, otherProblems: [] });
   }
 
-  hostOf(machine: Machine): NotifyHost {
-    const byName = (value: (one: Machine) => object) => new Map(this.machines.map((one) => [one.name, value(one)]));
-    const replicaOf = (one: Machine) => ({ replica: this.learners.includes(one) ? "learner" : "voter" });
-    const formation = {
-      nodes: byName((one) => (one === this.worker ? { replica: "none", limitedTo: "worker" } : replicaOf(one))),
-    };
-    const services: Record<string, object | undefined> = {
+  #serviceOf(machine: Machine): NodeService {
+    return notifyService(
+      async (host) =>
+        new RunningNotifications(host, {
+          file: { read: async () => machine.file, write: async (outage) => void (machine.file = outage) },
+          send: async ({ name }, message) => {
+            if (!machine.hasUplink) throw new NotifyError("NOTIFY_UNDELIVERED", "connect ENETUNREACH");
+            this.requests += 1;
+            const code = this.failure(name, message);
+            if (code !== undefined) throw new NotifyError(code, "refused", this.retryAfterMs);
+            this.sent.push({ ...message, target: name, from: machine.name });
+          },
+        }),
+    );
+  }
+
+  #offersOf(machine: Machine): Record<string, object | undefined> {
+    return {
       [appsKey.name]: this.apps && { report: async () => ({ apps: [...this.apps!.values()] }) },
       [overviewKey.name]: {
         incidents: async () => this.incidents,
         health: async () => ({ stale: { remedy: "Start the voters." } }),
       },
       [healthChecksKey.name]: {
-        problems: () => [...machine.problems, ...(machine.running?.problems ?? [])],
+        problems: () => [...machine.otherProblems, ...machine.problems()],
         credentials: async () => this.credentials,
       },
       [rebootsKey.name]: {
@@ -189,50 +176,6 @@ export class World {
             ? { state: "unknown", risks: [] }
             : { state: "at-risk", risks: this.risks, warnings: this.warnings },
       },
-    };
-    return {
-      node: { id: machine.name, name: machine.name },
-      nodes: {
-        leader: () => (machine.hasQuorum ? this.leader.name : undefined),
-        formation: () => formation,
-        list: () => this.machines.map(({ name, isAlive, keys }) => ({ id: name, name, isAlive, facts: keys })),
-        membership: () => ({
-          members: byName(({ name, keys, generation, isAlive }) => ({
-            id: name,
-            keys,
-            generation,
-            status: isAlive ? "alive" : "dead",
-          })),
-        }),
-      },
-      cluster: {
-        origin: () => ({ genesis: { clusterId: "0".repeat(64) } }),
-        replica: () => ({ consensus: { status: () => ({ quorum: machine.hasQuorum, term: this.term }) } }),
-      },
-      transport: { request: this.#request.bind(this) },
-      catalog: this.#catalogOf(machine),
-      service: ({ name }: { name: string }) => services[name],
-      clock: this.clock,
-      random: this.#random,
-      logger: { ...silentLogger, error: (...line: unknown[]) => this.#errors.push(line) },
-      signal: machine.end.signal,
-    } as unknown as NotifyHost;
-  }
-
-  async #request(name: string, protocol: Protocol, payload: Uint8Array): Promise<Uint8Array> {
-    const peer = this.machines.find((one) => one.name === name)!;
-    if (protocol !== relayProtocol)
-      return Buffer.from(JSON.stringify(ownReport(this.hostOf(peer), peer.running?.outage)));
-    const answer = await peer.running!.relay.answer(payload);
-    if (this.losesRelayAnswers) throw new FabricError("TRANSPORT_CLOSED", "closed", { retryable: true });
-    return answer;
-  }
-
-  #catalogOf(machine: Machine): Pick<PrivateCatalog, "get" | "txn"> {
-    const refuse = () => Promise.reject(new FabricError("RAFT_NO_QUORUM", "no quorum", { retryable: true }));
-    return {
-      get: (key, options) => (machine.hasQuorum || options?.consistency === "stale" ? this.catalog.get(key) : refuse()),
-      txn: (transaction) => (machine.hasQuorum ? this.catalog.txn(transaction) : refuse()),
     };
   }
 }

@@ -1,5 +1,5 @@
-import type { PlainValue } from "@revoada/fabric";
-import type { TargetLine } from "@revoada/notify/internal";
+import { addTarget, listTargets, removeTarget, type TargetLine, testTargets } from "@revoada/notify/internal";
+import type { Command } from "@revoada/service-kit";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { readInput, readStdin } from "../files.ts";
@@ -10,9 +10,9 @@ const maxUrlBytes = 4_096;
 /** Longer than an attempt to deliver. */
 const timeoutMs = 60_000;
 
-function call(invocation: Invocation, verb: string, parameters: PlainValue): Promise<unknown> {
+function call<Input, Result>(invocation: Invocation, command: Command<Input, Result>, input: Input): Promise<Result> {
   const { signal } = invocation.io;
-  return withNode(invocation, ({ control }) => control.call(`notify.${verb}`, parameters, { signal, timeoutMs }));
+  return withNode(invocation, ({ control }) => command.call(control, input, { signal, timeoutMs }));
 }
 
 async function readUrl(invocation: Invocation): Promise<string> {
@@ -65,7 +65,7 @@ export const notifyCommands: readonly CommandSpec[] = [
       const [kind = ""] = invocation.arguments;
       const name = invocation.value("name") ?? kind;
       const mail = { from: invocation.value("from") ?? null, to: [...invocation.values("to")] };
-      const added = await call(invocation, "add", { kind, name, url: await readUrl(invocation), ...mail });
+      const added = await call(invocation, addTarget, { kind, name, url: await readUrl(invocation), ...mail });
       show(invocation, added, () => `added ${name}. To try it, run: revoada notify test ${name}\n`);
     },
   },
@@ -74,7 +74,7 @@ export const notifyCommands: readonly CommandSpec[] = [
     summary: "list the targets of notifications, without their secrets",
     flags: clientFlags,
     examples: [{ command: "revoada notify list", meaning: "also shows which ones fail" }],
-    run: async (invocation) => showTargets(invocation, (await call(invocation, "list", {})) as TargetLine[]),
+    run: async (invocation) => showTargets(invocation, await call(invocation, listTargets, undefined)),
   },
   {
     path: ["notify", "remove"],
@@ -84,7 +84,7 @@ export const notifyCommands: readonly CommandSpec[] = [
     examples: [{ command: "revoada notify remove smtp", meaning: "no more mail" }],
     async run(invocation) {
       const [name = ""] = invocation.arguments;
-      show(invocation, await call(invocation, "remove", { name }), () => `removed ${name}\n`);
+      show(invocation, await call(invocation, removeTarget, { name }), () => `removed ${name}\n`);
     },
   },
   {
@@ -94,7 +94,7 @@ export const notifyCommands: readonly CommandSpec[] = [
     flags: clientFlags,
     examples: [{ command: "revoada notify test", meaning: "exits with 1 if a target fails" }],
     async run(invocation) {
-      const targets = (await call(invocation, "test", { name: invocation.arguments[0] ?? null })) as TargetLine[];
+      const targets = await call(invocation, testTargets, { name: invocation.arguments[0] ?? null });
       showTargets(invocation, targets, "delivered");
       return targets.some(({ error }) => error !== undefined) ? exitCodes.failed : undefined;
     },

@@ -1,0 +1,7 @@
+/** For Revoada's own packages. Any release may change it. */
+export { jsonCodec } from "./codec.ts";
+export { CommandRegistry } from "./command-registry.ts";
+export { keepLease } from "./lease.ts";
+export { serveCalls } from "./protocols.ts";
+export { bareFormat, flatFormat } from "./record-format.ts";
+export { hasReplica, isLeader, isLimited, refuseLimited, untilRoles } from "./roles.ts";

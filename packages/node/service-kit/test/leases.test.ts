@@ -1,0 +1,48 @@
+import { holdLease } from "@revoada/service-kit";
+import { TestCluster } from "@revoada/service-kit/testing";
+import { expect, test } from "vitest";
+
+const work = { name: "work" };
+const start = (): Promise<TestCluster> => new TestCluster({ services: [] }).start();
+
+test("a lease excludes others until it is disposed of, and leaves no timer", async () => {
+  await using cluster = await start();
+  const lease = await holdLease(cluster.node("a").host, work);
+  await cluster.pass(300_000);
+  expect(await holdLease(cluster.node("b").host, work)).toBeUndefined();
+  await lease?.[Symbol.asyncDispose]();
+  expect([lease?.signal.aborted, cluster.clock.pending()]).toEqual([true, 0]);
+  expect(await holdLease(cluster.node("b").host, work)).toBeDefined();
+});
+
+test("a lease outlasts a short loss of the quorum, but not a long one", async () => {
+  await using cluster = await start();
+  await using lease = await holdLease(cluster.leader.host, work);
+  cluster.setQuorum(false);
+  await cluster.pass(50_000);
+  cluster.setQuorum(true);
+  await cluster.pass(50_000);
+  expect(lease?.signal.aborted).toBe(false);
+  cluster.setQuorum(false);
+  await cluster.pass(60_000);
+  expect(lease?.signal.reason).toMatchObject({ code: "SERVICE_LEASE_LOST" });
+});
+
+test("a lease whose renewals hang is lost", async () => {
+  await using cluster = await start();
+  const { clock, catalog } = cluster.leader.host;
+  const leases = { ...catalog.leases, keepAlive: () => new Promise<never>(() => {}) };
+  await using lease = await holdLease({ clock, catalog: { leases } }, work);
+  await cluster.pass(60_000);
+  expect(lease?.signal.aborted).toBe(true);
+});
+
+test("after a crash, only the same holder can replace the lease early", async () => {
+  await using cluster = await start();
+  const node = cluster.node("b");
+  await holdLease(node.host, { ...work, holder: "b" });
+  await node.start();
+  expect(await holdLease(cluster.leader.host, { ...work, holder: "a", replacesOwn: true })).toBeUndefined();
+  expect(await holdLease(node.host, { ...work, holder: "b" })).toBeUndefined();
+  expect(await holdLease(node.host, { ...work, holder: "b", replacesOwn: true })).toBeDefined();
+});
