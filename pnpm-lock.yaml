@@ -679,6 +679,10 @@ importers:
         version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
 
   examples/service-disk-watch:
+    dependencies:
+      '@revoada/service-kit':
+        specifier: workspace:^
+        version: link:../../packages/node/service-kit
     devDependencies:
       '@revoada/cluster':
         specifier: workspace:^
