@@ -20,7 +20,7 @@ export function notifyService(load: (host: NotifyHost) => Promise<RunningNotific
   return defineService(serviceName, () => {
     let running: RunningNotifications | undefined;
     return {
-      start: ({ cluster }) => void cluster.gossip().set(serviceName, serviceVersion),
+      start: ({ cluster }) => cluster.gossip().set(serviceName, serviceVersion),
       // Not `runsOn`: a node that loses its replica first reports the end of an outage.
       async untilUsed(host) {
         await untilRoles(host, () => hasReplica(host, host.node.id));

@@ -83,9 +83,9 @@ export class Member implements TestNode {
     this.#cluster = cluster;
     this.run = this.#newRun();
     this.control = {
-      call: async (name, parameters = null, options) =>
-        (await Array.fromAsync(this.#answer(name, parameters, options)))[0] ?? null,
-      stream: (name, parameters = null, options) => this.#answer(name, parameters, options),
+      call: async (method, parameters = null, options) =>
+        (await Array.fromAsync(this.#answer(method, parameters, options)))[0] ?? null,
+      stream: (method, parameters = null, options) => this.#answer(method, parameters, options),
     };
   }
 
