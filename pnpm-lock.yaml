@@ -945,9 +945,6 @@ importers:
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.13
-      cbor-x:
-        specifier: 'catalog:'
-        version: 1.6.12
       cborg:
         specifier: 'catalog:'
         version: 7.0.1
@@ -1392,9 +1389,6 @@ importers:
       cbor-x:
         specifier: 'catalog:'
         version: 1.6.12
-      cborg:
-        specifier: 'catalog:'
-        version: 7.0.1
       fast-check:
         specifier: 'catalog:'
         version: 5.0.1

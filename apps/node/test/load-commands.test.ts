@@ -11,7 +11,7 @@ test.each([undefined, "help", "chain", "aply", "constructor"])("%s loads all com
   expect(await loadCommands(word)).toBe(commands);
 });
 
-test("status loads no dependency, and no whole package but fabric and discovery", () => {
+test("status loads no dependency, and no whole package but fabric and utils", () => {
   const script = `
     import { registerHooks } from "node:module";
     const names = new Set();
@@ -22,5 +22,5 @@ test("status loads no dependency, and no whole package but fabric and discovery"
   const options = ["--conditions=@revoada/source", "--input-type=module", "--eval", script];
   const names = execFileSync(process.execPath, options, { encoding: "utf8", timeout: 30_000 }).trim().split(" ");
   const packages = names.filter((name) => !/^(\.|node:|file:|@revoada\/.+\/)/.test(name));
-  expect(packages.toSorted()).toEqual(["@revoada/discovery", "@revoada/fabric"]);
+  expect(packages.toSorted()).toEqual(["@revoada/fabric", "@revoada/utils"]);
 });

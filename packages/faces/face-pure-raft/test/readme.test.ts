@@ -38,11 +38,13 @@ test("the README lease example prints its documented output", async () => {
   await rm(directory, { recursive: true });
 });
 
-test("the README names every error code of the package and no other", async () => {
+test("the README names every error code of the face and its socket, and no other", async () => {
   const folder = join(import.meta.dirname, "..");
   const code = /"((?:FACE|CONTROL|RAFT)_[A-Z_]+)"/g;
   const sources = await Promise.all(
-    ["src/errors.ts", "src/control/errors.ts"].map((file) => readFile(join(folder, file), "utf8")),
+    ["src/errors.ts", "../../node/control/src/face-errors.ts", "../../node/control/src/socket/errors.ts"].map((file) =>
+      readFile(join(folder, file), "utf8"),
+    ),
   );
   const raised = sources.flatMap((source) => [...source.matchAll(code)].map((match) => match[1]));
   const readme = await readFile(join(folder, "README.md"), "utf8");

@@ -1,15 +1,13 @@
 /** Restores a whole cluster. All data is first put where nothing uses it; then one commit replaces the catalog. */
 import { privateKey } from "@revoada/fabric/objects";
 import { uuidOf } from "@revoada/workload/internal/controller";
+import { imagesOfWorkloads, withRestoredImages, type WorkloadImages } from "@revoada/workload/internal/images";
 import {
   claimRange,
   ifGone,
-  imagesOfWorkloads,
   isPodFinished,
   mirrorAnnotation,
   patienceRange,
-  withRestoredImages,
-  type WorkloadImages,
   workloadKeys,
 } from "@revoada/workload/internal/objects";
 import type { KubernetesObject, Pod } from "@revoada/workload/objects";

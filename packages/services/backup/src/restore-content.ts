@@ -1,7 +1,7 @@
 /** Brings pushed images and files back from a backup. */
 import type { ContentHash, RestoredEntry } from "@revoada/fabric";
 import { ByteReader } from "@revoada/utils/node";
-import type { WorkloadImages } from "@revoada/workload/internal/objects";
+import type { WorkloadImages } from "@revoada/workload/internal/images";
 import { contentPart, resourcesPart } from "./core/manifest.ts";
 import { BackupError } from "./errors.ts";
 import type { LostImage } from "./host.ts";

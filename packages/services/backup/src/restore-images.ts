@@ -9,10 +9,9 @@ import {
   type ImageNeed,
   imageNeeds,
   imagesOfWorkloads,
-  type Node,
-  type Secret,
   type WorkloadImages,
-} from "@revoada/workload/internal/objects";
+} from "@revoada/workload/internal/images";
+import type { Node, Secret } from "@revoada/workload/internal/objects";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import { changedImageWarnings, movedTags, pinNotes, unknownImageWarnings, withoutUnusedImages } from "./core/images.ts";
 import { selectorOf, someOf } from "./core/kinds.ts";

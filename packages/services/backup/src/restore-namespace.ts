@@ -1,12 +1,7 @@
 /** Restores one namespace. Its volumes are prepared first; then one commit writes its objects and ends its pods. */
 import { uuidOf } from "@revoada/workload/internal/controller";
-import {
-  imagesOfWorkloads,
-  readAddressPool,
-  withRestoredImages,
-  workerAnnotation,
-  type WorkloadImages,
-} from "@revoada/workload/internal/objects";
+import { imagesOfWorkloads, withRestoredImages, type WorkloadImages } from "@revoada/workload/internal/images";
+import { readAddressPool, workerAnnotation } from "@revoada/workload/internal/objects";
 import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import { commitPlan, requireUnheld } from "./commit.ts";
 import { requireReplace } from "./consent.ts";

@@ -1,5 +1,6 @@
 import { InvalidValueError } from "@revoada/fabric";
-import { imagesOfWorkloads, pinsOf, refOf, valueOf } from "@revoada/workload/internal/objects";
+import { imagesOfWorkloads } from "@revoada/workload/internal/images";
+import { pinsOf, refOf, valueOf } from "@revoada/workload/internal/objects";
 import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { changedImageWarnings, unknownImageWarnings } from "../src/core/images.ts";

@@ -13,9 +13,10 @@ function loadedBy(specifier: string): readonly string[] {
   return [...files];
 }
 
-const features = /\/(workload\/src\/(agent|core\/scheduler)\/|pod-host\/src\/pods\/|backup\/src\/backups\.ts)/;
+const features =
+  /\/(workload\/src\/(agent|core\/scheduler)\/|pod-host\/src\/pods\/|format\/src\/hcl\/|backup\/src\/backups\.ts)/;
 
-test("a node loads no agent, scheduler or backups until a service needs them", () => {
+test("a node loads no agent, scheduler, HCL or backups until a service needs them", () => {
   expect(loadedBy("@revoada/builtin-services").filter((file) => features.test(file))).toEqual([]);
   // The search does find them where they are.
   expect(loadedBy("@revoada/workload").some((file) => features.test(file))).toBe(true);

@@ -3,7 +3,7 @@ import type { AppPointSource } from "@revoada/backup/internal";
 import type { ServiceHost } from "@revoada/fabric";
 import { type ClaimName, standbyKey } from "@revoada/pod-host/internal/keys";
 import { readPointFiles } from "@revoada/pod-host/internal/volumes";
-import { withRestoredImages } from "@revoada/workload/internal/objects";
+import { withRestoredImages } from "@revoada/workload/internal/images";
 import { refuse } from "./core/refusal.ts";
 import { manifestsOf, obstacleOf } from "./points.ts";
 import { readSource } from "./project.ts";

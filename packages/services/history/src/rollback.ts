@@ -5,19 +5,16 @@ import { enabledRef, ownerOfHost } from "@revoada/https";
 import type { Transaction } from "@revoada/standby/internal";
 import { sleepOrThrow } from "@revoada/utils";
 import { uuidOf } from "@revoada/workload/internal/controller";
+import { describePulls, fetchImages, type ImageNeed, imageNeeds } from "@revoada/workload/internal/images";
 import {
   accessRecordName,
-  type RevisionCondition,
   type ConfigMap,
-  describePulls,
   fencedObjects,
-  fetchImages,
   type HistoryPoint,
   type HistoryRequestStatus,
-  type ImageNeed,
-  imageNeeds,
   nodeOfClaim,
   type Requester,
+  type RevisionCondition,
 } from "@revoada/workload/internal/objects";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import { admit } from "./admission.ts";

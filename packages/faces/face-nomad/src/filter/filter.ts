@@ -1,5 +1,5 @@
 import { Budget } from "@revoada/format";
-import { MeteredRegex, type Spend } from "@revoada/format/internal";
+import { MeteredRegex, type Spend } from "@revoada/format/internal/hcl";
 import { type Filter, parseFilter, type Selector } from "./parse.ts";
 
 /** Fields of API objects that are Go maps, in which a missing key is not an error. */

@@ -1,5 +1,5 @@
 import { Budget, spend } from "@revoada/format";
-import { MeteredRegex } from "@revoada/format/internal";
+import { MeteredRegex } from "@revoada/format/internal/hcl";
 import { messageOf } from "@revoada/utils";
 import { type Fields, own } from "../decode.ts";
 import { quote } from "../errors.ts";

@@ -8,7 +8,7 @@ import {
   type HclExpression,
   type ScopedBlock,
 } from "@revoada/format/hcl";
-import { requiredArgument } from "@revoada/format/internal";
+import { requiredArgument } from "@revoada/format/internal/hcl";
 import { anyMap, type ApiObject, type Field, type Schema, type ValueType } from "./schema.ts";
 
 /** Evaluates a block to the API object that its schema describes. */

@@ -3,7 +3,8 @@ import { globSync, readFileSync, statSync } from "node:fs";
 import { homedir } from "node:os";
 import { basename, dirname, resolve } from "node:path";
 import type { PlainValue } from "@revoada/fabric";
-import { asString, hclFunction, type HclFunction, HclValueError, maxDocumentBytes } from "@revoada/format/internal";
+import { maxDocumentBytes } from "@revoada/format/internal";
+import { asString, hclFunction, type HclFunction, HclValueError } from "@revoada/format/internal/hcl";
 
 /** RFC 9562, section 6.6. */
 const uuidNamespaces = new Map([

@@ -1,7 +1,7 @@
 /** The rules of the job specification that involve several fields: shorthands and inheritance. */
 import type { PlainValue } from "@revoada/fabric";
 import { HclError, type ScopedBlock } from "@revoada/format/hcl";
-import { asString } from "@revoada/format/internal";
+import { asString } from "@revoada/format/internal/hcl";
 import { checkJobSize } from "../job/limits.ts";
 import type { ApiObject } from "./schema.ts";
 

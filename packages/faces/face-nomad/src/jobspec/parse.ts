@@ -1,5 +1,5 @@
 import { checkBody, fileScope, type HclBody, HclError, parseHcl } from "@revoada/format/hcl";
-import { declarationBlocks } from "@revoada/format/internal";
+import { declarationBlocks } from "@revoada/format/internal/hcl";
 import { ApiError } from "../errors.ts";
 import { checkJobSize } from "../job/limits.ts";
 import { atMostOne, decodeBlock } from "./decode.ts";

@@ -8,7 +8,7 @@ import {
   asString,
   HclValueError,
   parseDurationNs,
-} from "@revoada/format/internal";
+} from "@revoada/format/internal/hcl";
 
 /** An object of Nomad's JSON API. */
 export type ApiObject = Record<string, PlainValue>;

@@ -1,5 +1,5 @@
 import { Budget, spend } from "@revoada/format";
-import type { Spend } from "@revoada/format/internal";
+import type { Spend } from "@revoada/format/internal/hcl";
 import { regexHelpers } from "./helpers.ts";
 import { MissingDependency } from "./lookups.ts";
 import type { Branch, Operand, Pipeline, Statement, Templates } from "./parse.ts";

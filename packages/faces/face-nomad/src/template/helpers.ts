@@ -1,7 +1,7 @@
 import { createHmac, hash } from "node:crypto";
 import type { PlainValue } from "@revoada/fabric";
 import { writeYaml } from "@revoada/format";
-import { MeteredRegex, regexReplace, type Spend } from "@revoada/format/internal";
+import { MeteredRegex, regexReplace, type Spend } from "@revoada/format/internal/hcl";
 import {
   checkSize,
   integers,

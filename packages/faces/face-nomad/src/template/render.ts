@@ -1,4 +1,4 @@
-import type { Spend } from "@revoada/format/internal";
+import type { Spend } from "@revoada/format/internal/hcl";
 import { builtins } from "./builtins.ts";
 import { Execution } from "./execute.ts";
 import { helpers } from "./helpers.ts";

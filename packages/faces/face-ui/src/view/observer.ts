@@ -12,7 +12,8 @@ import type {
 import { sleep, waitAtMost } from "@revoada/utils";
 import { changedRef, Informer, type InformerContext } from "@revoada/workload/controller";
 import { MachineLoads, storedFault } from "@revoada/workload/internal/controller";
-import { type Programs, programSelectors, readPrograms, routesOf } from "@revoada/workload/internal/objects";
+import { routesOf } from "@revoada/workload/internal/objects";
+import { type Programs, programSelectors, readPrograms } from "@revoada/workload/internal/programs";
 import type { Load, Machine } from "../protocol.ts";
 import { readCertificates, type StoredCertificate } from "./apps/certificates.ts";
 import { joinReports } from "./apps/reports.ts";

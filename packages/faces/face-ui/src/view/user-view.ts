@@ -1,6 +1,7 @@
 import type { AppsReport, FaceUser, Incident } from "@revoada/fabric";
 import type { Authorizer } from "@revoada/workload/internal/controller";
-import { type StoredInstance, type StoredProgram, textAt } from "@revoada/workload/internal/objects";
+import { type StoredProgram, textAt } from "@revoada/workload/internal/objects";
+import type { StoredInstance } from "@revoada/workload/internal/programs";
 import type { ClusterTables, EventTables, Instance, Program, Summary, Tone } from "../protocol.ts";
 import { type AppRights, appRows, maySeeAnyFault } from "./apps/rows.ts";
 import type { Observer } from "./observer.ts";

@@ -255,14 +255,7 @@ export {
 } from "../core/admission/exact-quantity.ts";
 export { afterDeletion } from "../core/controllers/lifecycle.ts";
 export { architectureOf, hasPinnedImages, type MissingImage, missingImages } from "../core/images/availability.ts";
-export { describeImage, describePulls, type ImageNeed, imageNeeds } from "../core/images/needs.ts";
 export { foreignImage, isArchitectureRefusal, refusedRequests, uncheckedImage } from "../core/images/platforms.ts";
-export {
-  imagesOfWorkloads,
-  restoredHandover,
-  withRestoredImages,
-  type WorkloadImages,
-} from "../core/images/workload-images.ts";
 export { withDefaults } from "../defaults/with-defaults.ts";
 export { countedEvent, eventName, eventNamespace, type EventRecord } from "../events/event-record.ts";
 export { isSame } from "../helpers/canonical.ts";
@@ -274,7 +267,6 @@ export { containersOf, containerStatusOf, isPodActive, isPodFinished } from "../
 export { qosClassOf } from "../helpers/qos-class.ts";
 export { formatSelector, hasLabels } from "../helpers/selectors.ts";
 export { timeOf, timestamp } from "../helpers/time.ts";
-export { fetchImages } from "../images/fetch-images.ts";
 export { keepImages } from "../images/keep-images.ts";
 export { policyView, policyViewRanges, servedPolicyView } from "../node-rights/policy-view.ts";
 export {
@@ -303,14 +295,6 @@ export { awaitTurn, type LeaseStore, runningOperation, takeLease, type Turn } fr
 export type { Cache, StoredProgram } from "../programs/face-reader.ts";
 export { at, conditionIn, labelsOf, listAt, maxListLength, numberAt, ownerOf, textAt } from "../programs/fields.ts";
 export { describeExit, type State, stateIfLost, stateOfPod, statusOf } from "../programs/pod-state.ts";
-export {
-  type Programs,
-  programSelectors,
-  readDeclared,
-  readInstance,
-  readPrograms,
-  type StoredInstance,
-} from "../programs/read-programs.ts";
 export { type Route, routesOf } from "../programs/routes.ts";
 export type { RowState, Instance, Labels, Program, ProgramName, Tone } from "../programs/rows.ts";
 export type { Deployment, ReplicaSet, StatefulSet } from "../types/apps.ts";

@@ -7,11 +7,10 @@ import {
   listAt,
   ownerOf,
   type ProgramName,
-  readDeclared,
-  readInstance,
   type StoredProgram,
   textAt,
 } from "@revoada/workload/internal/objects";
+import { readDeclared, readInstance } from "@revoada/workload/internal/programs";
 import { faceHealthOf } from "./face-health.ts";
 import { healthOf } from "./health.ts";
 import type { Part } from "./part.ts";

@@ -1,6 +1,7 @@
 /** Groups programs, Ingresses and Services into apps. */
 import type { App, CatalogObject, ResourceSelector } from "@revoada/fabric";
-import { addressPoolRef, programSelectors } from "@revoada/workload/internal/objects";
+import { addressPoolRef } from "@revoada/workload/internal/objects";
+import { programSelectors } from "@revoada/workload/internal/programs";
 import type { Part } from "./part.ts";
 import { projectLabel, readParts, type Surroundings } from "./parts.ts";
 import { isWeb, projectOf, type Published, serviceKind, Services, sliceKind } from "./services.ts";

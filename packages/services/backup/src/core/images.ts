@@ -1,14 +1,12 @@
 /** What a restore says and writes about the images of a backup. */
 import {
-  controllerOf,
   describeImage,
   type ImageNeed,
   imagesOfWorkloads,
-  type ObjectMeta,
   restoredHandover,
-  timestamp,
   type WorkloadImages,
-} from "@revoada/workload/internal/objects";
+} from "@revoada/workload/internal/images";
+import { controllerOf, type ObjectMeta, timestamp } from "@revoada/workload/internal/objects";
 import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import { kindOf, ofKind, someOf } from "./kinds.ts";
 import { podSpecOf } from "./omitted.ts";

@@ -1,12 +1,6 @@
 /** What a point keeps of a namespace. */
-import {
-  controllerOf,
-  endingsOf,
-  imagesOfWorkloads,
-  type Job,
-  type Secret,
-  type WorkloadImages,
-} from "@revoada/workload/internal/objects";
+import { imagesOfWorkloads, type WorkloadImages } from "@revoada/workload/internal/images";
+import { controllerOf, endingsOf, type Job, type Secret } from "@revoada/workload/internal/objects";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import { isOwnKind, isProgram, isWorkload, type Objects } from "./kinds.ts";
 import { isOfProject, keyOf, servicesAnnotation } from "./names.ts";

@@ -1,6 +1,7 @@
 /** What a rollback writes. */
 import { idOf, inPlaceOf, laterPrograms, presentAccess, reowned, restoredService } from "@revoada/backup/internal";
 import { claimRefsOf, withJobSelector } from "@revoada/workload/internal/controller";
+import { withRestoredImages } from "@revoada/workload/internal/images";
 import {
   controllerOf,
   type CronJob,
@@ -11,7 +12,6 @@ import {
   type Job,
   type Service,
   timestamp,
-  withRestoredImages,
 } from "@revoada/workload/internal/objects";
 import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import { type Capture, essenceOf, isPart, observedAnnotations } from "./capture.ts";
