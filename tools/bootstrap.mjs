@@ -1,17 +1,15 @@
 /**
- * What `npm start`, `npm test`, `npm run pack` and `npm run package` run: brings the pinned Node and pnpm, installs the locked dependencies, does the job.
+ * What `npm start`, `npm test`, `npm run pack` and `npm run package` run: brings the pinned pnpm, installs the locked dependencies, does the job.
  *
- * Plain JavaScript without dependencies, so that a fresh clone needs nothing but Node 20 and npm. Everything that is set
+ * Plain JavaScript without dependencies, so that it runs in a fresh clone, and so that an older Node gets as far as the refusal. Everything that is set
  * up is told on standard error: standard output belongs to the job.
  */
 import { spawn, spawnSync } from "node:child_process";
+import { readFileSync } from "node:fs";
 import { constants } from "node:os";
 import { delimiter, dirname, join } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
-
-const nodeVersion = "26.15.1";
-const pnpmVersion = "12.32.0";
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const isWindows = process.platform === "win32";
@@ -34,55 +32,22 @@ function fail(message, status = 1) {
   process.exit(status);
 }
 
-function major(version) {
-  return Number(version.split(".")[0]);
-}
-
-/** The tools that are here already, when they are the pinned ones: npx then has nothing to do. */
-function presentTools() {
-  if (major(process.versions.node) !== major(nodeVersion)) return undefined;
-  const asked = spawnSync("pnpm", ["--version"], { cwd: root, encoding: "utf8", shell: isWindows });
-  if (asked.status !== 0 || asked.stdout.trim() !== pnpmVersion) return undefined;
-  return { node: process.execPath, path: process.env.PATH ?? "" };
-}
-
-/**
- * Asks npx where it keeps the pinned tools, instead of running the job under it: npx between terminal and job would
- * repeat signals to it.
- */
-function fetchedTools() {
-  const probe =
-    "process.stdout.write(JSON.stringify({ node: process.execPath, version: process.versions.node, path: process.env.PATH }))";
-  const packages = ["-p", `node@${nodeVersion}`, "-p", `pnpm@${pnpmVersion}`];
-  // npm's own warnings are kept from the reader unless it fails; both packages place their binary in an install script.
-  // npm 12 runs those only if allowed. As a variable, that would also reach the `npm install` in one of them, which refuses it.
-  const asked = spawnSync(
-    "npx",
-    [
-      "-y",
-      "--loglevel=error",
-      "--allow-scripts=node,pnpm",
-      ...packages,
-      "--",
-      "node",
-      "-e",
-      isWindows ? `"${probe}"` : probe,
-    ],
-    {
-      cwd: root,
-      encoding: "utf8",
-      stdio: ["ignore", "pipe", "inherit"],
-      shell: isWindows,
-    },
-  );
-  if (asked.error !== undefined) fail(`cannot run npx: ${asked.error.message}`);
-  if (asked.status !== 0)
-    fail(`npx could not bring node@${nodeVersion} and pnpm@${pnpmVersion} (exit status ${asked.status})`);
-  const found = JSON.parse(asked.stdout.slice(asked.stdout.indexOf("{")));
-  if (major(found.version) !== major(nodeVersion)) {
-    fail(`node@${nodeVersion} was fetched, yet node is ${found.version}: does npm block install scripts?`);
-  }
-  return found;
+/** A search path that has the pnpm which package.json pins. Fetches it if the present one is another. */
+function pathWithPnpm() {
+  const { packageManager } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
+  const options = { cwd: root, encoding: "utf8", shell: isWindows };
+  const present = spawnSync("pnpm", ["--version"], options);
+  if (present.status === 0 && `pnpm@${present.stdout.trim()}` === packageManager) return process.env.PATH;
+  // Only the path is taken from npx: between terminal and job, it would repeat signals.
+  // pnpm places its binary in an install script, which npm 12 runs only if allowed.
+  const flags = ["--yes", "--loglevel=error", "--allow-scripts=pnpm", "--package", packageManager];
+  const fetched = spawnSync("npx", [...flags, "--", "node", "--print", "process.env.PATH"], {
+    ...options,
+    stdio: ["ignore", "pipe", "inherit"],
+  });
+  if (fetched.error !== undefined) fail(`cannot run npx: ${fetched.error.message}`);
+  if (fetched.status !== 0) fail(`npx could not bring ${packageManager} (exit status ${fetched.status})`);
+  return fetched.stdout.trim().split("\n").at(-1);
 }
 
 function installDependencies(environment) {
@@ -100,8 +65,8 @@ function installDependencies(environment) {
 }
 
 /** Runs the job in the foreground; signals reach it once, and its exit status becomes ours. */
-function runJob(tools, environment, commandLine) {
-  const child = spawn(tools.node, commandLine, { cwd: root, env: environment, stdio: "inherit" });
+function runJob(environment, commandLine) {
+  const child = spawn(process.execPath, commandLine, { cwd: root, env: environment, stdio: "inherit" });
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) {
     let forwardedAtMs = Number.NEGATIVE_INFINITY;
     process.on(signal, () => {
@@ -114,18 +79,18 @@ function runJob(tools, environment, commandLine) {
       child.kill(signal);
     });
   }
-  child.on("error", (error) => fail(`cannot run ${tools.node}: ${error.message}`));
+  child.on("error", (error) => fail(`cannot run ${process.execPath}: ${error.message}`));
   child.on("exit", (status, signal) => {
     process.exit(signal === null ? (status ?? 1) : 128 + constants.signals[signal]);
   });
 }
 
 function main() {
+  if (Number.parseInt(process.versions.node, 10) < 26) fail(`needs Node 26 or newer, this is ${process.versions.node}`);
   const [name, ...rest] = process.argv.slice(2);
   const job = Object.hasOwn(jobs, name ?? "") ? jobs[name] : undefined;
   if (job === undefined) fail(`unknown job "${name ?? ""}", expected one of: ${Object.keys(jobs).join(", ")}`, 2);
-  const tools = presentTools() ?? fetchedTools();
-  const path = [dirname(tools.node), join(root, "node_modules", ".bin"), tools.path].join(delimiter);
+  const path = [join(root, "node_modules", ".bin"), pathWithPnpm()].join(delimiter);
   const environment = {
     ...process.env,
     PATH: path,
@@ -133,7 +98,7 @@ function main() {
     NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE ?? join(root, "node_modules", ".cache", "node-compile"),
   };
   installDependencies(environment);
-  runJob(tools, environment, [...job, ...rest]);
+  runJob(environment, [...job, ...rest]);
 }
 
 main();

@@ -7,18 +7,16 @@ import { readSource, root } from "./workspace.ts";
 
 const bootstrap = readSource("tools/bootstrap.mjs");
 
-function pinned(name: string): string | undefined {
-  return new RegExp(`^const ${name} = "([^"]+)";$`, "m").exec(bootstrap)?.[1];
-}
-
-test("the bootstrap brings the pnpm that package.json pins, and a Node that every package takes", () => {
-  const manifest = JSON.parse(readSource("package.json")) as { readonly packageManager: string };
-  expect(`pnpm@${pinned("pnpmVersion")}`).toBe(manifest.packageManager);
-  expect(Number(pinned("nodeVersion")?.split(".")[0])).toBeGreaterThanOrEqual(24);
-});
-
-test("the workflows use the Node that the bootstrap brings", () => {
-  expect(readSource(".github/actions/setup/action.yml")).toContain(`node-version: ${pinned("nodeVersion")}\n`);
+test.for([
+  ["tools/bootstrap.mjs", "start"],
+  ["tools/bootstrap.mjs", "test"],
+  ["tools/revoada.mjs", "version"],
+] as const)("on an older Node, %s %s says that it needs Node 26, and starts nothing", ([script, word]) => {
+  const older = 'data:text/javascript,Object.defineProperty(process.versions, "node", { value: "24.9.0" })';
+  const words = ["--import", older, join(root, script), word];
+  // With an empty path, any program that it started would fail with another message.
+  const done = spawnSync(process.execPath, words, { encoding: "utf8", env: { PATH: "" } });
+  expect(done).toMatchObject({ status: 1, stdout: "", stderr: "revoada: needs Node 26 or newer, this is 24.9.0\n" });
 });
 
 test("the bootstrap runs on bare Node: it imports nothing that would have to be installed", () => {

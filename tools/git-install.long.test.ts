@@ -52,9 +52,6 @@ test.skipIf(!hasOldestNode)(
     expect(readdirSync(env.XDG_CACHE_HOME).filter((name) => name.startsWith("revoada-build-"))).toEqual([]);
     expect(Number.parseInt(runOrThrow("du", ["-sm", cwd]), 10)).toBeLessThan(100);
 
-    const inFormerUnit = join(cwd, "lib/node_modules/revoada-monorepo/apps/node/dist/main.js");
-    expect(await runProgram("oldest-node", [inFormerUnit, "--version"])).toBe(version);
-
     const started = await programOfUnit(command, join(cwd, "image"));
     // As npm does at an upgrade.
     rmSync(join(cwd, "lib/node_modules/revoada-monorepo/node_modules/.revoada"), { recursive: true });

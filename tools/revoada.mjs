@@ -14,9 +14,7 @@ const root = join(import.meta.dirname, "..");
 const bundle = join(root, "node_modules", ".revoada");
 
 if (Number.parseInt(process.versions.node, 10) < 26) {
-  process.stderr.write(
-    `revoada: needs Node 26 or newer, this is ${process.versions.node}. The .deb and the archive bring their own\n`,
-  );
+  process.stderr.write(`revoada: needs Node 26 or newer, this is ${process.versions.node}\n`);
   process.exit(1);
 }
 

@@ -3,8 +3,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { bundleProgram } from "./bundle.ts";
 
 const [directory, ...flags] = process.argv.slice(2);
-// `--oldest-node` is deprecated, and changes nothing: every bundle runs on that Node.
-if (directory === undefined || directory.startsWith("-") || flags.some((flag) => flag !== "--oldest-node")) {
+if (directory === undefined || directory.startsWith("-") || flags.length > 0) {
   process.stderr.write("usage: pnpm bundle DIRECTORY\n");
   process.exitCode = 2;
 } else if (existsSync(directory) && readdirSync(directory).length > 0) {

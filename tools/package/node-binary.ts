@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { root } from "../workspace.ts";
 import { PackagingError, runProgram } from "./programs.ts";
 
-/** The same as in `bootstrap.mjs`, so that the packages run what the tests ran. */
+/** The workflows name the same, so that a release carries the Node that has run its checks. */
 export const nodeVersion = "26.15.1";
 
 /** From `npm view node-linux-ARCHITECTURE@VERSION dist.integrity`. */

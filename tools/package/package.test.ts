@@ -36,8 +36,8 @@ test("every module that another starts by its path is an entry of the bundle", (
   expect([...started.difference(new Set(entryModules(packages)))]).toEqual([]);
 });
 
-test("a package has the Node that runs the tests", () => {
-  expect(readSource("tools/bootstrap.mjs")).toContain(`const nodeVersion = "${nodeVersion}";`);
+test("a package has the Node that the workflows set up", () => {
+  expect(readSource(".github/actions/setup/action.yml")).toContain(`node-version: ${nodeVersion}\n`);
 });
 
 const getter = (name: string): string =>

@@ -1,5 +1,5 @@
 name: Set up
-description: Installs the Node and pnpm that tools/bootstrap.mjs pins, and the locked dependencies.
+description: Installs the Node that the packages carry, the pinned pnpm, and the locked dependencies.
 runs:
   using: composite
   steps:

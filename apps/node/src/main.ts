@@ -8,9 +8,7 @@ import { restartWithOneArena } from "./tuning/malloc-arenas.ts";
 
 // npm only warns of an older one, which would fail at some later point.
 if (Number.parseInt(process.versions.node, 10) < 26) {
-  process.stderr.write(
-    `revoada: needs Node 26 or newer, this is ${process.versions.node}. The .deb and the archive bring their own\n`,
-  );
+  process.stderr.write(`revoada: needs Node 26 or newer, this is ${process.versions.node}\n`);
   process.exit(1);
 }
 if (process.argv[2] === "up") {
