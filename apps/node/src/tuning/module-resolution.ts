@@ -12,8 +12,8 @@ const knownDirectories: Directories = new Map();
 /**
  * Resolves the imports within compiled `@revoada` packages without the file system.
  *
- * For every import statement, Node stats the file, resolves symbolic links and looks up its `package.json`. That is a quarter of the daemon's start
- * time. The `dist` directories of these packages hold only ES modules and no links, so joining URLs gives the same result.
+ * For every import statement, Node stats the file, resolves symbolic links and looks up its `package.json`. On Node 26, that is a fifth of the CPU
+ * of the daemon's start. The `dist` directories of these packages hold only ES modules and no links, so joining URLs gives the same result.
  */
 export function ownModuleResolver(entryUrl: string, directories: Directories = new Map()): ResolveHookSync {
   const add = (url: string): void => void directories.set(distOf(url), directories.get(distOf(url)) ?? new Map());
