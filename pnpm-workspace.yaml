@@ -9,6 +9,7 @@ catalogMode: strict
 catalog:
   "@arethetypeswrong/cli": 0.18.6
   "@changesets/cli": 3.2.0
+  "@exodus/bytes": 1.16.0
   "@libp2p/crypto": 5.2.2
   "@libp2p/identify": 4.1.23
   "@libp2p/interface": 3.5.0

@@ -29,11 +29,7 @@ test.for<[string, string | Buffer]>([
   ["CR after the comment only", text.replace("\n", "\r")],
   ["line separators", text.replaceAll("\n", "\u2028")],
   ["UTF-16 with a mark", utf16(`\uFEFF${text}`)],
-  ["UTF-16 without a mark", utf16(text)],
-  ["big-endian UTF-16", utf16(text).swap16()],
-  ["UTF-32", utf32(`\uFEFF${text}`)],
-  ["big-endian UTF-32", utf32(text).swap32()],
-  ["a comment in a Windows code page", Buffer.from(text, "latin1")],
+  ["big-endian UTF-16 with a mark", utf16(`\uFEFF${text}`).swap16()],
   ["empty documents around it", `---\n# none\n---\n${text}---\n`],
 ])("a settings file with %s is read whole, also after init has added to it", async ([, content]) => {
   const path = saved(content);
@@ -57,6 +53,9 @@ test.for(["# ours\n", "# ours\n---\n", "---\n# ours\n"])(
 test.for<[string | Buffer, string]>([
   ["zone: a\n---\nrack: b\n", ":2:1: a second document"],
   [Buffer.from("# ok\ndataDir: /srv/Küche\n", "latin1"), ":2: it is not UTF-8"],
+  [Buffer.from(text, "latin1"), "revoada.yaml:1: it is not UTF-8 text; save it as UTF-8"],
+  [utf16(text), "save it as UTF-8"],
+  [utf32(`\uFEFF${text}`), "save it as UTF-8"],
   ["zone:\u00a0a\nrack: b\n", "the line has a no-break space"],
   ['// ours\n{ "zone": "a" }\n', "a comment begins with #"],
   [Buffer.alloc(64), ":1: expected text, got a NUL byte"],

@@ -4,6 +4,7 @@ import type { Backups } from "@revoada/backup";
 import type { BackupFileOrder, BackupProgress, BackupRepository, FileAnswer } from "@revoada/backup/internal";
 import { FabricError } from "@revoada/fabric";
 import { formatBytes, toPlain } from "@revoada/utils";
+import { decodeTextFile } from "@revoada/utils/text";
 import { CliValueError } from "../errors.ts";
 import type { FlagSpec, Invocation } from "./command.ts";
 import { connectDaemon, withNode } from "./commands/common.ts";
@@ -40,12 +41,7 @@ export const repositoryFlags: readonly FlagSpec[] = [
 /** Trims and decodes as restic does with a password file, so that the same file opens the repository there. */
 async function readPassword(invocation: Invocation, file: string): Promise<string> {
   const bytes = await readSecretFile(invocation, file);
-  try {
-    const encoding = bytes[0] === 0xff && bytes[1] === 0xfe ? "utf-16le" : "utf-8";
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes).trim();
-  } catch {
-    throw new CliValueError(`${file} is not a text file`);
-  }
+  return decodeTextFile(bytes, (reason) => new CliValueError(`${file}: ${reason}`)).trim();
 }
 
 /** Standard input can be read only once, and a command may make several calls. */

@@ -12,6 +12,7 @@ import { describeValue } from "@revoada/fabric/internal";
 import { defaultFormats, FormatInvalidError } from "@revoada/format";
 import { decodeText, isEmptyBody, maxDocumentBytes } from "@revoada/format/internal";
 import { ignore, shellWord, stringifyJson } from "@revoada/utils";
+import { decodeLossyText } from "@revoada/utils/text";
 import { withLineFeeds } from "../config/text-file.ts";
 import { CliValueError } from "../errors.ts";
 import type { Invocation } from "./command.ts";
@@ -77,7 +78,7 @@ export class FileFormats {
   isUnrelated(file: InputFile): boolean {
     const format = this.ofPath(file.path);
     if (typeof format !== "object" || (format.certainPaths ?? format.content) === undefined) return false;
-    return !format.certainPaths?.test(file.path) && !format.content?.test(lossyText(file));
+    return !format.certainPaths?.test(file.path) && !format.content?.test(decodeLossyText(file.bytes));
   }
 
   /** Decodes a file by `--format`, its name or its content. A file with only comments has no documents. */
@@ -105,7 +106,7 @@ export class FileFormats {
       return this.#decodeAs(file, format).catch((error: unknown) =>
         this.#decodeAs(file, format === "json" ? "yaml" : "json").catch(() => Promise.reject(error)),
       );
-    const manifest = /apiVersion"?\s*:/.test(lossyText(file))
+    const manifest = /apiVersion"?\s*:/.test(decodeLossyText(file.bytes))
       ? await this.#decodeManifest(file).catch(ignore("the file is then read in its own format"))
       : undefined;
     return manifest ?? this.#decodeAs(file, format);
@@ -120,7 +121,7 @@ export class FileFormats {
     try {
       return await this.#decodeManifest(file);
     } catch (error) {
-      const text = lossyText(file);
+      const text = decodeLossyText(file.bytes);
       const format = this.#ofFaces.find(({ content }) => content?.test(text));
       if (format === undefined || /^kind:/m.test(text)) throw error;
       return this.#decodeAs(file, format);
@@ -145,7 +146,7 @@ export class FileFormats {
     } = await reader.read({
       source,
       path,
-      text: withLineFeeds(format.isLossy ? lossyText(file) : decodeText(bytes, source)),
+      text: withLineFeeds(format.isLossy ? decodeLossyText(bytes) : decodeText(bytes, source)),
       environment: this.#invocation.io.environment,
       namespace: this.#invocation.value("namespace"),
       variables: () => readVariables(this.#invocation),
@@ -161,19 +162,9 @@ export class FileFormats {
 }
 
 function isComposeFile(file: InputFile): boolean {
-  const text = lossyText(file);
+  const text = decodeLossyText(file.bytes);
   const hasServices = /^["']?(services|include)["']?\s*:/m.test(text) || /^\s*\{.*"services"\s*:\s*\{/s.test(text);
   return hasServices && !/^(kind|apiVersion)\s*:|"kind"\s*:/m.test(text);
-}
-
-/** Tolerates bytes that are not UTF-8. */
-function lossyText({ bytes, source }: InputFile): string {
-  try {
-    return decodeText(bytes, source);
-  } catch (error) {
-    if (!(error instanceof FormatInvalidError)) throw error;
-    return new TextDecoder().decode(bytes);
-  }
 }
 
 async function readVariables(invocation: Invocation): ReturnType<FaceFile["variables"]> {

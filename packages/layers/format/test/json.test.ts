@@ -164,7 +164,7 @@ describe("json", () => {
   test("bytes that are not UTF-8, or too many, are refused", () => {
     const invalid = (message: string): unknown => expect.objectContaining({ code: "FORMAT_INVALID", message });
     expect(() => json.decode(Uint8Array.of(0x7b, 0xff), "x.json")).toThrow(
-      invalid("x.json:1:2: expected text in UTF-8; save the file in that encoding"),
+      invalid("x.json:1:2: it is not UTF-8 text; save it as UTF-8"),
     );
     const large = new Uint8Array(maxDocumentBytes + 1);
     expect(() => json.decode(large, "x.json")).toThrow(invalid("x.json: 12582913 bytes, expected at most 12582912"));

@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from "node:fs";
 import { isIP } from "node:net";
+import { decodeLossyText } from "@revoada/utils/text";
 
 /** The content of a `resolv.conf`. */
 export interface ResolvConf {
@@ -8,17 +9,12 @@ export interface ResolvConf {
   readonly options: readonly string[];
 }
 
-function decode(bytes: Buffer): string {
-  const encoding = { 0xff: "utf-16le", 0xfe: "utf-16be" }[bytes[0] ?? 0];
-  return new TextDecoder(encoding).decode(bytes);
-}
-
 /** The host's files: systemd-resolved's list of upstream servers, and the one that programs read. */
 const hostFiles = ["/run/systemd/resolve/resolv.conf", "/etc/resolv.conf"] as const;
 
 /** Reads the named file, or else the host's. With systemd-resolved that is its list of upstream servers, if it has any, because pods cannot reach its stub. */
 export function readResolvConf(path?: string, files: readonly string[] = hostFiles): ResolvConf {
-  if (path !== undefined) return parse(decode(readFileSync(path)));
+  if (path !== undefined) return parse(decodeLossyText(readFileSync(path)));
   const found = readExisting(files);
   return found.find(({ servers }) => servers.length > 0) ?? found[0] ?? parse("");
 }
@@ -38,7 +34,7 @@ export function readUpstreams(
 }
 
 function readExisting(files: readonly string[]): readonly ResolvConf[] {
-  return files.filter((file) => existsSync(file)).map((file) => parse(decode(readFileSync(file))));
+  return files.filter((file) => existsSync(file)).map((file) => parse(decodeLossyText(readFileSync(file))));
 }
 
 function parse(text: string): ResolvConf {

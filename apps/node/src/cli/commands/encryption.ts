@@ -2,6 +2,7 @@ import type { EncryptionReport } from "@revoada/access";
 import type { PlainValue } from "@revoada/fabric";
 import { ignore } from "@revoada/utils";
 import type { NodeClient } from "../../client.ts";
+import { textOf } from "../../config/text-file.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { readInput } from "../files.ts";
 import { clientFlags, show, withNode } from "./common.ts";
@@ -79,8 +80,7 @@ export const encryptionCommands: readonly CommandSpec[] = [
     async run(invocation) {
       const [file = ""] = invocation.arguments;
       const bytes = await readInput(invocation, file, maxKeyFileBytes);
-      const encoding = bytes[0] === 0xff ? "utf-16le" : "utf-8";
-      return report(invocation, "encryption.import", new TextDecoder(encoding).decode(bytes));
+      return report(invocation, "encryption.import", textOf(bytes, file));
     },
   },
 ];

@@ -3,6 +3,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import type { ServedFaceContext } from "@revoada/fabric";
 import { Budget } from "@revoada/format";
 import { messageOf } from "@revoada/utils";
+import { decodeLossyText } from "@revoada/utils/text";
 import { authenticate, type Rights, unrestricted } from "../acl/authorize.ts";
 import { type Decoder, struct } from "../decode.ts";
 import { fail, quote } from "../errors.ts";
@@ -27,7 +28,6 @@ export type Handler = (request: Request) => unknown;
 export type Routes = Readonly<Record<`${"GET" | "PUT" | "DELETE"} /${string}`, Handler>>;
 
 const maxBodyBytes = 4 * 1024 * 1024;
-const utf8 = new TextDecoder();
 const probePaths = /^\/(v1\/(agent\/health|status\/|regions)|ui|$)/;
 
 export class Request {
@@ -154,9 +154,7 @@ export class Request {
       if (size <= maxBytes) chunks.push(chunk);
     }
     if (size > maxBytes) fail(413, `Request body is larger than ${maxBytes} bytes`);
-    const bytes = Buffer.concat(chunks);
-    // Both decoders drop a byte order mark.
-    this.#body = (bytes[0] === 0xff ? new TextDecoder("utf-16le") : utf8).decode(bytes);
+    this.#body = decodeLossyText(Buffer.concat(chunks));
   }
 
   body<Value>(fields: { readonly [Key in keyof Value]: Decoder<Value[Key]> }): Value {

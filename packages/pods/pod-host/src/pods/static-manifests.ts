@@ -7,6 +7,7 @@ import { parseObjectValue } from "@revoada/fabric/internal";
 import { defaultFormats } from "@revoada/format";
 import { isEmptyBody, maxDocumentBytes } from "@revoada/format/internal";
 import { ignore } from "@revoada/utils";
+import { decodeLossyText } from "@revoada/utils/text";
 import { staticPodProblem } from "@revoada/workload/internal/agent";
 import { objectOf, type Pod } from "@revoada/workload/objects";
 
@@ -94,8 +95,8 @@ async function readBootFiles(
   const module = await boot.load();
   const files = paths.map(async (path) => {
     const bytes = await readDocument(join(directory, path));
-    const encoding = bytes[0] === 0xff ? "utf-16le" : bytes[0] === 0xfe ? "utf-16be" : "utf-8";
-    return { path, text: new TextDecoder(encoding).decode(bytes) };
+    // As systemd does, this tolerates any bytes in comments.
+    return { path, text: decodeLossyText(bytes) };
   });
   const { pods, warnings } = module.podsOfFiles(await Promise.all(files));
   for (const warning of warnings) logger.warn("problem in a boot file", { warning });
