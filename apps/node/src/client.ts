@@ -87,8 +87,6 @@ export interface NodeClient extends AsyncDisposable {
     readonly role?: string;
     /** With the role `worker` or `observer`: the node is not restricted to what its own pods need. */
     readonly fullRights?: boolean;
-    /** Called if the cluster cannot restrict nodes yet. */
-    readonly onWarning?: (warning: string) => void;
   }): Promise<string>;
   /**
    * A kubeconfig with a new token, by default for an administrator. Rejects with `FACE_NO_KUBERNETES` if no node serves
@@ -228,10 +226,9 @@ function wrap(client: ControlClient, signal: AbortSignal | undefined): NodeClien
       for await (const piece of stream) pieces.push(piece as Uint8Array);
       return Buffer.concat(pieces);
     },
-    async createToken({ ttlMs, uses, label, role, fullRights, onWarning } = {}): Promise<string> {
+    async createToken({ ttlMs, uses, label, role, fullRights } = {}): Promise<string> {
       const parameters = toPlain({ ttlMs, uses, label, role, fullRights });
-      const { token, warning } = await ask<{ token: string; warning?: string }>("token.create", parameters);
-      if (warning !== undefined) onWarning?.(warning);
+      const { token } = await ask<{ token: string }>("token.create", parameters);
       return token;
     },
     kubeconfig: async (options = {}) =>

@@ -31,13 +31,6 @@ export class ResetRefusedError extends FabricError {
   }
 }
 
-/** The cluster's face has no endpoint of its own, so there is nothing to listen. */
-export class FaceDoesNotListenError extends FabricError {
-  constructor(face: string) {
-    super("NODE_FACE_DOES_NOT_LISTEN", `face ${face} has no network endpoint: leave --face-listen out`);
-  }
-}
-
 /** An invalid signing request or response file. */
 export class OperatorFileError extends FabricError {
   constructor(file: string, why: string) {

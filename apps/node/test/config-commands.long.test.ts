@@ -181,7 +181,6 @@ describe("the schema of revoada.yaml", () => {
       minNodes: 3,
       listen: "[::1]:0",
       advertise: "node.example:7400",
-      faceListen: "0.0.0.0:6443",
       adminListen: "127.0.0.1:0",
       zone: "eu-1",
       logLevel: "debug",

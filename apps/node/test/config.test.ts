@@ -72,7 +72,6 @@ describe("a configuration", () => {
       minNodes: 3,
       strategy: "slow.yaml",
       advertise: "node.example:7400",
-      faceListen: "[::1]:0",
     });
     const { config, directory } = load({ file, name: "revoada.json" });
     expect(await config).toMatchObject({
@@ -82,7 +81,6 @@ describe("a configuration", () => {
       minNodes: 3,
       strategy: join(directory, "slow.yaml"),
       advertise: "node.example:7400",
-      faceListen: "[::1]:0",
     });
   });
 

@@ -88,7 +88,11 @@ export class Cluster extends ClusterOperations implements AsyncDisposable {
     throw new FabricError("FACE_NO_KUBERNETES", "a cluster over given layers serves no Kubernetes API");
   }
 
-  /** @deprecated Use `origin()`, `gossip()`, `names()`, `rights()`, `replica()` or `sealedChain()`. */
+  /**
+   * All internals of the first member, on which the inherited operations build.
+   *
+   * @internal
+   */
   running(): RunningCluster {
     return this.#runner.running();
   }

@@ -206,8 +206,5 @@ export async function upgrade({ home, year, find, act }: Stage): Promise<void> {
   await home.publishTraefik();
   await home.onMaster("revoada manifest traefik --update");
   await home.type("kubectl -n traefik rollout status daemonset traefik");
-  act("replace listen by interface");
-  const follow = "sed -i -E 's/^listen:.*/interface: eth0/' /etc/revoada.yaml; systemctl restart revoada; revoada wait";
-  for (const guest of home.members) await home.type(follow, guest);
   await home.onMaster("revoada network check");
 }

@@ -23,8 +23,8 @@ import { hasHost, publishedPort } from "./projects.ts";
 
 /** The year must know what each backup has, so it makes them all itself. `off` would not outlast the upgrade. */
 const rareSchedule = "0 0 29 2 *";
-/** Release 0.5.0. */
-const earlierCommit = "4d48c3b";
+/** Release 0.6.0, the oldest from which a running cluster upgrades. */
+const earlierCommit = "4490eb18";
 const hubName = "registry-1.docker.io";
 /** In the router's own network namespace, whichever address that has. */
 const anyAddress = "0.0.0.0";

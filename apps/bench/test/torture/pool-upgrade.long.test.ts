@@ -9,7 +9,7 @@ import { inScratch } from "../../src/torture/scratch.ts";
 /** Where `.ci/install` puts the previous release. */
 const previous = join(guestFiles, "previous");
 
-test.skipIf(whyNoStandbys() !== undefined || !existsSync(join(previous, "packages/services/standby")))(
+test.skipIf(whyNoStandbys() !== undefined || !existsSync(join(previous, "packages/standby")))(
   "pools of the previous release open whole, and are copied both ways during a rolling upgrade",
   async ({ signal }) => {
     const from = join(previous, "apps/node/src/main.ts");

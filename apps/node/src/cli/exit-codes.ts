@@ -50,7 +50,6 @@ const byCode: Readonly<Record<string, number>> = {
   NODE_NAME_CHANGED: exitCodes.usage,
   CLUSTER_UNKNOWN_NODE: exitCodes.notFound,
   NODE_NOT_INITIALISED: exitCodes.usage,
-  NODE_FACE_DOES_NOT_LISTEN: exitCodes.usage,
   NODE_AMBIGUOUS_ID: exitCodes.usage,
   NODE_EXPECT_INVALID: exitCodes.usage,
   TOPOLOGY_PACKAGE_INVALID: exitCodes.usage,

@@ -52,7 +52,6 @@ export interface NodeConfig {
   readonly dialBack?: "on" | "off";
   /** An IPv4 address, or `none`. */
   readonly publicAddress?: string;
-  readonly faceListen?: string;
   readonly adminListen: string;
   readonly metricsListen?: string;
   readonly name?: string;

@@ -219,7 +219,6 @@ export const settings: Settings = {
     { value: "ADDRESS", parse: parsePublicAddress, schema: { type: "string", examples: ["203.0.113.11", "none"] } },
     "the IPv4 address at which visitors reach this machine, also behind one-to-one NAT; none if they cannot (default: the peers' address, unless another node has one)",
   ),
-  faceListen: setting("face-listen", hostPort, "obsolete, and refused; give a face its setting listen"),
   adminListen: setting(
     "admin-listen",
     hostPort,

@@ -6,16 +6,15 @@ import { dataPaths, type NodeFile } from "@revoada/host/client";
 import { NameChangedError, NodeLeftError, OtherClusterError } from "@revoada/host/internal/client";
 import type { NodeConfig } from "../config/node-config.ts";
 import { clashOf, portsOf } from "../doctor/ports.ts";
-import { ConfigInvalidError, FaceDoesNotListenError } from "../errors.ts";
+import { ConfigInvalidError } from "../errors.ts";
 import { unsignedAttestor } from "../operator/keys.ts";
 import { readIfPresent } from "../service/system.ts";
-import { checkMemberDeclaration, rawFace } from "./declare.ts";
+import { checkMemberDeclaration } from "./declare.ts";
 import { plainOptionsOf, servicesOf } from "./node-options.ts";
 import { namedOnly } from "./topologies.ts";
 
 /** Throws if settings that are each valid do not go together. */
 export function checkCombination(config: NodeConfig): void {
-  if (config.faceListen !== undefined) throw new FaceDoesNotListenError(rawFace.name);
   // The plugins check their options when they are made, and do nothing until a node starts them.
   servicesOf(config);
   plainOptionsOf(config);

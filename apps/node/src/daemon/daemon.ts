@@ -11,12 +11,11 @@ import { formerAddress } from "../address/former-address.ts";
 import { fixedAddressOf } from "../address/own-address.ts";
 import { peerSearch } from "../address/peer-search.ts";
 import type { LogLevel, NodeConfig } from "../config/node-config.ts";
-import { FaceDoesNotListenError } from "../errors.ts";
 import { facePlugins } from "../face-packages.ts";
 import { packageServices } from "../service-packages.ts";
 import { withFastResolution } from "../tuning/module-resolution.ts";
 import { isLimited } from "./check-settings.ts";
-import { checkMemberDeclaration, checkOperators, foundingOperators, rawFace } from "./declare.ts";
+import { checkMemberDeclaration, checkOperators, foundingOperators } from "./declare.ts";
 import { discoveryOf, entranceOf, plainOptionsOf, servicesOf } from "./node-options.ts";
 import { compareSettings, discoverySettings, logReload, type ReloadReport } from "./reload.ts";
 import { knownTopologies } from "./topologies.ts";
@@ -59,8 +58,6 @@ interface LiveState {
 export async function startNode(options: StartOptions): Promise<RunningNode> {
   const { config, signal, logger } = options;
   const { declaration, join, expect } = await entranceOf(config);
-  // The declared face has no network endpoint.
-  if (config.faceListen !== undefined) throw new FaceDoesNotListenError(rawFace.name);
   const isNew = !existsSync(dataPaths(config.dataDir).node);
   const file = isNew ? undefined : await readNodeFile(dataPaths(config.dataDir));
   if ((declaration ?? join ?? file) === undefined) throw new NotInitialisedError(config.dataDir);

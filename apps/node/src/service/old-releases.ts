@@ -1,7 +1,7 @@
 /** Refuses an upgrade from releases that this one cannot run beside. */
 import { shortId } from "@revoada/fabric/internal";
 import { ReleaseTooOldError } from "@revoada/formation/internal";
-import type { NodeStatus } from "@revoada/host/internal/client";
+import type { NodeStatus } from "@revoada/builtin-services/internal/client";
 import { processDirectory } from "@revoada/pod-host/internal";
 import { ignore, oldestPeerVersion, ownVersion, versionOfRelease } from "@revoada/utils";
 import { refuseOldSupervisor } from "@revoada/workload/internal/agent";

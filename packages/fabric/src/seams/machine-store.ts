@@ -70,7 +70,7 @@ export interface Spool extends AsyncDisposable {
 export interface MachineStore extends StoreReader, AsyncDisposable {
   /** True if flushed transactions survive the process. */
   readonly durable: boolean;
-  /** The store's newest file format, if earlier releases cannot open it. A cluster allows it once all nodes know it. */
+  /** The store's newest file format, if earlier releases cannot open it. */
   readonly upgrade?: {
     readonly format: number;
     /** The store changes to `format` for good at the first flush at which `isAllowed` returns true. */
@@ -137,12 +137,6 @@ export interface SubMachine {
    * recovery or repair, it should instead go beyond all that was used since any earlier return to the same state.
    */
   skipRevisions?(transaction: StoreTransaction, count: number, wallMs?: number): void;
-  /** True once a command of a key space was applied. Nodes of releases without key spaces then get no replica. */
-  usesSpaces?(store: StoreReader): boolean;
-  /** The same for key spaces in trees of their own. */
-  usesSpaceTrees?(store: StoreReader): boolean;
-  /** True once revisions were skipped by the clock. Nodes of releases that cannot do so then get no replica. */
-  hasSkipped?(store: StoreReader): boolean;
   /** Called once after the transaction that held the applied commands has committed: the moment to wake watchers. */
   committed(): void;
   /** Called after a snapshot replaced the store, and once before the first apply. Must rebuild caches. */

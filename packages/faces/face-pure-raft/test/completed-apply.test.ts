@@ -1,5 +1,5 @@
 import { applyCompleted, type CompletedApply } from "@revoada/control/client";
-import { type Face, type FaceKinds, InvalidValueError, type ObjectValue } from "@revoada/fabric";
+import type { Face, FaceKinds, ObjectValue } from "@revoada/fabric";
 import { defaultFormats } from "@revoada/format";
 import { expect, test } from "vitest";
 import { bytesOf, codeOf, machine, machines, startedFace, textOf } from "./support/fixtures.ts";
@@ -88,44 +88,6 @@ test("unchanged resources keep their places in the result, and may not be repeat
   expect(await codeOf(apply(face, ["b", "b"]))).toBe("FACE_DUPLICATE_RESOURCE");
 });
 
-/** A node that knows no `ifRevisions`. */
-function earlierRelease(face: Face): Store {
-  return {
-    ...storeOf(face),
-    apply: async (input) => {
-      if (input.ifRevisions) throw new InvalidValueError("apply.ifRevisions", [], "no such field (known: body)");
-      return face.apply(input);
-    },
-  };
-}
-
-test("a node of an earlier release gets the form for a write without a condition, which keeps what identifies the object", async () => {
-  const { face } = await startedFace();
-  await apply(face, ["same"]);
-  await face.apply(machine("a", 77));
-  const complete: FaceKinds["complete"] = async ({ ref, value }, current, options) => {
-    const stored = await current(ref);
-    if (ref.name === "same") return stored;
-    const form = options?.isConditional === true ? "conditional" : "unconditional";
-    return { ref, value: { ...(value as ObjectValue), form, kept: stored?.value ?? null } };
-  };
-  expect(await applyCompleted(earlierRelease(face), inputOf(["a", "same"], complete))).toMatchObject([
-    { outcome: "updated" },
-    { outcome: "unchanged" },
-  ]);
-  const stored = textOf((await face.get({ kind: "Machine", name: "a" })).body);
-  expect(stored).toContain("unconditional");
-  expect(stored).toContain("77");
-});
-
-test("a caller's revisions are refused by a node of an earlier release", async () => {
-  const { face } = await startedFace();
-  const input = inputOf(["a"], async ({ ref, value }, current) => current(ref).then(() => ({ ref, value })));
-  expect(await codeOf(applyCompleted(earlierRelease(face), { ...input, ifRevisions: [null] }))).toBe(
-    "FABRIC_INVALID_VALUE",
-  );
-});
-
 const stray = { kind: "Machine", namespace: "shop", name: "a" };
 const strayBody = (rack: number): Uint8Array => bytesOf(`kind: Machine\nnamespace: shop\nname: a\nrack: ${rack}\n`);
 
@@ -163,12 +125,4 @@ test("a caller's revision may be that of the stray copy", async () => {
   expect(await codeOf(applyStray(face, 3, { ifRevision: first!.revision }))).toBe("FACE_CONFLICT");
   await applyStray(face, 3, { ifRevision: (await face.get(stray)).revision });
   expect(await racksOf(face)).toEqual(["own 3"]);
-});
-
-test("a node of an earlier release leaves no outdated copy either", async () => {
-  const { face } = await startedFace();
-  await face.apply(machine("a", 1));
-  await face.apply({ format: "yaml", body: strayBody(1) });
-  await applyStray(earlierRelease(face), 2);
-  expect(await racksOf(face)).toEqual(["own 2"]);
 });

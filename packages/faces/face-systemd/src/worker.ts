@@ -23,7 +23,7 @@ import { UnitTable } from "./core/unit-table.ts";
 import { isDown, Unit } from "./core/unit.ts";
 import { bootAnnotation, type BootPlan, unitLabel } from "./names.ts";
 import { type OpenRelay, ShimClients } from "./shim/client.ts";
-import { formerDirectoriesOf } from "./shim/former-directories.ts";
+import { formerDirectoriesOf } from "./migrations/former-directories.ts";
 import { explainStartFailure, relayCommand, shimCommand, shimEnvironment } from "./shim/scripts.ts";
 import { recordOf, type UnitRecord } from "./store.ts";
 import { FileSet } from "./unit-file/file-set.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { formerDirectoriesOf } from "../src/shim/former-directories.ts";
+import { formerDirectoriesOf } from "../src/migrations/former-directories.ts";
 import { fileSet, newManager } from "./support.ts";
 
 test("a unit's state is looked for where nobody had it", () => {

@@ -34,7 +34,7 @@ export function handleWithUrgent(
 }
 
 /**
- * A messenger whose requests are urgent. They must be safe to repeat: if the answer is large, or the peer runs a release before 0.5.0, they are sent
+ * A messenger whose requests are urgent. They must be safe to repeat: if the answer is large, they are sent
  * again on the protocol's own channel.
  */
 export function urgentMessenger(transport: Messenger): Messenger {

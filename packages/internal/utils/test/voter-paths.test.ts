@@ -20,8 +20,6 @@ function voters(...list: ClusterNode[]) {
 test.each([
   ["that was probed", node("a", { b: "works" }), node("b", {}), "works", undefined],
   ["without a result", node("a", {}), node("b", { a: "works" }), "unknown", "probes have no result yet"],
-  ["from an earlier release", node("a"), node("b", { a: "works" }), "unknown", "a runs an earlier release"],
-  ["to an earlier release", node("a", { b: "silent" }), node("b"), "unknown", "b runs an earlier release"],
   ["from a dead voter", node("a", { b: "works" }, false), node("b", {}), "unknown", "a is down or cut off"],
   ["to a voter that just died", node("a", { b: "works" }), node("b", {}, false), "unknown", "b is down or cut off"],
   ["to a dead voter", node("a", { b: "down" }), node("b", {}, false), "fails", "b is down or cut off"],

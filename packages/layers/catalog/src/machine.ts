@@ -26,14 +26,7 @@ import { encodeOutcome, type CommandOutcome, type Refusal } from "./core/result.
 import { type Skip, skipByClock, skipUnrecorded } from "./core/skipping.ts";
 import { applyInTrees } from "./core/space-trees/apply.ts";
 import { applySpaceRequests, type SpaceEffects } from "./core/spaces/apply.ts";
-import {
-  allowSpaceTrees,
-  dropRuns,
-  hasSkipped,
-  requiredFormat,
-  usesSpaces,
-  usesSpaceTrees,
-} from "./core/spaces/counters.ts";
+import { allowSpaceTrees, dropRuns, requiredFormat, usesSpaceTrees } from "./core/spaces/counters.ts";
 import { skipSpaceRevisions } from "./core/spaces/restoring.ts";
 import { addedTrees, allTrees, metaTree, stateKey } from "./core/store-keys.ts";
 import { UnindexedRevisions } from "./core/unindexed-revisions.ts";
@@ -274,9 +267,6 @@ export function catalogMachine(): CatalogMachine {
     name: "catalog",
     trees: allTrees,
     addedTrees,
-    usesSpaces,
-    usesSpaceTrees,
-    hasSkipped,
     apply: (transaction, command, context) => applyAll(transaction, [{ command, context }], "full")[0] as Uint8Array,
     skipRevisions(transaction, count, wallMs) {
       const skip: Skip = wallMs === undefined ? (known) => known + count : skipByClock(wallMs);

@@ -4,7 +4,6 @@ import { join } from "node:path";
 import { crc32, gunzipSync } from "node:zlib";
 import { localCatalog } from "@revoada/catalog";
 import { fileStore } from "@revoada/catalog/file";
-import { lmdbStore } from "@revoada/catalog/lmdb";
 import type { MachineStore } from "@revoada/fabric";
 import { open } from "lmdb";
 import { afterAll, expect, test } from "vitest";
@@ -32,7 +31,7 @@ const contentsOf = (store: MachineStore): unknown =>
 test.each(["written", "replaced"])("a store that release 0.1.0 has %s opens whole, and stays so", async (name) => {
   const expected: unknown = JSON.parse(testdata(`lmdb-${name}.json.gz`).toString());
   const directory = directoryWith(testdata(`lmdb-${name}.mdb.gz`));
-  const first = await lmdbStore({ directory, mapSizeBytes: 1_048_576 });
+  const first = await fileStore({ directory });
   expect(contentsOf(first)).toEqual(expected);
   await first.close();
   await using second = await fileStore({ directory });

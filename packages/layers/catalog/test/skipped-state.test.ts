@@ -1,5 +1,6 @@
 import { catalogMachine, localCatalog, memoryStore } from "@revoada/catalog";
 import { expect, test } from "vitest";
+import { hasSkipped } from "../src/core/spaces/counters.ts";
 import { decodeCanonical } from "../src/core/cbor.ts";
 import { metaTree, stateKey } from "../src/core/store-keys.ts";
 import { put } from "./support.ts";
@@ -13,7 +14,7 @@ test.each([
   const storedVersion = () => (decodeCanonical(store.get(metaTree, stateKey)!) as number[])[0];
   store.transact((transaction) => machine.skipRevisions?.(transaction, 1_000, wallMs));
   expect(storedVersion()).toBe(version);
-  expect(machine.hasSkipped?.(store)).toBe(wallMs !== undefined);
+  expect(hasSkipped(store)).toBe(wallMs !== undefined);
   using catalog = localCatalog({ store });
   await catalog.txn({ compare: [], then: [put("key", "value")], else: [] });
   expect(storedVersion()).toBe(version);

@@ -4,6 +4,7 @@ import { decodeSpaceAnswer, encodeSpaceRequest } from "@revoada/fabric/internal"
 import { keySpace } from "@revoada/fabric/key-space";
 import { memorySpace, seededRandom } from "@revoada/fabric/memory";
 import { expect, test, vi } from "vitest";
+import { usesSpaces } from "../src/core/spaces/counters.ts";
 import { all, history, put, type Replica, replica as upgradedReplica, write } from "./space-replica.ts";
 import { text } from "./support.ts";
 
@@ -263,8 +264,8 @@ test("nothing is proposed until every member is known to be upgraded, and from t
 });
 
 test("the first command of a space, even a refused one, gives the state a version that older releases refuse", async () => {
-  const { space, store, machine, writeOwn } = replica();
-  const marks = () => [store.get("catalog/meta", text("state"))?.[1], machine.usesSpaces?.(store)];
+  const { space, store, writeOwn } = replica();
+  const marks = () => [store.get("catalog/meta", text("state"))?.[1], usesSpaces(store)];
   await writeOwn();
   expect(marks()).toEqual([1, false]);
   await expect(space.revoke(1n)).rejects.toMatchObject({ code: "CATALOG_LEASE_NOT_FOUND" });

@@ -1,7 +1,5 @@
 import { describe, expect, test } from "vitest";
-import type { Transport } from "@revoada/fabric";
 import { memoryDisk, type MemoryDisk } from "@revoada/fabric/memory";
-import { runsProtocol } from "../src/driver/run-guard.ts";
 import { ListMachine, nodeId, T, World, type Member } from "./support/replicas.ts";
 
 const copyPort = 7401;
@@ -340,26 +338,6 @@ describe("a peer without the runs protocol", () => {
     await world.clock.advanceAsync(20 * T);
     expect(consensus.status().withheld).toBe("starting");
     for (const transport of starting) await world.run(transport.shutdown());
-    await world.stop();
-  });
-
-  test.each([
-    ["has a leader", 3],
-    ["needs its vote for one", 2],
-  ])("admits a restarted voter if it runs an older release and %s", async (_, size) => {
-    const world = new World();
-    const wrap = (transport: Transport): Transport => {
-      const handle = transport.handle.bind(transport);
-      transport.handle = (protocol, handlers) => (protocol === runsProtocol ? () => {} : handle(protocol, handlers));
-      return transport;
-    };
-    await write(world, await world.form([1, 2, 3].slice(0, size), () => ({ wrap })), 0, 5);
-    const { disk } = world.kill(2);
-    await world.clock.advanceAsync(10 * T);
-    const { consensus } = await world.start(2, { disk });
-    await world.until(() => consensus.status().withheld === undefined, 5 * T);
-    await write(world, await world.newLeader(), 5, 10);
-    await levelled(world, 10);
     await world.stop();
   });
 });

@@ -7,9 +7,6 @@ import type { SigningKeyStore } from "./signing-keys.ts";
 import { authorityId, earliestClockMs, type KeyKind, validityOf } from "./signing-record.ts";
 import type { Trust, TrustedKeys } from "./trust.ts";
 
-/** The gossip key by which a node says that it follows rotations and revocations. Earlier releases keep the keys that they read first. */
-export const followsKeysFact = "credentials";
-
 /** A line of `revoada credential list`. `expiresMs` is the end of its key's overlap if that comes first. */
 export interface CredentialLine extends Credential {
   readonly state: "valid" | "previous key" | "revoked";
@@ -21,8 +18,6 @@ export interface KeyReport {
   readonly tokenKey: { readonly id: string };
   /** Replaced keys whose credentials are still accepted. */
   readonly previous: readonly { readonly kind: KeyKind; readonly id: string; readonly untilMs: number }[];
-  /** Names of nodes of an earlier release. */
-  readonly outdatedNodes: readonly string[];
 }
 
 /** What to revoke: credentials by id or id prefix, all of a user, or the one in the text of a file. */
@@ -33,8 +28,6 @@ export type RevocationOrder =
 
 export interface RevocationReport {
   readonly revoked: readonly Credential[];
-  /** Names of nodes that accept them until they are upgraded. */
-  readonly outdatedNodes: readonly string[];
 }
 
 export interface CredentialsOptions {
@@ -83,7 +76,6 @@ export class Credentials {
       authority: { id: authorityId(authority), expiresMs: validityOf(authority).untilMs },
       tokenKey: { id: record.tokenKeys.keys[0]?.kid ?? "" },
       previous: (record.previous ?? []).map(({ kind, id, untilMs }) => ({ kind, id, untilMs })),
-      outdatedNodes: this.#outdatedNodes(),
     };
   }
 
@@ -111,7 +103,7 @@ export class Credentials {
     const revoked = await this.#select(order);
     await ledger.revoke(revoked, "user" in order ? order.user : undefined);
     await trust.sync();
-    return { revoked, outdatedNodes: this.#outdatedNodes() };
+    return { revoked };
   }
 
   /** Replaces signing keys. `rotateEncryption` runs first, so that the new ones are encrypted with a key that no removed master holds. */
@@ -121,11 +113,6 @@ export class Credentials {
   ): Promise<KeyReport> {
     const { signing, clock } = this.#options;
     this.#requireMaster();
-    const outdated = this.#outdatedNodes();
-    if (outdated.length > 0)
-      throw rotationRefused(
-        `nodes of an earlier release would keep the old keys; upgrade or remove ${outdated.join(", ")}`,
-      );
     if (clock.wallMs() < earliestClockMs)
       throw rotationRefused(`the clock is not set: it shows ${new Date(clock.wallMs()).toISOString()}`);
     const { previous = [] } = (await signing.open()).record;
@@ -190,14 +177,6 @@ export class Credentials {
     if (found.size === 1) return only;
     const users = [...found.values()].map(({ user }) => user).join(", ");
     throw new InvalidValueError("file", users, "one credential; kubectl config view --minify --flatten prints one");
-  }
-
-  /** A member that gossip has never heard of reads the keys anew when it starts. */
-  #outdatedNodes(): readonly string[] {
-    const members = this.#options.nodes.list();
-    return members
-      .filter(({ addresses, facts }) => addresses.length > 0 && !facts.has(followsKeysFact))
-      .map(({ name }) => name);
   }
 
   #requireTrusted(action: string): void {

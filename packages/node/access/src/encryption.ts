@@ -1,4 +1,4 @@
-import type { Catalog, CatalogEntry, ClusterNode, ClusterNodes, Duty, NodeId, PrivateCatalog } from "@revoada/fabric";
+import type { Catalog, CatalogEntry, Duty, NodeId, PrivateCatalog } from "@revoada/fabric";
 import { decryptValue, keyIdOfValue } from "./cipher.ts";
 import { ClusterKeys, type ClusterKeysOptions } from "./cluster-access.ts";
 import {
@@ -38,34 +38,11 @@ async function* sensitiveEntries(catalog: PrivateCatalog): AsyncGenerator<Catalo
   }
 }
 
-/** Of the sensitive keys, the private ones begin with this byte. Old releases do not read them. */
-const isSecret = (key: Uint8Array): boolean => key[0] !== 255;
-
-/**
- * The name of a member whose lists an encrypted Secret would break. Releases with encryption gossip `commands` before `declared`, so a node that has not
- * been heard yet is not taken for an old one. A node with a role limit has no say.
- */
-export function memberWithoutEncryption(nodes: Pick<ClusterNodes, "list" | "formation">): string | undefined {
-  const isOld = ({ id, facts }: ClusterNode): boolean =>
-    facts.has("declared") && !facts.has("commands") && mayBecomeMaster(nodes.formation(), id);
-  return nodes.list().find(isOld)?.name;
-}
-
 /** Encryption at rest for one node. Catalogs can be wrapped before the cluster runs; access to sensitive values waits for {@link start}. */
 export class Encryption {
   readonly #started = Promise.withResolvers<ClusterKeysOptions & { readonly keys: ClusterKeys }>();
   readonly #cipher: ValueCipher = {
-    encrypt: async (key, value) => {
-      const { keys, nodes, logger } = await this.#started.promise;
-      const old = isSecret(key) ? memberWithoutEncryption(nodes) : undefined;
-      if (old === undefined) return keys.encrypt(key, value);
-      const advice = "run revoada encryption rotate after its upgrade";
-      logger.warn(`storing a Secret as plaintext for a node of an old release; ${advice}`, {
-        node: old,
-        key: describeKey(key),
-      });
-      return value;
-    },
+    encrypt: async (key, value) => (await this.#started.promise).keys.encrypt(key, value),
     decrypt: async (key, value) => (await this.#started.promise).keys.decrypt(key, value),
   };
 

@@ -1,6 +1,5 @@
 /** For Revoada's own packages. Any release may change it. */
 export { Authority, createAuthority } from "./authority.ts";
-export { followsKeysFact } from "./credentials.ts";
 export { accessOwner } from "./encrypted-catalog.ts";
 export { decryptWithKeyFile } from "./encryption.ts";
 export { rotationAdvice } from "./errors.ts";

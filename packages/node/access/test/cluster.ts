@@ -10,7 +10,6 @@ import { storedObjectCodec } from "@revoada/format/internal";
 import { boundPods } from "@revoada/workload/rights";
 import { onTestFinished } from "vitest";
 import { ClusterKeys } from "../src/cluster-access.ts";
-import { followsKeysFact } from "../src/credentials.ts";
 
 /** Nodes of one cluster that share a catalog; the first `masters` of them are masters. */
 export async function cluster(count: number, masters: number, wallMs = Date.UTC(2026, 0, 1), givenCatalog?: Catalog) {
@@ -29,7 +28,7 @@ export async function cluster(count: number, masters: number, wallMs = Date.UTC(
     name: `n${index}`,
     addresses: ["127.0.0.1:1"],
     isAlive: true,
-    facts: new Map([[followsKeysFact, "1"]]),
+    facts: new Map<string, string>(),
   }));
   const time = { offsetMs: 0 };
   const settable: Clock = {

@@ -198,17 +198,6 @@ test("removing a current or former master comes with advice, and removing a work
   expect(await Promise.all(ids.map((id) => keys.removalWarning(id)))).toEqual([advice, advice, undefined]);
 });
 
-test("a node of an earlier release prevents a rotation, and is named by a revocation", async () => {
-  const { access, members } = await cluster(2, 2);
-  const keys = access[0]!;
-  const before = await keys.credentials.status();
-  members[1]!.facts.clear();
-  await expect(rotate(keys, dayMs)).rejects.toThrow("upgrade or remove n1");
-  expect(await keys.credentials.status()).toEqual({ ...before, outdatedNodes: ["n1"] });
-  expect((await keys.keyring.describe()).keyIds).toHaveLength(1);
-  expect(await keys.credentials.revoke({ user: "anna" })).toMatchObject({ outdatedNodes: ["n1"] });
-});
-
 test("a limited node can neither list, revoke nor rotate", async () => {
   const { access, nodes, ids, record } = await cluster(2, 1);
   nodes.set(ids[1]!, { ...record(1), limitedTo: "worker" });

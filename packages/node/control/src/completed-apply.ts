@@ -79,11 +79,6 @@ function unlessUnreadable(error: unknown): undefined {
   if (!isFabricError(error, ...unreadable, "CLUSTER_NODE_RESTRICTED")) throw error;
 }
 
-/** A node of release 0.5 or earlier refuses `ifRevisions`. */
-function isEarlierRelease(error: unknown): boolean {
-  return isFabricError(error, "FABRIC_INVALID_VALUE") && /ifRevisions.*no such field/s.test(error.message);
-}
-
 function revisionOf({ resource }: Reading): Revision {
   return resource?.revision ?? (0 as Revision);
 }
@@ -126,19 +121,12 @@ class Application {
       if (repeated !== undefined) throw new FaceDuplicateResourceError(repeated.document.ref, source);
     const deadlineMs = clock.monotonicMs() + conditionalMs;
     let isConditional = true;
-    let hasRevisions = true;
     const isExact = ({ document, conflicts = 0 }: Step): boolean =>
       isConditional && (conflicts < maxConflicts || "status" in (document.value as ObjectValue));
     for (let attempt = 1; ; attempt++) {
       try {
-        return await this.#write(steps, hasRevisions ? isExact : undefined);
+        return await this.#write(steps, isExact);
       } catch (error) {
-        if (hasRevisions && isEarlierRelease(error)) {
-          hasRevisions = false;
-          isConditional = false;
-          steps = await inBatches(steps, (step) => this.#refreshed(step, false));
-          continue;
-        }
         if (isFabricError(error, "CATALOG_TOO_LARGE", "CONTROL_TOO_LARGE")) {
           const smaller = await this.#smaller(steps);
           if (smaller === undefined) throw error;
@@ -229,13 +217,13 @@ class Application {
   /** The conditions for the documents of `writes`, followed by their stray copies. */
   #conditions(
     writes: readonly Step[],
-    isExact?: (step: Step) => boolean,
+    isExact: (step: Step) => boolean,
   ): Pick<ApplyInput, "ifRevision" | "ifRevisions"> {
     const { ifRevision, ifRevisions } = this.#input;
     const strays = writes.filter(({ strayRevision }) => strayRevision !== undefined);
     if (!this.#hasConditions) {
-      const own = writes.map((step) => (step.reading && isExact?.(step) === true ? revisionOf(step.reading) : null));
-      return isExact === undefined ? {} : { ifRevisions: [...own, ...strays.map(() => null)] };
+      const own = writes.map((step) => (step.reading && isExact(step) ? revisionOf(step.reading) : null));
+      return { ifRevisions: [...own, ...strays.map(() => null)] };
     }
     if (strays.length === 0) return ifRevision === undefined ? { ifRevisions: ifRevisions ?? [] } : { ifRevision };
     // The caller has read one of the two copies.
@@ -249,8 +237,7 @@ class Application {
     };
   }
 
-  /** Without `isExact`, it sends only the caller's own conditions. */
-  async #write(steps: readonly Step[], isExact?: (step: Step) => boolean): Promise<readonly AppliedResource[]> {
+  async #write(steps: readonly Step[], isExact: (step: Step) => boolean): Promise<readonly AppliedResource[]> {
     const { documents, body, formats, facesOf: _faces, clock: _clock, ...all } = this.#input;
     const adapter = formats.get(all.format);
     if (steps.every(({ given, document }) => given === document))

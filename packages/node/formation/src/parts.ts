@@ -78,17 +78,12 @@ export interface CatalogParts {
       readonly isTimedRestore?: boolean;
     },
   ) => Promise<Uint8Array>;
-  /** True while every node of the formation announces that it can apply batches of puts. */
+  /** The catalog's optional commands. A cluster allows them all, except hints on a node with a role limit. */
   readonly mayBatch?: () => boolean;
-  /** The same for commands that store fingerprints. */
   readonly mayFingerprint?: () => boolean;
-  /** The same for batches with hints. False on a node with a role limit. */
   readonly mayHint?: () => boolean;
-  /** The same for commands of key spaces. */
   readonly mayUseSpaces?: () => boolean;
-  /** The same for key spaces in trees of their own. */
   readonly mayUseSpaceTrees?: () => boolean;
-  /** The same for restores that skip revisions by the clock. */
   readonly mayTimeRestores?: () => boolean;
   readonly diskRoom?: () => DiskRoom;
   /** What a value counts towards the bound of history, if it may refer to a blob. */

@@ -74,7 +74,7 @@ export class NameKeeper {
 
   constructor(options: NameKeeperOptions) {
     this.#options = options;
-    // Members of older releases believe gossip, so a name that was never accepted is not published.
+    // Gossip counts for a member without a committed name, so a name that was never accepted is not published.
     if (options.name.isStored) this.#publish();
     void this.#run();
   }
@@ -150,7 +150,7 @@ export class NameKeeper {
     if (signal.aborted) return;
     const names = cluster.names();
     await names.refresh().catch(ignore("the known names are used"));
-    // A leader of an earlier release takes the removal for a change of name, and this node's replica may not have it yet.
+    // This node's replica may not have the removal yet.
     if (names.isRemoved(id) || refusal.message.includes(new NameLostError(name.value, "removal").message)) {
       return onRefused(removedWhileDead(name.value, data.paths.directory));
     }

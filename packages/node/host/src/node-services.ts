@@ -1,7 +1,7 @@
 import { hkdfSync } from "node:crypto";
 import { join } from "node:path";
 import { type ClusterKeys, Encryption } from "@revoada/access";
-import { decryptWithKeyFile, followsKeysFact } from "@revoada/access/internal";
+import { decryptWithKeyFile } from "@revoada/access/internal";
 import type { AuditLog } from "@revoada/audit";
 import {
   type Catalog,
@@ -234,7 +234,6 @@ export class NodeServices implements AsyncDisposable {
       logger,
     });
     useOrDispose(this.#release, access);
-    cluster.gossip().set(followsKeysFact, "1");
     return access;
   }
 

@@ -52,7 +52,7 @@ describe("a change of the pool", () => {
   const pinned = (service: string, ip: string) => at(service, ip, ip);
 
   function change(before: AddressPool, pool: string, more: Partial<PoolOrder> = {}) {
-    const given = { order: {}, addresses: addressesOf(pool), balancers: [], nodes: [], outdated: [], ...more };
+    const given = { order: {}, addresses: addressesOf(pool), balancers: [], nodes: [], ...more };
     const { spec, moves } = changePool(before, given);
     const lines = moves.map(({ from, to, users }) => `${from} ${to} ${users.join()}`);
     return { next: readAddressPool({ spec }), lines };
@@ -89,11 +89,6 @@ describe("a change of the pool", () => {
     expect(change(home, "192.0.2.100-192.0.2.102", { balancers }).lines).toEqual(["192.0.2.107 192.0.2.102 web"]);
     expect(() => change(home, "192.0.2.100", { balancers })).toThrow("web would be down");
     expect(change(home, "192.0.2.100", { balancers, order: { force: true } }).lines).toHaveLength(1);
-  });
-
-  test("is refused if an earlier release would leave a loadBalancerIP behind", () => {
-    const more = { balancers: [pinned("web", "192.0.2.100")], outdated: ["b"] };
-    expect(() => change(home, "198.51.100.100", more)).toThrow("the release of b cannot move that");
   });
 
   test("from none finds a place for a Service that asks for another address, unless that is pending already", () => {

@@ -202,11 +202,3 @@ test("a worker reads a volume only as the target of a hold, from its source, and
   await hold[Symbol.asyncDispose]();
   await expect(call(target, "source", "send")).rejects.toThrow("no longer held");
 });
-
-test("a node without the protocol is named as too old", async () => {
-  const { master, other } = await copied();
-  other.stop();
-  await expect(
-    holdClaims(master, [claim], { reason: "moving", target: "other", signal: master.signal }),
-  ).rejects.toThrow("node other runs a release that cannot move volumes");
-});

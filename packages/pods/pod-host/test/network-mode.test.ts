@@ -1,6 +1,5 @@
-import { agentStartedKey } from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
-import { earlierNodesOf, modeFact, type ModeSource, shouldEncrypt as decide } from "../src/pods/network-mode.ts";
+import { modeFact, type ModeSource, shouldEncrypt as decide } from "../src/pods/network-mode.ts";
 
 const rented = "203.0.113.12";
 const atHome = "192.168.1.12";
@@ -43,13 +42,4 @@ test("a worker's mode does not outweigh that of a master", () => {
   const worker = (mode: string) => member("198.51.100.20", { mode, isLimited: true });
   expect(shouldEncrypt(rented, [member("198.51.100.11", { mode: "wireguard" }), worker("auto")])).toBe(true);
   expect(shouldEncrypt(rented, [member("198.51.100.11", { mode: "auto" }), worker("wireguard")])).toBe(false);
-});
-
-test("a node that is starting, or has not been heard, does not count as one of an earlier release", () => {
-  const facts = { old: [agentStartedKey], current: [modeFact, agentStartedKey], starting: ["version"], unheard: [] };
-  const members = Object.entries(facts).map(([name, keys]) => ({
-    name,
-    facts: new Map(keys.map((key) => [key, "1"])),
-  }));
-  expect([...earlierNodesOf(members)]).toEqual(["old"]);
 });

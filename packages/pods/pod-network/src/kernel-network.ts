@@ -91,8 +91,6 @@ export interface KernelNetworkState extends NetworkState {
   readonly dnsOutsideAccess?: ((address: string) => OutsideAccess) | undefined;
   /** Live nodes whose pods do not answer probes from here. Services use those pods only if they have no others. */
   readonly avoidedNodes?: ReadonlySet<string> | undefined;
-  /** Nodes of a release whose processes cannot rely on answering through the tunnel. Connections to them stay outside it. */
-  readonly earlierNodes?: ReadonlySet<string> | undefined;
   /** False while the cluster has no leader. */
   readonly canWrite?: boolean | undefined;
   /** Forwarded like `hostPorts`, but not reported as used. */

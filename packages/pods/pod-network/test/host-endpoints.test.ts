@@ -45,11 +45,3 @@ test("a node that claims the address of a pod or of another node gets none of th
   const services = peers.map(({ name, address }) => serviceAt(name, address, 8080));
   expect(hostEndpointsOf(services, peers, context)).toEqual({ keys: ["203.0.113.2 . tcp . 8080"], hosts: [] });
 });
-
-test("the processes of a node of an earlier release are reached as before", () => {
-  const services = [serviceAt("n2", "203.0.113.2", 53, "udp"), serviceAt("n3", "203.0.113.3", 53, "udp")];
-  expect(hostEndpointsOf(services, [peer(2), peer(3)], { ...context, earlierNodes: new Set(["n2"]) })).toEqual({
-    keys: ["203.0.113.3 . udp . 53"],
-    hosts: ["n3"],
-  });
-});

@@ -7,7 +7,6 @@ import { isPodReady, type Pod } from "@revoada/workload/objects";
 import { expect, onTestFinished, test } from "vitest";
 import { historyPointAnnotation } from "../src/contract/app-history.ts";
 import { asStandbyVolume } from "../src/contract/standby-volume.ts";
-import type { Node } from "../src/types/core.ts";
 import { AgentFixture } from "./support/agent-fixture.ts";
 import { claim, pod, StorageCluster, volume } from "./support/storage.ts";
 import { VirtualRuntime } from "./support/virtual-runtime.ts";
@@ -26,31 +25,17 @@ function viewer(spec: object = {}): Pod {
   return { ...rest, metadata: { ...metadata, annotations: { [historyPointAnnotation]: "7" } } };
 }
 
-async function clusterWithUpgraded(...names: readonly string[]): Promise<StorageCluster> {
-  const cluster = await StorageCluster.start(standby, claim("data", { volumeName: "copied" }));
-  for (const name of names)
-    await cluster.change<Node>({ kind: "Node", name }, (node) => ({
-      ...node,
-      status: { ...node.status, runtimeHandlers: [{ name: "process" }, { name: "history-point" }] },
-    }));
-  return cluster;
-}
+const startCluster = () => StorageCluster.start(standby, claim("data", { volumeName: "copied" }));
 
 test("a pod that views a point runs on the primary, and is not granted the volume", async () => {
-  await using cluster = await clusterWithUpgraded("one", "two");
+  await using cluster = await startCluster();
   await cluster.settle(viewer());
   expect((await cluster.list<Pod>("Pod"))[0]?.spec.nodeName).toBe("two");
   expect(await cluster.attachedNodes()).toEqual([]);
 });
 
-test("it waits for an upgrade of the primary, instead of going to a standby", async () => {
-  await using cluster = await clusterWithUpgraded("one");
-  await cluster.settle(viewer());
-  expect(await cluster.conditions()).toMatch(/needed an upgrade to show a point/);
-});
-
 test("one that names a standby does not draw the volume there", async () => {
-  await using cluster = await clusterWithUpgraded("one", "two");
+  await using cluster = await startCluster();
   await cluster.settle(viewer({ nodeName: "one" }), pod("db"));
   expect(await cluster.attachedNodes()).toEqual(["two"]);
 });

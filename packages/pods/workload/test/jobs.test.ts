@@ -85,9 +85,9 @@ test("a suspended job with a delay is resumed when that has passed, and only onc
 });
 
 describe("a job in a namespace with a standby volume", () => {
-  async function succeeded(runtimes = ["process", "history-point"]): Promise<TestCluster> {
+  async function succeeded(): Promise<TestCluster> {
     const cluster = await started();
-    await cluster.register(runtimes);
+    await cluster.register(["process"]);
     const spec = { accessModes: ["ReadWriteOnce"], capacity: { storage: "1Gi" } } as const;
     const volume = { apiVersion: "v1", kind: "PersistentVolume", metadata: { name: "db" }, spec } as const;
     const claim = {
@@ -115,11 +115,6 @@ describe("a job in a namespace with a standby volume", () => {
     await cluster.change<Job>(jobRef, (now) => ({ ...now, status: {} }));
     await cluster.clock.advanceAsync(10);
     expect(await active(cluster)).toHaveLength(1);
-  });
-
-  test("completes at once while a node of an earlier release may lead", async () => {
-    await using cluster = await succeeded(["process"]);
-    expect(await conditions(cluster)).toContain("Complete");
   });
 
   test("completes after a minute if the leader does not see to it", async () => {

@@ -165,18 +165,6 @@ describe("a singleton that could not move", () => {
     for (const ref of [claimRef, podRef]) await cluster.change(ref, () => undefined);
     expect(await cluster.replaced()).toBeLessThan(3);
   });
-
-  test("stays bound to its session while a node runs an earlier release", async () => {
-    await using cluster = await running(database({}, { volumeClaimTemplates }));
-    const old = three.find(({ name }) => name !== cluster.first.node)!.name;
-    cluster.machine(old).powerOff();
-    await cluster.pass(11);
-    await cluster.openSession(old);
-    await cluster.pass(1);
-    cluster.home.cutOff();
-    await cluster.pass(10);
-    expect(cluster.first.toMs).toBeDefined();
-  });
 });
 
 describe("a machine without its daemon", () => {

@@ -64,8 +64,7 @@ function orderOf(invocation: Invocation): AddressOrder {
     throw new FabricError("ADDRESS_INVALID", "nothing to set: give --pool, --api, --witness or --load-balancer");
   if (invocation.has("force") && order.pool === undefined)
     throw new FabricError("ADDRESS_INVALID", "--force applies only to --pool");
-  // Daemons of earlier releases refuse the field.
-  return { ...order, force: invocation.has("force") || undefined, dryRun: invocation.has("dry-run") };
+  return { ...order, force: invocation.has("force"), dryRun: invocation.has("dry-run") };
 }
 
 /** `revoada address set` and `list`. */

@@ -37,12 +37,11 @@ function call<Result>(
 /** The lines that say what to rotate after a node is removed, by default this one. Ask before the removal, which this never prevents. */
 export async function removalWarning({ io }: Invocation, node: NodeClient, id?: string): Promise<string> {
   const asked = node.control.call("credential.removalWarning", id ?? null, { signal: io.signal });
-  const warning = await asked.catch(ignore("an older daemon has no such warning"));
+  const warning = await asked.catch(ignore("the removal goes on without the warning"));
   return typeof warning === "string" ? `warning: ${warning}\n` : "";
 }
 
-function renderKeys({ authority, tokenKey, previous, outdatedNodes }: KeyReport, paint: Paint): string {
-  const outdated: Cell = { text: `${outdatedNodes.join(", ")}; upgrade them before a rotation`, style: "yellow" };
+function renderKeys({ authority, tokenKey, previous }: KeyReport, paint: Paint): string {
   return renderFacts(
     [
       ["authority", `${authority.id}, valid until ${timeOf(authority.expiresMs)}`],
@@ -50,7 +49,6 @@ function renderKeys({ authority, tokenKey, previous, outdatedNodes }: KeyReport,
       ...previous.map(
         ({ kind, id, untilMs }) => [`previous ${kind}`, `${id}, accepted until ${timeOf(untilMs)}`] as const,
       ),
-      ...(outdatedNodes.length === 0 ? [] : [["earlier release", outdated] as const]),
     ],
     paint,
   );
@@ -118,13 +116,8 @@ async function revoke(invocation: Invocation): Promise<void> {
     ]
       .map((line) => `${oneLine(line)}\n`)
       .join("");
-  return call(invocation, "revoke", order, render, ({ revoked, outdatedNodes }) => [
+  return call(invocation, "revoke", order, render, ({ revoked }) => [
     ...(revoked.length === 0 ? [`note: no listed credential belongs to ${user}; check the name`] : []),
-    ...(outdatedNodes.length === 0
-      ? []
-      : [
-          `warning: nodes of an earlier release ignore revocations until they are upgraded: ${outdatedNodes.join(", ")}`,
-        ]),
   ]);
 }
 

@@ -30,7 +30,7 @@ export const machineFlags: readonly FlagSpec[] = [
   { name: "skip", value: "CHECK", summary: "leave a check out; repeatable", choices: checkNames, repeatable: true },
   { name: "config", value: "FILE", summary: `the node's settings (default: ${serviceConfigFile})`, completes: "file" },
   ...(Object.keys(settings) as SettingName[])
-    .filter((name) => ![...entrances, ...foundingSettings, "faceListen"].includes(name))
+    .filter((name) => ![...entrances, ...foundingSettings].includes(name))
     .map((name) => {
       const { flag } = settings[name];
       const value = defaults[name];

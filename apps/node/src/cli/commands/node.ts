@@ -29,13 +29,8 @@ async function askPlan<Plan>(
   try {
     return (await node.control.call(method, toPlain(order), { signal, timeoutMs: marginMs })) as Plan;
   } catch (error) {
-    if (!isFabricError(error)) throw error;
-    const isOld = error.code === "CONTROL_UNKNOWN_METHOD";
-    if (!isOld && !error.retryable) throw error;
-    const why = isOld ? "the daemon runs an earlier release" : error.message;
-    if (invocation.has("dry-run") || invocation.has("gone"))
-      throw isOld ? new CliValueError(`${why}: restart it first`) : error;
-    stderr.write(`warning: cannot tell which volumes are lost: ${why}\n`);
+    if (!isFabricError(error) || !error.retryable || invocation.has("dry-run") || invocation.has("gone")) throw error;
+    stderr.write(`warning: cannot tell which volumes are lost: ${error.message}\n`);
     return undefined;
   }
 }

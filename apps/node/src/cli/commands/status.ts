@@ -70,23 +70,15 @@ function problemFacts(problems: readonly ServiceProblem[] = []): readonly (reado
   ]);
 }
 
-function offClock({ aheadMs }: NonNullable<NodeStatus["clock"]>): string {
-  const by = `${(Math.abs(aheadMs) / 1000).toFixed(1)} s ${aheadMs > 0 ? "ahead of" : "behind"} the voters' median`;
-  return `${by}: that median is used while this node leads`;
-}
-
 /** A switch in progress, and why this node cannot follow it. Usually empty. */
 function declarationFacts(status: NodeStatus): readonly (readonly [string, Cell])[] {
-  const { switching, unadopted, refusal, clock } = status;
+  const { switching, unadopted, refusal } = status;
   const facts: (readonly [string, Cell])[] = [];
   if (switching !== undefined) {
     const lacks = switching.missing === undefined ? "" : `: ${switching.missing}`;
     facts.push(["switching", { text: `from ${switching.from} to ${switching.to}${lacks}`, style: "yellow" }]);
   }
   if (refusal !== undefined) facts.push(["not followed", { text: refusal, style: "red" }]);
-  // A daemon of an earlier release does not list its clock among the problems.
-  const isListed = status.problems?.some(({ subject }) => subject === "clock") === true;
-  if (clock?.trusted === false && !isListed) facts.push(["clock", { text: offClock(clock), style: "red" }]);
   if (unadopted.length > 0) facts.push(["next start", { text: `takes up ${unadopted.join(", ")}`, style: "yellow" }]);
   return facts;
 }
@@ -187,16 +179,11 @@ function policiesText({ mode, policies, isolatedPods, problems }: NonNullable<No
   return mode === "enforced" && problems.length === 0 ? text : { text, style: "yellow" };
 }
 
-/** All releases before 0.4.0 call themselves 0.1.0. */
-function versionText(reported: string): string {
-  return reported === "0.1.0" ? "<0.4.0" : reported;
-}
-
 /** What is left of an upgrade, on this machine and in the cluster. */
 function releaseFacts({ version: running, upgrade }: NodeStatus): readonly (readonly [string, Cell])[] {
   const facts: (readonly [string, Cell])[] = [];
   if (running !== version) {
-    const text = `${version}, but the daemon runs ${versionText(running)}: see revoada service upgrade --help`;
+    const text = `${version}, but the daemon runs ${running}: see revoada service upgrade --help`;
     facts.push(["installed", { text, style: "yellow" }]);
   }
   if (upgrade !== undefined) facts.push(["releases", { text: upgrade.summary, style: "yellow" }]);
@@ -245,7 +232,7 @@ export function renderStatus(status: WithOutlook<NodeStatus>, paint: Paint): str
       ...(status.services ?? []).map(({ name, summary }) => [name, summary] as const),
       ["listens", status.listen.join(", ")],
       ["admin", status.admin],
-      ["up", `${formatSpan(status.uptimeMs)}, version ${versionText(status.version)}, zone ${status.zone}`],
+      ["up", `${formatSpan(status.uptimeMs)}, version ${status.version}, zone ${status.zone}`],
     ],
     paint,
   );
@@ -281,7 +268,7 @@ function renderFormation(report: FormationReport, paint: Paint): string {
     node.role ?? "-",
     node.replica,
     node.zone,
-    versionText(node.version),
+    node.version,
     notesOf(node),
     node.lastShiftMs === 0 ? "-" : new Date(node.lastShiftMs).toISOString(),
   ]);
@@ -316,10 +303,6 @@ function renderHealth(report: WithOutlook<HealthReport>, paint: Paint): string {
           : { text: `${report.broken.name}: ${report.broken.message}`, style: "red" },
       ],
       ...(report.certificates ?? []).map((text) => ["certificate", { text, style: "red" }] as const),
-      // A daemon of an earlier release has no list of problems.
-      ...(report.backup === undefined || report.problems !== undefined
-        ? []
-        : [["backup", { text: report.backup, style: "red" }] as const]),
       ...slowDiskFacts(report.node, report.slowDisks),
       ["face", `${report.face.name} (${report.face.protocol}), ${report.face.running ? "running" : "stopped"}`],
       ["members", count(report.members)],

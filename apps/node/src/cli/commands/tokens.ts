@@ -43,7 +43,6 @@ const createCommand: CommandSpec = {
       ...(label === undefined ? {} : { label }),
       ...(role === undefined ? {} : { role }),
       ...(invocation.has("full-rights") ? { fullRights: true } : {}),
-      onWarning: (warning) => invocation.io.stderr.write(`warning: ${warning}\n`),
     });
     show(invocation, { token }, () => `${token}\n`);
   }),

@@ -34,20 +34,13 @@ function dnsService(clusterIP: string | undefined): KubeObject {
   };
 }
 
-/** A node of an older release would resolve the Service's name to an address at which it does not answer. */
-function isUpgrading({ nodes, node }: ServedFaceContext): boolean {
-  const members = nodes.list();
-  const own = members.find(({ id }) => id === node.id)?.facts.get("version");
-  return members.some(({ isAlive, facts }) => isAlive && facts.get("version") !== own);
-}
-
 /** Creates the Service `kube-dns` if it is missing. Each node answers at its address, unless an operator's pods are behind it. */
 export async function createDnsService(
   { store, services }: Pick<Cluster, "store" | "services">,
   context: ServedFaceContext,
   range: AddressRange,
 ): Promise<void> {
-  if (services.get(namespace, name) !== undefined || isUpgrading(context)) return;
+  if (services.get(namespace, name) !== undefined) return;
   const { signal } = context;
   const addresses = builtinKind("networking.k8s.io", "IPAddress");
   const usual = formatIpv4(range.start + dnsOffset);

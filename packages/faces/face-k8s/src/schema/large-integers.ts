@@ -8,8 +8,6 @@ import { type CustomSchema, schemaOfField } from "./custom/custom-schema.ts";
 
 const maxInt64 = 2n ** 63n - 1n;
 const minInt64 = -(2n ** 63n);
-/** The largest double that an int64 can hold. */
-const maxRounded = 2 ** 63 - 1024;
 
 /** The only doubles in built-in kinds. They are part of a schema. */
 const boundFields: ReadonlySet<string> = new Set(["maximum", "minimum", "multipleOf"]);
@@ -19,7 +17,7 @@ type Large = number | bigint;
 type Convert = (value: Large, schema: CustomSchema | undefined) => Large;
 
 /** True if a value holds a number beyond 2^53 - 1, of either type. */
-export function hasLargeNumber(value: unknown): boolean {
+function hasLargeNumber(value: unknown): boolean {
   if (typeof value === "number") return Math.abs(value) > Number.MAX_SAFE_INTEGER;
   if (typeof value !== "object" || value === null) return typeof value === "bigint";
   if (Array.isArray(value)) return value.some(hasLargeNumber);
@@ -68,11 +66,4 @@ export function withRestoredIntegers<Value extends Json>(object: Value, schema: 
 /** A client's object as it will be read, so that writing it again is no change. What an integer field cannot hold is left for validation to refuse. */
 export function withNormalIntegers<Value extends Json>(object: Value, schema: CustomSchema | undefined): Value {
   return convertLarge(object, schema, (value, field) => (isIntegerField(field) ? value : restored(value, field)));
-}
-
-/** An object that earlier releases can use: they fail on a `bigint`, and leave 2^63 in a built-in kind out of their lists. */
-export function withRoundedIntegers<Value extends Json>(object: Value): Value {
-  return convertLarge(object, undefined, (value) =>
-    typeof value === "bigint" ? Math.min(Number(value), maxRounded) : value,
-  );
 }

@@ -1,4 +1,4 @@
-import { isFabricError, type ServedFaceContext } from "@revoada/fabric";
+import type { ServedFaceContext } from "@revoada/fabric";
 import { messageOf, parseAddress } from "@revoada/utils";
 import { askAgent, kubeletPort, metricsFact, nodePages } from "@revoada/workload/internal/controller";
 import { badRequest, methodNotAllowed, notFound, StatusError } from "../api/status.ts";
@@ -24,9 +24,7 @@ export async function serveNodeProxy(
     new StatusError(503, "ServiceUnavailable", `node ${name}: ${reason}`);
   if (!node.isAlive) throw unavailable("it is down");
   const body = await askAgent(context, node.id, { verb: "metrics", path }).catch((error: unknown) => {
-    throw unavailable(
-      isFabricError(error, "FABRIC_INVALID_VALUE") ? `its release does not serve ${path}` : messageOf(error),
-    );
+    throw unavailable(messageOf(error));
   });
   exchange.setHeader("x-content-type-options", "nosniff");
   exchange.sendText(200, body, page.type);

@@ -16,11 +16,6 @@ const usageText = ({ cpu, memoryBytes }: Usage): Json => ({
   memory: `${Math.round(memoryBytes / 1024)}Ki`,
 });
 
-const sumOf = (usages: readonly Usage[]): Usage => ({
-  cpu: usages.reduce((sum, { cpu }) => sum + cpu, 0),
-  memoryBytes: usages.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0),
-});
-
 /** Serves `metrics.k8s.io` from the agents' statistics. A node's usage is that of its machine. */
 export class PodMetrics {
   readonly #store: Store;
@@ -55,16 +50,11 @@ export class PodMetrics {
   async #ofNodes(): Promise<readonly KubeObject[]> {
     const nodes = this.#nodes.list();
     const loads = await this.#loads.measure(nodes);
-    // Nodes of earlier releases tell only what their pods use.
-    const older = await this.#sampler.measure(nodes.filter(({ id }) => !loads.has(id)));
     return nodes.flatMap(({ id, name }) => {
       const load = loads.get(id);
-      const ofPods = older.find(({ node }) => node.id === id);
-      const windowMs = (load ?? ofPods)?.windowMs;
-      const usage = load
-        ? { cpu: load.usedCores * 1e9, memoryBytes: load.usedMemoryBytes }
-        : sumOf(ofPods?.pods.flatMap(({ containers }) => containers) ?? []);
-      return windowMs === undefined ? [] : { ...this.#object({ name }, windowMs), usage: usageText(usage) };
+      if (load === undefined) return [];
+      const usage = usageText({ cpu: load.usedCores * 1e9, memoryBytes: load.usedMemoryBytes });
+      return { ...this.#object({ name }, load.windowMs), usage };
     });
   }
 

@@ -2,7 +2,6 @@ import { setImmediate } from "node:timers/promises";
 import {
   type CatalogObject,
   type Clock,
-  type ClusterNodes,
   isFabricError,
   type ObjectCatalog,
   type ObjectListOptions,
@@ -20,7 +19,7 @@ import { notFound, tooLargeVersion } from "../api/status.ts";
 import { inStoredVersion, inVersion } from "../kinds/conversion.ts";
 import { complete } from "../kinds/defaults.ts";
 import { apiVersionOf, type Kind, refOf, resourceName } from "../kinds/kind.ts";
-import { hasLargeNumber, withRestoredIntegers, withRoundedIntegers } from "../schema/large-integers.ts";
+import { withRestoredIntegers } from "../schema/large-integers.ts";
 import { KindFeed, type FeedBatch } from "./feed.ts";
 import type { Scope } from "./scope-index.ts";
 import type { VersionFormat } from "./version-format.ts";
@@ -77,8 +76,6 @@ const pageSize = 1000;
 /** A page is decoded without yielding to the event loop. */
 const pageBytes = 2 * 1024 * 1024;
 const conversionBatch = 50;
-/** The releases before 0.4.0. Their API servers and controllers fail on an exact integer beyond 2^53. */
-const roundingReleases = /^0\.[1-3]\.|^0\.4\.0-pre$/;
 
 /** Reads and writes catalog objects in their API representation. */
 export class Store {
@@ -86,14 +83,13 @@ export class Store {
   readonly versions: VersionFormat;
   readonly listable: Listable;
   readonly #objects: ObjectCatalog;
-  readonly #nodes: ClusterNodes | undefined;
   readonly #converter: Converter;
   readonly #feeds = new Map<string, KindFeed>();
   /** Results of conversion webhooks, by API version. */
   readonly #converted = new WeakMap<CatalogObject, Map<string, KubeObject>>();
 
   constructor(
-    context: TaskContext & { readonly objects: ObjectCatalog; readonly nodes?: ClusterNodes },
+    context: TaskContext & { readonly objects: ObjectCatalog },
     converter: Converter,
     versions: VersionFormat,
   ) {
@@ -102,7 +98,6 @@ export class Store {
     this.versions = versions;
     this.clock = clock;
     this.#objects = objects;
-    this.#nodes = context.nodes;
     this.#converter = converter;
   }
 
@@ -373,22 +368,12 @@ export class Store {
           ...preconditions,
         ],
         writes: writes.map(({ ref, object }): ObjectWrite =>
-          object === undefined ? { type: "delete", ref } : { type: "put", ref, value: this.#storable(object) },
+          object === undefined ? { type: "delete", ref } : { type: "put", ref, value: storedValue(object) },
         ),
       },
       signal === undefined ? {} : { signal },
     );
     return succeeded ? revision : undefined;
-  }
-
-  /** The name of a node for which the integers of this object have to be stored rounded, if there is one. */
-  roundsFor(object: KubeObject): string | undefined {
-    if (!hasLargeNumber(object)) return undefined;
-    return this.#nodes?.list().find(({ facts }) => roundingReleases.test(facts.get("version") ?? ""))?.name;
-  }
-
-  #storable(object: KubeObject): ObjectValue {
-    return storedValue(this.roundsFor(object) === undefined ? object : withRoundedIntegers(object));
   }
 
   #selector(kind: Kind, namespace: string): ResourceSelector {

@@ -1,25 +1,10 @@
-import type { ClusterNodes, ResourceRef, Revision, ServedFaceContext } from "@revoada/fabric";
-import { retry, sleep } from "@revoada/utils";
+import type { ResourceRef, Revision, ServedFaceContext } from "@revoada/fabric";
 import { endOfRevision, formatVersion, positionOf } from "../api/resource-version.ts";
 
 /** The revision that created this key is the first whose versions have a position. */
 const markerKey = new TextEncoder().encode("positioned-versions");
 
-/** The lowest value of the fact `commands` among the releases that read such versions. */
-const firstRelease = 15;
-
-const checkMs = 1_000;
-
-function areAllUpgraded(nodes: ClusterNodes): boolean {
-  const { self } = nodes.membership();
-  return nodes.list().every(({ id, facts }) => id === self || Number(facts.get("commands")) >= firstRelease);
-}
-
-/**
- * Writes resource versions. They are bare revisions until every node can read positions, and an object keeps its bare one until it changes.
- *
- * A node that is late to learn of the switch issues bare revisions a little longer, which all nodes accept.
- */
+/** Writes resource versions. An object that has not changed since the cluster began to issue positions keeps its bare revision. */
 export class VersionFormat {
   #since = Number.POSITIVE_INFINITY;
 
@@ -38,17 +23,11 @@ export class VersionFormat {
     return formatVersion(this.hasPositions ? { revision, position: endOfRevision } : { revision });
   }
 
-  /** Reads the switch, and makes it now or when the last node is upgraded. */
+  /** Reads the switch, and makes it if no node has. */
   async start(context: ServedFaceContext): Promise<void> {
     const marker = await context.keys.get(markerKey, { signal: context.signal });
     if (marker !== undefined) this.#since = marker.createRevision;
-    else if (areAllUpgraded(context.nodes)) await this.#mark(context);
-    else void retry("failed to switch the format of resource versions", context, () => this.#markLater(context));
-  }
-
-  async #markLater(context: ServedFaceContext): Promise<void> {
-    while (!context.signal.aborted && !areAllUpgraded(context.nodes)) await sleep(checkMs, context);
-    await this.#mark(context);
+    else await this.#mark(context);
   }
 
   async #mark({ keys, signal }: ServedFaceContext): Promise<void> {

@@ -354,8 +354,6 @@ export class Writer {
       kind.custom && write.object
         ? { ...write, object: await this.#store.convert(kind, write.object, kind.custom.storageVersion) }
         : write;
-    const oldNode = write.object && this.#store.roundsFor(write.object);
-    if (oldNode !== undefined) target.warn(`integers beyond 2^53 are rounded until node ${oldNode} is upgraded`);
     const companions = this.#admission.companions(target, write.object, previous).map(({ ref, object }): StoreWrite => {
       if (object === undefined) return { ref };
       const metadata = { ...object.metadata, ...this.#newIdentity() };

@@ -85,17 +85,6 @@ const podOf = (metadata: object, nodeName?: string) => ({
   body: { metadata, spec: { nodeName, containers: [{ name: "look", image: "look" }] } },
 });
 
-test("a viewer cannot name a node that would show it the live files", async () => {
-  for (const [name, handlers] of Object.entries({ earlier: ["cri"], later: ["cri", "history-point"] })) {
-    await admin("/api/v1/nodes", { method: "POST", body: { metadata: { name } } });
-    const runtimeHandlers = handlers.map((handler) => ({ name: handler }));
-    await admin(`/api/v1/nodes/${name}/status`, mergePatch({ status: { runtimeHandlers } }));
-  }
-  const { body } = await admin(pods, podOf({ name: "viewer", ...viewing }, "earlier"));
-  expect(body.toString()).toContain("node earlier needs an upgrade");
-  expect((await admin(pods, podOf({ name: "viewer", ...viewing }, "later"))).status).toBe(201);
-});
-
 test("a pod that has the live files cannot become a viewer", async () => {
   await admin(pods, podOf({ name: "live" }));
   const { body } = await admin(`${pods}/live`, mergePatch({ metadata: viewing }));

@@ -233,16 +233,3 @@ test("what an earlier release has stored rounded is served within int64, and can
   const [listed] = listAt(await send("GET", `${pods}?fieldSelector=metadata.name=old`), "items");
   expect(at(listed, "spec")).toMatchObject(tolerating(min));
 });
-
-test("while a node runs an earlier release, integers are stored as it can read them, with a warning", async () => {
-  const facts = face.context.nodes.list()[1]?.facts as Map<string, string>;
-  facts.set("version", "0.3.0");
-  onTestFinished(() => void facts.delete("version"));
-  const body = stringifyJson(pod("mixed", { ...tolerating(min), terminationGracePeriodSeconds: max }));
-  const { headers } = await ask(pods, { method: "POST", body });
-  expect(headers.warning).toContain("rounded until node node-2 is upgraded");
-  expect((await face.context.objects.get(podRef("mixed")))?.value["spec"]).toMatchObject({
-    ...tolerating(-(2 ** 63)),
-    terminationGracePeriodSeconds: 2 ** 63 - 1024,
-  });
-});

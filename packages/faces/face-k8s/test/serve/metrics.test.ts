@@ -1,4 +1,3 @@
-import { type AgentAccess, InvalidValueError } from "@revoada/fabric";
 import { expect, test } from "vitest";
 import { adminClient, clientOf, clientWith } from "../support/client.ts";
 import { testAgent } from "../support/test-agent.ts";
@@ -37,20 +36,4 @@ test("nodes/proxy needs its right, and leads only to the pages of a node", async
     ask("/api/v1/nodes/node-1/proxy/metrics", { method: "POST" }),
   ]);
   expect(answers.map(({ status }) => status)).toEqual([403, 404, 404, 400, 405]);
-});
-
-test("a node of an earlier release says that it has no pages, and keeps the usage of its pods", async () => {
-  const agents: AgentAccess = {
-    open: (node, call, options) =>
-      call.verb === "statistics"
-        ? testAgent.open(node, call, options)
-        : Promise.reject(new InvalidValueError("call.verb", call.verb, "another")),
-  };
-  await using face = await startTestFace({ agents });
-  const ask = await adminClient(face);
-  expect((await ask("/api/v1/nodes/node-1/proxy/metrics")).json).toMatchObject({
-    code: 503,
-    message: "node node-1: its release does not serve /metrics",
-  });
-  expect((await ask("/apis/metrics.k8s.io/v1beta1/nodes/node-1")).json).toMatchObject({ usage: { memory: "1024Ki" } });
 });

@@ -1,9 +1,9 @@
 import type { Clock, ResourceRef } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { type KubeObject, listAt, textAt } from "../../src/api/object.ts";
+import { listAt, textAt } from "../../src/api/object.ts";
 import { positionOf } from "../../src/api/resource-version.ts";
-import { adminClient, type Client, created, mergePatch, watch, type WatchEvent } from "../support/client.ts";
+import { adminClient, type Client, mergePatch, watch, type WatchEvent } from "../support/client.ts";
 import { startTestFace, type TestFace } from "../support/test-face.ts";
 
 const real = systemClock();
@@ -96,16 +96,6 @@ test("a bare revision of an earlier release resumes a watch without loss, and co
   expect((await ask(`${path}/g`, patch)).status).toBe(200);
   expect(await eventsAfter(String(face.catalog.revision()))).toEqual([]);
   expect((await ask(`${path}/g`, patch)).status).toBe(409);
-});
-
-test("versions stay bare revisions while a node of an earlier release is a member, and for objects of that time", async () => {
-  await using mixed = await startTestFace({ nodes: ["new", "old"] });
-  const client = await adminClient(mixed);
-  const { metadata } = await created(client, path, { metadata: { name: "early" } });
-  expect(Number(metadata.resourceVersion)).toBeLessThanOrEqual(mixed.catalog.revision());
-  for (const { facts } of mixed.context.nodes.list()) (facts as Map<string, string>).set("commands", "15");
-  await expect.poll(() => listVersion(client), { timeout: 15_000 }).toMatch(/^\d{16}$/);
-  expect(((await client(`${path}/early`)).json as KubeObject).metadata).toEqual(metadata);
 });
 
 test("a watch from a version that the cluster has not reached ends with 410", async () => {

@@ -138,7 +138,7 @@ async function remoteStats(request: Request, node: ClientNode): Promise<object> 
   };
 }
 
-/** A node of an earlier release tells only what its pods use. */
+/** Adds up the pods of a node that has not reported the load of its machine. */
 async function podStats(request: Request, node: ClientNode): Promise<object> {
   const loads = await loadsOf(request, node.ID);
   return {

@@ -1,6 +1,6 @@
 import type { NodeId } from "@revoada/fabric";
 
-/** The gossip key of a node's results. Every node that answers probes has it, so its absence shows an earlier release. */
+/** The gossip key of a node's results. */
 export const pathsKey: string = "paths";
 
 const version = "1";

@@ -1,5 +1,5 @@
 import { type ClusterNode, type ClusterNodes, type NodeId, replicasOf } from "@revoada/fabric";
-import { outcomeIn, pathsKey, type ProbeOutcome } from "./path-facts.ts";
+import { outcomeIn, type ProbeOutcome } from "./path-facts.ts";
 
 /** Where paths are read from. */
 export type PathNodes = Pick<ClusterNodes, "list" | "formation">;
@@ -35,8 +35,6 @@ function judge(from: ClusterNode | undefined, to: ClusterNode | undefined): Pick
     const hasFailed = outcome !== undefined && outcome !== "works";
     return { result: hasFailed ? "fails" : "unknown", cause: `${to.name} is down or cut off` };
   }
-  const earlier = [from, to].find(({ facts }) => !facts.has(pathsKey));
-  if (earlier !== undefined) return { result: "unknown", cause: `${earlier.name} runs an earlier release` };
   if (outcome === undefined || outcome === "down") return { result: "unknown", cause: "probes have no result yet" };
   return outcome === "works" ? { result: "works" } : { result: "fails", cause: causes[outcome] };
 }

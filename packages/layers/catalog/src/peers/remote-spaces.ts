@@ -1,6 +1,6 @@
-import { isFabricError, type WaitOptions } from "@revoada/fabric";
+import type { WaitOptions } from "@revoada/fabric";
 import { isSpaceWrite } from "@revoada/fabric/internal";
-import { CatalogNoReplicaError, SpacesUnsupportedError } from "../errors.ts";
+import { CatalogNoReplicaError } from "../errors.ts";
 import { bytesOf } from "./messages.ts";
 import type { CatalogPool } from "./replica-pool.ts";
 import { transitMs, writeTimeoutMs } from "./timeouts.ts";
@@ -33,9 +33,6 @@ export class RemoteSpaces {
       this.#life.throwIfAborted();
       const call = { verb: "space", parameters: [owner, request, timeoutMs], isWrite: isSpaceWrite(request) };
       return bytesOf(await this.#pool.ask({ ...call, signal, timeoutMs: timeoutMs + transitMs }));
-    } catch (error) {
-      // An older release does not know the verb.
-      throw isFabricError(error, "CATALOG_PROTOCOL") ? new SpacesUnsupportedError({ cause: error }) : error;
     } finally {
       const next = this.#queued.shift();
       if (next === undefined) this.#sent--;

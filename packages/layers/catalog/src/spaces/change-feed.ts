@@ -3,7 +3,7 @@ import type { SpaceChanges } from "@revoada/fabric/internal";
 import { waitAtMost } from "@revoada/utils";
 import { readEvents } from "../core/space-trees/read-events.ts";
 import type { SpaceEffects } from "../core/spaces/apply.ts";
-import { type ChangesRequest, readChanges } from "../core/spaces/history.ts";
+import { type ChangesRequest, readChanges } from "../migrations/first-key-space/history.ts";
 import { RecentChanges } from "../core/spaces/recent-changes.ts";
 import { TouchedRanges } from "../core/spaces/touched-ranges.ts";
 import type { ReadPacer } from "../read-pacer.ts";

@@ -23,7 +23,7 @@ import type { CommandOutcome } from "../core/result.ts";
 import { leaseKeySteps, Turns } from "../core/space-trees/read-range.ts";
 import type { SpaceEffects } from "../core/spaces/apply.ts";
 import { liveCounters, usesSpaces, usesSpaceTrees } from "../core/spaces/counters.ts";
-import type { StoredSpace } from "../core/spaces/stored-space.ts";
+import type { StoredSpace } from "../migrations/first-key-space/stored-space.ts";
 import { CatalogStoreClosedError, SpacesUnsupportedError } from "../errors.ts";
 import type { LeaseAct, LessorOptions } from "../lessor.ts";
 import type { ReadPacer } from "../read-pacer.ts";

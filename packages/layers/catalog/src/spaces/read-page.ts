@@ -4,7 +4,7 @@ import { rangeSteps } from "../core/read.ts";
 import { pageSteps } from "../core/space-trees/read-range.ts";
 import type { TreeSpace } from "../core/space-trees/tree-space.ts";
 import { decodeEntry } from "../core/spaces/layout.ts";
-import type { StoredSpace } from "../core/spaces/stored-space.ts";
+import type { StoredSpace } from "../migrations/first-key-space/stored-space.ts";
 import { CatalogCompactedError, CatalogFutureRevisionError } from "../errors.ts";
 import type { ReadPacer } from "../read-pacer.ts";
 import type { ReplicaSpace } from "./replica-space.ts";

@@ -4,7 +4,7 @@ import { Postponed } from "../core/space-trees/cost.ts";
 import { Planner } from "../core/space-trees/planner.ts";
 import { rangeConditions, tallySteps } from "../core/space-trees/tallies.ts";
 import type { TreeSpace } from "../core/space-trees/tree-space.ts";
-import type { StoredSpace } from "../core/spaces/stored-space.ts";
+import type { StoredSpace } from "../migrations/first-key-space/stored-space.ts";
 import type { ReadQueue } from "./read-queue.ts";
 import type { ReplicaSpace } from "./replica-space.ts";
 

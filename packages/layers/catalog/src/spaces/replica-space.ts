@@ -3,7 +3,7 @@ import { Notifier } from "@revoada/utils";
 import type { CatalogState } from "../core/records.ts";
 import { TreeSpace } from "../core/space-trees/tree-space.ts";
 import { SpaceLayout } from "../core/spaces/layout.ts";
-import { StoredSpace } from "../core/spaces/stored-space.ts";
+import { StoredSpace } from "../migrations/first-key-space/stored-space.ts";
 import { inTurns } from "../in-turns.ts";
 
 interface ReplicaSpaceOptions {

@@ -1,7 +1,7 @@
 import { isFabricError, type Metrics, type Term, type WaitOptions } from "@revoada/fabric";
 import { decodeSpaceAnswer, encodeSpaceRequest } from "@revoada/fabric/internal";
 import type { CatalogState } from "../core/records.ts";
-import type { StoredSpace } from "../core/spaces/stored-space.ts";
+import type { StoredSpace } from "../migrations/first-key-space/stored-space.ts";
 import { type LeaseAct, Lessor, type LessorOptions, type TimedLease } from "../lessor.ts";
 
 interface SpaceLessorOptions extends Pick<LessorOptions<string>, "clock" | "leadership" | "logger"> {

@@ -1,7 +1,7 @@
 import { existsSync, renameSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { isFabricError, type Logger } from "@revoada/fabric";
-import { isLmdbFile } from "./tree/lmdb-import.ts";
+import { isLmdbFile } from "../migrations/lmdb-import.ts";
 import { createStoreFile, SystemFile } from "./tree/system-file.ts";
 import { WriterThread } from "./tree/thread-client.ts";
 import { TreeWriter } from "./tree/tree-writer.ts";

@@ -7,7 +7,7 @@ import { encodeMessages, maxMessagesPerFrame } from "../wire/messages.ts";
 /** Raft messages: one-way, ordered, lossy. */
 export const raftProtocol: Protocol = { name: "/revoada/raft/1", channel: "consensus" };
 
-/** Copies of heartbeats and their responses, which overtake queued entries. Releases before 0.5.0 drop them. */
+/** Copies of heartbeats and their responses, which overtake queued entries. */
 export const heartbeatProtocol: Protocol = { name: "/revoada/raft-heartbeat/1", channel: "gossip" };
 
 /** A heartbeat is copied if more than this may be queued before it: a quarter of a second at 1 Mbit/s. */

@@ -1,12 +1,4 @@
-import {
-  type Configuration,
-  isFabricError,
-  type NodeId,
-  type PeerContext,
-  type Protocol,
-  type ReplicaId,
-  type StoreId,
-} from "@revoada/fabric";
+import type { Configuration, NodeId, PeerContext, Protocol, ReplicaId, StoreId } from "@revoada/fabric";
 import { shortId } from "@revoada/fabric/internal";
 import { ignore, TaskFailures, waitAtMost } from "@revoada/utils";
 import { replicasOf, voteResult } from "../core/configuration.ts";
@@ -98,14 +90,10 @@ export class RunGuard {
   #nextProgressSaveMs = Number.NEGATIVE_INFINITY;
   #cancelProgressSave: (() => void) | undefined;
   #withdraw: (() => void)[] = [];
-  /** The leader that a peer referred to. */
-  #askedLeader: NodeId | undefined;
   /** Possible leaders, to be asked in the next round. One that joined while this replica was down is not in its configuration. */
   readonly #candidates = new Set<NodeId>();
   /** For each peer that was asked in this round, the earliest time to retry. Infinite unless its request failed. */
   readonly #askAgainMs = new Map<NodeId, number>();
-  /** Peers that lacked the runs protocol when last asked. One that has sent a Raft message since runs an older release. */
-  readonly #withoutProtocol = new Map<NodeId, "starting" | "older release">();
 
   constructor(options: GuardOptions, replica: GuardedReplica) {
     this.#options = options;
@@ -182,7 +170,6 @@ export class RunGuard {
   /** Returns false for messages from a duplicate process. */
   hears(context: PeerContext, storeId: StoreId): boolean {
     const nowMs = this.#options.clock.monotonicMs();
-    if (this.#withoutProtocol.has(context.peer)) this.#withoutProtocol.set(context.peer, "older release");
     this.#noteCandidate(context.peer);
     this.#announceTo(context.peer, nowMs);
     return this.#register.hear(context.peer, storeId, context.session, nowMs);
@@ -312,14 +299,9 @@ export class RunGuard {
       const timeoutMs = 4 * electionTimeoutMs;
       const encode = (identity?: string): Uint8Array => encodeClaim(groupId, claim, identity);
       const payload = await this.#replica.request(peer, runsProtocol, encode, { timeoutMs });
-      this.#withoutProtocol.delete(peer);
       return decodeRunAnswer(payload, groupId);
-    } catch (error) {
-      if (!isFabricError(error, "TRANSPORT_UNSUPPORTED")) return undefined;
-      if (this.#withoutProtocol.get(peer) === "older release")
-        return { verdict: "granted", byLeader: peer === this.#askedLeader };
-      // A peer that is still opening its log lacks the protocol too, and may object once it has read its run file.
-      this.#withoutProtocol.set(peer, "starting");
+    } catch {
+      // The peer is down or still opening its log, and is asked again.
       return undefined;
     }
   }
@@ -341,7 +323,6 @@ export class RunGuard {
       case "outdated":
         return this.#distrust(peer, answer.newestRun);
       case "ask":
-        this.#askedLeader = answer.leader;
         this.#noteCandidate(answer.leader);
         return this.#noteObjection(peer);
       case "wait":

@@ -3,7 +3,7 @@ import { isClockSet } from "@revoada/utils";
 /** What one node says about the time. */
 export interface ClockReading {
   readonly machineMs: number;
-  /** Undefined until the node has learned the cluster's time, and on releases before 0.5. */
+  /** Undefined until the node has learned the cluster's time. */
   readonly clusterMs: number | undefined;
 }
 

@@ -54,7 +54,7 @@ export interface Joined {
   readonly peers: readonly { readonly id: NodeId; readonly addresses: readonly Address[] }[];
   /** The recoveries that the token names as trusted, for later verification of the chain. */
   readonly recoveries: readonly Hash[];
-  /** True if the cluster has accepted the name. Members of older releases do not check it. */
+  /** True if the cluster has accepted the name. */
   readonly isNamed?: boolean;
 }
 

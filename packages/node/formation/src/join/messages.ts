@@ -103,7 +103,7 @@ export interface JoinAnswer {
   readonly genesis: Uint8Array;
   readonly chain: Uint8Array;
   readonly peers: readonly { readonly id: NodeId; readonly addresses: readonly Address[] }[];
-  /** Present if the leader has checked the name. One of an older release does not. */
+  /** Present if the leader has checked the name. */
   readonly isNamed?: true;
 }
 

@@ -37,7 +37,7 @@ export async function createToken(
   const { label, limitedTo } = options;
   if (label !== undefined) checkLabel(label);
   const fullRights = limitedTo !== undefined && options.fullRights === true;
-  // An older replica would drop the field. The rights command comes first, and stops it.
+  // Full rights are an exception, which the cluster records only once it restricts nodes.
   if (fullRights) await running.rights.restrict([], options.signal);
   const { state } = running.machine.formation;
   const members = [...running.membership.view().members.values()].filter((member) => member.status === "alive");

@@ -8,22 +8,11 @@ import {
   replicasOf,
   type Role,
   type ShiftDecision,
-  type Transition,
 } from "@revoada/fabric";
 import { checkedTopology, isFormed } from "@revoada/topology/internal";
 import type { ClusterDeclaration } from "../declaration.ts";
 import { declarationId, type ActiveDeclaration } from "../active-declaration.ts";
 import type { FormationState } from "../machine/formation-state.ts";
-
-/**
- * The decision that ends a switch of the declaration: its kind is `confirm` or `revert`.
- *
- * @internal
- */
-export interface SwitchEnd extends ShiftDecision {
-  /** @deprecated The only one of `transitions`. */
-  readonly transition: Transition;
-}
 
 /**
  * Describes in one line how the formation falls short of the declaration. Undefined if it is complete: formed, with the
@@ -77,7 +66,7 @@ export class SwitchWatch {
   judge(
     state: Pick<FormationState, "formation" | "sealing">,
     status: Pick<ConsensusStatus, "id" | "term" | "configuration">,
-  ): SwitchEnd | undefined {
+  ): ShiftDecision | undefined {
     const { declared } = state.formation;
     if (declared?.pending === undefined) {
       this.#seen = undefined;
@@ -107,7 +96,6 @@ function endWith(
   node: NodeId,
   reason: string,
   inputs: Readonly<Record<string, string | number>>,
-): SwitchEnd {
-  const transition = { verb, node };
-  return { kind: verb, transitions: [transition], transition, reason, inputs };
+): ShiftDecision {
+  return { kind: verb, transitions: [{ verb, node }], reason, inputs };
 }

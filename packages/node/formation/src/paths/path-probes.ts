@@ -118,7 +118,7 @@ export class PathProbes {
       });
     } catch (error) {
       if (signal.aborted) return;
-      // A node of an earlier release has answered, but its path cannot be probed in full.
+      // A node that is still starting has answered, but its path cannot be probed in full.
       path.isAnswering = isFabricError(error, "TRANSPORT_UNSUPPORTED");
       if (!path.isAnswering) return this.#noteFailure(id, path);
       path.outcome = undefined;

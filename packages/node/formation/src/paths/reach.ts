@@ -35,7 +35,7 @@ export async function reachedOf(
     if (id === transport.localId) return true;
     return transport.request(id, protocols.path, new Uint8Array(), { timeoutMs: probeTimeoutMs, signal }).then(
       () => true,
-      // That refusal is the answer of an earlier release.
+      // That refusal is the answer of a node that is still starting.
       (error: unknown) => isFabricError(error, "TRANSPORT_UNSUPPORTED"),
     );
   };

@@ -82,8 +82,8 @@ async function answerInTime(self: AuditNode, work: (signal: AbortSignal) => Prom
   try {
     return await unlessAborted(work(over.signal), over.signal);
   } catch (error) {
-    const isOld = isFabricError(error, "TRANSPORT_UNSUPPORTED");
-    return { records: [], missing: isOld ? "it is starting, or its release has no audit log" : messageOf(error) };
+    const isStarting = isFabricError(error, "TRANSPORT_UNSUPPORTED");
+    return { records: [], missing: isStarting ? "it is starting" : messageOf(error) };
   } finally {
     cancel();
     unsubscribe();

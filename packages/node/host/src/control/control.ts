@@ -117,7 +117,7 @@ async function createToken(
   host: ControlHost,
   parameters: PlainValue,
   signal: AbortSignal,
-): Promise<{ readonly token: string; readonly warning?: string }> {
+): Promise<{ readonly token: string }> {
   const fields = new FieldReader(parameters ?? {}, "token");
   const ttlMs = wholeNumber(fields, "ttlMs", tokenDefaults.ttlMs, maxTokenTtlMs);
   const uses = wholeNumber(fields, "uses", tokenDefaults.uses, maxTokenUses);

@@ -6,7 +6,6 @@ import { FieldReader, hostOf, unlessMissing } from "@revoada/utils";
 import { ownInterfaces } from "@revoada/utils/node";
 import { faultOf, isDecodable } from "@revoada/workload/internal/controller";
 import {
-  addressOfferKey,
   type AddressPool,
   addressPoolRef,
   type Node,
@@ -98,23 +97,14 @@ async function listBalancers(context: AddressNode): Promise<readonly (Balancer &
     }));
 }
 
-/** The live nodes of earlier releases that may come to run the controllers. */
-function outdatedMasters({ nodes }: AddressNode): readonly string[] {
-  const records = nodes.formation().nodes;
-  return nodes
-    .list()
-    .filter(({ id, isAlive, facts }) => isAlive && !facts.has(addressOfferKey) && !records.get(id)?.limitedTo)
-    .map(({ name }) => name);
-}
-
 async function checkOrder(context: AddressNode, order: AddressOrder): Promise<PoolOrder> {
   if (order.pool === undefined || order.pool.length === 0)
-    return { order, addresses: order.pool, balancers: [], nodes: [], outdated: [] };
+    return { order, addresses: order.pool, balancers: [], nodes: [] };
   const nodes = await askNodeFits(context);
   const around = await surroundingsOf(context);
   const nodeAddresses = [...around.nodeAddresses, ...nodes.flatMap(({ offer }) => offer?.subnets ?? [])];
   const addresses = checkAddressPool(order.pool, { ...around, nodeAddresses });
-  return { order, addresses, balancers: await listBalancers(context), nodes, outdated: outdatedMasters(context) };
+  return { order, addresses, balancers: await listBalancers(context), nodes };
 }
 
 /** Checks an {@link AddressOrder} and stores it. Rejects with `ADDRESS_INVALID`, and then changes nothing. */

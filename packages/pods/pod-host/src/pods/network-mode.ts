@@ -1,19 +1,12 @@
 /** Whether a node whose settings name no mode encrypts its pod traffic. */
 import type { ClusterNode } from "@revoada/fabric";
 import { hostOf, isPublicIpv4, parseAddress } from "@revoada/utils";
-import { agentStartedKey } from "@revoada/workload/internal/objects";
 
 /**
  * The mode in a node's settings, the one that a founder has chosen, or `default`. A forming cluster takes no writes, so its nodes start their networks at
  * the same moment, and no Node has a mode yet.
  */
 export const modeFact = "pod-network";
-
-/** The members that run a release before 0.6. Later ones gossip {@link modeFact} before their agent starts. */
-export function earlierNodesOf(members: readonly Pick<ClusterNode, "name" | "facts">[]): ReadonlySet<string> {
-  const earlier = members.filter(({ facts }) => facts.has(agentStartedKey) && !facts.has(modeFact));
-  return new Set(earlier.map(({ name }) => name));
-}
 
 /** A member of the cluster. */
 export interface ModeSource extends Pick<ClusterNode, "addresses" | "facts"> {

@@ -41,7 +41,7 @@ import type { RuntimeReport } from "../programs.ts";
 import { CustomDnsWatch } from "./custom-dns.ts";
 import { EndpointsWatch } from "./endpoints-watch.ts";
 import { NetworkMembers } from "./network-members.ts";
-import { earlierNodesOf, modeFact, shouldEncrypt } from "./network-mode.ts";
+import { modeFact, shouldEncrypt } from "./network-mode.ts";
 import type { PodNetworkOptions } from "./options.ts";
 import { publicAddressProblems } from "./public-address.ts";
 import { recheckMs, RepairSchedule } from "./repair-schedule.ts";
@@ -460,7 +460,6 @@ export class NodeNetwork implements AsyncDisposable {
       ...state,
       canWrite: nodes.leader() !== undefined,
       avoidedNodes: this.#prober?.avoidedNodes,
-      earlierNodes: earlierNodesOf(members),
       probePorts: probe?.hostPorts(this.#options.addresses.held, probePort),
       hostPorts: hostPorts(),
       reserved: [

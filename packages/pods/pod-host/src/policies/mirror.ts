@@ -1,4 +1,4 @@
-import { type Catalog, type CatalogEntry, isFabricError, type Revision } from "@revoada/fabric";
+import type { Catalog, CatalogEntry, Revision } from "@revoada/fabric";
 import { keepWatching, keyAfter, Notifier, quietLogger, type TaskContext } from "@revoada/utils";
 import type { KeyRange } from "@revoada/workload/internal/controller";
 
@@ -13,8 +13,6 @@ const idOf = (key: Uint8Array): string => Buffer.from(key).toString("latin1");
 
 /** Follows a range of keys until the signal aborts. Without a quorum it keeps what it has. */
 export class Mirror<Item> {
-  /** True on a worker whose master runs an earlier release. It stays so while no master answers. */
-  isRefused = false;
   readonly #options: MirrorOptions<Item>;
   readonly #entries = new Map<string, { readonly revision: Revision; readonly item: Item | undefined }>();
   readonly #advanced = new Notifier();
@@ -43,14 +41,7 @@ export class Mirror<Item> {
 
   async #follow(): Promise<void> {
     const { catalog, range, signal } = this.#options;
-    const { revision, entries } = await this.#list(false, signal).catch((error: unknown) => {
-      if (!this.isRefused && isFabricError(error, "CLUSTER_NODE_RESTRICTED")) {
-        this.isRefused = true;
-        this.#options.onChange();
-      }
-      throw error;
-    });
-    this.isRefused = false;
+    const { revision, entries } = await this.#list(false, signal);
     this.#entries.clear();
     for (const entry of entries.sort((a, b) => a.modRevision - b.modRevision)) this.#put(entry);
     this.#advance(revision);

@@ -79,13 +79,13 @@ export class NodePolicies implements AsyncDisposable {
 
   /** Undefined while they are not known. */
   inForce(): readonly StoredPolicy[] | undefined {
-    return this.#isRefused() ? [] : this.#wanted();
+    return this.#wanted();
   }
 
   report(): Omit<NetworkPolicyReport, "mode"> {
     const policies = this.#policies.items()?.length;
     const { isolatedPods = 0, problems = [] } = this.#enforcer?.coverage ?? {};
-    const error = this.#isRefused() ? "this worker gets no policies until the masters are upgraded" : this.#error;
+    const error = this.#error;
     return {
       ...(policies === undefined ? {} : { policies, isolatedPods }),
       problems: error === undefined ? problems : [error, ...problems],
@@ -96,9 +96,6 @@ export class NodePolicies implements AsyncDisposable {
   async admit(pod: RunPod, isNew: boolean): Promise<void> {
     const { mode, clock, whyNoRules } = this.#options;
     if (pod.hostNetwork || whyNoRules() !== undefined) return;
-    // Such a worker is as good as one of the earlier release, unless it has rules that would cut the pod off.
-    const isExempt = (): boolean => this.#isRefused() && this.#enforcer === undefined;
-    if (isExempt()) return;
     const late = new AbortController();
     const cancel = clock.schedule(admissionMs, () => late.abort(new Error("the node has not learnt them in time")));
     const signal = AbortSignal.any([late.signal, this.#options.signal]);
@@ -107,7 +104,7 @@ export class NodePolicies implements AsyncDisposable {
       if (isNew && !isStaticUid(pod.id)) await Promise.all([mode.catchUp(signal), this.#policies.catchUp(signal)]);
       const request = this.#request();
       const isCovered = (): boolean => this.#enforcer === undefined || this.#enforcer.coverage.covered.has(pod.id);
-      await this.#passed.until(() => isExempt() || (this.#applied >= request && isCovered()), signal);
+      await this.#passed.until(() => this.#applied >= request && isCovered(), signal);
     } catch (error) {
       const reason = this.#error ?? (error as Error).message;
       throw new PodRuntimeError("RUNTIME_UNAVAILABLE", `the pod's NetworkPolicies are not in force: ${reason}`);
@@ -130,10 +127,6 @@ export class NodePolicies implements AsyncDisposable {
 
   #wanted(): readonly StoredPolicy[] | undefined {
     return { enforced: this.#policies.items(), paused: [], unknown: undefined }[this.#options.mode.current];
-  }
-
-  #isRefused(): boolean {
-    return this.#options.mode.isRefused || this.#policies.isRefused;
   }
 
   #request(): number {

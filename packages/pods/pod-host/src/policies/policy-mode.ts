@@ -4,6 +4,7 @@ import { privateKey } from "@revoada/fabric/objects";
 import { FieldReader, keyAfter, quietLogger } from "@revoada/utils";
 import { WorkQueue } from "@revoada/workload/controller";
 import { copyPolicyName, policyModeKey, workloadKeys } from "@revoada/workload/internal/objects";
+import { writeMissingPolicyMode } from "../migrations/policy-mode.ts";
 import type { PodHostNeeds } from "../needs.ts";
 import type { NetworkPolicyReport } from "../programs.ts";
 import { Mirror } from "./mirror.ts";
@@ -13,7 +14,7 @@ type Mode = NetworkPolicyReport["mode"];
 const key = privateKey(workloadKeys, policyModeKey);
 const policies = { group: "networking.k8s.io", kind: "NetworkPolicy" };
 
-/** Whether the cluster enforces its NetworkPolicies. Policies that an earlier release stored were never tried, so they wait for the operator. */
+/** Whether the cluster enforces its NetworkPolicies. */
 export class PolicyMode {
   onChange: (() => void) | undefined;
   readonly #context: PodHostNeeds;
@@ -24,7 +25,7 @@ export class PolicyMode {
     this.#context = context;
     const decisions = new WorkQueue({ ...context, logger: quietLogger(context.logger) }, async () => {
       await founded;
-      await this.#decide();
+      await writeMissingPolicyMode(context, key);
     });
     this.#mirror = new Mirror({
       ...context,
@@ -43,11 +44,6 @@ export class PolicyMode {
     return items === undefined ? "unknown" : (items[0] ?? "paused");
   }
 
-  /** True on a worker whose master runs an earlier release, which refuses the key. */
-  get isRefused(): boolean {
-    return this.#mirror.isRefused;
-  }
-
   catchUp(signal: AbortSignal): Promise<void> {
     return this.#mirror.catchUp(signal);
   }
@@ -55,18 +51,6 @@ export class PolicyMode {
   #isLimited(): boolean {
     const { nodes, node } = this.#context;
     return nodes.formation().nodes.get(node.id)?.limitedTo !== undefined;
-  }
-
-  /** After an upgrade, and after the restore of a snapshot of an earlier release. */
-  async #decide(): Promise<void> {
-    const { catalog, objects, logger, signal } = this.#context;
-    if ((await catalog.get(key, { signal })) !== undefined) return;
-    const { items } = await objects.list(policies, { limit: 1, count: false, signal });
-    const value = Buffer.from(items.length === 0 ? "enforced" : "paused");
-    const compare = [{ key, target: "modRevision", is: "=", value: 0 } as const];
-    const { succeeded } = await catalog.txn({ compare, then: [{ type: "put", key, value }], else: [] }, { signal });
-    if (succeeded && items.length > 0)
-      logger.warn("the stored NetworkPolicies are not enforced until you run revoada network-policy enforce");
   }
 
   /** The method `networkPolicy.set`. */

@@ -130,7 +130,7 @@ export function callNode(
   return name === node.name ? answer(context, call, node.id, signal) : callRemote(context, name, call, signal);
 }
 
-/** Measures directories of a node for at most `withinMs`. Rejects with `VOLUME_REFUSED` if it runs an older release. */
+/** Measures directories of a node for at most `withinMs`. */
 export async function inspectNode(
   context: VolumeNode,
   name: string,

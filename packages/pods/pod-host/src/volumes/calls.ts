@@ -101,8 +101,6 @@ export async function* callRemote(
 }
 
 function explained(error: unknown, node: string): unknown {
-  if (isFabricError(error, "TRANSPORT_UNSUPPORTED"))
-    return new VolumeError("VOLUME_REFUSED", `node ${node} runs a release that cannot move volumes: upgrade it first`);
   if (!isFabricError(error) || !error.code.startsWith("TRANSPORT_")) return error;
   return new VolumeError("VOLUME_INTERRUPTED", `lost the connection to node ${node}: ${error.message}`);
 }

@@ -31,7 +31,7 @@ import {
   whyHeld,
 } from "@revoada/workload/internal/objects";
 import { durationMs, type KubernetesObject, objectOf, type Pod } from "@revoada/workload/objects";
-import { callNode, inspectNode } from "./answers.ts";
+import { callNode } from "./answers.ts";
 import { liveNode } from "./calls.ts";
 import { readClaim, type Stored, usersOf, volumeNameOf } from "./claims.ts";
 import { type ClaimName, claimText, type VolumeNode } from "./context.ts";
@@ -262,26 +262,6 @@ export class ClaimHold implements AsyncDisposable {
 
 /** Rejects with `VOLUME_BUSY` if another hold has one of the claims. */
 export async function holdClaims(
-  context: VolumeNode,
-  claims: readonly ClaimName[],
-  options: HoldOptions,
-): Promise<ClaimHold> {
-  const { nodes } = context;
-  const { target, signal } = options;
-  const homes = await Promise.all(
-    claims.map(async (name) => nodeOfClaim((await readClaim(context, name)).claim.object)),
-  );
-  // The controllers, agents and replicas of an older release know nothing of holds.
-  for (const { id, name, isAlive } of nodes.list()) {
-    const { role, replica = "none" } = nodes.formation().nodes.get(id) ?? {};
-    if (isAlive && (role === "master" || replica !== "none" || name === target || homes.includes(name)))
-      await inspectNode(context, name, { paths: [], withinMs: 0, signal });
-  }
-  return acquireHold(context, claims, options);
-}
-
-/** Like `holdClaims`, for a caller that has checked the releases of the nodes. */
-export async function acquireHold(
   context: VolumeNode,
   claims: readonly ClaimName[],
   options: HoldOptions,

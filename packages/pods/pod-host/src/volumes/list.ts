@@ -81,7 +81,7 @@ export async function listVolumes(
   const measured = [...byNode].map(async ([node, lines]) => {
     if (node === undefined) return lines;
     const paths = lines.map(({ path = "" }) => path);
-    // A node that is down or runs an older release tells no sizes.
+    // A node that is down tells no sizes.
     const found = await inspectNode(context, node, { paths, withinMs: measureMs, signal }).catch(
       ignore("the sizes are shown as unknown"),
     );

@@ -26,13 +26,12 @@ interface HostContext {
   readonly range: Cidr;
   /** The `address:port` of the daemons. */
   readonly reserved: readonly string[];
-  readonly earlierNodes?: ReadonlySet<string> | undefined;
 }
 
 export function hostEndpointsOf(
   services: readonly Service[],
   peers: readonly NetworkNode[],
-  { range, reserved, earlierNodes }: HostContext,
+  { range, reserved }: HostContext,
 ): HostEndpoints {
   // A node states its address itself, and must not draw the traffic of pods with it.
   const addresses = new Map(peers.filter((one) => !contains(range, one.address)).map((one) => [one.name, one.address]));
@@ -41,7 +40,7 @@ export function hostEndpointsOf(
   const used = new Set<string>();
   for (const service of services)
     for (const { node, address, ports } of service.endpoints) {
-      if (addresses.get(node) !== address || earlierNodes?.has(node) === true) continue;
+      if (addresses.get(node) !== address) continue;
       for (const { name, protocol } of service.ports) {
         const port = ports.get(name);
         if (port === undefined || ofDaemons.has(`${address}:${port}`)) continue;

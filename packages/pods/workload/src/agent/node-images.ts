@@ -1,4 +1,4 @@
-import { isFabricError, type ObjectCatalog, type RuntimeResources } from "@revoada/fabric";
+import type { ObjectCatalog, RuntimeResources } from "@revoada/fabric";
 import { updateObject } from "@revoada/fabric/objects";
 import {
   imageRequestsAnnotation,
@@ -70,11 +70,7 @@ export class NodeImages {
         former = images;
         const largest = images.slice(0, maxImages);
         const results = this.#requests === undefined ? undefined : this.#fetcher?.results;
-        await this.#write(largest, results).catch((error: unknown) => {
-          // A replica of an earlier release does not let a worker write the results.
-          if (!isFabricError(error, "CLUSTER_NODE_RESTRICTED")) throw error;
-          return this.#write(largest, undefined);
-        });
+        await this.#write(largest, results);
         await sleep(pollMs, { clock, signal: this.#wake.signal });
       }
     });

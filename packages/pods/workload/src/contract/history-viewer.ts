@@ -1,9 +1,8 @@
 /** Pods that show a point of a history instead of the live files. */
-import type { Node } from "../types/core.ts";
-import type { Pod, PodTemplateSpec } from "../types/pod.ts";
+import type { Pod } from "../types/pod.ts";
 import { historyPointAnnotation } from "./app-history.ts";
 
-/** Among the `runtimeHandlers` of a Node that applies {@link historyPointAnnotation}. An earlier release would show the live files. */
+/** Among the `runtimeHandlers` of every Node that runs pods. Only the controllers of 0.6.0 read it. */
 export const historyPointHandler: string = "history-point";
 
 /** Has the number of the point in the containers of such a pod. It proves that their node has applied the annotation. */
@@ -21,10 +20,4 @@ export function isViewer(pod: Pod): boolean {
     ({ persistentVolumeClaim: claim, ephemeral }) =>
       ephemeral === undefined && (claim === undefined || claim.readOnly === true),
   );
-}
-
-/** True if the pod asks for a point, and the node would show it the live files. */
-export function lacksHistoryPoints({ metadata }: PodTemplateSpec, { status }: Node): boolean {
-  if (metadata?.annotations?.[historyPointAnnotation] === undefined) return false;
-  return status?.runtimeHandlers?.some((one) => one?.name === historyPointHandler) !== true;
 }

@@ -22,7 +22,7 @@ export interface NodeSession {
   readonly node: NodeId;
   /** During a planned restart, the wall time until which the node's pods are not replaced. */
   readonly backByMs?: number;
-  /** Absent if the node's controllers would not wait for a singleton that outlasts its session. */
+  /** Only the controllers of 0.6.0 read it: without it, they offer no patience. */
   readonly version?: number;
 }
 

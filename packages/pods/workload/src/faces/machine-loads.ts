@@ -27,7 +27,7 @@ export class MachineLoads {
     this.#sampler = new AgentSampler(context, { call: { verb: "machine" }, maxWindowMs: 15_000, rate: loadOf });
   }
 
-  /** The load since a recent call, or else during one second. Omits nodes that are down, silent for 5 s, or of an earlier release. */
+  /** The load since a recent call, or else during one second. Omits nodes that are down, or silent for 5 s. */
   async measure(nodes: readonly ClusterNode[]): Promise<ReadonlyMap<NodeId, MachineLoad>> {
     return new Map(await this.#sampler.measure(nodes));
   }

@@ -169,7 +169,7 @@ async function settle(
         if (isLost) leaveLostNode(pull, name, what);
         else if (unrelayed.has(requestKey(request)) && clock.monotonicMs() - askedMs > relayMs)
           pull.outcome = {
-            failure: `the controllers have not asked node ${name} for ${what}; upgrade all masters first`,
+            failure: `the controllers have not asked node ${name} for ${what}`,
           };
         else if (clock.monotonicMs() - startMs > timeoutMs)
           pull.outcome = { failure: `node ${name} has not got ${what} within ${Math.round(timeoutMs / 1000)} s` };

@@ -9,7 +9,7 @@ export interface LaunchMount {
   readonly path: string;
   readonly readOnly: boolean;
   readonly isOfHost?: boolean;
-  /** See `RunMount`. An older supervisor ignores these two. */
+  /** See `RunMount`. */
   readonly isExternal?: boolean;
   readonly isDevice?: boolean;
 }

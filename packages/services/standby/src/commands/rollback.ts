@@ -1,12 +1,6 @@
 /** Rolls a claim's files back. Nothing but the last transaction changes them, and all before it ends with the claim's hold. */
 import { FabricError, isFabricError, type ObjectWrite, type Revision } from "@revoada/fabric";
-import {
-  acquireHold,
-  type ClaimHold,
-  type ClaimName,
-  claimText,
-  VolumeError,
-} from "@revoada/pod-host/internal/volumes";
+import { holdClaims, type ClaimHold, type ClaimName, claimText, VolumeError } from "@revoada/pod-host/internal/volumes";
 import { poll } from "@revoada/utils";
 import { type HistoryPoint, holdRef, type VolumeHold } from "@revoada/workload/internal/objects";
 import { objectOf } from "@revoada/workload/objects";
@@ -185,7 +179,7 @@ function holdFor(
     await untilOnStandbys(context, record.id, await untilOnPrimary(context, record.id, to));
     return {
       record,
-      hold: await acquireHold(context, [claim], { reason, target: record.primary, signal: context.signal }),
+      hold: await holdClaims(context, [claim], { reason, target: record.primary, signal: context.signal }),
     };
   };
   return persist(context, attempt, `claim ${claimText(claim)} is ${reason} by another command`);

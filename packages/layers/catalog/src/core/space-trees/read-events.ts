@@ -1,7 +1,7 @@
 import type { SpaceRange } from "@revoada/fabric";
 import { isInSpaceRange, type SpaceChanges } from "@revoada/fabric/internal";
 import { compareBytes, copyBytes } from "@revoada/utils";
-import { answerBytes, changeBytes, type ChangesRequest, eventOf } from "../spaces/history.ts";
+import { answerBytes, changeBytes, type ChangesRequest, eventOf } from "../../migrations/first-key-space/history.ts";
 import { costOf, scanCost } from "./cost.ts";
 import { isBefore, isInKeyOrder, nextBlock, type Position } from "./event-log.ts";
 import { endedAfter } from "./read-range.ts";

@@ -11,7 +11,7 @@ import { equalBytes, readCounter } from "@revoada/utils";
 import type { CatalogState } from "../records.ts";
 import { counterBytes, liveCounters, stagedCounters } from "../spaces/counters.ts";
 import { isExported, needsTrees, ownerOf, SpaceLayout } from "../spaces/layout.ts";
-import { StoredSpace } from "../spaces/stored-space.ts";
+import { StoredSpace } from "../../migrations/first-key-space/stored-space.ts";
 import type { Slot } from "../store-keys.ts";
 import { decodeEvent, encodeEvent } from "./event-log.ts";
 import { newStatus, TreeLayout } from "./layout.ts";

@@ -1,7 +1,7 @@
 import type { SpaceEntry, SpaceRange, StoreReader } from "@revoada/fabric";
 import { isInSpaceRange } from "@revoada/fabric/internal";
 import type { SpaceCounters } from "../spaces/counters.ts";
-import type { StoredSpace } from "../spaces/stored-space.ts";
+import type { StoredSpace } from "../../migrations/first-key-space/stored-space.ts";
 import { versionKey } from "../store-keys.ts";
 import type { LoggedEvent } from "./event-log.ts";
 import type { Head, KeyHead } from "./head.ts";

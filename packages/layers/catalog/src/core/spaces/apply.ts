@@ -22,9 +22,9 @@ import { readCurrent } from "../read.ts";
 import type { CatalogState } from "../records.ts";
 import { beginRun, liveCounters, markSpacesUsed } from "./counters.ts";
 import { encodeEntry, encodeLease, type Section, SpaceLayout } from "./layout.ts";
-import { recordNewest } from "./newest-change.ts";
-import { listedBytes, listReplaced } from "./replaced-values.ts";
-import { StoredSpace } from "./stored-space.ts";
+import { recordNewest } from "../../migrations/first-key-space/newest-change.ts";
+import { listedBytes, listReplaced } from "../../migrations/first-key-space/replaced-values.ts";
+import { StoredSpace } from "../../migrations/first-key-space/stored-space.ts";
 
 /** What one command did to a key space. */
 export interface SpaceEffects {

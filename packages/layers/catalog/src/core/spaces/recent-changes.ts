@@ -2,7 +2,7 @@ import type { SpaceRange } from "@revoada/fabric";
 import { isInSpaceRange, type SpaceChange, type SpaceChanges, spaceEntryBytes } from "@revoada/fabric/internal";
 import { compareBytes } from "@revoada/utils";
 import type { SpaceEffects } from "./apply.ts";
-import { answerBytes, changeBytes, type ChangesRequest, eventOf } from "./history.ts";
+import { answerBytes, changeBytes, type ChangesRequest, eventOf } from "../../migrations/first-key-space/history.ts";
 
 interface Item {
   readonly revision: number;

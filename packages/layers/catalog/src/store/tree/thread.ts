@@ -5,7 +5,7 @@ import { isDiskFull } from "@revoada/utils";
 import { Memtable, type MemtableImage } from "../memtable.ts";
 import { type Header, NewerFileError } from "./header.ts";
 import { journalRecords, journalTree } from "./journal.ts";
-import { importLmdb, isLmdbFile } from "./lmdb-import.ts";
+import { importLmdb, isLmdbFile } from "../../migrations/lmdb-import.ts";
 import { DamagedNodeError } from "./node.ts";
 import { createStoreFile, SystemFile } from "./system-file.ts";
 import { TreeWriter, type Written } from "./tree-writer.ts";

@@ -6,7 +6,7 @@ import { refuse } from "./pool.ts";
 export interface NodeFit {
   readonly name: string;
   readonly isRestricted: boolean;
-  /** Undefined if it did not answer, or runs an earlier release. */
+  /** Undefined if it did not answer. */
   readonly offer: AddressOffer | undefined;
   /** Why it holds no address at all. */
   readonly problem?: string | undefined;

@@ -22,8 +22,6 @@ export interface PoolOrder {
   readonly addresses: readonly string[] | undefined;
   readonly balancers: readonly Balancer[];
   readonly nodes: readonly NodeFit[];
-  /** The masters whose controllers would not follow a move. */
-  readonly outdated: readonly string[];
 }
 
 export interface PoolChange {
@@ -40,16 +38,12 @@ function addressOf({ ip, asked }: Balancer, pool: AddressPool): string | undefin
   return asked !== undefined || pool.addresses.includes(address) ? address : undefined;
 }
 
-function refuseStranding(moves: readonly AddressMove[], outdated: readonly string[]): void {
+function refuseStranding(moves: readonly AddressMove[]): void {
   for (const { from, to, pinned } of moves) {
     if (pinned.length === 0) continue;
     const asks = `${pinned.join(", ")} would be down: loadBalancerIP asks for ${from}`;
     if (to === undefined)
       refuse(`${asks}, and the new pool has no free address in its place. Give a larger pool, or add --force`);
-    if (outdated.length > 0)
-      refuse(
-        `${asks}, and the release of ${outdated.join(", ")} cannot move that. Upgrade first, or add --force and change it to ${to}`,
-      );
   }
 }
 
@@ -92,7 +86,7 @@ export function changePool(before: AddressPool, given: PoolOrder): PoolChange {
       };
     })
     .filter((move) => move.users.length > 0);
-  if (order.force !== true) refuseStranding(moves, given.outdated);
+  if (order.force !== true) refuseStranding(moves);
 
   const hasMoved = isNewPool && before.addresses.some((one) => !addresses.includes(one));
   const dropsWitness = order.witness === undefined && hasMoved && isLeftBehind(before.witness, given.nodes);

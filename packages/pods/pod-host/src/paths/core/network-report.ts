@@ -31,7 +31,7 @@ export function pathFacts(nodes: Nodes): PathFacts {
 function whyNoResponder({ name, isAlive }: ClusterNode, paths: PodPaths): string | undefined {
   if (!isAlive) return `${name} is down or cut off`;
   const report = paths.reportOf(name);
-  if (report === undefined) return `${name} runs an earlier release, or its pod network has not started`;
+  if (report === undefined) return `${name} has not started its pod network`;
   return report.responder === undefined ? `${name} answers no probes: ${report.note ?? "it is restarting"}` : undefined;
 }
 

@@ -1,4 +1,4 @@
-import { ignore, messageOf, unlessCode, waitAtMost } from "@revoada/utils";
+import { ignore, messageOf, waitAtMost } from "@revoada/utils";
 import { failedDependencyMark, type StartDependency } from "../../contract/docker-options.ts";
 import { excuses, excusingRefs } from "../../core/agent/excused-dependencies.ts";
 import { serviceLabel } from "../../core/engine/lookups.ts";
@@ -86,8 +86,7 @@ export class StartOrder {
     if (refs === undefined) return false;
     const { objects } = this.#worker.dependencies;
     const service = await objects.get(refs[0]);
-    // Masters of earlier releases show a worker no Deployment.
-    const deployment = await objects.get(refs[1]).catch(unlessCode("CLUSTER_NODE_RESTRICTED"));
+    const deployment = await objects.get(refs[1]);
     return excuses(service && objectOf(service), deployment && objectOf<Deployment>(deployment));
   }
 

@@ -3,7 +3,7 @@ import { PodRuntimeError, type RunResizeOptions } from "@revoada/fabric";
 import { ControlGroup } from "../../supervisor/control-groups.ts";
 import type { RunRecord } from "../../supervisor/protocol.ts";
 
-/** Writes new limits to a run's cgroup. That needs no help from the supervisor, which may be of an earlier release. */
+/** Writes new limits to a run's cgroup. That needs no help from the supervisor. */
 export function resizeRun({ groups, unenforced }: RunRecord, { limits, podCpuRequestMillis }: RunResizeOptions): void {
   const group = new ControlGroup(groups);
   // Version 1 refuses a memory limit above the limit with swap, which the first call raises.

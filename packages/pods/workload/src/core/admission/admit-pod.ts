@@ -1,4 +1,3 @@
-import { askedPointOf, lacksHistoryPoints } from "../../contract/history-viewer.ts";
 import { qosClassOf } from "../../helpers/qos-class.ts";
 import type { Container } from "../../types/container.ts";
 import type { Node, ServiceAccount } from "../../types/core.ts";
@@ -89,15 +88,6 @@ function withTokenVolume({ spec, metadata }: Pod, account: ServiceAccount | unde
   };
 }
 
-/** A pod that names its node does not pass the scheduler, and an earlier release would show it the live files. */
-function viewerRefusal(pod: Pod, runtime: RuntimeChoice | undefined): Refusal | undefined {
-  const { nodeName } = pod.spec;
-  if (!nodeName || askedPointOf(pod) === undefined) return undefined;
-  const node = [...(runtime?.nodes() ?? [])].find(({ metadata }) => metadata.name === nodeName);
-  if (node === undefined || !lacksHistoryPoints(pod, node)) return undefined;
-  return { refusal: `node ${nodeName} needs an upgrade to show a point of a history` };
-}
-
 /** Applies the mutating admission plugins ServiceAccount, Priority, RuntimeClass and LimitRanger to a new pod. Idempotent. */
 export function completePod(
   pod: Pod,
@@ -114,8 +104,6 @@ export function completePod(
   );
   if (priorityClassName !== "" && priorityClass === undefined && !systemPriorities.has(priorityClassName))
     return { refusal: `no PriorityClass with name ${priorityClassName} was found` };
-  const unfit = viewerRefusal(pod, runtime);
-  if (unfit !== undefined) return unfit;
   const classified = runtime === undefined ? pod.spec : withRuntimeClass(pod.spec, runtime);
   if ("refusal" in classified) return classified;
   const spec: PodSpec = {

@@ -4,7 +4,7 @@ import type { Container, SecurityContext } from "../../types/container.ts";
 import type { PodSecurityContext, PodSpec } from "../../types/pod.ts";
 import { capabilityName, capabilityNames, harmlessCapability } from "./capabilities.ts";
 
-/** The JSON of a `RunIsolation`, for what a security context cannot express. Nodes of older releases ignore it. */
+/** The JSON of a `RunIsolation`, for what a security context cannot express. */
 export const isolationAnnotation: string = "revoada.dev/isolation";
 
 /** As in a container, these are no part of the root file system. */

@@ -111,11 +111,6 @@ export function hasSessionEnded(view: ClusterView, node: string): boolean {
   return view.areSessionsComplete && !view.sessions.has(node);
 }
 
-/** True unless a node runs a release that does not know of patience. */
-export function areSessionsCurrent({ sessions }: ClusterView): boolean {
-  return sessions.values().every(({ value }) => value.version !== undefined);
-}
-
 /** A node's taint with this key. */
 export function taintOf({ index }: ClusterView, node: string, key: string): Taint | undefined {
   const found: Node | undefined = index.get({ kind: "Node", name: node })?.object;

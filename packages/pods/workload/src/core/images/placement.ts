@@ -1,6 +1,5 @@
 /** How images enter the choice of a pod's node. */
 import { inheritedPins } from "../../contract/image-pins.ts";
-import { takesImageRequests } from "../../contract/image-requests.ts";
 import { isSingletonPod } from "../../contract/pod-marks.ts";
 import { controllerOf } from "../../helpers/objects.ts";
 import type { Node } from "../../types/core.ts";
@@ -11,8 +10,6 @@ import { architectureOf, hasImage, missingImages, requestsFor } from "./availabi
 export interface ImageCosts {
   /** Once a replacement has failed to pull, nothing matters more than a node that needs no pull. */
   readonly afterFailure?: ((node: Node) => number) | undefined;
-  /** A node of an earlier release would resolve the tags anew. */
-  readonly ignoresPins: (node: Node) => number;
   /** The pulls for which a program would be down. */
   readonly pulls: (node: Node) => number;
 }
@@ -26,13 +23,12 @@ export function imageCostsFor(pod: Pod): ImageCosts {
     requestsFor(pod, pins, architectureOf(node)).filter((request) => !hasImage(node, request)).length;
   if (pins === undefined) {
     const stopsFirst = isSingletonPod(pod) && controllerOf(pod)?.kind === "ReplicaSet";
-    return { ignoresPins: none, pulls: stopsFirst ? pulls : none };
+    return { pulls: stopsFirst ? pulls : none };
   }
   const { failedOn } = pins;
   return {
     afterFailure:
       failedOn && ((node) => Number(failedOn.includes(node.metadata.name) || missingImages(pod, node).length > 0)),
-    ignoresPins: (node) => Number(!takesImageRequests(node)),
     pulls,
   };
 }

@@ -1,4 +1,3 @@
-import { lacksHistoryPoints } from "../../contract/history-viewer.ts";
 import { memoryPressureTaint } from "../../contract/node-problems.ts";
 import { runtimeOfPod } from "../../contract/pod-marks.ts";
 import { qosClassOf } from "../../helpers/qos-class.ts";
@@ -81,7 +80,6 @@ function lacksRuntime(pod: Pod, { node, index }: NodeState): string | undefined 
   if (hasRuntimeFor(pod, node, index)) return undefined;
   const hasNone = (node.status?.runtimeHandlers ?? []).length === 0;
   if (!hasNone && lacksDockerOptions(pod, node)) return "node(s) didn't have containerd and Revoada 0.5 or newer";
-  if (!hasNone && lacksHistoryPoints(pod, node)) return "node(s) needed an upgrade to show a point of a history";
   return hasNone ? "node(s) had no runtime switched on" : `node(s) didn't have the runtime "${runtimeOfPod(pod)}"`;
 }
 

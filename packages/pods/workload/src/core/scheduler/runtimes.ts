@@ -1,5 +1,4 @@
 import { dockerOptionsAnnotation, dockerOptionsHandler } from "../../contract/docker-options.ts";
-import { lacksHistoryPoints } from "../../contract/history-viewer.ts";
 import { networkTaint } from "../../contract/network-fault.ts";
 import { notReadyTaint } from "../../contract/node-problems.ts";
 import { isBuiltInRuntime, runtimeOfPod } from "../../contract/pod-marks.ts";
@@ -7,7 +6,7 @@ import type { Node, Taint } from "../../types/core.ts";
 import type { Pod, PodTemplateSpec } from "../../types/pod.ts";
 import type { ObjectIndex } from "../engine/object-index.ts";
 
-/** An earlier release would ignore the annotation, and run the pod as another user or without some of its data. */
+/** A runtime without the handler would ignore the annotation, and run the pod as another user or without some of its data. */
 export function lacksDockerOptions({ metadata }: PodTemplateSpec, { status }: Node): boolean {
   if (metadata?.annotations?.[dockerOptionsAnnotation] === undefined) return false;
   return status?.runtimeHandlers?.some((one) => one?.name === dockerOptionsHandler) !== true;
@@ -15,7 +14,7 @@ export function lacksDockerOptions({ metadata }: PodTemplateSpec, { status }: No
 
 /** True if a node has the runtime that a pod names. A RuntimeClass stands for a handler of the container runtime. */
 export function hasRuntimeFor(pod: PodTemplateSpec, node: Node, index: Pick<ObjectIndex, "get">): boolean {
-  if (lacksDockerOptions(pod, node) || lacksHistoryPoints(pod, node)) return false;
+  if (lacksDockerOptions(pod, node)) return false;
   const { status } = node;
   // The status of a Node that was applied without the Kubernetes API is not validated.
   const has = (runtime: string): boolean => status?.runtimeHandlers?.some((one) => one?.name === runtime) === true;

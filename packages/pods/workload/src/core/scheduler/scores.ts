@@ -62,7 +62,6 @@ export function costsFor(
   );
   const images = imageCostsFor(pod);
   return (state) => [
-    images.ignoresPins(state.node),
     -preferenceOf(pod, state, census),
     soft.reduce((sum, constraint) => sum + skewOf(constraint, pod, state, census), 0),
     census.sum("siblings in zone", state, zoneOf, siblingsOn),

@@ -4,15 +4,13 @@ import { isSingletonPod, singletonGroupAnnotation } from "../../../contract/pod-
 import { controllerOf } from "../../../helpers/objects.ts";
 import { isPodActive } from "../../../helpers/pods.ts";
 import type { Pod } from "../../../types/pod.ts";
-import { areSessionsCurrent, type ClusterView } from "../../engine/cluster-view.ts";
+import type { ClusterView } from "../../engine/cluster-view.ts";
 import type { Task } from "../../engine/tasks.ts";
 import { type Moment, Plan } from "../plan.ts";
 import { jobOf, toleratedMs, whyImmovable } from "./mobility.ts";
 import { mayPause } from "./pause.ts";
 
 function patienceMsOf(view: ClusterView, pod: Pod): number {
-  // A controller of an earlier release would not wait for it.
-  if (!areSessionsCurrent(view)) return 0;
   const isNeverReplaced =
     controllerOf(pod) === undefined && pod.metadata.annotations?.[singletonGroupAnnotation] === undefined;
   if (isNeverReplaced || whyImmovable(view, pod) !== undefined) return Infinity;

@@ -6,8 +6,8 @@ import {
   spaceEntryBytes,
   type SpaceRequest,
 } from "@revoada/fabric/internal";
-import { readHistory, readPrevious } from "../read.ts";
-import { decodeEntry } from "./layout.ts";
+import { readHistory, readPrevious } from "../../core/read.ts";
+import { decodeEntry } from "../../core/spaces/layout.ts";
 import { readNewest } from "./newest-change.ts";
 import type { StoredSpace } from "./stored-space.ts";
 

@@ -6,11 +6,11 @@
  */
 import type { StoreTransaction } from "@revoada/fabric";
 import { encodeUtf8, readCounter } from "@revoada/utils";
-import { decodeCanonical, encodeCanonical } from "../cbor.ts";
-import { decodeHistory, encodeHistory, type HistoryPosition } from "../records.ts";
-import { historyKey, metaTree, slotTrees } from "../store-keys.ts";
-import { counterBytes } from "./counters.ts";
-import { Section } from "./layout.ts";
+import { decodeCanonical, encodeCanonical } from "../../core/cbor.ts";
+import { decodeHistory, encodeHistory, type HistoryPosition } from "../../core/records.ts";
+import { historyKey, metaTree, slotTrees } from "../../core/store-keys.ts";
+import { counterBytes } from "../../core/spaces/counters.ts";
+import { Section } from "../../core/spaces/layout.ts";
 import type { StoredSpace } from "./stored-space.ts";
 
 /** A revision that replaces less is left to compaction. */

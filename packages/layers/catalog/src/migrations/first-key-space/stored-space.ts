@@ -1,10 +1,10 @@
 import type { SpaceEntry, SpaceRange, StoreReader } from "@revoada/fabric";
 import { missingLease, type SpaceView } from "@revoada/fabric/internal";
 import { keyAfter } from "@revoada/utils";
-import { currentKeys, readEntry } from "../read.ts";
-import type { CatalogState } from "../records.ts";
-import { catalogRevisionOf, liveCounters, type SpaceCounters } from "./counters.ts";
-import { decodeEntry, decodeLease, type LeaseRecord, type SpaceLayout } from "./layout.ts";
+import { currentKeys, readEntry } from "../../core/read.ts";
+import type { CatalogState } from "../../core/records.ts";
+import { catalogRevisionOf, liveCounters, type SpaceCounters } from "../../core/spaces/counters.ts";
+import { decodeEntry, decodeLease, type LeaseRecord, type SpaceLayout } from "../../core/spaces/layout.ts";
 
 /** Reads the counters and leases of a key space, and in the first format its keys. Whoever changes the store must update `state` and `counters`. */
 export class StoredSpace implements SpaceView {

@@ -1,9 +1,9 @@
 import { crc32 } from "node:zlib";
 import { compareBytes } from "@revoada/utils";
-import { NewerFileError } from "./header.ts";
-import { DamagedNodeError, type NodeRecord } from "./node.ts";
-import type { ReadableFile } from "./node-file.ts";
-import type { TreeChange, TreeChanges } from "./update-tree.ts";
+import { NewerFileError } from "../store/tree/header.ts";
+import { DamagedNodeError, type NodeRecord } from "../store/tree/node.ts";
+import type { ReadableFile } from "../store/tree/node-file.ts";
+import type { TreeChange, TreeChanges } from "../store/tree/update-tree.ts";
 
 /**
  * Reads the LMDB files of earlier releases. LMDB itself is not used, because with a memory map an unreadable sector

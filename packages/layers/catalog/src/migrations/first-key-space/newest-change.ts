@@ -7,8 +7,8 @@
 import { keySpaceLimits, type StoreTransaction } from "@revoada/fabric";
 import { type SpaceChange, spaceEntryBytes } from "@revoada/fabric/internal";
 import { encodeUtf8 } from "@revoada/utils";
-import { decodeCanonical, encodeCanonical } from "../cbor.ts";
-import { metaTree } from "../store-keys.ts";
+import { decodeCanonical, encodeCanonical } from "../../core/cbor.ts";
+import { metaTree } from "../../core/store-keys.ts";
 import type { StoredSpace } from "./stored-space.ts";
 
 const maxKeys = 128;

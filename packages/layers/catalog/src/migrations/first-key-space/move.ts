@@ -6,19 +6,19 @@
  *   clearing    deletes the ordinary keys, once the trees are in use
  */
 import type { SpaceEntry, StoreTransaction } from "@revoada/fabric";
-import type { Change } from "../evaluate.ts";
-import { currentKeys } from "../read.ts";
-import type { Surroundings } from "../spaces/apply.ts";
-import { liveCounters } from "../spaces/counters.ts";
-import { readChanges } from "../spaces/history.ts";
-import { readNewest } from "../spaces/newest-change.ts";
-import type { StoredSpace } from "../spaces/stored-space.ts";
-import { costOf, stepCost } from "./cost.ts";
-import type { Position } from "./event-log.ts";
-import { newStatus, TreeLayout } from "./layout.ts";
-import { allKeys, noBytes } from "./span.ts";
-import { TreeSpace } from "./tree-space.ts";
-import { TreeWriter } from "./tree-writer.ts";
+import type { Change } from "../../core/evaluate.ts";
+import { currentKeys } from "../../core/read.ts";
+import type { Surroundings } from "../../core/spaces/apply.ts";
+import { liveCounters } from "../../core/spaces/counters.ts";
+import { readChanges } from "./history.ts";
+import { readNewest } from "./newest-change.ts";
+import type { StoredSpace } from "./stored-space.ts";
+import { costOf, stepCost } from "../../core/space-trees/cost.ts";
+import type { Position } from "../../core/space-trees/event-log.ts";
+import { newStatus, TreeLayout } from "../../core/space-trees/layout.ts";
+import { allKeys, noBytes } from "../../core/space-trees/span.ts";
+import { TreeSpace } from "../../core/space-trees/tree-space.ts";
+import { TreeWriter } from "../../core/space-trees/tree-writer.ts";
 
 /** Does one step. Returns true if it was the last before the trees are in use. */
 export function continueMove(transaction: StoreTransaction, stored: StoredSpace): boolean {
