@@ -33,7 +33,7 @@ async function persist<Result>(
   step: () => Promise<Result | undefined>,
   whyNot: string,
 ): Promise<Result> {
-  let failure: unknown;
+  let failure: FabricError | undefined;
   const attempt = async (): Promise<Result | undefined> => {
     failure = undefined;
     try {
