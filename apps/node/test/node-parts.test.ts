@@ -172,7 +172,7 @@ test("the status text shows the leader and restarting members", () => {
   expect(text).toContain("leader in term 3, leader aaaaaaaaaaaa, quorum yes");
   expect(text).toContain("switching   from raw/x/solo to raw/x/pair: 1 nodes vote, expected 3");
   expect(text).toContain("next start  takes up consensus.electionTimeoutMs");
-  expect(text).toMatch(/installed +\d.*, but the daemon runs <0\.4\.0/);
+  expect(text).toMatch(/installed +\d.*, but the daemon runs 0\.1\.0/);
   expect(text).toContain("up          1h1m, version 0.1.0, zone default");
   expect(text).toContain("duties      api, controllers (token 3/41)\n");
   expect(text).toMatch(/^\* {2}aaaaaaaaaaaa {2}alive +active +master +voter, leads/m);
