@@ -1,24 +1,16 @@
-/** Projects that the first release with `revoada compose` has started, under the daemon and the commands of this one. */
+/** Projects that the last release has started, under the daemon and the commands of this one. */
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
-import { homedir } from "node:os";
 import { join } from "node:path";
 import { program } from "@revoada/harness";
-import { buildImage } from "@revoada/harness/machines";
+import { buildImage, guestFiles } from "@revoada/harness/machines";
 import { whyNoStandbyVolumes } from "@revoada/standby/internal";
 import { describe, expect, test } from "vitest";
 import { job, machine, obstacle, project, server, sharesComposeMachine, startDaemon } from "./compose-machine.ts";
 
 /** `.ci/install` puts it there. */
-const tree = join(process.env["XDG_CACHE_HOME"] ?? join(homedir(), ".cache"), "revoada-ci/first-with-compose");
-/** With Debian 13's mount, that release cannot otherwise start an image of six layers. */
-const olderMountCall = ["env", "LIBMOUNT_FORCE_MOUNT2=always"];
-const earlier = [
-  ...olderMountCall,
-  process.execPath,
-  "--conditions=@revoada/source",
-  join(tree, "apps/node/src/main.ts"),
-];
+const tree = join(guestFiles, "last-release");
+const earlier = [process.execPath, "--conditions=@revoada/source", join(tree, "apps/node/src/main.ts")];
 const canRun = obstacle === undefined && existsSync(join(tree, "installed"));
 const hasPools = spawnSync("restic", ["version"]).status === 0 && (await whyNoStandbyVolumes()) === undefined;
 
@@ -33,7 +25,7 @@ const services = (version: number) => ({
     volumes,
     depends_on: { migrate: { condition: "service_completed_successfully" } },
   }),
-  // It resolves the name once, and the earlier release knows that by its image.
+  // It resolves the name once, as its image tells.
   front: server("until ping -c 1 api | grep -m 1 -oE '([0-9]+[.]){3}[0-9]+' >/tmp/upstream; do sleep 1; done", {
     image: "shop/nginx:1",
     restart: "always",
@@ -58,7 +50,7 @@ const fill = `cd /data; head -c 3000000 /dev/urandom >large; mkdir -m 750 folder
 const survey = `cd /data; echo version $VERSION; find . -type f | sort | xargs md5sum
   find . -mindepth 1 | sort | xargs stat -c "%N %A %u:%g %h %Y"`;
 
-describe.skipIf(!canRun)("a project of the earlier release", { timeout: 300_000 }, () => {
+describe.skipIf(!canRun)("a project of the last release", { timeout: 300_000 }, () => {
   sharesComposeMachine(earlier);
   let shop: ReturnType<typeof project>;
   let data: string;
@@ -127,7 +119,7 @@ describe.skipIf(!canRun)("a project of the earlier release", { timeout: 300_000 
     expect(await shop.sh("cat out/anonymous/*of-image/rows")).toBe("a month of /of-image/rows\n");
   });
 
-  test.skipIf(!hasPools)("gets a history in its pool, and goes back to before its first update", async () => {
+  test.skipIf(!hasPools)("keeps its pool, and goes back to before its first update", async () => {
     expect(await readNotes()).toBe(inPool);
     notes.write(notesOf(2), { volumes: { files: {} } });
     expect(await notes.sh("revoada compose up")).toContain("took point");

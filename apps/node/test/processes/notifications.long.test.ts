@@ -11,7 +11,7 @@ import type { Daemon, Fleet } from "./fleet.ts";
 import { hasMailServer, httpReceiver, mailServer } from "./receivers.ts";
 import { untilReady } from "./test-node.ts";
 
-const previousMain = join(guestFiles, "previous/apps/node/src/main.ts");
+const previousMain = join(guestFiles, "last-release/apps/node/src/main.ts");
 const secret = "s3cret-of-a-target";
 
 async function run(daemon: Daemon, ...words: string[]) {

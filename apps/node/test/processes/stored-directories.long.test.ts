@@ -37,6 +37,8 @@ async function open(release: string, folder: string): Promise<StoredNode> {
   await node.until(({ consensus }) => consensus.quorum);
   const client = await connectNode(node.directory);
   onTestFinished(() => client[Symbol.asyncDispose]());
+  // A linearizable read waits for the log's tail to be applied. The identity and the chain are read without that.
+  await client.face.list({ kind: "Widget" });
   const etcdctl = ["--net", `--target=${node.daemon.pid}`, "etcdctl"];
   return {
     release,
@@ -86,7 +88,7 @@ describe.skipIf(!canRun)("a stored data directory", () => {
     const bytes = readFileSync(segment);
     writeFileSync(segment, bytes.fill(0, bytes.indexOf("logged-large")));
     const found = await survey(await open("0.1.0", folder));
-    expect(found).toMatchObject({ identity: recordedIn(folder).identity });
+    expect(found).toMatchObject({ tokens: recordedIn(folder).tokens });
     expect(found).not.toMatchObject(recordedIn(folder));
   });
 

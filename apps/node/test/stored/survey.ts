@@ -51,7 +51,7 @@ async function mutedApps(node: StoredNode): Promise<readonly string[]> {
   return apps
     .filter(({ isMuted }) => isMuted)
     .map(({ id }) => id)
-    .toSorted();
+    .toSorted((one, other) => one.localeCompare(other));
 }
 
 /** Each subject, with the first release that has it. */
