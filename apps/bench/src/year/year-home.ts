@@ -1,6 +1,7 @@
 /** The home of the year. Its router hands out the addresses, and stands in for Docker Hub. */
-import { copyFileSync, mkdirSync } from "node:fs";
+import { copyFileSync, mkdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
+import { repository } from "@revoada/harness";
 import {
   askForAddress,
   type DebianGuest,
@@ -23,8 +24,7 @@ import { hasHost, publishedPort } from "./projects.ts";
 
 /** The year must know what each backup has, so it makes them all itself. `off` would not outlast the upgrade. */
 const rareSchedule = "0 0 29 2 *";
-/** Release 0.6.0, the oldest from which a running cluster upgrades. */
-const earlierCommit = "4490eb18";
+const earlierCommit: string = JSON.parse(readFileSync(join(repository, "tools/last-release.json"), "utf8")).commit;
 const hubName = "registry-1.docker.io";
 /** In the router's own network namespace, whichever address that has. */
 const anyAddress = "0.0.0.0";
