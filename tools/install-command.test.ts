@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { packagesInstalledBy, withRegistryInstall } from "./install-command.ts";
 import { packagesNeededBy, requireNpmVersions } from "./tarballs.ts";
-import { publishedPackages, readSource, sourceFiles } from "./workspace.ts";
+import { isInternal, publishedPackages, readSource, sourceFiles } from "./workspace.ts";
 
-test.for(publishedPackages())(
+test.for(publishedPackages().filter(({ manifest }) => !isInternal(manifest.name)))(
   "the README of $folder installs it, and what its examples import",
   ({ folder, manifest }) => {
     const readme = readSource(`${folder}/README.md`);

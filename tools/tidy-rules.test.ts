@@ -41,6 +41,7 @@ const samples: readonly (readonly [string, rules.Rule, string])[] = [
     rules.coreIsPure,
     `import type { Stats } from "node:fs"; export type Mine = Stats;`,
   ],
+  ["the present date in a core", rules.coreIsPure, "export const now = (): unknown => new Date();"],
   ["the clock in a core", rules.coreIsPure, "export const now = (): number => Date.now();"],
   ["Temporal's clock in a core", rules.coreIsPure, "export const now = (): unknown => Temporal.Now.instant();"],
   ["randomness in a core", rules.coreIsPure, "export const roll = (): number => Math.random();"],

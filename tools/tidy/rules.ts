@@ -137,6 +137,13 @@ function isOnlyAName(node: SyntaxNode, parent: SyntaxNode | undefined): boolean 
   );
 }
 
+/** True for the uses of `Date` that read no clock. */
+function convertsGivenTime(name: string, parent: SyntaxNode | undefined): boolean {
+  if (name !== "Date" || parent === undefined) return false;
+  if (parent.type === "NewExpression") return (parent["arguments"] as readonly unknown[]).length === 1;
+  return parent.type === "MemberExpression" && ["UTC", "parse"].includes(identifierName(parent["property"]) ?? "");
+}
+
 /** A pure core: no Node modules, no time, no randomness, no promises. */
 export const coreIsPure: Rule = (source) => {
   const found = source.specifiers
@@ -154,7 +161,13 @@ export const coreIsPure: Rule = (source) => {
       if (member === "Math.random" || member === "Temporal.Now") found.push(`${place()}: ${member} in a pure core`);
     }
     const name = identifierName(node);
-    if (name !== undefined && impureGlobals.has(name) && !isOnlyAName(node, ancestors.at(-1))) {
+    const parent = ancestors.at(-1);
+    if (
+      name !== undefined &&
+      impureGlobals.has(name) &&
+      !isOnlyAName(node, parent) &&
+      !convertsGivenTime(name, parent)
+    ) {
       found.push(`${place()}: ${name} in a pure core`);
     }
   });
