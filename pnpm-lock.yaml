@@ -1555,6 +1555,9 @@ importers:
       '@revoada/format':
         specifier: workspace:^
         version: link:../../layers/format
+      '@revoada/service-kit':
+        specifier: workspace:^
+        version: link:../../node/service-kit
       '@revoada/utils':
         specifier: workspace:^
         version: link:../../internal/utils
@@ -1870,6 +1873,9 @@ importers:
       '@revoada/pod-host':
         specifier: workspace:^
         version: link:../../pods/pod-host
+      '@revoada/service-kit':
+        specifier: workspace:^
+        version: link:../../node/service-kit
       '@revoada/utils':
         specifier: workspace:^
         version: link:../../internal/utils
@@ -2000,6 +2006,9 @@ importers:
       '@revoada/pod-host':
         specifier: workspace:^
         version: link:../../pods/pod-host
+      '@revoada/service-kit':
+        specifier: workspace:^
+        version: link:../../node/service-kit
       '@revoada/standby':
         specifier: workspace:^
         version: link:../../services/standby

@@ -1,18 +1,13 @@
 /** What the commands of standby volumes would destroy. */
 import { isFabricError } from "@revoada/fabric";
-import type { VolumeLine } from "@revoada/pod-host/internal/client";
-import { toPlain } from "@revoada/utils";
-import { describePoint, type History, type HistoryTier, type StorageClass } from "@revoada/workload/internal/objects";
+import type { ClaimName, VolumeLine } from "@revoada/pod-host/internal/client";
+import { volumeFailover, volumeHistory } from "@revoada/standby/internal/client";
+import { describePoint, type HistoryTier, type StorageClass } from "@revoada/workload/internal/objects";
 import type { NodeClient } from "../client.ts";
 import type { Invocation } from "./command.ts";
 import { askLastBackups, backupOfClaim } from "./last-backups.ts";
 import type { Destruction } from "./losses.ts";
 import { resourceReader } from "./stored-resources.ts";
-
-interface ClaimName {
-  readonly namespace: string;
-  readonly name: string;
-}
 
 const textOf = ({ namespace, name }: ClaimName): string => `${namespace}/${name}`;
 
@@ -21,8 +16,8 @@ export async function lostByFailover(invocation: Invocation, node: NodeClient, c
   const { splitRemedy, toAcceptLoss } = await import("@revoada/workload/internal/objects");
   const notes: string[] = [];
   try {
-    const order = { claim: { ...claim }, acceptLoss: false };
-    for await (const _ of node.control.stream("volume.failover", order, { signal: invocation.io.signal })) break;
+    const order = { claim, acceptLoss: false };
+    for await (const _ of volumeFailover.stream(node.control, order, { signal: invocation.io.signal })) break;
   } catch (error) {
     if (!isFabricError(error) || !error.message.endsWith(toAcceptLoss(claim))) throw error;
     notes.push(splitRemedy(error.message).cause);
@@ -73,8 +68,7 @@ export async function lostByConversion(
   const after = await tiersOf(className);
   const heading = `the class ${className} keeps ${after?.length === 0 ? "no" : "a shorter"} history, so this deletes`;
   if (before === undefined || after === undefined || keepsAll(before, after)) return { heading, losses: [] };
-  const answer: unknown = await node.control.call("volume.history", toPlain({ claim }), { signal });
-  const [oldest] = (answer as History).points;
+  const [oldest] = (await volumeHistory.call(node.control, { claim }, { signal })).points;
   if (oldest === undefined) return { heading, losses: [] };
   const what = `${after.length === 0 ? "all" : "some"} points of ${textOf(claim)}, back to ${describePoint(oldest)}`;
   return { heading, losses: [{ what, backup: backupOfClaim(await askLastBackups(invocation, node), textOf(claim)) }] };

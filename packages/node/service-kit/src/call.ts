@@ -50,7 +50,11 @@ export interface CallContext {
 }
 
 /** What a node needs to ask another. */
-export type CallerHost = Pick<ServiceHost, "node" | "nodes" | "transport" | "clock" | "signal">;
+export interface CallerHost extends Pick<ServiceHost, "clock" | "signal"> {
+  readonly node: Pick<ServiceHost["node"], "id">;
+  readonly nodes: Pick<ServiceHost["nodes"], "leader">;
+  readonly transport: Pick<ServiceHost["transport"], "request">;
+}
 
 /** A request that one node asks and another answers. A `FabricError` of the handler reaches the caller with its code. */
 export interface Call<Input, Output, Parsed = Input> {

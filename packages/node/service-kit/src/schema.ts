@@ -32,6 +32,7 @@ const maxKeyLength = 64;
 const built = new WeakMap<object, StandardSchema<unknown, unknown>>();
 let builder: SchemaBuilder | undefined;
 
+/** Loads valibot. Code under a virtual clock calls it first, because that clock does not wait for the disk. */
 export async function loadBuilder(): Promise<SchemaBuilder> {
   return (builder ??= await import("valibot"));
 }

@@ -1,8 +1,14 @@
 import { resolve } from "node:path";
-import { FabricError, InvalidValueError, type NodeService, type VolumePlugin } from "@revoada/fabric";
-import { refuseUnknown, whenAborted } from "@revoada/utils";
+import {
+  FabricError,
+  InvalidValueError,
+  type NodeService,
+  type VolumeMounter,
+  type VolumePlugin,
+} from "@revoada/fabric";
+import { defineService } from "@revoada/service-kit";
+import { refuseUnknown } from "@revoada/utils";
 import type { StandbyOptions } from "./options.ts";
-import type { StandbyService } from "./service.ts";
 
 /** Below this, a chunk would take so long that its copy counts as stalled. */
 const minBytesPerSecond = 16 * 1024;
@@ -23,23 +29,16 @@ export function standbyVolumes(options: StandbyOptions = {}): StandbyVolumes {
     throw new InvalidValueError("the rate of standby copies", bytesPerSecond, "at least 16 KiB a second");
   const settings = { poolDirectory: poolDirectory && resolve(poolDirectory), bytesPerSecond };
   // By node name, because one value may serve several nodes.
-  const running = new Map<string, StandbyService>();
+  const mounters = new Map<string, () => Promise<VolumeMounter>>();
   return {
-    service: {
-      name: "standby",
-      async create() {
-        const service = new (await import("./service.ts")).StandbyService(settings);
-        return service.instance(({ node, signal }) => {
-          running.set(node.name, service);
-          whenAborted(signal, () => running.delete(node.name));
-        });
-      },
-    },
+    service: defineService("standby", async (started) =>
+      (await import("./service.ts")).standbyService(started, settings, mounters),
+    ),
     plugin: {
       kind: "flexVolume",
       async open({ nodeName }) {
-        const service = running.get(nodeName);
-        if (service !== undefined) return service.mounter();
+        const loadMounter = mounters.get(nodeName);
+        if (loadMounter !== undefined) return loadMounter();
         throw new FabricError("VOLUME_REFUSED", "this node does not run the service of standbyVolumes()", {
           retryable: false,
         });

@@ -1,6 +1,7 @@
 /** Notices that a cluster has begun to use standby volumes. Until then none of their code is loaded. */
 import { type CatalogObject, type Revision, type ServiceHost } from "@revoada/fabric";
-import { fieldOf, isDefect, keepWatching, Notifier } from "@revoada/utils";
+import { untilRoles } from "@revoada/service-kit/internal";
+import { fieldOf, isDefect, keepWatching } from "@revoada/utils";
 import { standbyKind, standbyProvisioner } from "@revoada/workload/internal/objects";
 
 const selectors = [
@@ -40,11 +41,8 @@ export async function untilFirstUse(host: ServiceHost): Promise<void> {
   const { nodes, node, clock, logger } = host;
   const found = new AbortController();
   const signal = AbortSignal.any([host.signal, found.signal]);
-  const changed = new Notifier();
-  const unsubscribe = nodes.onChange(() => changed.notify());
   await keepWatching("failed to watch for standby volumes", { clock, logger, signal }, async () => {
-    await changed.until(() => (nodes.formation().nodes.get(node.id)?.replica ?? "none") !== "none", signal);
+    await untilRoles(host, () => (nodes.formation().nodes.get(node.id)?.replica ?? "none") !== "none");
     if (await findsUse(host, signal)) found.abort();
   });
-  unsubscribe();
 }

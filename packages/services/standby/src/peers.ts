@@ -2,38 +2,19 @@
 import { isFabricError } from "@revoada/fabric";
 import { VolumeError } from "@revoada/pod-host/internal/volumes";
 import { isDefect, waitAtMost } from "@revoada/utils";
-import { amount, fieldsOf, type Parser, volumeId } from "./core/parsers.ts";
-import { parseCause, type PointCause } from "./core/points.ts";
 import { noPool, parseReport, type Report } from "./core/report.ts";
 import type { StandbyHost } from "./host.ts";
-import { controlProtocol, decode, encode } from "./protocol.ts";
+import { peerCall, type PeerRequest } from "./protocol.ts";
 
 const reportMs = 3_000;
 const orderMs = 120_000;
 
-/** Each is answered with a report. */
-export interface PeerRequest {
-  readonly verb: "report" | "verify" | "discard-set-aside" | "discard-pool" | "take-point" | "copy-now";
-  readonly id: string;
-  /** A node without a pool tells whether it could make one for this size. */
-  readonly sizeBytes: number;
-  /** For `take-point`. */
-  readonly cause?: PointCause | undefined;
-}
-
-export const parsePeerRequest: Parser<PeerRequest> = fieldsOf((fields) => ({
-  verb: fields.oneOf("verb", ["report", "verify", "discard-set-aside", "discard-pool", "take-point", "copy-now"]),
-  id: fields.read("id", volumeId),
-  sizeBytes: fields.read("sizeBytes", amount),
-  cause: fields.optional("cause", parseCause),
-}));
-
-/** Its pods may still run from before a downgrade. */
+/** Stands in for the report of a node that runs without the service, as each does while it starts. Its pods may still use the volume. */
 export const unsupported: Report = {
   ...noPool,
   isInUse: true,
   lacksService: true,
-  refusal: "it runs without standby volumes: upgrade it",
+  refusal: "it runs without standby volumes",
 };
 
 export class Peers {
@@ -74,15 +55,12 @@ export class Peers {
   }
 
   async #send(name: string, request: PeerRequest, timeoutMs: number): Promise<Report | undefined> {
-    const { node, nodes, transport } = this.#host;
+    const { node, nodes } = this.#host;
     if (name === node.name) return parseReport(await this.#answerLocally(request), "report");
     const peer = nodes.list().find((one) => one.name === name && one.isAlive);
     if (peer === undefined) return undefined;
     try {
-      return parseReport(
-        decode(await transport.request(peer.id, controlProtocol, encode(request), { timeoutMs })),
-        "report",
-      );
+      return parseReport(await peerCall.ask(this.#host, peer.id, request, { timeoutMs }), "report");
     } catch (error) {
       if (isFabricError(error, "TRANSPORT_UNSUPPORTED")) return unsupported;
       throw error;

@@ -1,6 +1,6 @@
 import { join } from "node:path";
-import type { PlainValue, ServiceHost, ServiceStatus, VolumeMounter } from "@revoada/fabric";
-import { NodeRestrictedError, sessionTimings } from "@revoada/fabric/internal";
+import type { ServiceHost, ServiceStatus, VolumeMounter } from "@revoada/fabric";
+import { sessionTimings } from "@revoada/fabric/internal";
 import type { MoveProgress, VolumeLine } from "@revoada/pod-host/internal/client";
 import {
   programsKey,
@@ -8,9 +8,10 @@ import {
   type StandbyAccess,
   type StandbyMoveOptions,
 } from "@revoada/pod-host/internal/keys";
-import { type ClaimName, claimText, isTrusted, parseClaimName } from "@revoada/pod-host/internal/volumes";
-import { FieldReader, waitAtMost, whenAborted } from "@revoada/utils";
-import type { History, HistoryPoint } from "@revoada/workload/internal/objects";
+import { type ClaimName, claimText } from "@revoada/pod-host/internal/volumes";
+import { refuseLimited } from "@revoada/service-kit/internal";
+import { waitAtMost, whenAborted } from "@revoada/utils";
+import type { History, HistoryPoint, PastRollback } from "@revoada/workload/internal/objects";
 import { btrfsInspectors } from "./btrfs/btrfs-inspector.ts";
 import { btrfsPools } from "./btrfs/btrfs-pools.ts";
 import { type CommandContext, requireRecord } from "./commands/context.ts";
@@ -19,16 +20,16 @@ import { describe } from "./commands/describe.ts";
 import { discardPool, discardSetAside } from "./commands/discard.ts";
 import { failOver } from "./commands/failover.ts";
 import { HandOvers } from "./commands/hand-over.ts";
-import { answerHistory, answerSnapshot, streamRollback } from "./commands/history-methods.ts";
 import { moveStandby } from "./commands/move.ts";
 import { listPoints, openPoint, takePoint } from "./commands/points.ts";
 import { checkRollback } from "./commands/rollback-check.ts";
+import { streamRollback } from "./commands/rollback-request.ts";
 import { rollBack } from "./commands/rollback.ts";
 import { verifyClaim } from "./commands/verify.ts";
-import { volumeId } from "./core/parsers.ts";
 import { parseCause, type PointCause } from "./core/points.ts";
 import { standbyOn, type VolumeRecord } from "./core/record.ts";
 import type { RollbackOrder } from "./history.ts";
+import type { ConvertOrder, DiscardOrder, FailoverOrder, RollbackRequest } from "./methods.ts";
 import { refuseLeaveWithWrites, sendLastChanges } from "./node/departure.ts";
 import { gaugeWriter } from "./node/gauges.ts";
 import { standbyMounter } from "./node/mounter.ts";
@@ -143,52 +144,25 @@ export class RunningStandby implements StandbyAccess {
     return rollBack(this.#command(signal), claim, order);
   }
 
-  /** The method `volume.history`. */
-  requestHistory(parameters: PlainValue, signal: AbortSignal): Promise<History> {
-    return answerHistory(this.#command(signal), parameters);
+  requestRollback(request: RollbackRequest, signal: AbortSignal): AsyncIterable<string | PastRollback> {
+    return streamRollback(this.#command(signal), request);
   }
 
-  /** The method `volume.snapshot`. */
-  requestPoint(parameters: PlainValue, signal: AbortSignal): Promise<HistoryPoint> {
-    return answerSnapshot(this.#command(signal), parameters);
+  failOver({ claim, acceptLoss = false }: FailoverOrder, signal: AbortSignal): Promise<string> {
+    return failOver(this.#command(signal), claim, acceptLoss);
   }
 
-  /** The method `volume.rollback`. */
-  requestRollback(parameters: PlainValue, signal: AbortSignal): AsyncIterable<unknown> {
-    return streamRollback(this.#command(signal), parameters);
+  convert(order: ConvertOrder, signal: AbortSignal): AsyncIterable<string> {
+    return convert(this.#command(signal), order.claim, order.class, order.takeOver ?? false);
   }
 
-  /** The method `volume.failover`. Like the next three, it yields lines for the operator. */
-  async *failover(parameters: PlainValue, signal: AbortSignal): AsyncGenerator<string, void> {
-    const fields = new FieldReader(parameters, "failover");
-    const claim = fields.read("claim", parseClaimName);
-    const acceptsLoss = fields.boolean("acceptLoss", false);
-    fields.finish();
-    yield await failOver(this.#command(signal), claim, acceptsLoss);
-  }
-
-  async *convert(parameters: PlainValue, signal: AbortSignal): AsyncGenerator<string, void> {
-    const fields = new FieldReader(parameters, "convert");
-    const claim = fields.read("claim", parseClaimName);
-    const className = fields.string("class", { maxLength: 253 });
-    const takesOver = fields.boolean("takeOver", false);
-    fields.finish();
-    yield* convert(this.#command(signal), claim, className, takesOver);
-  }
-
-  async *discard(parameters: PlainValue, signal: AbortSignal): AsyncGenerator<string, void> {
-    const fields = new FieldReader(parameters, "discard");
-    const subject = fields.optional("pool", volumeId) ?? fields.read("claim", parseClaimName);
-    fields.finish();
+  discard(order: DiscardOrder, signal: AbortSignal): Promise<string> {
     const context = this.#command(signal);
-    yield await (typeof subject === "string" ? discardPool(context, subject) : discardSetAside(context, subject));
+    return "pool" in order ? discardPool(context, order.pool) : discardSetAside(context, order.claim);
   }
 
-  async *verify(parameters: PlainValue, signal: AbortSignal): AsyncGenerator<string, void> {
-    const fields = new FieldReader(parameters, "verify");
-    const claim = fields.read("claim", parseClaimName);
-    fields.finish();
-    yield* verifyClaim(this.#command(signal), claim);
+  verify(claim: ClaimName, signal: AbortSignal): AsyncIterable<string> {
+    return verifyClaim(this.#command(signal), claim);
   }
 
   beforeLeave(): void {
@@ -207,7 +181,7 @@ export class RunningStandby implements StandbyAccess {
 
   #command(signal: AbortSignal): CommandContext {
     const host = this.#host;
-    if (!isTrusted(host, host.node.id)) throw new NodeRestrictedError("manage volumes");
+    refuseLimited(host, host.node.id, "manage volumes");
     return { ...host, signal, peers: this.node.peers };
   }
 }

@@ -1,18 +1,23 @@
+/** The service. It loads the rest of the package at the first use: a claim, a pool on disk, a command or a peer's request. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import {
-  type MethodAudit,
-  type ServiceHost,
-  type ServiceInstance,
-  type ServiceMethod,
-  type VolumeMounter,
-} from "@revoada/fabric";
+import type { ServiceHost, ServiceMethod, ServiceOffer, VolumeMounter } from "@revoada/fabric";
 import { standbyKey } from "@revoada/pod-host/internal/keys";
-import { auditedName, fieldOf, ignore, joinWords, retry, whenAborted } from "@revoada/utils";
+import type { CallHandler, ServiceDefinition } from "@revoada/service-kit";
+import { ignore, whenAborted } from "@revoada/utils";
 import { untilFirstUse } from "./first-use.ts";
 import { historiesKey } from "./history.ts";
+import {
+  volumeConvert,
+  volumeDiscard,
+  volumeFailover,
+  volumeHistory,
+  volumeRollback,
+  volumeSnapshot,
+  volumeVerify,
+} from "./methods.ts";
 import { standbyFolder, type StandbyOptions } from "./options.ts";
-import { controlProtocol, copyProtocol, digestProtocol, pointProtocol } from "./protocol.ts";
+import { controlProtocol, copyProtocol, digestProtocol, peerCall, pointProtocol } from "./protocol.ts";
 import { reportsKey } from "./reports.ts";
 import type { RunningStandby } from "./running.ts";
 import { unmountPools } from "./unmount.ts";
@@ -20,146 +25,138 @@ import { unmountPools } from "./unmount.ts";
 /** Longer than the wait for the last changes. */
 const stepTimeoutMs = 60_000;
 
-/** One run of the service on one node. It loads the rest of the package on first use. */
-export class StandbyService {
+type Load = () => Promise<RunningStandby>;
+
+/** Starts a node's holders at most once, and stops them. */
+class LazyStandby implements AsyncDisposable {
+  running: RunningStandby | undefined;
+  readonly #started: Promise<ServiceHost>;
   readonly #options: StandbyOptions;
-  readonly #host = Promise.withResolvers<ServiceHost>();
+  /** Replaces the host's signal, so that the holders outlast the services that stop before this one. */
   readonly #end = new AbortController();
   #loading: Promise<RunningStandby> | undefined;
-  #running: RunningStandby | undefined;
 
-  constructor(options: StandbyOptions) {
+  constructor(started: Promise<ServiceHost>, options: StandbyOptions) {
+    this.#started = started;
     this.#options = options;
   }
 
-  async mounter(): Promise<VolumeMounter> {
-    return (await this.#load()).mounter;
-  }
-
-  /** `onStart` gets the node before anything runs. */
-  instance(onStart: (host: ServiceHost) => void): ServiceInstance {
-    const load = (): Promise<RunningStandby> => this.#load();
-    return {
-      start: (host) => {
-        onStart(host);
-        return this.#start({ ...host, logger: host.logger.child({ layer: "standby" }), signal: this.#end.signal });
-      },
-      offers: [
-        reportsKey.offer(async (...call) => (await load()).node.peers.reports(...call)),
-        historiesKey.offer({
-          list: async (...call) => (await load()).listPoints(...call),
-          take: async (...call) => (await load()).takePoint(...call),
-          open: async (...call) => (await load()).openPoint(...call),
-          checkRollback: async (...call) => (await load()).checkRollback(...call),
-          rollBack: async (...call) => (await load()).rollBack(...call),
-        }),
-        standbyKey.offer({
-          describe: async (id) => (await load()).describe(id),
-          requireRoom: async (...call) => (await load()).requireRoom(...call),
-          restoredPools: async () => (await load()).restoredPools(),
-          snapshot: async (id) => (await load()).snapshot(id),
-          openPoint: async (...call) => (await load()).openPoint(...call),
-          async *move(...call) {
-            yield* (await load()).move(...call);
-          },
-        }),
-      ],
-      methods: [
-        ...(["failover", "convert", "discard", "verify"] as const).map((verb) => methodOf(verb, load)),
-        ...historyMethods(load),
-      ],
-      status: () => this.#running?.status(),
-      problems: () => this.#running?.node.problems() ?? [],
-      beforeLeave: async () => this.#running?.beforeLeave(),
-      beforeStop: async (reason) => (reason === "stopped" ? this.#running?.beforeStop() : undefined),
-      afterLeave: async () => {
-        await this.#stop();
-        await unmountPools((await this.#host.promise).directory);
-      },
-      stepTimeoutMs,
-    };
-  }
-
-  #start(host: ServiceHost): AsyncDisposable {
-    const { transport, signal } = host;
-    this.#host.resolve(host);
-    const withdrawals = [
-      transport.handle(controlProtocol, {
-        onRequest: async (payload, { peer }) => (await this.#load()).node.answer(payload, peer),
-        onMessage: (payload) => this.#running?.node.hear(payload),
-      }),
-      ...[copyProtocol, pointProtocol].map((protocol) =>
-        transport.handle(protocol, { onStream: async (stream) => (await this.#load()).node.holders.serve(stream) }),
-      ),
-      transport.handle(digestProtocol, {
-        onStream: async (stream) => (await this.#load()).node.holders.serveDigests(stream),
-      }),
-    ];
-    for (const withdraw of withdrawals) whenAborted(signal, withdraw);
-    void retry("failed to start standby volumes", host, async () => {
-      if (!existsSync(join(host.directory, standbyFolder))) await untilFirstUse(host);
-      await this.#load();
-    });
-    return { [Symbol.asyncDispose]: () => this.#stop() };
-  }
-
-  async #stop(): Promise<void> {
-    this.#end.abort();
-    await this.#loading?.catch(ignore("the caller of the load gets its error"));
-    await this.#running?.stopped();
-  }
-
-  async #load(): Promise<RunningStandby> {
-    const host = await this.#host.promise;
-    host.signal.throwIfAborted();
-    this.#loading ??= import("./running.ts").then((module) => module.RunningStandby.start(host, this.#options));
+  async load(): Promise<RunningStandby> {
+    const host = await this.#started;
+    const { signal } = this.#end;
+    signal.throwIfAborted();
+    this.#loading ??= import("./running.ts").then((module) =>
+      module.RunningStandby.start({ ...host, signal }, this.#options),
+    );
     try {
-      this.#running = await this.#loading;
-      return this.#running;
+      this.running = await this.#loading;
+      return this.running;
     } catch (error) {
       this.#loading = undefined;
       throw error;
     }
   }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#end.abort();
+    await this.#loading?.catch(ignore("the caller of the load gets its error"));
+    await this.running?.stopped();
+  }
 }
 
-function methodOf(
-  verb: "failover" | "convert" | "discard" | "verify",
-  load: () => Promise<RunningStandby>,
-): ServiceMethod {
-  const subjectOf = (order: unknown): string | undefined =>
-    joinWords([auditedName(fieldOf(order, "claim")), fieldOf(order, "class"), fieldOf(order, "pool")]);
-  return {
-    name: `volume.${verb}`,
-    audit: { input: (order) => ({ resource: subjectOf(order) }) },
-    async *stream(parameters, { signal }) {
-      yield* (await load())[verb](parameters, signal);
-    },
-  };
-}
-
-function historyMethods(load: () => Promise<RunningStandby>): readonly ServiceMethod[] {
-  const audit: MethodAudit = {
-    input(order) {
-      const to = fieldOf(order, "to");
-      const target = typeof to === "number" ? `to point ${to}` : undefined;
-      const mode = fieldOf(order, "dryRun") === true ? "(dry run)" : undefined;
-      return { resource: joinWords([auditedName(fieldOf(order, "claim")), target, mode]) };
-    },
-  };
+function callsOf(standby: LazyStandby): readonly CallHandler[] {
+  const holders = async () => (await standby.load()).node.holders;
   return [
+    peerCall.handle(async (request) => (await holders()).answer(request)),
+    { protocol: controlProtocol, bind: () => ({ onMessage: (payload) => standby.running?.node.hear(payload) }) },
+    ...[copyProtocol, pointProtocol].map((protocol): CallHandler => ({
+      protocol,
+      bind: () => ({ onStream: async (stream) => (await holders()).serve(stream) }),
+    })),
     {
-      name: "volume.history",
-      audit,
-      answer: async (order, { signal }) => (await load()).requestHistory(order, signal),
-    },
-    { name: "volume.snapshot", audit, answer: async (order, { signal }) => (await load()).requestPoint(order, signal) },
-    {
-      name: "volume.rollback",
-      audit,
-      async *stream(order, { signal }) {
-        yield* (await load()).requestRollback(order, signal);
-      },
+      protocol: digestProtocol,
+      bind: () => ({ onStream: async (stream) => (await holders()).serveDigests(stream) }),
     },
   ];
+}
+
+function methodsOf(load: Load): readonly ServiceMethod[] {
+  return [
+    volumeFailover.handle(async function* (order, { signal }) {
+      yield await (await load()).failOver(order, signal);
+    }),
+    volumeConvert.handle(async function* (order, { signal }) {
+      yield* (await load()).convert(order, signal);
+    }),
+    volumeDiscard.handle(async function* (order, { signal }) {
+      yield await (await load()).discard(order, signal);
+    }),
+    volumeVerify.handle(async function* ({ claim }, { signal }) {
+      yield* (await load()).verify(claim, signal);
+    }),
+    volumeHistory.handle(async ({ claim }, { signal }) => (await load()).listPoints(claim, signal)),
+    volumeSnapshot.handle(async ({ claim, note }, { signal }) =>
+      (await load()).takePoint(claim, { reason: "manual", note }, signal),
+    ),
+    volumeRollback.handle(async function* (request, { signal }) {
+      yield* (await load()).requestRollback(request, signal);
+    }),
+  ];
+}
+
+function offersOf(load: Load): readonly ServiceOffer[] {
+  return [
+    reportsKey.offer(async (...call) => (await load()).node.peers.reports(...call)),
+    historiesKey.offer({
+      list: async (...call) => (await load()).listPoints(...call),
+      take: async (...call) => (await load()).takePoint(...call),
+      open: async (...call) => (await load()).openPoint(...call),
+      checkRollback: async (...call) => (await load()).checkRollback(...call),
+      rollBack: async (...call) => (await load()).rollBack(...call),
+    }),
+    standbyKey.offer({
+      describe: async (id) => (await load()).describe(id),
+      requireRoom: async (...call) => (await load()).requireRoom(...call),
+      restoredPools: async () => (await load()).restoredPools(),
+      snapshot: async (id) => (await load()).snapshot(id),
+      openPoint: async (...call) => (await load()).openPoint(...call),
+      async *move(...call) {
+        yield* (await load()).move(...call);
+      },
+    }),
+  ];
+}
+
+/** One run of the service on one node. While it lasts, `mounters` has an entry under the node's name. */
+export function standbyService(
+  started: Promise<ServiceHost>,
+  options: StandbyOptions,
+  mounters: Map<string, () => Promise<VolumeMounter>>,
+): ServiceDefinition {
+  const standby = new LazyStandby(started, options);
+  const load: Load = () => standby.load();
+  return {
+    start({ node, signal }) {
+      mounters.set(node.name, async () => (await load()).mounter);
+      whenAborted(signal, () => mounters.delete(node.name));
+      return standby;
+    },
+    async run(host) {
+      if (!existsSync(join(host.directory, standbyFolder))) await untilFirstUse(host);
+      if (!host.signal.aborted) await load();
+    },
+    failureMessage: "failed to start standby volumes",
+    calls: callsOf(standby),
+    methods: methodsOf(load),
+    offers: offersOf(load),
+    status: () => standby.running?.status(),
+    problems: () => standby.running?.node.problems() ?? [],
+    beforeLeave: async () => standby.running?.beforeLeave(),
+    beforeStop: async (reason) => (reason === "stopped" ? standby.running?.beforeStop() : undefined),
+    async afterLeave() {
+      await standby[Symbol.asyncDispose]();
+      await unmountPools((await started).directory);
+    },
+    stepTimeoutMs,
+  };
 }

@@ -1,6 +1,4 @@
-import type { NodeId, ServiceProblem } from "@revoada/fabric";
-import { NodeRestrictedError } from "@revoada/fabric/internal";
-import { isTrusted } from "@revoada/pod-host/internal/volumes";
+import type { ServiceProblem } from "@revoada/fabric";
 import { whenAborted } from "@revoada/utils";
 import type { ControllerContext } from "./controller/context.ts";
 import { Controller } from "./controller/controller.ts";
@@ -12,8 +10,8 @@ import type { NodeContext, Seeds } from "./node/context.ts";
 import { Holders } from "./node/holders.ts";
 import { Pacer } from "./node/pacer.ts";
 import type { Pools, PoolUser } from "./node/pool.ts";
-import { parsePeerRequest, Peers } from "./peers.ts";
-import { controlProtocol, decode, encode } from "./protocol.ts";
+import { Peers } from "./peers.ts";
+import { controlProtocol } from "./protocol.ts";
 
 export interface StandbyNodeOptions {
   readonly pools: Pools;
@@ -57,12 +55,6 @@ export class StandbyNode {
       unsubscribe();
       this.#leading?.end.abort();
     });
-  }
-
-  /** Answers a request of `controlProtocol`. */
-  async answer(payload: Uint8Array, from: NodeId): Promise<Uint8Array> {
-    if (!isTrusted(this.#host, from)) throw new NodeRestrictedError("ask for the standby volumes of other nodes");
-    return encode(await this.holders.answer(parsePeerRequest(decode(payload), "request")));
   }
 
   /** Takes a message of `controlProtocol`: the id of a volume. */

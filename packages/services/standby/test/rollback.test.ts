@@ -110,8 +110,8 @@ describe("a rollback is refused", () => {
     return checkRecord({ nodes, peers } as unknown as CommandContext, { ...stopped, ...change }, to);
   }
 
-  test.each(["a", "b", "c"])("while node %s runs an earlier release", async (node) => {
-    await expect(check({}, { ...able, [node]: a })).rejects.toThrow(`node ${node} runs an earlier release`);
+  test.each(["a", "b", "c"])("while node %s runs without the service", async (node) => {
+    await expect(check({}, { ...able, [node]: a })).rejects.toThrow(`node ${node} runs without standby volumes`);
   });
 
   test("during a move, an outage or a search, without its primary, and for an unknown point", async () => {

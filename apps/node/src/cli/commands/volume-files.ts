@@ -1,6 +1,7 @@
 /** `revoada volume files` and `fetch`. */
+import { volumeHistory } from "@revoada/standby/internal/client";
 import { toPlain } from "@revoada/utils";
-import { choosePoint, describePoint, type History, type HistoryPoint } from "@revoada/workload/internal/objects";
+import { choosePoint, describePoint, type HistoryPoint } from "@revoada/workload/internal/objects";
 import type { NodeClient } from "../../client.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
 import {
@@ -28,8 +29,7 @@ export async function pointOf(
   node: NodeClient,
   claim: OldFiles["claim"],
 ): Promise<HistoryPoint> {
-  const answer: unknown = await node.control.call("volume.history", { claim }, { signal: invocation.io.signal });
-  const history = answer as History;
+  const history = await volumeHistory.call(node.control, { claim }, { signal: invocation.io.signal });
   return choosePoint(history, invocation.value("at") ?? String(history.points.at(-1)?.number ?? "0s"), Date.now());
 }
 

@@ -1,7 +1,8 @@
 /** The commands for the history of a claim's files. */
 import { FabricError } from "@revoada/fabric";
 import { parseResourceRef } from "@revoada/fabric/objects";
-import { fieldOf, toPlain } from "@revoada/utils";
+import { volumeHistory, volumeRollback, volumeSnapshot } from "@revoada/standby/internal/client";
+import { fieldOf } from "@revoada/utils";
 import {
   chooseRollback,
   describeEmpty,
@@ -43,9 +44,8 @@ function withClaim<Result>(invocation: Invocation, work: (session: Session) => P
   return withNode(invocation, (node) => work({ invocation, node, claim, name: `${claim.namespace}/${claim.name}` }));
 }
 
-async function readHistory({ invocation, node, claim }: Session): Promise<History> {
-  const answer: unknown = await node.control.call("volume.history", { claim }, { signal: invocation.io.signal });
-  return answer as History;
+function readHistory({ invocation, node, claim }: Session): Promise<History> {
+  return volumeHistory.call(node.control, { claim }, { signal: invocation.io.signal });
 }
 
 function warningLines(warnings: readonly string[] = []): string {
@@ -82,9 +82,9 @@ const snapshotCommand: CommandSpec = {
   examples: [{ command: "revoada volume snapshot shop/db --note before-import", meaning: "prints its number" }],
   run: (invocation) =>
     withClaim(invocation, async ({ node, claim, name }) => {
-      const order = toPlain({ claim, note: invocation.value("note") });
+      const order = { claim, note: invocation.value("note") };
       const options = { signal: invocation.io.signal, timeoutMs: snapshotTimeoutMs };
-      const point = (await node.control.call("volume.snapshot", order, options)) as unknown as HistoryPoint;
+      const point = await volumeSnapshot.call(node.control, order, options);
       const back = `To go back to it, run: revoada volume rollback ${name} --to ${point.number}`;
       show(invocation, { claim: name, point }, () => `took ${describePoint(point)} of ${name}\n${back}\n`);
     }),
@@ -119,13 +119,13 @@ async function goBack(session: Session, history: History, point: HistoryPoint): 
     to: point.number,
     id: `${filesRollbackPrefix}${history.lastRollback?.undo ?? 0}-${point.number}`,
   };
-  const steps = (dryRun: boolean): AsyncIterable<unknown> =>
-    node.control.stream("volume.rollback", { ...order, ...takeOverOf(invocation), dryRun }, { signal });
+  const steps = (dryRun: boolean): AsyncIterable<string | PastRollback> =>
+    volumeRollback.stream(node.control, { ...order, ...takeOverOf(invocation), dryRun }, { signal });
   // A program that asks for JSON reads errors as JSON too.
   const say = (text: string): void => {
     if (outputOf(invocation) === undefined || stderr.isTerminal) stderr.write(text);
   };
-  const ending = (await Array.fromAsync(steps(true))).map(String);
+  const ending = (await Array.fromAsync(steps(true))).filter((step) => typeof step === "string");
   const setAside = describeSetAside(history, point, Date.now());
   const ofProject = await composeWarnings(session);
   const warnings = [...(history.warnings ?? []), ...ofProject, ...ending];
@@ -137,7 +137,7 @@ async function goBack(session: Session, history: History, point: HistoryPoint): 
   say(plan);
   await confirmRollback(session, ofProject.length > 0);
   for await (const step of steps(false)) {
-    if (typeof step !== "string") return step as PastRollback;
+    if (typeof step !== "string") return step;
     say(`${step}\n`);
   }
   throw new FabricError("CONTROL_CLOSED", "the daemon has stopped; repeat the command to finish the rollback");

@@ -1,5 +1,6 @@
 /** The commands that only standby volumes have. */
-import type { PlainValue } from "@revoada/fabric";
+import type { StreamCommand } from "@revoada/service-kit";
+import { volumeConvert, volumeDiscard, volumeFailover, volumeVerify } from "@revoada/standby/internal/client";
 import type { NodeClient } from "../../client.ts";
 import { CliValueError } from "../../errors.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
@@ -10,19 +11,18 @@ import { clientFlags, namespaceFlag, outputOf, show, withNode } from "./common.t
 import { takeOverFlag, takeOverOf } from "./take-over-flag.ts";
 
 /** Calls a method that yields lines, and prints them as they come. `confirm` runs first, unless the command line has agreed. */
-function printLines(
+function printLines<Order>(
   invocation: Invocation,
-  method: string,
-  parameters: PlainValue,
+  method: StreamCommand<Order, string>,
+  order: NoInfer<Order>,
   confirm?: (node: NodeClient) => Promise<void>,
 ): Promise<void> {
   const { stdout, signal } = invocation.io;
   return withNode(invocation, async (node) => {
     if (!hasConsent(invocation)) await confirm?.(node);
     const messages: string[] = [];
-    const lines: AsyncIterable<unknown> = node.control.stream(method, parameters, { signal });
     try {
-      for await (const line of lines as AsyncIterable<string>) {
+      for await (const line of method.stream(node.control, order, { signal })) {
         messages.push(line);
         if (outputOf(invocation) === undefined) stdout.write(`${line}\n`);
       }
@@ -44,7 +44,7 @@ const verifyCommand: CommandSpec = {
   flags: [namespaceFlag, ...clientFlags],
   examples: [{ command: "revoada volume verify shop/db", meaning: "waits until all files have been read" }],
   run: (invocation) =>
-    printLines(invocation, "volume.verify", { claim: parseClaim(invocation, invocation.arguments[0] ?? "") }),
+    printLines(invocation, volumeVerify, { claim: parseClaim(invocation, invocation.arguments[0] ?? "") }),
 };
 
 const convertCommand: CommandSpec = {
@@ -70,12 +70,8 @@ const convertCommand: CommandSpec = {
     const className = invocation.value("class");
     if (!className) throw new CliValueError("name the StorageClass with --class NAME");
     const claim = parseClaim(invocation, invocation.arguments[0] ?? "");
-    return printLines(
-      invocation,
-      "volume.convert",
-      { claim, class: className, ...takeOverOf(invocation) },
-      async (node) =>
-        confirmLoss(invocation, await lostByConversion(invocation, node, claim, className), "Convert it anyway?"),
+    return printLines(invocation, volumeConvert, { claim, class: className, ...takeOverOf(invocation) }, async (node) =>
+      confirmLoss(invocation, await lostByConversion(invocation, node, claim, className), "Convert it anyway?"),
     );
   },
 };
@@ -92,7 +88,7 @@ const failoverCommand: CommandSpec = {
   examples: [{ command: "revoada volume failover shop/db", meaning: "its pod starts on the standby" }],
   run: (invocation) => {
     const claim = parseClaim(invocation, invocation.arguments[0] ?? "");
-    return printLines(invocation, "volume.failover", { claim, acceptLoss: true }, async (node) =>
+    return printLines(invocation, volumeFailover, { claim, acceptLoss: true }, async (node) =>
       confirmLoss(invocation, await lostByFailover(invocation, node, claim), "Go on with that copy?"),
     );
   },
@@ -111,10 +107,10 @@ const discardCommand: CommandSpec = {
     if (pool !== undefined) {
       const losses = [{ what: `the pool ${pool}, with its files and points`, backup: "unknown" } as const];
       const confirm = () => confirmLoss(invocation, { heading: "this deletes", losses }, "Delete it?");
-      return printLines(invocation, "volume.discard", { pool }, confirm);
+      return printLines(invocation, volumeDiscard, { pool }, confirm);
     }
     const name = parseClaim(invocation, claim ?? "");
-    if (hasConsent(invocation)) return printLines(invocation, "volume.discard", { claim: name });
+    if (hasConsent(invocation)) return printLines(invocation, volumeDiscard, { claim: name });
     const lost = await withNode(invocation, (node) => lostByDiscard(invocation, node, name));
     // A node that was too slow for the list could still answer the order, and delete what nobody has seen.
     if (lost?.losses.length === 0) {
@@ -122,7 +118,7 @@ const discardCommand: CommandSpec = {
       return show(invocation, { messages: [message] }, () => `${message}\n`);
     }
     if (lost !== undefined) await confirmLoss(invocation, lost, "Delete it?");
-    return printLines(invocation, "volume.discard", { claim: name });
+    return printLines(invocation, volumeDiscard, { claim: name });
   },
 };
 

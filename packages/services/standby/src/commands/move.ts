@@ -86,14 +86,13 @@ async function renew(context: CommandContext, id: string, to: string, isReady: b
   return record;
 }
 
-/** A target of an earlier release has no outcome, and is trusted as that release would trust it. */
-function requireSound({ claim, primary }: VolumeRecord, to: string, outcome: Outcome | undefined): void {
+function requireSound({ claim, primary }: VolumeRecord, to: string, outcome: Outcome): void {
   const stays = `${claimText(claim)} stays on node ${primary}`;
-  if (outcome?.damage !== undefined) {
+  if (outcome.damage !== undefined) {
     const cause = `the copy on node ${to} is damaged: ${describeDamage(outcome.damage)}`;
     throw new VolumeError("VOLUME_DAMAGED", `${cause}; ${stays}. Try again when the copy is rebuilt`);
   }
-  if (outcome?.failure !== undefined)
+  if (outcome.failure !== undefined)
     throw new VolumeError("VOLUME_INTERRUPTED", `cannot verify the copy on node ${to}: ${outcome.failure}; ${stays}`);
 }
 

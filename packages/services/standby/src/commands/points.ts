@@ -28,8 +28,9 @@ export async function recordWithHistory(context: CommandContext, claim: ClaimNam
   }
   const record = await requireRecord(context, id);
   if (record.settings.history?.length === 0) refuse(`claim ${name} keeps no history: its class has history: "off"`);
+  // A record that an earlier release has stored lacks the setting until the controller rewrites it.
   if (record.settings.history === undefined)
-    refuse(`claim ${name} keeps no history while the leader runs an earlier release: upgrade all masters`);
+    refuse(`claim ${name} keeps no history until the leader has updated its record: try again`);
   return record;
 }
 
@@ -53,15 +54,13 @@ export async function listPoints(context: CommandContext, claim: ClaimName): Pro
   };
 }
 
-/** Rejects if the primary does not answer, or knows no histories. */
+/** Rejects if the primary does not answer, or cannot open its pool. */
 async function requireAblePrimary({ peers }: CommandContext, record: VolumeRecord): Promise<void> {
   const { id, sizeBytes, primary, claim } = record;
   if (record.isSearching || record.outage !== undefined)
     throw new VolumeError("VOLUME_BUSY", record.problems[0]?.message ?? `${claimText(claim)} has no primary`);
-  const { refusal, history } = await peers.ask(primary, { verb: "report", id, sizeBytes });
+  const { refusal } = await peers.ask(primary, { verb: "report", id, sizeBytes });
   if (refusal !== undefined) refuse(`node ${primary}: ${refusal}`);
-  if (history === undefined)
-    refuse(`claim ${claimText(claim)} keeps no history while node ${primary} runs an earlier release: upgrade it`);
 }
 
 async function untilRecorded(context: CommandContext, id: string, { number, snapshot }: KeptPoint): Promise<KeptPoint> {

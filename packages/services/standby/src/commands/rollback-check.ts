@@ -43,11 +43,11 @@ export async function reportsOn(context: CommandContext, record: VolumeRecord): 
 /** Rejects if a rollback to this point cannot start now. */
 export async function checkRecord(context: CommandContext, record: VolumeRecord, to: number): Promise<void> {
   targetIn(context, record, to);
-  // An earlier release would drop the rollback from the record as the leader, and lacks the points as a standby.
+  // A node without the service reports no history. It could not finish the rollback as the leader, nor follow it as a standby.
   const ofDeciding = await context.peers.reports(decidingNodes(context), { id: record.id, sizeBytes: 0 });
   for (const [node, { history }] of [...ofDeciding, ...(await reportsOn(context, record))])
     if (history === undefined)
-      refuse(`${claimText(record.claim)} cannot be rolled back while node ${node} runs an earlier release: upgrade it`);
+      refuse(`${claimText(record.claim)} cannot be rolled back while node ${node} runs without standby volumes`);
 }
 
 export async function checkRollback(context: CommandContext, claim: ClaimName, to: number): Promise<void> {

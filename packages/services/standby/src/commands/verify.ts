@@ -19,11 +19,10 @@ async function attempt(
   { id, sizeBytes }: VolumeRecord,
   node: string,
   onPoll?: () => Promise<unknown>,
-): Promise<Outcome | undefined> {
+): Promise<Outcome> {
   const { peers } = context;
-  const { hasPool, refusal, verification } = await peers.ask(node, { verb: "report", id, sizeBytes });
+  const { hasPool, refusal } = await peers.ask(node, { verb: "report", id, sizeBytes });
   if (refusal !== undefined || !hasPool) return failed(refusal ?? "it has no pool");
-  if (verification === undefined) return undefined;
   await peers.ask(node, { verb: "verify", id, sizeBytes });
   for (let silentPolls = 0; silentPolls < maxSilentPolls; await sleepOrThrow(pollMs, context)) {
     await onPoll?.();
@@ -35,17 +34,17 @@ async function attempt(
   return failed(`node ${node} does not answer`);
 }
 
-/** Verifies one pool, and calls `onPoll` while it waits. Undefined if the node's release cannot verify. */
+/** Verifies one pool, and calls `onPoll` while it waits. */
 export async function verifyOn(
   context: CommandContext,
   record: VolumeRecord,
   node: string,
   onPoll?: () => Promise<unknown>,
-): Promise<Outcome | undefined> {
+): Promise<Outcome> {
   const deadlineMs = context.clock.monotonicMs() + retry.withinMs;
   for (;;) {
     const outcome = await attempt(context, record, node, onPoll);
-    if (outcome?.failure === undefined || context.clock.monotonicMs() > deadlineMs) return outcome;
+    if (outcome.failure === undefined || context.clock.monotonicMs() > deadlineMs) return outcome;
     await sleepOrThrow(retry.pauseMs, context);
   }
 }
@@ -69,7 +68,7 @@ export async function* verifyClaim(context: CommandContext, claim: ClaimName): A
   const damaged: string[] = [];
   const unverified: string[] = [];
   for (const { node, result } of runs) {
-    const outcome = (await result) ?? failed("the node's release cannot verify volumes: upgrade it");
+    const outcome = await result;
     if (outcome.damage !== undefined) damaged.push(node);
     if (outcome.failure !== undefined) unverified.push(node);
     yield `${name} on node ${node}: ${describeOutcome(outcome, node === record.primary)}`;

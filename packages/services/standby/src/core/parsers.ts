@@ -6,6 +6,10 @@ export type Parser<Value> = (value: unknown, path: string) => Value;
 
 const maxTextLength = 4_096;
 const maxListLength = 1_000;
+/** Every amount is below it. */
+export const amountLimit = 1e15;
+/** An id that matches is safe as a file name. */
+export const volumeIdPattern: RegExp = /^[a-z\d][a-z\d-]{0,99}$/;
 
 export function text(value: unknown, path: string, maxLength: number = maxTextLength): string {
   if (typeof value === "string" && value.length <= maxLength) return value;
@@ -18,13 +22,12 @@ export function shortText(value: unknown, path: string): string {
 }
 
 export function amount(value: unknown, path: string): number {
-  if (typeof value === "number" && value >= 0 && value < 1e15) return value;
+  if (typeof value === "number" && value >= 0 && value < amountLimit) return value;
   throw new InvalidValueError(path, value, "a number from 0 to 10^15");
 }
 
-/** An id that passes is safe as a file name. */
 export function volumeId(value: unknown, path: string): string {
-  if (typeof value === "string" && /^[a-z\d][a-z\d-]{0,99}$/.test(value)) return value;
+  if (typeof value === "string" && volumeIdPattern.test(value)) return value;
   throw new InvalidValueError(path, value, "the id of a standby volume");
 }
 

@@ -34,8 +34,10 @@ export interface HistoryReport {
   readonly whyGivenUp?: string | undefined;
 }
 
+export const pointReasons = ["schedule", "update", "interim", "rollback", "manual"] as const;
+
 export const parseCause: Parser<PointCause> = fieldsOf((fields) => ({
-  reason: fields.oneOf("reason", ["schedule", "update", "interim", "rollback", "manual"]),
+  reason: fields.oneOf("reason", pointReasons),
   note: fields.optional("note", shortText),
 }));
 

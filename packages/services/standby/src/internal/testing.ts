@@ -8,5 +8,5 @@ export type { Space } from "../core/space.ts";
 export type { StandbyHost } from "../host.ts";
 export { standbyMounter } from "../node/mounter.ts";
 export type { Pool, PoolContents, Pools, PoolUser } from "../node/pool.ts";
-export { controlProtocol, copyProtocol } from "../protocol.ts";
+export { peerCall } from "../protocol.ts";
 export { StandbyNode, type StandbyNodeOptions } from "../standby-node.ts";

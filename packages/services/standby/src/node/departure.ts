@@ -40,7 +40,7 @@ export function refuseLeaveWithWrites(holders: Holders): void {
     if (record !== undefined && record.isUnused !== true && hasOnlyCopy(record, holders.context.node.name))
       throw new VolumeError(
         "VOLUME_BUSY",
-        `node ${record.primary} has yet to fetch the history of ${claimText(record.claim)} from this node. Try again later, or upgrade that node if it runs an earlier release`,
+        `node ${record.primary} has yet to fetch the history of ${claimText(record.claim)} from this node. Try again later`,
       );
     const target = record?.standbys[0]?.node;
     if (record?.primary !== holders.context.node.name || target === undefined || isCopied(record)) continue;

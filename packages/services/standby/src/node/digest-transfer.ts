@@ -81,7 +81,7 @@ export async function serveDigests(context: NodeContext, stream: Duplex, source:
   }
 }
 
-/** The standby's side. The stream stays open until the signal aborts. Undefined if the primary's release makes no digests. */
+/** The standby's side. The stream stays open until the signal aborts. Undefined while the primary runs without the service. */
 export async function fetchDigests(
   { node, record, signal }: RoleContext,
   snapshot: string | undefined,

@@ -7,7 +7,7 @@ import { historyReportOf } from "./point-keeper.ts";
 import type { PointCause } from "../core/points.ts";
 import { holdersOf, standbyOn, type VolumeRecord } from "../core/record.ts";
 import { noPool, type Report } from "../core/report.ts";
-import type { PeerRequest } from "../peers.ts";
+import type { PeerRequest } from "../protocol.ts";
 import { recordOf, recordRef } from "../records.ts";
 import type { NodeContext } from "./context.ts";
 import { serveDigests } from "./digest-transfer.ts";

@@ -8,7 +8,7 @@ import { StandbySpace } from "./standby-space.ts";
 import { fetchCopy, type Offer } from "./transfer.ts";
 import { backoffMs, isPrimaryAlive, isRemote, rescueFiles, type VerifyContext } from "./verify.ts";
 
-/** The files that the primary cannot read from its disk. Undefined if its release cannot tell. */
+/** The files that the primary cannot read from its disk. Undefined while it runs without the service. */
 async function unreadableOnPrimary(context: VerifyContext): Promise<Paths | undefined> {
   const end = new AbortController();
   try {

@@ -1,9 +1,20 @@
 /** Carries the messages of standby volumes over the simulated network. */
-import { type Duplex, FabricError, type NodeId } from "@revoada/fabric";
+import {
+  type Duplex,
+  FabricError,
+  type NodeId,
+  type Protocol,
+  type ProtocolHandler,
+  type ServiceHost,
+} from "@revoada/fabric";
 import type { VirtualHost } from "@revoada/fabric/internal";
-import type { StandbyHost, StandbyNode } from "@revoada/standby/internal/testing";
+import { loadBuilder } from "@revoada/service-kit/internal";
+import { peerCall, type StandbyHost, type StandbyNode } from "@revoada/standby/internal/testing";
 import { Notifier } from "@revoada/utils";
 import type { Network } from "../workloads/network.ts";
+
+// Requests are validated, and a module that loaded during a run would make its seed unrepeatable.
+await loadBuilder();
 
 /** A stream ends after this long without a message, as the transport's keepalive would end it. */
 const silenceMs = 12_000;
@@ -17,6 +28,14 @@ export interface Endpoint {
 }
 
 const closed = (): FabricError => new FabricError("TRANSPORT_CLOSED", "the connection has ended");
+
+/** Answers a request as the service does, with its checks of rights and input. */
+function answerOn({ holders }: StandbyNode, payload: Uint8Array, origin: { peer: NodeId; protocol: Protocol }) {
+  // A handler uses no part of a service's host that the holders lack.
+  const host = holders.context as unknown as ServiceHost;
+  const { onRequest } = peerCall.handle((request) => holders.answer(request)).bind(host) as Required<ProtocolHandler>;
+  return onRequest(payload, { ...origin, signal: host.signal });
+}
 
 /** The messages that have arrived at one end of a stream, by their number. */
 class Inbox {
@@ -70,10 +89,10 @@ export class Links {
         return true;
       },
       // The caller has a deadline of its own.
-      request: (peer, _protocol, payload) =>
+      request: (peer, protocol, payload) =>
         new Promise((resolve) => {
           reach(peer, async (node, other) => {
-            const answer = await node.answer(payload, self.id);
+            const answer = await answerOn(node, payload, { peer: self.id, protocol });
             this.#deliver(other, self, () => resolve(answer));
           });
         }),
