@@ -1720,6 +1720,9 @@ importers:
       '@revoada/pod-host':
         specifier: workspace:^
         version: link:../../pods/pod-host
+      '@revoada/service-kit':
+        specifier: workspace:^
+        version: link:../../node/service-kit
       '@revoada/topology':
         specifier: workspace:^
         version: link:../../layers/topology

@@ -30,7 +30,7 @@ import {
   type UserOrder,
 } from "@revoada/host/internal/client";
 import type { PodOrder } from "@revoada/pod-host/internal/client";
-import { FieldReader, toPlain } from "@revoada/utils";
+import { toPlain } from "@revoada/utils";
 import type { ReloadReport } from "./daemon/reload.ts";
 import { NodeUnreachableError } from "./errors.ts";
 
@@ -276,24 +276,18 @@ async function openPod(
   order: PodOrder,
   options: { readonly signal?: AbortSignal },
 ): Promise<AgentStream> {
-  const items = client.stream("pod.open", toPlain(order), options)[Symbol.asyncIterator]();
+  const { podOpen, podSend } = await import("@revoada/pod-host/internal/client");
+  const items = podOpen.stream(client, order, options)[Symbol.asyncIterator]();
   const id = (await items.next()).value as string;
   return {
     async send({ channel, bytes }): Promise<void> {
-      await client.call("pod.send", { id, channel, bytes }, options);
+      await podSend.call(client, { id, channel, bytes }, options);
     },
     async *receive() {
-      for (let item = await items.next(); item.done !== true; item = await items.next()) yield frameOf(item.value);
+      for (let item = await items.next(); item.done !== true; item = await items.next()) yield item.value as AgentFrame;
     },
     async [Symbol.asyncDispose](): Promise<void> {
       await items.return?.();
     },
   };
-}
-
-/** A frame as `pod.open` gives it. */
-function frameOf(value: PlainValue): AgentFrame {
-  const fields = new FieldReader(value, "frame");
-  const channel = fields.oneOf("channel", ["stdin", "stdout", "stderr", "resize", "exit"]);
-  return { channel, bytes: fields.bytes("bytes") };
 }

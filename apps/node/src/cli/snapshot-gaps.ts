@@ -1,7 +1,7 @@
 /** What restored resources refer to and no snapshot holds, and whether the cluster has it. */
 import type { EncryptionReport } from "@revoada/access";
 import type { PlainValue } from "@revoada/fabric";
-import type { VolumeLine } from "@revoada/pod-host/internal/client";
+import { type VolumeLine, volumeList } from "@revoada/pod-host/internal/client";
 import { messageOf } from "@revoada/utils";
 import type { NodeClient } from "../client.ts";
 import { type Paint, renderTable } from "./output.ts";
@@ -64,7 +64,7 @@ export async function snapshotGaps({ control }: NodeClient, signal: AbortSignal)
   const checks = await Promise.all([
     check("secret", "encryption.status", null, secretGaps),
     check("image", "content.call", { verb: "inventory" }, contentGaps),
-    check("volume", "volume.list", {}, volumeGaps),
+    check("volume", volumeList.definition.name, {}, volumeGaps),
   ]);
   return checks.flat();
 }

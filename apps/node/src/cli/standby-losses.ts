@@ -1,6 +1,6 @@
 /** What the commands of standby volumes would destroy. */
 import { isFabricError } from "@revoada/fabric";
-import type { ClaimName, VolumeLine } from "@revoada/pod-host/internal/client";
+import { type ClaimName, volumeList } from "@revoada/pod-host/internal/client";
 import { volumeFailover, volumeHistory } from "@revoada/standby/internal/client";
 import { describePoint, type HistoryTier, type StorageClass } from "@revoada/workload/internal/objects";
 import type { NodeClient } from "../client.ts";
@@ -33,8 +33,8 @@ export async function lostByDiscard(
   node: NodeClient,
   claim: ClaimName,
 ): Promise<Destruction | undefined> {
-  const answer: unknown = await node.control.call("volume.list", {}, { signal: invocation.io.signal });
-  const line = (answer as { volumes: readonly VolumeLine[] }).volumes.find((one) => textOf(one) === textOf(claim));
+  const { volumes } = await volumeList.call(node.control, undefined, { signal: invocation.io.signal });
+  const line = volumes.find((one) => textOf(one) === textOf(claim));
   if (line?.kind !== "standby") return undefined;
   const losses = (line.setAside ?? []).map(
     (one) => ({ what: `${one.path} on node ${one.node}`, backup: "none" }) as const,

@@ -1,6 +1,7 @@
 import { networkDirectory } from "@revoada/pod-host/internal";
-import type { NetworkReport } from "@revoada/pod-host/internal/client";
+import { addressList, networkCheck } from "@revoada/pod-host/internal/client";
 import { hasChosenWireGuard } from "@revoada/pod-network/internal";
+import type { Command } from "@revoada/service-kit";
 import { ignore, messageOf } from "@revoada/utils";
 import { connectNode } from "../client.ts";
 import type { NodeConfig } from "../config/node-config.ts";
@@ -52,13 +53,10 @@ export async function findSubject(settings: NodeConfig): Promise<Subject> {
     ignore("the check of the node reports that it does not answer"),
   );
   const status = await node?.status().catch(ignore("the check of the node reports that it does not answer"));
-  const addresses = await node?.control
-    .call("address.list", null, { signal })
-    .catch(ignore("the node may have no quorum"));
-  const { pool = [] } = (addresses ?? {}) as { readonly pool?: readonly string[] };
-  const network = (await node?.control
-    .call("network.check", null, { signal })
-    .catch(ignore("the node may run an earlier release"))) as NetworkReport | undefined;
+  const ask = async <Report>(method: Command<void, Report>): Promise<Report | undefined> =>
+    node && method.call(node.control, undefined, { signal });
+  const { pool = [] } = (await ask(addressList).catch(ignore("the node may have no quorum"))) ?? {};
+  const network = await ask(networkCheck).catch(ignore("the node may run no pods"));
   const isRunning = node !== undefined || isActive(unitName);
   return { config, status, network, isRunning, isRoot: process.getuid?.() === 0, hasPool: pool.length > 0 };
 }

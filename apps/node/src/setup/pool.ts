@@ -1,5 +1,5 @@
 import { FabricError, isFabricError } from "@revoada/fabric";
-import { type AddressReport, checkAddressPool } from "@revoada/pod-host/internal/client";
+import { addressList, type AddressReport, addressSet, checkAddressPool } from "@revoada/pod-host/internal/client";
 import { ignore } from "@revoada/utils";
 import { addressPoolRef } from "@revoada/workload/internal/objects";
 import type { NodeClient } from "../client.ts";
@@ -45,10 +45,6 @@ export function checkJoinPool(pool: readonly string[], config: NodeConfig, peers
   }
 }
 
-async function ask(node: NodeClient, method: string, order = {}): Promise<AddressReport> {
-  return (await node.control.call(method, order)) as unknown as AddressReport;
-}
-
 /** What to say where a pool was asked for and may not be set. */
 export function missingPoolNote(pool: readonly string[]): string {
   return `the pool may not be set: repeat this command, or run revoada address set --pool ${pool.join(",")}`;
@@ -56,7 +52,7 @@ export function missingPoolNote(pool: readonly string[]): string {
 
 /** What to say where no pool was given. Undefined if the cluster has one, or the node cannot tell. */
 export async function noPoolNote(node: NodeClient): Promise<string | undefined> {
-  const report = await ask(node, "address.list").catch(ignore("the node may have no quorum"));
+  const report = await addressList.call(node.control).catch(ignore("the node may have no quorum"));
   if (report?.pool.length !== 0) return undefined;
   return (
     (await dnsRecordsNote(node)) ??
@@ -73,14 +69,14 @@ export async function offerPool(node: NodeClient, pool: readonly string[]): Prom
   } catch (error) {
     if (!isFabricError(error, "FACE_RESOURCE_NOT_FOUND")) throw error;
     try {
-      made = await ask(node, "address.set", { pool });
+      made = await addressSet.call(node.control, { pool });
     } catch (refusal) {
       // The machine is a member by now, and its apps will answer at the nodes' own addresses.
       if (!isFabricError(refusal, "ADDRESS_INVALID")) throw refusal;
       return `the pool is not set, because revoada address set --pool ${pool.join(",")} was refused: ${refusal.message}`;
     }
   }
-  const { pool: present, api = "no floating address" } = made ?? (await ask(node, "address.list"));
+  const { pool: present, api = "no floating address" } = made ?? (await addressList.call(node.control));
   return present.join() === pool.join()
     ? `the pool is ${pool.join(", ")}, and the APIs have ${api}`
     : `the cluster keeps its pool (${present.join(", ") || "none"}); revoada address set changes it`;

@@ -1,4 +1,4 @@
-import { type Address, type Protocol, type ServiceKey, serviceKey } from "@revoada/fabric";
+import { type Address, type ServiceKey, serviceKey } from "@revoada/fabric";
 import type { NodePrograms } from "./programs.ts";
 
 /** A node's image registry. */
@@ -11,9 +11,6 @@ export interface NodeRegistry {
 
 /** Offered by `workloads()`. */
 export const programsKey: ServiceKey<NodePrograms> = serviceKey("revoada.programs");
-
-/** Asks a node which floating addresses it could hold. The request is empty, and the answer is JSON. */
-export const addressFitProtocol: Protocol = { name: "/revoada/address-fit/1", channel: "bulk" };
 
 /** If a service offers it, containers pull their images through it. */
 export const registryKey: ServiceKey<NodeRegistry> = serviceKey("revoada.registry");

@@ -2,6 +2,7 @@ import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { type NodeId, parseNodeId } from "@revoada/fabric";
 import { memoryNetwork, virtualClock } from "@revoada/fabric/memory";
+import { loadBuilder } from "@revoada/service-kit/internal";
 import { expect, test } from "vitest";
 import { imageProtocol } from "../src/pods/image-protocol.ts";
 import { peersWith, serveBlob } from "../src/pods/peer-images.ts";
@@ -20,6 +21,7 @@ function nodeObject(name: string) {
 
 /** Each node has its own view of who is restricted. The holder serves one layer. */
 async function cluster() {
+  await loadBuilder();
   const clock = virtualClock();
   const network = memoryNetwork({ clock });
   const contextOf = async (name: string, restricted: string): Promise<any> => {

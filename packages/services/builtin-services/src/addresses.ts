@@ -1,14 +1,12 @@
 import { BlockList } from "node:net";
 import { linkCheckKey } from "@revoada/backup/internal/service";
-import { type NodeService, type ServiceHost, type ServiceInstance, type ServiceKey, serviceKey } from "@revoada/fabric";
+import { type NodeService, type ServiceHost, type ServiceKey, serviceKey } from "@revoada/fabric";
 import { apiProbeKey } from "@revoada/host/internal/service";
-import type { AddressReport } from "@revoada/pod-host/internal/client";
-import { addressFitProtocol, programsKey } from "@revoada/pod-host/internal/keys";
-import { onAbort } from "@revoada/utils";
+import { addressFitCall, addressList, type AddressReport, addressSet } from "@revoada/pod-host/internal/client";
+import { programsKey } from "@revoada/pod-host/internal/keys";
+import { defineService, type ServiceDefinition } from "@revoada/service-kit";
 import { ownInterfaces } from "@revoada/utils/node";
 import { addressOfferKey } from "@revoada/workload/internal/objects";
-
-type Needs = Pick<ServiceHost, "objects" | "nodes" | "service" | "clock" | "signal" | "node" | "transport" | "cluster">;
 
 interface AddressPool {
   list(): Promise<AddressReport>;
@@ -20,7 +18,7 @@ export const addressesKey: ServiceKey<AddressPool> = serviceKey("revoada.address
 const load = () => import("@revoada/pod-host/internal/addresses");
 
 /** A node that was given its link holds any address there. */
-function isOnLink(host: Needs | undefined, address: string): boolean {
+function isOnLink(host: ServiceHost | undefined, address: string): boolean {
   if ((host?.service(programsKey)?.addressInterface ?? "none") !== "none") return true;
   const subnets = new BlockList();
   for (const { address: own, cidr, family } of ownInterfaces())
@@ -28,36 +26,28 @@ function isOnLink(host: Needs | undefined, address: string): boolean {
   return subnets.check(address);
 }
 
-function create(): ServiceInstance<Needs> {
-  const started = Promise.withResolvers<Needs>();
-  let host: Needs | undefined;
+function create(started: Promise<ServiceHost>): ServiceDefinition {
+  let host: ServiceHost | undefined;
   const pool: AddressPool = {
-    list: async () => (await load()).listAddresses(await started.promise),
-    set: async (order) => (await load()).setAddresses(await started.promise, order),
+    list: async () => (await load()).listAddresses(await started),
+    set: async (order) => (await load()).setAddresses(await started, order),
   };
   return {
     start(given) {
       host = given;
-      started.resolve(given);
       if (given.service(programsKey) === undefined) given.cluster.gossip().set(addressOfferKey, "none");
-      const withdraw = given.transport.handle(addressFitProtocol, {
-        onRequest: async (_, { peer }) => (await load()).answerAddressFit(given, peer),
-      });
-      onAbort(given.signal, withdraw);
     },
+    calls: [addressFitCall.handle(async (_input, call) => (await load()).answerAddressFit(call.host, call.peer))],
     offers: [
       addressesKey.offer(pool),
       linkCheckKey.offer((address) => isOnLink(host, address)),
-      apiProbeKey.offer(async (address, port) => (await load()).whyApiIsSilent(await started.promise, address, port)),
+      apiProbeKey.offer(async (address, port) => (await load()).whyApiIsSilent(await started, address, port)),
     ],
-    methods: [
-      { name: "address.list", answer: () => pool.list() },
-      { name: "address.set", answer: (order) => pool.set(order) },
-    ],
+    methods: [addressList.handle(() => pool.list()), addressSet.handle((order) => pool.set(order))],
   };
 }
 
 /** Lets every node show and change the pool of floating addresses, also one that holds none. */
-export function addressService(): NodeService<Needs> {
-  return { name: "addresses", create };
+export function addressService(): NodeService {
+  return defineService("addresses", create);
 }

@@ -1,6 +1,5 @@
 import { FabricError } from "@revoada/fabric";
-import type { AddressOrder, AddressReport } from "@revoada/pod-host/internal/client";
-import { toPlain } from "@revoada/utils";
+import { addressList, type AddressOrder, type AddressReport, addressSet } from "@revoada/pod-host/internal/client";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { type Cell, type Paint, renderTable } from "../output.ts";
 import { clientFlags, onNode, show } from "./common.ts";
@@ -112,7 +111,7 @@ export const addressCommands: readonly CommandSpec[] = [
     run: onNode(async (invocation, node) => {
       const order = orderOf(invocation);
       const { signal } = invocation.io;
-      const report = (await node.control.call("address.set", toPlain(order), { signal })) as unknown as AddressReport;
+      const report = await addressSet.call(node.control, order, { signal });
       show(
         invocation,
         report,
@@ -128,7 +127,7 @@ export const addressCommands: readonly CommandSpec[] = [
     examples: [{ command: "revoada address list", meaning: "works without a quorum too" }],
     run: onNode(async (invocation, node) => {
       const { signal } = invocation.io;
-      const report = (await node.control.call("address.list", null, { signal })) as unknown as AddressReport;
+      const report = await addressList.call(node.control, undefined, { signal });
       show(invocation, report, (paint) => render(report, paint));
     }),
   },

@@ -1,3 +1,4 @@
+import { networkPolicySet } from "@revoada/pod-host/internal/client";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { clientFlags, show, withNode } from "./common.ts";
 
@@ -14,8 +15,8 @@ const flags: CommandSpec["flags"] = [
 function set(invocation: Invocation, mode: keyof typeof outcomes): ReturnType<CommandSpec["run"]> {
   return withNode(invocation, async (node) => {
     const dryRun = invocation.has("dry-run");
-    const result = await node.control.call("networkPolicy.set", { mode, dryRun }, { signal: invocation.io.signal });
-    const { policies } = result as { readonly policies: readonly string[] };
+    const result = await networkPolicySet.call(node.control, { mode, dryRun }, { signal: invocation.io.signal });
+    const { policies } = result;
     const headline = `${outcomes[mode][dryRun ? "dry" : "done"]}; the cluster has ${policies.length || "none"}`;
     show(invocation, result, () => [headline, ...policies.map((name) => `  ${name}`), ""].join("\n"));
   });

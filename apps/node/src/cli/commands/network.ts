@@ -1,4 +1,4 @@
-import type { NetworkReport, PathLine } from "@revoada/pod-host/internal/client";
+import { networkCheck, type NetworkReport, type PathLine } from "@revoada/pod-host/internal/client";
 import type { CommandSpec } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type Cell, type Paint, renderTable } from "../output.ts";
@@ -39,7 +39,7 @@ export const networkCommands: readonly CommandSpec[] = [
     examples: [{ command: "revoada network check", meaning: "each pair, with the likely cause of a failure" }],
     run: onNode(async (invocation, node) => {
       const { signal } = invocation.io;
-      const report = (await node.control.call("network.check", null, { signal })) as unknown as NetworkReport;
+      const report = await networkCheck.call(node.control, undefined, { signal });
       show(invocation, report, (paint) => renderNetwork(report, paint));
       return report.paths.some(({ result }) => result === "fails") ? exitCodes.failed : exitCodes.ok;
     }),

@@ -1,6 +1,6 @@
 /** `revoada volume files` and `fetch`. */
+import { volumeFiles } from "@revoada/pod-host/internal/client";
 import { volumeHistory } from "@revoada/standby/internal/client";
-import { toPlain } from "@revoada/utils";
 import { choosePoint, describePoint, type HistoryPoint } from "@revoada/workload/internal/objects";
 import type { NodeClient } from "../../client.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
@@ -41,9 +41,8 @@ async function filesOf(invocation: Invocation, node: NodeClient): Promise<OldFil
     claim,
     origin: () => ({ text: describePoint(point), facts: { claim, point } }),
     async *read(order) {
-      const parameters = toPlain({ ...order, claim, point: point.number });
-      const answers: AsyncIterable<unknown> = node.control.stream("volume.files", parameters, { signal });
-      for await (const { bytes } of answers as AsyncIterable<{ readonly bytes: Uint8Array }>) yield bytes;
+      const answers = volumeFiles.stream(node.control, { ...order, claim, point: point.number }, { signal });
+      for await (const { bytes } of answers) yield bytes;
       signal.throwIfAborted();
     },
   };

@@ -1,4 +1,4 @@
-import type { MoveProgress, VolumeLine } from "@revoada/pod-host/internal/client";
+import { type MoveProgress, type VolumeLine, volumeList, volumeMove } from "@revoada/pod-host/internal/client";
 import { formatAge, formatBytes } from "@revoada/utils";
 import { CliValueError } from "../../errors.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
@@ -64,8 +64,8 @@ const listCommand: CommandSpec = {
   flags: [{ ...namespaceFlag, summary: "only the claims of this namespace" }, jsonFlag, ...clientFlags],
   examples: [{ command: "revoada volume ls", meaning: "USED is measured on the node of a local volume" }],
   run: onNode(async (invocation, node) => {
-    const answer: unknown = await node.control.call("volume.list", {}, { signal: invocation.io.signal });
-    const volumes = (answer as { readonly volumes: readonly VolumeLine[] }).volumes.filter(
+    const answer = await volumeList.call(node.control, undefined, { signal: invocation.io.signal });
+    const volumes = answer.volumes.filter(
       ({ namespace }) => namespace === (invocation.value("namespace") ?? namespace),
     );
     show(invocation, { volumes }, (paint) => (volumes.length === 0 ? "no claims\n" : tableOf(volumes, paint)));
@@ -129,8 +129,7 @@ const moveCommand: CommandSpec = {
       const volumes: MoveProgress[] = [];
       for (const claim of claims) {
         if (volumes.some(({ namespace, name }) => namespace === claim.namespace && name === claim.name)) continue;
-        const steps: AsyncIterable<unknown> = node.control.stream("volume.move", { claim, to }, { signal });
-        const results = await follow(invocation, steps as AsyncIterable<MoveProgress>);
+        const results = await follow(invocation, volumeMove.stream(node.control, { claim, to }, { signal }));
         if (outputOf(invocation) === undefined) stdout.write(results.map(resultLine).join(""));
         volumes.push(...results);
       }

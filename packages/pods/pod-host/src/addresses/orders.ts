@@ -1,8 +1,9 @@
 /** `revoada address set` and `list`. */
 import { readFile } from "node:fs/promises";
-import { type CatalogObject, InvalidValueError, type ServiceHost } from "@revoada/fabric";
+import { type CatalogObject, type ServiceHost } from "@revoada/fabric";
 import { updateObject } from "@revoada/fabric/objects";
-import { FieldReader, hostOf, unlessMissing } from "@revoada/utils";
+import { type Schema, validate } from "@revoada/service-kit";
+import { hostOf, unlessMissing } from "@revoada/utils";
 import { ownInterfaces } from "@revoada/utils/node";
 import { faultOf, isDecodable } from "@revoada/workload/internal/controller";
 import {
@@ -31,29 +32,27 @@ import type { AddressOrder, AddressReport } from "./report.ts";
 export type AddressNode = Pick<ServiceHost, "objects" | "nodes" | "service" | "signal"> &
   Partial<Pick<ServiceHost, "node" | "transport">>;
 
-function readOrder(value: unknown): AddressOrder {
-  const fields = new FieldReader(value ?? {}, "address");
-  const choice = (name: string): string | undefined =>
-    fields.optional(name, (given) =>
-      given === "auto" || given === "none" || isAddress(given)
-        ? given
-        : refuse(`${name} must be an IPv4 address, auto or none, not ${JSON.stringify(given)}`),
-    );
-  const pool = fields.optional("pool", (given, path) => {
-    if (Array.isArray(given) && given.every((one) => typeof one === "string")) return given;
-    throw new InvalidValueError(path, given, "a list of address ranges");
+/** The addresses are checked apart, because their error is `ADDRESS_INVALID`. */
+type UncheckedOrder = Omit<AddressOrder, "api" | "witness"> & { readonly api?: unknown; readonly witness?: unknown };
+
+const orderSchema: Schema<unknown, UncheckedOrder> = (v) =>
+  v.strictObject({
+    pool: v.optional(v.array(v.string())),
+    loadBalancer: v.optional(v.boolean()),
+    api: v.optional(v.unknown()),
+    witness: v.optional(v.unknown()),
+    force: v.nullish(v.boolean(), false),
+    dryRun: v.nullish(v.boolean(), false),
   });
-  const loadBalancer = fields.optional("loadBalancer", () => fields.boolean("loadBalancer"));
-  const order = {
-    pool,
-    loadBalancer,
-    api: choice("api"),
-    witness: choice("witness"),
-    force: fields.boolean("force", false),
-    dryRun: fields.boolean("dryRun", false),
-  };
-  fields.finish();
-  return order;
+
+function checkChoice(name: string, given: unknown): string | undefined {
+  if (given === undefined || given === "auto" || given === "none" || isAddress(given)) return given;
+  return refuse(`${name} must be an IPv4 address, auto or none, not ${JSON.stringify(given)}`);
+}
+
+async function readOrder(value: unknown): Promise<AddressOrder> {
+  const order = await validate(orderSchema, value ?? {}, "address");
+  return { ...order, api: checkChoice("api", order.api), witness: checkChoice("witness", order.witness) };
 }
 
 /** Needs no quorum. */
@@ -109,7 +108,7 @@ async function checkOrder(context: AddressNode, order: AddressOrder): Promise<Po
 
 /** Checks an {@link AddressOrder} and stores it. Rejects with `ADDRESS_INVALID`, and then changes nothing. */
 export async function setAddresses(context: AddressNode, given: unknown): Promise<AddressReport> {
-  const order = readOrder(given);
+  const order = await readOrder(given);
   const checked = await checkOrder(context, order);
   const { group, kind, name } = addressPoolRef;
   let next: AddressPool | undefined;

@@ -1,5 +1,5 @@
 /** For Revoada's own packages: the keys through which services reach pods. It loads none of their code. Any release may change it. */
-export { addressFitProtocol, foundedKey, type NodeRegistry, programsKey, registryKey } from "../keys.ts";
+export { foundedKey, type NodeRegistry, programsKey, registryKey } from "../keys.ts";
 export type { NetworkPolicyReport, NodePrograms, RuntimeReport } from "../programs.ts";
 export {
   type ArchiveFiles,

@@ -2,7 +2,6 @@
 export { whyDiskMissing } from "../pods/volume-disk.ts";
 export { inspectNode } from "../volumes/answers.ts";
 export { pack, unpack } from "../volumes/archive.ts";
-export { parseClaimName } from "../volumes/calls.ts";
 export { ClaimHold, holdClaims } from "../volumes/claim-hold.ts";
 export { allStored, claimsOf, readClaim, type Stored, usersOf } from "../volumes/claims.ts";
 export { type ClaimName, claimText, isTrusted, volumeDirectory, type VolumeNode } from "../volumes/context.ts";

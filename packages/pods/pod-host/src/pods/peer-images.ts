@@ -7,7 +7,9 @@ import type { Duplex, NodeId } from "@revoada/fabric";
 import { NodeRestrictedError } from "@revoada/fabric/internal";
 import type { CriRuntime } from "@revoada/runtime-cri";
 import type { BlobSource, PinnedImage } from "@revoada/runtime-cri/internal";
-import { FieldReader, whenAborted } from "@revoada/utils";
+import { type Schema, validate } from "@revoada/service-kit";
+import { jsonCodec, textField } from "@revoada/service-kit/internal";
+import { whenAborted } from "@revoada/utils";
 import { architectureOf, hasPinnedImages, type Node } from "@revoada/workload/internal/objects";
 import { objectOf } from "@revoada/workload/objects";
 import { isTrusted, type VolumeNode } from "../volumes/context.ts";
@@ -17,29 +19,34 @@ type Context = Pick<VolumeNode, "node" | "nodes" | "objects" | "transport" | "cl
 
 const answerMs = 30_000;
 const maxPeers = 3;
-const limits = { maxLength: 1024 };
+const maxTextLength = 1_024;
 const maxMessageBytes = 256 * 1024;
 
-const encode = (value: unknown): Uint8Array => Buffer.from(JSON.stringify(value));
+const requestSchema: Schema<unknown, PinnedImage & { readonly digest: string }> = (v) => {
+  const text = textField(v, maxTextLength);
+  return v.object({ namespace: text, image: text, pinnedDigest: text, digest: text });
+};
+
+const blobSchema: Schema<unknown, { readonly mediaType: string; readonly size: number }> = (v) =>
+  v.object({ mediaType: textField(v, maxTextLength), size: v.number() });
 
 /** The first message of a stream. */
 async function header({ clock }: Context, stream: Duplex, messages: AsyncIterator<Uint8Array>): Promise<unknown> {
   const cancel = clock.schedule(answerMs, () => stream.abort());
   const first = await messages.next().finally(cancel);
-  return first.done === true ? null : JSON.parse(Buffer.from(first.value).toString());
+  return first.done === true ? null : jsonCodec.decode(first.value);
 }
 
 function sourceOn(context: Context, peer: NodeId, image: PinnedImage): BlobSource {
   return async (digest, signal) => {
     const stream = await context.transport.open(peer, imageProtocol, { signal });
     whenAborted(signal, () => stream.abort());
-    await stream.send(encode({ ...image, digest }));
+    await stream.send(jsonCodec.encode({ ...image, digest }));
     const messages = stream.receive()[Symbol.asyncIterator]();
     const answer = await header(context, stream, messages);
     if (answer === null) return undefined;
-    const fields = new FieldReader(answer, "blob");
     const chunks = { [Symbol.asyncIterator]: () => messages };
-    return { mediaType: fields.string("mediaType", limits), size: fields.number("size"), chunks };
+    return { ...(await validate(blobSchema, answer, "blob")), chunks };
   };
 }
 
@@ -71,14 +78,10 @@ export async function serveBlob(
   signal: AbortSignal,
 ): Promise<void> {
   if (!isTrusted(context, stream.peer)) throw new NodeRestrictedError("get images from other nodes");
-  const fields = new FieldReader(await header(context, stream, stream.receive()[Symbol.asyncIterator]()), "request");
-  const image = {
-    namespace: fields.string("namespace", limits),
-    image: fields.string("image", limits),
-    pinnedDigest: fields.string("pinnedDigest", limits),
-  };
-  const blob = await runtime.readImage?.(image, fields.string("digest", limits), signal);
-  await stream.send(encode(blob === undefined ? null : { mediaType: blob.mediaType, size: blob.size }));
+  const request = await header(context, stream, stream.receive()[Symbol.asyncIterator]());
+  const { digest, ...image } = await validate(requestSchema, request, "request");
+  const blob = await runtime.readImage?.(image, digest, signal);
+  await stream.send(jsonCodec.encode(blob === undefined ? null : { mediaType: blob.mediaType, size: blob.size }));
   for await (const chunk of blob?.chunks ?? [])
     for (let at = 0; at < chunk.length; at += maxMessageBytes)
       await stream.send(chunk.subarray(at, at + maxMessageBytes));

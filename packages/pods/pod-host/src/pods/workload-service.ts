@@ -1,7 +1,8 @@
 import type { AgentAccess, ServiceInstance } from "@revoada/fabric";
-import { auditFields } from "@revoada/utils";
 import { foundedKey } from "../keys.ts";
 import type { PodHostNeeds } from "../needs.ts";
+import { networkCheck } from "../paths/methods.ts";
+import { networkPolicySet } from "../policies/methods.ts";
 import { PolicyMode } from "../policies/policy-mode.ts";
 import { programMembers } from "../program-members.ts";
 import { serveVolumes, volumeMethods } from "../volumes/serve.ts";
@@ -33,12 +34,8 @@ export function workloadService(options: WorkloadOptions): ServiceInstance<PodHo
     methods: [
       ...podMethods(agents),
       ...volumeMethods,
-      { name: "network.check", answer: async (_, { signal }) => (await started.promise).pods.checkNetwork(signal) },
-      {
-        name: "networkPolicy.set",
-        audit: { input: auditFields("mode") },
-        answer: async (parameters, { signal }) => (await started.promise).policyMode.set(parameters, signal),
-      },
+      networkCheck.handle(async (_input, { signal }) => (await started.promise).pods.checkNetwork(signal)),
+      networkPolicySet.handle(async (order, { signal }) => (await started.promise).policyMode.set(order, signal)),
     ],
     problems: () => pods?.problems() ?? [],
     start(host) {

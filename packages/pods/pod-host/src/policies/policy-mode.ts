@@ -1,12 +1,12 @@
-import { FabricError, type PlainValue } from "@revoada/fabric";
-import { NodeRestrictedError } from "@revoada/fabric/internal";
+import { FabricError } from "@revoada/fabric";
 import { privateKey } from "@revoada/fabric/objects";
-import { FieldReader, keyAfter, quietLogger } from "@revoada/utils";
+import { keyAfter, quietLogger } from "@revoada/utils";
 import { WorkQueue } from "@revoada/workload/controller";
 import { copyPolicyName, policyModeKey, workloadKeys } from "@revoada/workload/internal/objects";
 import { writeMissingPolicyMode } from "../migrations/policy-mode.ts";
 import type { PodHostNeeds } from "../needs.ts";
 import type { NetworkPolicyReport } from "../programs.ts";
+import type { PolicyOrder, PolicyOutcome } from "./methods.ts";
 import { Mirror } from "./mirror.ts";
 
 type Mode = NetworkPolicyReport["mode"];
@@ -53,14 +53,9 @@ export class PolicyMode {
     return nodes.formation().nodes.get(node.id)?.limitedTo !== undefined;
   }
 
-  /** The method `networkPolicy.set`. */
-  async set(parameters: PlainValue, signal: AbortSignal): Promise<unknown> {
-    const fields = new FieldReader(parameters ?? {}, "networkPolicy");
-    const mode = fields.oneOf("mode", ["enforced", "paused"]);
-    const dryRun = fields.boolean("dryRun", false);
-    fields.finish();
+  /** Stores the mode, and waits until this node follows it. */
+  async set({ mode, dryRun = false }: PolicyOrder, signal: AbortSignal): Promise<PolicyOutcome> {
     const { catalog, objects } = this.#context;
-    if (this.#isLimited()) throw new NodeRestrictedError("enforce or pause NetworkPolicies");
     const { items } = await objects.list(policies, { signal });
     const copy = items.find(({ ref }) => ref.name === copyPolicyName)?.ref.namespace;
     if (mode === "paused" && copy !== undefined)

@@ -2,6 +2,7 @@
 import { access } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import type { Duplex, NodeId } from "@revoada/fabric";
+import type { Schema } from "@revoada/service-kit";
 import { ignore, sleepOrThrow } from "@revoada/utils";
 import { measureDirectories } from "@revoada/workload/internal/agent";
 import { nodeOfVolume, pathOfVolume, type PersistentVolume } from "@revoada/workload/internal/objects";
@@ -9,7 +10,7 @@ import { objectOf } from "@revoada/workload/objects";
 import { programsKey } from "../keys.ts";
 import { whyDiskMissing } from "../pods/volume-disk.ts";
 import { hasGnuTar, pack } from "./archive.ts";
-import { callRemote, fieldsOf, type HeldClaim, serveStream, toMessage, type VolumeCall } from "./calls.ts";
+import { callRemote, fromMessage, type HeldClaim, serveStream, toMessage, type VolumeCall } from "./calls.ts";
 import { claimText, isTrusted, volumeDirectory, type VolumeNode } from "./context.ts";
 import { requireHold, retireCopy } from "./copies.ts";
 import { VolumeError } from "./errors.ts";
@@ -28,6 +29,13 @@ export interface Inspection {
   /** The bytes on disk of each path. */
   readonly sizes: readonly (number | "missing" | "unknown")[];
 }
+
+const inspectionSchema: Schema<unknown, Inspection> = (v) =>
+  v.object({
+    hasTar: v.boolean(),
+    spareBytes: v.number(),
+    sizes: v.array(v.fallback(v.union([v.number(), v.picklist(["missing", "unknown"])]), "unknown")),
+  });
 
 async function inspect(
   context: VolumeNode,
@@ -136,12 +144,7 @@ export async function inspectNode(
   name: string,
   { signal, ...call }: { readonly paths: readonly string[]; readonly withinMs: number; readonly signal: AbortSignal },
 ): Promise<Inspection> {
-  for await (const message of callNode(context, name, { verb: "inspect", ...call }, signal)) {
-    const fields = fieldsOf(message);
-    const sizes = [fields.take("sizes")]
-      .flat()
-      .map((one) => (typeof one === "number" || one === "missing" ? one : "unknown"));
-    return { hasTar: fields.boolean("hasTar"), spareBytes: fields.number("spareBytes"), sizes };
-  }
+  for await (const message of callNode(context, name, { verb: "inspect", ...call }, signal))
+    return fromMessage(inspectionSchema, message);
   throw new VolumeError("VOLUME_INTERRUPTED", `node ${name} does not answer`);
 }

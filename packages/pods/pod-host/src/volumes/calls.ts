@@ -1,15 +1,17 @@
 /** The protocol between nodes: one request in JSON, then answers until the stream ends. The first byte of an answer is its type. */
-import { type ClusterNode, type Duplex, FabricError, InvalidValueError, isFabricError } from "@revoada/fabric";
-import { FieldReader, messageOf, waitAtMost, whenAborted } from "@revoada/utils";
+import { type ClusterNode, type Duplex, FabricError, isFabricError } from "@revoada/fabric";
+import { type Schema, validate } from "@revoada/service-kit";
+import { jsonCodec, textField } from "@revoada/service-kit/internal";
+import { messageOf, waitAtMost, whenAborted } from "@revoada/utils";
 import type { FileOrder } from "./backup-access.ts";
 import { type ClaimName, type VolumeNode, volumeProtocol } from "./context.ts";
 import { VolumeError } from "./errors.ts";
-import { readFileOrder } from "./files/order.ts";
+import { claimField, fileActions, maxPathLength, maxTextLength } from "./fields.ts";
+import { namesIn } from "./files/order.ts";
 
 const types = { heartbeat: 0, data: 1, error: 2 } as const;
 const heartbeatMs = 2_000;
 const silenceMs = 20_000;
-const limits = { maxLength: 4_096 };
 
 export interface HeldClaim {
   readonly claim: ClaimName;
@@ -21,44 +23,45 @@ export type VolumeCall =
   | ({ readonly verb: "files"; readonly claim: ClaimName; readonly point: number } & FileOrder)
   | ({ readonly verb: "release" | "send" | "fetch" } & HeldClaim);
 
+const callSchema: Schema<unknown, VolumeCall> = (v) =>
+  v.variant("verb", [
+    v.object({ verb: v.literal("inspect"), paths: v.array(v.string()), withinMs: v.number() }),
+    v.object({
+      verb: v.literal("files"),
+      claim: claimField(v),
+      point: v.number(),
+      path: textField(v, maxPathLength),
+      action: v.picklist(fileActions),
+    }),
+    v.object({
+      verb: v.picklist(["release", "send", "fetch"]),
+      claim: claimField(v),
+      hold: textField(v, maxTextLength),
+    }),
+  ]);
+
+const errorSchema: Schema<unknown, Pick<FabricError, "code" | "message" | "retryable">> = (v) =>
+  v.object({ code: textField(v, maxTextLength), message: textField(v, maxTextLength), retryable: v.boolean() });
+
 export function toMessage(value: object): Uint8Array {
-  return Buffer.from(JSON.stringify(value));
+  return jsonCodec.encode(value);
 }
 
-export function fieldsOf(message: Uint8Array): FieldReader {
-  return new FieldReader(JSON.parse(Buffer.from(message).toString()), "message");
+/** Parses a message in JSON. Rejects with `FABRIC_INVALID_VALUE`. */
+export async function fromMessage<Value>(schema: Schema<unknown, Value>, message: Uint8Array): Promise<Value> {
+  return validate(schema, jsonCodec.decode(message), "message");
 }
 
-/** Throws `FABRIC_INVALID_VALUE`. */
-export function parseClaimName(value: unknown, path: string): ClaimName {
-  const fields = new FieldReader(value, path);
-  return { namespace: fields.string("namespace", limits), name: fields.string("name", limits) };
+async function parseCall(message: Uint8Array): Promise<VolumeCall> {
+  const call = await fromMessage(callSchema, message);
+  // Refuses a path that leaves the volume.
+  if (call.verb === "files") namesIn(call.path);
+  return call;
 }
 
-function parseCall(message: Uint8Array): VolumeCall {
-  const fields = fieldsOf(message);
-  const verb = fields.oneOf("verb", ["inspect", "release", "send", "fetch", "files"]);
-  if (verb === "files")
-    return {
-      verb,
-      claim: fields.read("claim", parseClaimName),
-      point: fields.number("point"),
-      ...readFileOrder(fields),
-    };
-  if (verb === "inspect") {
-    const paths = fields.take("paths");
-    if (!Array.isArray(paths) || !paths.every((one) => typeof one === "string"))
-      throw new InvalidValueError(fields.at("paths"), paths, "a list of strings");
-    return { verb, paths, withinMs: fields.number("withinMs") };
-  }
-  return { verb, claim: fields.read("claim", parseClaimName), hold: fields.string("hold", limits) };
-}
-
-function parseError(message: Uint8Array): FabricError {
-  const fields = fieldsOf(message);
-  return new FabricError(fields.string("code", limits), fields.string("message", limits), {
-    retryable: fields.boolean("retryable"),
-  });
+async function parseError(body: Uint8Array): Promise<FabricError> {
+  const { code, message, retryable } = await fromMessage(errorSchema, body);
+  return new FabricError(code, message, { retryable });
 }
 
 /** The live member of this name. */
@@ -88,7 +91,7 @@ export async function* callRemote(
       if (next.done === true) return;
       const type = next.value[0];
       const body = next.value.subarray(1);
-      if (type === types.error) throw parseError(body);
+      if (type === types.error) throw await parseError(body);
       if (type === types.data) yield body;
     }
   } catch (error) {
@@ -114,9 +117,10 @@ export async function serveStream(
   const messages = stream.receive()[Symbol.asyncIterator]();
   const first = await waitAtMost(silenceMs, messages.next(), context);
   if (first === undefined || first.done === true) return stream.abort();
+  const call = await parseCall(first.value);
   const ended = new AbortController();
   const end = (): void => ended.abort(new VolumeError("VOLUME_INTERRUPTED", `node ${context.node.name} has stopped`));
-  const answers = answer(parseCall(first.value), ended.signal);
+  const answers = answer(call, ended.signal);
   const unsubscribe = whenAborted(context.signal, end);
   messages.next().then(end, end);
   const send = (type: number, ...body: readonly Uint8Array[]): Promise<void> =>

@@ -16,7 +16,8 @@ const reportMs = 250;
 /** Bounds the dirty pages that a sync of the node's log may have to wait for. */
 const syncBytes = 64 * 2 ** 20;
 
-interface FetchProgress {
+/** What the target of a move tells the node that runs it. */
+export interface FetchProgress {
   step: "copying" | "verifying";
   bytes: number;
   /** Set once the copy is synced and verified. */

@@ -4,6 +4,8 @@ import { type Field, textField } from "@revoada/service-kit/internal";
 import type { ClaimName } from "./context.ts";
 
 export const maxTextLength = 4_096;
+export const maxPathLength = 8_192;
+export const fileActions = ["list", "list-all", "fetch"] as const;
 
 /** The namespace and name of a claim. */
 export function claimField(v: SchemaBuilder): Field<ClaimName> {

@@ -1,18 +1,27 @@
-import { FabricError, isFabricError, type PlainValue } from "@revoada/fabric";
+import { FabricError, isFabricError } from "@revoada/fabric";
 import { NodeRestrictedError, UnknownIdError } from "@revoada/fabric/internal";
-import { FieldReader, messageOf } from "@revoada/utils";
+import type { Schema } from "@revoada/service-kit";
+import { textField } from "@revoada/service-kit/internal";
+import { messageOf } from "@revoada/utils";
 import { standbyIdOf } from "@revoada/workload/internal/objects";
 import { callNode } from "./answers.ts";
-import { fieldsOf, parseClaimName } from "./calls.ts";
+import { fromMessage } from "./calls.ts";
 import { holdClaims } from "./claim-hold.ts";
 import { readClaim } from "./claims.ts";
 import { type ClaimName, claimText, isTrusted, type VolumeNode } from "./context.ts";
 import { VolumeError } from "./errors.ts";
+import type { FetchProgress } from "./fetch.ts";
+import { maxTextLength } from "./fields.ts";
 import { planMove, type PlannedCopy } from "./move-plan.ts";
 import type { MoveProgress } from "./reports.ts";
 import { standbyKey } from "./standby-access.ts";
 
-const limits = { maxLength: 4_096 };
+const progressSchema: Schema<unknown, FetchProgress> = (v) =>
+  v.object({
+    step: v.picklist(["copying", "verifying"]),
+    bytes: v.number(),
+    path: v.exactOptional(textField(v, maxTextLength)),
+  });
 
 function nodeName({ nodes }: VolumeNode, given: string): string {
   if (nodes.list().some(({ name }) => name === given)) return given;
@@ -45,9 +54,9 @@ async function* carryOut(
     let path = "";
     yield progress(copy, "copying", 0);
     for await (const message of callNode(context, target, call, hold.signal)) {
-      const fields = fieldsOf(message);
-      if (fields.take("path") !== undefined) path = fields.string("path", limits);
-      yield progress(copy, fields.oneOf("step", ["copying", "verifying"]), fields.number("bytes"));
+      const fetched = await fromMessage(progressSchema, message);
+      path = fetched.path ?? path;
+      yield progress(copy, fetched.step, fetched.bytes);
     }
     // The path outlives the node: a machine that takes its name over mounts it.
     if (!/^\/.*_[\da-f-]{36}$/s.test(path))
@@ -59,7 +68,7 @@ async function* carryOut(
 }
 
 /** Moves a local claim, and the others that its pods have, to a node. If it fails or is aborted, they stay where they were. */
-async function* moveVolume(
+export async function* moveVolume(
   context: VolumeNode,
   claim: ClaimName,
   node: string,
@@ -90,17 +99,4 @@ async function* moveVolume(
     metrics.count("revoada_volume_moves_total", 1, { outcome });
     logger.info("a move of a volume has ended", { claim: claimText(claim), from, to, outcome });
   }
-}
-
-/** The control method `volume.move`. */
-export async function* answerMove(
-  context: VolumeNode,
-  parameters: PlainValue,
-  signal: AbortSignal,
-): AsyncGenerator<MoveProgress, void> {
-  const fields = new FieldReader(parameters ?? {}, "move");
-  const claim = fields.read("claim", parseClaimName);
-  const to = fields.string("to", limits);
-  fields.finish();
-  yield* moveVolume(context, claim, to, signal);
 }

@@ -1,42 +1,23 @@
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import type { ServiceMethod } from "@revoada/fabric";
-import { auditedName, auditFields, fieldOf, joinWords, retry, whenAborted } from "@revoada/utils";
+import { retry, whenAborted } from "@revoada/utils";
 import { volumeDirectory, type VolumeNode, volumeProtocol } from "./context.ts";
+import { volumeFiles, volumeList, volumeMove, volumeOwn } from "./methods.ts";
 
 /** The methods behind `revoada volume`. They load their code on first use. */
-export const volumeMethods: readonly ServiceMethod<VolumeNode>[] = [
-  {
-    name: "volume.list",
-    answer: async (_, { host, signal }) => ({ volumes: await (await import("./list.ts")).listVolumes(host, signal) }),
-  },
-  {
-    name: "volume.own",
-    answer: async (_, { host }) => ({ claims: await (await import("./list.ts")).ownClaims(host) }),
-  },
-  {
-    name: "volume.move",
-    audit: {
-      input: (order) => ({ resource: joinWords([auditedName(fieldOf(order, "claim")), fieldOf(order, "to")]) }),
-    },
-    async *stream(parameters, { host, signal }) {
-      yield* (await import("./move.ts")).answerMove(host, parameters, signal);
-    },
-  },
-  {
-    name: "volume.files",
-    audit: {
-      input: (order) => ({
-        resource: joinWords([
-          auditedName(fieldOf(order, "claim")),
-          auditFields("point", "action", "path")(order).resource,
-        ]),
-      }),
-    },
-    async *stream(parameters, { host, signal }) {
-      yield* (await import("./files/of-point.ts")).answerFiles(host, parameters, signal);
-    },
-  },
+export const volumeMethods: readonly ServiceMethod[] = [
+  volumeList.handle(async (_input, { host, signal }) => ({
+    volumes: await (await import("./list.ts")).listVolumes(host, signal),
+  })),
+  volumeOwn.handle(async (_input, { host }) => ({ claims: await (await import("./list.ts")).ownClaims(host) })),
+  volumeMove.handle(async function* ({ claim, to }, { host, signal }) {
+    yield* (await import("./move.ts")).moveVolume(host, claim, to, signal);
+  }),
+  volumeFiles.handle(async function* ({ claim, ...order }, { host, signal }) {
+    const { readPointFiles } = await import("./files/of-point.ts");
+    for await (const bytes of readPointFiles(host, claim, order, signal)) yield { bytes };
+  }),
 ];
 
 /** Answers other nodes about volumes, until the node stops. Loads the code on first use. */

@@ -1,15 +1,12 @@
 /** Reads the files of a point on the volume's primary. */
-import type { PlainValue } from "@revoada/fabric";
 import { NodeRestrictedError } from "@revoada/fabric/internal";
-import { FieldReader } from "@revoada/utils";
 import { primaryOf } from "@revoada/workload/internal/objects";
 import type { FileOrder } from "../backup-access.ts";
 import { callNode } from "../answers.ts";
-import { parseClaimName } from "../calls.ts";
 import { readClaim } from "../claims.ts";
 import { type ClaimName, claimText, isTrusted, type VolumeNode } from "../context.ts";
 import { VolumeError } from "../errors.ts";
-import { readFileOrder } from "./order.ts";
+import { namesIn } from "./order.ts";
 
 /** Answers with lists of files in JSON, or with a tar archive. */
 export async function* readPointFiles(
@@ -18,23 +15,12 @@ export async function* readPointFiles(
   order: FileOrder & { readonly point: number },
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array, void> {
+  // Refuses a path that leaves the volume before any node is asked.
+  namesIn(order.path);
   if (!isTrusted(context, context.node.id)) throw new NodeRestrictedError("read the files of volumes");
   const { volume } = await readClaim(context, claim);
   const primary = volume && primaryOf(volume.object);
   if (primary === undefined)
     throw new VolumeError("VOLUME_REFUSED", `claim ${claimText(claim)} has no history: see revoada backup files`);
   yield* callNode(context, primary, { verb: "files", claim, ...order }, signal);
-}
-
-/** The method `volume.files`. */
-export async function* answerFiles(
-  context: VolumeNode,
-  parameters: PlainValue,
-  signal: AbortSignal,
-): AsyncGenerator<{ readonly bytes: Uint8Array }, void> {
-  const fields = new FieldReader(parameters, "files");
-  const claim = fields.read("claim", parseClaimName);
-  const order = { ...readFileOrder(fields), point: fields.number("point") };
-  fields.finish();
-  for await (const bytes of readPointFiles(context, claim, order, signal)) yield { bytes };
 }

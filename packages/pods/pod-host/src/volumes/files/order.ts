@@ -1,8 +1,6 @@
 /** What a user asks of the files of a backup or of a point. Inside this folder a name is a Latin-1 text of its bytes, because it need not be UTF-8. */
 import { posix } from "node:path";
 import { InvalidValueError } from "@revoada/fabric";
-import type { FieldReader } from "@revoada/utils";
-import type { FileOrder } from "../backup-access.ts";
 import { VolumeError } from "../errors.ts";
 
 /** A line of `revoada volume files` and `revoada backup files`. */
@@ -26,12 +24,6 @@ const linesPerMessage = 500;
 export const textOf = (name: string): string => Buffer.from(name, "latin1").toString();
 export const modeText = (mode: number): string => (mode & 0o7777).toString(8).padStart(4, "0");
 export const splitPath = (path: string): readonly string[] => path.split("/").filter((name) => !/^\.?$/.test(name));
-
-export function readFileOrder(fields: FieldReader): FileOrder {
-  const path = fields.string("path", { maxLength: 8_192 });
-  namesIn(path);
-  return { path, action: fields.oneOf("action", ["list", "list-all", "fetch"]) };
-}
 
 /** The names that lead from the top of a volume to a path. `/` is the top too. */
 export function namesIn(path: string): readonly string[] {
