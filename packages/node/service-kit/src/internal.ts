@@ -5,5 +5,6 @@ export { type Field, textField } from "./fields.ts";
 export { keepLease } from "./lease.ts";
 export { serveCalls } from "./protocols.ts";
 export { bareFormat, flatFormat } from "./record-format.ts";
+export { decodeRecord, encodeRecord, recordKey } from "./record.ts";
 export { hasReplica, isLeader, isLimited, refuseLimited, untilRoles } from "./roles.ts";
 export { loadBuilder } from "./schema.ts";

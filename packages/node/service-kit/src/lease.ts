@@ -4,7 +4,6 @@ import { ignore, sleep, unlessCode } from "@revoada/utils";
 
 /** A new leader restarts all leases, so an election must not end the work. */
 const maxSilenceMs = 60_000;
-const releaseTimeoutMs = 1_000;
 
 /** Options of {@link holdLease}. */
 export interface HoldLeaseOptions {
@@ -18,6 +17,10 @@ export interface HoldLeaseOptions {
   readonly renewMs?: number;
   /** Ends a lease of the same name and `holder` first, as one from before a restart. Only for work that a node does once at a time. */
   readonly replacesOwn?: boolean;
+  /** How long the disposal waits for the cluster to end the lease. Default: 1 s. */
+  readonly releaseTimeoutMs?: number;
+  /** Replaces `SERVICE_LEASE_LOST`. `why` completes "the lease …". */
+  readonly lost?: (why: string) => Error;
 }
 
 /** A lease that is renewed until it is disposed of. */
@@ -38,14 +41,22 @@ export interface LeaseHost extends Pick<ServiceHost, "clock"> {
   readonly signal?: AbortSignal | undefined;
 }
 
+function leaseLost(why: string): Error {
+  return new FabricError("SERVICE_LEASE_LOST", `the lease ${why}`, { retryable: true });
+}
+
 /** Renews a lease that has just been granted. Without a name it excludes nobody, and has no fence. */
-export function keepLease(host: LeaseHost, id: LeaseId, renewMs: number): Omit<HeldLease, "fence"> {
+export function keepLease(
+  host: LeaseHost,
+  id: LeaseId,
+  renewMs: number,
+  { releaseTimeoutMs = 1_000, lost = leaseLost }: Pick<HoldLeaseOptions, "releaseTimeoutMs" | "lost"> = {},
+): Omit<HeldLease, "fence"> {
   const { clock } = host;
   const { leases } = host.catalog;
   const end = new AbortController();
   const signal = AbortSignal.any([end.signal, host.signal ?? end.signal]);
-  const lose = (why: string): void =>
-    end.abort(new FabricError("SERVICE_LEASE_LOST", `the lease ${why}`, { retryable: true }));
+  const lose = (why: string): void => end.abort(lost(why));
   // A timer of its own, because a renewal may hang.
   const startWatchdog = (): (() => void) =>
     clock.schedule(Math.max(maxSilenceMs, 3 * renewMs), () => lose("could not be renewed"));
@@ -100,5 +111,5 @@ export async function holdLease(host: LeaseHost, options: HoldLeaseOptions): Pro
     if (own !== undefined) await leases.revoke(own.lease, wait).catch(unlessCode("CATALOG_LEASE_NOT_FOUND"));
   }
   const lease = await leases.grant({ ttlMs, duty, holder }, wait).catch(unlessCode("CATALOG_DUTY_HELD"));
-  return lease && { ...keepLease(host, lease.id, renewMs), fence: { duty, token: lease.token } };
+  return lease && { ...keepLease(host, lease.id, renewMs, options), fence: { duty, token: lease.token } };
 }

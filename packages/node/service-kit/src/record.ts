@@ -108,17 +108,38 @@ async function check<Value>(definition: RecordDefinition<Value>, value: unknown)
   return validate(schema, value, nameOf(definition), { hidesValues: key.startsWith("secret/") });
 }
 
-async function decode<Value>(definition: RecordDefinition<Value>, entry: CatalogEntry): Promise<StoredRecord<Value>> {
-  const { format = wrappedFormat, version = 1, upgrade, blank } = definition;
-  const stored = format.decode(entry.value);
+/** Returns the key of a record in the whole catalog. */
+export function recordKey({ definition }: ServiceRecord<unknown>): Uint8Array {
+  return keyOf(definition);
+}
+
+/** Returns the entry that stores a value, for a write that is no {@link transact}, such as the restore of a snapshot. It checks nothing. */
+export function encodeRecord<Value>(
+  { definition }: ServiceRecord<Value>,
+  value: NoInfer<Value>,
+): Pick<CatalogEntry, "key" | "value"> {
+  return { key: keyOf(definition), value: encode(definition, value) };
+}
+
+/** Parses the bytes of a record that come from elsewhere, such as a snapshot or a watch. */
+export async function decodeRecord<Value>(
+  { definition }: Pick<ServiceRecord<Value>, "definition">,
+  bytes: Uint8Array,
+): Promise<Value> {
+  const { format = wrappedFormat, version = 1, upgrade } = definition;
+  const stored = format.decode(bytes);
   if (stored.version > version) {
     const message = `the record ${nameOf(definition)} has version ${stored.version}; upgrade this node`;
     throw new FabricError("CATALOG_NEWER_FORMAT", message);
   }
-  const value = stored.version < version && upgrade ? upgrade(stored.value, stored.version) : stored.value;
+  return check(definition, stored.version < version && upgrade ? upgrade(stored.value, stored.version) : stored.value);
+}
+
+async function decode<Value>(definition: RecordDefinition<Value>, entry: CatalogEntry): Promise<StoredRecord<Value>> {
+  const { blank } = definition;
   // A restore creates every key anew, whereas the first write of a transaction is the blank.
   const isRestored = blank !== undefined && entry.version === 1 && !equalBytes(entry.value, encode(definition, blank));
-  return { value: await check(definition, value), revision: entry.modRevision, isRestored };
+  return { value: await decodeRecord({ definition }, entry.value), revision: entry.modRevision, isRestored };
 }
 
 function readOptions({ signal }: RecordHost, { consistency = "linearizable" }: RecordOptions = {}) {

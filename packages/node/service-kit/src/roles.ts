@@ -3,7 +3,7 @@ import type { NodeId, ServiceHost } from "@revoada/fabric";
 import { NodeRestrictedError } from "@revoada/fabric/internal";
 import { Notifier } from "@revoada/utils";
 
-type Nodes = Pick<ServiceHost, "nodes">;
+type Nodes = { readonly nodes: Pick<ServiceHost["nodes"], "formation"> };
 
 /** Who may use a call or a command. */
 export interface Rights {

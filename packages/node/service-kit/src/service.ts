@@ -99,17 +99,17 @@ async function start(
  * Defines a service. `create` is called at each start of each node, so its variables are that node's state. `started` resolves with the host, for
  * `offers` and the other members that get none.
  */
-export function defineService(
+export function defineService<Needs extends ServiceHost = ServiceHost>(
   name: string,
-  create: (started: Promise<ServiceHost>) => ServiceDefinition | Promise<ServiceDefinition>,
-): NodeService {
+  create: (started: Promise<Needs>) => ServiceDefinition | Promise<ServiceDefinition>,
+): NodeService<NoInfer<Needs>> {
   return {
     name,
     async create() {
       const started = Promise.withResolvers<ServiceHost>();
       // The node reports a failed start, whether or not anything awaits this.
       void Promise.allSettled([started.promise]);
-      const definition = await create(started.promise);
+      const definition = await create(started.promise as Promise<Needs>);
       return {
         ...definition,
         methods: (definition.methods ?? []).map((method) => afterStart(method, started.promise)),

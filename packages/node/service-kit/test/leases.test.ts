@@ -46,3 +46,11 @@ test("after a crash, only the same holder can replace the lease early", async ()
   expect(await holdLease(node.host, { ...work, holder: "b" })).toBeUndefined();
   expect(await holdLease(node.host, { ...work, holder: "b", replacesOwn: true })).toBeDefined();
 });
+
+test("a lease that has ended gives its holder's own error", async () => {
+  await using cluster = await start();
+  const { host } = cluster.leader;
+  await using lease = await holdLease(host, { ...work, lost: (why) => new Error(`the work ${why}`) });
+  await host.catalog.leases.revoke(lease!.id);
+  await expect(lease?.confirm()).rejects.toThrow("the work has ended");
+});

@@ -1,6 +1,6 @@
 import { privateKey } from "@revoada/fabric/objects";
 import { defineRecord, holdLease, transact } from "@revoada/service-kit";
-import { bareFormat, flatFormat } from "@revoada/service-kit/internal";
+import { bareFormat, decodeRecord, encodeRecord, flatFormat } from "@revoada/service-kit/internal";
 import { TestCluster } from "@revoada/service-kit/testing";
 import { expect, onTestFinished, test } from "vitest";
 
@@ -106,4 +106,13 @@ test("a holder that was cut off cannot write once another has the lease", async 
   await expect(old!.confirm()).rejects.toMatchObject({ code: "SERVICE_LEASE_LOST" });
   expect(old!.signal.aborted).toBe(true);
   expect(await counter.update(a, () => 2, { fence: next!.fence })).toBe(2);
+});
+
+test("an entry that is written or read past the kit has the bytes of its record", async () => {
+  await using cluster = await new TestCluster({ services: [] }).start();
+  const { host } = cluster.leader;
+  const entry = encodeRecord(counter, 7);
+  await host.catalog.txn({ compare: [], then: [{ type: "put", ...entry }], else: [] });
+  expect([await counter.get(host), await decodeRecord(counter, entry.value)]).toEqual([7, 7]);
+  await expect(decodeRecord(counter, Buffer.from('{"version":1,"value":"7"}'))).rejects.toThrow("expected number");
 });
