@@ -6,5 +6,5 @@ export type HistoryHost = Pick<
   "nodes" | "access" | "catalog" | "objects" | "faces" | "service" | "clock" | "random" | "logger" | "signal"
 >;
 
-/** Also the owner of its catalog keys, and the gossip key of the nodes that run it. */
+/** Names the service, and owns its private keys in the catalog. */
 export const serviceName = "history";

@@ -1,6 +1,7 @@
 /** Stops a project's pods and keeps new ones from starting. It changes no workload, so the app starts again by itself if this node dies. */
-import { type CatalogObject, FabricError, type LeaseId, type ResourceRef, type Revision } from "@revoada/fabric";
-import { ignore, sleep, sleepOrThrow } from "@revoada/utils";
+import { type CatalogObject, FabricError, type ResourceRef, type Revision } from "@revoada/fabric";
+import { keepLease } from "@revoada/service-kit/internal";
+import { sleepOrThrow } from "@revoada/utils";
 import { displacedPod } from "@revoada/workload/internal/agent";
 import { startDependenciesOf, storedFault, usableObject } from "@revoada/workload/internal/controller";
 import {
@@ -43,8 +44,7 @@ function firstToStop(running: readonly Running[]): readonly Running[] {
 export class PodHold implements AsyncDisposable {
   readonly #host: HistoryHost;
   readonly #namespace: string;
-  readonly #ended = new AbortController();
-  #lease: LeaseId | undefined;
+  #lease: AsyncDisposable | undefined;
   #revision: Revision | undefined;
 
   constructor(host: HistoryHost, namespace: string) {
@@ -78,14 +78,10 @@ export class PodHold implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#ended.abort();
-    if (this.#lease === undefined) return;
-    await this.#host.catalog.leases
-      .revoke(this.#lease, { timeoutMs: renewMs })
-      .catch(ignore("the lease expires by itself"));
+    await this.#lease?.[Symbol.asyncDispose]();
   }
 
-  /** It overwrites the hold of a former leader, which can then no longer commit. */
+  /** Takes the hold, or checks that it still has it. It overwrites that of a former leader, which can then no longer commit. */
   async #acquire(): Promise<Revision> {
     const { catalog, objects, signal } = this.#host;
     const ref = projectHoldRef(this.#namespace);
@@ -94,20 +90,13 @@ export class PodHold implements AsyncDisposable {
       throw new FabricError("VOLUME_INTERRUPTED", "the hold on the project's pods has expired", { retryable: true });
     }
     const { id: lease } = await catalog.leases.grant({ ttlMs, holder: `a rollback of ${this.#namespace}` }, { signal });
-    this.#lease = lease;
-    void this.#renew(lease);
+    // Its signal is not needed: the commit expects the hold, which ends with the lease.
+    this.#lease = keepLease(this.#host, lease, renewMs, { releaseTimeoutMs: renewMs });
     const metadata = { name: ref.name, namespace: this.#namespace };
     const value = { apiVersion: `${ref.group}/v1`, kind: ref.kind, metadata, spec: { reason: "being rolled back" } };
     const { revision } = await objects.write({ writes: [{ type: "put", ref, value, lease }] }, { signal });
     this.#revision = revision;
     return revision;
-  }
-
-  async #renew(lease: LeaseId): Promise<void> {
-    const { catalog, clock } = this.#host;
-    const signal = AbortSignal.any([this.#ended.signal, this.#host.signal]);
-    for (; !signal.aborted; await sleep(renewMs, { clock, signal }))
-      await catalog.leases.keepAlive(lease, { timeoutMs: renewMs }).catch(ignore("the commit expects the hold"));
   }
 
   /** A node that is dead cannot report the end of a pod, so only its deletion is awaited. */

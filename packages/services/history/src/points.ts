@@ -16,7 +16,8 @@ import { objectOf } from "@revoada/workload/objects";
 import { captureOf } from "./core/capture.ts";
 import { type Absence, type Job, readSource, readState, type Source, type State } from "./project.ts";
 import { readObject } from "./reader.ts";
-import { describes, type Manifest } from "./store.ts";
+import type { Manifest } from "./records.ts";
+import { describes } from "./store.ts";
 
 /** Of a project without a claim. A pool has its own rules. */
 const maxOwnPoints = 20;
@@ -64,7 +65,7 @@ export async function takePoint(job: Job, source: Source, why: Pick<HistoryPoint
   const point = pool ? await pool.histories.take(pool.claim, why, job.host.signal) : nextOwnPoint(job, history, why);
   await save(job, source, point, state);
   if (pool === undefined)
-    await job.store.set("history", { ...history, source: id, rollbackId, points: withOwnPoint(history, point) });
+    await job.store.setHistory({ ...history, source: id, rollbackId, points: withOwnPoint(history, point) });
   return point.number;
 }
 
@@ -132,6 +133,6 @@ export async function syncPoints(job: Job, revisionAt: RevisionAt, mayDelete: bo
   await keepImages(host.objects, { namespace: job.namespace, claim }, newestFirst, host.signal);
   if (!mayDelete) return;
   await store.keepOnly(manifests);
-  const own = await store.get("history");
-  if (own !== undefined && !(hasPoints && own.source === source.id)) await store.set("history", undefined);
+  const own = await store.history();
+  if (own !== undefined && !(hasPoints && own.source === source.id)) await store.setHistory(undefined);
 }

@@ -102,7 +102,7 @@ export async function readSource(job: Job): Promise<Source | Absence | undefined
   const record = await readObject(host, { kind: "ConfigMap", namespace, name: recordName });
   if (record === undefined || !isOfProject(record)) return undefined;
   const id = record.metadata.uid ?? "";
-  const own = await store.get("history");
+  const own = await store.history();
   if (own?.source !== id) return { id, history: { points: [] } };
   return { id, history: { points: own.points, lastRollback: own.lastRollback }, rollbackId: own.rollbackId };
 }

@@ -1,6 +1,7 @@
 /** Carries out a project's requests, one at a time. The journal, and not a status, says which one has begun. */
 import { FabricError, isFabricError } from "@revoada/fabric";
-import { FieldReader, isDefect, isRecord, messageOf, sleep } from "@revoada/utils";
+import { type Schema, validate } from "@revoada/service-kit";
+import { isDefect, messageOf, sleep } from "@revoada/utils";
 import {
   historyGroup,
   type HistoryOrder,
@@ -13,10 +14,10 @@ import { refuse } from "./core/refusal.ts";
 import { type RevisionAt, syncPoints, takePoint } from "./points.ts";
 import { type Job, readSource, type Source } from "./project.ts";
 import { listStored, validObjects } from "./reader.ts";
+import type { Journal } from "./records.ts";
 import { operationIdOf, RequestLease, takeLeaseFor } from "./request-lease.ts";
 import { rollBack } from "./rollback.ts";
 import { hasEnded, StatusWriter } from "./status-writer.ts";
-import type { Journal } from "./store.ts";
 import { unstage } from "./transaction.ts";
 
 /** Its client has given up by then, and a rollback must not come as a surprise. */
@@ -28,23 +29,19 @@ const retryMs = 90_000;
 const retryPauseMs = 1_000;
 const keptMs = 3_600_000;
 
-const withoutUser = ({ user: _user, ...order }: Readonly<Record<string, unknown>>): object => order;
-
-/** `revoada apply` stores a request without its schema. */
-function parseOrder(spec: unknown): HistoryOrder {
-  const fields = new FieldReader(isRecord(spec) ? withoutUser(spec) : spec, "spec");
-  const action = fields.oneOf("action", ["take", "rollback"]);
-  const order: HistoryOrder =
-    action === "take"
-      ? {
-          action,
-          reason: fields.oneOf("reason", ["update", "interim", "manual"]),
-          note: fields.optional("note", () => fields.string("note", { maxLength: 4096 })),
-        }
-      : { action, to: fields.number("to"), dryRun: fields.boolean("dryRun", false) };
-  fields.finish();
-  return order;
-}
+/** Checks a request's `spec`, because `revoada apply` stores one without its schema. */
+const orderSchema: Schema<unknown, HistoryOrder> = (v) => {
+  const user = v.optional(v.unknown());
+  return v.variant("action", [
+    v.strictObject({
+      action: v.literal("take"),
+      reason: v.picklist(["update", "interim", "manual"]),
+      note: v.optional(v.pipe(v.string(), v.minLength(1), v.maxLength(4096))),
+      user,
+    }),
+    v.strictObject({ action: v.literal("rollback"), to: v.number(), dryRun: v.nullish(v.boolean(), false), user }),
+  ]);
+};
 
 function ageMsOf({ host }: Job, { metadata }: HistoryRequest): number {
   return Math.abs(host.clock.wallMs() - (timeOf(metadata.creationTimestamp) ?? 0));
@@ -76,7 +73,7 @@ interface Begun {
 
 async function attempt(whole: Job, { request, journal, status, lease }: Begun) {
   const job = { ...whole, host: { ...whole.host, signal: lease.signal } };
-  const order = parseOrder(request.spec);
+  const order = await validate(orderSchema, request.spec, "spec");
   await lease.confirm();
   if (Math.abs(job.host.clock.wallMs() - journal.beganMs) > resumeMs) throw expired("it was interrupted for too long");
   const source = await requireSource(job);
@@ -118,7 +115,7 @@ async function outcomeOf(job: Job, begun: Begun): Promise<HistoryRequestStatus> 
 }
 
 async function cleanUp(job: Job, operationId?: string): Promise<void> {
-  const journal = await job.store.get("journal");
+  const journal = await job.store.journal();
   if (journal === undefined || (await undoPointOf(job, journal)) !== undefined) return;
   await unstage(job, journal.staged, operationId);
 }
@@ -139,7 +136,7 @@ async function carryOut(job: Job, request: HistoryRequest, journal: Journal, rev
   // A client reads the history once its request has ended.
   await syncPoints(job, revisionAt, false);
   await status.finish(outcome);
-  await store.set("journal", undefined);
+  await store.setJournal(undefined);
   const { spec } = request;
   if (outcome.phase === "Succeeded" && spec.action === "rollback" && spec.dryRun !== true)
     host.logger.info("rolled a project back", { namespace, to: spec.to, undo: outcome.point, user: spec.user?.name });
@@ -158,7 +155,7 @@ async function begin(job: Job, request: HistoryRequest): Promise<void> {
   const refusal = isDue
     ? await takeLeaseFor(job, request)
     : expired(`the cluster has not begun it within ${beginMs / 1000} s`);
-  if (refusal === undefined) await store.set("journal", { request: uid, beganMs: host.clock.wallMs(), staged: [] });
+  if (refusal === undefined) await store.setJournal({ request: uid, beganMs: host.clock.wallMs(), staged: [] });
   else await new StatusWriter(host, request).finish({ phase: "Failed", code: refusal.code, message: refusal.message });
 }
 
@@ -167,11 +164,11 @@ export async function reconcile(job: Job, revisionAt: RevisionAt): Promise<numbe
   const { host, store } = job;
   const requests = await listRequests(job);
   const open = requests.filter((one) => !hasEnded(one));
-  const journal = await store.get("journal");
+  const journal = await store.journal();
   if (journal !== undefined) {
     const request = open.find(({ metadata }) => metadata.uid === journal.request);
     if (request !== undefined) await carryOut(job, request, journal, revisionAt);
-    else await cleanUp(job).then(() => store.set("journal", undefined));
+    else await cleanUp(job).then(() => store.setJournal(undefined));
     return 0;
   }
   await syncPoints(job, revisionAt, true);

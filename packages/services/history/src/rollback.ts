@@ -24,7 +24,6 @@ import { keyOf } from "./core/names.ts";
 import { type Plan, planRollback } from "./core/plan.ts";
 import { refuse } from "./core/refusal.ts";
 import { changesOf, warningsOf } from "./core/report.ts";
-import { type HistoryHost, serviceName } from "./host.ts";
 import { manifestsOf, nextOwnPoint, obstacleOf, save, withOwnPoint } from "./points.ts";
 import { PodHold } from "./pod-hold.ts";
 import { type Job, readState, type Source, type State } from "./project.ts";
@@ -45,14 +44,6 @@ export interface RollbackOrder {
   readonly report: (progress: Partial<HistoryRequestStatus>) => void;
   /** Returns the project's lease, which each write expects. Rejects once the rollback is displaced or given up. */
   readonly fence: () => Promise<RevisionCondition>;
-}
-
-/** An earlier release would start pods during the rollback, and could not finish it. */
-function checkMasters({ nodes }: HistoryHost): void {
-  const masters = nodes.list().filter(({ id }) => nodes.formation().nodes.get(id)?.role === "master");
-  const old = masters.find(({ isAlive, facts }) => isAlive && !facts.has(serviceName));
-  if (old !== undefined)
-    refuse(`the master ${old.name} is starting, or runs an earlier release; upgrade all masters first`);
 }
 
 async function loadPoint({ store }: Job, source: Source, to: number): Promise<Capture> {
@@ -156,7 +147,7 @@ class Switch {
     const job = this.#job;
     const held = await this.#hold.stopPods(this.#onStep);
     const state = await readState(job);
-    const staged = (await job.store.get("journal"))?.staged ?? [];
+    const staged = (await job.store.journal())?.staged ?? [];
     const own = state.objects.filter(({ kind, metadata }) => kind !== "Secret" || !staged.includes(metadata.name));
     await save(job, this.#source, undo, { ...state, objects: [...own, ...this.#formerPods] });
     const planned = await plan(job, this.#source, this.#saved, state);
@@ -173,7 +164,6 @@ export async function rollBack(job: Job, source: Source, order: RollbackOrder): 
   const { host, namespace } = job;
   const { report, isDryRun } = order;
   const claim = source.pool?.claim.name;
-  checkMasters(host);
   const point = await loadPoint(job, source, order.to);
   await source.pool?.histories.checkRollback(source.pool.claim, order.to, host.signal);
   const state = await readState(job);

@@ -1,64 +1,31 @@
 /** One project's points in private keys of the catalog, which no API serves. Objects are encrypted, and each version is stored once. */
 import { hash } from "node:crypto";
 import { codec } from "@revoada/backup/internal";
-import { type CatalogOperation, FabricError, type PrivateCatalog, type ResourceRef } from "@revoada/fabric";
-import { privateCatalog, privateKey } from "@revoada/fabric/objects";
-import { type History, type HistoryPoint, refOf, valueOf } from "@revoada/workload/internal/objects";
+import type { CatalogOperation } from "@revoada/fabric";
+import { privateCatalog } from "@revoada/fabric/objects";
+import { type ServiceRecord, transact } from "@revoada/service-kit";
+import { encodeRecord } from "@revoada/service-kit/internal";
+import { type HistoryPoint, refOf, valueOf } from "@revoada/workload/internal/objects";
 import { objectOf } from "@revoada/workload/objects";
 import { type Capture, imagesByService, mountsOf } from "./core/capture.ts";
 import { refuse } from "./core/refusal.ts";
 import { keysIn } from "./first-use.ts";
 import { type HistoryHost, serviceName } from "./host.ts";
+import {
+  historyRecords,
+  type Journal,
+  journalRecords,
+  type Manifest,
+  manifestRecords,
+  objectRecords,
+  type OwnHistory,
+} from "./records.ts";
 
-const version = 1;
 const maxOperations = 500;
 /** More would not fit into the commit of a rollback. */
 const maxObjects = 1_000;
 /** An encrypted value cannot become a blob. */
 const maxObjectBytes = 2 ** 20 - 128;
-
-/** What a point has besides its files. */
-export interface Manifest extends Omit<Capture, "objects"> {
-  /** The id of the pool, or the uid of the record of a project without one. Numbers repeat between sources. */
-  readonly source: string;
-  readonly atMs: number;
-  readonly objects: readonly { readonly ref: ResourceRef; readonly digest: string }[];
-  readonly services: Readonly<Record<string, string>>;
-  readonly mounts?: Readonly<Record<string, string>>;
-  /** The revision that created the project's record. A restore changes it. */
-  readonly epoch: number | undefined;
-  /** Why it has no objects. */
-  readonly obstacle?: string | undefined;
-}
-
-/** The points of a project without a claim. */
-export interface OwnHistory extends History {
-  readonly source: string;
-  /** The uid of the request behind `lastRollback`. */
-  readonly rollbackId?: string | undefined;
-}
-
-/** The request that a leader has begun. */
-export interface Journal {
-  readonly request: string;
-  readonly beganMs: number;
-  /** The Secrets that were created ahead of the commit. */
-  readonly staged: readonly string[];
-}
-
-interface Values {
-  readonly history: OwnHistory;
-  readonly journal: Journal;
-}
-
-const encode = (value: object): Uint8Array => Buffer.from(JSON.stringify({ version, ...value }));
-
-function decode<Value>(bytes: Uint8Array): Value {
-  const { version: found, ...value } = JSON.parse(Buffer.from(bytes).toString()) as { readonly version: number };
-  if (found !== version)
-    throw new FabricError("CATALOG_NEWER_FORMAT", `a history has version ${found}; upgrade this node`);
-  return value as Value;
-}
 
 function encodeObjects({ objects }: Capture) {
   return objects.map((object) => {
@@ -90,38 +57,49 @@ export function describes(manifest: Manifest, capture: Capture): boolean {
 }
 
 export class Store {
-  readonly #keys: PrivateCatalog;
-  readonly #namespace: string;
-  readonly #signal: AbortSignal;
+  readonly #host: HistoryHost;
+  readonly #manifests: ServiceRecord<Manifest>;
+  readonly #objects: ServiceRecord<Uint8Array>;
+  readonly #history: ServiceRecord<OwnHistory>;
+  readonly #journal: ServiceRecord<Journal>;
 
-  constructor({ catalog, signal }: HistoryHost, namespace: string) {
-    this.#keys = privateCatalog(catalog, serviceName);
-    this.#namespace = namespace;
-    this.#signal = signal;
+  constructor(host: HistoryHost, namespace: string) {
+    this.#host = host;
+    this.#manifests = manifestRecords.at(namespace);
+    this.#objects = objectRecords.at(namespace);
+    this.#history = historyRecords.at(`${namespace}/`);
+    this.#journal = journalRecords.at(`${namespace}/`);
   }
 
-  async get<Name extends keyof Values>(name: Name): Promise<Values[Name] | undefined> {
-    const entry = await this.#keys.get(this.#key(name), { signal: this.#signal });
-    return entry && decode(entry.value);
+  journal(): Promise<Journal | undefined> {
+    return this.#journal.get(this.#host);
   }
 
-  /** Undefined deletes it. */
-  set<Name extends keyof Values>(name: Name, value: Values[Name] | undefined): Promise<void> {
-    const key = this.#key(name);
-    return this.#write([value === undefined ? { type: "delete", key } : { type: "put", key, value: encode(value) }]);
+  /** Replaces the journal. Undefined deletes it. */
+  setJournal(journal: Journal | undefined): Promise<void> {
+    return this.#set([this.#journal], journal);
   }
 
-  /** The same for a transaction on the whole catalog. */
+  history(): Promise<OwnHistory | undefined> {
+    return this.#history.get(this.#host);
+  }
+
+  /** Replaces the history. Undefined deletes it. */
+  setHistory(history: OwnHistory | undefined): Promise<void> {
+    return this.#set([this.#history], history);
+  }
+
+  /** Returns the write of {@link setHistory}, for a transaction on the whole catalog. */
   historyWrite(history: OwnHistory): CatalogOperation {
-    return { type: "put", key: privateKey(serviceName, this.#key("history")), value: encode(history) };
+    return { type: "put", ...encodeRecord(this.#history, history) };
   }
 
-  /** By the numbers of their points. */
+  /** Reads the manifests, by the numbers of their points. One at a time, because they can be large and Raft shares this thread. */
   async manifests(): Promise<Map<number, Manifest>> {
     const manifests = new Map<number, Manifest>();
-    for (const number of await this.#names("point")) {
-      const entry = await this.#keys.get(this.#key("point", number), { signal: this.#signal });
-      if (entry !== undefined) manifests.set(Number(number), decode(entry.value));
+    for (const number of await this.#namesIn(this.#manifests)) {
+      const manifest = await this.#manifests.at(number).get(this.#host);
+      if (manifest !== undefined) manifests.set(Number(number), manifest);
     }
     return manifests;
   }
@@ -134,52 +112,53 @@ export class Store {
   ): Promise<Manifest> {
     const obstacle = whyTooLarge(given);
     const capture = obstacle === undefined ? given : { objects: [], images: [], others: [] };
-    const stored = new Set(await this.#names("secret"));
+    const stored = new Set(await this.#namesIn(this.#objects));
     const encoded = encodeObjects(capture);
     for (const { digest, bytes } of encoded)
-      if (!stored.has(digest)) await this.#write([{ type: "put", key: this.#key("secret", digest), value: bytes }]);
+      if (!stored.has(digest)) await this.#set([this.#objects.at(digest)], bytes);
     const objects = encoded.map(({ ref, digest }) => ({ ref, digest }));
     const shown = { services: imagesByService(capture), mounts: mountsOf(capture) };
     const manifest = { ...capture, ...shown, objects, source, epoch, atMs, obstacle };
-    await this.#write([{ type: "put", key: this.#key("point", String(number)), value: encode(manifest) }]);
+    await this.#set([this.#manifests.at(String(number))], manifest);
     return manifest;
   }
 
   async load({ objects: listed, images, others }: Manifest): Promise<Capture> {
     const objects = [];
     for (const { ref, digest } of listed) {
-      const entry = await this.#keys.get(this.#key("secret", digest), { signal: this.#signal });
-      if (entry === undefined) refuse(`the point has lost the ${ref.kind} ${ref.name}; choose another`);
-      objects.push(objectOf({ ref, value: codec.decode(entry.value, ref) }));
+      const bytes = await this.#objects.at(digest).get(this.#host);
+      if (bytes === undefined) refuse(`the point has lost the ${ref.kind} ${ref.name}; choose another`);
+      objects.push(objectOf({ ref, value: codec.decode(bytes, ref) }));
     }
     return { objects, images, others };
   }
 
-  /** Deletes all other points, and the objects that only they had. */
+  /** Deletes all other points, and then the objects that only they had. */
   async keepOnly(kept: ReadonlyMap<number, Manifest>): Promise<void> {
     const needed = new Set([...kept.values()].flatMap(({ objects }) => objects.map(({ digest }) => digest)));
-    const points = (await this.#names("point")).filter((name) => !kept.has(Number(name)));
-    const objects = (await this.#names("secret")).filter((digest) => !needed.has(digest));
-    const keys = [...points.map((name) => this.#key("point", name)), ...objects.map((one) => this.#key("secret", one))];
-    await this.#write(keys.map((key) => ({ type: "delete", key })));
+    const points = (await this.#namesIn(this.#manifests)).filter((name) => !kept.has(Number(name)));
+    const objects = (await this.#namesIn(this.#objects)).filter((digest) => !needed.has(digest));
+    await this.#set<unknown>(
+      [...points.map((name) => this.#manifests.at(name)), ...objects.map((digest) => this.#objects.at(digest))],
+      undefined,
+    );
   }
 
-  /** The catalog encrypts what is below `secret/`. */
-  #key(folder: keyof Values | "point" | "secret", name = ""): Uint8Array {
-    return Buffer.from(`${folder}/${this.#namespace}/${name}`);
+  /** Lists a folder without reading or decrypting its values. */
+  async #namesIn({ definition: { key } }: ServiceRecord<unknown>): Promise<readonly string[]> {
+    const { catalog, signal } = this.#host;
+    const start = Buffer.from(`${key}/`);
+    const keys = await keysIn(privateCatalog(catalog, serviceName), { start, end: Buffer.from(`${key}/~`) }, signal);
+    return keys.map((one) => Buffer.from(one.subarray(start.length)).toString());
   }
 
-  async #names(folder: "point" | "secret"): Promise<readonly string[]> {
-    const start = this.#key(folder);
-    const keys = await keysIn(this.#keys, { start, end: this.#key(folder, "~") }, this.#signal);
-    return keys.map((key) => Buffer.from(key.subarray(start.length)).toString());
-  }
-
-  async #write(operations: readonly CatalogOperation[]): Promise<void> {
-    for (let first = 0; first < operations.length; first += maxOperations) {
-      this.#signal.throwIfAborted();
-      const then = operations.slice(first, first + maxOperations);
-      await this.#keys.txn({ compare: [], then, else: [] }, { signal: this.#signal });
+  /** Writes or deletes records in their order, in as few transactions as fit. A former leader begins none. */
+  async #set<Value>(records: readonly ServiceRecord<Value>[], value: Value | undefined): Promise<void> {
+    for (let first = 0; first < records.length; first += maxOperations) {
+      this.#host.signal.throwIfAborted();
+      await transact(this.#host, (transaction) => {
+        for (const record of records.slice(first, first + maxOperations)) transaction.set(record, value);
+      });
     }
   }
 }

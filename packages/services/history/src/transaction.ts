@@ -80,10 +80,10 @@ export async function commit(
 
 /** The journal names them first, so that a rollback that fails leaves none behind. */
 export async function stage({ host, store }: Job, secrets: Objects): Promise<void> {
-  const journal = await store.get("journal");
+  const journal = await store.journal();
   if (journal === undefined || secrets.length === 0) return;
   const staged = [...new Set([...journal.staged, ...secrets.map(({ metadata }) => metadata.name)])];
-  await store.set("journal", { ...journal, staged });
+  await store.setJournal({ ...journal, staged });
   for (const secret of secrets)
     await host.objects.write(
       { expect: [{ ref: refOf(secret), revision: 0 }], writes: [put(secret)] },

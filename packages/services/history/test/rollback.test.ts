@@ -401,12 +401,6 @@ test("policies and webhooks of today can refuse or change the objects of then, a
   expect((await world.get("Secret", "one"))?.metadata.annotations).toEqual({ checked: "yes" });
 });
 
-test("a master of an earlier release prevents a rollback", async () => {
-  const world = await afterBadUpdate();
-  world.member.facts.clear();
-  expect((await world.rollBack(1))?.message).toContain("upgrade all masters");
-});
-
 test("a request that waited for a leader, or that only claims to have begun, does not run", async () => {
   const world = await afterBadUpdate();
   const claiming = await world.submit({ action: "rollback", to: 1 }, { status: { phase: "Running" } });

@@ -14,6 +14,7 @@ import {
 import { memoryCatalog, seededRandom, virtualClock } from "@revoada/fabric/memory";
 import { objectCatalog, privateCatalog, updateObject } from "@revoada/fabric/objects";
 import { historiesKey } from "@revoada/standby/internal";
+import { validate } from "@revoada/service-kit";
 import { mapAsync, messageOf } from "@revoada/utils";
 import { foundWorkloads, workloadDuty } from "@revoada/workload";
 import { sessionKey } from "@revoada/workload/conventions";
@@ -52,7 +53,7 @@ export class World {
   readonly memory = memoryCatalog();
   readonly random = seededRandom(1);
   readonly errors: string[] = [];
-  readonly member = { id: nodeId, name: "attic", addresses: [], isAlive: true, facts: new Map([["history", "1"]]) };
+  readonly member = { id: nodeId, name: "attic", addresses: [], isAlive: true, facts: new Map() };
   readonly faces: object[] = [];
   /** A catalog in memory has no leases. These are the timers that end them, and the lease of the project's hold. */
   readonly #expiries = new Map<number, () => void>();
@@ -92,6 +93,8 @@ export class World {
   } as HistoryHost["logger"];
 
   static async start(...objects: readonly KubernetesObject[]): Promise<World> {
+    // Virtual time does not wait for the disk, from which the first check loads its library.
+    await validate((v) => v.null(), null, "nothing");
     const world = new World();
     await world.#startControllers();
     await world.apply(
