@@ -1680,6 +1680,9 @@ importers:
       '@revoada/pod-host':
         specifier: workspace:^
         version: link:../../pods/pod-host
+      '@revoada/service-kit':
+        specifier: workspace:^
+        version: link:../../node/service-kit
       '@revoada/utils':
         specifier: workspace:^
         version: link:../../internal/utils
@@ -1785,6 +1788,9 @@ importers:
       '@revoada/pod-host':
         specifier: workspace:^
         version: link:../../pods/pod-host
+      '@revoada/service-kit':
+        specifier: workspace:^
+        version: link:../../node/service-kit
       '@revoada/standby':
         specifier: workspace:^
         version: link:../standby

@@ -2,8 +2,9 @@
 import { resolve } from "node:path";
 import type { Backups } from "@revoada/backup";
 import type { BackupFileOrder, BackupProgress, BackupRepository, FileAnswer } from "@revoada/backup/internal";
+import { backupCommand } from "@revoada/backup/internal/command";
 import { FabricError } from "@revoada/fabric";
-import { formatBytes, toPlain } from "@revoada/utils";
+import { formatBytes } from "@revoada/utils";
 import { decodeTextFile } from "@revoada/utils/text";
 import { CliValueError } from "../errors.ts";
 import type { FlagSpec, Invocation } from "./command.ts";
@@ -95,10 +96,9 @@ export async function callBackups<Verb extends keyof Backups>(
   // A program that asks for JSON reads errors as JSON too.
   const show = invocation.has("output") && !stderr.isTerminal ? undefined : progressOn(stderr);
   return withNode(invocation, async ({ control }) => {
-    for await (const item of control.stream("backup", toPlain({ verb, order }), { signal })) {
-      const { progress, result } = item as unknown as { progress?: BackupProgress; result: never };
-      if (progress === undefined) return result;
-      show?.(progress);
+    for await (const answer of backupCommand.stream(control, { verb, order }, { signal })) {
+      if ("result" in answer) return answer.result as never;
+      if ("progress" in answer) show?.(answer.progress);
     }
     signal.throwIfAborted();
     throw new FabricError("CONTROL_CLOSED", "the daemon ended the call without a result");
@@ -112,7 +112,7 @@ export async function* readBackupFiles(invocation: Invocation, given: BackupFile
   const bar = new ProgressBar(stderr, "");
   const show = stderr.isTerminal ? progressOn(stderr) : undefined;
   await using node = await connectDaemon(invocation, signal);
-  const answers: AsyncIterable<unknown> = node.control.stream("backup", toPlain({ verb: "files", order }), { signal });
+  const answers = backupCommand.stream(node.control, { verb: "files", order }, { signal });
   const isToTerminal = stdout.isTerminal && invocation.arguments.at(-1) === "-";
   try {
     for await (const answer of answers as AsyncIterable<FileAnswer>) {

@@ -1,48 +1,50 @@
 /** Answers the requests of this node and of its peers. */
 import { type Duplex, InvalidValueError, isFabricError } from "@revoada/fabric";
-import { NodeRestrictedError } from "@revoada/fabric/internal";
-import { ignore, KeyedMutex, unlessAborted, waitAtMost } from "@revoada/utils";
+import { refuseLimited } from "@revoada/service-kit/internal";
+import { ignore, KeyedMutex, memberAllows, unlessAborted, waitAtMost } from "@revoada/utils";
 import { attemptBackup } from "./attempt.ts";
 import { answerOver, type Call, callOver, type Request } from "./calls.ts";
 import { notConfigured } from "./configure.ts";
-import {
-  parseBackupOrder,
-  parseDeleteOrder,
-  parseFileOrder,
-  parseRepositoryOrder,
-  parseRestoreOrder,
-} from "./core/orders.ts";
+import { backupOrder, deleteOrder, fileOrder, repositoryOrder, restoreOrder } from "./core/orders.ts";
 import type { BackupProgress, BackupSettings, RepositoryOrder, RestoreOrder } from "./core/types.ts";
 import { deleteBackups } from "./deletion.ts";
 import { BackupError } from "./errors.ts";
-import { ExclusiveWork, type StopOrder } from "./exclusive.ts";
+import { ExclusiveWork } from "./exclusive.ts";
 import { readFiles } from "./files.ts";
 import type { BackupHost } from "./host.ts";
 import { listBackups } from "./inventory.ts";
-import { type Job, volumeVerbs } from "./job.ts";
+import { type Job, type VolumeVerb, volumeVerbs } from "./job.ts";
 import type { Lock, Purpose } from "./lock.ts";
-import { isTrusted, mayRunRestic } from "./nodes.ts";
+import { mayRunRestic } from "./nodes.ts";
 import { run } from "./program.ts";
 import { Readiness } from "./readiness.ts";
 import { requireRepository, serverOfDirectory } from "./repository-directory.ts";
+import { checkVolumeOrder, parseOrder, probeOrder, stopOrder } from "./requests.ts";
 import { Restic } from "./restic.ts";
 import { restore } from "./restore.ts";
 import { statusNow } from "./schedule.ts";
-import { readBackupState, readRepository } from "./store.ts";
+import { readBackupState, repositoryRecord } from "./store.ts";
 import { verifyBackup, verifyNewest } from "./verify.ts";
 import type { ExportOrder } from "./volume-export.ts";
 import { removeTrial } from "./volume-trial.ts";
 
-/** The answer to a probe, from a release whose backups have the paths of machines. Earlier ones give none. */
-export const pathsAnswer = "paths";
+/** The verbs that came with the backups of paths. */
+const pathVerbs: ReadonlySet<string> = new Set<VolumeVerb>([
+  "inspect-path",
+  "examine-path",
+  "stage-path",
+  "swap-path",
+  "pack-left-out",
+  "link-left-out",
+]);
 const progressMs = 250;
 const stopMs = 10_000;
 
-/** Work in one queue runs in turn, so that that of a caller who is gone has ended before a sweep or the next hook. No restore waits for a hook. */
+/** Work in one queue runs in turn, so that the work of a caller who is gone has ended before a sweep or the next hook. No restore waits for a hook. */
 function queueOf({ verb, order }: Request): string | undefined {
   if (["check-volumes", "room", "pool-room", "inspect-path", "examine-path", "pack-left-out"].includes(verb))
     return undefined;
-  if (verb === "export") return `export ${(order as ExportOrder).volumes[0]?.name}`;
+  if (verb === "export") return `export ${(order as Partial<ExportOrder> | undefined)?.volumes?.[0]?.name}`;
   return verb === "try" ? "try" : "restore";
 }
 
@@ -71,6 +73,8 @@ export class BackupNode implements AsyncDisposable {
     const node = nodes.list().find((one) => one.name === name);
     if (node?.isAlive !== true)
       throw new BackupError("BACKUP_FAILED", `node ${name} is ${node === undefined ? "not in the cluster" : "down"}`);
+    if (pathVerbs.has(request.verb) && !memberAllows(node, "backupPaths"))
+      throw new BackupError("BACKUP_REFUSED", `node ${name} has an earlier release; upgrade it`);
     const signal = AbortSignal.any([call.signal, this.signal]);
     try {
       return await callOver(await transport.open(node.id, protocol, { signal }), request, { ...call, signal });
@@ -86,8 +90,8 @@ export class BackupNode implements AsyncDisposable {
 
   serve(stream: Duplex): Promise<void> {
     return answerOver(stream, async (request, call) => {
-      if (isTrusted(this.#host, stream.peer)) return this.#answer(request, call);
-      throw new NodeRestrictedError("use backups");
+      refuseLimited(this.#host, stream.peer, "use backups");
+      return this.#answer(request, call);
     });
   }
 
@@ -108,25 +112,20 @@ export class BackupNode implements AsyncDisposable {
   }
 
   async #dispatch({ verb, order }: Request, call: Call): Promise<unknown> {
-    const host = this.#host;
-    if (Object.hasOwn(volumeVerbs, verb)) {
-      const queue = queueOf({ verb, order });
-      const work = (): Promise<unknown> => volumeVerbs[verb as keyof typeof volumeVerbs](host, order as never, call);
-      return queue === undefined ? work() : this.#volumeWork.run(queue, work);
-    }
+    if (Object.hasOwn(volumeVerbs, verb)) return this.#workOnVolumes(verb as VolumeVerb, order, call);
     switch (verb) {
       case "probe":
-        return this.#probe(order as Partial<BackupSettings>, call).then(() => pathsAnswer);
+        return this.#probe(await parseOrder(probeOrder, order), call);
       case "locate":
-        return this.#locate(order as Partial<BackupSettings>, call);
+        return this.#locate(await parseOrder(probeOrder, order), call);
       case "check":
         return this.#readiness.obstacles(await this.#job({}, call), order === true);
       case "stop":
-        return this.#exclusive.stop(order as StopOrder);
+        return this.#exclusive.stop(await parseOrder(stopOrder, order));
       case "list":
-        return listBackups(await this.#job(parseRepositoryOrder(order), call));
+        return listBackups(await this.#job(await parseOrder(repositoryOrder, order), call));
       case "delete": {
-        const wanted = parseDeleteOrder(order);
+        const wanted = await parseOrder(deleteOrder, order);
         return this.#locked("deletion", wanted, call, (job, lock) => deleteBackups(job, lock, wanted));
       }
       case "verify-if-due":
@@ -134,18 +133,18 @@ export class BackupNode implements AsyncDisposable {
           if (await this.#isDue("nextVerificationMs")) await verifyNewest(job);
         });
       case "verify": {
-        const wanted = parseBackupOrder(order);
+        const wanted = await parseOrder(backupOrder, order);
         return verifyBackup(await this.#job(wanted, call), wanted);
       }
       case "files": {
-        const wanted = parseFileOrder(order);
+        const wanted = await parseOrder(fileOrder, order);
         return readFiles(await this.#job(wanted, call), wanted, call);
       }
       case "create":
       case "create-if-due":
-        return this.#create(parseRepositoryOrder(order), verb === "create-if-due", call);
+        return this.#create(await parseOrder(repositoryOrder, order), verb === "create-if-due", call);
       case "restore": {
-        const wanted = parseRestoreOrder(order);
+        const wanted = await parseOrder(restoreOrder, order);
         // A copy repairs nothing, so it is not worth the backup of the live apps.
         const isUrgent = wanted.as === undefined;
         return this.#exclusive.run(
@@ -158,6 +157,16 @@ export class BackupNode implements AsyncDisposable {
       default:
         throw new InvalidValueError("verb", verb, "one that this release knows");
     }
+  }
+
+  /** The order is checked in its queue, so that work begins in the order of its arrival. */
+  #workOnVolumes(verb: VolumeVerb, order: unknown, call: Call): Promise<unknown> {
+    const work = async (): Promise<unknown> => {
+      await checkVolumeOrder(verb, order);
+      return volumeVerbs[verb](this.#host, order as never, call);
+    };
+    const queue = queueOf({ verb, order });
+    return queue === undefined ? work() : this.#volumeWork.run(queue, work);
   }
 
   /** Rejects unless this node can run restic on the repository. */
@@ -203,7 +212,7 @@ export class BackupNode implements AsyncDisposable {
 
   async #job(order: Partial<RestoreOrder>, call: Call): Promise<Job> {
     const host = this.#host;
-    const repository = order.repository ?? (await readRepository(host.catalog));
+    const repository = order.repository ?? (await repositoryRecord.get({ catalog: host.catalog }));
     if (repository === undefined && order.historyOf === undefined) throw notConfigured();
     const { signal } = call;
     const begin: Job["begin"] = (step, totalBytes = 0) => {
@@ -219,7 +228,6 @@ export class BackupNode implements AsyncDisposable {
       return count;
     };
     const warn: Job["warn"] = (warning) => {
-      // A client of an earlier release shows it as a step.
       const progress: BackupProgress = { step: warning, bytes: 0, totalBytes: 0, isWarning: true };
       call.emit?.(progress).catch(ignore("the client has gone"));
     };

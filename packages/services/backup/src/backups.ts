@@ -1,20 +1,19 @@
 import { PassThrough } from "node:stream";
 import { type Duplex, isFabricError, type OverviewRepository } from "@revoada/fabric";
-import { NodeRestrictedError } from "@revoada/fabric/internal";
-import { ignore, messageOf, sleep, unlessAborted, waitAtMost } from "@revoada/utils";
-import { BackupNode, pathsAnswer } from "./backup-node.ts";
+import { refuseLimited } from "@revoada/service-kit/internal";
+import { ignore, memberAllows, messageOf, sleep, unlessAborted, waitAtMost } from "@revoada/utils";
+import { BackupNode } from "./backup-node.ts";
 import type { Call } from "./calls.ts";
 import { configure, notConfigured, removeSettings } from "./configure.ts";
 import {
-  parseBackupOrder,
-  parseConfigureOrder,
-  parseDeleteOrder,
-  parseFileOrder,
-  parseRepositoryOrder,
-  parseRestoreOrder,
+  backupOrder,
+  configureOrder,
+  deleteOrder,
+  fileOrder,
+  repositoryOrder,
+  restoreOrder,
   withoutUser,
 } from "./core/orders.ts";
-import { holdersOf, type Whereabouts } from "./core/file-server.ts";
 import type {
   BackupFileOrder,
   BackupOrder,
@@ -31,10 +30,11 @@ import type {
   RepositoryOrder,
   RestoreOrder,
 } from "./core/types.ts";
-import { BackupError, isUnknownVerb } from "./errors.ts";
+import { BackupError } from "./errors.ts";
 import type { BackupHost } from "./host.ts";
-import { isTrusted, mayRunRestic } from "./nodes.ts";
+import { mayRunRestic } from "./nodes.ts";
 import { isDirectory } from "./repository-directory.ts";
+import { parseOrder } from "./requests.ts";
 import { adoptDefaults, Schedule, statusNow } from "./schedule.ts";
 import { maxErrorLength, readBackupState, updateState } from "./store.ts";
 
@@ -97,7 +97,11 @@ export function openBackups(host: BackupHost): BackupService {
   return new Service(host);
 }
 
-type Probed = BackupOverview["masters"][number] & { readonly knowsPaths?: boolean };
+/** A master that has the repository's directory, with the file server that it is mounted from. */
+interface DirectoryHolder {
+  readonly node: string;
+  readonly server?: string;
+}
 
 function answerOf(item: object): FileAnswer {
   // The bytes of a call are valid only until they have been emitted.
@@ -133,7 +137,7 @@ class Service implements BackupService {
       )) === undefined;
     return {
       ...(isUnchecked && { isUnchecked }),
-      masters: (await probes).map(({ node, problem }) => (problem === undefined ? { node } : { node, problem })),
+      masters: await probes,
       ...statusNow(this.#host, await readBackupState(catalog)),
     };
   }
@@ -146,7 +150,7 @@ class Service implements BackupService {
     // It goes into messages, and some servers take a token as the name of the user.
     if (!isDirectory(location)) return { location: withoutUser(location) };
     const answers = await Promise.all(this.#masters().map((node) => this.#locate(node, settings)));
-    return { location, holders: holdersOf(answers.filter((answer) => answer !== undefined)) };
+    return { location, holders: answers.filter((answer) => answer !== undefined) };
   }
 
   async configure(
@@ -154,7 +158,7 @@ class Service implements BackupService {
     { signal = this.#node.signal }: BackupCallOptions = {},
   ): Promise<BackupOverview> {
     this.#requireTrusted();
-    const order = parseConfigureOrder(given);
+    const order = await parseOrder(configureOrder, given);
     if (order.repository !== undefined) await this.#runnerFor(order);
     await configure(this.#host, order, signal);
     return this.status();
@@ -167,23 +171,23 @@ class Service implements BackupService {
   }
 
   async create(order?: RepositoryOrder, options?: BackupCallOptions): Promise<BackupReport> {
-    return this.#run("create", parseRepositoryOrder(order), options);
+    return this.#run("create", await parseOrder(repositoryOrder, order), options);
   }
 
   async list(order?: RepositoryOrder, options?: BackupCallOptions): Promise<readonly ListedBackup[]> {
-    return this.#run("list", parseRepositoryOrder(order), options);
+    return this.#run("list", await parseOrder(repositoryOrder, order), options);
   }
 
   async verify(order: BackupOrder, options?: BackupCallOptions): Promise<BackupReport> {
-    return this.#run("verify", parseBackupOrder(order), options);
+    return this.#run("verify", await parseOrder(backupOrder, order), options);
   }
 
   async restore(order: RestoreOrder, options?: BackupCallOptions): Promise<BackupReport> {
-    return this.#run("restore", parseRestoreOrder(order), options);
+    return this.#run("restore", await parseOrder(restoreOrder, order), options);
   }
 
   async delete(order: DeleteOrder, options?: BackupCallOptions): Promise<readonly BackupSummary[]> {
-    return this.#run("delete", parseDeleteOrder(order), options);
+    return this.#run("delete", await parseOrder(deleteOrder, order), options);
   }
 
   async *files(order: BackupFileOrder, signal: AbortSignal): AsyncGenerator<FileAnswer, void> {
@@ -192,7 +196,7 @@ class Service implements BackupService {
     const answers = new PassThrough({ objectMode: true });
     const emit = (item: object): Promise<void> =>
       unlessAborted(new Promise((resolve) => answers.write(answerOf(item), () => resolve())), call.signal);
-    const work = this.#ask("files", parseFileOrder(order), { ...call, emit });
+    const work = this.#ask("files", await parseOrder(fileOrder, order), { ...call, emit });
     void Promise.allSettled([work]).then(() => answers.end());
     try {
       yield* answers as AsyncIterable<FileAnswer>;
@@ -237,10 +241,9 @@ class Service implements BackupService {
         const isFirst =
           nodes.list().find(({ id, isAlive }) => isAlive && mayRunRestic(this.#host, id))?.name === nodeName;
         const isDue = clock.monotonicMs() - checkedMs >= checkMs;
-        // The first may have an earlier release, which would never clear an obstacle.
-        if (!(isFirst ? isDue || isSuspect || isBlocked : isDue && isBlocked)) continue;
+        if (!isFirst || !(isDue || isSuspect || isBlocked)) continue;
         const obstacle = await this.#findObstacle(false);
-        if (obstacle === undefined || (isSuspect && isFirst)) await this.#recordObstacle(state, obstacle);
+        if (obstacle === undefined || isSuspect) await this.#recordObstacle(state, obstacle);
         isSuspect = obstacle !== undefined;
         checkedMs = clock.monotonicMs();
       } catch (error) {
@@ -257,7 +260,7 @@ class Service implements BackupService {
       return (found as readonly string[]).join("; ").slice(0, maxErrorLength) || undefined;
     } catch (error) {
       if (signal.aborted || (isFabricError(error) && error.retryable)) throw error;
-      return isUnknownVerb(error) ? undefined : messageOf(error).slice(0, maxErrorLength);
+      return messageOf(error).slice(0, maxErrorLength);
     }
   }
 
@@ -270,7 +273,7 @@ class Service implements BackupService {
   }
 
   #requireTrusted(): void {
-    if (!isTrusted(this.#host, this.#host.transport.localId)) throw new NodeRestrictedError("use backups");
+    refuseLimited(this.#host, this.#host.transport.localId, "use backups");
   }
 
   #run<T>(verb: string, order: RepositoryOrder, options: BackupCallOptions = {}): Promise<T> {
@@ -281,12 +284,7 @@ class Service implements BackupService {
 
   async #ask<T>(verb: string, order: RepositoryOrder, call: Call): Promise<T> {
     this.#requireTrusted();
-    const runner = await this.#runnerFor(order);
-    return (await this.#node.ask(runner, { verb, order }, call).catch((error: unknown) => {
-      throw isUnknownVerb(error)
-        ? new BackupError("BACKUP_REFUSED", `node ${runner} has an earlier release; upgrade it`)
-        : error;
-    })) as T;
+    return (await this.#node.ask(await this.#runnerFor(order), { verb, order }, call)) as T;
   }
 
   /** By name, so that all nodes choose the same one. */
@@ -309,33 +307,32 @@ class Service implements BackupService {
     const problems: string[] = [];
     let earlier: string | undefined;
     for (const node of repository === undefined ? this.#masters() : [this.#host.nodeName]) {
-      const { problem, knowsPaths } = await this.#probe(node, settings);
+      const { problem } = await this.#probe(node, settings);
       if (problem !== undefined) problems.push(`on ${node}: ${problem}`);
-      else if (knowsPaths) return node;
-      // It would call a backup whole that lacks the paths of machines.
+      else if (this.#savesPaths(node)) return node;
+      // A master of 0.6.0 is the last choice: it calls a backup whole that lacks the paths of machines.
       else earlier ??= node;
     }
     if (earlier !== undefined) return earlier;
     throw new BackupError("BACKUP_NO_REPOSITORY", `cannot use the repository ${problems.join("; ")}`);
   }
 
-  /** Undefined if the node lacks the directory. One of an earlier release does not say what it is mounted from. */
-  async #locate(node: string, order: BackupSettings): Promise<Whereabouts | undefined> {
-    const call = { signal: AbortSignal.timeout(locateMs) };
-    const ask = (verb: string): Promise<unknown> => this.#node.ask(node, { verb, order }, call);
-    return ask("locate")
-      .then((server): Whereabouts => ({ node, ...(typeof server === "string" && { server }) }))
-      .catch(async (error: unknown) => {
-        if (!isUnknownVerb(error)) throw error;
-        await ask("probe");
-        return { node, isOfEarlierRelease: true };
-      })
+  #savesPaths(node: string): boolean {
+    const { nodes, nodeName } = this.#host;
+    return node === nodeName || nodes.list().some((one) => one.name === node && memberAllows(one, "backupPaths"));
+  }
+
+  /** Asks a master about the repository's directory. Undefined if it lacks that. */
+  #locate(node: string, order: BackupSettings): Promise<DirectoryHolder | undefined> {
+    return this.#node
+      .ask(node, { verb: "locate", order }, { signal: AbortSignal.timeout(locateMs) })
+      .then((server): DirectoryHolder => ({ node, ...(typeof server === "string" && { server }) }))
       .catch(ignore("backup status says why a master cannot use the repository"));
   }
 
-  #probe(node: string, order: Partial<BackupSettings>): Promise<Probed> {
+  #probe(node: string, order: Partial<BackupSettings>): Promise<BackupOverview["masters"][number]> {
     return this.#node.ask(node, { verb: "probe", order }, { signal: AbortSignal.timeout(probeMs) }).then(
-      (answer) => ({ node, knowsPaths: answer === pathsAnswer }),
+      () => ({ node }),
       (error: unknown) => ({ node, problem: messageOf(error) }),
     );
   }

@@ -1,4 +1,4 @@
-import { FabricError, isFabricError } from "@revoada/fabric";
+import { FabricError } from "@revoada/fabric";
 
 type BackupErrorCode =
   | "BACKUP_BUSY"
@@ -19,9 +19,4 @@ export class BackupError extends FabricError {
   constructor(code: BackupErrorCode, message: string) {
     super(code, message, { retryable: ["BACKUP_BUSY", "BACKUP_CANCELLED", "BACKUP_LOCKED"].includes(code) });
   }
-}
-
-/** True for the answer of a node whose release lacks the call. */
-export function isUnknownVerb(error: unknown): boolean {
-  return isFabricError(error, "FABRIC_INVALID_VALUE") && error.message.startsWith("verb:");
 }

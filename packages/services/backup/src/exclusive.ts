@@ -4,7 +4,7 @@ import { disposeAll, ignore, sleepOrThrow, waitAtMost, whenAborted } from "@revo
 import type { Call, Request } from "./calls.ts";
 import { BackupError } from "./errors.ts";
 import type { BackupHost } from "./host.ts";
-import { type Holder, type Lock, type Purpose, readHolder, takeLock } from "./lock.ts";
+import { type Lock, type LockOwner, type Purpose, readHolder, takeLock } from "./lock.ts";
 import type { TakeLock } from "./project-leases.ts";
 import { updateState } from "./store.ts";
 
@@ -52,8 +52,8 @@ export class ExclusiveWork {
       if (cancel !== undefined) whenAborted(cancel, () => end.abort(cancel.reason));
       const lock = taken.use(await (isUrgent ? this.#preempt(call) : takeLock(this.#host, purpose)));
       whenAborted(lock.signal, () => end.abort(lock.signal.reason));
-      this.#running.set(lock.lease, { end, ended: ended.promise });
-      taken.defer(() => void this.#running.delete(lock.lease));
+      this.#running.set(lock.id, { end, ended: ended.promise });
+      taken.defer(() => void this.#running.delete(lock.id));
       return lock;
     };
     try {
@@ -107,7 +107,7 @@ export class ExclusiveWork {
   }
 
   /** Waits for the lock of a lost node to expire, since a restore is repeated right after its master has died. False if it is still held. */
-  async #outlast({ lease, node, purpose }: Holder, { signal, emit }: Call): Promise<boolean> {
+  async #outlast({ lease, node, purpose }: LockOwner, { signal, emit }: Call): Promise<boolean> {
     const { clock, nodes } = this.#host;
     const isLost = (): boolean => !nodes.list().some(({ name, isAlive }) => name === node && isAlive);
     if (!isLost()) return false;
@@ -120,7 +120,7 @@ export class ExclusiveWork {
     return true;
   }
 
-  async #end({ lease, node, purpose }: Holder, reason: string, signal: AbortSignal): Promise<void> {
+  async #end({ lease, node, purpose }: LockOwner, reason: string, signal: AbortSignal): Promise<void> {
     const { catalog, clock } = this.#host;
     const stopped = this.#ask(node, { verb: "stop", order: { lease, reason } }, { signal }).catch(
       ignore("the holder counts as still running", false),
@@ -129,7 +129,7 @@ export class ExclusiveWork {
     signal.throwIfAborted();
     if (!yielding.has(purpose))
       throw new BackupError("BACKUP_BUSY", `the ${purpose} on ${node} has not stopped; see revoada backup status`);
-    // The node is down, hangs, or has an earlier release. It stops when it next renews the lease, and its writes are fenced.
+    // The node is down, or hangs. It stops when it next renews the lease, and its writes are fenced.
     await catalog.leases.revoke(lease).catch((error: unknown) => {
       if (!isFabricError(error, "CATALOG_LEASE_NOT_FOUND")) throw error;
     });

@@ -2,7 +2,6 @@
 import { isFabricError } from "@revoada/fabric";
 import { setBounded, unlessCode } from "@revoada/utils";
 import { listAppData } from "./app-data.ts";
-import { earlierGaps, isUnchosenGap } from "./core/earlier-gaps.ts";
 import {
   copiesIn,
   coversPathsTag,
@@ -16,6 +15,7 @@ import { listed } from "./core/retention.ts";
 import type { ListedBackup } from "./core/types.ts";
 import { BackupError } from "./errors.ts";
 import type { Job } from "./job.ts";
+import { earlierGaps, isUnchosenGap } from "./migrations/earlier-gaps.ts";
 import type { Restic } from "./restic.ts";
 import { readBackupState } from "./store.ts";
 

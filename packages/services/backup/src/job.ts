@@ -35,6 +35,8 @@ interface VolumeVerbs {
   readonly "swap-path": typeof swapPath;
 }
 
+export type VolumeVerb = keyof VolumeVerbs;
+
 /** What the master that runs restic asks of the nodes that have the volumes. */
 export const volumeVerbs: VolumeVerbs = {
   "check-volumes": checkVolumes,
@@ -64,7 +66,7 @@ export interface Job {
   begin(step: string, totalBytes?: number): (bytes: number) => void;
   /** Tells the client at once what it must know before anything changes. */
   warn(warning: string): void;
-  ask<Verb extends keyof VolumeVerbs>(
+  ask<Verb extends VolumeVerb>(
     node: string,
     verb: Verb,
     order: Parameters<VolumeVerbs[Verb]>[1],

@@ -1,14 +1,10 @@
 import type { ClusterNode, NodeId } from "@revoada/fabric";
 import { voteOnlyKey } from "@revoada/fabric/internal";
+import { isLimited } from "@revoada/service-kit/internal";
 import type { BackupHost } from "./host.ts";
 
-export function isTrusted({ nodes }: BackupHost, node: NodeId): boolean {
-  const record = nodes.formation().nodes.get(node);
-  return record !== undefined && record.limitedTo === undefined;
-}
-
 export function isTrustedName(host: BackupHost, name: string | undefined): boolean {
-  return host.nodes.list().some((one) => one.name === name && isTrusted(host, one.id));
+  return host.nodes.list().some((one) => one.name === name && !isLimited(host, one.id));
 }
 
 export function onlyVotes({ facts }: ClusterNode): boolean {
@@ -17,7 +13,7 @@ export function onlyVotes({ facts }: ClusterNode): boolean {
 
 /** True for a node that may be given the data of any volume. */
 export function mayHoldData(host: BackupHost, node: NodeId): boolean {
-  return isTrusted(host, node) && !host.nodes.list().some((one) => one.id === node && onlyVotes(one));
+  return !isLimited(host, node) && !host.nodes.list().some((one) => one.id === node && onlyVotes(one));
 }
 
 /** Voters hold the keys and a replica. */

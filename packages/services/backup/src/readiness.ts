@@ -5,7 +5,6 @@ import { listAppData } from "./app-data.ts";
 import { entriesOf, isPathEntry } from "./core/manifest.ts";
 import { recordedCopies, recordedSuccess } from "./core/retention.ts";
 import type { BackupState } from "./core/types.ts";
-import { isUnknownVerb } from "./errors.ts";
 import { gapFinder, inventory } from "./inventory.ts";
 import type { Job } from "./job.ts";
 import { lockHolder } from "./lock.ts";
@@ -47,7 +46,7 @@ async function volumeObstacles(job: Job, state: BackupState): Promise<readonly s
     const signal = AbortSignal.any([job.signal, end.signal]);
     const verdict = job.ask(node, "check-volumes", volumes, { signal }).then(
       () => [],
-      (error: unknown) => (isUnknownVerb(error) ? [] : [messageOf(error)]),
+      (error: unknown) => [messageOf(error)],
     );
     const reasons = (await waitAtMost(answerMs, verdict, job.host)) ?? ["it does not answer; its disk may hang"];
     end.abort();

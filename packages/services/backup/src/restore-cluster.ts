@@ -1,5 +1,6 @@
 /** Restores a whole cluster. All data is first put where nothing uses it; then one commit replaces the catalog. */
 import { privateKey } from "@revoada/fabric/objects";
+import { encodeRecord, recordKey } from "@revoada/service-kit/internal";
 import { uuidOf } from "@revoada/workload/internal/controller";
 import { imagesOfWorkloads, withRestoredImages, type WorkloadImages } from "@revoada/workload/internal/images";
 import {
@@ -35,7 +36,7 @@ import { prepareImages, previewImages } from "./restore-images.ts";
 import { isWithin, presentObjects, restoreTransform, type Survey, survey } from "./restored-entries.ts";
 import { scratchFile } from "./scratch.ts";
 import { replicate, saveResources, stage, type Staging, sweep, sweptOnFailure, waitingNotes } from "./staging.ts";
-import { backupOwner, encodeJson, readBackupState, repositoryKey, stateKey } from "./store.ts";
+import { readBackupState, repositoryRecord, stateRecord } from "./store.ts";
 import { chooseStorages, listClasses, planTargets, storageKinds } from "./targets.ts";
 
 /** They are about pods that are not restored. */
@@ -122,7 +123,7 @@ async function commit({ host, signal }: Job, plan: Plan, places: Relocation["pla
   await keys.importKeys(backup.manifest.keys);
   const state = await readBackupState(catalog);
   const next = stateAfter(host, backup, state);
-  const secretKey = privateKey(backupOwner, repositoryKey);
+  const secretKey = recordKey(repositoryRecord);
   const repository = await catalog.get(secretKey);
   const dropped = new Set(backup.manifest.leasedKeys);
   if (next.settings === undefined) dropped.add(secretKey.toHex());
@@ -137,10 +138,7 @@ async function commit({ host, signal }: Job, plan: Plan, places: Relocation["pla
       ...handovers,
       ...(await chosenClasses(host, surveyed, places)),
     ],
-    keptEntries: [
-      { key: privateKey(backupOwner, stateKey), value: encodeJson(next) },
-      ...(repository ? [repository] : []),
-    ],
+    keptEntries: [encodeRecord(stateRecord, next), ...(repository ? [repository] : [])],
     latestAccess: plan.latest,
     drops: (key) => dropped.has(key.toHex()) || droppedRanges.some((range) => isWithin(range, key)),
     change(object) {
@@ -210,7 +208,7 @@ export async function restoreCluster(job: Job, order: RestoreOrder, takeLock: Ta
   if (order.dryRun === true) {
     const { notes } = await planTargets(job, volumes, storages, order);
     return report([
-      ...(await previewImages(job, programs, order)),
+      ...(await previewImages(job, programs)),
       ...(await adaptationOf(host, plan)).notes,
       ...notes,
       ...warnings,

@@ -15,7 +15,7 @@ import { scanSnapshot } from "./snapshot-scan.ts";
 export async function stageContent(
   { host }: Job,
   backup: OpenedBackup,
-  { lease }: Lock,
+  { id: lease }: Lock,
   only?: ReadonlySet<ContentHash>,
 ): Promise<void> {
   const { blobs } = backup.manifest;

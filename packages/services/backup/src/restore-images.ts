@@ -13,13 +13,13 @@ import {
 } from "@revoada/workload/internal/images";
 import type { Node, Secret } from "@revoada/workload/internal/objects";
 import type { KubernetesObject } from "@revoada/workload/objects";
-import { changedImageWarnings, movedTags, pinNotes, unknownImageWarnings, withoutUnusedImages } from "./core/images.ts";
-import { selectorOf, someOf } from "./core/kinds.ts";
+import { changedImageWarnings, pinNotes, unknownImageWarnings, withoutUnusedImages } from "./core/images.ts";
+import { selectorOf } from "./core/kinds.ts";
 import { resourcesPart, type VolumeEntry } from "./core/manifest.ts";
 import { programKinds } from "./core/omitted.ts";
 import { relocated, type Relocation } from "./core/relocation.ts";
 import type { RestoreOrder } from "./core/types.ts";
-import { BackupError, isUnknownVerb } from "./errors.ts";
+import { BackupError } from "./errors.ts";
 import type { LostImage } from "./host.ts";
 import type { Job } from "./job.ts";
 import type { Lock } from "./lock.ts";
@@ -52,37 +52,6 @@ interface PreparedImages extends AsyncDisposable {
 async function presentImages({ host }: Job): Promise<readonly WorkloadImages[]> {
   const kinds = [...programKinds, "apps/ReplicaSet"].map(selectorOf);
   return imagesOfWorkloads((await Promise.all(kinds.map(({ kind, group }) => listObjects(host, kind, group)))).flat());
-}
-
-/** The node that runs the controllers, if its release has no pins and passes no pull on. */
-async function earlierControllers(job: Job): Promise<string | undefined> {
-  const { catalog, nodes, nodeName } = job.host;
-  const holder = (await catalog.leases.list()).find(({ duty }) => duty === "workloads")?.holder;
-  const name = nodes.list().find(({ id }) => id === holder)?.name;
-  if (name === undefined || name === nodeName) return undefined;
-  // This call came with the same release.
-  const isEarlier = await job.ask(name, "pool-room", undefined).then(() => false, isUnknownVerb);
-  return isEarlier ? name : undefined;
-}
-
-/** Under earlier controllers, a restore works as in their release, and says so. It is refused only where that would start another version. */
-async function earlierReleaseWarnings(
-  job: Job,
-  { images }: RestoredPrograms,
-  { allowMissingImages }: RestoreOrder,
-): Promise<readonly string[]> {
-  const node = images.every(({ pins }) => pins.length === 0) ? undefined : await earlierControllers(job);
-  if (node === undefined) return [];
-  const cause = `the controllers on ${node} are of an earlier release`;
-  const moved = movedTags(images, await presentImages(job));
-  if (moved.length > 0 && allowMissingImages !== true)
-    throw new BackupError(
-      "BACKUP_REFUSED",
-      `${cause}, and would start today's version of ${someOf(moved)} on the restored data. Upgrade all masters first, or add --allow-missing-images`,
-    );
-  return [
-    `warning: ${cause}, so no image is pulled first, and pods run what their tags name until that node is upgraded`,
-  ];
 }
 
 async function needsOf(job: Job, programs: RestoredPrograms): Promise<readonly ImageNeed[]> {
@@ -149,23 +118,11 @@ async function bringBack(job: Job, lock: Lock, programs: RestoredPrograms): Prom
 }
 
 /** The notes of a dry run, which pulls nothing. */
-export async function previewImages(
-  job: Job,
-  programs: RestoredPrograms,
-  order: RestoreOrder,
-): Promise<readonly string[]> {
-  const earlier = await earlierReleaseWarnings(job, programs, order);
-  const pulls = earlier.length > 0 ? [] : describePulls(await needsOf(job, programs));
+export async function previewImages(job: Job, programs: RestoredPrograms): Promise<readonly string[]> {
+  const pulls = describePulls(await needsOf(job, programs));
   const outlook = pulls.length === 0 ? [] : ["a restore that cannot get an image is refused before anything stops"];
   const lost = (await lostImagesOf(job, programs)).map(lostNote);
-  return [
-    ...earlier,
-    ...unknownImageWarnings(programs.images),
-    ...lost,
-    ...pulls,
-    ...outlook,
-    ...pinNotes(programs.images),
-  ];
+  return [...unknownImageWarnings(programs.images), ...lost, ...pulls, ...outlook, ...pinNotes(programs.images)];
 }
 
 /** Says which digests the backup lacks, and has the nodes pull. Throws `BACKUP_REFUSED` if one cannot. */
@@ -175,11 +132,10 @@ export async function prepareImages(
   programs: RestoredPrograms,
   order: RestoreOrder,
 ): Promise<PreparedImages> {
-  const earlier = await earlierReleaseWarnings(job, programs, order);
-  const warnings = [...earlier, ...unknownImageWarnings(programs.images)];
+  const warnings = unknownImageWarnings(programs.images);
   for (const warning of warnings) job.warn(warning);
   const notes = [...warnings, ...(await bringBack(job, lock, programs)), ...pinNotes(programs.images)];
-  const needs = earlier.length > 0 ? [] : await needsOf(job, programs);
+  const needs = await needsOf(job, programs);
   if (needs.length === 0) return { notes, [Symbol.asyncDispose]: async () => undefined };
   const fetched = await fetchImages(job.host, {
     name: "restore",

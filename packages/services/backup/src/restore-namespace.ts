@@ -197,7 +197,7 @@ export async function restoreOpened(
   if (order.dryRun === true) {
     const { notes } = await planTargets(job, volumes, storages, order);
     return report(host, source, [
-      ...(await previewImages(job, programs, order)),
+      ...(await previewImages(job, programs)),
       ...preview.notes,
       ...notes,
       ...waitingNotes(volumes, new Map(), order),

@@ -1,5 +1,6 @@
 import type { Catalog, RestoreOptions, Revision } from "@revoada/fabric";
-import { privateKey } from "@revoada/fabric/objects";
+import { defineRecord } from "@revoada/service-kit";
+import { bareFormat, encodeRecord, recordKey } from "@revoada/service-kit/internal";
 import { compareBytes } from "@revoada/utils";
 import { uuidOf } from "@revoada/workload/internal/controller";
 import { adaptedKinds } from "./core/adaptation.ts";
@@ -8,10 +9,16 @@ import type { BackupState } from "./core/types.ts";
 import type { BackupHost } from "./host.ts";
 import { presentObjects, restoreTransform, survey } from "./restored-entries.ts";
 import { scratchFile } from "./scratch.ts";
-import { encodeJson, readBackupState } from "./store.ts";
+import { readBackupState } from "./store.ts";
 
 /** A restore answers with its revision only, and may run on another node than its command. */
-const notesKey = privateKey("restore", Buffer.from("notes"));
+const notesRecord = defineRecord<readonly string[]>({
+  service: "restore",
+  key: "notes",
+  format: bareFormat(),
+  schema: (v) => v.array(v.string()),
+});
+const notesKey = recordKey(notesRecord);
 const maxNotes = 200;
 
 function scheduleOf({ settings }: BackupState): string {
@@ -44,7 +51,7 @@ export async function restoreSnapshot(
   const transform = await restoreTransform(catalog, surveyed, {
     kept,
     change,
-    keptEntries: notes.length === 0 ? [] : [{ key: notesKey, value: encodeJson(shown) }],
+    keptEntries: notes.length === 0 ? [] : [encodeRecord(notesRecord, shown)],
     drops: (key) => compareBytes(key, notesKey) === 0,
   });
   return await catalog.restore(surveyed.chunks, { ...options, transform });
@@ -52,6 +59,5 @@ export async function restoreSnapshot(
 
 /** What the last {@link restoreSnapshot} has left out or changed, and what the operator should do about it. */
 export async function readSnapshotNotes(catalog: Catalog): Promise<readonly string[]> {
-  const entry = await catalog.get(notesKey);
-  return entry === undefined ? [] : (JSON.parse(Buffer.from(entry.value).toString()) as string[]);
+  return (await notesRecord.get({ catalog })) ?? [];
 }

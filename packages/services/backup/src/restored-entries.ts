@@ -13,8 +13,9 @@ import { relocatedKinds } from "./core/relocation.ts";
 import type { BackupState } from "./core/types.ts";
 import { accessKinds, concernsAccess, keptAccess, type LaterAccess } from "./kept-access.ts";
 import { chunksOf } from "./scratch.ts";
+import { backupStateKey } from "./service/keys.ts";
 import { scanSnapshot } from "./snapshot-scan.ts";
-import { backupOwner, decodeState, stateKey } from "./store.ts";
+import { decodeState } from "./store.ts";
 import { entryOf, objectIn, readEntries } from "./stored-entries.ts";
 
 const changedKinds = new Set([
@@ -24,7 +25,6 @@ const changedKinds = new Set([
   "networking.k8s.io/NetworkPolicy",
 ]);
 const ofAccess = new Set(accessKinds);
-const backupStateKey = privateKey(backupOwner, stateKey);
 export const contentRange: Readonly<Record<"start" | "end", Uint8Array>> = {
   start: privateKey("content", Uint8Array.of()),
   end: privateKey("content", Uint8Array.of(255)),
@@ -79,7 +79,7 @@ export async function survey(
   };
   const copied = mapAsync(chunks, (chunk) => file.appendFile(chunk).then(() => chunk));
   await scanSnapshot(catalog, copied, visit, signal);
-  const backupState = decodeState(stateEntry);
+  const backupState = await decodeState(stateEntry);
   return { saved, access, contentKeys, backupState, chunks: mapAsync(chunksOf(file), (chunk) => Buffer.from(chunk)) };
 }
 

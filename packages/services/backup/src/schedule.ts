@@ -1,15 +1,15 @@
 import { isDeepStrictEqual } from "node:util";
 import { isFabricError, type Revision } from "@revoada/fabric";
-import { privateCatalog } from "@revoada/fabric/objects";
 import { ignore, keepWatching, messageOf, Notifier, sleep, type TaskContext } from "@revoada/utils";
 import { nextTime } from "@revoada/workload/internal";
 import { failed, nextAttempt } from "./attempt.ts";
-import { withDefaultSchedules } from "./core/default-schedules.ts";
 import { statusOf } from "./core/status.ts";
 import type { BackupState, BackupStatus } from "./core/types.ts";
 import type { BackupHost } from "./host.ts";
 import { lockHolder } from "./lock.ts";
-import { backupOwner, decodeState, maxErrorLength, stateKey, updateState } from "./store.ts";
+import { withDefaultSchedules } from "./migrations/default-schedules.ts";
+import { backupStateKey } from "./service/keys.ts";
+import { decodeState, maxErrorLength, updateState } from "./store.ts";
 
 /** Timers do not notice that the wall clock was set. */
 const maxWaitMs = 60_000;
@@ -119,16 +119,21 @@ export class Schedule {
 
   async #watch(): Promise<void> {
     const { signal } = this.#context;
-    const keys = privateCatalog(this.#host.catalog, backupOwner);
-    const take = (entry: Parameters<typeof decodeState>[0]): void => {
-      this.#state = decodeState(entry);
+    const { catalog } = this.#host;
+    const take = async (entry: Parameters<typeof decodeState>[0]): Promise<void> => {
+      this.#state = await decodeState(entry);
       this.#changes.notify();
     };
-    const { entries, revision } = await keys.range({ start: stateKey }, { signal, consistency: "stale" });
-    take(entries[0]);
-    for await (const batch of keys.watch({ start: stateKey, fromRevision: (revision + 1) as Revision, signal })) {
-      if (batch.type === "reset") take(batch.entries[0]);
-      if (batch.type === "events") for (const one of batch.events) take(one.type === "put" ? one.entry : undefined);
+    const { entries, revision } = await catalog.range({ start: backupStateKey }, { signal, consistency: "stale" });
+    await take(entries[0]);
+    for await (const batch of catalog.watch({
+      start: backupStateKey,
+      fromRevision: (revision + 1) as Revision,
+      signal,
+    })) {
+      if (batch.type === "reset") await take(batch.entries[0]);
+      if (batch.type === "events")
+        for (const one of batch.events) await take(one.type === "put" ? one.entry : undefined);
     }
   }
 

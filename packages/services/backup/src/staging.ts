@@ -11,7 +11,7 @@ import { isUnsound, type VolumeEntry, volumePart } from "./core/manifest.ts";
 import type { Place } from "./core/relocation.ts";
 import { replicationStep, type Storage } from "./core/storage.ts";
 import type { RestoreOrder } from "./core/types.ts";
-import { BackupError, isUnknownVerb } from "./errors.ts";
+import { BackupError } from "./errors.ts";
 import type { Job } from "./job.ts";
 import { keepLeftOut, withLeftOut } from "./left-out.ts";
 import type { Lock } from "./lock.ts";
@@ -51,15 +51,7 @@ export async function markIfUnsound(
   order: RestoreOrder,
 ): Promise<void> {
   if (!isUnsound(volume)) return;
-  const waits = mustWait(volume, order);
-  await job.ask(node, "mark", { path, waits }).catch((error: unknown) => {
-    if (!isUnknownVerb(error)) throw error;
-    if (!waits) return;
-    throw new BackupError(
-      "BACKUP_REFUSED",
-      `node ${node} would start pods on unsound files; upgrade it, or give --allow-unsound`,
-    );
-  });
+  await job.ask(node, "mark", { path, waits: mustWait(volume, order) });
 }
 
 /** `places` is empty in a dry run. */
@@ -100,7 +92,7 @@ async function fillPool(
   const { sizeBytes, className, parameters = {} } = storage;
   const [name = "", namespace = "default"] = volume.name.split("/").toReversed();
   const pools = await poolsOf(job);
-  const order = { claim: { namespace, name }, node, sizeBytes, className, parameters, lease: lock.lease };
+  const order = { claim: { namespace, name }, node, sizeBytes, className, parameters, lease: lock.id };
   const id = await pools.record(order, job.signal);
   const fill = (): Promise<boolean> =>
     job.ask(

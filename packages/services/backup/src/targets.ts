@@ -7,7 +7,7 @@ import { isUnsound, type VolumeEntry } from "./core/manifest.ts";
 import { bytesNeeded, type Need, type NodeRoom, overfullNotes, whyNoRoom } from "./core/room.ts";
 import { type Storage, storageNotes, storagesFor, type StorageView } from "./core/storage.ts";
 import type { RestoreOrder } from "./core/types.ts";
-import { BackupError, isUnknownVerb } from "./errors.ts";
+import { BackupError } from "./errors.ts";
 import type { BackupHost } from "./host.ts";
 import type { Job } from "./job.ts";
 import { leftOutNotes } from "./left-out.ts";
@@ -61,48 +61,32 @@ export async function chooseStorages(
   );
 }
 
-/** By live node. `earlier` for one whose release prepares no pools. */
-async function askPoolRooms(job: Job, needed: ReadonlySet<string>): Promise<Map<string, PoolRoom | "earlier">> {
-  const ask = async (node: string): Promise<[string, PoolRoom | "earlier"][]> => {
-    try {
-      return [[node, await job.ask(node, "pool-room", undefined)]];
-    } catch (error) {
-      if (isUnknownVerb(error)) return [[node, "earlier"]];
-      throw error;
-    }
-  };
+/** Asks the nodes that get a pool for their room, and the other live ones for that of a standby copy. */
+async function askPoolRooms(job: Job, needed: ReadonlySet<string>): Promise<Map<string, PoolRoom>> {
+  const ask = async (node: string): Promise<[string, PoolRoom][]> => [
+    [node, await job.ask(node, "pool-room", undefined)],
+  ];
   const live = job.host.nodes.list().flatMap(({ name, isAlive }) => (isAlive ? name : []));
-  const answers = live.map((node) => (needed.has(node) ? ask(node) : ask(node).catch(ignore("it gets no volume", []))));
+  const answers = [...new Set([...live, ...needed])].map((node) =>
+    needed.has(node) ? ask(node) : ask(node).catch(ignore("it gets no volume", [])),
+  );
   return new Map((await Promise.all(answers)).flat());
 }
 
-/** An earlier leader would take a prepared pool for one that a volume has left behind. */
-function earlierLeaders({ nodes }: BackupHost, rooms: ReadonlyMap<string, unknown>): readonly string[] {
-  const mayLead = nodes.list().filter(({ id }) => (nodes.formation().nodes.get(id)?.replica ?? "none") !== "none");
-  return mayLead.flatMap(({ name }) => (rooms.get(name) === "earlier" ? name : []));
-}
-
-async function requireFit(job: Job, rooms: readonly NodeRoom[], pools: RestoredPools | undefined): Promise<void> {
-  const bytesFor = (sizeBytes: number): number => pools?.bytesFor(sizeBytes) ?? 2 * sizeBytes;
-  const fault = whyNoRoom(rooms, bytesFor);
+function requireFit(rooms: readonly NodeRoom[], pools: RestoredPools | undefined): void {
+  const fault = whyNoRoom(rooms, (sizeBytes) => pools?.bytesFor(sizeBytes) ?? 2 * sizeBytes);
   if (fault !== undefined) throw new BackupError("BACKUP_REFUSED", fault);
-  for (const { node, needs } of rooms.filter((room) => room.pools === undefined)) {
-    const needed = bytesNeeded(needs, bytesFor);
-    const refusal = needed.pools > 0 && (await pools?.refusalOn(node, needed.pools + needed.staged, job.signal));
-    if (refusal)
-      throw new BackupError("BACKUP_REFUSED", `node ${node}: ${refusal}; free space, or use --size, --class or --node`);
-  }
 }
 
 /** Only a dry run needs them: a restore says how it went. */
 function standbyNotes(
   rooms: readonly NodeRoom[],
-  all: ReadonlyMap<string, PoolRoom | "earlier">,
+  all: ReadonlyMap<string, PoolRoom>,
   storages: Storages,
   pools: RestoredPools,
 ): readonly string[] {
   const bytesFor = (sizeBytes: number): number => pools.bytesFor(sizeBytes);
-  const spare = new Map([...all].map(([node, room]) => [node, room === "earlier" ? Infinity : room.spareBytes]));
+  const spare = new Map([...all].map(([node, room]) => [node, room.spareBytes]));
   for (const { node, needs } of rooms) spare.set(node, (spare.get(node) ?? 0) - bytesNeeded(needs, bytesFor).pools);
   return rooms.flatMap(({ node, needs }) =>
     needs.flatMap(({ name, sizeBytes }) => {
@@ -130,11 +114,7 @@ export async function planTargets(
   const pools = standby.length === 0 ? undefined : await job.host.volumes?.pools?.();
   const poolRooms =
     standby.length === 0 ? new Map<string, never>() : await askPoolRooms(job, new Set(standby.map(({ node }) => node)));
-  const earlier = [
-    ...earlierLeaders(job.host, poolRooms),
-    ...standby.flatMap(({ node }) => (poolRooms.get(node) === "earlier" ? node : [])),
-  ];
-  const canPrepare = pools !== undefined && earlier.length === 0;
+  const canPrepare = pools !== undefined;
   const pooled = new Set(standby.flatMap(({ volume }) => (canPrepare && !mustWait(volume, order) ? volume.name : [])));
   const rooms: NodeRoom[] = [];
   for (const [node, own] of Map.groupBy(filled, (one) => one.node)) {
@@ -145,15 +125,10 @@ export async function planTargets(
       sizeBytes: parameters && sizeBytes,
       isStaged: !pooled.has(name),
     }));
-    const poolRoom = poolRooms.get(node);
     const freeBytes = await job.ask(node, "room", undefined);
-    rooms.push({ node, needs, freeBytes, pools: poolRoom === "earlier" ? undefined : poolRoom });
+    rooms.push({ node, needs, freeBytes, pools: poolRooms.get(node) });
   }
-  await requireFit(job, rooms, pools);
-  const why =
-    earlier.length > 0
-      ? `node ${earlier[0]} runs an earlier release`
-      : `node ${job.host.nodeName} runs no standby volumes`;
+  requireFit(rooms, pools);
   const kept = await Promise.all(filled.map(({ volume }) => leftOutNotes(job, volume, pooled.has(volume.name))));
   const notes = [
     ...storageNotes(storages),
@@ -161,7 +136,9 @@ export async function planTargets(
     ...overfullNotes(rooms.flatMap(({ needs }) => needs)),
     ...(standby.length === 0 || canPrepare
       ? []
-      : [`warning: ${why}, so the new pools are made and copied only after the pods have stopped`]),
+      : [
+          `warning: node ${job.host.nodeName} runs no standby volumes, so the new pools are made and copied only after the pods have stopped`,
+        ]),
     ...(order.dryRun === true && pools !== undefined ? standbyNotes(rooms, poolRooms, storages, pools) : []),
   ];
   return { storages, pooled, notes };

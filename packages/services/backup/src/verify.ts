@@ -18,7 +18,7 @@ import {
   volumePart,
 } from "./core/manifest.ts";
 import type { BackupOrder, BackupReport, BackupState } from "./core/types.ts";
-import { BackupError, isUnknownVerb } from "./errors.ts";
+import { BackupError } from "./errors.ts";
 import type { Job } from "./job.ts";
 import { mayHoldData } from "./nodes.ts";
 import { listVolumes } from "./objects.ts";
@@ -87,7 +87,6 @@ async function verifyVolume(job: Job, backup: OpenedBackup, volume: VolumeEntry)
     try {
       if (await job.ask(node, "try", part.bytes, { input: backup.read(part) })) return [];
     } catch (error) {
-      if (isUnknownVerb(error)) continue;
       if (!isFabricError(error) || job.signal.aborted) throw error;
       const message = `${labelOf(volume)} of backup ${backup.summary.id} does not restore on ${node}: ${error.message}`;
       throw new FabricError(error.code, message, { cause: error });

@@ -1,4 +1,3 @@
-import { InvalidValueError } from "@revoada/fabric";
 import { dayMs } from "@revoada/utils";
 import { refOf, valueOf } from "@revoada/workload/internal/objects";
 import type { KubernetesObject, Pod } from "@revoada/workload/objects";
@@ -169,14 +168,12 @@ const entry = (node: string, path: string, rest: Partial<PathEntry> = {}): PathE
   ...rest,
 });
 
-test.for([
-  [new InvalidValueError("verb", "inspect-path", "one that this release knows"), "node a has an earlier release"],
-  [new BackupError("BACKUP_FAILED", "node a is down"), "node a is down"],
-] as const)("a node that cannot tell of its path leaves a gap: %s", async ([error, message]) => {
+test("a node that cannot tell of its path leaves a gap", async () => {
+  const error = new BackupError("BACKUP_FAILED", "node a is down");
   const host = fakeHost({ nodes: { list: () => [] } });
   const job = { host, signal, restic: { location: "" }, begin() {}, ask: () => Promise.reject(error) };
   const [found] = await surveyPaths(job as unknown as Job, [entry("a", "/x")], {}, 1_000);
-  expect(found?.error).toContain(message);
+  expect(found?.error).toContain("node a is down");
 });
 
 test("a node keeps its own path before that of a lost one, and gets none that a worker has sent", () => {

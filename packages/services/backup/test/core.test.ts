@@ -4,12 +4,13 @@ import type { Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { backupsOf, copyTags, manifestTags, partTags, type Snapshot } from "../src/core/listing.ts";
 import { mapNodes } from "../src/core/node-map.ts";
-import { parseConfigureOrder, withoutCredentials } from "../src/core/orders.ts";
+import { configureOrder, restoreOrder, withoutCredentials } from "../src/core/orders.ts";
 import { relocated } from "../src/core/relocation.ts";
 import { expiredBackups, ofCluster } from "../src/core/retention.ts";
 import { statusOf } from "../src/core/status.ts";
 import type { BackupState, BackupSummary } from "../src/core/types.ts";
 import { copiedTogether, mayFreeze, usesAny, volumeEntries } from "../src/core/volumes.ts";
+import { parseOrder } from "../src/requests.ts";
 
 const onlyLast = { last: 1, daily: 0, weekly: 0, monthly: 0 };
 const made = (id: string, state: BackupSummary["state"] = "whole", cluster = "own"): BackupSummary => ({
@@ -189,8 +190,17 @@ test.for([
   { location: "https://me:hidden@host/", password: "p" },
   { location: "/r", password: "hidden\0" },
   { location: "/r", password: "p", environment: { RESTIC_PASSWORD: "hidden" } },
-])("the repository %j is refused without quoting its secret", (repository) => {
-  expect(() => parseConfigureOrder({ repository })).toThrow(/^(?!.*hidden).*backup\.repository/);
+])("the repository %j is refused without quoting its secret", async (repository) => {
+  await expect(parseOrder(configureOrder, { repository })).rejects.toThrow(/^(?!.*hidden).*backup\.repository/);
+});
+
+test("a count of the retention that is undefined is left out, so that the stored one stays", async () => {
+  expect((await parseOrder(configureOrder, { keep: { last: undefined, daily: 0 } })).keep).toStrictEqual({ daily: 0 });
+});
+
+test("an order to restore has only fields that 0.6.0 knows, and keeps a node of any name", async () => {
+  const order = await parseOrder(restoreOrder, { id: "latest", takeOver: false, nodes: { prototype: "a" } });
+  expect(JSON.stringify(order)).toBe('{"id":"latest","nodes":{"prototype":"a"},"replace":false,"dryRun":false}');
 });
 
 test.for(["me", "me@example.org"])("a location with the user %s is shown without its password", (user) => {

@@ -1,7 +1,7 @@
 import type { PersistentVolume, PersistentVolumeClaim } from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
 import { claimBackups } from "../src/core/coverage.ts";
-import { fileServerOf, holdersOf } from "../src/core/file-server.ts";
+import { fileServerOf } from "../src/core/file-server.ts";
 import type { BackupState } from "../src/core/types.ts";
 import { withoutUser } from "../src/core/orders.ts";
 
@@ -61,16 +61,6 @@ anna@attic:files /mnt/ssh fuse.sshfs rw 0 0
 [2001:db8::1]:/export /mnt/six nfs rw 0 0
 `;
   expect(fileServerOf(path, mounts)).toBe(server);
-});
-
-test("a master of an earlier release has the others' file server, and one that names none has its own disk", () => {
-  const earlier = { node: "a", isOfEarlierRelease: true };
-  expect(holdersOf([earlier, { node: "b", server: "nas" }, { node: "c" }])).toEqual([
-    { node: "a", server: "nas" },
-    { node: "b", server: "nas" },
-    { node: "c" },
-  ]);
-  expect(holdersOf([earlier])).toEqual([{ node: "a" }]);
 });
 
 test("a location for messages has no user, which may be a token", () => {

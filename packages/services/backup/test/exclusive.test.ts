@@ -23,7 +23,7 @@ async function restoreBeside(attic: { readonly isAlive: boolean }) {
   const host = { clock, nodeName: "cellar", catalog: { leases }, nodes: { list: () => [{ name: "attic", ...attic }] } };
   const work = new ExclusiveWork(host as unknown as BackupHost, async () => undefined);
   const call = { signal: new AbortController().signal };
-  const outcome = Promise.allSettled([work.run("restore", call, async (_call, take) => (await take()).lease, true)]);
+  const outcome = Promise.allSettled([work.run("restore", call, async (_call, take) => (await take()).id, true)]);
   for (let second = 0; second < 20; second += 1) {
     await new Promise(setImmediate);
     clock.advance(1_000);

@@ -25,8 +25,14 @@ test.for([
     backupsOf(all.map((tags) => ({ id: "", paths: ["/manifest.json"], tags: [...tags, ...copyTags([])] })));
   const host = fakeHost({ clock: { wallMs: () => 20 } });
   const job = { host, signal, begin: () => undefined, restic: { list, forget: vi.fn<() => void>() } };
-  const settings = { changedMs: 5, keep: { last: 1, daily: 0, weekly: 0, monthly: 0 } };
-  await updateState(host.catalog, () => ({ settings }) as never);
+  const settings = {
+    location: "/r",
+    sinceMs: 0,
+    maxFreezeMs: 1,
+    changedMs: 5,
+    keep: { last: 1, daily: 0, weekly: 0, monthly: 0 },
+  };
+  await updateState(host.catalog, () => ({ settings }));
   await retain(job as never, { confirm: () => undefined } as never, { isConfigured: true, made: made.id });
   expect(job.restic.forget).toHaveBeenCalledTimes(deletions);
 });

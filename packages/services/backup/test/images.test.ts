@@ -1,11 +1,10 @@
-import { InvalidValueError } from "@revoada/fabric";
 import { imagesOfWorkloads } from "@revoada/workload/internal/images";
 import { pinsOf, refOf, valueOf } from "@revoada/workload/internal/objects";
 import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { changedImageWarnings, unknownImageWarnings } from "../src/core/images.ts";
 import { planNamespace } from "../src/core/namespace-plan.ts";
-import { prepareImages, previewImages } from "../src/restore-images.ts";
+import { previewImages } from "../src/restore-images.ts";
 import { answerBackup } from "../src/service/control.ts";
 import { fakeHost, signal } from "./fake-host.ts";
 import { object } from "./objects.ts";
@@ -59,44 +58,24 @@ test("the restore of a claim warns only of its own programs that run other bytes
   expect(changedImageWarnings("other", completed(1), completed(2))).toEqual([]);
 });
 
-/** A restore on node `a`, while the controllers run on `b`, which has no image. */
-async function restoring(saved: readonly KubernetesObject[], present: readonly KubernetesObject[], isEarlier = false) {
+/** A restore on node `a`. Node `b` has no image. */
+async function restoring(saved: readonly KubernetesObject[], present: readonly KubernetesObject[]) {
   const host = fakeHost({ nodes: { list: () => [{ id: "id-b", name: "b", isAlive: true }] } });
-  Object.assign(host.catalog, { leases: { list: async () => [{ duty: "workloads", holder: "id-b" }] } });
   const node = object("Node", "b", {}, { annotations: { "revoada.dev/pulled-images": "{}" } });
   const writes = [node, ...present].map((one) => ({ type: "put", ref: refOf(one), value: valueOf(one) }) as const);
   await host.objects.write({ expect: [], writes });
-  const ask = async (_node: string, verb: string) => {
-    if (isEarlier) throw new InvalidValueError("verb", verb, "one that this release knows");
-  };
-  const own = { host, signal, ask, warn: () => undefined } as never;
+  const own = { host, signal, warn: () => undefined } as never;
   const programs = {
     backup: { manifest: { blobs: [] } } as never,
     ...{ objects: saved, images: imagesOfWorkloads(saved), nodes: new Map(), volumes: [], replaces: true },
   };
-  return {
-    preview: async () => (await previewImages(own, programs, { id: "latest" })).join("\n"),
-    prepare: async (allowMissingImages = false) =>
-      (await prepareImages(own, {} as never, programs, { id: "latest", allowMissingImages })).notes.join("\n"),
-  };
+  return { preview: async () => (await previewImages(own, programs)).join("\n") };
 }
 
 const running = (version: number) => [
   job,
   pod(version, { apiVersion: "batch/v1", kind: "Job", name: "migrate", uid: "migrate" }),
 ];
-
-test("under controllers of an earlier release, a restore goes on at once with a warning", async () => {
-  const { prepare } = await restoring(running(1), running(1), true);
-  expect(await prepare()).toMatch(/^warning: the controllers on b are of an earlier release/);
-});
-
-test("under controllers of an earlier release, a moved tag refuses the restore and its dry run", async () => {
-  const { prepare, preview } = await restoring(running(1), running(2), true);
-  for (const attempt of [prepare, preview])
-    await expect(attempt()).rejects.toThrow(`would start today's version of ${image}`);
-  expect(await prepare(true)).toMatch(/^warning: the controllers on b/);
-});
 
 test.for([
   ["ran then", running(1), [job], true],

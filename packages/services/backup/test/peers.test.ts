@@ -45,3 +45,25 @@ test("restic runs on any voter but one that only votes", () => {
   const host = { nodes: { formation: () => ({ nodes }), list } } as unknown as BackupHost;
   expect([...nodes.keys()].filter((name) => mayRunRestic(host, name as NodeId))).toEqual(["attic"]);
 });
+
+test("a node of 0.6.0 is asked about volumes, but not about paths", async () => {
+  await using node = new BackupNode({
+    clock: systemClock(),
+    nodes: { list: () => [{ name: "attic", isAlive: true, facts: new Map([["version", "0.6.0"]]) }] },
+    transport: { open: () => Promise.reject(new Error("asked")) },
+  } as unknown as BackupHost);
+  const ask = (verb: string) => node.ask("attic", { verb, order: {} }, { signal: node.signal });
+  await expect(ask("inspect-path")).rejects.toThrow("node attic has an earlier release; upgrade it");
+  await expect(ask("export")).rejects.toThrow("asked");
+});
+
+test.for([
+  ["sweep", "all"],
+  ["export", undefined],
+  ["mark", { path: 1, waits: true }],
+  ["stop", {}],
+] as const)("a malformed order to %s is refused before any work", async ([verb, order]) => {
+  await using node = new BackupNode({ clock: systemClock(), nodeName: "attic" } as unknown as BackupHost);
+  const answer = node.ask("attic", { verb, order }, { signal: node.signal });
+  await expect(answer).rejects.toMatchObject({ code: "FABRIC_INVALID_VALUE" });
+});

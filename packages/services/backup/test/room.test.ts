@@ -1,14 +1,14 @@
-import { InvalidValueError } from "@revoada/fabric";
 import { asStandbyVolume, type ConfigMap, localVolume, standbyIdOf } from "@revoada/workload/internal/objects";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
 import { planClaim } from "../src/core/claim-plan.ts";
 import { planNamespace } from "../src/core/namespace-plan.ts";
-import { parseRestoreOrder } from "../src/core/orders.ts";
+import { restoreOrder } from "../src/core/orders.ts";
 import { type Need, type NodeRoom, whyNoRoom } from "../src/core/room.ts";
 import { bytesOf, replicationStep, storagesFor } from "../src/core/storage.ts";
 import type { RestoreOrder } from "../src/core/types.ts";
 import type { Job } from "../src/job.ts";
+import { parseOrder } from "../src/requests.ts";
 import { planTargets } from "../src/targets.ts";
 import { object } from "./objects.ts";
 
@@ -169,37 +169,25 @@ test("the restore of a cluster leaves a claim the size that it has grown to", ()
   expect(storagesFor([entry], view, {}).get(entry.name)).toMatchObject({ size: "4Gi", formerPool: "old" });
 });
 
-test.for(["big", "-1Gi", "1Mi", "1Ei"])("the size %s is refused", (size) => {
-  expect(() => parseRestoreOrder({ id: "latest", sizes: { "*": size } })).toThrow("a size from 16Mi");
+test.for(["big", "-1Gi", "1Mi", "1Ei"])("the size %s is refused", async (size) => {
+  await expect(parseOrder(restoreOrder, { id: "latest", sizes: { "*": size } })).rejects.toThrow("a size from 16Mi");
 });
 
-describe("a restore that meets a node of an earlier release", () => {
-  function plan(earlier: string, refusal?: string) {
-    const names = ["a", "b"];
-    const ask = async (node: string, verb: string) => {
-      if (verb === "room") return bytesOf("9Gi");
-      if (node !== earlier) return poolRoom("9Gi");
-      throw new InvalidValueError("verb", verb, "one that this release knows");
-    };
-    const nodes = {
-      list: () => names.map((name) => ({ id: name, name, isAlive: true, facts: new Map() })),
-      formation: () => ({ nodes: new Map(names.map((name) => [name, { replica: "voter" }])) }),
-    };
-    const volumes = { pools: async () => ({ bytesFor, refusalOn: async () => refusal }) };
+describe("a restore of a standby volume", () => {
+  function plan(spare: string) {
+    const ask = async (_node: string, verb: string) => (verb === "room" ? bytesOf("9Gi") : poolRoom(spare));
+    const nodes = { list: () => ["a", "b"].map((name) => ({ id: name, name, isAlive: true })) };
+    const volumes = { pools: async () => ({ bytesFor }) };
     const storages = storagesFor([entry], { saved: [], present: project("1Gi"), replacesAll: false }, {});
     return planTargets({ ask, host: { nodes, volumes } } as unknown as Job, [entry], storages, {});
   }
 
-  test.for(["a", "b"])("fills the pool after the commit if that is %s, and says so", async (node) => {
-    expect(await plan(node)).toMatchObject({
-      pooled: new Set(),
-      notes: [expect.stringContaining(`node ${node} runs an earlier`)],
-    });
-    expect((await plan("none")).pooled).toEqual(new Set([entry.name]));
+  test("fills its pool before the commit", async () => {
+    expect((await plan("9Gi")).pooled).toEqual(new Set([entry.name]));
   });
 
-  test("is refused if that node has no room for the pool", async () => {
-    await expect(plan("a", "it lacks room")).rejects.toThrow("node a: it lacks room");
+  test("is refused if its node has no room for the pool", async () => {
+    await expect(plan("1Mi")).rejects.toMatchObject({ code: "BACKUP_REFUSED" });
   });
 });
 

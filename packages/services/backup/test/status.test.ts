@@ -3,7 +3,6 @@ import { join } from "node:path";
 import { openBackups } from "@revoada/backup";
 import { virtualClock } from "@revoada/fabric/memory";
 import { expect, test } from "vitest";
-import type { BackupState } from "../src/core/types.ts";
 import { updateState } from "../src/store.ts";
 import { fakeHost } from "./fake-host.ts";
 
@@ -21,8 +20,8 @@ test.for([
   const host = fakeHost({ restic, clock, nodes, transport: { localId: "a" } });
   Object.assign(host.catalog, { leases: { duties: () => [] } });
   const location = "s3:s3.test/backups";
-  const settings = { location, sinceMs: 0, keep: {}, maxFreezeMs: 0 };
-  await updateState(host.catalog, () => ({ settings }) as BackupState, { repository: { location, password: "x" } });
+  const settings = { location, sinceMs: 0, keep: { last: 1, daily: 0, weekly: 0, monthly: 0 }, maxFreezeMs: 0 };
+  await updateState(host.catalog, () => ({ settings }), { repository: { location, password: "x" } });
   await using service = openBackups(host);
   const status = service.status();
   await expect.poll(() => existsSync(`${restic}.asked`)).toBe(true);

@@ -1,6 +1,6 @@
 import type { RestoredPools } from "@revoada/pod-host/internal/keys";
 import type { CommandContext } from "./commands/context.ts";
-import { recordPool, refusalOn, replicatePool, sweepPools } from "./commands/prepare.ts";
+import { recordPool, replicatePool, sweepPools } from "./commands/prepare.ts";
 import { holdersOf, type VolumeRecord } from "./core/record.ts";
 import { poolBytesFor } from "./core/space.ts";
 import type { Holders } from "./node/holders.ts";
@@ -24,7 +24,6 @@ export function restoredPools(holders: Holders, command: (signal: AbortSignal) =
       formerPools: replacedPools(holders).map(({ id }) => id),
     }),
     fill: (id, archive, signal) => fillPool(holders, id, archive, signal),
-    refusalOn: (node, bytes, signal) => refusalOn(command(signal), node, bytes),
     record: (order, signal) => recordPool(command(signal), order),
     replicate: (id, formerId, signal) => replicatePool(command(signal), id, formerId),
     sweep: (signal) => sweepPools(command(signal)),

@@ -32,8 +32,6 @@ export interface RestoredPools {
   room(): Promise<PoolRoom>;
   /** Unpacks a tar archive into a recorded pool, or leaves it empty. Resolves with false if it needs the archive once more. */
   fill(id: string, archive: ByteSource | undefined, signal: AbortSignal): Promise<boolean>;
-  /** Why pools of this many bytes do not fit on a node, which may run an earlier release. */
-  refusalOn(node: string, bytes: number, signal: AbortSignal): Promise<string | undefined>;
   /** Resolves with the id of a new pool. */
   record(order: PoolOrder, signal: AbortSignal): Promise<string>;
   /** Copies a filled pool, by preference to the nodes that have the former one. Resolves with the reason if no standby can be had. */

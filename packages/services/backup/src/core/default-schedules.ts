@@ -1,20 +1,5 @@
 /** A repository is backed up to and verified unless its owner turns that off. */
-import type { BackupState } from "./types.ts";
 
 export const defaultSchedule = "30 3 * * *";
 /** On Sundays, after that night's backup. */
 export const defaultVerifySchedule = "30 5 * * 0";
-
-/**
- * Gives settings of an earlier release the schedules that they lack. Those count from `nowMs`, so that no backup is overdue, or begins, in the middle of
- * an upgrade. Returns the same state if nothing changes.
- */
-export function withDefaultSchedules(state: BackupState, nowMs: number): BackupState {
-  const { settings } = state;
-  if (settings === undefined || settings.hasDefaults === true) return state;
-  const added = {
-    ...(settings.schedule === undefined && { schedule: defaultSchedule, sinceMs: nowMs }),
-    ...(settings.verify === undefined && { verify: { schedule: defaultVerifySchedule, sinceMs: nowMs } }),
-  };
-  return { ...state, settings: { ...settings, ...added, hasDefaults: true } };
-}

@@ -19,19 +19,3 @@ export function fileServerOf(path: string, mounts: string): string | undefined {
   const [, bracketed, plain] = /^(?:\/\/)?(?:[^@/]*@)?(?:\[([^\]]+)\]|([^:/]+))/.exec(source) ?? [];
   return bracketed ?? plain;
 }
-
-/** What a master that has the repository's directory says of it. */
-export interface Whereabouts {
-  readonly node: string;
-  readonly server?: string;
-  /** Such a master names no server, also if it has one. */
-  readonly isOfEarlierRelease?: boolean;
-}
-
-/** A master of an earlier release counts as a client of the others' server, so that an upgrade does not seem to move the backups to its disk. */
-export function holdersOf(answers: readonly Whereabouts[]): readonly Omit<Whereabouts, "isOfEarlierRelease">[] {
-  const server = answers.find((answer) => answer.server !== undefined)?.server;
-  return answers.map(({ isOfEarlierRelease, ...holder }) =>
-    isOfEarlierRelease === true && server !== undefined ? { ...holder, server } : holder,
-  );
-}

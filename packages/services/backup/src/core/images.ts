@@ -43,19 +43,6 @@ export function withoutUnusedImages(
   });
 }
 
-/** The tags under which workloads now run bytes that the backup does not have for them. */
-export function movedTags(saved: readonly WorkloadImages[], present: readonly WorkloadImages[]): readonly string[] {
-  const before = new Map(saved.map((one) => [programOf(one), one.pins]));
-  const moved = present.flatMap((images) =>
-    images.pins.flatMap(({ image, digest }) => {
-      const tag = image.replace(/@.*/, "");
-      const then = before.get(programOf(images))?.filter((pin) => pin.image === tag) ?? [];
-      return then.length > 0 && then.every((pin) => pin.digest !== digest) ? tag : [];
-    }),
-  );
-  return [...new Set(moved)];
-}
-
 export const pinNote =
   "workloads keep the images of the backup until you change one, or run: revoada compose up --pull always, or kubectl rollout restart";
 

@@ -107,7 +107,7 @@ export function backupsOf(all: readonly Snapshot[]): readonly StoredBackup[] {
     const manifest = snapshotOf(snapshots, manifestFile);
     const hasAll = new Set(snapshots.map(({ paths }) => paths[0])).size > Number(tagOf(manifest, "parts"));
     const state = !hasAll ? "incomplete" : tagOf(manifest, "state") === "whole" ? "whole" : "partial";
-    const bytes = Number(tagOf(manifest, "bytes") ?? 0);
+    const bytes = Number(tagOf(manifest, "bytes")) || 0;
     const backup: StoredBackup = {
       snapshots,
       summary: { id, cluster, state, bytes, startedMs: Number(started) },

@@ -1,11 +1,11 @@
-/** Validates orders. No error quotes a password or the value of a variable. */
-import { InvalidValueError } from "@revoada/fabric";
-import { dayMs, FieldReader, isRecord } from "@revoada/utils";
+/** The schemas of what users order. Only the messages that are written here quote a value, and never a secret. */
+import { describeValue } from "@revoada/fabric/internal";
+import type { Schema, SchemaBuilder } from "@revoada/service-kit";
+import { dayMs, isRecord } from "@revoada/utils";
 import { bytesOf, minStandbyBytes } from "./storage.ts";
 import type {
   BackupFileOrder,
   BackupOrder,
-  BackupRepository,
   ConfigureOrder,
   DeleteOrder,
   RepositoryOrder,
@@ -20,127 +20,129 @@ export function withoutCredentials(given: string): string {
   return given.replaceAll(/(\/\/[^\s/:]*):\S*@/g, "$1:***@");
 }
 
-function record<T>(value: unknown, path: string, read: (fields: FieldReader) => T): T {
-  const fields = new FieldReader(value ?? {}, path);
-  const result = read(fields);
-  fields.finish();
-  return result;
+const mismatch = (expected: string, got: unknown): string => `expected ${expected}, got ${describeValue(got)}`;
+const isText = (value: unknown): boolean => typeof value === "string" && /^[^\0]{1,8192}$/.test(value);
+
+function text(v: SchemaBuilder) {
+  return v.custom<string>(isText, "expected a text of 1 to 8192 characters without NUL");
 }
 
-function text(value: unknown, path: string): string {
-  if (typeof value === "string" && /^[^\0]{1,8192}$/.test(value)) return value;
-  throw new InvalidValueError(path, value === "" ? value : typeof value, "a text of 1 to 8192 characters without NUL");
+/** Not `v.record`, which would drop a node that is named `prototype`. */
+function texts(v: SchemaBuilder) {
+  return v.custom<Readonly<Record<string, string>>>(
+    (value) => isRecord(value) && Object.values(value).every(isText),
+    "expected an object with texts of 1 to 8192 characters without NUL",
+  );
 }
 
-function texts(value: unknown, path: string): Readonly<Record<string, string>> {
-  if (!isRecord(value)) throw new InvalidValueError(path, typeof value, "an object");
-  return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, text(one, `${path}.${key}`)]));
-}
-
-function textList(value: unknown, path: string): readonly string[] {
-  if (!Array.isArray(value)) throw new InvalidValueError(path, typeof value, "a list");
-  return value.map((one: unknown) => text(one, path));
-}
-
-function parseSizes(value: unknown, path: string): Readonly<Record<string, string>> {
-  const sizes = texts(value, path);
-  const bad = Object.values(sizes).find((size) => bytesOf(size) < minStandbyBytes || bytesOf(size) > 2 ** 48);
-  if (bad !== undefined) throw new InvalidValueError("size", bad, "a size from 16Mi to 256Ti, such as 20Gi");
-  return sizes;
-}
-
-function between(least: number, most: number): (value: unknown, path: string) => number {
-  return (value, path) => {
-    if (typeof value === "number" && Number.isInteger(value) && value >= least && value <= most) return value;
-    throw new InvalidValueError(path, value, `a whole number from ${least} to ${most}`);
-  };
-}
-
-function parseRepository(value: unknown, path: string): BackupRepository {
-  return record(value, path, (fields) => {
-    const location = fields.read("location", text);
-    const environment = fields.optional("environment", texts);
-    if (!location.startsWith("/") && !remote.test(location)) {
-      const expected = "an absolute directory, or a location of restic such as s3:HOST/BUCKET or rest:https://HOST/";
-      throw new InvalidValueError(fields.at("location"), withoutCredentials(location), expected);
-    }
-    const own = Object.keys(environment ?? {}).find((name) => ownVariables.test(name));
-    if (own !== undefined)
-      throw new InvalidValueError(fields.at("environment"), own, "no variable for the location or the password");
-    return { location, environment, password: fields.read("password", text) };
+/** Refuses a value in which `find` finds a part that is not as expected, and quotes that part. */
+function refusing<Value>(v: SchemaBuilder, expected: string, find: (value: Value) => unknown) {
+  return v.rawCheck<Value>(({ dataset, addIssue }) => {
+    const found = dataset.typed ? find(dataset.value) : undefined;
+    if (found !== undefined) addIssue({ message: mismatch(expected, found) });
   });
 }
 
-function parseRetention(value: unknown, path: string): ConfigureOrder["keep"] {
-  return record(value, path, (fields) =>
-    Object.fromEntries(
-      ["last", "daily", "weekly", "monthly"].flatMap((name) => {
-        const count = fields.optional(name, between(name === "last" ? 1 : 0, 10_000));
-        return count === undefined ? [] : [[name, count]];
-      }),
+function between(v: SchemaBuilder, least: number, most: number) {
+  return v.custom<number>(
+    (value) => typeof value === "number" && Number.isInteger(value) && value >= least && value <= most,
+    ({ input }) => mismatch(`a whole number from ${least} to ${most}`, input),
+  );
+}
+
+function sizes(v: SchemaBuilder) {
+  return v.pipe(
+    texts(v),
+    refusing(v, "a size from 16Mi to 256Ti, such as 20Gi", (all: Readonly<Record<string, string>>) =>
+      Object.values(all).find((size) => bytesOf(size) < minStandbyBytes || bytesOf(size) > 2 ** 48),
     ),
   );
 }
 
-const repositoryOf = (fields: FieldReader) => ({ repository: fields.optional("repository", parseRepository) });
-const backupOf = (fields: FieldReader) => ({ ...repositoryOf(fields), id: fields.read("id", text) });
-
-export function parseRepositoryOrder(value: unknown): RepositoryOrder {
-  return record(value, "backup", repositoryOf);
+function retention(v: SchemaBuilder) {
+  const count = v.optional(between(v, 0, 10_000));
+  return v.pipe(
+    v.strictObject({ last: v.optional(between(v, 1, 10_000)), daily: count, weekly: count, monthly: count }),
+    // A count that is undefined must not replace the stored one.
+    v.transform((keep) => Object.fromEntries(Object.entries(keep).filter(([, given]) => given !== undefined))),
+  );
 }
 
-export function parseBackupOrder(value: unknown): BackupOrder {
-  return record(value, "backup", backupOf);
+function repositoryFields(v: SchemaBuilder) {
+  const locations = "an absolute directory, or a location of restic such as s3:HOST/BUCKET or rest:https://HOST/";
+  const location = v.pipe(
+    text(v),
+    refusing(v, locations, (given: string) =>
+      given.startsWith("/") || remote.test(given) ? undefined : withoutCredentials(given),
+    ),
+  );
+  const environment = v.pipe(
+    texts(v),
+    refusing(v, "no variable for the location or the password", (all: Readonly<Record<string, string>>) =>
+      Object.keys(all).find((name) => ownVariables.test(name)),
+    ),
+  );
+  return {
+    repository: v.optional(v.strictObject({ location, environment: v.optional(environment), password: text(v) })),
+  };
 }
 
-export function parseFileOrder(value: unknown): BackupFileOrder {
-  return record(value, "backup", (fields) => ({
-    ...backupOf(fields),
-    claim: fields.read("claim", text),
-    path: fields.read("path", text),
-    action: fields.oneOf("action", ["list", "list-all", "fetch"]),
-  }));
-}
+const backupFields = (v: SchemaBuilder) => ({ ...repositoryFields(v), id: text(v) });
+const flag = (v: SchemaBuilder) => v.nullish(v.boolean(), false);
 
-export function parseDeleteOrder(value: unknown): DeleteOrder {
-  return record(value, "backup", (fields) => {
-    const ids = fields.read("ids", textList);
-    if (ids.length === 0) throw new InvalidValueError(fields.at("ids"), ids, "at least one id");
-    return { ...repositoryOf(fields), ids, force: fields.boolean("force", false) };
+export const repositoryOrder: Schema<unknown, RepositoryOrder> = (v) => v.strictObject(repositoryFields(v));
+
+export const backupOrder: Schema<unknown, BackupOrder> = (v) => v.strictObject(backupFields(v));
+
+export const fileOrder: Schema<unknown, BackupFileOrder> = (v) =>
+  v.strictObject({
+    ...backupFields(v),
+    claim: text(v),
+    path: text(v),
+    action: v.picklist(["list", "list-all", "fetch"]),
   });
-}
 
-export function parseConfigureOrder(value: unknown): ConfigureOrder {
-  return record(value, "backup", (fields) => ({
-    ...repositoryOf(fields),
-    schedule: fields.optional("schedule", text),
-    verifySchedule: fields.optional("verifySchedule", text),
-    exclude: fields.optional("exclude", textList),
-    include: fields.optional("include", textList),
-    keep: fields.optional("keep", parseRetention),
-    maxFreezeMs: fields.optional("maxFreezeMs", between(1_000, dayMs)),
-  }));
-}
+export const deleteOrder: Schema<unknown, DeleteOrder> = (v) =>
+  v.strictObject({
+    ...repositoryFields(v),
+    ids: v.pipe(v.array(text(v)), v.minLength(1, "expected at least one id")),
+    force: flag(v),
+  });
 
-export function parseRestoreOrder(value: unknown): RestoreOrder {
-  return record(value, "backup", (fields) => ({
-    ...backupOf(fields),
-    claim: fields.optional("claim", text),
-    // Absent unless given: the master that gets the order may run an earlier release.
-    namespace: fields.optional("namespace", text),
-    as: fields.optional("as", text),
-    historyOf: fields.optional("historyOf", text),
-    allowUnsound: fields.boolean("allowUnsound", false) || undefined,
-    allowMissingImages: fields.boolean("allowMissingImages", false) || undefined,
-    takeOver: fields.boolean("takeOver", false) || undefined,
-    sizes: fields.optional("sizes", parseSizes),
-    classes: fields.optional("classes", texts),
-    skip: fields.optional("skip", textList),
-    nodes: fields.optional("nodes", texts),
-    replace: fields.boolean("replace", false),
-    dryRun: fields.boolean("dryRun", false),
-  }));
-}
+export const configureOrder: Schema<unknown, ConfigureOrder> = (v) =>
+  v.strictObject({
+    ...repositoryFields(v),
+    schedule: v.optional(text(v)),
+    verifySchedule: v.optional(text(v)),
+    exclude: v.optional(v.array(text(v))),
+    include: v.optional(v.array(text(v))),
+    keep: v.optional(retention(v)),
+    maxFreezeMs: v.optional(between(v, 1_000, dayMs)),
+  });
+
+export const restoreOrder: Schema<unknown, RestoreOrder> = (v) => {
+  const absentUnlessTrue = v.pipe(
+    flag(v),
+    v.transform((isSet) => isSet || undefined),
+  );
+  return v.strictObject({
+    ...backupFields(v),
+    claim: v.optional(text(v)),
+    namespace: v.optional(text(v)),
+    as: v.optional(text(v)),
+    historyOf: v.optional(text(v)),
+    allowUnsound: absentUnlessTrue,
+    allowMissingImages: absentUnlessTrue,
+    // A master of 0.6.0 refuses an order that has this field.
+    takeOver: absentUnlessTrue,
+    sizes: v.optional(sizes(v)),
+    classes: v.optional(texts(v)),
+    skip: v.optional(v.array(text(v))),
+    nodes: v.optional(texts(v)),
+    replace: flag(v),
+    dryRun: flag(v),
+  });
+};
 
 /** A location without what its URL has before the host. */
 export function withoutUser(location: string): string {

@@ -27,7 +27,7 @@ export interface NodeRoom {
   readonly needs: readonly Need[];
   /** What directories may take. */
   readonly freeBytes: number;
-  /** Absent if the node cannot tell. */
+  /** Absent if the restore makes no pool. */
   readonly pools?: PoolRoom | undefined;
 }
 

@@ -1,7 +1,7 @@
 /** What the backups of earlier releases lack, although their tags say `whole`. */
-import { normalPath } from "./data-names.ts";
-import type { Manifest, VolumeEntry } from "./manifest.ts";
-import { csiReason, isDataPath, nfsReason } from "./paths/uses.ts";
+import { normalPath } from "../core/data-names.ts";
+import type { Manifest, VolumeEntry } from "../core/manifest.ts";
+import { csiReason, isDataPath, nfsReason } from "../core/paths/uses.ts";
 
 /** The paths without their nodes, and the names of claims. A volume of a pod is known only by its kind, which its reason stands for. */
 export function earlierGaps({

@@ -13,7 +13,7 @@ import { nameOf, someOf } from "../core/kinds.ts";
 import { isUnsound, type PathEntry, reportOf, totalBytes, volumePart, withoutVolumes } from "../core/manifest.ts";
 import { holdsPath, namedPath, planPathRestore } from "../core/paths/restore-plan.ts";
 import type { BackupReport, RestoreOrder } from "../core/types.ts";
-import { BackupError, isUnknownVerb } from "../errors.ts";
+import { BackupError } from "../errors.ts";
 import type { Job } from "../job.ts";
 import type { Lock } from "../lock.ts";
 import { listObjects, listVolumes } from "../objects.ts";
@@ -164,8 +164,7 @@ export class PathRestore {
     const { node = "" } = entry;
     try {
       return await work(node);
-    } catch (given) {
-      const error = isUnknownVerb(given) ? refusal(`node ${node} has an earlier release; upgrade it`) : given;
+    } catch (error) {
       if (!isFabricError(error) || this.#job.signal.aborted) throw error;
       const name = quoted(entry.name);
       const rest = this.#order.claim === undefined ? `--skip ${name} restores the rest, and ` : "";

@@ -4,7 +4,6 @@ import { normalPath, quoted } from "../core/data-names.ts";
 import type { PathEntry } from "../core/manifest.ts";
 import { maxUnchosenBytes } from "../core/paths/entries.ts";
 import type { BackupState } from "../core/types.ts";
-import { isUnknownVerb } from "../errors.ts";
 import type { Job } from "../job.ts";
 import { isTrustedName } from "../nodes.ts";
 import { maxErrorLength } from "../store.ts";
@@ -58,8 +57,7 @@ export async function surveyPaths(
       surveyed.push(inspected(entry, await inspect(job, order), copies?.[entry.name] !== undefined));
     } catch (error) {
       job.signal.throwIfAborted();
-      const why = isUnknownVerb(error) ? `node ${entry.node} has an earlier release; upgrade it` : messageOf(error);
-      surveyed.push({ ...entry, error: why.slice(0, maxErrorLength) });
+      surveyed.push({ ...entry, error: messageOf(error).slice(0, maxErrorLength) });
     }
   }
   return surveyed;

@@ -1,5 +1,6 @@
 import { resolve } from "node:path";
 import type { NodeService } from "@revoada/fabric";
+import { defineService } from "@revoada/service-kit";
 import { refuseUnknown } from "@revoada/utils";
 import type { BackupNeeds } from "./needs.ts";
 
@@ -8,5 +9,7 @@ export function backups(options: { readonly restic?: string | undefined } = {}):
   refuseUnknown("backups", options, ["restic"]);
   const { restic = "restic" } = options;
   const program = restic.includes("/") ? resolve(restic) : restic;
-  return { name: "backups", create: async () => (await import("./node-backups.ts")).nodeBackups(program) };
+  return defineService<BackupNeeds>("backups", async (started) =>
+    (await import("./node-backups.ts")).nodeBackups(program, started),
+  );
 }

@@ -26,5 +26,5 @@ export const appPointKey: ServiceKey<ReadAppPoint> = serviceKey("revoada.app-poi
 /** Tells whether a node could hold an IPv4 address. Without it, a restore keeps any floating address. */
 export const linkCheckKey: ServiceKey<(address: string) => boolean> = serviceKey("revoada.link-check");
 
-/** Exists in the catalog of a cluster that uses backups. */
+/** The key of the state, which exists in the catalog of a cluster that uses backups. */
 export const backupStateKey: Uint8Array = privateKey("backup", Buffer.from("state"));

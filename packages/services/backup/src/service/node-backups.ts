@@ -1,71 +1,68 @@
-import type { Protocol, Revision, ServiceInstance } from "@revoada/fabric";
-import { auditFields, auditVerb, disposeAll, fieldOf, Notifier, retry } from "@revoada/utils";
+/** The service. It watches one key, and loads the code of backups on first use. */
+import type { Protocol, ServiceHost } from "@revoada/fabric";
+import type { ServiceDefinition } from "@revoada/service-kit";
+import { untilRoles } from "@revoada/service-kit/internal";
+import { whenAborted } from "@revoada/utils";
 import type { BackupService } from "../backups.ts";
 import type { BackupStatus } from "../core/types.ts";
 import { onlyVotes } from "../nodes.ts";
-import { backupsKey, backupStateKey } from "./keys.ts";
+import { stateRecord } from "../store.ts";
+import { backupCommand } from "./command.ts";
+import { backupsKey } from "./keys.ts";
 import type { BackupNeeds } from "./needs.ts";
 
 const protocol: Protocol = { name: "/revoada/backup/1", channel: "bulk" };
 
-/** Resolves once this node votes in a cluster that uses backups. */
-async function untilNeeded({ node, nodes, catalog }: BackupNeeds, signal: AbortSignal): Promise<void> {
-  const changes = new Notifier();
-  const unsubscribe = nodes.onChange(() => changes.notify());
-  await changes.until(() => nodes.formation().nodes.get(node.id)?.replica === "voter", signal).finally(unsubscribe);
-  const { entries, revision } = await catalog.range({ start: backupStateKey }, { signal, consistency: "stale" });
-  if (entries.length > 0) return;
-  for await (const batch of catalog.watch({ start: backupStateKey, fromRevision: (revision + 1) as Revision, signal }))
-    if (batch.type === "events" || (batch.type === "reset" && batch.entries.length > 0)) return;
-  throw new Error("the watch ended");
+function followsSchedule({ node, nodes }: ServiceHost): boolean {
+  const isVoter = nodes.formation().nodes.get(node.id)?.replica === "voter";
+  return isVoter && !nodes.list().some((one) => one.id === node.id && onlyVotes(one));
 }
 
-/** Loads the code of backups on first use. */
-export function nodeBackups(restic: string): ServiceInstance<BackupNeeds> {
-  const started = Promise.withResolvers<BackupNeeds>();
-  const stop = new AbortController();
-  const { signal } = stop;
+export function nodeBackups(restic: string, started: Promise<BackupNeeds>): ServiceDefinition {
+  // The host's signal aborts before the disposal, during which a commit may still need the volumes.
+  const disposed = new AbortController();
   let service: Promise<BackupService> | undefined;
   let status: (() => BackupStatus | undefined) | undefined;
   const open = async (): Promise<BackupService> => {
-    const context = await started.promise;
-    signal.throwIfAborted();
-    return (service ??= import("./open.ts").then((module) => module.openOn(context, { restic, protocol })));
+    const host = await started;
+    host.signal.throwIfAborted();
+    service ??= import("./open.ts").then(({ openOn }) =>
+      openOn({ ...host, signal: disposed.signal }, { restic, protocol }),
+    );
+    return service;
   };
   return {
+    start: () => ({
+      async [Symbol.asyncDispose]() {
+        try {
+          await (await service)?.[Symbol.asyncDispose]();
+        } finally {
+          disposed.abort();
+        }
+      },
+    }),
+    // Not `runsOn`: the schedule cannot be stopped, and a node that has lost its vote leaves the work to a master.
+    async untilUsed(host) {
+      await untilRoles(host, () => followsSchedule(host));
+      await stateRecord.untilStored(host);
+    },
+    async run({ signal }) {
+      status = (await open()).follow();
+      await new Promise<void>((resolve) => whenAborted(signal, () => resolve()));
+    },
+    failureMessage: "failed to look for a backup schedule",
+    calls: [{ protocol, bind: () => ({ onStream: async (stream) => (await open()).serve(stream) }) }],
+    methods: [
+      backupCommand.handle(async function* (call, { signal }) {
+        yield* (await import("./control.ts")).answerBackup(await open(), call, signal);
+      }),
+    ],
     offers: [
       backupsKey.offer({ open, status: () => status?.(), repository: async () => (await open()).repository?.() }),
-    ],
-    methods: [
-      {
-        name: "backup",
-        audit: {
-          input: auditVerb("backup", (call) =>
-            auditFields("id", "ids", "namespace", "as", "historyOf", "claim", "action", "path")(fieldOf(call, "order")),
-          ),
-          result: (last) => auditFields("id")(fieldOf(last, "result")),
-        },
-        async *stream(parameters, call) {
-          yield* (await import("./control.ts")).answerBackup(await open(), parameters, call.signal);
-        },
-      },
     ],
     problems() {
       const message = status?.()?.problem;
       return message === undefined ? [] : [{ subject: "backup", message, failsHealth: true }];
-    },
-    start(context) {
-      const taken = new AsyncDisposableStack();
-      taken.defer(async () => (await service)?.[Symbol.asyncDispose]());
-      taken.defer(() => stop.abort());
-      taken.defer(context.transport.handle(protocol, { onStream: async (stream) => (await open()).serve(stream) }));
-      started.resolve(context);
-      void retry("failed to look for a backup schedule", { ...context, signal }, async () => {
-        if (context.nodes.list().some((one) => one.id === context.node.id && onlyVotes(one))) return;
-        await untilNeeded(context, signal);
-        status = (await open()).follow();
-      });
-      return { [Symbol.asyncDispose]: () => disposeAll(taken) };
     },
   };
 }

@@ -5,7 +5,6 @@ import { sleepOrThrow } from "@revoada/utils";
 import { usableObject } from "@revoada/workload/internal/controller";
 import { nextStandbyId, standbyIdOf, standbyKind } from "@revoada/workload/internal/objects";
 import { asDeleted, holdersOf, newRecord, type VolumeRecord } from "../core/record.ts";
-import { poolBytesFor } from "../core/space.ts";
 import { readRecord, recordOf, recordRef, recordValue } from "../records.ts";
 import { settingsFrom } from "../requests.ts";
 import { changeRecord, type CommandContext, pollMs, requireRecord } from "./context.ts";
@@ -108,10 +107,4 @@ export async function sweepPools(context: CommandContext): Promise<void> {
   for (const { id } of prepared)
     while (takesRoom(await readRecord(objects, id)) && clock.monotonicMs() < deadlineMs)
       await sleepOrThrow(pollMs, context);
-}
-
-/** Why pools of this many bytes do not fit on a node of any release. */
-export async function refusalOn({ peers }: CommandContext, node: string, bytes: number): Promise<string | undefined> {
-  const sizeBytes = Math.max(0, (bytes - poolBytesFor(0)) / 2);
-  return (await peers.ask(node, { verb: "report", id: "next", sizeBytes })).refusal;
 }
