@@ -6,7 +6,9 @@ import {
   type ResourceRef,
   type Revision,
 } from "@revoada/fabric";
-import { ignore, messageOf, sleep, sleepOrThrow } from "@revoada/utils";
+import type { HeldLease } from "@revoada/service-kit";
+import { keepLease } from "@revoada/service-kit/internal";
+import { sleepOrThrow } from "@revoada/utils";
 import { displacedPod, externalClaimAnnotation, movedVolume } from "@revoada/workload/internal/agent";
 import { uuidOf } from "@revoada/workload/internal/controller";
 import {
@@ -77,17 +79,20 @@ export class ClaimHold implements AsyncDisposable {
   readonly #context: VolumeNode;
   readonly #claims: readonly ClaimName[];
   readonly #options: HoldOptions;
-  readonly #lease: LeaseId;
-  readonly #ended = new AbortController();
+  /** Safety does not rest on its signal, which may be a minute late. The object of the hold ends with the lease, and the switch expects that object. */
+  readonly #lease: Omit<HeldLease, "fence">;
 
   constructor(context: VolumeNode, claims: readonly ClaimName[], options: HoldOptions, lease: LeaseId) {
     this.id = uuidOf(context.random.bytes(16));
-    this.signal = AbortSignal.any([options.signal, context.signal, this.#ended.signal]);
     this.#context = context;
     this.#claims = claims.map(({ namespace, name }) => ({ namespace, name }));
     this.#options = options;
-    this.#lease = lease;
-    void this.#renew();
+    const signal = AbortSignal.any([options.signal, context.signal]);
+    this.#lease = keepLease({ ...context, signal }, lease, renewMs, {
+      releaseTimeoutMs: renewMs,
+      lost: (why) => new VolumeError("VOLUME_INTERRUPTED", `the hold ${why}`),
+    });
+    this.signal = this.#lease.signal;
   }
 
   acquire(): Promise<void> {
@@ -132,11 +137,7 @@ export class ClaimHold implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#ended.abort(new VolumeError("VOLUME_INTERRUPTED", "the hold was given up"));
-    // Otherwise it expires.
-    await this.#context.catalog.leases
-      .revoke(this.#lease, { timeoutMs: renewMs })
-      .catch(ignore("the lease expires by itself"));
+    await this.#lease[Symbol.asyncDispose]();
   }
 
   async #holding(name: ClaimName): Promise<readonly Change[]> {
@@ -146,7 +147,7 @@ export class ClaimHold implements AsyncDisposable {
     if (volume === undefined ? isExternal : placeOfVolume(volume.object) === undefined)
       throw new VolumeError("VOLUME_REFUSED", `claim ${claimText(name)} has no local volume`);
     const other = await this.#context.objects.get(holdRef(name));
-    if (other?.lease === this.#lease) return [];
+    if (other?.lease === this.#lease.id) return [];
     if (other?.lease !== undefined)
       throw new VolumeError("VOLUME_BUSY", `claim ${claimText(name)} ${whyHeld(objectOf(other))}`);
     const hold: VolumeHold = {
@@ -156,7 +157,7 @@ export class ClaimHold implements AsyncDisposable {
       spec: { reason, volume: volumeNameOf(claim.object), source: nodeOfClaim(claim.object) ?? "", target },
     };
     return [
-      { ref: holdRef(name), revision: other?.revision ?? 0, object: hold, lease: this.#lease },
+      { ref: holdRef(name), revision: other?.revision ?? 0, object: hold, lease: this.#lease.id },
       { ...claim, object: annotated(claim.object, { [holdAnnotation]: this.id }) },
     ];
   }
@@ -168,7 +169,7 @@ export class ClaimHold implements AsyncDisposable {
     const hold = await objects.get(holdRef(name));
     const { claim, volume } = await readClaim(this.#context, name);
     if (volume !== undefined && isAt(volume.object, path)) return [];
-    if (hold?.lease !== this.#lease || claim.object.metadata.annotations?.[holdAnnotation] !== this.id)
+    if (hold?.lease !== this.#lease.id || claim.object.metadata.annotations?.[holdAnnotation] !== this.id)
       throw new VolumeError("VOLUME_INTERRUPTED", `claim ${claimText(name)} was replaced, or its hold has expired`);
     const ref = { kind: "PersistentVolume", name: volumeNameOf(claim.object) };
     let object = volume && movedVolume(volume.object, place);
@@ -246,16 +247,6 @@ export class ClaimHold implements AsyncDisposable {
         const mayPass = isFabricError(error) && (error.retryable || error.code === "RAFT_OUTCOME_UNKNOWN");
         if (!mayPass || error instanceof VolumeError || clock.monotonicMs() > deadlineMs) throw error;
       }
-    }
-  }
-
-  /** Safety does not rest on this: the switch expects the hold. */
-  async #renew(): Promise<void> {
-    const { catalog, clock } = this.#context;
-    for (const { signal } = this; !signal.aborted; await sleep(renewMs, { clock, signal })) {
-      await this.#persist(() => catalog.leases.keepAlive(this.#lease, { timeoutMs: renewMs })).catch((error: unknown) =>
-        this.#ended.abort(new VolumeError("VOLUME_INTERRUPTED", `the hold was not renewed: ${messageOf(error)}`)),
-      );
     }
   }
 }
