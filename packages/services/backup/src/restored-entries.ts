@@ -13,9 +13,8 @@ import { relocatedKinds } from "./core/relocation.ts";
 import type { BackupState } from "./core/types.ts";
 import { accessKinds, concernsAccess, keptAccess, type LaterAccess } from "./kept-access.ts";
 import { chunksOf } from "./scratch.ts";
-import { backupStateKey } from "./service/keys.ts";
 import { scanSnapshot } from "./snapshot-scan.ts";
-import { decodeState } from "./store.ts";
+import { backupStateKey, decodeState } from "./store.ts";
 import { entryOf, objectIn, readEntries } from "./stored-entries.ts";
 
 const changedKinds = new Set([

@@ -8,8 +8,7 @@ import type { BackupState, BackupStatus } from "./core/types.ts";
 import type { BackupHost } from "./host.ts";
 import { lockHolder } from "./lock.ts";
 import { withDefaultSchedules } from "./migrations/default-schedules.ts";
-import { backupStateKey } from "./service/keys.ts";
-import { decodeState, maxErrorLength, updateState } from "./store.ts";
+import { backupStateKey, decodeState, maxErrorLength, updateState } from "./store.ts";
 
 /** Timers do not notice that the wall clock was set. */
 const maxWaitMs = 60_000;

@@ -1,7 +1,7 @@
 /** What backups keep in the catalog. The schemas keep unknown fields, which a later release may add. */
 import type { CatalogEntry, Fence, PrivateCatalog } from "@revoada/fabric";
 import { defineRecord, type SchemaBuilder, type ServiceRecord, transact } from "@revoada/service-kit";
-import { bareFormat, decodeRecord } from "@revoada/service-kit/internal";
+import { bareFormat, decodeRecord, recordKey } from "@revoada/service-kit/internal";
 import { isRecord } from "@revoada/utils";
 import type { BackupRepository, BackupState } from "./core/types.ts";
 import { BackupError } from "./errors.ts";
@@ -53,6 +53,8 @@ export const stateRecord: ServiceRecord<BackupState> = defineRecord<BackupState>
     });
   },
 });
+
+export const backupStateKey: Uint8Array = recordKey(stateRecord);
 
 /** Encrypted before it reaches the log. Masters decrypt it for no node with a worker or observer token. */
 export const repositoryRecord: ServiceRecord<BackupRepository> = defineRecord<BackupRepository>({

@@ -1,5 +1,4 @@
 import { type OverviewRepository, type ServiceKey, serviceKey } from "@revoada/fabric";
-import { privateKey } from "@revoada/fabric/objects";
 import type { Backups } from "../backups.ts";
 import type { BackupStatus } from "../core/types.ts";
 import type { BackupContent, ReadAppPoint } from "../host.ts";
@@ -25,6 +24,3 @@ export const appPointKey: ServiceKey<ReadAppPoint> = serviceKey("revoada.app-poi
 
 /** Tells whether a node could hold an IPv4 address. Without it, a restore keeps any floating address. */
 export const linkCheckKey: ServiceKey<(address: string) => boolean> = serviceKey("revoada.link-check");
-
-/** The key of the state, which exists in the catalog of a cluster that uses backups. */
-export const backupStateKey: Uint8Array = privateKey("backup", Buffer.from("state"));
