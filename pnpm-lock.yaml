@@ -1470,6 +1470,9 @@ importers:
       '@revoada/formation':
         specifier: workspace:^
         version: link:../formation
+      '@revoada/service-kit':
+        specifier: workspace:^
+        version: link:../service-kit
       '@revoada/topology':
         specifier: workspace:^
         version: link:../../layers/topology

@@ -2,9 +2,10 @@
 import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
 import { resolve } from "node:path";
-import { isFabricError } from "@revoada/fabric";
+import { type Upload, verbClient, writeUpload } from "@revoada/builtin-services/internal/content-methods";
+import { FabricError, isFabricError } from "@revoada/fabric";
 import { CliFileError } from "@revoada/host/internal/client";
-import { toPlain } from "@revoada/utils";
+import type { Command, CommandClient, StreamCommand } from "@revoada/service-kit";
 import type { NodeClient } from "../client.ts";
 import type { CommandSpec, Invocation } from "./command.ts";
 import { onNode } from "./commands/common.ts";
@@ -23,42 +24,40 @@ export function withContent(
 }
 
 export class ContentClient {
-  readonly #control: NodeClient["control"];
+  readonly #verbs: CommandClient;
   readonly #io: CliIo;
 
   constructor({ control }: NodeClient, io: CliIo) {
-    this.#control = control;
+    this.#verbs = verbClient(control);
     this.#io = io;
   }
 
-  async call<T>(verb: string, parameters: object = {}): Promise<T> {
-    return (await this.#control.call("content.call", toPlain({ verb, ...parameters }), {
-      signal: this.#io.signal,
-      timeoutMs,
-    })) as T;
+  call<Input, Result>(verb: Command<Input, Result>, input: Input): Promise<Result> {
+    return verb.call(this.#verbs, input, { signal: this.#io.signal, timeoutMs });
   }
 
-  stream<T>(verb: string, parameters: object): AsyncIterable<T> {
-    return this.#control.stream("content.stream", toPlain({ verb, ...parameters }), {
-      signal: this.#io.signal,
-    }) as AsyncIterable<T>;
+  stream<Input, Item>(verb: StreamCommand<Input, Item>, input: Input): AsyncIterable<Item> {
+    return verb.stream(this.#verbs, input, { signal: this.#io.signal });
   }
 
   /** Sends a file, or standard input for `-`, to a verb and returns its result. */
-  async upload<T>(verb: "add" | "import", parameters: object, file: string): Promise<T> {
-    const items = this.stream(verb, parameters)[Symbol.asyncIterator]();
+  async upload<Input, Result extends object>(verb: Upload<Input, Result>, input: Input, file: string): Promise<Result> {
+    const items: AsyncIterator<string | Result, undefined> = this.stream(verb, input)[Symbol.asyncIterator]();
     const bar = new ProgressBar(this.#io.stderr, file);
     try {
-      const id: unknown = (await items.next()).value;
+      const { value: id } = await items.next();
+      if (typeof id !== "string") throw uploadEnded();
       try {
-        for await (const bytes of this.#read(file, bar)) await this.call("write", { id, bytes });
-        await this.call("write", { id, bytes: null });
+        for await (const bytes of this.#read(file, bar)) await this.call(writeUpload, { id, bytes });
+        await this.call(writeUpload, { id, bytes: null });
       } catch (error) {
         // The node has stopped reading, and its stream says why.
         if (!isFabricError(error, "CONTENT_CLOSED")) throw error;
       }
       bar.show("replicating");
-      return (await items.next()).value as T;
+      const { value: result } = await items.next();
+      if (typeof result !== "object") throw uploadEnded();
+      return result;
     } finally {
       bar.clear();
       await items.return?.();
@@ -80,4 +79,8 @@ export class ContentClient {
       throw new CliFileError("read", file, error);
     }
   }
+}
+
+function uploadEnded(): FabricError {
+  return new FabricError("CONTENT_CLOSED", "the upload has ended");
 }

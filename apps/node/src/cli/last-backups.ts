@@ -1,5 +1,6 @@
 /** Asks the daemon which backup has the data that a command would destroy. */
 import type { LastBackup, LastBackups } from "@revoada/builtin-services/internal/client";
+import { lastBackups } from "@revoada/builtin-services/internal/methods";
 import { isFabricError } from "@revoada/fabric";
 import type { NodeClient } from "../client.ts";
 import type { Invocation } from "./command.ts";
@@ -11,7 +12,7 @@ export const unknownBackups: LastBackups = { whole: "unknown", volumes: [] };
 /** A daemon that cannot tell, such as one of an earlier release, does not keep the command from asking. */
 export async function askLastBackups({ io }: Invocation, { control }: NodeClient): Promise<LastBackups> {
   try {
-    return (await control.call("removal.lastBackups", null, { signal: io.signal, timeoutMs })) as never;
+    return await lastBackups.call(control, undefined, { signal: io.signal, timeoutMs });
   } catch (error) {
     if (!isFabricError(error)) throw error;
     return unknownBackups;

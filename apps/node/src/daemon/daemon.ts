@@ -4,7 +4,7 @@ import { type Auditor, FabricError, type Logger } from "@revoada/fabric";
 import { readNodeFile } from "@revoada/host";
 import { dataPaths } from "@revoada/host/client";
 import { NameChangedError, NotInitialisedError } from "@revoada/host/internal/client";
-import { ignore, Mutex, toPlain } from "@revoada/utils";
+import { ignore, Mutex } from "@revoada/utils";
 import { addressWatch } from "../address/address-watch.ts";
 import { awaitListen } from "../address/await-address.ts";
 import { formerAddress } from "../address/former-address.ts";
@@ -17,6 +17,7 @@ import { withFastResolution } from "../tuning/module-resolution.ts";
 import { isLimited } from "./check-settings.ts";
 import { checkMemberDeclaration, checkOperators, foundingOperators } from "./declare.ts";
 import { discoveryOf, entranceOf, plainOptionsOf, servicesOf } from "./node-options.ts";
+import { reloadSettings } from "./methods.ts";
 import { compareSettings, discoverySettings, logReload, type ReloadReport } from "./reload.ts";
 import { knownTopologies } from "./topologies.ts";
 export type { NodeEnd } from "@revoada/host";
@@ -74,9 +75,9 @@ export async function startNode(options: StartOptions): Promise<RunningNode> {
   const settings: NodeService = {
     name: "settings",
     create: () => ({
-      start({ control, auditor }) {
+      methods: [reloadSettings.handle(reload)],
+      start({ auditor }) {
         live.audit = auditor("control");
-        control.register("reload", async () => toPlain(await reload()));
         return undefined;
       },
     }),

@@ -1,5 +1,6 @@
 import type { NodeStatus } from "@revoada/builtin-services/internal/client";
 import { FabricError, isFabricError } from "@revoada/fabric";
+import { rejoin } from "@revoada/host/internal/methods";
 import { shellWord } from "@revoada/utils";
 import { systemctl, unitName } from "../service/install.ts";
 import { connectService, whileServiceWorks } from "./service-start.ts";
@@ -13,13 +14,12 @@ export function rejoinSteps(directory: string, token: string, status: NodeStatus
   const hearsOthers = status?.members.some((member) => member.id !== status.id && member.status === "alive") === true;
   if (hearsOthers && status?.state !== "removed") return [];
   const run: Step["run"] = async ({ say, signal }) => {
-    const attempt = async (): Promise<unknown> => {
+    const attempt = async (): Promise<boolean> => {
       await using node = await connectService(directory, signal);
-      return await node.control.call("node.rejoin", { token }, { signal, timeoutMs: rejoinTimeoutMs });
+      return await rejoin.call(node.control, { token }, { signal, timeoutMs: rejoinTimeoutMs });
     };
     // A forgotten node has shut its runtimes down.
-    if ((await waitFor("the cluster", attempt, whileServiceWorks({ say, signal }))) === true)
-      systemctl("/", "restart", unitName);
+    if (await waitFor("the cluster", attempt, whileServiceWorks({ say, signal }))) systemctl("/", "restart", unitName);
   };
   return [{ summary: "rejoin with the token, if the cluster has forgotten this machine; its data stays", run }];
 }

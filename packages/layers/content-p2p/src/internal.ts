@@ -1,5 +1,6 @@
 /** For Revoada's own packages. Any release may change it. */
 export type { NamedFile } from "./cluster/files.ts";
+export type { ContentItem } from "./cluster/inventory.ts";
 export type { ContentMember } from "./cluster/placement.ts";
 export { ContentError } from "./errors.ts";
 export { withLargeWrites } from "./large-values/catalog.ts";

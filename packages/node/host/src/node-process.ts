@@ -8,17 +8,20 @@ import {
   type FabricError,
   isFabricError,
   type JoinToken,
+  type MethodAudit,
   type NodeId,
   type ServiceKey,
 } from "@revoada/fabric";
 import { shortId } from "@revoada/fabric/internal";
 import type { ClusterDeclaration, ClusterMember, ClusterOperations } from "@revoada/formation";
+import { validate } from "@revoada/service-kit";
+import type { CommandRegistry } from "@revoada/service-kit/internal";
 import { deferOrRun, disposeAll, ignore, Mutex, sleep, sleepAligned, useOrDispose } from "@revoada/utils";
 import type { AuditNode, AuditReport, AuditSearch } from "./audit/report.ts";
 import { serveAudit } from "./audit/serve.ts";
 import { issueKubeconfig } from "./control/access-control.ts";
 import { registerControl } from "./control/control.ts";
-import type { UserOrder } from "./control/credential-control.ts";
+import { kubeconfigOrder, type UserOrder } from "./control/methods.ts";
 import type { DataDirectory } from "./data-directory/data-directory.ts";
 import type { NodeFile } from "./data-directory/node-file.ts";
 import { tokenDefaults } from "./defaults.ts";
@@ -111,7 +114,13 @@ export interface NodeParts extends NodeEnvironment {
   readonly tasks: TaskRunner;
   /** Abandons the start. */
   readonly signal: AbortSignal;
-  readonly audit?: { readonly log: AuditLog; readonly onCall: ControlServerOptions["onCall"] } | undefined;
+  readonly audit?:
+    | {
+        readonly log: AuditLog;
+        /** Makes what records the calls of the control socket, by the rule of each method. */
+        controlObserver(auditOf: (method: string) => MethodAudit | undefined): ControlServerOptions["onCall"];
+      }
+    | undefined;
 }
 
 /** The life cycle of a started node: key rotation, leave and stop. */
@@ -176,7 +185,7 @@ export class NodeProcess implements CoreNode {
     await this.#awaitOwnPlace();
     const control = controlRegistry();
     // The node's own methods come first, so that a service which takes one of their names is the one that fails.
-    this.#registerControl(control);
+    const commands = this.#registerControl(control);
     await useOrDispose(this.#taken, services).start({
       ...this.#parts,
       options: config,
@@ -184,8 +193,8 @@ export class NodeProcess implements CoreNode {
       guard: (catalog) => keeper.guard(catalog),
       signal: AbortSignal.any([this.#parts.signal, this.#abort.signal]),
     });
-    serveAudit(this.#auditNode(), control);
-    useOrDispose(this.#taken, await this.#openControl(control));
+    serveAudit(this.#auditNode(), commands);
+    useOrDispose(this.#taken, await this.#openControl(control, commands));
     this.#started.resolve();
     void this.#watchExclusion();
     void this.#resumeRotation();
@@ -264,8 +273,12 @@ export class NodeProcess implements CoreNode {
     return this.#parts.node.discovery.reconfigure(sources);
   }
 
-  kubeconfig(order?: unknown): Promise<string> {
-    return issueKubeconfig(this.#parts.services, this.#file.cluster, order);
+  async kubeconfig(order?: unknown): Promise<string> {
+    return issueKubeconfig(
+      this.#parts.services,
+      this.#file.cluster,
+      await validate(kubeconfigOrder, order ?? {}, "kubeconfig"),
+    );
   }
 
   service<Api>(key: ServiceKey<Api>): Api {
@@ -444,9 +457,9 @@ export class NodeProcess implements CoreNode {
     }
   }
 
-  #registerControl(control: ReturnType<typeof controlRegistry>): void {
+  #registerControl(control: ReturnType<typeof controlRegistry>): CommandRegistry {
     const { cluster, config, services, node, clock } = this.#parts;
-    registerControl(control, {
+    return registerControl(control, {
       cluster,
       services,
       attestor: node.attestor,
@@ -461,15 +474,15 @@ export class NodeProcess implements CoreNode {
   }
 
   /** Opens the control socket, which serves the face's verbs and the node's control methods. */
-  async #openControl(control: ReturnType<typeof controlRegistry>): Promise<AsyncDisposable> {
-    const { cluster, data, logger } = this.#parts;
+  async #openControl(control: ReturnType<typeof controlRegistry>, commands: CommandRegistry): Promise<AsyncDisposable> {
+    const { cluster, data, logger, services, audit } = this.#parts;
     // Resolved per call: the face changes when the node gains or loses its replica.
     return controlServer({
       path: await data.chooseSocket(),
       face: () => cluster.face(),
       control,
       logger,
-      onCall: this.#parts.audit?.onCall,
+      onCall: audit?.controlObserver((method) => commands.auditOf(method) ?? services.set.auditOf(method)),
     });
   }
 }

@@ -12,6 +12,8 @@ export interface CommandDefinition<Input, Parsed = Input> extends Rights {
   readonly summary?: string;
   /** Checks the parameters; none count as `{}`. Without it, the handler gets undefined. */
   readonly input?: Schema<Input, Parsed> | Schema<unknown, Parsed>;
+  /** What errors of validation call the parameters. Default: the name. */
+  readonly inputName?: string;
   /** If true, errors of validation quote no value. */
   readonly hidesValues?: boolean;
   /** The fields of the input that the audit log records beside the name and the outcome, or a rule. */
@@ -58,9 +60,9 @@ export async function admit<Parsed>(
   parameters: PlainValue,
   refuseIfLimited: (action: string) => void,
 ): Promise<Parsed> {
-  const { name, input, restricted, action = `run ${name}` } = definition;
+  const { name, input, inputName = name, restricted, action = `run ${name}` } = definition;
   if (restricted === "refuse") refuseIfLimited(action);
-  return input === undefined ? (undefined as Parsed) : validate(input, parameters ?? {}, name, definition);
+  return input === undefined ? (undefined as Parsed) : validate(input, parameters ?? {}, inputName, definition);
 }
 
 function admitOn<Parsed>(

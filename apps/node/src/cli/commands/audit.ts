@@ -5,7 +5,7 @@ import { readNodeFile } from "@revoada/host";
 import { dataPaths } from "@revoada/host/client";
 import { readFormerIds } from "@revoada/host/internal";
 import { type AuditReport, NotInitialisedError } from "@revoada/host/internal/client";
-import { toPlain } from "@revoada/utils";
+import { searchAudit } from "@revoada/host/internal/methods";
 import { CliValueError } from "../../errors.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
@@ -95,11 +95,9 @@ const showCommand: CommandSpec = {
     if ((sinceMs ?? -Infinity) > (untilMs ?? Infinity)) throw new CliValueError("--since is later than --until");
     const limit = numberFlag(invocation, "limit", { least: 1, most: 10_000 }) ?? defaultLimit;
     const filters = Object.fromEntries(filterFlags.map(({ name }) => [name, invocation.value(name)]));
-    const search = toPlain({ ...filters, sinceMs, untilMs, limit, nodes: invocation.values("node") });
+    const search = { ...filters, sinceMs, untilMs, limit, nodes: invocation.values("node") };
     return withNode(invocation, async (node) => {
-      const parts: AuditReport[] = [];
-      for await (const part of node.control.stream("audit.show", search, { signal }))
-        parts.push(part as unknown as AuditReport);
+      const parts = await Array.fromAsync(searchAudit.stream(node.control, search, { signal }));
       const records = parts.flatMap((part) => part.records);
       const nodes = parts.flatMap((part) => part.nodes);
       const headings = ["TIME", "NODE", "FACE", "CALLER", "FROM", "VERB", "OUTCOME", "REVISION", "BYTES", "RESOURCE"];

@@ -1,5 +1,6 @@
 import type { PlainValue } from "@revoada/fabric";
 import type { MethodReport } from "@revoada/host/internal/client";
+import { serviceMethods } from "@revoada/host/internal/methods";
 import { hint } from "@revoada/utils";
 import type { NodeClient } from "../../client.ts";
 import { CliValueError } from "../../errors.ts";
@@ -39,7 +40,7 @@ function showAnswer(invocation: Invocation, answer: PlainValue): void {
 async function call(invocation: Invocation, { control }: NodeClient): Promise<void> {
   const { signal, stdout } = invocation.io;
   const [name, ...words] = invocation.arguments;
-  const methods = (await control.call("service.methods", null, { signal })) as unknown as readonly MethodReport[];
+  const methods = await serviceMethods.call(control, undefined, { signal });
   if (name === undefined) return showMethods(invocation, methods);
   const method = methods.find((one) => one.name === name);
   if (method === undefined) {

@@ -1,7 +1,7 @@
 import { realpath, stat, writeFile } from "node:fs/promises";
 import { basename, resolve } from "node:path";
-import type { BlobLine, ProviderLine, Removal } from "@revoada/builtin-services/internal/client";
-import type { NamedFile } from "@revoada/content-p2p/internal";
+import type { BlobLine } from "@revoada/builtin-services/internal/client";
+import * as verbs from "@revoada/builtin-services/internal/content-methods";
 import { isFabricError } from "@revoada/fabric";
 import { shortId } from "@revoada/fabric/internal";
 import { CliFileError } from "@revoada/host/internal/client";
@@ -39,7 +39,7 @@ const add: CommandSpec = {
   run: withContent(async (client, invocation) => {
     const [file = ""] = invocation.arguments;
     const name = invocation.value("name") ?? (file === "-" ? undefined : basename(file));
-    const added = await client.upload<NamedFile>("add", { name, hash: invocation.value("hash") }, file);
+    const added = await client.upload(verbs.addFile, { name, hash: invocation.value("hash") }, file);
     show(invocation, added, () => `${added.hash}\n`);
   }),
 };
@@ -51,7 +51,7 @@ async function download(client: ContentClient, invocation: Invocation): Promise<
   let done = 0;
   const chunks = async function* (): AsyncGenerator<Uint8Array> {
     try {
-      for await (const { size, bytes } of client.stream<{ size: number; bytes: Uint8Array }>("get", { blob })) {
+      for await (const { size, bytes } of client.stream(verbs.getBlob, { blob })) {
         done += bytes.length;
         bar?.update(done, size);
         yield bytes;
@@ -100,7 +100,7 @@ const list: CommandSpec = {
   ],
   examples: [{ command: "revoada content ls --all", meaning: "everything that takes space here" }],
   run: withContent(async (client, invocation) => {
-    const blobs = await client.call<BlobLine[]>("list", { all: invocation.has("all") });
+    const blobs = await client.call(verbs.listBlobs, { all: invocation.has("all") });
     const rows = blobs.map((blob) => [shortId(blob.hash), namesOf(blob), sizeOf(blob), localOf(blob)]);
     show(invocation, { blobs }, (paint) =>
       rows.length === 0 ? "no content\n" : renderTable(["HASH", "NAME", "SIZE", "LOCAL"], rows, paint),
@@ -115,8 +115,8 @@ const describe: CommandSpec = {
   flags: [{ name: "verify", summary: "check this node's copy against its hash first" }, ...clientFlags],
   examples: [{ command: "revoada content stat model.bin --verify", meaning: "fails if the local copy is damaged" }],
   run: withContent(async (client, invocation) => {
-    const blob = await client.call<BlobLine & { copies: number }>("stat", {
-      blob: invocation.arguments[0],
+    const blob = await client.call(verbs.statBlob, {
+      blob: invocation.arguments[0] ?? "",
       verify: invocation.has("verify"),
     });
     const facts = {
@@ -139,7 +139,7 @@ const providers: CommandSpec = {
   flags: clientFlags,
   examples: [{ command: "revoada content providers model.bin", meaning: "each has just confirmed it" }],
   run: withContent(async (client, invocation) => {
-    const lines = await client.call<ProviderLine[]>("providers", { blob: invocation.arguments[0] });
+    const lines = await client.call(verbs.listProviders, { blob: invocation.arguments[0] ?? "" });
     const rows = lines.map(({ name, node, zone, complete }) => [
       name,
       shortId(node),
@@ -161,7 +161,7 @@ const pin: CommandSpec = {
     const bar = new ProgressBar(invocation.io.stderr, blob);
     let pinned: BlobLine | undefined;
     try {
-      for await (const item of client.stream<{ done: number; size: number } | { result: BlobLine }>("pin", { blob })) {
+      for await (const item of client.stream(verbs.pinBlob, { blob })) {
         if ("result" in item) pinned = item.result;
         else bar.update(item.done, item.size);
       }
@@ -179,7 +179,7 @@ const unpin: CommandSpec = {
   flags: clientFlags,
   examples: [{ command: "revoada content unpin model.bin", meaning: "the cluster's copies stay" }],
   run: withContent(async (client, invocation) => {
-    const blob = await client.call<BlobLine>("unpin", { blob: invocation.arguments[0] });
+    const blob = await client.call(verbs.unpinBlob, { blob: invocation.arguments[0] ?? "" });
     show(invocation, blob, () => `unpinned ${blob.hash}\n`);
   }),
 };
@@ -187,7 +187,7 @@ const unpin: CommandSpec = {
 /** A file that keeps another name is not lost, and a blob without one is only this node's copy. */
 async function confirmRemoval(client: ContentClient, invocation: Invocation): Promise<void> {
   const [blob = ""] = invocation.arguments;
-  const all = await client.call<BlobLine[]>("list", { all: false });
+  const all = await client.call(verbs.listBlobs, { all: false });
   const { hash, names = [] } =
     all.find((one) => one.names.includes(blob)) ?? all.find((one) => one.hash === blob.toLowerCase()) ?? {};
   if (names.length === 0 || (blob !== hash && names.includes(blob) && names.length > 1)) return;
@@ -208,7 +208,7 @@ const remove: CommandSpec = {
   examples: [{ command: "revoada content rm model.bin", meaning: "with this node's pin and copy" }],
   run: withContent(async (client, invocation) => {
     if (!hasConsent(invocation)) await confirmRemoval(client, invocation);
-    const removal = await client.call<Removal>("remove", { blob: invocation.arguments[0] });
+    const removal = await client.call(verbs.removeBlob, { blob: invocation.arguments[0] ?? "" });
     show(invocation, removal, () => `removed ${removal.names.join(", ") || removal.hash}\n`);
   }),
 };
@@ -223,7 +223,7 @@ const collect: CommandSpec = {
   ],
   examples: [{ command: "revoada content gc --all", meaning: "free as much as possible" }],
   run: withContent(async (client, invocation) => {
-    const freed = await client.call<{ blobs: number; bytes: number }>("collect", { all: invocation.has("all") });
+    const freed = await client.call(verbs.collectBlobs, { all: invocation.has("all") });
     show(invocation, freed, () => `deleted ${counted(freed.blobs, "blob")}, ${formatBytes(freed.bytes)}\n`);
   }),
 };

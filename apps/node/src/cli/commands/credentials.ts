@@ -1,7 +1,9 @@
 import { join } from "node:path";
 import type { CredentialLine, KeyReport, RevocationReport } from "@revoada/access";
 import { dayMs, keyKinds } from "@revoada/access/internal";
-import { ignore, toPlain } from "@revoada/utils";
+import * as methods from "@revoada/host/internal/methods";
+import type { Command } from "@revoada/service-kit";
+import { ignore } from "@revoada/utils";
 import type { NodeClient } from "../../client.ts";
 import { textOf } from "../../config/text-file.ts";
 import { CliUsageError, CliValueError } from "../../errors.ts";
@@ -14,21 +16,21 @@ const defaultOverlapMs = 7 * dayMs;
 const maxFileBytes = 262_144;
 const shownIdLength = 12;
 /** A rotation re-encrypts all Secrets. */
-const timeouts: Readonly<Record<string, number>> = { rotate: 600_000 };
+const timeouts: Readonly<Record<string, number>> = { [methods.rotateSigningKeys.definition.name]: 600_000 };
 
 const timeOf = (wallMs: number): string => new Date(wallMs).toISOString().replace(/\.\d+Z$/, "Z");
 
-/** Calls the control method `credential.<verb>` and prints its result. `notes` go to stderr. */
-function call<Result>(
+/** Calls a control method and prints its result. `notes` go to stderr. */
+function call<Input, Result, Parsed>(
   invocation: Invocation,
-  verb: string,
-  parameters: object,
+  command: Command<Input, Result, Parsed>,
+  input: NoInfer<Input>,
   render: (result: Result, paint: Paint) => string,
   notes: (result: Result) => readonly string[] = () => [],
 ): Promise<void> {
   return withNode(invocation, async (node) => {
-    const options = { signal: invocation.io.signal, timeoutMs: timeouts[verb] ?? 30_000 };
-    const result = (await node.control.call(`credential.${verb}`, toPlain(parameters), options)) as unknown as Result;
+    const options = { signal: invocation.io.signal, timeoutMs: timeouts[command.definition.name] ?? 30_000 };
+    const result = await command.call(node.control, input, options);
     show(invocation, result, (paint) => render(result, paint));
     for (const note of notes(result)) invocation.io.stderr.write(`${note}\n`);
   });
@@ -36,7 +38,7 @@ function call<Result>(
 
 /** The lines that say what to rotate after a node is removed, by default this one. Ask before the removal, which this never prevents. */
 export async function removalWarning({ io }: Invocation, node: NodeClient, id?: string): Promise<string> {
-  const asked = node.control.call("credential.removalWarning", id ?? null, { signal: io.signal });
+  const asked = methods.removalWarning.call(node.control, id, { signal: io.signal });
   const warning = await asked.catch(ignore("the removal goes on without the warning"));
   return typeof warning === "string" ? `warning: ${warning}\n` : "";
 }
@@ -73,17 +75,17 @@ async function readText(invocation: Invocation, file: string): Promise<string> {
 }
 
 /** Makes a key, has the cluster sign its certificate, and writes both with the authority's. */
-function createCertificate(invocation: Invocation, directory: string, order: object): Promise<void> {
+function createCertificate(invocation: Invocation, directory: string, order: methods.CredentialOrder): Promise<void> {
   return withNode(invocation, async (node) => {
     const { signal } = invocation.io;
     await makeOutputDirectory(invocation, directory);
     const { createRequest } = await import("@revoada/access/internal");
     const { privateKey, request } = await createRequest();
-    const signed = await node.control.call("credential.sign", toPlain({ ...order, request }), {
-      signal,
-      timeoutMs: 30_000,
-    });
-    const { authority, certificate } = signed as Readonly<Record<"authority" | "certificate", string>>;
+    const { authority, certificate } = await methods.signCertificate.call(
+      node.control,
+      { ...order, request },
+      { signal },
+    );
     const write = async (name: string, pem: string, mode?: number): Promise<string> => {
       await writeOutput(invocation, join(directory, name), Buffer.from(`${pem.trimEnd()}\n`), mode);
       return join(directory, name);
@@ -105,8 +107,8 @@ async function revoke(invocation: Invocation): Promise<void> {
     throw new CliValueError("give either ids, or one --user, or one --file");
   const [user] = users;
   const [file] = files;
-  const named = user === undefined ? { by: "ids", ids } : { by: "user", user };
-  const order = file === undefined ? named : { by: "text", text: await readText(invocation, file) };
+  const named: methods.Revocation = user === undefined ? { by: "ids", ids } : { by: "user", user };
+  const order: methods.Revocation = file === undefined ? named : { by: "text", text: await readText(invocation, file) };
   const render = ({ revoked }: RevocationReport): string =>
     [
       ...revoked.map(
@@ -116,7 +118,7 @@ async function revoke(invocation: Invocation): Promise<void> {
     ]
       .map((line) => `${oneLine(line)}\n`)
       .join("");
-  return call(invocation, "revoke", order, render, ({ revoked }) => [
+  return call(invocation, methods.revokeCredentials, order, render, ({ revoked }) => [
     ...(revoked.length === 0 ? [`note: no listed credential belongs to ${user}; check the name`] : []),
   ]);
 }
@@ -129,7 +131,7 @@ function rotate(invocation: Invocation): Promise<void> {
   const overlapMs = invocation.has("now") ? 0 : (given ?? defaultOverlapMs);
   const outdated = { authority: "client certificates", "token-key": "kubeconfigs and tokens" }[key ?? ""];
   const replace = `replace users' ${outdated ?? "kubeconfigs, tokens and client certificates"}`;
-  return call(invocation, "rotate", { key, overlapMs }, renderKeys, () => [
+  return call(invocation, methods.rotateSigningKeys, { key, overlapMs }, renderKeys, () => [
     overlapMs === 0
       ? `next: ${replace}; the old ones are refused`
       : `next: ${replace}; revoada credential retire ends the overlap`,
@@ -174,12 +176,7 @@ export const credentialCommands: readonly CommandSpec[] = [
       if (directory !== undefined && audiences.length > 0)
         throw new CliValueError("a certificate has no audience; leave out --audience");
       if (directory !== undefined) return createCertificate(invocation, directory, order);
-      return call<{ readonly token: string }>(
-        invocation,
-        "create",
-        { ...order, audiences },
-        ({ token }) => `${token}\n`,
-      );
+      return call(invocation, methods.createCredential, { ...order, audiences }, ({ token }) => `${token}\n`);
     },
   },
   {
@@ -189,7 +186,7 @@ export const credentialCommands: readonly CommandSpec[] = [
     flags: clientFlags,
     examples: [{ command: "revoada credential list", meaning: "ids, users and expiry" }],
     run: (invocation) =>
-      call<{ readonly credentials: readonly CredentialLine[] }>(invocation, "list", {}, ({ credentials }, paint) => {
+      call(invocation, methods.listCredentials, undefined, ({ credentials }, paint) => {
         const headings = ["ID", "TYPE", "USER", "GROUPS", "AUDIENCE", "ISSUED", "EXPIRES", "STATE"];
         return credentials.length === 0 ? "no credentials\n" : renderTable(headings, credentials.map(rowOf), paint);
       }),
@@ -243,14 +240,14 @@ export const credentialCommands: readonly CommandSpec[] = [
     details: ["Run it on a master. revoada credential list shows the credentials that still depend on them."],
     flags: clientFlags,
     examples: [{ command: "revoada credential retire", meaning: "once users have new kubeconfigs" }],
-    run: (invocation) => call(invocation, "retire", {}, renderKeys),
+    run: (invocation) => call(invocation, methods.retireSigningKeys, undefined, renderKeys),
   },
   {
     path: ["credential", "status"],
     summary: "show the certificate authority, the token key and their overlaps",
     flags: clientFlags,
     examples: [{ command: "revoada credential status", meaning: "also names nodes that prevent a rotation" }],
-    run: (invocation) => call(invocation, "status", {}, renderKeys),
+    run: (invocation) => call(invocation, methods.credentialStatus, undefined, renderKeys),
   },
   {
     path: ["credential", "authority"],
@@ -258,11 +255,6 @@ export const credentialCommands: readonly CommandSpec[] = [
     flags: clientFlags,
     examples: [{ command: "revoada credential authority > ca.crt", meaning: "during an overlap, old and new" }],
     run: (invocation) =>
-      call<{ readonly certificate: string }>(
-        invocation,
-        "authority",
-        {},
-        ({ certificate }) => `${certificate.trimEnd()}\n`,
-      ),
+      call(invocation, methods.certificateAuthority, undefined, ({ certificate }) => `${certificate.trimEnd()}\n`),
   },
 ];

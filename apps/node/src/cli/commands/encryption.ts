@@ -1,5 +1,6 @@
 import type { EncryptionReport } from "@revoada/access";
-import type { PlainValue } from "@revoada/fabric";
+import { encryptionStatus, importEncryptionKeys, rotateEncryptionKey } from "@revoada/host/internal/methods";
+import type { Command } from "@revoada/service-kit";
 import { ignore } from "@revoada/utils";
 import type { NodeClient } from "../../client.ts";
 import { textOf } from "../../config/text-file.ts";
@@ -24,24 +25,19 @@ function render({ keyIds, holders, encrypted, plaintext, unreadable }: Encryptio
   ].join("\n");
 }
 
-function report(invocation: Invocation, method: string, parameters: PlainValue = null): ReturnType<CommandSpec["run"]> {
-  return withNode(invocation, async (node) => {
-    const result = (await node.control.call(method, parameters, {
-      signal: invocation.io.signal,
-      timeoutMs,
-    })) as unknown as EncryptionReport;
+function report<Input>(invocation: Invocation, command: Command<Input, EncryptionReport>, input: Input): Promise<void> {
+  return withNode(invocation, async ({ control }) => {
+    const result = await command.call(control, input, { signal: invocation.io.signal, timeoutMs });
     show(invocation, result, () => render(result));
   });
 }
 
 /** Tells the user when a snapshot needs a key file. Best effort: the snapshot command has already succeeded. */
 export async function noteOnSecrets({ io }: Invocation, node: NodeClient): Promise<void> {
-  const status = await node.control
-    .call("encryption.status", null, { signal: io.signal })
+  const status = await encryptionStatus
+    .call(node.control, undefined, { signal: io.signal })
     .catch(ignore("the note is optional"));
-  if (status === undefined) return;
-  const { encrypted } = status as unknown as EncryptionReport;
-  if (encrypted > 0)
+  if (status !== undefined && status.encrypted > 0)
     io.stderr.write("note: Secrets are encrypted; another cluster needs a master's encryption.key to read them\n");
 }
 
@@ -55,7 +51,7 @@ export const encryptionCommands: readonly CommandSpec[] = [
     ],
     flags: clientFlags,
     examples: [{ command: "revoada encryption status", meaning: "also lists Secrets that cannot be decrypted" }],
-    run: (invocation) => report(invocation, "encryption.status"),
+    run: (invocation) => report(invocation, encryptionStatus, undefined),
   },
   {
     path: ["encryption", "rotate"],
@@ -63,7 +59,7 @@ export const encryptionCommands: readonly CommandSpec[] = [
     details: ["Run it on a master. Older keys are kept for older snapshots. Back up encryption.key again afterwards."],
     flags: clientFlags,
     examples: [{ command: "revoada encryption rotate", meaning: "after an upgrade, or after retiring a master" }],
-    run: (invocation) => report(invocation, "encryption.rotate"),
+    run: (invocation) => report(invocation, rotateEncryptionKey, undefined),
   },
   {
     path: ["encryption", "import"],
@@ -80,7 +76,7 @@ export const encryptionCommands: readonly CommandSpec[] = [
     async run(invocation) {
       const [file = ""] = invocation.arguments;
       const bytes = await readInput(invocation, file, maxKeyFileBytes);
-      return report(invocation, "encryption.import", textOf(bytes, file));
+      return report(invocation, importEncryptionKeys, textOf(bytes, file));
     },
   },
 ];

@@ -1,4 +1,5 @@
-import type { ImageInfo, ImportedImage } from "@revoada/content-p2p/internal";
+import * as verbs from "@revoada/builtin-services/internal/content-methods";
+import type { ImageInfo } from "@revoada/content-p2p/internal";
 import { FabricError } from "@revoada/fabric";
 import { dayMs, formatAge, formatBytes } from "@revoada/utils";
 import type { CommandSpec, Invocation } from "../command.ts";
@@ -25,7 +26,7 @@ const importImage: CommandSpec = {
   ],
   run: withContent(async (client, invocation) => {
     const [file = ""] = invocation.arguments;
-    const images = await client.upload<ImportedImage[]>("import", { name: invocation.value("name") }, file);
+    const images = await client.upload(verbs.importImages, { name: invocation.value("name") }, file);
     show(invocation, { images }, () => images.map(({ name, digest }) => `imported ${name} ${digest}\n`).join(""));
   }),
 };
@@ -36,7 +37,7 @@ const list: CommandSpec = {
   flags: clientFlags,
   examples: [{ command: "revoada image ls", meaning: "by the names that pods use" }],
   run: withContent(async (client, invocation) => {
-    const images = await client.call<ImageInfo[]>("listImages");
+    const images = await client.call(verbs.listImages, undefined);
     const rows = images.map(({ name, digest, size, pushedMs }) => [
       name,
       digest.slice(0, 19),
@@ -90,8 +91,8 @@ const remove: CommandSpec = {
   run: withContent(async (client, invocation) => {
     const [name = ""] = invocation.arguments;
     if (!hasConsent(invocation))
-      await confirmRemoval(invocation, await lostByRemoval(await client.call<ImageInfo[]>("listImages"), name));
-    const removed = await client.call<string>("removeImage", { name });
+      await confirmRemoval(invocation, await lostByRemoval(await client.call(verbs.listImages, undefined), name));
+    const removed = await client.call(verbs.removeImage, { name });
     show(invocation, { removed }, () => `removed ${removed}\n`);
   }),
 };
@@ -112,8 +113,8 @@ const prune: CommandSpec = {
     const beforeMs = Date.now() - (durationFlag(invocation, "older-than") ?? dayMs);
     const isDue = ({ name, pushedMs }: ImageInfo): boolean => name.includes("@") && pushedMs < beforeMs;
     if (!hasConsent(invocation))
-      await confirmRemoval(invocation, (await client.call<ImageInfo[]>("listImages")).filter(isDue));
-    const removed = await client.call<string[]>("pruneImages", { ageMs: Date.now() - beforeMs });
+      await confirmRemoval(invocation, (await client.call(verbs.listImages, undefined)).filter(isDue));
+    const removed = await client.call(verbs.pruneImages, { ageMs: Date.now() - beforeMs });
     show(invocation, { removed }, () => removed.map((name) => `removed ${name}\n`).join("") || "nothing to remove\n");
   }),
 };
@@ -136,7 +137,7 @@ const token: CommandSpec = {
   ],
   run: withContent(async (client, invocation) => {
     const access = invocation.has("pull-only") ? "pull" : "push";
-    const issued = await client.call<{ token: string }>("token", {
+    const issued = await client.call(verbs.registryToken, {
       access,
       ttlMs: durationFlag(invocation, "ttl") ?? dayMs,
     });
@@ -153,10 +154,10 @@ const registry: CommandSpec = {
   ],
   run: withContent(async (client, invocation) => {
     if (invocation.has("ca")) {
-      const certificate = await client.call<string>("authority");
+      const certificate = await client.call(verbs.registryAuthority, undefined);
       return show(invocation, { certificate }, () => `${certificate.trimEnd()}\n`);
     }
-    const urls = await client.call<string[]>("registries");
+    const urls = await client.call(verbs.registryUrls, undefined);
     show(invocation, { urls }, () => `${urls.join("\n") || "no registry is served; see revoada up --registry"}\n`);
   }),
 };

@@ -1,7 +1,7 @@
-import type { LostVolume, RemovalPlan } from "@revoada/builtin-services/internal/client";
+import { planLeave, planRemoval, removeGone } from "@revoada/builtin-services/internal/methods";
 import { FabricError, type FormationCommand, isFabricError } from "@revoada/fabric";
 import { shortId } from "@revoada/fabric/internal";
-import { toPlain } from "@revoada/utils";
+import type { Command } from "@revoada/service-kit";
 import type { NodeClient } from "../../client.ts";
 import { CliValueError } from "../../errors.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
@@ -19,15 +19,15 @@ const marginMs = 15_000;
 const lossFlags: readonly FlagSpec[] = [{ name: "dry-run", summary: "only say what would be lost" }, yesFlag];
 
 /** Undefined if the daemon cannot tell, which must not keep a node in its cluster. */
-async function askPlan<Plan>(
+async function askPlan<Question, Plan>(
   invocation: Invocation,
   node: NodeClient,
-  method: string,
-  order: object,
+  command: Command<Question, Plan>,
+  question: Question,
 ): Promise<Plan | undefined> {
   const { signal, stderr } = invocation.io;
   try {
-    return (await node.control.call(method, toPlain(order), { signal, timeoutMs: marginMs })) as Plan;
+    return await command.call(node.control, question, { signal, timeoutMs: marginMs });
   } catch (error) {
     if (!isFabricError(error) || !error.retryable || invocation.has("dry-run") || invocation.has("gone")) throw error;
     stderr.write(`warning: cannot tell which volumes are lost: ${error.message}\n`);
@@ -77,7 +77,7 @@ export const leaveCommand: CommandSpec = {
   examples: [{ command: "revoada leave", meaning: "returns once the node is no longer a member" }],
   run: onNode(async (invocation, node) => {
     const timeoutMs = durationFlag(invocation, "timeout");
-    const plan = await askPlan<{ readonly volumes: readonly LostVolume[] }>(invocation, node, "node.planLeave", {});
+    const plan = await askPlan(invocation, node, planLeave, undefined);
     const volumes = plan?.volumes ?? [];
     const lost = plan === undefined ? unknownLoss("this machine") : lostWith("this machine", volumes, true);
     // The node cannot ask once it has left.
@@ -109,7 +109,7 @@ async function removeNode(
   const [given = ""] = invocation.arguments;
   const { stderr, signal } = invocation.io;
   const isGone = invocation.has("gone");
-  const plan = await askPlan<RemovalPlan>(invocation, node, "node.planRemoval", { node: given, gone: isGone });
+  const plan = await askPlan(invocation, node, planRemoval, { node: given, gone: isGone });
   const id = plan?.id ?? (await node.status()).members.find(({ name }) => name === given)?.id ?? given;
   const label = plan?.name ?? given;
   const lost = plan === undefined ? unknownLoss(`node ${label}`) : lostByRemoval(`node ${label}`, plan, isGone);
@@ -124,8 +124,8 @@ async function removeNode(
   const order = async (): Promise<{ readonly removed: string; readonly mayStillRun?: boolean }> => {
     // A signed order is repeated after its approval, when the name is free already.
     if (!isGone) return node.removeNode(signer === undefined ? given : id, { timeoutMs });
-    const target = toPlain({ id: plan?.id, name: plan?.name, timeoutMs });
-    await node.control.call("node.removeGone", target, { signal, timeoutMs: timeoutMs + marginMs });
+    const target = { id: plan?.id, name: plan?.name, timeoutMs };
+    await removeGone.call(node.control, target, { signal, timeoutMs: timeoutMs + marginMs });
     return { removed: id };
   };
   const isPart = ({ transitions }: Pick<FormationCommand, "transitions">): boolean =>

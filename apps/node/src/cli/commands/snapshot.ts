@@ -2,6 +2,7 @@ import { createReadStream } from "node:fs";
 import { access, constants } from "node:fs/promises";
 import { resolve } from "node:path";
 import { localSnapshots } from "@revoada/builtin-services/internal/client";
+import { snapshotNotes } from "@revoada/builtin-services/internal/methods";
 import { isFabricError } from "@revoada/fabric";
 import { CliFileError } from "@revoada/host/internal/client";
 import { formatAge, formatBytes, ignore } from "@revoada/utils";
@@ -108,9 +109,9 @@ export const snapshotRestoreCommand: CommandSpec = {
     });
     const notHeld = await snapshotGaps(node, io.signal);
     // The restore has succeeded, also if the daemon is too old to have notes.
-    const notes = (await node.control
-      .call("snapshot.notes", null, { signal: io.signal })
-      .catch(ignore("the note is optional", []))) as readonly string[];
+    const notes = await snapshotNotes
+      .call(node.control, undefined, { signal: io.signal })
+      .catch(ignore("the note is optional", []));
     const renderNotes = (paint: Paint): string => notes.map((note) => `${paint("yellow", oneLine(note))}\n`).join("");
     const checked = await checkApps(invocation, timeoutMs, () => true);
     const done = `${checked.outcome === "restored" ? "restored" : "the resources are back"} as revision ${revision}\n`;

@@ -1,4 +1,5 @@
 import { FabricError } from "@revoada/fabric";
+import { recordLoginLink } from "@revoada/host/internal/methods";
 import { loadPageLogin } from "../../builtins.ts";
 import type { NodeClient } from "../../client.ts";
 import { serviceConfigFile } from "../../config/settings.ts";
@@ -56,7 +57,7 @@ export const uiCommand: CommandSpec = {
     await awaitPage(node, invocation.io.signal);
     const { loginLink } = await loadPageLogin();
     const link = await loginLink(daemonDirectoryOf(invocation), name === undefined ? {} : { user: { name, groups } });
-    await node.control.call("ui.link", name === undefined ? {} : { user: name, groups });
+    await recordLoginLink.call(node.control, name === undefined ? {} : { user: name, groups });
     show(invocation, link, () => `${link.url}\n`);
     if (outputOf(invocation) === undefined)
       invocation.io.stderr.write(`works once, within 5 minutes; ${hintFor(new URL(link.url))}\n`);

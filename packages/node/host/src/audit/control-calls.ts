@@ -1,6 +1,6 @@
 import type { ControlServerOptions } from "@revoada/control";
 import type { MethodAudit } from "@revoada/fabric";
-import { auditFields, auditVerb, fieldOf, joinWords } from "@revoada/utils";
+import { fieldOf, joinWords } from "@revoada/utils";
 import { AuditedCall, type Facts, type Recorder, type Rule } from "./call.ts";
 import { faceRules, leaseRules } from "./facts.ts";
 
@@ -11,8 +11,8 @@ function withInput(rule: Rule, field: string): Rule {
   return { ...rule, input: (parameters) => rule.input?.(fieldOf(parameters, field)) ?? {} };
 }
 
-/** A method without a rule is recorded by its name alone. */
-const rules = new Map<string, Rule>(
+/** The rules that calls of a face have everywhere, for parameters as the socket packs them. A verb without one is recorded by its name alone. */
+const verbRules = new Map<string, Rule>(
   Object.entries<Rule>({
     "face.apply": faceRules.apply,
     "face.get": withInput(faceRules.get, "ref"),
@@ -24,34 +24,11 @@ const rules = new Map<string, Rule>(
     "face.lease.revoke": withInput(leaseRules.revoke, "lease"),
     "face.lease.timeToLive": withInput(leaseRules.timeToLive, "lease"),
     "face.lease.resources": withInput(leaseRules.resources, "lease"),
-    "token.create": { input: auditFields("role") },
-    "token.revoke": { result: auditFields("revoked") },
-    kubeconfig: { input: auditFields("user", "groups") },
-    "ui.link": { input: auditFields("user", "groups") },
-    "credential.create": { input: auditFields("user", "groups") },
-    "credential.sign": { input: auditFields("user", "groups") },
-    "credential.revoke": { input: auditFields("user", "ids") },
-    "credential.rotate": { input: auditFields("key") },
-    "node.remove": { input: auditFields("node") },
-    "node.restrict": { input: auditFields("nodes") },
-    "formation.propose": { input: auditVerb("formation", auditFields("node", "role")) },
-    "formation.switch": { input: auditFields("topology") },
-    "chain.archive": { input: auditFields("to") },
-    "chain.approve": { input: auditFields("operator") },
-    "operator.order": { input: auditVerb("operator", auditFields("key")) },
-    "key.rotate": { result: auditFields("to") },
   }),
 );
 
-/** Probes, and the parts of calls that have a record already. */
-const unrecorded = new Set([
-  "status",
-  "health",
-  "formation",
-  "formation.progress",
-  "service.methods",
-  "face.lease.keepAlive",
-]);
+/** It is part of a grant, which has a record already. */
+const keepAlive = "face.lease.keepAlive";
 const facePrefix = "face.";
 
 /** A service's rule is a stranger's code. If it throws, the call is still recorded. */
@@ -82,18 +59,17 @@ function ruleOf({ input, result, isEndless }: MethodAudit = {}): Rule {
   };
 }
 
-/** `auditOf` gives the rule of a service's method. */
+/** `auditOf` gives the rule that a method was defined with. */
 export function auditControl(
   { face, control }: Recorders,
   auditOf: (method: string) => MethodAudit | undefined,
 ): NonNullable<ControlServerOptions["onCall"]> {
   return (method, parameters) => {
-    if (unrecorded.has(method)) return undefined;
-    const rule = rules.get(method);
+    if (method === keepAlive) return undefined;
     if (method.startsWith(facePrefix))
-      return new AuditedCall(face, method.slice(facePrefix.length), rule ?? {}, [parameters]);
+      return new AuditedCall(face, method.slice(facePrefix.length), verbRules.get(method) ?? {}, [parameters]);
     const declared = auditOf(method);
     if (guarded(declared?.skips, parameters) === true) return undefined;
-    return new AuditedCall(control, method, rule ?? ruleOf(declared), [parameters]);
+    return new AuditedCall(control, method, ruleOf(declared), [parameters]);
   };
 }

@@ -15,7 +15,7 @@ interface NodeAudit extends NonNullable<NodeParts["audit"]> {
 /** Opens a node's log. A sink that fails does not fail the start. */
 export function openNodeAudit(
   sink: Exclude<AuditOptions["sink"], "none" | undefined>,
-  { config, data, node, services, clock, logger, metrics }: Omit<NodeParts, "cluster">,
+  { config, data, node, clock, logger, metrics }: Omit<NodeParts, "cluster">,
 ): NodeAudit {
   const maxBytes = config.audit?.maxBytes;
   const options = { key: node.identity.identity, formerKeys: node.formerIds, clock, logger, metrics };
@@ -28,6 +28,10 @@ export function openNodeAudit(
     control: { auditor: log.auditor("control"), clock, caller },
   });
   const library = recorders("library");
-  const onCall = auditControl(recorders("local"), (method) => services.set.auditOf(method));
-  return { log, onCall, recorder: library.control, handle: (own) => auditedHandle(own, library) };
+  return {
+    log,
+    controlObserver: (auditOf) => auditControl(recorders("local"), auditOf),
+    recorder: library.control,
+    handle: (own) => auditedHandle(own, library),
+  };
 }

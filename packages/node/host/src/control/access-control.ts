@@ -1,30 +1,34 @@
 import { createKubeconfig } from "@revoada/access";
 import { kubernetesEndpointKey } from "@revoada/access/internal";
-import { FieldReader } from "@revoada/utils";
+import type { CommandRegistry } from "@revoada/service-kit/internal";
 import { NoKubernetesError } from "../errors.ts";
 import type { NodeServices } from "../node-services.ts";
 import { apiProbeKey } from "../service.ts";
-import { readUserOrder, registerCredentialControl } from "./credential-control.ts";
-import type { Answer } from "./plain.ts";
+import { registerCredentialControl } from "./credential-control.ts";
+import * as methods from "./methods.ts";
 import { type Server, withPublicAddresses } from "./public-servers.ts";
 
 /** By default a kubeconfig grants administrator rights for a year. */
 const defaults = { user: "admin", groups: ["system:masters"], ttlMs: 365 * 86_400_000 };
 
 /** Registers the control methods for credentials. */
-export function registerAccessControl(answer: Answer, services: NodeServices, clusterId: string): void {
-  registerCredentialControl(answer, services);
-  answer("encryption.status", () => services.encryption.status());
-  answer("encryption.rotate", () => services.encryption.addKeys());
-  answer("encryption.import", (text) => services.encryption.addKeys(typeof text === "string" ? text : ""));
-  answer("kubeconfig", async (order) => ({ kubeconfig: await issueKubeconfig(services, clusterId, order) }));
+export function registerAccessControl(commands: CommandRegistry, services: NodeServices, clusterId: string): void {
+  registerCredentialControl(commands, services);
+  commands.answer(methods.encryptionStatus, () => services.encryption.status());
+  commands.answer(methods.rotateEncryptionKey, () => services.encryption.addKeys());
+  commands.answer(methods.importEncryptionKeys, (keyFile) => services.encryption.addKeys(keyFile));
+  commands.answer(methods.kubeconfig, async (order) => ({
+    kubeconfig: await issueKubeconfig(services, clusterId, order),
+  }));
 }
 
-/** A kubeconfig for all live API servers. `order` may name `user`, `groups` and `ttlMs`. */
-export async function issueKubeconfig(services: NodeServices, clusterId: string, order: unknown): Promise<string> {
-  const fields = new FieldReader(order ?? {}, "kubeconfig");
-  const { user, groups, ttlMs } = readUserOrder(fields, defaults);
-  fields.finish();
+/** A kubeconfig for all live API servers. */
+export async function issueKubeconfig(
+  services: NodeServices,
+  clusterId: string,
+  order: methods.KubeconfigOrder,
+): Promise<string> {
+  const { user = defaults.user, groups = defaults.groups, ttlMs = defaults.ttlMs } = order;
   const own = await withPublicAddresses(services.nodes, await awaitServers(services));
   const { servers, note = "" } = await withFloatingAddress(services, own);
   const clusterName = `revoada-${clusterId.slice(0, 12)}`;

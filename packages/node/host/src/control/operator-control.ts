@@ -1,40 +1,12 @@
-import {
-  type ClusterNode,
-  FabricError,
-  InvalidValueError,
-  type NodeId,
-  type PlainValue,
-  type TokenRecord,
-  type Transition,
-} from "@revoada/fabric";
+import { type ClusterNode, FabricError, InvalidValueError, type NodeId, type TokenRecord } from "@revoada/fabric";
 import { NodeRestrictedError, UnknownIdError } from "@revoada/fabric/internal";
 import type { ClusterMember, ClusterOperations } from "@revoada/formation";
-import { shiftRoles, shiftVerbs } from "@revoada/formation/internal";
-import { FieldReader } from "@revoada/utils";
+import type { CommandRegistry } from "@revoada/service-kit/internal";
+import { defaultMembershipTimeoutMs } from "../defaults.ts";
 import { listNodes } from "../faces/cluster-nodes.ts";
 import type { NodeServices } from "../node-services.ts";
-import { type Answer, wholeNumber } from "./plain.ts";
-
-/** One join token as `token list` shows it. */
-export interface TokenLine {
-  readonly id: string;
-  readonly state: "good" | "expired" | "used up";
-  readonly usesLeft: number;
-  readonly expiresMs: number;
-  readonly label?: string;
-  /** The role limit. `master` means no limit. */
-  readonly role: "master" | "worker" | "observer";
-  /** Present if nodes with that limit are not restricted. */
-  readonly fullRights?: boolean;
-}
-
-/** The result of an operator's order, or of its dry run. */
-export interface ShiftReport {
-  readonly node: NodeId;
-  readonly dryRun: boolean;
-  readonly transitions: readonly Transition[];
-  readonly generation: number;
-}
+import * as methods from "./methods.ts";
+import type { ShiftReport, TokenLine } from "./reports.ts";
 
 interface OperatorHost {
   readonly cluster: ClusterMember;
@@ -44,9 +16,7 @@ interface OperatorHost {
 
 /** The fewest characters that an id may be shortened to. */
 const shortestPrefix = 4;
-const defaultRemoveTimeoutMs = 60_000;
 const shiftTimeoutMs = 20_000;
-const maxTimeoutMs = 600_000;
 
 /** Resolves a full id or a unique prefix. */
 function resolveId(what: string, given: unknown, ids: Iterable<string>): string {
@@ -94,61 +64,40 @@ export function requireUnlimited(cluster: ClusterOperations, action: string): vo
     throw new NodeRestrictedError(action);
 }
 
-export function removalTimeoutOf(fields: FieldReader): number {
-  return wholeNumber(fields, "timeoutMs", defaultRemoveTimeoutMs, maxTimeoutMs);
-}
-
 /** Registers the control methods for tokens and membership. `wallMs` is used for display only. */
-export function registerOperatorControl(answer: Answer, { cluster, services, wallMs }: OperatorHost): void {
-  answer("token.list", async (_parameters, signal) => {
+export function registerOperatorControl(commands: CommandRegistry, { cluster, services, wallMs }: OperatorHost): void {
+  commands.answer(methods.listTokens, async (_input, signal) => {
     const nowMs = wallMs();
     return { tokens: (await cluster.tokens({ signal })).map((record) => lineOf(record, nowMs)) };
   });
-  answer("token.revoke", async (parameters, signal) => {
-    const fields = new FieldReader(parameters ?? {}, "token");
-    const given = fields.take("id");
-    fields.finish();
-    requireUnlimited(cluster, "revoke tokens");
-    const revoked = resolveId(
-      "token",
-      given,
-      (await cluster.tokens({ signal })).map(({ tokenId }) => tokenId),
-    );
+  commands.answer(methods.revokeToken, async ({ id }, signal) => {
+    const ids = (await cluster.tokens({ signal })).map(({ tokenId }) => tokenId);
+    const revoked = resolveId("token", id, ids);
     await cluster.revokeToken(revoked, { signal });
     return { revoked };
   });
-  answer("node.remove", async (parameters) => {
-    const fields = new FieldReader(parameters ?? {}, "node");
-    const given = fields.take("node");
-    const timeoutMs = removalTimeoutOf(fields);
-    fields.finish();
+  commands.answer(methods.removeNode, async ({ node: given, timeoutMs = defaultMembershipTimeoutMs }) => {
     const { nodes, tombstones } = cluster.formation();
     const removed = resolveNode(given, new Set([...nodes.keys(), ...tombstones]), membersOf(cluster));
     const mayStillRun = await mayRunUnseen({ cluster, services }, removed);
     await cluster.remove(removed, { timeoutMs });
     return { removed, ...(mayStillRun ? { mayStillRun } : {}) };
   });
-  answer("node.restrict", (parameters, signal) => restrict(cluster, parameters, signal));
-  answer("formation.propose", (parameters) => propose(cluster, parameters));
+  commands.answer(methods.restrictNodes, ({ nodes }, signal) => restrict(cluster, nodes, signal));
+  commands.answer(methods.proposeShift, (order) => propose(cluster, order));
 }
 
-/** Restricts the named nodes, or all that have a role limit. */
 async function restrict(
   cluster: ClusterMember,
-  parameters: PlainValue,
+  given: readonly string[] | "all",
   signal: AbortSignal,
 ): Promise<{ readonly restricted: readonly string[] }> {
-  const fields = new FieldReader(parameters ?? {}, "node");
-  const given = fields.take("nodes");
-  fields.finish();
-  if (given !== "all" && !Array.isArray(given)) throw new InvalidValueError("node.nodes", given, 'a list, or "all"');
-  requireUnlimited(cluster, "restrict nodes");
   const { nodes } = cluster.formation();
   const members = membersOf(cluster);
   const ids =
     given === "all"
       ? [...nodes].flatMap(([id, { limitedTo }]) => (limitedTo === undefined ? [] : [id]))
-      : [...new Set(given.map((one: unknown) => resolveNode(one, nodes.keys(), members)))];
+      : [...new Set(given.map((one) => resolveNode(one, nodes.keys(), members)))];
   await cluster.rights().restrict(ids, signal);
   return { restricted: ids.map((id) => members.find((member) => member.id === id)?.name ?? id).toSorted() };
 }
@@ -166,13 +115,10 @@ export function membersOf(cluster: ClusterMember): readonly ClusterNode[] {
   return listNodes(cluster.formation(), membership.view(), names);
 }
 
-async function propose(cluster: ClusterMember, parameters: PlainValue): Promise<ShiftReport> {
-  const fields = new FieldReader(parameters ?? {}, "shift");
-  const verb = fields.oneOf("verb", shiftVerbs);
-  const given = fields.take("node");
-  const role = fields.take("role") === undefined ? undefined : fields.oneOf("role", shiftRoles);
-  const dryRun = fields.boolean("dryRun", false);
-  fields.finish();
+async function propose(
+  cluster: ClusterMember,
+  { verb, node: given, role, dryRun = false }: methods.ShiftOrder,
+): Promise<ShiftReport> {
   const takesRole = verb === "promote" || verb === "reassign";
   if (takesRole !== (role !== undefined))
     throw new InvalidValueError("shift.role", role, takesRole ? `a role to ${verb} to` : `no role with ${verb}`);

@@ -1,60 +1,9 @@
-import { maxSwitchMs } from "@revoada/fabric/internal";
+import type { TopologyStrategy } from "@revoada/fabric";
 import type { ClusterMember } from "@revoada/formation";
-import {
-  type FabricStrategy,
-  InvalidValueError,
-  parseStrategy,
-  type PlainValue,
-  type TopologyStrategy,
-  type Transition,
-} from "@revoada/fabric";
-import { type ClusterHealth, declarationId } from "@revoada/formation/internal";
-import { FieldReader } from "@revoada/utils";
-import { type Answer, wholeNumber } from "./plain.ts";
-
-/** The result of a declaration switch, or of its dry run. */
-export interface SwitchReport {
-  readonly from: string;
-  readonly to: string;
-  readonly dryRun: boolean;
-  readonly withinMs: number;
-  /** False if the declaration is already active. */
-  readonly changes: boolean;
-  /** The formation's generation after it. */
-  readonly generation: number;
-}
-
-/** A committed role change in a progress report. */
-export interface ShiftLine {
-  readonly generation: number;
-  readonly timeMs: number;
-  readonly verb: Transition["verb"];
-  readonly node: string;
-  readonly role?: string;
-  readonly replica?: string;
-  readonly reason: string;
-}
-
-/** The formation's changes since a generation. */
-export interface ProgressReport {
-  readonly generation: number;
-  readonly declaration: string;
-  /** Present while a switch is under way. */
-  readonly switching?: ClusterHealth["switching"];
-  readonly shifts: readonly ShiftLine[];
-}
-
-/** The declaration that this node applies. */
-export interface DeclarationReport {
-  readonly id: string;
-  readonly strategy: FabricStrategy;
-  readonly face: string;
-  readonly topology: { readonly name: string; readonly minNodes: number };
-  readonly switching?: ClusterHealth["switching"];
-  readonly unadopted: readonly string[];
-  /** Why this node cannot apply the committed declaration. */
-  readonly refusal?: string;
-}
+import { declarationId } from "@revoada/formation/internal";
+import type { CommandRegistry } from "@revoada/service-kit/internal";
+import * as methods from "./methods.ts";
+import type { DeclarationReport, ShiftLine, SwitchReport } from "./reports.ts";
 
 export interface SwitchHost {
   readonly cluster: ClusterMember;
@@ -64,17 +13,13 @@ export interface SwitchHost {
 
 const defaultSwitchMs = 60_000;
 const orderTimeoutMs = 20_000;
-const maxTopologyName = 214;
 
 /** Registers the control methods that show, switch and track the declaration. */
-export function registerSwitchControl(answer: Answer, host: SwitchHost): void {
+export function registerSwitchControl(commands: CommandRegistry, host: SwitchHost): void {
   const { cluster } = host;
-  answer("declaration", () => describeDeclaration(cluster));
-  answer("formation.switch", (parameters) => switchTo(host, parameters));
-  answer("formation.progress", (parameters): ProgressReport => {
-    const fields = new FieldReader(parameters ?? {}, "progress");
-    const after = fields.number("after");
-    fields.finish();
+  commands.answer(methods.declaration, () => describeDeclaration(cluster));
+  commands.answer(methods.switchDeclaration, (order) => switchTo(host, order));
+  commands.answer(methods.switchProgress, ({ after }) => {
     const { switching } = cluster.health();
     const formation = cluster.formation();
     const shifts = cluster.shiftsAbove(after).map(({ generation, timeMs, transition, reason }): ShiftLine => {
@@ -109,19 +54,8 @@ function describeDeclaration(cluster: ClusterMember): DeclarationReport {
   };
 }
 
-async function switchTo({ cluster, findTopology }: SwitchHost, parameters: PlainValue): Promise<SwitchReport> {
-  const fields = new FieldReader(parameters ?? {}, "switch");
-  const name = fields.take("topology");
-  const minNodes = fields.take("minNodes");
-  const given = fields.take("strategy");
-  const withinMs = wholeNumber(fields, "withinMs", defaultSwitchMs, maxSwitchMs);
-  const dryRun = fields.boolean("dryRun", false);
-  fields.finish();
-  if (name !== undefined && (typeof name !== "string" || name.length > maxTopologyName))
-    throw new InvalidValueError("switch.topology", name, "a name");
-  if (minNodes !== undefined && typeof minNodes !== "number")
-    throw new InvalidValueError("switch.minNodes", minNodes, "a whole number");
-  const strategy = given === undefined ? undefined : parseStrategy(given, "switch.strategy");
+async function switchTo({ cluster, findTopology }: SwitchHost, order: methods.SwitchOrder): Promise<SwitchReport> {
+  const { topology: name, minNodes, strategy, withinMs = defaultSwitchMs, dryRun = false } = order;
   const topology =
     name === undefined ? undefined : await findTopology(name, minNodes === undefined ? {} : { minNodes });
   const from = cluster.id();

@@ -2,15 +2,25 @@
 export type { AuditOptions } from "../audit/options.ts";
 export type { AuditReport } from "../audit/report.ts";
 export { nodeNamePattern } from "../checks.ts";
-export type { OperatorReport, PendingReport } from "../control/approval-control.ts";
 export type { BlockLine, ChainReport, ExplainReport } from "../control/chain-report.ts";
-export type { ArchiveReport, HealthReport } from "../control/control.ts";
-export type { UserOrder } from "../control/credential-control.ts";
-export type { ShiftReport, TokenLine } from "../control/operator-control.ts";
-export type { DeclarationReport, ProgressReport, ShiftLine, SwitchReport } from "../control/switch-control.ts";
+export type { UserOrder } from "../control/methods.ts";
+export type {
+  ArchiveReport,
+  DeclarationReport,
+  HealthReport,
+  NodeIdentity,
+  OperatorReport,
+  PendingReport,
+  ProgressReport,
+  ShiftLine,
+  ShiftReport,
+  SwitchReport,
+  TokenLine,
+} from "../control/reports.ts";
 export { findSocket, foundedMark, resetMark } from "../data-directory/paths.ts";
 export {
   defaultListen,
+  defaultMembershipTimeoutMs,
   defaultPort,
   defaultStateCheckSeconds,
   retentionDefaults,

@@ -3,7 +3,7 @@ export type { Rule } from "../audit/call.ts";
 export { overlay } from "../audit/intercept.ts";
 export { outcomeOf } from "../audit/http-requests.ts";
 export { verifierAtBase } from "../control/chain-report.ts";
-export { removalTimeoutOf, requireUnlimited, resolveNode } from "../control/operator-control.ts";
+export { requireUnlimited, resolveNode } from "../control/operator-control.ts";
 export { runFaceControllers } from "../faces/face-controllers.ts";
 export { untilExists } from "../faces/triggers.ts";
 export type { NodeFeatures, NodeRights, ServiceList } from "../host-parts.ts";

@@ -13,29 +13,18 @@ import {
 import { contentProtocol } from "@revoada/fabric/internal";
 import type { CoreContext } from "@revoada/host/internal/service";
 import { registryKey } from "@revoada/pod-host/internal/keys";
-import { auditFields, auditVerb, fieldOf, ignore } from "@revoada/utils";
+import { ignore } from "@revoada/utils";
 import type { ContentService } from "./content-service.ts";
+import { contentCall, contentStream } from "./methods.ts";
 import type { ContentOptions, ContentServiceOptions } from "./options.ts";
 
 /** The methods behind `revoada content` and `revoada image`. */
 function methodsOf(load: () => Promise<ContentService>): readonly ServiceMethod<CoreContext>[] {
   return [
-    {
-      name: "content.call",
-      audit: {
-        input: auditVerb("content", auditFields("blob", "name", "access")),
-        // The chunks of an upload, which has a record already.
-        skips: (parameters) => fieldOf(parameters, "verb") === "write",
-      },
-      answer: async (parameters, { signal }) => (await load()).control.call(parameters, signal),
-    },
-    {
-      name: "content.stream",
-      audit: { input: auditVerb("content", auditFields("blob", "name")) },
-      async *stream(parameters, { signal }) {
-        yield* (await load()).control.stream(parameters, signal);
-      },
-    },
+    contentCall.handle(async (order, { signal }) => (await load()).control.call(order, signal)),
+    contentStream.handle(async function* (order, { signal }) {
+      yield* (await load()).control.stream(order, signal);
+    }),
   ];
 }
 

@@ -1,5 +1,5 @@
 /** For Revoada's own packages: what a command needs, which loads little. Any release may change it. */
-export type { BlobLine, ProviderLine, Removal } from "../content/blob-verbs.ts";
+export type { BlobLine } from "../content/blob-verbs.ts";
 export { formerAddressKey } from "../overview/address-change.ts";
 export { readLastBackups } from "../removal/last-backups.ts";
 export type { LastBackup, LastBackups, LostVolume, RemovalPlan } from "../removal/reports.ts";

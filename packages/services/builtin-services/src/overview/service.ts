@@ -1,13 +1,8 @@
-import {
-  type ClusterOverview,
-  InvalidValueError,
-  type NodeService,
-  overviewKey,
-  type ServiceInstance,
-} from "@revoada/fabric";
+import { type ClusterOverview, type NodeService, overviewKey, type ServiceInstance } from "@revoada/fabric";
 import { ServiceMissingError } from "@revoada/host/internal/client";
 import { callOverview, type CoreContext, forwardedOverview } from "@revoada/host/internal/service";
 import { observerKey } from "../incidents/service.ts";
+import { incidentEvidence, listIncidents } from "../methods.ts";
 
 async function open(context: CoreContext): Promise<ClusterOverview> {
   const observer = await context.service(observerKey);
@@ -26,14 +21,8 @@ function create(): ServiceInstance<CoreContext> {
     start: started.resolve,
     offers: [overviewKey.offer(overview)],
     methods: [
-      { name: "incident.list", answer: () => overview.incidents() },
-      {
-        name: "incident.evidence",
-        answer(id) {
-          if (typeof id !== "string") throw new InvalidValueError("incident", id, "the id of an incident");
-          return overview.evidence(id);
-        },
-      },
+      listIncidents.handle(() => overview.incidents()),
+      incidentEvidence.handle(async (id) => (await overview.evidence(id)) ?? null),
     ],
   };
 }

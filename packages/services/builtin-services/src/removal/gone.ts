@@ -1,12 +1,14 @@
 /** The removal of a node whose machine an operator has declared gone. Each step can be repeated. */
-import { FabricError, InvalidValueError, type NodeId, parseNodeId, type PlainValue } from "@revoada/fabric";
+import { FabricError, type NodeId } from "@revoada/fabric";
 import { shortId } from "@revoada/fabric/internal";
 import { privateKey, updateObject } from "@revoada/fabric/objects";
-import { type CoreContext, removalTimeoutOf, requireUnlimited } from "@revoada/host/internal/service";
-import { FieldReader, sleepOrThrow } from "@revoada/utils";
+import { defaultMembershipTimeoutMs } from "@revoada/host/internal/client";
+import { type CoreContext, requireUnlimited } from "@revoada/host/internal/service";
+import { sleepOrThrow } from "@revoada/utils";
 import { askWitness } from "@revoada/utils/runtime";
 import { afterDeletion, patienceKey, valueOf, workloadKeys } from "@revoada/workload/internal/objects";
 import { objectOf } from "@revoada/workload/objects";
+import type { GoneOrder } from "../methods.ts";
 import type { RemovalTarget } from "./reports.ts";
 import { attachmentKind, attachmentsOf, type Stored, storedOn } from "./stored.ts";
 
@@ -45,15 +47,9 @@ async function detach({ clock }: CoreContext, stored: Stored, target: RemovalTar
 }
 
 /** Removes the node, then drops what makes controllers wait for a machine that may still run: its attachments and its record of patience. */
-export async function removeGone(context: CoreContext, order: PlainValue, signal: AbortSignal): Promise<void> {
+export async function removeGone(context: CoreContext, order: GoneOrder, signal: AbortSignal): Promise<void> {
   const { cluster, clock } = context;
-  const fields = new FieldReader(order ?? {}, "node");
-  const name = fields.take("name");
-  if (name !== undefined && typeof name !== "string") throw new InvalidValueError("node.name", name, "a text");
-  const givenId = fields.take("id");
-  const id = givenId === undefined && name !== undefined ? undefined : parseNodeId(givenId, "node.id");
-  const timeoutMs = removalTimeoutOf(fields);
-  fields.finish();
+  const { id, name, timeoutMs = defaultMembershipTimeoutMs } = order;
   const target = { id, name };
   const deadlineMs = clock.monotonicMs() + timeoutMs;
   requireUnlimited(cluster, "remove nodes");

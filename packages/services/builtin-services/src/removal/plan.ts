@@ -1,8 +1,7 @@
-import { InvalidValueError, type NodeId, type PlainValue } from "@revoada/fabric";
+import type { NodeId } from "@revoada/fabric";
 import { privateKey } from "@revoada/fabric/objects";
 import { nameKey } from "@revoada/formation/internal";
 import { type CoreContext, requireUnlimited, resolveNode } from "@revoada/host/internal/service";
-import { FieldReader } from "@revoada/utils";
 import { isMirrorPod } from "@revoada/workload/internal/controller";
 import {
   controllerOf,
@@ -12,6 +11,7 @@ import {
   workloadKeys,
 } from "@revoada/workload/internal/objects";
 import type { Pod } from "@revoada/workload/objects";
+import type { RemovalQuestion } from "../methods.ts";
 import { quorumRemedy } from "../overview/quorum-remedy.ts";
 import { requireSilence } from "./gone.ts";
 import { copiedClaims, lostVolumes } from "./lost-volumes.ts";
@@ -41,16 +41,11 @@ async function resolveTarget({ nodes }: CoreContext, stored: Stored, given: stri
 }
 
 /** Changes nothing, and needs no quorum. */
-export async function planRemoval(context: CoreContext, order: PlainValue): Promise<RemovalPlan> {
-  const fields = new FieldReader(order ?? {}, "node");
-  const given = fields.take("node");
-  const isGone = fields.boolean("gone", false);
-  fields.finish();
-  if (typeof given !== "string") throw new InvalidValueError("node", given, "the name or id of a node");
+export async function planRemoval(context: CoreContext, { node, gone }: RemovalQuestion): Promise<RemovalPlan> {
   requireUnlimited(context.cluster, "remove nodes");
   const stored = storedOn(context, { consistency: "stale" });
-  const target = await resolveTarget(context, stored, given);
-  if (isGone) await requireSilence(context, target);
+  const target = await resolveTarget(context, stored, node);
+  if (gone === true) await requireSilence(context, target);
   const { id, name } = target;
   const pods = name === undefined ? [] : await listAll<Pod>(stored, { group: "", kind: "Pod" });
   return {

@@ -1,8 +1,9 @@
 import type { NodeService, ServiceMethod, ServiceProblem } from "@revoada/fabric";
 import { shortId } from "@revoada/fabric/internal";
 import { type CoreContext, hasRuntimeKey, hasVolumesKey } from "@revoada/host/internal/service";
-import { auditFields, onAbort } from "@revoada/utils";
+import { onAbort } from "@revoada/utils";
 import { ifGone } from "@revoada/workload/internal/objects";
+import { lastBackups, planLeave, planRemoval, removeGone } from "../methods.ts";
 import { quorumRemedy } from "../overview/quorum-remedy.ts";
 import { hasRuntime } from "./has-runtime.ts";
 import { ownVolumesProtocol } from "./protocol.ts";
@@ -26,21 +27,10 @@ function problemsOf(context: CoreContext): readonly ServiceProblem[] {
 }
 
 const methods: readonly ServiceMethod<CoreContext>[] = [
-  {
-    name: "node.planLeave",
-    answer: async (_, { host }) => ({ volumes: await (await import("./lost-volumes.ts")).ownVolumes(host) }),
-  },
-  {
-    name: "removal.lastBackups",
-    audit: { skips: () => true },
-    answer: async (_, { host }) => (await import("./lost-volumes.ts")).ownLastBackups(host),
-  },
-  { name: "node.planRemoval", answer: async (order, { host }) => (await import("./plan.ts")).planRemoval(host, order) },
-  {
-    name: "node.removeGone",
-    audit: { input: auditFields("name", "id") },
-    answer: async (order, { host, signal }) => (await import("./gone.ts")).removeGone(host, order, signal),
-  },
+  planLeave.handle(async (_, { host }) => ({ volumes: await (await import("./lost-volumes.ts")).ownVolumes(host) })),
+  lastBackups.handle(async (_, { host }) => (await import("./lost-volumes.ts")).ownLastBackups(host)),
+  planRemoval.handle(async (question, { host }) => (await import("./plan.ts")).planRemoval(host, question)),
+  removeGone.handle(async (order, { host, signal }) => (await import("./gone.ts")).removeGone(host, order, signal)),
 ];
 
 const offers = [

@@ -5,6 +5,7 @@ import { snapshotDefaults } from "@revoada/host/internal/client";
 import { type CoreContext, faceCatalogKey } from "@revoada/host/internal/service";
 import { programsKey } from "@revoada/pod-host/internal/keys";
 import { sleep, TaskFailures } from "@revoada/utils";
+import { snapshotNotes } from "../methods.ts";
 import { keepingMachines } from "./restore.ts";
 
 const checkMs = 60_000;
@@ -70,10 +71,7 @@ function create(keep: number, intervalMs: number): ServiceInstance<CoreContext> 
     },
     offers: [faceCatalogKey.offer((catalog) => keepingMachines(catalog, started.promise))],
     methods: [
-      {
-        name: "snapshot.notes",
-        answer: async (_, { host }) => (await import("@revoada/backup")).readSnapshotNotes(host.catalog),
-      },
+      snapshotNotes.handle(async (_, { host }) => (await import("@revoada/backup")).readSnapshotNotes(host.catalog)),
     ],
   };
 }
