@@ -1,8 +1,9 @@
 import type { NodeStatus } from "@revoada/builtin-services/internal/client";
+import { incidentEvidence, listIncidents, status } from "@revoada/builtin-services/internal/methods";
 import { type ControlClient, controlClient } from "@revoada/control/client";
 import {
+  FabricError,
   isFabricError,
-  type AgentFrame,
   type AgentStream,
   type ApprovalStatement,
   type Attestor,
@@ -10,27 +11,29 @@ import {
   type Face,
   type Incident,
   type OperatorSignature,
-  type PlainValue,
 } from "@revoada/fabric";
 import type { DroppedShift, WaitingShift } from "@revoada/formation/internal";
 import {
   type ArchiveReport,
   type ChainReport,
   type DeclarationReport,
+  defaultMembershipTimeoutMs,
   type ExplainReport,
   findSocket,
   type FormationReport,
   type HealthReport,
+  type NodeIdentity,
   type OperatorReport,
   type PendingReport,
   type ProgressReport,
   type ShiftReport,
   type SwitchReport,
   type TokenLine,
-  type UserOrder,
 } from "@revoada/host/internal/client";
+import * as methods from "@revoada/host/internal/methods";
 import type { PodOrder } from "@revoada/pod-host/internal/client";
-import { toPlain } from "@revoada/utils";
+import type { Command } from "@revoada/service-kit";
+import { reloadSettings } from "./daemon/methods.ts";
 import type { ReloadReport } from "./daemon/reload.ts";
 import { NodeUnreachableError } from "./errors.ts";
 
@@ -39,17 +42,6 @@ const connectTimeoutMs = 5_000;
 const callTimeoutMs = 30_000;
 /** A node that leaves waits for the others first. */
 const leaveMarginMs = 15_000;
-const defaultLeaveTimeoutMs = 60_000;
-
-/** A node's identity. */
-export interface NodeIdentity {
-  readonly node: string;
-  readonly cluster: string;
-  readonly declaration: string;
-  readonly storeId: string;
-  readonly generation: number;
-  readonly dataDir: string;
-}
 
 /** A client of a daemon's control socket. Calls reject with the daemon's error codes. */
 export interface NodeClient extends AsyncDisposable {
@@ -92,7 +84,7 @@ export interface NodeClient extends AsyncDisposable {
    * A kubeconfig with a new token, by default for an administrator. Rejects with `FACE_NO_KUBERNETES` if no node serves
    * that API, after waiting up to ten seconds for this node's to start.
    */
-  kubeconfig(options?: Partial<UserOrder>): Promise<string>;
+  kubeconfig(options?: Partial<methods.UserOrder>): Promise<string>;
   /** The join tokens that the cluster keeps, without their secrets. */
   tokens(): Promise<readonly TokenLine[]>;
   /** Revokes a token, given by id or unique id prefix. */
@@ -206,65 +198,56 @@ async function readPending({ cluster, waiting, dropped }: PendingReport): Return
 function wrap(client: ControlClient, signal: AbortSignal | undefined): NodeClient {
   const interruptible = signal === undefined ? {} : { signal };
   // Responses are not validated: the socket is private, and both ends are the same program.
-  const ask = async <T>(method: string, parameters: PlainValue = null, timeoutMs: number = callTimeoutMs): Promise<T> =>
-    (await client.call(method, parameters, { ...interruptible, timeoutMs })) as T;
+  const ask = <Input, Result, Parsed>(
+    command: Command<Input, Result, Parsed>,
+    input: NoInfer<Input>,
+    timeoutMs: number = callTimeoutMs,
+  ): Promise<Result> => command.call(client, input, { ...interruptible, timeoutMs });
+  const read = <Result>(command: Command<void, Result>): Promise<Result> => ask(command, undefined);
   return {
     face: client,
     control: client,
-    status: () => ask("status"),
-    health: () => ask("health"),
-    formation: () => ask("formation"),
-    incidents: () => ask("incident.list"),
-    incidentEvidence: (id) => ask("incident.evidence", id),
-    identity: () => ask("identity"),
-    stateHash: () => ask("stateHash"),
-    chainShow: () => ask("chain.show"),
-    explain: (node) => ask("formation.explain", { node }),
-    async chainExport(options = {}): Promise<Uint8Array> {
-      const pieces: Uint8Array[] = [];
-      const stream = client.stream("chain.export", { ...options }, interruptible);
-      for await (const piece of stream) pieces.push(piece as Uint8Array);
-      return Buffer.concat(pieces);
-    },
-    async createToken({ ttlMs, uses, label, role, fullRights } = {}): Promise<string> {
-      const parameters = toPlain({ ttlMs, uses, label, role, fullRights });
-      const { token } = await ask<{ token: string }>("token.create", parameters);
-      return token;
-    },
-    kubeconfig: async (options = {}) =>
-      (await ask<{ readonly kubeconfig: string }>("kubeconfig", toPlain(options))).kubeconfig,
-    tokens: async () => (await ask<{ readonly tokens: readonly TokenLine[] }>("token.list")).tokens,
-    revokeToken: (id) => ask("token.revoke", { id }),
-    propose: (order) => ask("formation.propose", { ...order }),
-    switchTo: (wanted) => ask("formation.switch", toPlain(wanted)),
-    progress: (after) => ask("formation.progress", { after }),
-    declaration: () => ask("declaration"),
-    reload: () => ask("reload"),
-    pending: async () => readPending(await ask<PendingReport>("chain.pending")),
+    status: () => read(status),
+    health: () => read(methods.health),
+    formation: () => read(methods.formation),
+    incidents: () => read(listIncidents),
+    incidentEvidence: (id) => ask(incidentEvidence, id),
+    identity: () => read(methods.identity),
+    stateHash: () => read(methods.stateHash),
+    chainShow: () => read(methods.showChain),
+    explain: (node) => ask(methods.explainNode, { node }),
+    chainExport: async (options = {}) =>
+      Buffer.concat(await Array.fromAsync(methods.exportChain.stream(client, options, interruptible))),
+    createToken: async ({ ttlMs, uses, label, role, fullRights } = {}) =>
+      (await ask(methods.createToken, { ttlMs, uses, label, role, fullRights })).token,
+    kubeconfig: async (options = {}) => (await ask(methods.kubeconfig, options)).kubeconfig,
+    tokens: async () => (await read(methods.listTokens)).tokens,
+    revokeToken: (id) => ask(methods.revokeToken, { id }),
+    propose: (order) => ask(methods.proposeShift, order),
+    switchTo: (wanted) => ask(methods.switchDeclaration, wanted),
+    progress: (after) => ask(methods.switchProgress, { after }),
+    declaration: () => read(methods.declaration),
+    reload: () => read(reloadSettings),
+    pending: async () => readPending(await read(methods.pendingOrders)),
     async approve(statement, { operator, signature }): Promise<number> {
       const bytes = (await approvalCodec()).encodeApproval(statement);
-      const answer = await ask<{ readonly generation: number }>("chain.approve", {
-        statement: bytes,
-        operator,
-        signature,
-      });
-      return answer.generation;
+      return (await ask(methods.approve, { statement: bytes, operator, signature })).generation;
     },
     async cosign(cosignature): Promise<undefined> {
-      await ask("chain.cosign", { cosignature });
+      await ask(methods.cosign, { cosignature });
     },
-    archive: (order) => ask("chain.archive", { ...order }),
-    operators: () => ask("operator.list"),
+    archive: (order) => ask(methods.archiveChain, order),
+    operators: () => read(methods.listOperators),
     async orderKey(verb, key): Promise<void> {
-      await ask("operator.order", { verb, key });
+      await ask(methods.orderOperatorKey, { verb, key });
     },
-    removeNode: (id, { timeoutMs = defaultLeaveTimeoutMs } = {}) =>
-      ask("node.remove", { node: id, timeoutMs }, timeoutMs + leaveMarginMs),
-    restrictNodes: (nodes) => ask("node.restrict", toPlain({ nodes })),
-    rotateKey: ({ timeoutMs = defaultLeaveTimeoutMs } = {}) =>
-      ask("key.rotate", { timeoutMs }, timeoutMs + leaveMarginMs),
-    async leave({ timeoutMs = defaultLeaveTimeoutMs } = {}): Promise<void> {
-      await ask("leave", { timeoutMs }, timeoutMs + leaveMarginMs);
+    removeNode: (node, { timeoutMs = defaultMembershipTimeoutMs } = {}) =>
+      ask(methods.removeNode, { node, timeoutMs }, timeoutMs + leaveMarginMs),
+    restrictNodes: (nodes) => ask(methods.restrictNodes, { nodes }),
+    rotateKey: ({ timeoutMs = defaultMembershipTimeoutMs } = {}) =>
+      ask(methods.rotateKey, { timeoutMs }, timeoutMs + leaveMarginMs),
+    async leave({ timeoutMs = defaultMembershipTimeoutMs } = {}): Promise<void> {
+      await ask(methods.leave, { timeoutMs }, timeoutMs + leaveMarginMs);
     },
     openPod: (order) => openPod(client, order, interruptible),
     [Symbol.asyncDispose]: () => client[Symbol.asyncDispose](),
@@ -278,13 +261,15 @@ async function openPod(
 ): Promise<AgentStream> {
   const { podOpen, podSend } = await import("@revoada/pod-host/internal/client");
   const items = podOpen.stream(client, order, options)[Symbol.asyncIterator]();
-  const id = (await items.next()).value as string;
+  const id: unknown = (await items.next()).value;
+  if (typeof id !== "string") throw new FabricError("CONTROL_CLOSED", "the daemon has ended the stream");
   return {
     async send({ channel, bytes }): Promise<void> {
       await podSend.call(client, { id, channel, bytes }, options);
     },
     async *receive() {
-      for (let item = await items.next(); item.done !== true; item = await items.next()) yield item.value as AgentFrame;
+      for (let item = await items.next(); item.done !== true; item = await items.next())
+        if (typeof item.value !== "string") yield item.value;
     },
     async [Symbol.asyncDispose](): Promise<void> {
       await items.return?.();

@@ -1,6 +1,8 @@
 /** What restored resources refer to and no snapshot holds, and whether the cluster has it. */
 import type { EncryptionReport } from "@revoada/access";
-import type { PlainValue } from "@revoada/fabric";
+import { inventory, verbClient } from "@revoada/builtin-services/internal/content-methods";
+import type { ContentItem } from "@revoada/content-p2p/internal";
+import { encryptionStatus } from "@revoada/host/internal/methods";
 import { type VolumeLine, volumeList } from "@revoada/pod-host/internal/client";
 import { messageOf } from "@revoada/utils";
 import type { NodeClient } from "../client.ts";
@@ -12,8 +14,6 @@ export interface SnapshotGap {
   readonly state: "present" | "missing" | "unknown";
   readonly detail: string;
 }
-
-type ContentItem = Pick<SnapshotGap, "kind" | "name"> & { readonly isAvailable: boolean };
 
 const timeoutMs = 300_000;
 
@@ -51,20 +51,19 @@ function volumeGaps({ volumes }: { readonly volumes: readonly VolumeLine[] }): r
 
 /** Never rejects, because the restore has succeeded: a failed check is a line too. */
 export async function snapshotGaps({ control }: NodeClient, signal: AbortSignal): Promise<readonly SnapshotGap[]> {
-  const check = (
+  const options = { signal, timeoutMs };
+  const check = <Answer>(
     kind: SnapshotGap["kind"],
-    method: string,
-    parameters: PlainValue,
-    read: (answer: never) => readonly SnapshotGap[],
+    answer: Promise<Answer>,
+    read: (answer: Answer) => readonly SnapshotGap[],
   ): Promise<readonly SnapshotGap[]> =>
-    control.call(method, parameters, { signal, timeoutMs }).then(
-      (answer) => read(answer as never),
-      (error: unknown) => [{ kind, name: "*", state: "unknown", detail: `not checked: ${messageOf(error)}` }],
-    );
+    answer.then(read, (error: unknown) => [
+      { kind, name: "*", state: "unknown", detail: `not checked: ${messageOf(error)}` },
+    ]);
   const checks = await Promise.all([
-    check("secret", "encryption.status", null, secretGaps),
-    check("image", "content.call", { verb: "inventory" }, contentGaps),
-    check("volume", volumeList.definition.name, {}, volumeGaps),
+    check("secret", encryptionStatus.call(control, undefined, options), secretGaps),
+    check("image", inventory.call(verbClient(control), undefined, options), contentGaps),
+    check("volume", volumeList.call(control, undefined, options), volumeGaps),
   ]);
   return checks.flat();
 }

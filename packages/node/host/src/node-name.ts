@@ -150,7 +150,7 @@ export class NameKeeper {
     if (signal.aborted) return;
     const names = cluster.names();
     await names.refresh().catch(ignore("the known names are used"));
-    // This node's replica may not have the removal yet.
+    // This node's replica may not have the removal yet. A removal and a takeover share one code on the wire, so only the text tells them apart.
     if (names.isRemoved(id) || refusal.message.includes(new NameLostError(name.value, "removal").message)) {
       return onRefused(removedWhileDead(name.value, data.paths.directory));
     }

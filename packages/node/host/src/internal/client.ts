@@ -3,7 +3,6 @@ export type { AuditOptions } from "../audit/options.ts";
 export type { AuditReport } from "../audit/report.ts";
 export { nodeNamePattern } from "../checks.ts";
 export type { BlockLine, ChainReport, ExplainReport } from "../control/chain-report.ts";
-export type { UserOrder } from "../control/methods.ts";
 export type {
   ArchiveReport,
   DeclarationReport,
