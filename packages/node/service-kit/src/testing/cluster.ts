@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import {
+  type Clock,
   FabricError,
   InvalidValueError,
   type LogFields,
@@ -132,7 +133,13 @@ export class TestCluster implements AsyncDisposable {
 
   #hostOf(node: Member, run: Run): ServiceHost {
     const { id, name } = node;
-    const { clock, signal, instances } = run;
+    const { signal, instances } = run;
+    const clock: Clock = {
+      wallMs: () => this.clock.wallMs(),
+      monotonicMs: () => run.clock.monotonicMs(),
+      schedule: (delayMs, callback) => run.clock.schedule(delayMs, callback),
+      nextTurn: (callback) => run.clock.nextTurn(callback),
+    };
     const catalog = this.#store.viewOf((isStale) => {
       if (signal.aborted) throw new FabricError("RAFT_STOPPED", `${name} has stopped`);
       if (!node.hasQuorum && !(isStale && node.replica !== "none"))
@@ -179,9 +186,14 @@ export class TestCluster implements AsyncDisposable {
       status: () => ({ role: node === this.#leader ? "leader" : "follower", quorum: node.hasQuorum, term: this.#term }),
       onChange: (listener: () => void) => this.#onChange(listener, signal),
     };
+    const set = (key: string, value: string): void => {
+      if (node.facts.get(key) === value) return;
+      node.facts.set(key, value);
+      this.#changed();
+    };
     return {
       origin: () => ({ genesis: { clusterId: "0".repeat(64) }, founding: false }),
-      gossip: () => ({ set: (key: string, value: string) => void node.facts.set(key, value) }),
+      gossip: () => ({ set }),
       rights: () => ({ isRestricted: (id: string) => this.#members.find((one) => one.id === id)?.isLimited ?? true }),
       replica: () => ({ consensus, holdsReplica: () => node.replica !== "none", isStalled: () => false }),
     };
