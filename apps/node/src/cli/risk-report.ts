@@ -1,5 +1,6 @@
 /** The lines about risks that several commands print. */
 import { isFabricError, type RiskDoubt, type RiskReport, type RiskWarning } from "@revoada/fabric";
+import { reportRisks } from "@revoada/what-if/internal/methods";
 import type { NodeClient } from "../client.ts";
 import { type Cell, type Paint, renderFacts, type Style } from "./output.ts";
 
@@ -19,11 +20,7 @@ export async function askRisks(
   signal: AbortSignal,
 ): Promise<RiskReport | undefined> {
   try {
-    const report: unknown = await control.call("risk.report", question, {
-      signal,
-      timeoutMs: question.waitMs + marginMs,
-    });
-    return report as RiskReport;
+    return await reportRisks.call(control, question, { signal, timeoutMs: question.waitMs + marginMs });
   } catch (error) {
     if (signal.aborted || !isFabricError(error)) throw error;
     if (error.code === "CONTROL_UNKNOWN_METHOD") return undefined;

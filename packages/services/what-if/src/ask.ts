@@ -3,6 +3,7 @@ import { NodeRestrictedError } from "@revoada/fabric/internal";
 import { TaskThread } from "@revoada/fabric/node";
 import { reportsKey } from "@revoada/standby/internal";
 import { unlessAborted } from "@revoada/utils";
+import type { Question } from "./key.ts";
 import type { Prediction } from "./prediction.ts";
 import { lossesOf } from "./question.ts";
 import { type Snapshot, takeSnapshot } from "./snapshot.ts";
@@ -54,8 +55,8 @@ export async function predictInThread(
   }
 }
 
-/** Answers a `Question` that has not been checked yet. */
-export async function ask(host: ServiceHost, question: unknown, signal: AbortSignal): Promise<readonly Prediction[]> {
+/** Predicts each loss that the question names. */
+export async function ask(host: ServiceHost, question: Question, signal: AbortSignal): Promise<readonly Prediction[]> {
   const losses = lossesOf(question, host.nodes);
   return predictInThread(host, await snapshotOf(host, signal), losses, signal);
 }

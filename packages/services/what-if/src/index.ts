@@ -3,7 +3,7 @@
  *
  * @packageDocumentation
  */
-export { whatIf } from "./factory.ts";
 export type { Question, WhatIf } from "./key.ts";
 export type { Prediction } from "./prediction.ts";
 export { risks } from "./risks/service.ts";
+export { whatIf } from "./service.ts";

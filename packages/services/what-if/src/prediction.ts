@@ -112,12 +112,12 @@ export interface Prediction {
   readonly programs: readonly ProgramForecast[];
   readonly addresses: readonly Forecast[];
   readonly volumes: readonly VolumeForecast[];
-  /** Absent if there is none, and from an earlier release. */
+  /** Absent if there is none. */
   readonly records?: readonly DeadRecord[] | undefined;
   /** One for each id. */
   readonly outages: readonly Outage[];
   /** What the prediction had to assume, one sentence each. */
   readonly unknowns: readonly string[];
-  /** Those of them that an ordinary cluster does not have. Absent from an earlier release. */
+  /** Those of them that an ordinary cluster does not have. */
   readonly doubts?: readonly Doubt[] | undefined;
 }

@@ -3,19 +3,21 @@
  *
  * @packageDocumentation
  */
-import {
-  isFabricError,
-  type NodeId,
-  type Protocol,
-  replicasOf,
-  type ServiceCluster,
-  type ServiceHost,
-} from "@revoada/fabric";
+import { isFabricError, type NodeId, replicasOf, type ServiceCluster, type ServiceHost } from "@revoada/fabric";
+import { type Call, type CallerHost, defineCall } from "@revoada/service-kit";
 import { cutPairs, unlessCode } from "@revoada/utils";
 
-/** An empty request. The answer is a key of {@link weaknesses} in UTF-8, or empty. */
-export const voteProtocol: Protocol = { name: "/revoada/can-vote/1", channel: "gossip" };
-const timeoutMs = 2_000;
+/** Asks a voter why it cannot vote. The answer is a key of {@link weaknesses}, or empty. */
+export const voteCall: Call<void, string> = defineCall({
+  name: "what-if.vote",
+  protocol: { name: "/revoada/can-vote/1", channel: "gossip" },
+  restricted: "allow",
+  timeoutMs: 2_000,
+  codec: {
+    encode: (text) => Buffer.from(typeof text === "string" ? text : ""),
+    decode: (bytes) => Buffer.from(bytes).toString(),
+  },
+});
 
 const weaknesses: ReadonlyMap<string, string> = new Map([
   ["storage", "cannot use its log"],
@@ -24,7 +26,7 @@ const weaknesses: ReadonlyMap<string, string> = new Map([
   ["no-leader", "does not hear the leader"],
 ]);
 
-/** This node's answer. */
+/** Returns this node's answer to {@link voteCall}. */
 export function ownWeakness(cluster: Pick<ServiceCluster, "replica">): string {
   const replica = cluster.replica();
   const { storage, withheld, quorum } = replica.consensus.status();
@@ -34,13 +36,11 @@ export function ownWeakness(cluster: Pick<ServiceCluster, "replica">): string {
   return quorum ? "" : "no-leader";
 }
 
-type VoterHost = Pick<ServiceHost, "node" | "nodes" | "cluster" | "transport">;
+type VoterHost = CallerHost & Pick<ServiceHost, "cluster">;
 
 /** Asks twice, since a busy voter may miss one question. */
-async function askVoter({ transport }: VoterHost, id: NodeId): Promise<string> {
-  const ask = (): Promise<Uint8Array> => transport.request(id, voteProtocol, new Uint8Array(), { timeoutMs });
-  const answer = await ask().catch(unlessCode("TRANSPORT_TIMEOUT"));
-  return Buffer.from(answer ?? (await ask())).toString();
+async function askVoter(host: VoterHost, id: NodeId): Promise<string> {
+  return (await voteCall.ask(host, id).catch(unlessCode("TRANSPORT_TIMEOUT"))) ?? voteCall.ask(host, id);
 }
 
 function isCut({ nodes }: VoterHost, one: NodeId, other: NodeId | undefined): boolean {
@@ -56,7 +56,7 @@ async function weaknessOf(host: VoterHost, id: NodeId): Promise<string | undefin
     return answer === "" ? undefined : (weaknesses.get(answer) ?? "cannot vote");
   } catch (error) {
     if (!isFabricError(error)) throw error;
-    // A node of an earlier release has answered, at least.
+    // A node whose services are starting has answered, at least.
     return error.code === "TRANSPORT_UNSUPPORTED" ? undefined : "does not answer";
   }
 }

@@ -92,7 +92,7 @@ test("a singleton that stops for a cut between the remaining voters names that a
 test("a path that was not probed is listed as not known", async () => {
   const cluster = await TestCluster.of();
   probe(cluster, ["a", "b"]);
-  expect((await cluster.lose("a")).unknowns).toEqual(["whether b reaches c: c runs an earlier release"]);
+  expect((await cluster.lose("a")).unknowns).toEqual(["whether b reaches c: probes have no result yet"]);
 });
 
 test("a voter that no leader would reach loses its pods", async () => {

@@ -1,4 +1,6 @@
-import type { Risk, RiskReport, RiskWarning } from "@revoada/fabric";
+import type { RiskWarning } from "@revoada/fabric";
+import type { Command } from "@revoada/service-kit";
+import { acceptRisk, listRisks, type RiskList, unacceptRisk } from "@revoada/what-if/internal/methods";
 import type { NodeClient } from "../../client.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
@@ -6,16 +8,15 @@ import { oneLine, type Paint, renderFacts } from "../output.ts";
 import { doubtFacts, summaryFact } from "../risk-report.ts";
 import { clientFlags, onNode, show } from "./common.ts";
 
-interface RiskList extends RiskReport {
-  /** Includes those that do not exist now. */
-  readonly acceptedIds: readonly string[];
-}
-
 /** The daemon waits up to a minute for a prediction. */
 const timeoutMs = 75_000;
 
-function call({ io, arguments: [id] }: Invocation, { control }: NodeClient, method: string): Promise<unknown> {
-  return control.call(method, id === undefined ? {} : { id }, { signal: io.signal, timeoutMs });
+function call<Result>(
+  { io, arguments: [id = ""] }: Invocation,
+  { control }: NodeClient,
+  command: Command<{ readonly id: string }, Result>,
+): Promise<Result> {
+  return command.call(control, { id }, { signal: io.signal, timeoutMs });
 }
 
 function renderRisk(label: string, { id, message, remedy, isAccepted }: RiskWarning, paint: Paint): string {
@@ -53,7 +54,7 @@ const listCommand: CommandSpec = {
   flags: clientFlags,
   examples: [{ command: "revoada risk list", meaning: "each risk with its id and remedy" }],
   run: onNode(async (invocation, node) => {
-    const list = (await call(invocation, node, "risk.list")) as RiskList;
+    const list = await listRisks.call(node.control, undefined, { signal: invocation.io.signal, timeoutMs });
     show(invocation, list, (paint) => renderList(list, paint));
     return list.state === "survives" ? exitCodes.ok : exitCodes.failed;
   }),
@@ -66,7 +67,7 @@ const acceptCommand: CommandSpec = {
   flags: clientFlags,
   examples: [{ command: "revoada risk accept volume/default/cache", meaning: "a local volume that may be lost" }],
   run: onNode(async (invocation, node) => {
-    const risk = (await call(invocation, node, "risk.accept")) as Risk;
+    const risk = await call(invocation, node, acceptRisk);
     show(invocation, risk, () => `accepted: ${oneLine(risk.message)}\n`);
   }),
 };
@@ -78,7 +79,7 @@ const unacceptCommand: CommandSpec = {
   flags: clientFlags,
   examples: [{ command: "revoada risk unaccept volume/default/cache", meaning: "status shows it again" }],
   run: onNode(async (invocation, node) => {
-    const result = (await call(invocation, node, "risk.unaccept")) as Pick<Risk, "id">;
+    const result = await call(invocation, node, unacceptRisk);
     show(invocation, result, () => `${result.id} is no longer accepted\n`);
   }),
 };

@@ -8,6 +8,7 @@ import type {
   QuorumForecast,
   VolumeForecast,
 } from "@revoada/what-if/internal";
+import { predictLoss } from "@revoada/what-if/internal/methods";
 import type { CommandSpec } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type Cell, counted, oneLine, type Paint, renderFacts, renderTable } from "../output.ts";
@@ -141,9 +142,7 @@ export const whatIfCommand: CommandSpec = {
   ],
   run: onNode(async (invocation, { control }) => {
     const question = { nodes: [...invocation.arguments], zones: [...invocation.values("zone")] };
-    const predictions = (await control.call("what-if", question, {
-      signal: invocation.io.signal,
-    })) as unknown as readonly Prediction[];
+    const predictions = await predictLoss.call(control, question, { signal: invocation.io.signal });
     const one = question.nodes.length + question.zones.length > 0 ? predictions[0] : undefined;
     const survives = predictions.every((prediction) => prediction.survives);
     show(invocation, { survives, predictions }, (paint) =>

@@ -13,7 +13,7 @@ import { pendingPod, type Pod } from "@revoada/workload/objects";
 import { schedulingFaces } from "../rehearsed-faces.ts";
 import type { Baseline } from "./baseline.ts";
 import { lostFileServer } from "./file-servers.ts";
-import { doubtPath, losePaths, pathIdsOf } from "./machine-paths.ts";
+import { pathIdsOf, recordHostPathAssumption, recordHostPathOutage } from "./machine-paths.ts";
 import type { Obstacle, Outages } from "./outages.ts";
 import { namedProgram, type Program } from "./program.ts";
 import { volumeIdsOf } from "./volumes.ts";
@@ -99,13 +99,14 @@ export function forecastIdlePrograms(world: World, programs: readonly IdleProgra
     const { program, affects, pod, nodes, isScheduled } = idle;
     const [node] = nodes.filter((name) => world.lost.has(name));
     const isTied = node !== undefined && !nodes.some((name) => world.isAlive(name));
-    if (isTied) losePaths(outages, { pod, node, affects });
+    if (isTied) recordHostPathOutage(outages, { pod, node, affects });
     if (!isScheduled) continue;
     const obstacle =
       outages.inherited("quorum", ...volumeIdsOf(pod), ...(isTied ? pathIdsOf(pod) : [])) ??
       lostFileServer(world, pod) ??
       (isTied ? noOtherNode(idle) : undefined);
     if (obstacle !== undefined) outages.add("program", program, obstacle, affects);
-    else if (node !== undefined) for (const path of machinePathsOf(pod.spec)) doubtPath(world, path, program, affects);
+    else if (node !== undefined)
+      for (const path of machinePathsOf(pod.spec)) recordHostPathAssumption(world, path, program, affects);
   }
 }

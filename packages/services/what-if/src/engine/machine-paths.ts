@@ -30,7 +30,7 @@ function obstacleOf({ type }: MachinePath, node: string): Obstacle {
 }
 
 /** Records that a program would lose what it takes from this node. */
-export function losePaths(
+export function recordHostPathOutage(
   outages: Outages,
   user: { readonly pod: Pod; readonly node: string; readonly affects: readonly string[] },
   paths: readonly MachinePath[] = machinePathsOf(user.pod.spec),
@@ -41,7 +41,7 @@ export function losePaths(
   }
 }
 
-export function doubtPath(
+export function recordHostPathAssumption(
   { unknowns }: World,
   { path }: MachinePath,
   program: Program,
@@ -67,8 +67,8 @@ export function forecastPaths(world: World, missed: readonly PlacedPod[], outage
   for (const placed of missed) {
     const affects = idsOf(placed);
     for (const path of machinePathsOf(placed.pod.spec)) {
-      if (isReadElsewhere(world, placed, path)) doubtPath(world, path, placed.program, affects);
-      else losePaths(outages, { ...placed, affects }, [path]);
+      if (isReadElsewhere(world, placed, path)) recordHostPathAssumption(world, path, placed.program, affects);
+      else recordHostPathOutage(outages, { ...placed, affects }, [path]);
     }
   }
 }

@@ -8,12 +8,14 @@ import {
   type ServiceHost,
 } from "@revoada/fabric";
 import { NodeRestrictedError } from "@revoada/fabric/internal";
+import { type RecordHost, transact } from "@revoada/service-kit";
 import { messageOf, waitAtMost } from "@revoada/utils";
-import { AcceptanceStore } from "./acceptances.ts";
+import type { RiskList } from "../methods.ts";
+import { maxWaitMs, type RiskAnswer, type RiskRequest, risksCall } from "./calls.ts";
 import { outgrownWarning } from "./growth.ts";
 import { nodesVersion } from "./nodes-version.ts";
-import { type Answer, maxWaitMs, type Request, risksProtocol } from "./protocol.ts";
-import { type Assessment, assessOnlyMachine, reportOf, unknownReport } from "./report.ts";
+import { acceptanceRecords } from "./records.ts";
+import { type Acceptances, type Assessment, assessOnlyMachine, reportOf, unknownReport } from "./report.ts";
 import { StandingAnswer, type StateCopy } from "./standing-answer.ts";
 
 /** What the way to the leader and back may add to a wait. */
@@ -22,14 +24,12 @@ const marginMs = 300;
 /** One node's access to the risks. The leader assesses them, and the others ask it. */
 export class NodeRisks {
   readonly #host: ServiceHost;
-  readonly #acceptances: AcceptanceStore;
   readonly #standing: StandingAnswer;
   #isAssessingLeave = false;
 
   constructor(host: ServiceHost) {
-    const { cluster, clock, logger, signal } = host;
+    const { clock, logger, signal } = host;
     this.#host = host;
-    this.#acceptances = new AcceptanceStore(cluster.catalog());
     this.#standing = new StandingAnswer({
       clock,
       logger,
@@ -40,7 +40,7 @@ export class NodeRisks {
   }
 
   /** Never rejects. */
-  async report(request: Request): Promise<RiskReport> {
+  async report(request: RiskRequest): Promise<RiskReport> {
     try {
       return (await this.#ask(request)).report;
     } catch (error) {
@@ -50,9 +50,9 @@ export class NodeRisks {
     }
   }
 
-  async list(signal: AbortSignal): Promise<RiskReport & { readonly acceptedIds: readonly string[] }> {
+  async list(signal: AbortSignal): Promise<RiskList> {
     this.#requireFullRights("list risks");
-    const accepted = await this.#acceptances.read({ signal });
+    const accepted = await this.#acceptances(signal);
     const { report } = await this.#ask({ waitMs: maxWaitMs, afterLeave: false });
     return { ...report, acceptedIds: [...accepted.keys()] };
   }
@@ -66,24 +66,30 @@ export class NodeRisks {
       throw new FabricError("RAFT_LAGGING", `the risks are ${report.summary}`, { retryable: true });
     if (risk === undefined || covered === undefined)
       throw new FabricError("NODE_UNKNOWN_ID", `there is no risk ${JSON.stringify(id)}: see revoada risk list`);
-    await this.#acceptances.add(covered, signal);
+    await acceptanceRecords.at(id).update(this.#recordHost(signal), () => ({ reasons: covered.reasons }));
     return { ...risk, isAccepted: true };
   }
 
   async unaccept(id: string, signal: AbortSignal): Promise<Pick<Risk, "id">> {
     this.#requireFullRights("accept risks");
-    if (await this.#acceptances.remove(id, signal)) return { id };
+    const record = acceptanceRecords.at(id);
+    const wasAccepted = await transact(this.#recordHost(signal), async (transaction) => {
+      if ((await transaction.get(record)) === undefined) return false;
+      transaction.set(record, undefined);
+      return true;
+    });
+    if (wasAccepted) return { id };
     throw new FabricError("NODE_UNKNOWN_ID", `there is no accepted risk ${JSON.stringify(id)}: see revoada risk list`);
   }
 
   /** Answers this node or a peer. */
-  async answer({ waitMs, afterLeave }: Request, asker: NodeId): Promise<Answer> {
+  async answer({ waitMs, afterLeave }: RiskRequest, asker: NodeId): Promise<RiskAnswer> {
     const { cluster, node, nodes, signal } = this.#host;
     if (![...nodes.formation().nodes.values()].some(({ role }) => role === "master"))
       return { report: unknownReport("the cluster has not formed") };
     if (afterLeave && nodes.formation().nodes.size === 1) return { report: unknownReport("no machine would remain") };
     // The read is linearizable, so a leader that was cut off cannot answer from its old state.
-    const accepted = await this.#acceptances.read({ signal });
+    const accepted = await this.#acceptances(signal);
     const assessment = await (afterLeave ? this.#assessLeave(asker) : this.#standing.get(waitMs));
     void this.#standing.follow(() => nodes.leader() === node.id);
     if (assessment === undefined) return this.#pending();
@@ -95,27 +101,33 @@ export class NodeRisks {
     return { report, reasons: [...findings, ...warnings].map(({ id, reasons }) => ({ id, reasons })) };
   }
 
-  async #ask(request: Request): Promise<Answer> {
-    const { node, nodes } = this.#host;
-    const leader = nodes.leader();
+  async #ask(request: RiskRequest): Promise<RiskAnswer> {
+    const leader = this.#host.nodes.leader();
     if (leader === undefined) throw new FabricError("RAFT_NO_QUORUM", "there is no leader", { retryable: true });
-    const answer = leader === node.id ? this.answer(request, node.id) : this.#askLeader(leader, request);
+    const answer = this.#askLeader(leader, request);
     return (await waitAtMost(request.waitMs + marginMs, answer, this.#host)) ?? this.#pending();
   }
 
-  async #askLeader(leader: NodeId, request: Request): Promise<Answer> {
-    const { transport, signal } = this.#host;
-    const options = { timeoutMs: request.waitMs + 2 * marginMs, signal };
+  async #askLeader(leader: NodeId, request: RiskRequest): Promise<RiskAnswer> {
     try {
-      const answer = await transport.request(leader, risksProtocol, Buffer.from(JSON.stringify(request)), options);
-      return JSON.parse(Buffer.from(answer).toString()) as Answer;
+      return await risksCall.ask(this.#host, leader, request, { timeoutMs: request.waitMs + 2 * marginMs });
     } catch (error) {
       if (!isFabricError(error, "TRANSPORT_UNSUPPORTED")) throw error;
-      return { report: unknownReport("the leader is starting, or runs an earlier release") };
+      return { report: unknownReport("the leader is starting") };
     }
   }
 
-  #pending(): Answer {
+  /** Nothing here is secret, and the cluster's own catalog answers while this node's name is in doubt. */
+  #recordHost(signal: AbortSignal): RecordHost {
+    return { catalog: this.#host.cluster.catalog(), signal };
+  }
+
+  async #acceptances(signal: AbortSignal): Promise<Acceptances> {
+    const records = await acceptanceRecords.list(this.#recordHost(signal));
+    return new Map(records.entries().map(([id, { reasons }]) => [id, reasons]));
+  }
+
+  #pending(): RiskAnswer {
     const why = "it is being checked (revoada risk list waits for it)";
     const warning = outgrownWarning(this.#host);
     return { report: unknownReport(warning === undefined ? why : `${why}; ${warning}`) };

@@ -1,0 +1,33 @@
+import { prescribedHomelab } from "@revoada/fabric";
+import { privateKey } from "@revoada/fabric/objects";
+import { TestCluster } from "@revoada/service-kit/testing";
+import { risks } from "@revoada/what-if";
+import { expect, test } from "vitest";
+import { listRisks, reportRisks, unacceptRisk } from "../src/methods.ts";
+
+function start(): Promise<TestCluster> {
+  return new TestCluster({
+    services: [risks()],
+    workers: ["worker"],
+    extend: ({ cluster }) => ({ cluster: { ...cluster, declaration: { strategy: prescribedHomelab() } as never } }),
+  }).start();
+}
+
+test("an acceptance that 0.6.0 has stored is removed once", async () => {
+  await using cluster = await start();
+  const key = privateKey("risks", Buffer.from("accepted/volume/default/cache"));
+  const value = Buffer.from('{"version":1,"reasons":["local-volume"]}');
+  await cluster.catalog.txn({ compare: [], then: [{ type: "put", key, value }], else: [] });
+  const unaccept = () => unacceptRisk.call(cluster.node("b").control, { id: "volume/default/cache" });
+  expect(await unaccept()).toEqual({ id: "volume/default/cache" });
+  await expect(unaccept()).rejects.toMatchObject({ code: "NODE_UNKNOWN_ID" });
+});
+
+test("a restricted worker may ask the leader, but may not list the risks", async () => {
+  await using cluster = await start();
+  const { control } = cluster.node("worker");
+  // The leader's own error shows that it has taken the request.
+  cluster.leader.hasQuorum = false;
+  expect((await reportRisks.call(control, { waitMs: 0 })).summary).toContain("a has no quorum");
+  await expect(listRisks.call(control)).rejects.toMatchObject({ code: "CLUSTER_NODE_RESTRICTED" });
+});
