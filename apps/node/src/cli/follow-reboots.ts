@@ -1,6 +1,7 @@
 /** Prints the steps of a run of reboots while it lasts. */
 import { FabricError, isFabricError } from "@revoada/fabric";
-import type { RebootReport, RunReport } from "@revoada/reboot";
+import type { RunReport } from "@revoada/reboot";
+import { rebootStatus } from "@revoada/reboot/internal";
 import type { Invocation } from "./command.ts";
 import { outputOf, pause, withNode } from "./commands/common.ts";
 import { oneLine } from "./output.ts";
@@ -14,10 +15,10 @@ export function logLine({ atMs, text }: RunReport["log"][number]): string {
 /** Each call has its own connection, because this daemon may be among those that reboot. */
 async function readRun(invocation: Invocation): Promise<RunReport | undefined> {
   const { signal } = invocation.io;
-  const report: unknown = await withNode(invocation, ({ control }) =>
-    control.call("reboot.status", { isFollowing: true }, { signal }),
+  const report = await withNode(invocation, ({ control }) =>
+    rebootStatus.call(control, { isFollowing: true }, { signal }),
   );
-  return (report as RebootReport).run;
+  return report.run;
 }
 
 /** Resolves with the run once it has ended. `printed` is the number of the last line that the user has seen. */

@@ -1,9 +1,9 @@
 /** Takes a run through its steps, on the leader. */
+import type { ServiceHost } from "@revoada/fabric";
 import { messageOf, sleep } from "@revoada/utils";
 import { advance, isRunning, mayHaveCordon, type Result, type Run, type Step, withProgress } from "./core/run.ts";
 import type { Mirror } from "./mirror.ts";
 import type { Moves } from "./moves/moves.ts";
-import type { PlanHost } from "./plan.ts";
 import { attemptStep } from "./steps.ts";
 import { Store, type Stored } from "./store.ts";
 import { releaseTurn } from "./turn.ts";
@@ -17,7 +17,7 @@ const minAttemptMs = 30_000;
 const isSameStep = (one: Run | undefined, other: Run): one is Run => one?.id === other.id && one.step === other.step;
 
 export class Driver {
-  readonly #host: PlanHost;
+  readonly #host: ServiceHost;
   readonly #moves: Moves;
   readonly #mirror: Mirror;
   readonly #store: Store;
@@ -25,7 +25,7 @@ export class Driver {
   #last: { readonly run: Run; readonly seenMs: number } | undefined;
 
   /** The host's signal aborts when the node no longer leads. */
-  constructor(host: PlanHost, moves: Moves, mirror: Mirror) {
+  constructor(host: ServiceHost, moves: Moves, mirror: Mirror) {
     this.#host = host;
     this.#moves = moves;
     this.#mirror = mirror;

@@ -3,8 +3,8 @@
  *
  * @packageDocumentation
  */
-export type { RebootPlan } from "./commands.ts";
 export type { RebootWindow } from "./core/window.ts";
+export type { RebootPlan } from "./methods.ts";
 export type { PlannedReboot } from "./plan.ts";
 export type { RebootReport, RunReport } from "./report.ts";
 export { type RebootOptions, reboots } from "./service.ts";

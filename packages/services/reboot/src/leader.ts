@@ -1,15 +1,15 @@
 /** The leader's work. It is loaded once there is some. */
+import type { ServiceHost } from "@revoada/fabric";
 import { waitAtMost } from "@revoada/utils";
 import { Driver } from "./driver.ts";
-import { needsReboot } from "./host.ts";
+import { needsReboot } from "./gossip.ts";
 import type { Mirror } from "./mirror.ts";
 import type { Moves } from "./moves/moves.ts";
 import { lookMs, Opener } from "./opener.ts";
-import type { PlanHost } from "./plan.ts";
 import { heldTurn } from "./turn.ts";
 
 /** Runs until the host's signal aborts. At rest it has no timer. */
-export async function lead(host: PlanHost, moves: Moves, mirror: Mirror): Promise<void> {
+export async function lead(host: ServiceHost, moves: Moves, mirror: Mirror): Promise<void> {
   const driver = new Driver(host, moves, mirror);
   const opener = new Opener(host);
   const needy = (): readonly string[] =>

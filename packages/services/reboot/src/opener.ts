@@ -1,10 +1,11 @@
 /** Begins a run when the window is open and machines need a reboot, on the leader. */
+import type { ServiceHost } from "@revoada/fabric";
 import { isClockSet, joinWords } from "@revoada/utils";
 import { newRun, type Target } from "./core/run.ts";
 import type { RebootWindow, WindowProgress } from "./core/window.ts";
-import { needsReboot } from "./host.ts";
+import { needsReboot } from "./gossip.ts";
 import { openingOf } from "./local-time.ts";
-import { inOrder, plan, type PlanHost, whyNot } from "./plan.ts";
+import { inOrder, plan, whyNot } from "./plan.ts";
 import { type State, Store } from "./store.ts";
 
 /** How often the leader looks while a machine needs a reboot. */
@@ -20,13 +21,13 @@ function isFree({ run }: State): boolean {
 }
 
 export class Opener {
-  readonly #host: PlanHost;
+  readonly #host: ServiceHost;
   readonly #store: Store;
   #lastLook: { readonly wallMs: number; readonly monotonicMs: number } | undefined;
   /** The opening into which the clock has jumped. */
   #distrusted: number | undefined;
 
-  constructor(host: PlanHost) {
+  constructor(host: ServiceHost) {
     this.#host = host;
     this.#store = new Store(host);
   }

@@ -1,23 +1,19 @@
 /** Asks the machines and `what-if` about reboots, and changes nothing. */
 import type { ClusterNode, ServiceHost } from "@revoada/fabric";
 import { announcedRebootMs } from "@revoada/fabric/internal";
+import { hasReplica } from "@revoada/service-kit/internal";
 import { recordOf } from "@revoada/standby/internal";
 import { messageOf } from "@revoada/utils";
 import { whatIfKey } from "@revoada/what-if/internal";
 import { nodeProblemKeys, shuttingDown, standbyKind, volumeHoldKind } from "@revoada/workload/internal/objects";
 import { downtimeOf, quorumObstacle, volumeObstacle } from "./core/judge.ts";
 import { RebootError } from "./errors.ts";
-import { hasReplica, serviceName } from "./host.ts";
-import type { AskMachine } from "./machine/messages.ts";
+import { serviceName } from "./gossip.ts";
+import { machineCall } from "./machine/call.ts";
 import { isUpgradeTurn } from "./turn.ts";
 
 const backupDuty = "revoada.backup";
 const concurrency = 16;
-
-/** The node, with a signal for one piece of work, and a way to ask machines. */
-export interface PlanHost extends ServiceHost {
-  readonly ask: AskMachine;
-}
 
 /** What a reboot of one machine would mean now. */
 export interface PlannedReboot {
@@ -44,18 +40,18 @@ export function inOrder(
   return chosen.toSorted((one, other) => rank(one) - rank(other)).map(({ name }) => name);
 }
 
-function memberObstacle(host: PlanHost, member: ClusterNode, isNeeded: boolean): string | undefined {
+function memberObstacle(host: ServiceHost, member: ClusterNode, isNeeded: boolean): string | undefined {
   const { id, name, isAlive, facts } = member;
   if (!isAlive) return isNeeded ? `${name} is down` : undefined;
   if (facts.get("restarting") === "1" || facts.get(nodeProblemKeys.notReady) === shuttingDown)
     return `${name} is stopping`;
   // Any replica may become the leader, and has to go on with the run.
   if (facts.has(serviceName) || !hasReplica(host, id)) return undefined;
-  return `${name} runs a release without revoada reboot: upgrade it first`;
+  return `${name} is starting, or runs without the service reboot`;
 }
 
 /** Work that a reboot of any machine could interrupt. */
-async function workObstacles({ catalog, objects, signal }: PlanHost): Promise<readonly string[]> {
+async function workObstacles({ catalog, objects, signal }: ServiceHost): Promise<readonly string[]> {
   const leases = (await catalog.leases.list({ signal })).flatMap((lease) => {
     if (isUpgradeTurn(lease)) return "a package upgrade is restarting a daemon";
     return lease.duty === backupDuty ? `a ${lease.holder} is running` : [];
@@ -66,14 +62,12 @@ async function workObstacles({ catalog, objects, signal }: PlanHost): Promise<re
   return [...leases, ...holds];
 }
 
-async function inspect(host: PlanHost, name: string): Promise<Pick<PlannedReboot, "bootId" | "obstacles">> {
+async function inspect(host: ServiceHost, name: string): Promise<Pick<PlannedReboot, "bootId" | "obstacles">> {
   const member = host.nodes.list().find((one) => one.name === name);
   if (member === undefined) return { obstacles: [`${name} is no longer a member`] };
   if (!member.isAlive) return { obstacles: [`${name} is down`] };
-  if (!member.facts.has(serviceName))
-    return { obstacles: [`${name} runs a release without revoada reboot: upgrade it first`] };
   try {
-    const { bootId, obstacle } = await host.ask(member, { verb: "inspect" }, host.signal);
+    const { bootId, obstacle } = await machineCall.ask(host, member.id, { verb: "inspect" });
     return { bootId, obstacles: obstacle === undefined ? [] : [`${name} ${obstacle}`] };
   } catch (error) {
     host.signal.throwIfAborted();
@@ -83,7 +77,7 @@ async function inspect(host: PlanHost, name: string): Promise<Pick<PlannedReboot
 
 /** With `needsAll`, any member that is down is an obstacle. */
 export async function plan(
-  host: PlanHost,
+  host: ServiceHost,
   names: readonly string[],
   needsAll: boolean,
 ): Promise<readonly PlannedReboot[]> {

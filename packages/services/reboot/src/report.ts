@@ -2,7 +2,7 @@
 import type { ClusterNode, PresentReboot, Reboots, ServiceProblem } from "@revoada/fabric";
 import { presentName, type Run } from "./core/run.ts";
 import { describeWindow, type RebootWindow } from "./core/window.ts";
-import { needsReboot } from "./host.ts";
+import { needsReboot } from "./gossip.ts";
 import { openingOf } from "./local-time.ts";
 import type { State } from "./store.ts";
 

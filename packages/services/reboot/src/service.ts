@@ -1,31 +1,16 @@
 /** The service. At rest it watches one file and, on a replica, three keys. The leader does the work, and needs no lease for it. */
 import { join } from "node:path";
-import {
-  type MethodAudit,
-  type NodeService,
-  rebootsKey,
-  type ServiceHost,
-  type ServiceInstance,
-  type ServiceMethod,
-} from "@revoada/fabric";
-import { NodeRestrictedError } from "@revoada/fabric/internal";
-import {
-  auditFields,
-  fieldOf,
-  joinWords,
-  keepWatching,
-  refuseUnknown,
-  requireBooleans,
-  toPlain,
-  whenAborted,
-} from "@revoada/utils";
-import { isLimited, peerProtocol, serviceName } from "./host.ts";
+import { type NodeService, rebootsKey, type ServiceCall, type ServiceHost } from "@revoada/fabric";
+import { defineService, type ServiceDefinition } from "@revoada/service-kit";
+import { refuseUnknown, requireBooleans, toPlain, unlessAborted } from "@revoada/utils";
+import type { Commands } from "./commands.ts";
+import { serviceName } from "./gossip.ts";
 import { Agent } from "./machine/agent.ts";
-import { machineAsker, parseRequest } from "./machine/messages.ts";
+import { machineCall } from "./machine/call.ts";
 import { linuxSystem, type System } from "./machine/system.ts";
+import { cancelReboots, rebootStatus, setRebootWindow, startReboots } from "./methods.ts";
 import { Mirror } from "./mirror.ts";
 import type { Moves } from "./moves/moves.ts";
-import type { PlanHost } from "./plan.ts";
 import { presentOf, problemsOf, reportOf, stopOf, summaryOf } from "./report.ts";
 import { heldTurn } from "./turn.ts";
 
@@ -37,98 +22,52 @@ export interface RebootOptions {
   readonly heedsInhibitors?: boolean | undefined;
 }
 
-type LoadMoves = (host: ServiceHost) => Promise<Moves>;
-
-const flagOf = (value: unknown, field: string, flag: string): string | false => fieldOf(value, field) === true && flag;
-
-const audits: Readonly<Record<"start" | "status" | "cancel" | "window", MethodAudit>> = {
-  start: {
-    input: (given) => ({
-      resource: joinWords([
-        flagOf(given, "dryRun", "--dry-run"),
-        flagOf(given, "all", "--all"),
-        flagOf(given, "allowsDowntime", "--allow-downtime"),
-        auditFields("nodes")(given).resource,
-      ]),
-    }),
-  },
-  // The command that follows a run asks twice a second.
-  status: { skips: (given) => fieldOf(given, "isFollowing") === true },
-  cancel: {},
-  window: {
-    input(given) {
-      const window = fieldOf(given, "window");
-      const { resource = "off" } = auditFields("days", "hours", "timeZone")(window);
-      return { resource: joinWords([resource, flagOf(window, "allowsDowntime", "--allow-downtime")]) };
-    },
-  },
-};
-
-async function serveAsLeader(host: PlanHost, mirror: Mirror, loadMoves: LoadMoves): Promise<void> {
-  const leads = (): boolean => {
-    const { role, quorum } = host.cluster.replica().consensus.status();
-    return role === "leader" && quorum;
-  };
-  const hasWork = (): boolean => {
-    const { run: last, window } = mirror.state;
-    // A leader may have died between the end of a run and the release of its turn.
-    return window !== undefined || (last !== undefined && (last.step !== "over" || heldTurn(host) !== undefined));
-  };
-  await mirror.changed.until(() => leads() && hasWork(), host.signal);
-  const end = new AbortController();
-  const leading = { ...host, signal: AbortSignal.any([end.signal, host.signal]) };
-  const work = async (): Promise<void> => (await import("./leader.ts")).lead(leading, await loadMoves(leading), mirror);
-  try {
-    await Promise.race([work(), mirror.changed.until(() => !leads(), leading.signal)]);
-  } finally {
-    end.abort();
-  }
+/** What reaches beyond the service. Tests replace it. */
+export interface Effects {
+  systemOf(directory: string): System;
+  loadMoves(host: ServiceHost): Promise<Moves>;
 }
 
-function run(host: PlanHost, agent: Agent, mirror: Mirror, loadMoves: LoadMoves): void {
-  const { transport, nodes, cluster, signal } = host;
-  const withdraw = transport.handle(peerProtocol, {
-    async onRequest(payload, { peer }) {
-      if (isLimited(host, peer)) throw new NodeRestrictedError("reboot machines");
-      return Buffer.from(JSON.stringify(await agent.answer(parseRequest(payload))));
-    },
-  });
-  const notify = (): void => mirror.changed.notify();
-  for (const stop of [withdraw, nodes.onChange(notify), cluster.replica().consensus.onChange(notify)])
-    whenAborted(signal, stop);
-  void mirror.follow(host);
-  void keepWatching("cannot go on with the reboots", host, () => serveAsLeader(host, mirror, loadMoves));
+interface Started {
+  readonly host: ServiceHost;
+  readonly agent: Agent;
 }
 
-/** Tests give it a machine and moves of their own. */
-export function createService(systemOf: (directory: string) => System, loadMoves: LoadMoves): ServiceInstance {
+async function commandsOf({ host, signal }: ServiceCall): Promise<Commands> {
+  return new (await import("./commands.ts")).Commands({ ...host, signal });
+}
+
+function hasWork(host: ServiceHost, { state: { run, window } }: Mirror): boolean {
+  // A leader may have died between the end of a run and the release of its turn.
+  return window !== undefined || (run !== undefined && (run.step !== "over" || heldTurn(host) !== undefined));
+}
+
+function create(effects: Effects): ServiceDefinition {
   const mirror = new Mirror();
-  const end = new AbortController();
-  let started: { readonly host: PlanHost; readonly agent: Agent } | undefined;
-  const ready = Promise.withResolvers<PlanHost>();
-  const methodOf = (verb: keyof typeof audits): ServiceMethod => ({
-    name: `reboot.${verb}`,
-    audit: audits[verb],
-    async answer(parameters, { signal }) {
-      const { Commands } = await import("./commands.ts");
-      return new Commands({ ...(await ready.promise), signal })[verb](parameters);
-    },
-  });
+  let started: Started | undefined;
+  const lead = async (host: ServiceHost): Promise<void> =>
+    (await import("./leader.ts")).lead(host, await effects.loadMoves(host), mirror);
   return {
-    async start(given) {
-      const own = { ...given, logger: given.logger.child({ layer: serviceName }), signal: end.signal };
-      const agent = new Agent(own, systemOf(join(given.directory, serviceName)));
-      const host = { ...own, ask: machineAsker(own, (request) => agent.answer(request)) };
+    async start(host) {
+      const agent = new Agent(host, effects.systemOf(join(host.directory, serviceName)));
       await agent.start();
       started = { host, agent };
-      ready.resolve(host);
-      run(host, agent, mirror, loadMoves);
-      return { [Symbol.asyncDispose]: async () => end.abort() };
+      void mirror.follow(host);
     },
     async beforeStop() {
       if (started !== undefined) started.agent.isStopping = true;
     },
-    methods: (["start", "status", "cancel", "window"] as const).map(methodOf),
+    runsOn: "leader",
+    untilUsed: (host) => mirror.changed.until(() => hasWork(host, mirror), host.signal),
+    run: (host) => unlessAborted(lead(host), host.signal),
+    failureMessage: "cannot go on with the reboots",
+    calls: [machineCall.handle((request) => (started as Started).agent.answer(request))],
+    methods: [
+      startReboots.handle(async (order, call) => (await commandsOf(call)).start(order)),
+      rebootStatus.handle(async (_input, call) => (await commandsOf(call)).status()),
+      cancelReboots.handle(async (_input, call) => (await commandsOf(call)).cancel()),
+      setRebootWindow.handle(async ({ window }, call) => (await commandsOf(call)).setWindow(window)),
+    ],
     offers: [
       rebootsKey.offer({
         present: () => started && presentOf(mirror.state, started.host.clock.wallMs()),
@@ -142,12 +81,16 @@ export function createService(systemOf: (directory: string) => System, loadMoves
         ? undefined
         : { summary, details: toPlain({ state: report.run?.state, required: report.required }) };
     },
-    problems({ nodes, clock }) {
+    problems(host) {
       const message = mirror.state.window && started?.agent.problem;
       const own = message === undefined ? [] : [{ subject: "reboot-window", message, failsHealth: false }];
-      return [...problemsOf(mirror.state, nodes.list(), clock.wallMs()), ...own];
+      return [...problemsOf(mirror.state, host.nodes.list(), host.clock.wallMs()), ...own];
     },
   };
+}
+
+export function rebootService(effects: Effects): NodeService {
+  return defineService(serviceName, () => create(effects));
 }
 
 /** The service behind `revoada reboot`. Give it to every node, together with `whatIf()` of `@revoada/what-if`. */
@@ -155,9 +98,8 @@ export function reboots(options: RebootOptions = {}): NodeService {
   refuseUnknown("reboots", options, ["command", "heedsInhibitors"]);
   requireBooleans("reboots", options, ["heedsInhibitors"]);
   const { command = [], heedsInhibitors = false } = options;
-  const loadMoves: LoadMoves = async (host) => (await import("./moves/cluster-moves.ts")).clusterMoves(host);
-  return {
-    name: serviceName,
-    create: () => createService((directory) => linuxSystem(directory, command, heedsInhibitors), loadMoves),
-  };
+  return rebootService({
+    systemOf: (directory) => linuxSystem(directory, command, heedsInhibitors),
+    loadMoves: async (host) => (await import("./moves/cluster-moves.ts")).clusterMoves(host),
+  });
 }

@@ -1,17 +1,17 @@
 /** One attempt at each step of a run. All are idempotent, since a leader can die between an attempt and the write of its result. */
-import { isFabricError } from "@revoada/fabric";
+import { isFabricError, type ServiceHost } from "@revoada/fabric";
 import { formatSpan } from "@revoada/utils";
 import { presentName, type Result, type Run } from "./core/run.ts";
 import type { RebootWindow } from "./core/window.ts";
 import { openingOf } from "./local-time.ts";
-import type { MachineAnswer, MachineRequest } from "./machine/messages.ts";
+import { type MachineAnswer, machineCall, type MachineRequest } from "./machine/call.ts";
 import type { Moves, StepOptions } from "./moves/moves.ts";
-import { plan, type PlanHost, someOf, whyNot } from "./plan.ts";
+import { plan, someOf, whyNot } from "./plan.ts";
 import { releaseTurn, takeTurn } from "./turn.ts";
 
 export interface Attempt extends StepOptions {
   /** Its signal is that of the attempt. */
-  readonly host: PlanHost;
+  readonly host: ServiceHost;
   readonly moves: Moves;
   readonly run: Run;
   readonly window: RebootWindow | undefined;
@@ -72,7 +72,7 @@ async function confirm(attempt: Attempt): Promise<Result> {
 async function askPresent({ host, run, signal }: Attempt, verb: MachineRequest["verb"]): Promise<MachineAnswer | void> {
   const member = host.nodes.list().find(({ name, isAlive }) => isAlive && name === presentName(run));
   if (member === undefined) return;
-  return host.ask(member, { verb, run: run.id }, signal).catch((error: unknown) => {
+  return machineCall.ask(host, member.id, { verb, run: run.id }, { signal }).catch((error: unknown) => {
     host.logger.debug("the machine does not answer", { machine: member.name, error });
   });
 }

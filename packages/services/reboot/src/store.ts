@@ -1,66 +1,34 @@
-/**
- * The run, the present order and the window in the catalog. Private keys are served by no face, and restricted nodes can only read the order.
- *
- * A restore gives every key the version 1. So the first write of a key is an empty one, and a value of that version is known to come from a restore.
- */
-import type { CatalogEntry, CatalogOperation, PrivateCatalog, ServiceHost } from "@revoada/fabric";
-import { privateCatalog } from "@revoada/fabric/objects";
-import { cancel, mayHaveCordon, type Run, type Target } from "./core/run.ts";
-import type { RebootWindow, WindowProgress } from "./core/window.ts";
+/** Reads and writes the run, the present order and the window as one state. What a restore has brought back has no effect. */
+import type { ServiceHost } from "@revoada/fabric";
+import { type StoredRecord, transact } from "@revoada/service-kit";
+import { cancel, mayHaveCordon, type Run } from "./core/run.ts";
+import type { RebootWindow } from "./core/window.ts";
 import { RebootError } from "./errors.ts";
-import { serviceName } from "./host.ts";
+import { type MachineOrder, orderRecord, runRecord, type RunValue, windowRecord, type WindowValue } from "./records.ts";
 
-const maxAttempts = 16;
-const names = ["run", "order", "window"] as const;
-type Name = (typeof names)[number];
+type StoreHost = Pick<ServiceHost, "catalog" | "clock" | "signal">;
 
-export const allKeys: Readonly<Record<"start" | "end", Uint8Array>> = {
-  start: Uint8Array.of(),
-  end: Uint8Array.of(255),
-};
-
-/** Exists only while a machine is to reboot. */
-export interface MachineOrder extends Target {
-  readonly run: string;
-  readonly timeoutMs: number;
-}
-
-export interface State {
-  readonly run?: Run | undefined;
-  readonly window?: RebootWindow | undefined;
-  readonly progress?: WindowProgress | undefined;
+export interface State extends RunValue, WindowValue {
   /** A window that came with a restore. It has no effect. */
   readonly restoredWindow?: RebootWindow | undefined;
 }
 
 export interface Stored extends State {
+  /** A revision of the catalog at which the run was as it is here, or older. */
   readonly revision: number;
 }
 
-type Content = Pick<State, "run" | "window" | "progress"> & { readonly order?: MachineOrder | undefined };
-
-function entryOf(entries: readonly CatalogEntry[], name: Name): CatalogEntry | undefined {
-  return entries.find(({ key }) => Buffer.from(key).toString() === name);
-}
-
-function decode(entry: CatalogEntry | undefined): Content {
-  return entry === undefined ? {} : (JSON.parse(Buffer.from(entry.value).toString()) as Content);
-}
-
-function put(name: Name, content: Content): CatalogOperation {
-  return { type: "put", key: Buffer.from(name), value: Buffer.from(JSON.stringify({ version: 1, ...content })) };
-}
-
-function stateOf(entries: readonly CatalogEntry[], nowMs: number): State {
-  const runEntry = entryOf(entries, "run");
-  const windowEntry = entryOf(entries, "window");
-  const { window, progress } = decode(windowEntry);
-  const ofWindow = windowEntry?.version === 1 ? { restoredWindow: window } : { window, progress };
-  const { run } = decode(runEntry);
-  if (run === undefined || runEntry?.version !== 1) return { run, ...ofWindow };
+function runOf(stored: StoredRecord<RunValue> | undefined, nowMs: number): Run | undefined {
+  const run = stored?.value.run;
+  if (run === undefined || stored?.isRestored !== true) return run;
   // Only its cordon may have come back with it.
   const restored = { ...run, interruption: undefined, step: "vacate" } as const;
-  return { run: mayHaveCordon(run) ? cancel(restored, "the cluster was restored", nowMs) : undefined, ...ofWindow };
+  return mayHaveCordon(run) ? cancel(restored, "the cluster was restored", nowMs) : undefined;
+}
+
+function windowOf(stored: StoredRecord<WindowValue> | undefined): Omit<State, "run"> {
+  const { window, progress } = stored?.value ?? {};
+  return stored?.isRestored === true ? { restoredWindow: window } : { window, progress };
 }
 
 function orderOf(run: Run | undefined): MachineOrder | undefined {
@@ -68,57 +36,52 @@ function orderOf(run: Run | undefined): MachineOrder | undefined {
   return run && target && { ...target, run: run.id, timeoutMs: run.timeoutMs };
 }
 
-export class Store {
-  readonly #host: Pick<ServiceHost, "clock" | "signal">;
-  readonly #keys: PrivateCatalog;
+function conflict(attempts: number): Error {
+  return new RebootError("REBOOT_BUSY", `the reboots changed ${attempts} times during one write`);
+}
 
-  constructor(host: Pick<ServiceHost, "catalog" | "clock" | "signal">) {
+export class Store {
+  readonly #host: StoreHost;
+
+  constructor(host: StoreHost) {
     this.#host = host;
-    this.#keys = privateCatalog(host.catalog, serviceName);
   }
 
   async read(consistency: "linearizable" | "stale" = "linearizable"): Promise<Stored> {
-    const { clock, signal } = this.#host;
-    const { entries, revision } = await this.#keys.range(allKeys, { consistency, signal });
-    return { ...stateOf(entries, clock.wallMs()), revision };
+    const host = this.#host;
+    const before = host.catalog.revision();
+    const [run, window] = await Promise.all([
+      runRecord.read(host, { consistency }),
+      windowRecord.read(host, { consistency }),
+    ]);
+    const revision = Math.max(before, run?.revision ?? 0);
+    return { run: runOf(run, host.clock.wallMs()), ...windowOf(window), revision };
   }
 
   /** Linearizable, so that a replica which is behind cannot show an order that is over. */
   async readOrder(): Promise<MachineOrder | undefined> {
-    const entry = await this.#keys.get(Buffer.from("order"), {
-      consistency: "linearizable",
-      signal: this.#host.signal,
-    });
-    return entry?.version === 1 ? undefined : decode(entry).order;
+    const stored = await orderRecord.read(this.#host);
+    return stored?.isRestored === false ? stored.value.order : undefined;
   }
 
   /** Writes the parts of the state that `change` has replaced, all or none. It may be called again. */
-  async update(change: (state: State) => State): Promise<State> {
-    const { clock, signal } = this.#host;
-    for (let attempt = 0; attempt < maxAttempts; attempt += 1) {
-      const { entries } = await this.#keys.range(allKeys, { signal });
-      const before = stateOf(entries, clock.wallMs());
-      const after = change(before);
-      const { run, window, progress, restoredWindow } = after;
-      const changed = new Map<Name, Content>();
-      if (run !== before.run) changed.set("run", { run }).set("order", { order: orderOf(run) });
-      if (window !== before.window || progress !== before.progress || restoredWindow !== before.restoredWindow)
-        changed.set("window", { window, progress });
-      if (changed.size === 0) return before;
-      const absent = [...changed.keys()].filter((name) => entryOf(entries, name) === undefined);
-      const then = absent.length > 0 ? absent.map((name) => put(name, {})) : [...changed].map((one) => put(...one));
-      const compare = names.map(
-        (name) =>
-          ({
-            key: Buffer.from(name),
-            target: "modRevision",
-            is: "=",
-            value: entryOf(entries, name)?.modRevision ?? 0,
-          }) as const,
-      );
-      const { succeeded } = await this.#keys.txn({ compare, then, else: [] }, { signal });
-      if (succeeded && absent.length === 0) return after;
-    }
-    throw new RebootError("REBOOT_BUSY", `the reboots changed ${maxAttempts} times during one write`);
+  update(change: (state: State) => State): Promise<State> {
+    return transact(
+      this.#host,
+      async (transaction) => {
+        const stored = await Promise.all([transaction.read(runRecord), transaction.read(windowRecord)]);
+        const before: State = { run: runOf(stored[0], this.#host.clock.wallMs()), ...windowOf(stored[1]) };
+        const after = change(before);
+        const { run, window, progress, restoredWindow } = after;
+        if (run !== before.run) {
+          transaction.set(runRecord, { run });
+          transaction.set(orderRecord, { order: orderOf(run) });
+        }
+        if (window !== before.window || progress !== before.progress || restoredWindow !== before.restoredWindow)
+          transaction.set(windowRecord, { window, progress });
+        return after;
+      },
+      { conflict },
+    );
   }
 }

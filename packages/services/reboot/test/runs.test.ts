@@ -72,18 +72,12 @@ describe("an order is refused, and nothing moves,", () => {
     ["if it would cost the quorum", (it) => it.kill(it.c), { nodes: ["a"] }, "a reboot of a would cost the quorum"],
     ["for all machines while one is down", (it) => it.kill(it.worker), { all: true }, "w is down"],
     ["for a machine without a command", (it) => (it.c.obstacle = "has no command"), { all: true }, "c has no command"],
-    ["for a node of an earlier release", (it) => it.worker.facts.clear(), { nodes: ["w"] }, "w runs a release without"],
-    ["while such a node could lead", (it) => it.c.facts.clear(), { nodes: ["w"] }, "c runs a release without"],
+    ["while a node without the service could lead", (it) => it.c.facts.clear(), { nodes: ["w"] }, "c is starting, or"],
     ["while a node stops", (it) => it.c.facts.set("restarting", "1"), { nodes: ["w"] }, "c is stopping"],
-    [
-      "during an upgrade",
-      (it) => it.leases.push({ id: 1, duty: "upgrade", holder: "c" }),
-      { all: true },
-      "package upgrade",
-    ],
+    ["during an upgrade", (it) => it.takeLease("upgrade", "c"), { all: true }, "package upgrade"],
     [
       "during a restore",
-      (it) => it.leases.push({ id: 1, duty: "revoada.backup", holder: "restore on a" }),
+      (it) => it.takeLease("revoada.backup", "restore on a"),
       { all: true },
       "a restore on a is running",
     ],
@@ -265,7 +259,7 @@ test.each(["cancelled", "restored"])("the cordon of a spreading that is %s is li
   world.onSpread = (signal) => (world.cordoned.add("a"), sleepOrThrow(60_000, { clock: world.clock, signal }));
   await world.pass(50);
   expect([...world.cordoned]).toEqual(["a"]);
-  const restore = await world.snapshot();
+  const restore = await world.cluster.backUp();
   world.kill(world.a);
   await (end === "cancelled" ? world.call("cancel") : restore());
   await world.pass(5);
@@ -324,7 +318,7 @@ describe("a machine does not reboot", () => {
   test("for an order that a restore has brought back", async () => {
     const world = await ordered({ nodes: ["c"] }, (it) => (it.c.effect = "nothing"));
     await world.pass(10);
-    const restore = await world.snapshot();
+    const restore = await world.cluster.backUp();
     const { id } = (await world.run())!;
     await world.call("cancel");
     world.kill(world.c);
@@ -341,7 +335,7 @@ describe("a machine does not reboot", () => {
 
   test("once a restore has removed its run, and takes work again", async () => {
     const world = await World.start();
-    const restore = await world.snapshot();
+    const restore = await world.cluster.backUp();
     await world.order();
     await world.pass(1);
     await restore();

@@ -132,7 +132,7 @@ test("a clock that jumps into the window reboots nothing", async () => {
 
 test("a window that comes with a restore is off, and says so", async () => {
   const world = await withWindow("00:00-24:00");
-  const restore = await world.snapshot();
+  const restore = await world.cluster.backUp();
   await world.call("window");
   await restore();
   world.require(world.c);

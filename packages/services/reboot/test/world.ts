@@ -1,23 +1,21 @@
 /** Three voters and a restricted worker on a virtual clock. The service is real; the test plays machines, moves and predictions. */
 import {
   type AuditEvent,
-  FabricError,
+  type Messenger,
   type PlainValue,
   type Reboots,
   rebootsKey,
   type ServiceHost,
-  type ServiceInstance,
-  silentLogger,
 } from "@revoada/fabric";
-import { memoryCatalog, seededRandom, virtualClock } from "@revoada/fabric/memory";
 import type { RebootPlan, RebootReport } from "@revoada/reboot";
+import { TestCluster, type TestNode } from "@revoada/service-kit/testing";
 import { isDefect, sleepOrThrow } from "@revoada/utils";
 import type { Prediction } from "@revoada/what-if";
-import type { Outage } from "@revoada/what-if/internal";
+import { type Outage, whatIfKey } from "@revoada/what-if/internal";
 import { expect, onTestFinished, vi } from "vitest";
 import type { Followed, System } from "../src/machine/system.ts";
 import type { Moves } from "../src/moves/moves.ts";
-import { createService } from "../src/service.ts";
+import { rebootService } from "../src/service.ts";
 
 type Handler = (payload: Uint8Array, call: { peer: string }) => Promise<Uint8Array>;
 
@@ -37,34 +35,44 @@ export class Machine {
   followed: Followed | undefined;
   /** What would be down without it. */
   outages: Partial<Outage>[] = [];
-  facts = new Map<string, string>();
-  daemon: { instance: ServiceInstance; host: ServiceHost; stop: () => unknown } | undefined;
+  readonly node: TestNode;
+  readonly facts: Map<string, string>;
+  /** A test may wrap it. */
   handler: Handler | undefined;
   onRequired: (() => void) | undefined;
 
-  constructor(name: string) {
-    this.name = name;
+  constructor(node: TestNode) {
+    this.name = node.name;
+    this.node = node;
+    this.facts = node.facts;
   }
 
   get isAlive(): boolean {
-    return this.daemon !== undefined;
+    return this.node.isAlive;
   }
 }
 
 export class World {
-  /** Noon on a Monday. */
-  readonly clock = virtualClock({ wallMs: Date.UTC(2027, 0, 4, 12) });
-  readonly catalog = memoryCatalog();
-  readonly a = new Machine("a");
-  readonly b = new Machine("b");
-  readonly c = new Machine("c");
-  readonly worker = new Machine("w");
+  readonly cluster: TestCluster = new TestCluster({
+    workers: ["w"],
+    // Noon on a Monday.
+    wallMs: Date.UTC(2027, 0, 4, 12),
+    services: (node) => [
+      rebootService({ systemOf: () => this.#systemOf(this.#machineOf(node)), loadMoves: async () => this.#moves() }),
+    ],
+    extend: (host, node) => this.#extend(host, this.#machineOf(node)),
+  });
+  readonly clock = this.cluster.clock;
+  readonly catalog = this.cluster.catalog;
+  readonly a = new Machine(this.cluster.node("a"));
+  readonly b = new Machine(this.cluster.node("b"));
+  readonly c = new Machine(this.cluster.node("c"));
+  readonly worker = new Machine(this.cluster.node("w"));
   readonly machines = [this.a, this.b, this.c, this.worker];
   readonly voters = [this.a, this.b, this.c];
   readonly cordoned = new Set<string>();
   /** The reboots and the spreading of apps, in their order. */
   readonly events: string[] = [];
-  leases: { id: number; duty: string; holder: string }[] = [];
   missing: string[] = [];
   vacateError: Error | undefined;
   onSpread: (signal: AbortSignal) => unknown = () => undefined;
@@ -73,18 +81,15 @@ export class World {
   /** Called before each write and each move, and after each write. */
   onEffect: () => void = () => undefined;
   #leader = this.a;
-  readonly #listeners = new Set<() => void>();
-  readonly #random = seededRandom(1);
-  readonly #defects: unknown[] = [];
 
   static async start(): Promise<World> {
     // So that the service's own imports take no real time.
     await Promise.all([import("../src/commands.ts"), import("../src/leader.ts")]);
     const world = new World();
-    for (const machine of world.machines) await world.startDaemon(machine);
-    onTestFinished(() => {
-      for (const machine of world.machines) world.kill(machine);
-      expect(world.#defects).toEqual([]);
+    await world.cluster.start();
+    onTestFinished(async () => {
+      await world.cluster[Symbol.asyncDispose]();
+      expect(world.cluster.logs.filter(({ fields }) => isDefect(fields["error"]))).toEqual([]);
     });
     await world.pass(1);
     return world;
@@ -92,6 +97,15 @@ export class World {
 
   get leader(): Machine | undefined {
     return this.voters.filter(({ isAlive }) => isAlive).length >= 2 ? this.#leader : undefined;
+  }
+
+  get leases(): readonly unknown[] {
+    return this.a.node.host.catalog.leases.duties();
+  }
+
+  /** As another service would. */
+  takeLease(duty: string, holder: string): Promise<unknown> {
+    return this.a.node.host.catalog.leases.grant({ duty, holder, ttlMs: 60_000 });
   }
 
   get orders(): readonly number[] {
@@ -108,10 +122,7 @@ export class World {
   }
 
   async call<Answer = RebootReport>(verb: string, parameters: object = {}, on: Machine = this.b): Promise<Answer> {
-    const { instance, host } = on.daemon!;
-    const method = instance.methods!.find(({ name }) => name === `reboot.${verb}`)!;
-    const call = { host, signal: new AbortController().signal };
-    return ("answer" in method && (await method.answer(parameters as PlainValue, call))) as Answer;
+    return (await on.node.control.call(`reboot.${verb}`, parameters as PlainValue)) as Answer;
   }
 
   order(parameters: object = { all: true }): Promise<RebootPlan> {
@@ -123,19 +134,17 @@ export class World {
   }
 
   problems(): readonly string[] {
-    const { instance, host } = this.leader!.daemon!;
-    return instance.problems!(host).map(({ message }) => message);
+    return this.leader!.node.problems().map(({ message }) => message);
   }
 
   /** The line in `revoada status`. */
   report(machine: Machine): string | undefined {
-    const { instance, host } = machine.daemon ?? {};
-    return host && instance!.status!(host)?.summary;
+    return machine.node.statuses()[0]?.summary;
   }
 
   /** What other services are told. */
   get offered(): Reboots {
-    return this.leader!.daemon!.instance.offers!.find(({ name }) => name === rebootsKey.name)!.api as Reboots;
+    return this.leader!.node.host.service(rebootsKey)!;
   }
 
   /** The machine whose absence they are to excuse. */
@@ -150,22 +159,9 @@ export class World {
     }
   }
 
-  /** Returns the function that restores it. Like a real restore, that gives each key the version 1. */
-  async snapshot(): Promise<() => Promise<unknown>> {
-    const all = { start: Uint8Array.of(0), end: Uint8Array.of(255, 255) };
-    const { entries } = await this.catalog.range(all);
-    const puts = entries.map(({ key, value }) => ({ type: "put", key, value }) as const);
-    return () =>
-      Promise.all([
-        this.catalog.txn({ compare: [], then: [{ type: "delete", key: all.start, end: all.end }], else: [] }),
-        this.catalog.txn({ compare: [], then: puts, else: [] }),
-      ]);
-  }
-
   /** Ends a daemon, and leaves its machine on. */
   kill(machine: Machine): void {
-    machine.daemon?.stop();
-    machine.daemon = undefined;
+    machine.node.crash();
     this.elect(this.#leader.isAlive ? this.#leader : undefined);
   }
 
@@ -173,7 +169,8 @@ export class World {
   elect(choice?: Machine): void {
     this.#leader = choice ?? this.voters.find((one) => one.isAlive && one !== this.#leader) ?? this.#leader;
     this.mostDown = Math.max(this.mostDown, this.machines.filter(({ isAlive }) => !isAlive).length);
-    for (const listener of this.#listeners) listener();
+    this.cluster.elect(this.#leader.name);
+    this.cluster.setQuorum(this.leader !== undefined);
   }
 
   boot(machine: Machine): Promise<void> {
@@ -183,16 +180,9 @@ export class World {
   }
 
   async startDaemon(machine: Machine): Promise<void> {
-    machine.facts = new Map();
-    const host = this.#hostOf(machine);
-    const instance = createService(
-      () => this.#systemOf(machine),
-      async () => this.#moves(),
-    );
-    const running = (await instance.start(host)) as AsyncDisposable;
-    machine.daemon = { instance, host, stop: () => running[Symbol.asyncDispose]() };
+    machine.facts.clear();
+    await machine.node.start();
     this.elect(this.#leader.isAlive ? this.#leader : undefined);
-    if (this.machines.every(({ boots, isAlive }) => boots === 1 && isAlive)) this.mostDown = 0;
   }
 
   #systemOf(machine: Machine): System {
@@ -263,88 +253,31 @@ export class World {
     } as unknown as Prediction;
   }
 
-  #catalogOf(): object {
-    const requireQuorum = (): void => {
-      if (this.leader === undefined) throw new FabricError("RAFT_NO_QUORUM", "no quorum", { retryable: true });
-    };
-    const { catalog } = this;
-    const leases = {
-      list: async () => this.leases,
-      duties: () => this.leases.map((one) => ({ ...one, lease: one.id })),
-      grant: async (lease: { duty: string; holder: string }) => {
-        if (this.leases.some(({ duty }) => duty === lease.duty)) throw new FabricError("CATALOG_DUTY_HELD", "held");
-        this.leases.push({ ...lease, id: catalog.revision() });
-      },
-      keepAlive: async () => undefined,
-      revoke: async (id: number) => void (this.leases = this.leases.filter((one) => one.id !== id)),
-    };
-    return {
-      leases,
-      watch: catalog.watch.bind(catalog),
-      get: async (key: Uint8Array) => (requireQuorum(), catalog.get(key)),
-      range: async (...[request, options]: Parameters<typeof catalog.range>) => {
-        options?.signal?.throwIfAborted();
-        if (options?.consistency !== "stale") requireQuorum();
-        return catalog.range(request);
-      },
-      txn: async (...[transaction, options]: Parameters<typeof catalog.txn>) => {
-        this.onEffect();
-        options?.signal?.throwIfAborted();
-        requireQuorum();
-        const result = await catalog.txn(transaction);
-        this.onEffect();
-        return result;
-      },
-    };
+  #machineOf(node: TestNode): Machine {
+    return this.machines.find((one) => one.node === node)!;
   }
 
-  #hostOf(machine: Machine): ServiceHost {
-    const { name } = machine;
-    const records = this.machines.map(
-      (one) =>
-        [one.name, one === this.worker ? { replica: "none", limitedTo: "worker" } : { replica: "voter" }] as const,
-    );
-    const onChange = (listener: () => void) => {
-      const own = (): void => listener();
-      this.#listeners.add(own);
-      return () => this.#listeners.delete(own);
+  #extend({ nodes, catalog, transport, service }: ServiceHost, machine: Machine): Partial<ServiceHost> {
+    const ask = async (question: { nodes?: readonly string[] }) =>
+      this.machines.filter((one) => question.nodes?.includes(one.name) ?? one.isAlive).map((one) => this.#predict(one));
+    const txn: typeof catalog.txn = async (transaction, options) => {
+      this.onEffect();
+      options?.signal?.throwIfAborted();
+      const result = await catalog.txn(transaction);
+      this.onEffect();
+      return result;
     };
-    const set = (key: string, value: string): void => {
-      machine.facts.set(key, value);
-      for (const listener of this.#listeners) listener();
+    const handle: Messenger["handle"] = (protocol, { onRequest }) => {
+      machine.handler = onRequest as unknown as Handler;
+      return transport.handle(protocol, { onRequest: (payload, context) => machine.handler!(payload, context) });
     };
-    const status = () => ({ role: this.leader === machine ? "leader" : "follower", quorum: this.leader !== undefined });
-    const note = (_message: string, fields?: { error?: unknown }) =>
-      isDefect(fields?.error) && this.#defects.push(fields);
-    const logger = { ...silentLogger, warn: note, error: note, child: () => logger };
-    const ask = async ({ nodes }: { nodes?: readonly string[] }) =>
-      this.machines.filter((one) => nodes?.includes(one.name) ?? one.isAlive).map((one) => this.#predict(one));
+    const isMember = ({ name }: { name: string }): boolean => this.machines.some((one) => one.name === name);
     return {
-      node: { id: name, name },
-      directory: name,
-      nodes: {
-        onChange,
-        leader: () => this.leader?.name,
-        formation: () => ({ nodes: new Map<string, object>(records) }),
-        list: () =>
-          this.machines.map((one) => ({ id: one.name, name: one.name, isAlive: one.isAlive, facts: one.facts })),
-      },
-      cluster: { gossip: () => ({ set }), replica: () => ({ consensus: { status, onChange } }) },
-      transport: {
-        handle(_protocol: unknown, { onRequest }: { onRequest: Handler }) {
-          machine.handler = onRequest;
-          return () => undefined;
-        },
-        request: (to: string, _protocol: unknown, payload: Uint8Array) =>
-          this.machines.find((one) => one.name === to)!.handler!(payload, { peer: name }),
-      },
-      catalog: this.#catalogOf(),
-      objects: { list: async () => ({ items: [] }) },
-      service: () => ({ ask }),
-      auditor: () => ({ record: (event: AuditEvent) => this.audited.push(event) }),
-      clock: this.clock,
-      random: this.#random,
-      logger,
-    } as unknown as ServiceHost;
+      nodes: { ...nodes, list: () => nodes.list().filter(isMember) },
+      catalog: { ...catalog, txn },
+      transport: { ...transport, handle },
+      service: (key) => (key.name === whatIfKey.name ? ({ ask } as never) : service(key)),
+      auditor: () => ({ record: (event) => void this.audited.push(event) }),
+    };
   }
 }

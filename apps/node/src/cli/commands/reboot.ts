@@ -1,6 +1,8 @@
 import { FabricError } from "@revoada/fabric";
 import type { RebootPlan, RebootReport, RebootWindow } from "@revoada/reboot";
-import { formatSpan, toPlain } from "@revoada/utils";
+import { cancelReboots, type RebootOrder, rebootStatus, setRebootWindow, startReboots } from "@revoada/reboot/internal";
+import type { Command } from "@revoada/service-kit";
+import { formatSpan } from "@revoada/utils";
 import { CliUsageError, CliValueError } from "../../errors.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
@@ -17,12 +19,9 @@ const runFlags: readonly FlagSpec[] = [
   { name: "timeout", value: "DURATION", summary: "for each step, such as a machine's return (default: 15m)" },
 ];
 
-async function call<Answer>(invocation: Invocation, verb: string, parameters: object = {}): Promise<Answer> {
+function call<Input, Result>(invocation: Invocation, command: Command<Input, Result>, input: Input): Promise<Result> {
   const options = { signal: invocation.io.signal, timeoutMs: callTimeoutMs };
-  const answer: unknown = await withNode(invocation, ({ control }) =>
-    control.call(`reboot.${verb}`, toPlain(parameters), options),
-  );
-  return answer as Answer;
+  return withNode(invocation, ({ control }) => command.call(control, input, options));
 }
 
 function renderPlan({ machines }: RebootPlan, paint: Paint): string {
@@ -60,11 +59,11 @@ function renderReport({ run, window, required, deferred }: RebootReport, paint: 
 }
 
 /** Asks a person at a terminal if something would be down. A script needs the flag. */
-async function consent(invocation: Invocation, order: object): Promise<boolean> {
+async function consent(invocation: Invocation, order: RebootOrder): Promise<boolean> {
   const { io } = invocation;
   if (invocation.has("allow-downtime")) return true;
   if (!canAsk(io)) return false;
-  const plan = await call<RebootPlan>(invocation, "start", { ...order, dryRun: true });
+  const plan = await call(invocation, startReboots, { ...order, dryRun: true });
   if (
     plan.machines.some(({ obstacles }) => obstacles.length > 0) ||
     plan.machines.every(({ down }) => down.length === 0)
@@ -84,11 +83,11 @@ async function start(invocation: Invocation): Promise<number | void> {
     throw new CliUsageError("CLI_MISSING_ARGUMENT", "name the nodes to reboot, or give --all");
   const order = { nodes, all, timeoutMs: durationFlag(invocation, "timeout") };
   if (invocation.has("dry-run")) {
-    const plan = await call<RebootPlan>(invocation, "start", { ...order, dryRun: true });
+    const plan = await call(invocation, startReboots, { ...order, dryRun: true });
     show(invocation, plan, (paint) => renderPlan(plan, paint));
     return plan.machines.some(({ obstacles }) => obstacles.length > 0) ? exitCodes.failed : exitCodes.ok;
   }
-  const { run: first } = await call<Required<RebootPlan>>(invocation, "start", {
+  const { run: first } = await call(invocation, startReboots, {
     ...order,
     allowsDowntime: await consent(invocation, order),
   });
@@ -108,7 +107,7 @@ async function setWindow(invocation: Invocation): Promise<RebootReport> {
   if (hours === undefined || hours === "off") {
     const stray = ["days", "time-zone", ...runFlags.map(({ name }) => name)].find((flag) => invocation.has(flag));
     if (stray !== undefined) throw new CliValueError(`--${stray} needs the hours of a window, such as 03:00-05:00`);
-    return call(invocation, hours === undefined ? "status" : "window");
+    return hours === undefined ? call(invocation, rebootStatus, {}) : call(invocation, setRebootWindow, {});
   }
   const window = {
     hours,
@@ -117,7 +116,7 @@ async function setWindow(invocation: Invocation): Promise<RebootReport> {
     allowsDowntime: invocation.has("allow-downtime"),
     timeoutMs: durationFlag(invocation, "timeout"),
   };
-  return call(invocation, "window", { window });
+  return call(invocation, setRebootWindow, { window });
 }
 
 /** `revoada reboot`, and its `status`, `cancel` and `window`. */
@@ -152,7 +151,7 @@ export const rebootCommands: readonly CommandSpec[] = [
     ],
     examples: [{ command: "revoada reboot status --follow", meaning: "after the terminal was closed" }],
     async run(invocation) {
-      const report = await call<RebootReport>(invocation, "status");
+      const report = await call(invocation, rebootStatus, {});
       show(invocation, report, (paint) => renderReport(report, paint));
       const { run } = report;
       const last = run && invocation.has("follow") ? await followRun(invocation, run, run.log.at(-1)?.number) : run;
@@ -166,7 +165,7 @@ export const rebootCommands: readonly CommandSpec[] = [
     flags: clientFlags,
     examples: [{ command: "revoada reboot cancel", meaning: "no further machine reboots" }],
     async run(invocation) {
-      const { run: first } = await call<RebootReport>(invocation, "cancel");
+      const { run: first } = await call(invocation, cancelReboots, undefined);
       const run = first && (await followRun(invocation, first, first.log.at(-2)?.number));
       show(invocation, run, () => `not rebooted: ${run?.remaining.join(", ") || "none"}\n`);
       return run?.state === "stopped" ? exitCodes.failed : exitCodes.ok;

@@ -2,9 +2,10 @@
 import type { ServiceHost } from "@revoada/fabric";
 import { rebootingKey } from "@revoada/fabric/internal";
 import { messageOf, Mutex, sleep } from "@revoada/utils";
-import { gossiped, serviceName } from "../host.ts";
-import { type MachineOrder, Store } from "../store.ts";
-import type { MachineAnswer, MachineRequest } from "./messages.ts";
+import { gossiped, serviceName } from "../gossip.ts";
+import type { MachineOrder } from "../records.ts";
+import { Store } from "../store.ts";
+import type { MachineAnswer, MachineRequest } from "./call.ts";
 import type { Followed, System } from "./system.ts";
 
 /** Lets the announcement spread, in case the command ends the daemon at once. */

@@ -11,7 +11,7 @@ import {
 import { type KubernetesObject, objectOf, type Pod } from "@revoada/workload/objects";
 import type { Step } from "./step.ts";
 
-/** Says that the cordon is not the owner's. That one is a flag of the formation, or was there first. */
+/** Marks a cordon that a reboot has set, so that only ours is removed. */
 const cordonAnnotation = "revoada.dev/cordoned-for-reboot";
 
 /** Resolves once the step sees the change. Leaves an object alone that was deleted, or replaced by another of its name. */

@@ -18,7 +18,7 @@ import { refusingBudget } from "./targets.ts";
 
 /** For a start, a pull, or what a budget waits for. */
 export const patienceMs: number = 5 * 60_000;
-/** After this, a quota or a rule keeps a further pod from running, or the controllers are of an earlier release. */
+/** After this, a quota or a rule keeps a further pod from running. */
 const placementMs = 15_000;
 /** An app that takes longer to stop or start does not keep the next from moving. */
 const turnMs = 30_000;
