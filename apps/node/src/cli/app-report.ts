@@ -1,6 +1,6 @@
 /** Asks the daemon for its apps, and words the line about them in `status` and `health`. */
+import { reportApps } from "@revoada/apps/internal/methods";
 import { type App, type AppsQuestion, type AppsReport, isFabricError } from "@revoada/fabric";
-import { toPlain } from "@revoada/utils";
 import type { NodeClient } from "../client.ts";
 import type { Cell } from "./output.ts";
 
@@ -22,14 +22,13 @@ export function isFaulty({ state }: Pick<App, "state">): boolean {
 }
 
 /** Rejects with `CONTROL_UNKNOWN_METHOD` if the daemon does not have the service. */
-export async function askApps(
+export function askApps(
   { control }: NodeClient,
   question: AppsQuestion & { readonly waitMs: number },
   signal: AbortSignal,
 ): Promise<AppsReport> {
   const timeoutMs = 2 * question.waitMs + marginMs;
-  const report: unknown = await control.call("apps.report", toPlain(question), { signal, timeoutMs });
-  return report as AppsReport;
+  return reportApps.call(control, question, { signal, timeoutMs });
 }
 
 /** Undefined if the daemon does not have the service. It accompanies another result, so a failure is only shown. */

@@ -1,7 +1,8 @@
 /** The end of `backup restore` and `snapshot restore`: whether the apps answer. */
-import type { App, AppsReport } from "@revoada/fabric";
+import { reportApps } from "@revoada/apps/internal/methods";
+import type { App } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
-import { messageOf, toPlain } from "@revoada/utils";
+import { messageOf } from "@revoada/utils";
 import type { Pod } from "@revoada/workload/objects";
 import type { NodeClient } from "../client.ts";
 import { StateLines } from "./state-lines.ts";
@@ -56,8 +57,7 @@ export function outcomeOf(restored: RestoredApps): RestoreOutcome {
 function sourceOf({ control, face }: NodeClient, signal: AbortSignal): AppSource {
   const options = { signal, timeoutMs: callTimeoutMs };
   return {
-    report: async (question) =>
-      (await control.call("apps.report", toPlain(question), options)) as unknown as AppsReport,
+    report: (question) => reportApps.call(control, question, options),
     async pods() {
       const read = { format: "json", signal } as const;
       return (await listAll(face, { group: "", kind: "Pod" }, read, (one) => valueOf(one) as unknown as Pod)).items;

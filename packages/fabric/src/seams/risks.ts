@@ -15,7 +15,7 @@ export interface Risk {
   /**
    * What would not work, as `program/KIND/NAMESPACE/NAME` with the kind in lower case, `pod/NAMESPACE/NAME`, `volume/NAMESPACE/CLAIM`,
    * `ingress/NAMESPACE/NAME` or `address/IP`. A scheduled program of another face is also named as `FACE/NAME` or `FACE/NAMESPACE/NAME`.
-   * Absent from an earlier release, and on a single machine, whose loss takes everything.
+   * Absent on a single machine, whose loss takes everything.
    */
   readonly affects?: readonly string[] | undefined;
 }

@@ -40,7 +40,7 @@ export interface CheckerOptions {
   readonly dispatch: Dispatch;
   readonly machines: Machines;
   /** The start of a time without checks that has just ended. */
-  readonly blindSinceMs: number | undefined;
+  readonly gapBeganMs: number | undefined;
 }
 
 export class Checker {
@@ -252,10 +252,10 @@ export class Checker {
   }
 
   #track({ id, parts }: Surveyed, recorder: Recorder, nowMs: number): AppTracker {
-    const { blindSinceMs } = this.#options;
+    const { gapBeganMs } = this.#options;
     const stored = recorder.historyOf(id);
-    const wasBlind = this.#apps === undefined && blindSinceMs !== undefined && stored.length > 0;
-    const history = wasBlind ? withChange(stored, { atMs: blindSinceMs, state: "unknown" }) : stored;
+    const hadGap = this.#apps === undefined && gapBeganMs !== undefined && stored.length > 0;
+    const history = hadGap ? withChange(stored, { atMs: gapBeganMs, state: "unknown" }) : stored;
     const createdMs = Math.min(nowMs, ...parts.map((part) => part.createdMs));
     const tracker = new AppTracker(history, stored.length === 0 ? createdMs : nowMs);
     this.#trackers.set(id, tracker);

@@ -1,26 +1,23 @@
 /** One node's access to the apps. The leader checks them, and the others ask it. */
-import { type App, type AppsReport, FabricError, InvalidValueError, isFabricError, type NodeId } from "@revoada/fabric";
-import { NodeRestrictedError } from "@revoada/fabric/internal";
-import { hint, ignore, keepWatching, messageOf, Notifier, sleep, waitAtMost, whenAborted } from "@revoada/utils";
-import type { Errand, Result } from "./ask/sender.ts";
-import type { BlindSpells } from "./blind-spell.ts";
+import { type App, type AppsReport, FabricError, InvalidValueError, isFabricError } from "@revoada/fabric";
+import { isLeader, isLimited, refuseLimited } from "@revoada/service-kit/internal";
+import { hint, ignore, messageOf, Notifier, sleep, unlessAborted, waitAtMost, whenAborted } from "@revoada/utils";
+import { errandCall, type Question, reportCall, withWait } from "./calls.ts";
 import type { Checker } from "./checker.ts";
 import { byName, unknownApp } from "./describe.ts";
-import { type AppsHost, isLimited } from "./host.ts";
+import type { AppsHost } from "./host.ts";
 import { withChange } from "./judge/history.ts";
 import { Machines } from "./judge/machines.ts";
-import { type Question, reportProtocol, withWait } from "./protocol.ts";
+import type { MutedApp } from "./methods.ts";
+import type { MonitoringGaps } from "./monitoring-gaps.ts";
 import { type Mute, Store } from "./store.ts";
 
 /** What the way to the leader and back may add to a wait. */
 const marginMs = 2_000;
+/** What the way to another node and back may add to a request. */
+const errandMarginMs = 3_000;
 /** A new leader has the repair of the cluster to do first. A question does not wait for it. */
 const leadMs = 2_000;
-
-export interface NodeAppsOptions {
-  readonly spells: Pick<BlindSpells, "beganMs">;
-  readonly dispatch: (node: NodeId, errand: Errand) => Promise<Result>;
-}
 
 function unavailable(message: string): FabricError {
   return new FabricError("RAFT_LAGGING", message, { retryable: true });
@@ -33,17 +30,17 @@ function withMute(app: App, mute: Mute | undefined, nowMs: number): App {
 
 export class NodeApps {
   readonly #host: AppsHost;
-  readonly #options: NodeAppsOptions;
+  readonly #gaps: Pick<MonitoringGaps, "beganMs">;
   readonly #store: Store;
   readonly #machines: Machines;
   readonly #changed = new Notifier();
   #checker: Checker | undefined;
   #isAsked = false;
 
-  constructor(host: AppsHost, options: NodeAppsOptions) {
+  constructor(host: AppsHost, gaps: Pick<MonitoringGaps, "beganMs">) {
     const { cluster, nodes, clock, signal } = host;
     this.#host = host;
-    this.#options = options;
+    this.#gaps = gaps;
     this.#store = new Store(cluster.catalog());
     this.#machines = new Machines(nodes, {
       node: host.node.name,
@@ -54,17 +51,11 @@ export class NodeApps {
       if (cluster.replica().holdsReplica()) this.#machines.observe(clock.wallMs());
     };
     whenAborted(signal, nodes.onChange(observe));
-    for (const source of [nodes, cluster.replica().consensus])
-      whenAborted(
-        signal,
-        source.onChange(() => this.#changed.notify()),
-      );
-    void keepWatching("cannot check the apps", host, () => this.#lead());
   }
 
   /** Undefined unless this node checks them. */
   get checked(): readonly App[] | undefined {
-    return this.#leads() ? this.#checker?.apps : undefined;
+    return isLeader(this.#host) ? this.#checker?.apps : undefined;
   }
 
   /** Never rejects. */
@@ -85,9 +76,8 @@ export class NodeApps {
   }
 
   /** Answers this node or a peer. */
-  async answer({ ask, details, waitMs }: Question, asker: NodeId): Promise<readonly App[]> {
+  async answer({ ask, details, waitMs }: Question): Promise<readonly App[]> {
     const { clock, signal } = this.#host;
-    if (isLimited(this.#host, asker)) throw new NodeRestrictedError("read the state of apps");
     const endMs = clock.monotonicMs() + waitMs;
     const checker = await this.#checkerWithin(waitMs);
     const leftMs = Math.max(0, endMs - clock.monotonicMs());
@@ -103,11 +93,7 @@ export class NodeApps {
   }
 
   /** Undefined ends the mute. */
-  async setMute(
-    name: string,
-    mute: Mute | undefined,
-    signal: AbortSignal,
-  ): Promise<Pick<App, "id" | "name" | "isMuted" | "mutedUntilMs">> {
+  async setMute(name: string, mute: Mute | undefined, signal: AbortSignal): Promise<MutedApp> {
     const apps = await this.#askLeader(withWait({ waitMs: 10_000 }));
     const found = apps.find((app) => app.id === name) ?? apps.find((app) => app.name === name);
     // The mute of an app that is gone must not wait for the next one of its name.
@@ -123,65 +109,56 @@ export class NodeApps {
     return { id, name: found?.name ?? name, isMuted: mute !== undefined, mutedUntilMs: mute?.untilMs };
   }
 
-  #leads(): boolean {
-    const { role, quorum } = this.#host.cluster.replica().consensus.status();
-    return role === "leader" && quorum;
-  }
-
-  async #lead(): Promise<void> {
-    const host = this.#host;
-    await this.#changed.until(() => this.#leads(), host.signal);
+  /** Checks the apps on the leader, until the signal aborts. */
+  async check(signal: AbortSignal): Promise<void> {
     const end = new AbortController();
-    const signal = AbortSignal.any([end.signal, host.signal]);
-    const blindSinceMs = await this.#options.spells.beganMs();
-    const check = async (): Promise<void> => {
-      await Promise.race([sleep(leadMs, { ...host, signal }), this.#changed.until(() => this.#isAsked, signal)]);
-      const { Checker } = await import("./checker.ts");
-      signal.throwIfAborted();
-      this.#checker = new Checker(
-        { ...host, signal },
-        {
-          store: this.#store,
-          machines: this.#machines,
-          blindSinceMs,
-          dispatch: ({ id }, errand) => this.#options.dispatch(id, errand),
-        },
-      );
-      this.#changed.notify();
-      await this.#checker.run();
-    };
+    const host = { ...this.#host, signal: AbortSignal.any([signal, end.signal]) };
     try {
-      await Promise.race([check(), this.#changed.until(() => !this.#leads(), signal)]);
+      await unlessAborted(this.#runChecker(host), signal);
     } finally {
       end.abort();
       this.#checker = undefined;
       this.#isAsked = false;
+      this.#changed.notify();
     }
   }
 
+  async #runChecker(host: AppsHost): Promise<void> {
+    const gapBeganMs = await this.#gaps.beganMs();
+    await Promise.race([sleep(leadMs, host), this.#changed.until(() => this.#isAsked, host.signal)]);
+    const { Checker } = await import("./checker.ts");
+    host.signal.throwIfAborted();
+    this.#checker = new Checker(host, {
+      store: this.#store,
+      machines: this.#machines,
+      gapBeganMs,
+      dispatch: ({ id }, errand) =>
+        errandCall.ask(this.#host, id, errand, { timeoutMs: errand.timeoutMs + errandMarginMs }),
+    });
+    this.#changed.notify();
+    await this.#checker.run();
+  }
+
   async #checkerWithin(waitMs: number): Promise<Checker | undefined> {
-    if (this.#checker !== undefined || !this.#leads()) return this.#checker;
+    if (this.#checker !== undefined || !isLeader(this.#host)) return this.#checker;
     this.#isAsked = true;
     this.#changed.notify();
-    const isThere = (): boolean => this.#checker !== undefined || !this.#leads();
+    const isThere = (): boolean => this.#checker !== undefined || !isLeader(this.#host);
     await waitAtMost(waitMs, Promise.allSettled([this.#changed.until(isThere, this.#host.signal)]), this.#host);
     return this.#checker;
   }
 
   async #askLeader(question: Question): Promise<readonly App[]> {
-    const { node, nodes, transport, signal } = this.#host;
-    if (isLimited(this.#host, node.id)) throw new NodeRestrictedError("read the state of apps");
+    const { node, nodes } = this.#host;
+    refuseLimited(this.#host, node.id, "read the state of apps");
     const leader = nodes.leader();
-    if (leader === undefined || (leader === node.id && !this.#leads()))
+    if (leader === undefined || (leader === node.id && !isLeader(this.#host)))
       throw new FabricError("RAFT_NO_QUORUM", "there is no quorum", { retryable: true });
-    if (leader === node.id) return this.answer(question, node.id);
-    const options = { timeoutMs: question.waitMs + marginMs, signal };
     try {
-      const answer = await transport.request(leader, reportProtocol, Buffer.from(JSON.stringify(question)), options);
-      return (JSON.parse(Buffer.from(answer).toString()) as AppsReport).apps;
+      return (await reportCall.ask(this.#host, leader, question, { timeoutMs: question.waitMs + marginMs })).apps;
     } catch (error) {
       if (!isFabricError(error, "TRANSPORT_UNSUPPORTED")) throw error;
-      throw unavailable("the leader is starting, or runs an earlier release");
+      throw unavailable("the leader is starting");
     }
   }
 

@@ -1,98 +1,56 @@
 /** The service. Every node sends requests for the leader and answers questions; only the leader loads the checks. */
-import {
-  appsKey,
-  type ClusterApps,
-  InvalidValueError,
-  type NodeId,
-  type NodeService,
-  type ServiceInstance,
-  type ServiceMethod,
-} from "@revoada/fabric";
-import { NodeRestrictedError } from "@revoada/fabric/internal";
-import { auditFields, dayMs, fieldOf, FieldReader, whenAborted } from "@revoada/utils";
-import { type Errand, errandProtocol, parseErrand, type Result, Sender } from "./ask/sender.ts";
-import { BlindSpells } from "./blind-spell.ts";
-import { type AppsHost, isLimited, serviceName } from "./host.ts";
+import { appsKey, type NodeService, type ServiceHost } from "@revoada/fabric";
+import { defineService } from "@revoada/service-kit";
+import { Sender } from "./ask/sender.ts";
+import { errandCall, reportCall, withWait } from "./calls.ts";
+import { serviceName } from "./host.ts";
+import { muteApp, reportApps, unmuteApp } from "./methods.ts";
 import { reportMetrics } from "./metrics.ts";
+import { MonitoringGaps } from "./monitoring-gaps.ts";
 import { NodeApps } from "./node-apps.ts";
-import { parseQuestion, reportProtocol, withWait } from "./protocol.ts";
 
-/** What the way to another node and back may add to a request. */
-const marginMs = 3_000;
-const maxMuteMs = 3650 * dayMs;
+type Gaps = Pick<MonitoringGaps, "beganMs" | "mark">;
 
-const encode = (value: unknown): Uint8Array => Buffer.from(JSON.stringify(value));
-const decode = (bytes: Uint8Array): unknown => JSON.parse(Buffer.from(bytes).toString());
-
-function open(host: AppsHost, spells: BlindSpells): NodeApps {
-  const { node, cluster, transport, signal } = host;
-  const sender = new Sender();
-  const dispatch = async (to: NodeId, errand: Errand): Promise<Result> => {
-    if (to === node.id) return sender.send(parseErrand(errand), signal);
-    const options = { timeoutMs: errand.timeoutMs + marginMs, signal };
-    return decode(await transport.request(to, errandProtocol, encode(errand), options)) as Result;
-  };
-  const apps = new NodeApps(host, { spells, dispatch });
-  const withdrawErrands = transport.handle(errandProtocol, {
-    async onRequest(payload, { peer }) {
-      if (isLimited(host, peer)) throw new NodeRestrictedError("have requests sent to apps");
-      return encode(await sender.send(parseErrand(decode(payload)), signal));
-    },
-  });
-  const withdrawReports = transport.handle(reportProtocol, {
-    onRequest: async (payload, { peer }) => encode({ apps: await apps.answer(parseQuestion(decode(payload)), peer) }),
-  });
-  for (const withdraw of [withdrawErrands, withdrawReports]) whenAborted(signal, withdraw);
-  cluster.gossip().set(serviceName, "1");
-  reportMetrics(host, () => apps.checked);
-  return apps;
+/** What reaches the network and the disk. Tests replace it. */
+export interface Effects {
+  createSender(): Pick<Sender, "send">;
+  watchGaps(host: ServiceHost): Gaps;
 }
 
-function muteMethod(verb: "mute" | "unmute", started: Promise<NodeApps>): ServiceMethod<AppsHost> {
-  return {
-    name: `apps.${verb}`,
-    audit: { input: auditFields("name") },
-    async answer(parameters, { host, signal }) {
-      const fields = new FieldReader(parameters, "apps");
-      const name = fields.string("name", { maxLength: 512 });
-      const forMs = verb === "mute" ? fields.optional("forMs", () => fields.number("forMs")) : undefined;
-      fields.finish();
-      if (forMs !== undefined && (forMs <= 0 || forMs > maxMuteMs))
-        throw new InvalidValueError("apps.forMs", forMs, "more than zero, and at most ten years");
-      const untilMs = forMs && Math.round(host.clock.wallMs() + forMs);
-      return (await started).setMute(name, verb === "mute" ? { untilMs } : undefined, signal);
-    },
-  };
-}
-
-function create(): ServiceInstance<AppsHost> {
-  const { promise: started, resolve } = Promise.withResolvers<NodeApps>();
-  const api: ClusterApps = { report: async (question = {}) => (await started).report(withWait(question)) };
-  let spells: BlindSpells | undefined;
-  return {
-    start(given) {
-      const end = new AbortController();
-      const host = { ...given, logger: given.logger.child({ layer: serviceName }), signal: end.signal };
-      spells = new BlindSpells(host);
-      resolve(open(host, spells));
-      return { [Symbol.asyncDispose]: async () => end.abort() };
-    },
-    beforeStop: async (reason) => (reason === "stopped" ? spells?.mark() : undefined),
-    offers: [appsKey.offer(api)],
-    methods: [
-      // It is a part of `health` and of restores, which have records of their own.
-      {
-        name: "apps.report",
-        audit: { skips: (parameters) => fieldOf(parameters, "details") !== true },
-        answer: async (parameters) => (await started).report(parseQuestion(parameters)),
+export function appsService(effects: Effects): NodeService {
+  return defineService(serviceName, (started) => {
+    const sender = effects.createSender();
+    let gaps: Gaps | undefined;
+    let apps: NodeApps;
+    return {
+      start(host) {
+        gaps = effects.watchGaps(host);
+        apps = new NodeApps(host, gaps);
+        // The leader sends its requests only through nodes with this key.
+        host.cluster.gossip().set(serviceName, "1");
+        reportMetrics(host, () => apps.checked);
       },
-      muteMethod("mute", started),
-      muteMethod("unmute", started),
-    ],
-  };
+      beforeStop: async (reason) => (reason === "stopped" ? gaps?.mark() : undefined),
+      runsOn: "leader",
+      run: ({ signal }) => apps.check(signal),
+      failureMessage: "cannot check the apps",
+      calls: [
+        errandCall.handle((errand, { host }) => sender.send(errand, host.signal)),
+        reportCall.handle(async (question) => ({ apps: await apps.answer(withWait(question)) })),
+      ],
+      offers: [appsKey.offer({ report: (question = {}) => started.then(() => apps.report(withWait(question))) })],
+      methods: [
+        reportApps.handle((question) => apps.report(withWait(question))),
+        muteApp.handle(({ name, forMs }, { host, signal }) =>
+          apps.setMute(name, { untilMs: forMs && Math.round(host.clock.wallMs() + forMs) }, signal),
+        ),
+        unmuteApp.handle(({ name }, { signal }) => apps.setMute(name, undefined, signal)),
+      ],
+    };
+  });
 }
 
 /** Asks each app as a visitor would, and offers the results under `appsKey` of `@revoada/fabric`. Give it to every node. */
 export function appChecks(): NodeService {
-  return { name: serviceName, create };
+  return appsService({ createSender: () => new Sender(), watchGaps: (host) => new MonitoringGaps(host) });
 }

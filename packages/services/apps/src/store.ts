@@ -1,12 +1,11 @@
 /** The apps' histories and mutes, and what is known of the public addresses, in private keys of the catalog. */
 import { isDeepStrictEqual } from "node:util";
-import type { AppChange, CatalogOperation, PrivateCatalog, ReadOptions } from "@revoada/fabric";
-import { privateCatalog } from "@revoada/fabric/objects";
+import type { AppChange, PrivateCatalog } from "@revoada/fabric";
+import { defineRecord, type RecordOptions } from "@revoada/service-kit";
+import { flatFormat, writeInBatches } from "@revoada/service-kit/internal";
 import type { EntranceRecord } from "./ask/entrance-log.ts";
 import { serviceName } from "./host.ts";
 import type { Identity } from "./survey/survey.ts";
-
-const maxOperations = 32;
 
 export interface AppRecord extends Identity {
   readonly changes: readonly AppChange[];
@@ -18,74 +17,64 @@ export interface Mute {
   readonly untilMs?: number | undefined;
 }
 
-function put(key: string, value: object): CatalogOperation {
-  return { type: "put", key: Buffer.from(key), value: Buffer.from(JSON.stringify({ version: 1, ...value })) };
-}
+type ReadOptions = Pick<RecordOptions, "consistency"> & { readonly signal?: AbortSignal };
 
-function remove(key: string): CatalogOperation {
-  return { type: "delete", key: Buffer.from(key) };
-}
+const common = { service: serviceName, format: flatFormat };
+
+/** Only the leader writes these, and it compares up to 500 histories after each change, so they have no schema. */
+const appRecords = defineRecord<AppRecord>({ ...common, key: "app" });
+
+const muteRecords = defineRecord<Mute>({
+  ...common,
+  key: "mute",
+  schema: (v) => v.object({ untilMs: v.optional(v.number()) }),
+});
+
+const entranceRecords = defineRecord<EntranceRecord>({
+  ...common,
+  key: "entrance",
+  schema: (v) => v.object({ reachers: v.array(v.string()), closedPorts: v.array(v.number()) }),
+});
 
 export class Store {
-  readonly #keys: PrivateCatalog;
+  readonly #catalog: PrivateCatalog;
 
   constructor(catalog: PrivateCatalog) {
-    this.#keys = privateCatalog(catalog, serviceName);
+    this.#catalog = catalog;
   }
 
   /** By the apps' ids. */
   records(options: ReadOptions): Promise<ReadonlyMap<string, AppRecord>> {
-    return this.#read("app", options);
+    return appRecords.list({ catalog: this.#catalog, signal: options.signal }, options);
   }
 
   /** By the apps' ids. Some may have ended. */
   mutes(options: ReadOptions): Promise<ReadonlyMap<string, Mute>> {
-    return this.#read("mute", options);
+    return muteRecords.list({ catalog: this.#catalog, signal: options.signal }, options);
   }
 
   /** By address. */
-  async entrances(options: ReadOptions): Promise<ReadonlyMap<string, EntranceRecord>> {
-    const stored = await this.#read<EntranceRecord>("entrance", options);
-    return new Map([...stored].map(([address, { reachers, closedPorts }]) => [address, { reachers, closedPorts }]));
+  entrances(options: ReadOptions): Promise<ReadonlyMap<string, EntranceRecord>> {
+    return entranceRecords.list({ catalog: this.#catalog, signal: options.signal }, options);
   }
 
-  async save(records: readonly AppRecord[], removed: readonly string[], signal: AbortSignal): Promise<void> {
-    const puts = records.map((record) => put(`app/${record.id}`, record));
-    await this.#write([...puts, ...removed.map((id) => remove(`app/${id}`))], signal);
+  save(records: readonly AppRecord[], removed: readonly string[], signal: AbortSignal): Promise<void> {
+    const puts = records.map((record) => [record.id, record] as const);
+    const removals = removed.map((id) => [id, undefined] as const);
+    return writeInBatches({ catalog: this.#catalog, signal }, appRecords, [...puts, ...removals]);
   }
 
   /** Writes only the differences. */
   async replaceEntrances(records: ReadonlyMap<string, EntranceRecord>, signal: AbortSignal): Promise<void> {
     const stored = await this.entrances({ signal });
-    const operations = [...new Set([...stored.keys(), ...records.keys()])].flatMap((address) => {
-      const record = records.get(address);
-      if (isDeepStrictEqual(record, stored.get(address))) return [];
-      return record === undefined ? remove(`entrance/${address}`) : put(`entrance/${address}`, record);
-    });
-    await this.#write(operations, signal);
+    const changes = [...new Set([...stored.keys(), ...records.keys()])]
+      .map((address) => [address, records.get(address)] as const)
+      .filter(([address, record]) => !isDeepStrictEqual(record, stored.get(address)));
+    await writeInBatches({ catalog: this.#catalog, signal }, entranceRecords, changes);
   }
 
   /** Undefined ends the mute. */
-  async setMute(id: string, mute: Mute | undefined, signal: AbortSignal): Promise<void> {
-    const key = `mute/${id}`;
-    await this.#write([mute === undefined ? remove(key) : put(key, mute)], signal);
-  }
-
-  async #write(operations: readonly CatalogOperation[], signal: AbortSignal): Promise<void> {
-    for (let first = 0; first < operations.length; first += maxOperations)
-      await this.#keys.txn({ compare: [], then: operations.slice(first, first + maxOperations), else: [] }, { signal });
-  }
-
-  async #read<Value>(folder: string, options: ReadOptions): Promise<ReadonlyMap<string, Value>> {
-    const range = { start: Buffer.from(`${folder}/`), end: Buffer.from(`${folder}0`) };
-    const { entries } = await this.#keys.range(range, options);
-    return new Map(
-      entries.map(({ key, value }) => [
-        Buffer.from(key)
-          .toString()
-          .slice(folder.length + 1),
-        JSON.parse(Buffer.from(value).toString()) as Value,
-      ]),
-    );
+  setMute(id: string, mute: Mute | undefined, signal: AbortSignal): Promise<void> {
+    return writeInBatches({ catalog: this.#catalog, signal }, muteRecords, [[id, mute]]);
   }
 }

@@ -97,7 +97,6 @@ test("no app survives the only machine", async () => {
 
 test.for<readonly [string, Cluster]>([
   ["there is no answer", { report: { state: "unknown", nodes: [] } }],
-  ["risks do not say what they affect", { report: { risks: [accepted] } }],
   ["the app is down already", { app: { state: "down" } }],
 ])("survival is not known if %s", async ([, cluster]) => {
   expect(await survival(cluster)).toMatchObject({ state: "unknown" });

@@ -1,8 +1,10 @@
 import { once } from "node:events";
 import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
+import { validate } from "@revoada/service-kit";
 import { expect, onTestFinished, test } from "vitest";
-import { parseErrand, Sender } from "../src/ask/sender.ts";
+import { Sender } from "../src/ask/sender.ts";
+import { errandSchema } from "../src/calls.ts";
 import { send } from "../src/visit/request.ts";
 
 const { signal } = new AbortController();
@@ -64,7 +66,7 @@ test("a node asks only pods of its own, and refuses a request that would carry a
   const errand = { ...request, to: "pod" } as const;
   expect(await new Sender().send(errand, signal)).toMatchObject({ reply: { status: 200 } });
   expect(await new Sender().send({ ...errand, address: "127.0.0.2" }, signal)).toEqual({});
-  expect(() => parseErrand({ ...errand, host: "a\r\nb: c" })).toThrow("a host name");
+  await expect(validate(errandSchema, { ...errand, host: "a\r\nb: c" }, "errand")).rejects.toThrow("a host name");
 });
 
 test("a host that is an address gets a TLS handshake", async () => {

@@ -2,6 +2,7 @@ import type { AppChange } from "@revoada/fabric";
 import { nodeProblemKeys, shuttingDown } from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
 import { withChange } from "../src/judge/history.ts";
+import { muteApp } from "../src/methods.ts";
 import { Store } from "../src/store.ts";
 import { crashing, World } from "./world.ts";
 
@@ -115,7 +116,7 @@ test("without a quorum every app is unknown, and that time stays unknown in its 
     unknown: "there is no quorum",
     apps: [{ name: "web", state: "unknown" }],
   });
-  world.blindSinceMs = lostMs;
+  world.gapBeganMs = lostMs;
   world.change(() => (world.leader = "a"));
   await world.pass(10);
   expect((await world.app("web", { details: true }))?.history).toMatchObject([
@@ -138,13 +139,13 @@ test("a deleted app leaves the list at once, and the catalog after an hour", asy
 
 test("a mute holds on every node until its end, and an unknown name is refused", async () => {
   const world = await web();
-  const mute = (name: string, untilMs: number) =>
-    world.settled(world.nodes.get("c")?.setMute(name, { untilMs }, new AbortController().signal) as Promise<unknown>);
-  await expect(mute("wep", 0)).rejects.toMatchObject({
+  const mute = (name: string, forMs: number) =>
+    world.settled(muteApp.call(world.cluster.node("c").control, { name, forMs }));
+  await expect(mute("wep", 1)).rejects.toMatchObject({
     code: "APPS_NOT_FOUND",
     message: expect.stringContaining("did you mean web?"),
   });
-  await mute("web", world.clock.wallMs() + 60_000);
+  await mute("web", 60_000);
   expect(await world.app("web")).toMatchObject({ state: "up", isMuted: true });
   await world.pass(61);
   expect(await world.app("web")).toMatchObject({ isMuted: false });

@@ -1,6 +1,7 @@
 /** Three nodes on a virtual clock. The service is real; the test writes the objects, and plays the proxy and the pods. */
 import {
   type App,
+  appsKey,
   type AppsQuestion,
   type NodeId,
   type ObjectValue,
@@ -9,17 +10,16 @@ import {
   type PresentReboot,
   rebootsKey,
   type ResourceRef,
-  silentLogger,
+  type ServiceHost,
 } from "@revoada/fabric";
 import { podAccessKey } from "@revoada/fabric/internal";
-import { jsonObjectCodec, memoryCatalog, virtualClock } from "@revoada/fabric/memory";
+import { jsonObjectCodec } from "@revoada/fabric/memory";
 import { objectCatalog } from "@revoada/fabric/objects";
+import { TestCluster } from "@revoada/service-kit/testing";
 import { addressPoolRef } from "@revoada/workload/internal/objects";
 import { expect, onTestFinished, vi } from "vitest";
 import type { Errand } from "../src/ask/sender.ts";
-import type { AppsHost } from "../src/host.ts";
-import { NodeApps } from "../src/node-apps.ts";
-import { withWait } from "../src/protocol.ts";
+import { appsService } from "../src/service.ts";
 import type { Reply } from "../src/visit/request.ts";
 
 export const address = "192.0.2.100";
@@ -47,9 +47,20 @@ interface Place {
 }
 
 export class World {
-  readonly clock = virtualClock({ wallMs: Date.UTC(2027, 0, 1) });
-  readonly catalog = memoryCatalog();
+  readonly cluster: TestCluster = new TestCluster({
+    wallMs: Date.UTC(2027, 0, 1),
+    services: ({ name }) => [
+      appsService({
+        createSender: () => ({ send: (errand) => this.#send(errand, name) }),
+        watchGaps: () => ({ beganMs: async () => this.gapBeganMs, mark: async () => undefined }),
+      }),
+    ],
+    extend: (host) => this.#extend(host),
+  });
+  readonly clock = this.cluster.clock;
+  readonly catalog = this.cluster.catalog;
   readonly objects = objectCatalog(this.catalog, jsonObjectCodec());
+  /** What gossip says. A node that it takes for dead still answers. */
   readonly members = ["a", "b", "c"].map((name, index) => ({
     id: name as NodeId,
     name,
@@ -59,16 +70,13 @@ export class World {
     generation: 1,
   }));
   readonly errands: (Errand & { readonly from: string })[] = [];
-  readonly nodes = new Map<string, NodeApps>();
-  readonly #listeners = new Set<() => void>();
-  readonly #errors: unknown[] = [];
-  readonly #end = new AbortController();
+  #changedMs = 0;
   /** An hour ago. */
   readonly #created = new Date(this.clock.wallMs() - 3_600_000).toISOString();
   leader: string | undefined = "a";
   /** What every node serves at `/metrics`. */
   metrics = "";
-  blindSinceMs: number | undefined;
+  gapBeganMs: number | undefined;
   reboot: PresentReboot | undefined;
   /** The nodes have other addresses, as behind a new router. */
   hasLeftSubnet = false;
@@ -81,10 +89,11 @@ export class World {
     await world.put(addressPoolRef, { spec: { addresses: [address] } });
     await world.put({ kind: "IngressClass", name: "traefik" }, {});
     await prepare(world);
-    for (const { name } of world.members) world.#boot(name);
-    onTestFinished(() => {
-      world.#end.abort();
-      expect(world.#errors).toEqual([]);
+    await world.cluster.start();
+    world.#changedMs = world.clock.monotonicMs();
+    onTestFinished(async () => {
+      await world.cluster[Symbol.asyncDispose]();
+      expect(world.cluster.logs.filter(({ level }) => level !== "info")).toEqual([]);
     });
     await world.pass(10);
     return world;
@@ -100,8 +109,7 @@ export class World {
       this.clock.advance(stepMs);
       await new Promise(setImmediate);
       // A new leader loads its code in real time.
-      if (this.leader !== undefined && this.nodes.get(this.leader)?.checked === undefined)
-        await vi.dynamicImportSettled();
+      if (this.clock.monotonicMs() - this.#changedMs <= 3_000 + stepMs) await vi.dynamicImportSettled();
     }
   }
 
@@ -116,7 +124,7 @@ export class World {
   }
 
   report(question: AppsQuestion = {}, node = "b") {
-    return this.settled((this.nodes.get(node) as NodeApps).report(withWait(question)));
+    return this.settled(this.cluster.node(node).host.service(appsKey)!.report(question));
   }
 
   async app(name: string, question?: AppsQuestion): Promise<App | undefined> {
@@ -131,7 +139,9 @@ export class World {
 
   change(work: () => unknown): void {
     work();
-    for (const listener of this.#listeners) listener();
+    this.#changedMs = this.clock.monotonicMs();
+    if (this.leader !== undefined) this.cluster.elect(this.leader);
+    this.cluster.setQuorum(this.leader !== undefined);
   }
 
   member(name: string) {
@@ -243,17 +253,7 @@ export class World {
     return { ...(!isGlobal && { namespace: "default" }), ...ref, ...(group && { group }) };
   }
 
-  #boot(name: string): void {
-    const onChange = (listener: () => void) => {
-      this.#listeners.add(listener);
-      return () => this.#listeners.delete(listener);
-    };
-    const status = () => ({
-      role: this.leader === name ? "leader" : "follower",
-      quorum: this.leader !== undefined,
-      quorumSinceMs: 0,
-    });
-    const logged = (...line: unknown[]) => void this.#errors.push(line);
+  #extend({ cluster, nodes, service }: ServiceHost): Partial<ServiceHost> {
     const overview = { addresses: async () => [this.floating], backup: async () => undefined, volumes: async () => [] };
     const open = async () => ({
       receive: () => [{ channel: "stdout", bytes: Buffer.from(this.metrics) }],
@@ -264,43 +264,25 @@ export class World {
       [rebootsKey, { present: () => this.reboot }],
       [podAccessKey, { agents: { open } }],
     ]);
-    const host = {
-      node: { id: name, name },
-      clock: this.clock,
-      signal: this.#end.signal,
-      logger: { ...silentLogger, warn: logged, error: logged },
-      objects: this.objects,
-      service: (key: unknown) => services.get(key),
-      cluster: {
-        catalog: () => this.catalog,
-        origin: () => ({ founding: true }),
-        replica: () => ({ consensus: { status, onChange }, holdsReplica: () => true }),
-      },
+    return {
+      service: (key) => (services.has(key) ? (services.get(key) as never) : service(key)),
+      cluster: { ...cluster, origin: () => ({ ...cluster.origin(), founding: true }) },
       nodes: {
+        ...nodes,
         list: () => this.members,
-        leader: () => this.leader,
-        formation: () => ({ nodes: new Map(this.members.map(({ id }) => [id, {}])) }),
-        membership: () => ({ members: new Map(this.members.map((one) => [one.id, one])) }),
-        onChange,
-      },
-      transport: {
-        request: async (to: string, _protocol: unknown, payload: Buffer) => {
-          const apps = await this.nodes.get(to)?.answer(JSON.parse(payload.toString()), name as NodeId);
-          return Buffer.from(JSON.stringify({ apps }));
-        },
+        membership: () => ({ members: new Map(this.members.map((one) => [one.id, one])) }) as never,
       },
     };
-    const dispatch = async (from: string, errand: Errand) => {
-      this.errands.push({ ...errand, from });
-      const isUnrouted = errand.hostHeader !== undefined;
-      const asked = errand.to === "pod" ? this.pod(errand) : this.proxy(errand, from);
-      const reply = isUnrouted && !("failure" in asked && asked.failure !== "timeout") ? goNotFound : asked;
-      if ("failure" in reply && ["timeout", "unreachable"].includes(reply.failure))
-        await new Promise<void>((resolve) => this.clock.schedule(errand.timeoutMs, resolve));
-      const isOnLink = !this.hasLeftSubnet && errand.address.startsWith("192.0.2.");
-      return { reply, isFromOutside: isOnLink ? from !== this.floating.holder : errand.isVisitor };
-    };
-    const spells = { beganMs: async () => this.blindSinceMs };
-    this.nodes.set(name, new NodeApps(host as unknown as AppsHost, { spells, dispatch }));
+  }
+
+  async #send(errand: Errand, from: string) {
+    this.errands.push({ ...errand, from });
+    const isUnrouted = errand.hostHeader !== undefined;
+    const asked = errand.to === "pod" ? this.pod(errand) : this.proxy(errand, from);
+    const reply = isUnrouted && !("failure" in asked && asked.failure !== "timeout") ? goNotFound : asked;
+    if ("failure" in reply && ["timeout", "unreachable"].includes(reply.failure))
+      await new Promise<void>((resolve) => this.clock.schedule(errand.timeoutMs, resolve));
+    const isOnLink = !this.hasLeftSubnet && errand.address.startsWith("192.0.2.");
+    return { reply, isFromOutside: isOnLink ? from !== this.floating.holder : errand.isVisitor };
   }
 }

@@ -1,5 +1,6 @@
+import { muteApp, unmuteApp } from "@revoada/apps/internal/methods";
 import { type App, type AppsReport, FabricError } from "@revoada/fabric";
-import { hint, toPlain } from "@revoada/utils";
+import { hint } from "@revoada/utils";
 import type { NodeClient } from "../../client.ts";
 import { askApps, isFaulty } from "../app-report.ts";
 import { renderApp, renderApps } from "../app-table.ts";
@@ -12,8 +13,6 @@ const waitMs = { stored: 10_000, asking: 45_000 };
 const checkFlag: FlagSpec = { name: "check", summary: "ask now, instead of showing the last results" };
 const appArgument = [{ name: "APP", required: true }];
 
-type Muted = Pick<App, "name" | "mutedUntilMs">;
-
 function read(invocation: Invocation, node: NodeClient): Promise<AppsReport> {
   const question = invocation.has("check")
     ? ({ ask: "all", waitMs: waitMs.asking } as const)
@@ -24,20 +23,6 @@ function read(invocation: Invocation, node: NodeClient): Promise<AppsReport> {
 function exitCodeOf({ unknown }: AppsReport, apps: readonly App[]): number {
   const isWell = unknown === undefined && !apps.some((app) => isFaulty(app) || app.state === "unknown");
   return isWell ? exitCodes.ok : exitCodes.failed;
-}
-
-async function setMute(
-  invocation: Invocation,
-  { control }: NodeClient,
-  method: string,
-  forMs?: number,
-): Promise<Muted> {
-  const {
-    io,
-    arguments: [name],
-  } = invocation;
-  const result: unknown = await control.call(method, toPlain({ name, forMs }), { signal: io.signal });
-  return result as Muted;
 }
 
 const listCommand: CommandSpec = {
@@ -101,7 +86,8 @@ const muteCommand: CommandSpec = {
   ],
   examples: [{ command: "revoada apps mute photos --for 2h", meaning: "before a long migration" }],
   run: onNode(async (invocation, node) => {
-    const result = await setMute(invocation, node, "apps.mute", durationFlag(invocation, "for"));
+    const order = { name: invocation.arguments[0] ?? "", forMs: durationFlag(invocation, "for") };
+    const result = await muteApp.call(node.control, order, { signal: invocation.io.signal });
     const { name, mutedUntilMs } = result;
     const until =
       mutedUntilMs === undefined ? `you run: revoada apps unmute ${name}` : new Date(mutedUntilMs).toISOString();
@@ -116,7 +102,8 @@ const unmuteCommand: CommandSpec = {
   flags: clientFlags,
   examples: [{ command: "revoada apps unmute photos", meaning: "if it is still down, a message follows" }],
   run: onNode(async (invocation, node) => {
-    const result = await setMute(invocation, node, "apps.unmute");
+    const [name = ""] = invocation.arguments;
+    const result = await unmuteApp.call(node.control, { name }, { signal: invocation.io.signal });
     show(invocation, result, () => `${result.name} is not muted\n`);
   }),
 };

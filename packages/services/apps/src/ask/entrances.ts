@@ -1,5 +1,6 @@
 /** The machines at which visitors come in from the internet, where no floating address follows a failure. */
 import type { AppFault } from "@revoada/fabric";
+import { isLimited } from "@revoada/service-kit/internal";
 import { publicAddressOf } from "@revoada/utils";
 import {
   type Cache,
@@ -12,7 +13,7 @@ import {
   visitorAddressOf,
 } from "@revoada/workload/internal/objects";
 import { objectOf } from "@revoada/workload/objects";
-import { type AppsHost, isLimited } from "../host.ts";
+import type { AppsHost } from "../host.ts";
 import { isLost } from "../judge/machines.ts";
 import { addressesOf, isWeb, serviceKind, sliceKind } from "../survey/services.ts";
 

@@ -45,7 +45,7 @@ export class FullClaims {
       .filter(({ name, isAlive }) => isAlive && names.has(name))
       .map(async ({ id, name }) => {
         const asked = askAgent({ agents, clock }, id, { verb: "metrics", path: "/metrics" });
-        const page = await asked.catch(ignore("the node is restarting, or runs an earlier release"));
+        const page = await asked.catch(ignore("the node is restarting"));
         const full = page === undefined ? this.#full.get(name) : fullClaimsIn(Buffer.from(page).toString());
         return [name, full ?? new Set<string>()] as const;
       });

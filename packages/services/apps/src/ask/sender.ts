@@ -1,21 +1,16 @@
 /** Sends the requests that the leader asks this node for. */
 import { BlockList, isIPv4 } from "node:net";
 import { networkInterfaces } from "node:os";
-import { InvalidValueError, type Protocol } from "@revoada/fabric";
-import { FieldReader, unlessCode, visitorPorts } from "@revoada/utils";
+import { unlessCode, visitorPorts } from "@revoada/utils";
 import { ownInterfaces } from "@revoada/utils/node";
-import { isPlainPath } from "../visit/annotation.ts";
 import { type Reply, type Request, send } from "../visit/request.ts";
 
-/** An {@link Errand} gets a {@link Result}, both in JSON. */
-export const errandProtocol: Protocol = { name: "/revoada/apps/visit/1", channel: "bulk" };
-const maxTimeoutMs = 30_000;
 const maxPortAttempts = 8;
 
 export interface Errand extends Request {
   /** `proxy`: at an address of the cluster. `pod`: one on the node that sends. */
   readonly to: "proxy" | "pod";
-  /** True to take a visitor's way also to an address that is on no link of the node. An earlier release ignores it. */
+  /** True to take a visitor's way also to an address that is on no link of the node. */
   readonly isVisitor?: boolean | undefined;
 }
 
@@ -24,28 +19,6 @@ export interface Result {
   readonly reply?: Reply | undefined;
   /** True if the request has left the machine as it was addressed. Otherwise the node's own rules may have taken it straight to a pod. */
   readonly isFromOutside?: boolean | undefined;
-}
-
-export function parseErrand(value: unknown): Errand {
-  const fields = new FieldReader(value, "errand");
-  const name = (field: string): string | undefined =>
-    fields.optional(field, (text, path) => {
-      if (typeof text === "string" && /^[\w.-]{0,253}$/.test(text)) return text;
-      throw new InvalidValueError(path, text, "a host name");
-    });
-  const errand = {
-    to: fields.oneOf("to", ["proxy", "pod"]),
-    isVisitor: fields.take("isVisitor") === true,
-    address: fields.string("address", { maxLength: 45 }),
-    port: fields.number("port"),
-    isTls: fields.boolean("isTls"),
-    host: name("host") ?? "",
-    hostHeader: name("hostHeader"),
-    path: fields.string("path", { maxLength: 1024 }),
-    timeoutMs: Math.min(fields.number("timeoutMs"), maxTimeoutMs),
-  };
-  if (!isPlainPath(errand.path)) throw new InvalidValueError("errand.path", errand.path, "a path");
-  return errand;
 }
 
 export function isWithin(address: string, cidrs: readonly (string | null)[]): boolean {

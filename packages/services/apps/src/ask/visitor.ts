@@ -1,8 +1,9 @@
 /** Visits a URL from the machines of the cluster. */
 import { isIP } from "node:net";
 import type { ClusterNode } from "@revoada/fabric";
+import { isLimited } from "@revoada/service-kit/internal";
 import { hostOf, ignore, isRecord } from "@revoada/utils";
-import { type AppsHost, isLimited, serviceName } from "../host.ts";
+import { type AppsHost, serviceName } from "../host.ts";
 import type { Url } from "../survey/urls.ts";
 import type { Reply, Request } from "../visit/request.ts";
 import { explainMs, type Outcome, visit } from "../visit/visit.ts";
@@ -263,8 +264,6 @@ export class Visitor {
       path,
       timeoutMs: explainMs,
     } as const;
-    return podReplyOf(
-      (await this.#dispatch(node, errand).catch(ignore("the node is down, or runs an earlier release")))?.reply,
-    );
+    return podReplyOf((await this.#dispatch(node, errand).catch(ignore("the node is down")))?.reply);
   }
 }

@@ -16,8 +16,6 @@ export function survivalOf(app: App, report: RiskReport | undefined): AppSurviva
   const concernsApp = (affects: readonly string[] | undefined): boolean => affects?.some((id) => ids.has(id)) === true;
   const risk = report.nodes.length === 1 ? report.risks[0] : report.risks.find(({ affects }) => concernsApp(affects));
   if (risk !== undefined) return { state: "at-risk", why: risk.message };
-  if (report.risks.some(({ affects }) => affects === undefined))
-    return { state: "unknown", why: "the leader runs an earlier release" };
   const untested = whyUntested[app.state];
   if (untested !== undefined) return { state: "unknown", why: untested };
   const doubt = report.doubts?.find(({ affects }) => affects === undefined || concernsApp(affects));

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { silentLogger } from "@revoada/fabric";
 import { virtualClock } from "@revoada/fabric/memory";
 import { expect, onTestFinished, test } from "vitest";
-import { BlindSpells } from "../src/blind-spell.ts";
+import { MonitoringGaps } from "../src/monitoring-gaps.ts";
 
 function machine() {
   const directory = mkdtempSync(join(tmpdir(), "revoada-apps-"));
@@ -24,7 +24,13 @@ function machine() {
       end.abort();
       end = new AbortController();
       status = { ...status, quorum: false };
-      return new BlindSpells({ directory, clock, cluster: cluster as never, logger: silentLogger, signal: end.signal });
+      return new MonitoringGaps({
+        directory,
+        clock,
+        cluster: cluster as never,
+        logger: silentLogger,
+        signal: end.signal,
+      });
     },
     set(quorum: boolean, term: number) {
       status = { quorum, term };
@@ -33,24 +39,24 @@ function machine() {
   };
 }
 
-test("an election is no blind spell, a minute without a quorum is, and a later leader knows of none", async () => {
+test("an election is no gap, a minute without a quorum is, and a later leader knows of none", async () => {
   const { clock, boot, set } = machine();
-  const spells = boot();
+  const gaps = boot();
   set(true, 1);
   set(false, 1);
   clock.advance(2_000);
   set(true, 2);
-  expect(await spells.beganMs()).toBeUndefined();
+  expect(await gaps.beganMs()).toBeUndefined();
   const lostMs = clock.wallMs();
   set(false, 2);
   clock.advance(60_000);
   set(true, 3);
-  expect(await spells.beganMs()).toBe(lostMs);
+  expect(await gaps.beganMs()).toBe(lostMs);
   set(true, 4);
-  expect(await spells.beganMs()).toBeUndefined();
+  expect(await gaps.beganMs()).toBeUndefined();
 });
 
-test("after a power cut, the spell began when the node last noted its quorum", async () => {
+test("after a power cut, the gap began when the node last noted its quorum", async () => {
   const { clock, boot, set } = machine();
   const before = boot();
   set(true, 1);

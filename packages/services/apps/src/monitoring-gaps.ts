@@ -6,12 +6,12 @@ import { type AppsHost, serviceName } from "./host.ts";
 
 /** A power cut is dated up to this much too early. */
 const markMs = 5 * 60_000;
-/** An election is none. */
-const minSpellMs = 15_000;
+/** Shorter gaps, such as elections, are ignored. */
+const minMonitoringGapMs = 15_000;
 
 type Host = Pick<AppsHost, "directory" | "cluster" | "clock" | "logger" | "signal">;
 
-export class BlindSpells {
+export class MonitoringGaps {
   readonly #host: Host;
   /** Its modification time is the last at which this node knew of a quorum. */
   readonly #file: string;
@@ -26,7 +26,7 @@ export class BlindSpells {
     this.#file = join(host.directory, serviceName, "checked");
     this.#startMark = stat(this.#file).then(
       ({ mtimeMs }) => mtimeMs,
-      ignore("without the file, the spell began at the last stored change"),
+      ignore("without the file, the gap began at the last stored change"),
     );
     whenAborted(
       host.signal,
@@ -39,12 +39,12 @@ export class BlindSpells {
     });
   }
 
-  /** When the spell began that ended with this term's election. Others were over before: another leader has checked since. */
+  /** When the gap began that ended with this term's election. Others were over before: another leader has checked since. */
   async beganMs(): Promise<number | undefined> {
     const last = this.#last;
     if (last?.term !== this.#host.cluster.replica().consensus.status().term) return undefined;
     const fromMs = last.fromMs ?? (await this.#startMark) ?? 0;
-    return last.toMs - fromMs < minSpellMs ? undefined : fromMs;
+    return last.toMs - fromMs < minMonitoringGapMs ? undefined : fromMs;
   }
 
   async mark(): Promise<void> {
