@@ -4,7 +4,7 @@ import { hasReplica } from "@revoada/service-kit/internal";
 import { queuedFor, withFailure } from "./core/journal.ts";
 import { testDraft } from "./delivery-queue.ts";
 import { NotifyError } from "./errors.ts";
-import { hasQuorum, type NotifyHost, outdatedReplicas, senderOf } from "./host.ts";
+import { hasQuorum, type NotifyHost } from "./host.ts";
 import type { TargetLine, TargetOrder } from "./methods.ts";
 import type { TargetEntry } from "./records.ts";
 import { send } from "./send/send.ts";
@@ -22,12 +22,6 @@ export class Commands {
 
   async add(order: TargetOrder): Promise<{ readonly name: string }> {
     const target = parseTarget(order);
-    if (this.#host.nodes.leader() !== undefined && senderOf(this.#host) === undefined)
-      throw new NotifyError("NOTIFY_NO_SENDER", "no voter can send notifications; upgrade one first");
-    // Such a node would take the target for ntfy, and could become the sender.
-    const [outdated] = target.kind === "gotify" || target.kind === "telegram" ? outdatedReplicas(this.#host) : [];
-    if (outdated !== undefined)
-      throw new NotifyError("NOTIFY_NO_SENDER", `${outdated.name} cannot send to ${target.kind}; upgrade it first`);
     await this.#store.add(target);
     return { name: target.name };
   }

@@ -1,10 +1,11 @@
 /** Delivers to each target on its own, so that one that hangs delays no other. */
 import { isFabricError } from "@revoada/fabric";
+import { isLeader } from "@revoada/service-kit/internal";
 import { isDefect, messageOf } from "@revoada/utils";
 import { type Journal, queuedFor, withDelivered, withFailure, withPause } from "./core/journal.ts";
 import type { Draft, Message } from "./core/message.ts";
 import { retryAfterOf } from "./errors.ts";
-import { isSender, type NotifyHost } from "./host.ts";
+import type { NotifyHost } from "./host.ts";
 import type { TargetEntry } from "./records.ts";
 import type { Relay } from "./relay.ts";
 import { maxRetryAfterMs } from "./send/replies.ts";
@@ -93,7 +94,7 @@ export class DeliveryQueue {
     for (const id of rejected.keys()) if (!queued.some((one) => one.id === id)) rejected.delete(id);
     let rejection: Error | undefined;
     for (const message of queued) {
-      if (!isSender(this.#host)) return;
+      if (!isLeader(this.#host)) return;
       // A target that rejects everything is not sent its whole queue at each attempt.
       if (rejection !== undefined && rejected.has(message.id)) continue;
       rejection = finished.has(message.id) ? undefined : await this.#offer(target, message, state);
@@ -148,7 +149,7 @@ export class DeliveryQueue {
     logger[isDefect(failure) ? "error" : level]("cannot send a notification", { target: name, error: failure });
     const pauseMs = retryAfterOf(failure) ?? 0;
     const isLasting = failures >= lastingFailures || pauseMs > maxRetryMs;
-    if ((!isLasting && pauseMs === 0) || !isSender(this.#host)) return;
+    if ((!isLasting && pauseMs === 0) || !isLeader(this.#host)) return;
     const untilMs = Math.floor(clock.wallMs() + pauseMs);
     await this.#store
       .update((journal) => {

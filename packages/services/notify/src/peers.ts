@@ -31,11 +31,7 @@ export async function askNodes(
   const reports = [];
   for (let first = 0; first < nodes.length; first += concurrency) {
     const batch = nodes.slice(first, first + concurrency);
-    reports.push(
-      ...(await Promise.all(
-        batch.map((node) => ask(node).catch(ignore("the node is down, or runs an earlier release"))),
-      )),
-    );
+    reports.push(...(await Promise.all(batch.map((node) => ask(node).catch(ignore("the node is down or starting"))))));
   }
   return reports.filter((report) => report !== undefined);
 }

@@ -5,7 +5,7 @@ import { ignore, isDefect, messageOf, setBounded } from "@revoada/utils";
 import { type RelayAnswer, relayCall, type RelayRequest } from "./calls.ts";
 import type { Message } from "./core/message.ts";
 import { NotifyError, retryAfterOf } from "./errors.ts";
-import { type NotifyHost, outdatedReplicas, serviceName } from "./host.ts";
+import type { NotifyHost } from "./host.ts";
 import type { TargetEntry } from "./records.ts";
 import { maxRetryAfterMs } from "./send/replies.ts";
 import { type Send, sendTimeoutMs } from "./send/send.ts";
@@ -73,12 +73,10 @@ export class Relay {
 
   #senders(target: TargetEntry): readonly Pick<ClusterNode, "id" | "name">[] {
     const { node, nodes } = this.#host;
-    const outdated = new Set(outdatedReplicas(this.#host).map(({ id }) => id));
     const isVoter = (id: NodeId): number => Number(nodes.formation().nodes.get(id)?.replica === "voter");
     const peers = nodes
       .list()
-      .filter(({ id, isAlive, facts }) => isAlive && id !== node.id && facts.has(serviceName))
-      .filter(({ id }) => hasReplica(this.#host, id) && !outdated.has(id))
+      .filter(({ id, isAlive }) => isAlive && id !== node.id && hasReplica(this.#host, id))
       .toSorted((one, other) => isVoter(other.id) - isVoter(one.id))
       .slice(0, maxPeers);
     const last = this.#lastSenders.get(target.id);

@@ -16,7 +16,7 @@ import { IncidentTracker } from "./core/incidents.ts";
 import { identityOf, type NodeProblem, ProblemTracker, withoutOutput } from "./core/problems.ts";
 import { isOfReboot, isStop, stopDraft } from "./core/reboots.ts";
 import { withheldProblems } from "./core/same-cause.ts";
-import { type NotifyHost, serviceName } from "./host.ts";
+import type { NotifyHost } from "./host.ts";
 import { askNodes } from "./peers.ts";
 import type { Store } from "./store.ts";
 
@@ -86,7 +86,7 @@ export class Reporter {
     const members = this.#host.nodes.list();
     const reports = await askNodes(
       this.#host,
-      members.filter(({ isAlive, facts }) => isAlive && facts.has(serviceName)),
+      members.filter(({ isAlive }) => isAlive),
     );
     const found = reports.flatMap(({ node, problems }) =>
       problems.map(({ subject, message }) => ({

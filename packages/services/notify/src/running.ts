@@ -1,11 +1,11 @@
 /** The loops of a replica while the cluster has targets. */
 import { join } from "node:path";
 import { isFabricError, type ServiceProblem } from "@revoada/fabric";
-import { hasReplica } from "@revoada/service-kit/internal";
+import { hasReplica, isLeader } from "@revoada/service-kit/internal";
 import { sleepAligned, TaskFailures } from "@revoada/utils";
 import type { Outage } from "./calls.ts";
 import { DeliveryQueue } from "./delivery-queue.ts";
-import { isSender, type NotifyHost, serviceName } from "./host.ts";
+import { type NotifyHost, serviceName } from "./host.ts";
 import { outageFile, type OutageFile } from "./outage-file.ts";
 import { QuorumWatch } from "./quorum-watch.ts";
 import type { TargetEntry } from "./records.ts";
@@ -70,7 +70,7 @@ export class RunningNotifications {
   }
 
   #asSender(): Reporter | undefined {
-    this.#reporter = isSender(this.#host) ? (this.#reporter ?? new Reporter(this.#host, this.#store)) : undefined;
+    this.#reporter = isLeader(this.#host) ? (this.#reporter ?? new Reporter(this.#host, this.#store)) : undefined;
     return this.#reporter;
   }
 
@@ -81,7 +81,7 @@ export class RunningNotifications {
       await this.#quorum.finish();
       return this.#end.abort();
     }
-    if (isSender(this.#host)) this.#queue.deliverQueue(stored);
+    if (isLeader(this.#host)) this.#queue.deliverQueue(stored);
     const receivers: TargetEntry[] = [];
     const problems: string[] = [];
     for (const target of targets) {

@@ -5,7 +5,7 @@ import { hasReplica, untilRoles } from "@revoada/service-kit/internal";
 import { relayCall, reportCall } from "./calls.ts";
 import type { Commands } from "./commands.ts";
 import { NotifyError } from "./errors.ts";
-import { type NotifyHost, serviceName, serviceVersion } from "./host.ts";
+import { type NotifyHost, serviceName } from "./host.ts";
 import { addTarget, listTargets, removeTarget, testTargets } from "./methods.ts";
 import { ownReport } from "./peers.ts";
 import { targetList } from "./records.ts";
@@ -20,7 +20,8 @@ export function notifyService(load: (host: NotifyHost) => Promise<RunningNotific
   return defineService(serviceName, () => {
     let running: RunningNotifications | undefined;
     return {
-      start: ({ cluster }) => cluster.gossip().set(serviceName, serviceVersion),
+      // Members of 0.6.0 neither ask nor leave the sending to a node without this key. Delete it once `oldestPeerVersion` is 7.
+      start: ({ cluster }) => cluster.gossip().set(serviceName, "2"),
       // Not `runsOn`: a node that loses its replica first reports the end of an outage.
       async untilUsed(host) {
         await untilRoles(host, () => hasReplica(host, host.node.id));

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { addTarget, listTargets, removeTarget } from "../src/methods.ts";
+import { listTargets, removeTarget } from "../src/methods.ts";
 import { World } from "./world.ts";
 
 const recovered = "c is lost, and the cluster has recovered";
@@ -16,10 +16,9 @@ describe("a leader without an uplink", () => {
     expect(world.a.problems()).toEqual([]);
   });
 
-  test("passes over a voter of release 0.5, and fails health only when no voter reaches the target", async () => {
-    const world = await World.start(({ b }) => b.facts.set("notify", "1"));
-    world.a.hasUplink = false;
-    world.c.hasUplink = false;
+  test("fails health only when no voter reaches the target", async () => {
+    const world = await World.start();
+    for (const voter of [world.a, world.b, world.c]) voter.hasUplink = false;
     world.lose(world.worker);
     expect(await world.pass(20)).toEqual([]);
     expect(world.a.problems()).toMatchObject([{ message: expect.stringContaining("ENETUNREACH") }]);
@@ -110,16 +109,6 @@ describe("delivery", () => {
     await world.pass(76);
     expect(world.requests).toBe(1);
     expect(await world.pass(20)).toEqual([recovered, "c is back"]);
-  });
-
-  test("Telegram is refused until the last voter knows it", async () => {
-    const world = await World.start(({ c }) => c.facts.set("notify", "1"));
-    const target = { kind: "telegram", url: "https://telegram.example/bot1:x/sendMessage?chat_id=1" };
-    await expect(addTarget.call(world.a.control, target)).rejects.toThrow(
-      "c cannot send to telegram; upgrade it first",
-    );
-    world.c.facts.set("notify", "2");
-    expect(await addTarget.call(world.a.control, target)).toEqual({ name: "telegram" });
   });
 
   test("after the last target is removed, no key and no timer remains", async () => {

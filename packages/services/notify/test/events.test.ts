@@ -27,8 +27,8 @@ test("a quiet hour writes nothing, and sends only one node's heartbeats", async 
 });
 
 describe("incidents", () => {
-  test("under a leader of an earlier release, one voter reports a loss, that it needs a person, and its end", async () => {
-    const world = await World.start(({ a }) => a.facts.clear());
+  test("the leader reports a loss, that it needs a person, and its end", async () => {
+    const world = await World.start();
     world.lose(world.worker, { state: "repairing" });
     expect(await world.pass(60)).toEqual(["worker is lost, and the repair is under way"]);
     Object.assign(world.incidents[0]!, { needs: ["Run: revoada node remove worker --gone"] });

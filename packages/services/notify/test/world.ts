@@ -11,7 +11,6 @@ import {
   type Risk,
   risksKey,
   type RiskWarning,
-  type ServiceHost,
   type ServiceProblem,
 } from "@revoada/fabric";
 import { TestCluster, type TestNode } from "@revoada/service-kit/testing";
@@ -19,7 +18,6 @@ import { expect, onTestFinished } from "vitest";
 import type { Outage } from "../src/calls.ts";
 import type { Message } from "../src/core/message.ts";
 import { NotifyError } from "../src/errors.ts";
-import { serviceVersion } from "../src/host.ts";
 import { RunningNotifications } from "../src/running.ts";
 import { notifyService } from "../src/service.ts";
 import { Store } from "../src/store.ts";
@@ -32,11 +30,9 @@ export class World {
   readonly cluster: TestCluster = new TestCluster({
     workers: ["worker"],
     wallMs: Date.UTC(2027, 0, 1),
-    services: (node) => (node.facts.has("notify") ? [this.#serviceOf(node as Machine)] : []),
-    extend: (host, node) => ({
+    services: (node) => [this.#serviceOf(node as Machine)],
+    extend: (_host, node) => ({
       service: ({ name }) => this.#offersOf(node as Machine)[name] as never,
-      // The test decides which release a node claims to run.
-      cluster: { ...host.cluster, gossip: () => ({ set() {} }) } as unknown as ServiceHost["cluster"],
     }),
   });
   readonly clock = this.cluster.clock;
@@ -135,7 +131,6 @@ export class World {
 
   #machine(name: string): Machine {
     const node = this.cluster.node(name);
-    node.facts.set("notify", serviceVersion);
     return Object.assign(node, { hasUplink: true, otherProblems: [] });
   }
 
