@@ -12,10 +12,10 @@ import type {
   ResourceSelector,
   Revision,
   ServiceHost,
-  ServiceInstance,
 } from "@revoada/fabric";
 import { formatResourceRef } from "@revoada/fabric/internal";
-import { keepWatching, Notifier, whenAborted } from "@revoada/utils";
+import { defineService } from "@revoada/service-kit";
+import { Notifier } from "@revoada/utils";
 import { storedFault, usableObject } from "@revoada/workload/internal/controller";
 import {
   allowAnnotation,
@@ -30,10 +30,9 @@ import {
 } from "@revoada/workload/internal/objects";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import { type Derived, middlewaresFor, sourceRangesFor, traefikDefinitions, traefikGroup } from "./guard-objects.ts";
-import { hasReplica } from "./traefik-watch.ts";
 import { fieldAt, guardRoleRef } from "./traefik.ts";
 
-type Host = Pick<ServiceHost, "node" | "nodes" | "objects" | "clock" | "logger" | "signal">;
+type Host = Pick<ServiceHost, "objects" | "clock" | "signal">;
 
 /** A write in place of `now`. Without a value it deletes. */
 interface Update {
@@ -155,26 +154,11 @@ async function follow(outer: Host): Promise<void> {
   ]).finally(() => end.abort());
 }
 
-function create(): ServiceInstance<Host> {
-  return {
-    start(given) {
-      const end = new AbortController();
-      const host = { ...given, signal: end.signal };
-      const changed = new Notifier();
-      whenAborted(
-        end.signal,
-        host.nodes.onChange(() => changed.notify()),
-      );
-      void keepWatching("cannot enforce the guards of Services", host, async () => {
-        await changed.until(() => hasReplica(host), end.signal);
-        await follow(host);
-      });
-      return { [Symbol.asyncDispose]: async () => end.abort() };
-    },
-  };
-}
-
 /** Keeps a middleware for each step of each Service's guard, and the source ranges of each allow list. */
 export function traefikGuards(): NodeService {
-  return { name: "traefik-guards", create };
+  return defineService("traefik-guards", () => ({
+    runsOn: "replicas",
+    run: follow,
+    failureMessage: "cannot enforce the guards of Services",
+  }));
 }

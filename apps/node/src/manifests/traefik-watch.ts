@@ -1,16 +1,11 @@
 /** The service that reports an outdated Traefik. An upgrade of Revoada restarts no program, so it cannot update Traefik by itself. */
-import type { NodeService, Revision, ServiceHost, ServiceInstance, ServiceProblem } from "@revoada/fabric";
-import { fieldOf, keepWatching, Notifier, whenAborted } from "@revoada/utils";
+import type { NodeService, Revision, ServiceHost, ServiceProblem } from "@revoada/fabric";
+import { defineService, type ServiceDefinition } from "@revoada/service-kit";
+import { hasReplica } from "@revoada/service-kit/internal";
+import { fieldOf } from "@revoada/utils";
 import { bundledTag, fieldAt, isFromManifest, olderTraefikIn, traefikRef } from "./traefik.ts";
 
-type Host = Pick<ServiceHost, "node" | "nodes" | "objects" | "clock" | "logger" | "signal">;
-
 const progressMs = 3_600_000;
-
-export function hasReplica({ node, nodes }: Host): boolean {
-  const record = nodes.formation().nodes.get(node.id);
-  return record !== undefined && record.limitedTo === undefined && record.replica !== "none";
-}
 
 /** The pod of a lost machine stays in the catalog, but is not ready. */
 function isServing(pod: unknown): boolean {
@@ -39,9 +34,9 @@ export async function outdatedTraefik(
   return running && describe(running.tag, "its update has not finished; see revoada list pods -n traefik");
 }
 
-function create(): ServiceInstance<Host> {
+function create(): ServiceDefinition {
   let problems: readonly ServiceProblem[] = [];
-  const watch = async ({ objects, signal }: Host): Promise<void> => {
+  const watch = async ({ objects, signal }: ServiceHost): Promise<void> => {
     const options = { consistency: "stale", signal } as const;
     const { group, kind, namespace, name } = traefikRef as Required<typeof traefikRef>;
     const readPods = async (): Promise<readonly unknown[]> =>
@@ -57,25 +52,14 @@ function create(): ServiceInstance<Host> {
       if (batch.type === "changes") await check();
   };
   return {
-    start(given) {
-      const end = new AbortController();
-      const host = { ...given, signal: end.signal };
-      const changed = new Notifier();
-      whenAborted(
-        end.signal,
-        host.nodes.onChange(() => changed.notify()),
-      );
-      void keepWatching("cannot watch the version of Traefik", host, async () => {
-        await changed.until(() => hasReplica(host), end.signal);
-        await watch(host);
-      });
-      return { [Symbol.asyncDispose]: async () => end.abort() };
-    },
-    problems: (host) => (problems.length > 0 && hasReplica(host) ? problems : []),
+    runsOn: "replicas",
+    run: watch,
+    failureMessage: "cannot watch the version of Traefik",
+    problems: (host) => (problems.length > 0 && hasReplica(host, host.node.id) ? problems : []),
   };
 }
 
 /** Warns in `health` while the cluster runs an older Traefik than this program brings. */
 export function traefikWatch(): NodeService {
-  return { name: "traefik-version", create };
+  return defineService("traefik-version", create);
 }
