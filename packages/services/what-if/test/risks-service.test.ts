@@ -9,7 +9,7 @@ function start(): Promise<TestCluster> {
   return new TestCluster({
     services: [risks()],
     workers: ["worker"],
-    extend: ({ cluster }) => ({ cluster: { ...cluster, declaration: { strategy: prescribedHomelab() } as never } }),
+    extend: ({ cluster }) => ({ cluster: { ...cluster, declaration: { strategy: prescribedHomelab() } } }),
   }).start();
 }
 
