@@ -2,24 +2,10 @@
 import type { AppsQuestion, AppsReport } from "@revoada/fabric";
 import { type Call, defineCall, type Schema } from "@revoada/service-kit";
 import type { Errand, Result } from "./ask/sender.ts";
+import { questionSchema } from "./question.ts";
 import { isPlainPath } from "./visit/annotation.ts";
 
-const maxWaitMs = 60_000;
 const maxErrandMs = 30_000;
-
-export type Question = AppsQuestion & { readonly waitMs: number };
-
-export function withWait(question: AppsQuestion): Question {
-  const { waitMs = question.ask === undefined ? 1_500 : 25_000 } = question;
-  return { ...question, waitMs: Math.max(0, Math.min(waitMs, maxWaitMs)) };
-}
-
-export const questionSchema: Schema<unknown, AppsQuestion> = (v) =>
-  v.strictObject({
-    details: v.nullish(v.boolean(), false),
-    ask: v.optional(v.union([v.literal("all"), v.array(v.string())], "expected all, or a list of the ids of apps")),
-    waitMs: v.optional(v.number()),
-  });
 
 /** Asks the leader, which checks for all. Its answer lacks backups and survival. */
 export const reportCall: Call<AppsQuestion, AppsReport> = defineCall<AppsQuestion, AppsReport>({

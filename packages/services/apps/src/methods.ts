@@ -1,8 +1,8 @@
 /** The methods behind `revoada apps`, for the daemon and the command line. */
 import type { App, AppsQuestion, AppsReport } from "@revoada/fabric";
-import { type Command, defineCommand, type SchemaBuilder } from "@revoada/service-kit";
+import { type Command, defineCommand, type SchemaBuilder } from "@revoada/service-kit/internal/command";
 import { dayMs, fieldOf } from "@revoada/utils";
-import { questionSchema } from "./calls.ts";
+import { questionSchema } from "./question.ts";
 
 const maxMuteMs = 3650 * dayMs;
 

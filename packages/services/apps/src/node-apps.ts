@@ -2,7 +2,7 @@
 import { type App, type AppsReport, FabricError, InvalidValueError, isFabricError } from "@revoada/fabric";
 import { isLeader, isLimited, refuseLimited } from "@revoada/service-kit/internal";
 import { hint, ignore, messageOf, Notifier, sleep, unlessAborted, waitAtMost, whenAborted } from "@revoada/utils";
-import { errandCall, type Question, reportCall, withWait } from "./calls.ts";
+import { errandCall, reportCall } from "./calls.ts";
 import type { Checker } from "./checker.ts";
 import { byName, unknownApp } from "./describe.ts";
 import type { AppsHost } from "./host.ts";
@@ -10,6 +10,7 @@ import { withChange } from "./judge/history.ts";
 import { Machines } from "./judge/machines.ts";
 import type { MutedApp } from "./methods.ts";
 import type { MonitoringGaps } from "./monitoring-gaps.ts";
+import { type Question, withWait } from "./question.ts";
 import { type Mute, Store } from "./store.ts";
 
 /** What the way to the leader and back may add to a wait. */

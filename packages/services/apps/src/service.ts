@@ -2,12 +2,13 @@
 import { appsKey, type NodeService, type ServiceHost } from "@revoada/fabric";
 import { defineService } from "@revoada/service-kit";
 import { Sender } from "./ask/sender.ts";
-import { errandCall, reportCall, withWait } from "./calls.ts";
+import { errandCall, reportCall } from "./calls.ts";
 import { serviceName } from "./host.ts";
 import { muteApp, reportApps, unmuteApp } from "./methods.ts";
 import { reportMetrics } from "./metrics.ts";
 import { MonitoringGaps } from "./monitoring-gaps.ts";
 import { NodeApps } from "./node-apps.ts";
+import { withWait } from "./question.ts";
 
 type Gaps = Pick<MonitoringGaps, "beganMs" | "mark">;
 

@@ -1,10 +1,10 @@
 /** The methods behind `revoada what-if` and `revoada risk`, for the daemon and the command line. */
 import type { Risk, RiskReport, RiskWarning } from "@revoada/fabric";
-import { type Command, defineCommand, type SchemaBuilder } from "@revoada/service-kit";
+import { type Command, defineCommand, type SchemaBuilder } from "@revoada/service-kit/internal/command";
 import type { Question } from "./key.ts";
 import type { Prediction } from "./prediction.ts";
 import { questionSchema } from "./question.ts";
-import { requestSchema, type RiskQuestion, type RiskRequest } from "./risks/calls.ts";
+import { requestSchema, type RiskQuestion, type RiskRequest } from "./risks/request.ts";
 
 /** The answer of `risk.list`. */
 export interface RiskList extends RiskReport {

@@ -36,7 +36,7 @@ export function ownWeakness(cluster: Pick<ServiceCluster, "replica">): string {
   return quorum ? "" : "no-leader";
 }
 
-type VoterHost = CallerHost & Pick<ServiceHost, "cluster">;
+type VoterHost = CallerHost & Pick<ServiceHost, "cluster" | "nodes">;
 
 /** Asks twice, since a busy voter may miss one question. */
 async function askVoter(host: VoterHost, id: NodeId): Promise<string> {

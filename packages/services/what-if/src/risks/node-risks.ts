@@ -11,11 +11,12 @@ import { NodeRestrictedError } from "@revoada/fabric/internal";
 import { type RecordHost, transact } from "@revoada/service-kit";
 import { messageOf, waitAtMost } from "@revoada/utils";
 import type { RiskList } from "../methods.ts";
-import { maxWaitMs, type RiskAnswer, type RiskRequest, risksCall } from "./calls.ts";
+import { type RiskAnswer, risksCall } from "./calls.ts";
 import { outgrownWarning } from "./growth.ts";
 import { nodesVersion } from "./nodes-version.ts";
 import { acceptanceRecords } from "./records.ts";
 import { type Acceptances, type Assessment, assessOnlyMachine, reportOf, unknownReport } from "./report.ts";
+import { maxWaitMs, type RiskRequest } from "./request.ts";
 import { StandingAnswer, type StateCopy } from "./standing-answer.ts";
 
 /** What the way to the leader and back may add to a wait. */

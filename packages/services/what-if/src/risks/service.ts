@@ -1,10 +1,11 @@
 import { type ClusterRisks, type NodeService, risksKey } from "@revoada/fabric";
 import { defineService } from "@revoada/service-kit";
 import { acceptRisk, listRisks, reportRisks, unacceptRisk } from "../methods.ts";
-import { maxWaitMs, risksCall } from "./calls.ts";
+import { risksCall } from "./calls.ts";
 import { warnWhenOutgrown } from "./growth.ts";
 import { reportMetrics } from "./metrics.ts";
 import { NodeRisks } from "./node-risks.ts";
+import { maxWaitMs } from "./request.ts";
 
 const defaultWaitMs = 10_000;
 
