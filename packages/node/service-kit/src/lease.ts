@@ -3,7 +3,7 @@ import { FabricError, type Fence, isFabricError, type LeaseId, type ServiceHost 
 import { ignore, sleep, unlessCode } from "@revoada/utils";
 
 /** A new leader restarts all leases, so an election must not end the work. */
-const maxSilenceMs = 60_000;
+const defaultSilenceMs = 60_000;
 
 /** Options of {@link holdLease}. */
 export interface HoldLeaseOptions {
@@ -17,6 +17,8 @@ export interface HoldLeaseOptions {
   readonly renewMs?: number;
   /** Ends a lease of the same name and `holder` first, as one from before a restart. Only for work that a node does once at a time. */
   readonly replacesOwn?: boolean;
+  /** How long the work goes on without a confirmed renewal. `Infinity` suits work whose every effect is fenced. Default: 60 s, or three times `renewMs`. */
+  readonly maxSilenceMs?: number;
   /** How long the disposal waits for the cluster to end the lease. Default: 1 s. */
   readonly releaseTimeoutMs?: number;
   /** Replaces `SERVICE_LEASE_LOST`. `why` completes "the lease …". */
@@ -29,7 +31,7 @@ export interface HeldLease extends AsyncDisposable {
   readonly id: LeaseId;
   /** Makes a write fail once the lease has ended. Only this is safe: a node that is cut off learns of the end late. */
   readonly fence: Fence;
-  /** Aborts with `SERVICE_LEASE_LOST` when the cluster has ended the lease, or has confirmed no renewal for 60 s. Also at disposal, and with the host's. */
+  /** Aborts with `SERVICE_LEASE_LOST` when the cluster has ended the lease, or has confirmed no renewal for `maxSilenceMs`. Also at disposal, and with the host's. */
   readonly signal: AbortSignal;
   /** Rejects unless the lease is held now. Call it before a step that no fence protects. */
   confirm(): Promise<void>;
@@ -50,8 +52,13 @@ export function keepLease(
   host: LeaseHost,
   id: LeaseId,
   renewMs: number,
-  { releaseTimeoutMs = 1_000, lost = leaseLost }: Pick<HoldLeaseOptions, "releaseTimeoutMs" | "lost"> = {},
+  options: Pick<HoldLeaseOptions, "maxSilenceMs" | "releaseTimeoutMs" | "lost"> = {},
 ): Omit<HeldLease, "fence"> {
+  const {
+    maxSilenceMs = Math.max(defaultSilenceMs, 3 * renewMs),
+    releaseTimeoutMs = 1_000,
+    lost = leaseLost,
+  } = options;
   const { clock } = host;
   const { leases } = host.catalog;
   const end = new AbortController();
@@ -59,13 +66,13 @@ export function keepLease(
   const lose = (why: string): void => end.abort(lost(why));
   // A timer of its own, because a renewal may hang.
   const startWatchdog = (): (() => void) =>
-    clock.schedule(Math.max(maxSilenceMs, 3 * renewMs), () => lose("could not be renewed"));
+    maxSilenceMs === Infinity ? () => {} : clock.schedule(maxSilenceMs, () => lose("could not be renewed"));
   let stopWatchdog = startWatchdog();
   signal.addEventListener("abort", () => stopWatchdog(), { once: true });
   if (signal.aborted) stopWatchdog();
-  const renew = async (options: { readonly timeoutMs?: number }): Promise<void> => {
+  const renew = async (wait: { readonly timeoutMs?: number }): Promise<void> => {
     signal.throwIfAborted();
-    await leases.keepAlive(id, { ...options, signal }).catch((error: unknown) => {
+    await leases.keepAlive(id, { ...wait, signal }).catch((error: unknown) => {
       if (isFabricError(error, "CATALOG_LEASE_NOT_FOUND")) lose("has ended");
       else throw error;
     });

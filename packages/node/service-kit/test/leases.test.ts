@@ -28,6 +28,14 @@ test("a lease outlasts a short loss of the quorum, but not a long one", async ()
   expect(lease?.signal.reason).toMatchObject({ code: "SERVICE_LEASE_LOST" });
 });
 
+test("a lease without a limit on silence outlasts any loss of the quorum", async () => {
+  await using cluster = await start();
+  await using lease = await holdLease(cluster.leader.host, { ...work, maxSilenceMs: Infinity });
+  cluster.setQuorum(false);
+  await cluster.pass(600_000);
+  expect(lease?.signal.aborted).toBe(false);
+});
+
 test("a lease whose renewals hang is lost", async () => {
   await using cluster = await start();
   const { clock, catalog } = cluster.leader.host;
