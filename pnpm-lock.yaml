@@ -1658,6 +1658,9 @@ importers:
 
   packages/services/apps:
     dependencies:
+      '@revoada/service-kit':
+        specifier: workspace:^
+        version: link:../../node/service-kit
       '@revoada/utils':
         specifier: workspace:^
         version: link:../../internal/utils
@@ -1816,6 +1819,9 @@ importers:
 
   packages/services/https:
     dependencies:
+      '@revoada/service-kit':
+        specifier: workspace:^
+        version: link:../../node/service-kit
       '@revoada/utils':
         specifier: workspace:^
         version: link:../../internal/utils
@@ -1857,6 +1863,9 @@ importers:
       '@revoada/pod-host':
         specifier: workspace:^
         version: link:../../pods/pod-host
+      '@revoada/service-kit':
+        specifier: workspace:^
+        version: link:../../node/service-kit
       '@revoada/standby':
         specifier: workspace:^
         version: link:../standby
@@ -1913,6 +1922,9 @@ importers:
       '@revoada/pod-host':
         specifier: workspace:^
         version: link:../../pods/pod-host
+      '@revoada/service-kit':
+        specifier: workspace:^
+        version: link:../../node/service-kit
       '@revoada/standby':
         specifier: workspace:^
         version: link:../standby

@@ -1,6 +1,5 @@
-/** The methods behind `revoada https`. */
+/** What `revoada https` does on the node. */
 import type { Consistency } from "@revoada/fabric";
-import { NodeRestrictedError } from "@revoada/fabric/internal";
 import { unlessCode } from "@revoada/utils";
 import { removeRoute } from "./challenge/route.ts";
 import { enableCommand } from "./conventions.ts";
@@ -9,9 +8,10 @@ import { type Assessment, plan } from "./core/plan.ts";
 import { HttpsError } from "./errors.ts";
 import { dutyName, type HttpsHost, isMaster, readinessOfPeers } from "./host.ts";
 import { LegoSession } from "./lego/session.ts";
+import type { HttpsOrder } from "./methods.ts";
 import { annotate, listIngresses } from "./objects/ingress.ts";
 import { ensureMarker, removeMarker } from "./objects/marker.ts";
-import { textAt } from "./objects/values.ts";
+import { settingsRecord } from "./records.ts";
 import { type HttpsReport, statusOf } from "./report.ts";
 import { challengeOf, parseSettings, type Settings } from "./settings.ts";
 import { Store } from "./store.ts";
@@ -22,22 +22,20 @@ export class Commands {
   readonly #store: Store;
 
   constructor(host: HttpsHost) {
-    if (host.nodes.formation().nodes.get(host.node.id)?.limitedTo !== undefined)
-      throw new NodeRestrictedError("manage automatic HTTPS");
     this.#host = host;
     this.#store = new Store(host);
   }
 
-  async enable(parameters: unknown): Promise<HttpsReport> {
+  async enable(order: HttpsOrder): Promise<HttpsReport> {
     const host = this.#host;
-    const { settings, variables } = parseSettings(parameters);
+    const { settings, variables } = parseSettings(order);
     const known = await this.#store.account(settings).catch(unlessCode("ACCESS_SECRET_UNREADABLE"));
     if (!isMaster(host, host.node.id) && readinessOfPeers(host).length === 0)
-      throw new HttpsError("HTTPS_NO_MASTER", "no master can order certificates; upgrade one first");
+      throw new HttpsError("HTTPS_NO_MASTER", "no live master runs the service https");
     await using lego = await LegoSession.open(host, settings, variables);
     await this.#store.enable(settings, variables, await lego.register(known));
     await ensureMarker(host, settings, await this.#store.claims());
-    return await this.retry({});
+    return await this.retry("");
   }
 
   /** Can be repeated if it was interrupted. */
@@ -58,7 +56,7 @@ export class Commands {
     const { cluster, catalog, nodes } = this.#host;
     const replica = cluster.replica();
     const consistency = replica.holdsReplica() && !replica.consensus.status().quorum ? "stale" : "linearizable";
-    const settings = await this.#store.settings(consistency);
+    const settings = await settingsRecord.get(this.#host, { consistency });
     if (settings === undefined) return { certificates: [] };
     const { server, email, dns, domains } = settings;
     const holder = catalog.leases.duties().find(({ duty }) => duty === dutyName)?.holder;
@@ -70,9 +68,10 @@ export class Commands {
     };
   }
 
-  async retry(parameters: unknown): Promise<HttpsReport> {
-    const name = normalizeHost(textAt(parameters, "host"));
-    const settings = await this.#store.settings("linearizable");
+  /** An empty name stands for all hosts. */
+  async retry(hostName: string): Promise<HttpsReport> {
+    const name = normalizeHost(hostName);
+    const settings = await settingsRecord.get(this.#host);
     if (settings === undefined) throw new HttpsError("HTTPS_OFF", `automatic HTTPS is off. Run: ${enableCommand}`);
     const chosen = (await this.#assess(settings, "linearizable")).filter(
       ({ hosts }) => name === "" || covers(hosts, name),

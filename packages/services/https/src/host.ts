@@ -21,9 +21,6 @@ export type HttpsHost = Pick<
 /** Also the owner of its catalog keys, its folder, and the gossip key of the nodes that run it. */
 export const serviceName = "https";
 export const dutyName = "revoada.https";
-export const settingsKey = "settings";
-/** Its watches need no reports of progress, which would wake an idle node. */
-export const progressMs = 3_600_000;
 
 /** The gossiped value: `ready` while the service is on and the node's lego can do the work. */
 export type Readiness = "ready" | "idle";

@@ -1,25 +1,36 @@
 import type { ResourceRef, ResourceSelector, Revision, ServiceProblem, ServiceStatus } from "@revoada/fabric";
 import { privateKey } from "@revoada/fabric/objects";
+import { type HeldLease, holdLease } from "@revoada/service-kit";
 import { alignedDelayMs, isClockSet, keepWatching, sleep } from "@revoada/utils";
 import { Advisor } from "./advisor.ts";
 import { type Authority, legoAuthority } from "./authority.ts";
 import { Changes } from "./changes.ts";
 import type { Facts } from "./core/facts.ts";
 import { type Assessment, plan } from "./core/plan.ts";
-import { gossipReadiness, type HttpsHost, progressMs, readinessOfPeers, serviceName } from "./host.ts";
+import { dutyName, gossipReadiness, type HttpsHost, readinessOfPeers, serviceName } from "./host.ts";
 import { Issuer } from "./issuer.ts";
 import { ingressKind } from "./objects/ingress.ts";
+import { settingsRecord } from "./records.ts";
 import { problemsOf, setGauges } from "./report.ts";
 import type { Settings } from "./settings.ts";
-import { Store } from "./store.ts";
 import { Surveyor } from "./survey.ts";
-import { takeTenure } from "./tenure.ts";
 
 const surveyMs = 60_000;
+/** The watches need no reports of progress, which would wake an idle node. */
+const progressMs = 3_600_000;
 /** Lets another master take the lease first. */
 const yieldMs = 3_000;
 /** Without it, two quick masters could pass the lease back and forth, and never to a third. */
 const maxJitterMs = 500;
+
+/** Takes the lease of the master that orders. A singleton duty would renew one while the service is off, and could not prefer masters with lego. */
+async function takeLease(host: HttpsHost): Promise<HeldLease | undefined> {
+  const holder = host.node.id;
+  // A grant that is refused would still be written to the log.
+  if (host.catalog.leases.duties().some((held) => held.duty === dutyName && held.holder !== holder)) return undefined;
+  // Without a quorum the work goes on, so that a certificate under way is not lost. A new order needs a fenced write.
+  return holdLease(host, { name: dutyName, holder, replacesOwn: true, maxSilenceMs: Infinity });
+}
 
 /** A master while the service is on, for one version of the settings. Each judges the certificates itself, so health also fails if none orders. */
 export class RunningHttps {
@@ -28,7 +39,7 @@ export class RunningHttps {
   readonly #authority: Authority;
   readonly #surveyor: Surveyor;
   readonly #changes = new Changes();
-  /** Outlasts a tenure, since failures pass the lease back and forth. */
+  /** Outlasts the lease, since failures pass that back and forth. */
   readonly #advisor = new Advisor();
   #facts: Facts | undefined;
   #obstacle: string | undefined;
@@ -119,15 +130,15 @@ export class RunningHttps {
     if (await this.#issue()) await sleep(yieldMs, host);
   }
 
-  /** False if another master has the lease. */
+  /** Orders certificates for as long as this master holds the lease. Resolves with false if another has it. */
   async #issue(): Promise<boolean> {
-    await using tenure = await takeTenure(this.#host);
-    if (tenure === undefined) return false;
-    const host = { ...this.#host, signal: tenure.signal };
+    await using lease = await takeLease(this.#host);
+    if (lease === undefined) return false;
+    const host = { ...this.#host, signal: lease.signal };
     const settings = this.#settings;
     // `disable` revokes only a lease that it finds.
-    if (JSON.stringify(await new Store(host).settings("linearizable")) !== JSON.stringify(settings)) return true;
-    const context = { host, settings, fence: tenure.fence, surveyor: this.#surveyor, authority: this.#authority };
+    if (JSON.stringify(await settingsRecord.get(host)) !== JSON.stringify(settings)) return true;
+    const context = { host, settings, fence: lease.fence, surveyor: this.#surveyor, authority: this.#authority };
     await new Issuer(context, this.#changes, this.#advisor).run();
     return true;
   }

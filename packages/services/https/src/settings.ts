@@ -1,9 +1,10 @@
 /** The parameters of `revoada https enable`. */
 import { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
-import { FieldReader, formatAddress, isRecord, messageOf, parseAddress } from "@revoada/utils";
+import { formatAddress, messageOf, parseAddress } from "@revoada/utils";
 import { isDnsName, normalizeHost } from "./core/hosts.ts";
 import { HttpsError } from "./errors.ts";
+import type { HttpsOrder } from "./methods.ts";
 
 const production = "https://acme-v02.api.letsencrypt.org/directory";
 const staging = "https://acme-staging-v02.api.letsencrypt.org/directory";
@@ -38,23 +39,23 @@ function refuse(message: string): never {
   throw new HttpsError("HTTPS_INVALID", message);
 }
 
-function parseServer(value: unknown): string {
+function parseServer(value: string): string {
   if (value === "staging") return staging;
-  const url = typeof value === "string" ? URL.parse(value) : null;
+  const url = URL.parse(value);
   if (url?.protocol === "https:" && url.username === "" && url.password === "") return url.href;
   return refuse("--server must be staging, or the https:// URL of an ACME directory without a password");
 }
 
-function parseEmail(value: unknown): string {
+function parseEmail(value: string | undefined): string {
   if (value === undefined) refuse("--email is required: the authority ties the account to it");
   // lego names a folder and a file after it.
-  if (typeof value === "string" && /^\w[\w.+'=-]{0,63}@[\w.-]{1,180}$/.test(value)) return value;
+  if (/^\w[\w.+'=-]{0,63}@[\w.-]{1,180}$/.test(value)) return value;
   return refuse(`--email: ${JSON.stringify(value)} is not a mail address`);
 }
 
 /** Keeps only the certificates, in case the file has a key too. */
-function parseCa(value: unknown): string {
-  const blocks = String(value).match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g);
+function parseCa(value: string): string {
+  const blocks = value.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g);
   if (blocks === null) refuse("--ca-file holds no certificate in PEM format");
   try {
     return blocks.map((block) => new X509Certificate(block).toString()).join("");
@@ -63,62 +64,57 @@ function parseCa(value: unknown): string {
   }
 }
 
-function parseProvider(value: unknown): string {
+function parseProvider(value: string): string {
   if (value === "manual") refuse("--dns manual cannot renew unattended; use a provider, or exec with a script");
-  if (typeof value === "string" && /^[a-z\d][a-z\d-]{0,62}$/.test(value)) return value;
+  if (/^[a-z\d][a-z\d-]{0,62}$/.test(value)) return value;
   return refuse(`--dns: ${JSON.stringify(value)} is not a provider. To list them, run: lego dnshelp`);
 }
 
-function parseResolver(value: unknown): string {
-  const { host, port } = parseAddress(value) ?? { host: String(value), port: 53 };
+function parseResolver(value: string): string {
+  const { host, port } = parseAddress(value) ?? { host: value, port: 53 };
   if (isIP(host) !== 0 && port > 0) return formatAddress(host, port);
   return refuse(`--resolver: ${JSON.stringify(value)} is not IP or IP:PORT`);
 }
 
-function parseDomain(value: unknown): string {
-  const domain = normalizeHost(String(value));
+function parseDomain(value: string): string {
+  const domain = normalizeHost(value);
   return isDnsName(domain) ? domain : refuse(`--domain: ${JSON.stringify(value)} is not a name such as example.org`);
 }
 
-function parsePort(value: unknown): number {
-  if (typeof value === "number" && Number.isInteger(value) && value >= 1 && value <= 65_535) return value;
+function parsePort(value: number): number {
+  if (Number.isInteger(value) && value >= 1 && value <= 65_535) return value;
   return refuse(`--challenge-port: ${JSON.stringify(value)} is not from 1 to 65535`);
 }
 
 /** Its messages quote no value. */
-function parseVariables(value: unknown): Variables {
-  if (!isRecord(value)) refuse("the variables must be a map");
+function parseVariables(value: Variables): Variables {
   for (const [name, text] of Object.entries(value)) {
-    if (!/^\w+$/.test(name) || typeof text !== "string" || text.includes("\0")) refuse("a variable is not NAME=TEXT");
+    if (!/^\w+$/.test(name) || text.includes("\0")) refuse("a variable is not NAME=TEXT");
     if (reservedVariable.test(name)) refuse(`--variables-file cannot set ${name}. See: revoada https enable --help`);
   }
   const { LEGO_EAB_KID: id, LEGO_EAB_HMAC: key } = value;
   if ((id === undefined) !== (key === undefined)) refuse("set both LEGO_EAB_KID and LEGO_EAB_HMAC");
-  return value as Variables;
+  return value;
 }
 
-export function parseSettings(parameters: unknown): { readonly settings: Settings; readonly variables: Variables } {
-  const fields = new FieldReader(parameters, "https");
-  const listOf = (name: string): readonly unknown[] => [fields.take(name) ?? []].flat();
-  const port = fields.optional("challengePort", parsePort);
+export function parseSettings(order: HttpsOrder): { readonly settings: Settings; readonly variables: Variables } {
+  const { server = production, ca, dns, challengePort: port, acceptsTerms } = order;
   const settings: Settings = {
-    server: fields.optional("server", parseServer) ?? production,
-    email: fields.read("email", parseEmail),
-    ca: fields.optional("ca", parseCa),
-    dns: fields.optional("dns", parseProvider),
-    skipsPropagationCheck: fields.boolean("skipsPropagationCheck", false),
-    resolvers: listOf("resolvers").map(parseResolver),
-    domains: listOf("domains").map(parseDomain),
-    challengePort: port ?? defaultChallengePort,
+    server: parseServer(server),
+    email: parseEmail(order.email),
+    ca: ca === undefined ? undefined : parseCa(ca),
+    dns: dns === undefined ? undefined : parseProvider(dns),
+    skipsPropagationCheck: order.skipsPropagationCheck ?? false,
+    resolvers: [order.resolvers ?? []].flat().map(parseResolver),
+    domains: [order.domains ?? []].flat().map(parseDomain),
+    challengePort: parsePort(port ?? defaultChallengePort),
   };
-  const variables = fields.optional("variables", parseVariables) ?? {};
-  const acceptsTerms = fields.boolean("acceptsTerms", false);
-  fields.finish();
+  const variables = parseVariables(order.variables ?? {});
   if (settings.dns === undefined && settings.skipsPropagationCheck) refuse("--skip-propagation-check needs --dns");
   if (settings.dns !== undefined && port !== undefined) refuse("--challenge-port has no effect with --dns");
   const unused = Object.keys(variables).find((name) => !/^(LEGO_|SSL_CERT_)|_PROXY$/i.test(name));
   if (settings.dns === undefined && unused !== undefined) refuse(`the variable ${unused} has no effect without --dns`);
-  if (!acceptsTerms) {
+  if (acceptsTerms !== true) {
     const place = [production, staging].includes(settings.server)
       ? "https://letsencrypt.org/repository/"
       : settings.server;

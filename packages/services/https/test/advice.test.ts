@@ -38,10 +38,10 @@ test("an early window sets the renewal, which names the certificate that it repl
   const { chain } = keyPairIn((await world.secret("shop")) ?? {});
   await world.skipDays(19.9);
   expect(world.orders).toHaveLength(1);
-  expect(world.b.running?.problems()).toEqual([]);
+  expect(world.b.problems()).toEqual([]);
   await world.skipDays(2.1);
   expect(world.orders).toMatchObject([{ replaces: undefined }, { replaces: chain }]);
-  expect(await new Store(world.hostOf(world.a)).advice()).toMatchObject([{ certificate: certificateId(2) }]);
+  expect(await new Store(world.a.host).advice()).toMatchObject([{ certificate: certificateId(2) }]);
 });
 
 test("a late window does not put the renewal off beyond two thirds, when earlier releases expect it", async () => {
@@ -67,7 +67,7 @@ test.for([
 test("another master keeps the time that was chosen", async () => {
   const world = await advised(20);
   const before = await world.status("shop");
-  world.a.end.abort();
+  await world.a.stop();
   await world.pass(70);
   expect(world.questions).toHaveLength(2);
   expect(await world.status("shop")).toEqual(before);
@@ -79,7 +79,7 @@ test("a revoked certificate is replaced after the next question, and is not over
   while (world.orders.length === 1 && world.questions.length < 3) await world.pass(5);
   expect(world.questions).toHaveLength(2);
   expect(world.orders).toHaveLength(2);
-  expect(world.b.running?.problems()).toEqual([]);
+  expect(world.b.problems()).toEqual([]);
 });
 
 test("an authority that always wants a renewal gets two orders a day", async () => {

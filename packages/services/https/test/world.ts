@@ -1,24 +1,17 @@
-/** Two masters on a virtual clock. The loops are real; the test plays the authority. */
-import {
-  type CatalogTransaction,
-  FabricError,
-  type ObjectValue,
-  type ResourceRef,
-  silentLogger,
-  silentMetrics,
-} from "@revoada/fabric";
-import { jsonObjectCodec, memoryCatalog, seededRandom, virtualClock } from "@revoada/fabric/memory";
+/** Two masters on a virtual clock. The service is real; the test plays the authority. */
+import type { ObjectValue, ResourceRef } from "@revoada/fabric";
+import { jsonObjectCodec } from "@revoada/fabric/memory";
 import { objectCatalog } from "@revoada/fabric/objects";
 import { certificatesOf } from "@revoada/https";
+import { TestCluster, type TestNode } from "@revoada/service-kit/testing";
 import { dayMs, sleepOrThrow } from "@revoada/utils";
-import { expect, onTestFinished } from "vitest";
+import { expect, onTestFinished, vi } from "vitest";
 import type { Authority } from "../src/authority.ts";
-import type { Failure } from "../src/core/history.ts";
-import type { HttpsHost } from "../src/host.ts";
 import { ingressKind } from "../src/objects/ingress.ts";
 import { annotationsOf } from "../src/objects/values.ts";
 import type { RenewalInfo } from "../src/renewal-info.ts";
 import { RunningHttps } from "../src/running.ts";
+import { httpsService } from "../src/service.ts";
 import { parseSettings } from "../src/settings.ts";
 import { Store } from "../src/store.ts";
 import { keyPair } from "./key-pair.ts";
@@ -31,95 +24,41 @@ export const ingressIn = (namespace: string) => ({ ...ingressKind, namespace, na
 export const certificateId = (serial: number) => `a2V5.${Buffer.of(serial).toString("base64url")}`;
 const secretIn = (namespace: string) => ({ kind: "Secret", namespace, name: "tls" });
 
-class Master {
-  readonly id: string;
-  readonly status = "alive";
-  readonly keys = new Map<string, string>();
-  end = new AbortController();
-  running: RunningHttps | undefined;
-  obstacle: string | undefined;
-  failure: Failure | undefined;
-  hasAri = false;
-
-  constructor(id: string) {
-    this.id = id;
-  }
-}
-
-/** One lease, which ends only when it is revoked. Renewals never notice that, so only the fence stops a former holder. */
-class Leases {
-  readonly #listeners = new Set<() => void>();
-  #granted = 0;
-  held: { duty: string; holder: string; lease: number } | undefined;
-
-  duties() {
-    return this.held === undefined ? [] : [this.held];
-  }
-
-  async grant({ duty, holder }: { duty: string; holder: string }) {
-    this.#granted += 1;
-    this.held = { duty, holder, lease: this.#granted };
-    return { id: this.#granted, token: { index: this.#granted } };
-  }
-
-  async keepAlive() {}
-
-  async revoke(id: number | undefined) {
-    if (this.held?.lease === id) this.held = undefined;
-    for (const listener of this.#listeners) listener();
-  }
-
-  onDutiesChange(listener: () => void) {
-    this.#listeners.add(listener);
-    return () => this.#listeners.delete(listener);
-  }
-}
+type Master = TestNode & { hasAri: boolean };
 
 export class World {
-  readonly clock = virtualClock();
-  readonly leases = new Leases();
-  readonly a = new Master("a");
-  readonly b = new Master("b");
+  readonly cluster: TestCluster = new TestCluster({
+    voters: ["a", "b"],
+    services: (node) => [
+      httpsService(async (host, stored) => new RunningHttps(host, stored, this.#authorityOf(node as Master))),
+    ],
+  });
+  readonly clock = this.cluster.clock;
+  readonly a: Master = Object.assign(this.cluster.node("a"), { hasAri: false });
+  readonly b: Master = Object.assign(this.cluster.node("b"), { hasAri: false });
+  readonly objects = objectCatalog(this.cluster.catalog, jsonObjectCodec());
   readonly orders: { readonly by: string; readonly names: readonly string[]; readonly replaces: string | undefined }[] =
     [];
   /** The ids of the certificates that the authority was asked about. */
   readonly questions: string[] = [];
   advise: (id: string) => RenewalInfo | undefined = () => undefined;
-  readonly #stored = memoryCatalog();
-  readonly #catalog = {
-    leases: this.leases,
-    revision: () => this.#stored.revision(),
-    get: this.#stored.get.bind(this.#stored),
-    range: this.#stored.range.bind(this.#stored),
-    watch: this.#stored.watch.bind(this.#stored),
-    txn: async (transaction: CatalogTransaction) => {
-      if (transaction.fence !== undefined && transaction.fence.token.index !== this.leases.held?.lease)
-        throw new FabricError("CATALOG_FENCED", "fenced");
-      return this.#stored.txn(transaction);
-    },
-  };
-  readonly objects = objectCatalog(this.#catalog, jsonObjectCodec());
-  readonly #random = seededRandom(1);
-  readonly #errors: unknown[] = [];
 
   /** `a` has the lease. */
   static async start(): Promise<World> {
     const world = new World();
-    await new Store(world.hostOf(world.a)).enable(settings, {}, { url: "", key: "" });
+    onTestFinished(async () => {
+      await world.cluster[Symbol.asyncDispose]();
+      expect(world.cluster.logs.filter(({ level }) => level === "error")).toEqual([]);
+    });
+    await new Store(world.a.host).enable(settings, {}, { url: "", key: "" });
     for (const master of [world.a, world.b]) {
-      world.boot(master);
+      await master.start();
+      // It first removes lego's folder, in real time.
+      await vi.waitUntil(() => master.statuses().length > 0, { interval: 1 });
       await world.pass(1);
     }
-    expect(world.leases.held?.holder).toBe("a");
-    onTestFinished(() => expect(world.#errors).toEqual([]));
+    expect(world.b.host.catalog.leases.duties()).toMatchObject([{ holder: "a" }]);
     return world;
-  }
-
-  boot(master: Master): void {
-    master.end.abort();
-    master.end = new AbortController();
-    master.running = new RunningHttps(this.hostOf(master), settings, this.#authorityOf(master));
-    void master.running.run();
   }
 
   pass(seconds = orderSeconds + 2): Promise<void> {
@@ -154,47 +93,21 @@ export class World {
     return (await this.objects.get(secretIn(namespace)))?.value;
   }
 
-  hostOf(master: Master, record: object = { state: "active", role: "master", replica: "voter", flags: [] }): HttpsHost {
-    const masters = [this.a, this.b];
-    return {
-      node: { id: master.id, name: master.id },
-      nodes: {
-        formation: () => ({ nodes: new Map(masters.map(({ id }) => [id, record])) }),
-        membership: () => ({ members: new Map(masters.map((one) => [one.id, one])) }),
-        list: () => [],
-        onChange: () => () => undefined,
-      },
-      cluster: {
-        gossip: () => master.keys,
-        catalog: () => this.#catalog,
-        replica: () => ({ holdsReplica: () => false }),
-      },
-      catalog: this.#catalog,
-      objects: this.objects,
-      clock: this.clock,
-      random: this.#random,
-      metrics: silentMetrics,
-      logger: { ...silentLogger, error: (...line: unknown[]) => this.#errors.push(line) },
-      signal: master.end.signal,
-    } as unknown as HttpsHost;
-  }
-
   #authorityOf(master: Master): Authority {
     return {
       examine: async () => false,
-      obstacle: async () => master.obstacle,
+      obstacle: async () => undefined,
       followsAdvice: () => master.hasAri,
       renewalInfo: async (_host, _settings, id) => {
         this.questions.push(id);
         return this.advise(id);
       },
       order: async ({ host, names, replaces, record }) => {
-        if (master.obstacle !== undefined) return { message: master.obstacle, isOrdered: false };
         await record();
         const id = certificateId(this.orders.push({ by: master.id, names, replaces }));
         await sleepOrThrow(orderSeconds * 1000, host);
         const notBeforeMs = this.clock.wallMs();
-        return master.failure ?? keyPair({ id, names, notBeforeMs, notAfterMs: notBeforeMs + 90 * dayMs });
+        return keyPair({ id, names, notBeforeMs, notAfterMs: notBeforeMs + 90 * dayMs });
       },
     };
   }

@@ -1,5 +1,12 @@
-import { enableCommand, type HttpsReport } from "@revoada/https/internal";
-import { toPlain } from "@revoada/utils";
+import {
+  disableHttps,
+  enableCommand,
+  enableHttps,
+  type HttpsReport,
+  httpsStatus,
+  retryHttps,
+} from "@revoada/https/internal";
+import type { Command } from "@revoada/service-kit";
 import { textOf } from "../../config/text-file.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { readInput } from "../files.ts";
@@ -11,12 +18,9 @@ const maxCaBytes = 524_288;
 /** Longer than a registration with the authority. */
 const timeoutMs = 180_000;
 
-async function call(invocation: Invocation, verb: string, parameters: object = {}): Promise<HttpsReport> {
-  const options = { signal: invocation.io.signal, timeoutMs };
-  const report: unknown = await withNode(invocation, ({ control }) =>
-    control.call(`https.${verb}`, toPlain(parameters), options),
-  );
-  return report as HttpsReport;
+function call<Input>(invocation: Invocation, command: Command<Input, HttpsReport>, input: Input): Promise<HttpsReport> {
+  const { signal } = invocation.io;
+  return withNode(invocation, ({ control }) => command.call(control, input, { signal, timeoutMs }));
 }
 
 function renderCertificates(certificates: HttpsReport["certificates"], paint: Paint): string {
@@ -69,7 +73,7 @@ async function enable(invocation: Invocation): Promise<void> {
     domains: invocation.values("domain"),
     challengePort: numberFlag(invocation, "challenge-port", { least: 1, most: 65_535 }),
   };
-  showReport(invocation, await call(invocation, "enable", parameters));
+  showReport(invocation, await call(invocation, enableHttps, parameters));
 }
 
 /** `revoada https enable`, `status`, `retry` and `disable`. */
@@ -110,7 +114,7 @@ export const httpsCommands: readonly CommandSpec[] = [
     summary: "list the certificates of Ingresses, and why any is missing",
     flags: clientFlags,
     examples: [{ command: "revoada https status", meaning: "also shows when each is renewed" }],
-    run: async (invocation) => showReport(invocation, await call(invocation, "status")),
+    run: async (invocation) => showReport(invocation, await call(invocation, httpsStatus, undefined)),
   },
   {
     path: ["https", "retry"],
@@ -119,7 +123,7 @@ export const httpsCommands: readonly CommandSpec[] = [
     flags: clientFlags,
     examples: [{ command: "revoada https retry shop.example.org", meaning: "after correcting its DNS record" }],
     run: async (invocation) =>
-      showReport(invocation, await call(invocation, "retry", { host: invocation.arguments[0] })),
+      showReport(invocation, await call(invocation, retryHttps, { host: invocation.arguments[0] })),
   },
   {
     path: ["https", "disable"],
@@ -129,7 +133,7 @@ export const httpsCommands: readonly CommandSpec[] = [
     async run(invocation) {
       show(
         invocation,
-        await call(invocation, "disable"),
+        await call(invocation, disableHttps, undefined),
         () => "automatic HTTPS is off. The certificates stay, and are no longer renewed\n",
       );
     },
