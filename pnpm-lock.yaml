@@ -787,9 +787,6 @@ importers:
       '@noble/hashes':
         specifier: 'catalog:'
         version: 2.5.1
-      '@revoada/utils':
-        specifier: workspace:^
-        version: link:../internal/utils
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.13

@@ -11,6 +11,7 @@ export { collectChunks } from "../util/chunks.ts";
 export { compareBytes, equalBytes, keyAfter } from "../util/compare-bytes.ts";
 export { isDiskFull } from "../util/disk-errors.ts";
 export { Heap } from "../util/heap.ts";
+export { HintFeed } from "../util/hint-feed.ts";
 export { formatAddress, hostOf, isLoopback, parseAddress } from "../util/host-port.ts";
 export { mapAsync } from "../util/map-async.ts";
 export { Notifier } from "../util/notifier.ts";

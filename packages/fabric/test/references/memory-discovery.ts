@@ -1,7 +1,7 @@
 import type { AddressHint, Discovery, NodeId } from "@revoada/fabric";
 import { type DiscoveryFixture, virtualTime } from "@revoada/fabric/contract/discovery";
 import { virtualClock } from "@revoada/fabric/memory";
-import { HintFeed } from "@revoada/utils";
+import { HintFeed } from "../../src/util/hint-feed.ts";
 
 /** Ways in which a source can be wrong. */
 export type DiscoveryDefect =

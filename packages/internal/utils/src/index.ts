@@ -17,7 +17,6 @@ export {
   versionOfRelease,
 } from "./cluster-version.ts";
 export { readDuration, writeDuration } from "./go-duration.ts";
-export { HintFeed } from "./hint-feed.ts";
 export { formatIpv4, ipv4Number, isPublicIpv4 } from "./ipv4.ts";
 export { KeyedMutex } from "./keyed-mutex.ts";
 export { Mutex } from "./mutex.ts";

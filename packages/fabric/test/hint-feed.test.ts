@@ -1,6 +1,6 @@
 import type { AddressHint, NodeId } from "@revoada/fabric";
 import { describe, expect, test } from "vitest";
-import { HintFeed } from "../src/hint-feed.ts";
+import { HintFeed } from "../src/util/hint-feed.ts";
 
 const id = (letter: string): NodeId => letter.repeat(64) as NodeId;
 const hint = (letter: string, ...addresses: string[]): AddressHint => ({ source: "test", id: id(letter), addresses });

@@ -1,5 +1,6 @@
-import type { AddressHint } from "@revoada/fabric";
-import { Notifier, setBounded } from "@revoada/fabric/internal/util";
+import type { AddressHint } from "../seams/discovery.ts";
+import { Notifier } from "./notifier.ts";
+import { setBounded } from "./set-bounded.ts";
 
 const limitUnlessTold = 1024;
 
