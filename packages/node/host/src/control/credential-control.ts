@@ -3,11 +3,16 @@ import type { CommandRegistry } from "@revoada/service-kit/internal";
 import type { NodeServices } from "../node-services.ts";
 import * as methods from "./methods.ts";
 
+/** The command line of 0.6.0 fails on a report without this list, which named the nodes of releases before it. */
+async function withOutdatedNodes<Report extends object>(report: Promise<Report> | Report): Promise<Report> {
+  return { ...(await report), outdatedNodes: [] };
+}
+
 /** Registers the control methods of `revoada credential`. */
 export function registerCredentialControl(commands: CommandRegistry, services: NodeServices): void {
-  commands.answer(methods.credentialStatus, () => services.access.credentials.status());
+  commands.answer(methods.credentialStatus, () => withOutdatedNodes(services.access.credentials.status()));
   commands.answer(methods.listCredentials, async () => ({ credentials: await services.access.credentials.list() }));
-  commands.answer(methods.retireSigningKeys, () => services.access.credentials.retire());
+  commands.answer(methods.retireSigningKeys, () => withOutdatedNodes(services.access.credentials.retire()));
   commands.answer(methods.certificateAuthority, async () => {
     await services.access.credentials.status();
     return { certificate: await services.access.certificateAuthority() };
@@ -27,9 +32,13 @@ export function registerCredentialControl(commands: CommandRegistry, services: N
     const certificate = await services.access.signClient(request, { name: user, groups }, { ttlMs });
     return { certificate, authority: await services.access.certificateAuthority() };
   });
-  commands.answer(methods.revokeCredentials, ({ by: _by, ...order }) => services.access.credentials.revoke(order));
+  commands.answer(methods.revokeCredentials, ({ by: _by, ...order }) =>
+    withOutdatedNodes(services.access.credentials.revoke(order)),
+  );
   commands.answer(methods.rotateSigningKeys, ({ key, overlapMs }) => {
     const kinds = key === undefined ? keyKinds : [key];
-    return services.access.credentials.rotate({ kinds, overlapMs }, () => services.encryption.addKeys());
+    return withOutdatedNodes(
+      services.access.credentials.rotate({ kinds, overlapMs }, () => services.encryption.addKeys()),
+    );
   });
 }
