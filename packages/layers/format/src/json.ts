@@ -1,9 +1,10 @@
 import type { FormatAdapter, PlainValue, ResourceDocument } from "@revoada/fabric";
 import { formatResourceRef } from "@revoada/fabric/internal";
-import { encodeUtf8, stringifyJson } from "@revoada/utils";
+import { encodeUtf8 } from "@revoada/utils";
 import { FormatEmptyError, FormatInvalidError } from "./errors.ts";
 import { isNativeJson, parseJsonNatively } from "./json-native.ts";
 import { JsonReader } from "./json-text.ts";
+import { writeJson } from "./json-writer.ts";
 import { checkCount, PlainFault, toPlain } from "./plain.ts";
 import { resourcesOf } from "./resource-identity.ts";
 import { decodeText, positionOf } from "./text.ts";
@@ -17,11 +18,6 @@ const maxNativeLength = 262_144;
  */
 export function jsonFormat(): FormatAdapter {
   return { format: "json", decode: decodeJson, encode };
-}
-
-/** Writes a value as `JSON.stringify` does, and whole numbers beyond 2^53 - 1 with all their digits. */
-export function writeJson(value: PlainValue, indent = 0): string {
-  return stringifyJson(value, indent);
 }
 
 /** The `decode` of {@link jsonFormat}. */

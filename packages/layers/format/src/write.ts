@@ -6,5 +6,5 @@
  * @internal
  * @packageDocumentation
  */
-export { writeJson } from "./json.ts";
+export { writeJson } from "./json-writer.ts";
 export { writeYaml } from "./yaml/writer.ts";

@@ -2,7 +2,12 @@ import { BlockList } from "node:net";
 import { linkCheckKey } from "@revoada/backup/internal/service";
 import { type NodeService, type ServiceHost, type ServiceKey, serviceKey } from "@revoada/fabric";
 import { apiProbeKey } from "@revoada/host/internal/service";
-import { addressFitCall, addressList, type AddressReport, addressSet } from "@revoada/pod-host/internal/client";
+import {
+  addressFitCall,
+  addressList,
+  type AddressReport,
+  addressSet,
+} from "@revoada/pod-host/internal/address-methods";
 import { programsKey } from "@revoada/pod-host/internal/keys";
 import { defineService, type ServiceDefinition } from "@revoada/service-kit";
 import { ownInterfaces } from "@revoada/utils/node";

@@ -1,5 +1,4 @@
 /** For Revoada's own packages: what a command needs, which loads little. Any release may change it. */
-export { addressFitCall } from "../addresses/calls.ts";
 export { checkAddressPool } from "../addresses/core/pool.ts";
 export { addressList, addressSet } from "../addresses/methods.ts";
 export type { AddressOrder, AddressReport } from "../addresses/report.ts";
