@@ -1,6 +1,13 @@
 packages:
-  - packages/*
-  - packages/*/*
+  - packages/cluster
+  - packages/services/*
+  - packages/faces/*
+  - packages/pods/*
+  - packages/node/*
+  - packages/layers/*
+  - packages/internal/*
+  - packages/fabric
+  - packages/testing/*
   - apps/*
   - examples/*
 
