@@ -79,7 +79,7 @@ export class ClaimHold implements AsyncDisposable {
   readonly #context: VolumeNode;
   readonly #claims: readonly ClaimName[];
   readonly #options: HoldOptions;
-  /** Safety does not rest on its signal, which may be a minute late. The object of the hold ends with the lease, and the switch expects that object. */
+  /** Safety does not rest on its signal, which may be late. The object of the hold ends with the lease, and the switch expects that object. */
   readonly #lease: Omit<HeldLease, "fence">;
 
   constructor(context: VolumeNode, claims: readonly ClaimName[], options: HoldOptions, lease: LeaseId) {
@@ -89,6 +89,7 @@ export class ClaimHold implements AsyncDisposable {
     this.#options = options;
     const signal = AbortSignal.any([options.signal, context.signal]);
     this.#lease = keepLease({ ...context, signal }, lease, renewMs, {
+      maxSilenceMs: patienceMs,
       releaseTimeoutMs: renewMs,
       lost: (why) => new VolumeError("VOLUME_INTERRUPTED", `the hold ${why}`),
     });
