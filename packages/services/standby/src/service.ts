@@ -32,7 +32,7 @@ class LazyStandby implements AsyncDisposable {
   running: RunningStandby | undefined;
   readonly #started: Promise<ServiceHost>;
   readonly #options: StandbyOptions;
-  /** Replaces the host's signal, so that the holders outlast the services that stop before this one. */
+  /** Replaces the host's signal, because the holders also end after a leave, while the service still runs. */
   readonly #end = new AbortController();
   #loading: Promise<RunningStandby> | undefined;
 
