@@ -12,7 +12,7 @@ if [ "$1" = configure ]; then
     exit 1
   fi
   chmod 755 "$release"
-  # Once the link has changed, any restart runs the new release, so an upgrade from one that is too old must stop here.
+  # Once the link has changed, any restart runs the new release, so old members and settings that it cannot read must stop it here.
   if [ -z "${DPKG_ROOT:-}" ] && is_our_unit && ! "$release/revoada" service upgrade --check; then
     rm -rf "$release"
     exit 1

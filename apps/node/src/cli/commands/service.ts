@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { isFabricError } from "@revoada/fabric";
 import { ignore, messageOf } from "@revoada/utils";
 import { connectNode } from "../../client.ts";
 import { loadConfig } from "../../config/config.ts";
@@ -80,9 +81,15 @@ export const serviceInstallCommand: CommandSpec = {
   },
 };
 
-/** Not even `--force` passes this, because the new daemon would refuse too. */
-async function refuseOldReleasesOf(invocation: Invocation, config: string): Promise<void> {
-  const settings = await settingsOf(invocation, config).catch(ignore("the check of the settings reports it"));
+/**
+ * Not even `--force` passes this, because the new daemon would refuse too. Settings that this release refuses end `--check` here, and an upgrade at
+ * its full check of them.
+ */
+export async function refuseOldReleasesOf(invocation: Invocation, config: string): Promise<void> {
+  const settings = await settingsOf(invocation, config).catch((error: unknown) => {
+    if (invocation.has("check") && isFabricError(error, "CONFIG_INVALID")) throw error;
+    return undefined;
+  });
   if (settings === undefined) return;
   const { refuseOldReleases } = await import("../../service/old-releases.ts");
   await refuseOldReleases(settings.dataDir);
@@ -101,7 +108,7 @@ export const serviceUpgradeCommand: CommandSpec = {
     { name: "force", summary: "restart without checking the quorum or the settings" },
     { name: "allow-downgrade", summary: "also replace a daemon of a newer release" },
     { name: "no-restart", summary: "only update the unit" },
-    { name: "check", summary: "only refuse a cluster or a supervisor that is too old for this release" },
+    { name: "check", summary: "only refuse a cluster or a supervisor that is too old, or an invalid settings file" },
   ],
   examples: [
     { command: "revoada service upgrade", meaning: "after npm install, or if the package said that it waits" },
