@@ -12,10 +12,7 @@ export const oldestPeerVersion: number = ownVersion - 1;
 /** What a cluster may use only from a version on. `summary` is shown while an upgrade holds the feature back. */
 export const clusterFeatures = {
   backupPaths: { since: 7, summary: "backups of the machines' paths" },
-  composeGuards: { since: 7, summary: "logins and allow lists of Compose services" },
-  composeOptions: { since: 7, summary: "Compose's jobs, umask and keys that confine a container" },
   namespaceUsers: { since: 7, summary: "a user for each namespace on volumes that move" },
-  projectLeases: { since: 7, summary: "one operation at a time on a Compose project" },
 } as const;
 
 /** The name of a row of {@link clusterFeatures}. */
