@@ -2,7 +2,6 @@
 import type { CatalogObject, ObjectCatalog, ObjectValue, ResourceRef } from "@revoada/fabric";
 import { isDefect, toPlain } from "@revoada/utils";
 import { standbyKind } from "@revoada/workload/internal/objects";
-import { withBoundMarker } from "./core/loss-bound.ts";
 import { parseRecord, type VolumeRecord } from "./core/record.ts";
 
 const apiVersion = `${standbyKind.group}/v1`;
@@ -13,7 +12,7 @@ export function recordRef(id: string): ResourceRef {
 }
 
 export function recordValue(record: VolumeRecord): ObjectValue {
-  return { apiVersion, kind: standbyKind.kind, metadata: { name: record.id }, spec: toPlain(withBoundMarker(record)) };
+  return { apiVersion, kind: standbyKind.kind, metadata: { name: record.id }, spec: toPlain(record) };
 }
 
 /** Undefined for an object that is no valid record. The controller then rebuilds it from the disks. */

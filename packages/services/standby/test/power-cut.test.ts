@@ -2,7 +2,6 @@ import { expect, test } from "vitest";
 import { decide } from "../src/core/decide.ts";
 import { parseRecord, type VolumeRecord } from "../src/core/record.ts";
 import type { Situation } from "../src/core/situation.ts";
-import { recordValue } from "../src/records.ts";
 import { primary, recordWith, situation, standby } from "./situations.ts";
 
 const checked = (ageMs: number, record = recordWith()) =>
@@ -57,8 +56,8 @@ test.for([
   expect(afterCut(record, {}, b).wait).toMatch(/age of the newest copy is unknown.*--accept-loss$/);
 });
 
-test("a bound is stored only beside a wanted size that a leader of 0.4.0 removes", () => {
-  expect(recordValue(bounded)["spec"]).toHaveProperty("wantedBytes", bounded.sizeBytes);
-  expect(recordValue(checked(99_000))["spec"]).not.toHaveProperty("wantedBytes");
+test("a bound holds unless the volume is to grow", () => {
+  // Records up to 0.6.0 want their own size while they have a bound.
+  expect(checked(0, { ...bounded, wantedBytes: bounded.sizeBytes }).standbys[0]?.lossBound).toBeDefined();
   expect(checked(0, { ...bounded, wantedBytes: 2 * bounded.sizeBytes }).standbys[0]?.lossBound).toBeUndefined();
 });

@@ -63,15 +63,6 @@ export function withLossBounds(record: VolumeRecord, situation: Situation): Volu
   return { ...record, standbys };
 }
 
-/**
- * The record as it is stored. A leader of 0.4.0 does not maintain bounds, and drops them only if it has a reason to write. It gets one at its
- * first check: it removes a `wantedBytes` that equals the size, which means nothing otherwise.
- */
-export function withBoundMarker(record: VolumeRecord): VolumeRecord {
-  const hasBound = record.standbys.some(({ lossBound }) => lossBound !== undefined);
-  return hasBound ? { ...record, wantedBytes: record.wantedBytes ?? record.sizeBytes } : record;
-}
-
 /** The most that going on with the copy of the present outage loses, as measured or as bounded before. */
 export function provenLossMs({ outage, standbys }: VolumeRecord): number | undefined {
   const bounds = standbys.filter(({ snapshot }) => snapshot === outage?.snapshot).map(({ lossBound }) => lossBound?.ms);
