@@ -81,7 +81,7 @@ export class BackupNode implements AsyncDisposable {
     } catch (error) {
       if (!isFabricError(error) || !error.code.startsWith("TRANSPORT_")) throw error;
       if (error.code === "TRANSPORT_UNSUPPORTED")
-        throw new BackupError("BACKUP_FAILED", `node ${name} runs without backups; upgrade it`);
+        throw new BackupError("BACKUP_FAILED", `node ${name} runs without backups`);
       const doubt =
         request.verb === "restore" ? ". The restore may have been committed or not: repeat the command" : "";
       throw new BackupError("BACKUP_FAILED", `node ${name} does not answer: ${error.message}${doubt}`);

@@ -79,7 +79,7 @@ export function imageResultsOf({ metadata }: Node): ReadonlyMap<string, ImageRes
   return new Map(isRecord(value) ? Object.entries(value).filter(isResult) : []);
 }
 
-/** False for a node of an earlier release, and for one that runs no containers. */
+/** False for a node that runs no containers, or has not reported its images yet. */
 export function takesImageRequests({ metadata }: Node): boolean {
   return metadata.annotations?.[imageResultsAnnotation] !== undefined;
 }

@@ -11,7 +11,7 @@ import { ignore, sleep } from "@revoada/utils";
 import { type ImageHold, imageHoldKind } from "../contract/image-hold.ts";
 import { type ImageRequest, imageRequestsOf, requestKey, takesImageRequests } from "../contract/image-requests.ts";
 import { resultOf } from "../core/images/availability.ts";
-import { describeImage, earlierReleaseWarning, type ImageNeed } from "../core/images/needs.ts";
+import { describeImage, type ImageNeed, noPullWarning } from "../core/images/needs.ts";
 import { isSame } from "../helpers/canonical.ts";
 import { controllerReference, objectOf, refOf, valueOf } from "../helpers/objects.ts";
 import { timestamp } from "../helpers/time.ts";
@@ -89,7 +89,7 @@ function pullOf(need: ImageNeed, rollout: string, copies: ReadonlyMap<string, Se
   });
   const able = need.nodes.filter(takesImageRequests).map(({ metadata }) => metadata.name);
   const [first] = need.nodes;
-  const outcome = first && able.length === 0 && { warning: earlierReleaseWarning(need, first) };
+  const outcome = first && able.length === 0 && { warning: noPullWarning(need, first) };
   return { need, requests, nodes: able, ...(outcome && { outcome }) };
 }
 

@@ -19,7 +19,7 @@ const prefix = viewKey(new Uint8Array(0));
 /** How many objects one call decodes. */
 const pageLimit = 128;
 const progressMs = 2_000;
-/** Begins each part. To a worker with full rights, a replica of an earlier release would show an empty view instead of refusing it. */
+/** Begins each part. To a worker with full rights, a replica that does not serve the view would show an empty view instead of refusing it. */
 const marker = { value: new Uint8Array(0), createRevision: 1 as Revision, modRevision: 1 as Revision, version: 1 };
 
 function rangeOf(group: string, kind: string): KeyRange {
@@ -123,7 +123,7 @@ export function servedPolicyView(serving: () => Pick<Catalog, "range" | "watch">
     async range(request, options) {
       const page = await serving().range(request, options);
       if (!beginsPart(request.start)) return page;
-      if (page.entries.length === 0) throw new NodeRestrictedError("read NetworkPolicies from an earlier release");
+      if (page.entries.length === 0) throw new NodeRestrictedError("read NetworkPolicies from this replica");
       return { ...page, entries: page.entries.slice(1) };
     },
     watch: (request) => serving().watch(request),

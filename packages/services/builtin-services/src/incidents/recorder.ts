@@ -101,12 +101,12 @@ export class Recorder {
     if (leader === transport.localId) return false;
     const quorumSinceMs = leader && (await this.#ask(leader, "", "quorumMs"));
     if (quorumSinceMs !== undefined) return quorumSinceMs < middleMs;
-    // A leader of an earlier release cannot tell.
+    // A leader that does not run this service cannot tell.
     if (leader && nodes.membership().members.get(leader)?.keys.has(incidentOwner) === false) return false;
     throw new FabricError("RAFT_NO_QUORUM", "no leader has confirmed the outage", { retryable: true });
   }
 
-  /** The time of a peer's observation on this node's clock. Undefined if it has none, is down, or runs an earlier release. */
+  /** The time of a peer's observation on this node's clock. Undefined if it has none, is down, or does not run this service. */
   async #ask(peer: NodeId, about: string, age: keyof Testimony): Promise<number | undefined> {
     const { transport, clock, signal } = this.#context;
     try {

@@ -15,7 +15,7 @@ export const observerKey: ServiceKey<Promise<Observer>> = serviceKey("revoada.in
 const delayMs = 250;
 const quorumPollMs = 250;
 
-/** The leader records, or, if it runs an earlier release, the first voter that can. Two at once do no harm. */
+/** The leader records, or, if it does not run this service, the first voter that can. Two at once do no harm. */
 function isRecorder({ cluster, nodes, transport }: IncidentContext): boolean {
   const { leader } = cluster.replica().consensus.status();
   if (leader === undefined) return false;

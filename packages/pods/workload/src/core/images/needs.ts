@@ -119,9 +119,9 @@ export function describeImage({ image, digest }: Pick<ImageRequest, "image" | "d
   return digest === undefined ? image : `${name} (${/sha\d+:.{12}/.exec(digest)?.[0] ?? digest})`;
 }
 
-/** A node of an earlier release takes no requests, and obeys no pins. */
-export function earlierReleaseWarning({ program }: ImageNeed, node: Node): string {
-  return `node ${node.metadata.name} pulls nothing in advance, and may run what the tags of ${program} name now; upgrade it`;
+/** Warns of a node that takes no requests for images, as one without a container runtime. */
+export function noPullWarning({ program }: ImageNeed, node: Node): string {
+  return `node ${node.metadata.name} pulls no images for ${program} in advance; check that it runs containers`;
 }
 
 /** For a dry run: a line for each image that would have to be pulled first. It goes by the Nodes alone, which list their 50 largest images. */
@@ -129,7 +129,7 @@ export function describePulls(needs: readonly ImageNeed[]): readonly string[] {
   const lines = needs.flatMap((need) => {
     const [node] = need.nodes;
     if (node === undefined) return [];
-    if (!takesImageRequests(node)) return earlierReleaseWarning(need, node);
+    if (!takesImageRequests(node)) return noPullWarning(need, node);
     return need.requests
       .filter((request) => !hasAll(node, [request]))
       .map(
