@@ -124,7 +124,7 @@ describe("a node does not start", () => {
     const directory = await founded();
     const path = join(directory, "node.rvd");
     const bytes = readFileSync(path);
-    bytes.writeUInt16BE(2, 8);
+    bytes.writeUInt16BE(3, 8);
     writeFileSync(path, bytes);
     expect(await refusal(directory)).toBe("NODE_NEWER_FORMAT");
     bytes.writeUInt16BE(1, 8);

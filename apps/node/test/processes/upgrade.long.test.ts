@@ -326,6 +326,12 @@ describe.skipIf(!canRun)("a cluster of the last release", () => {
     expect(await programs()).toEqual(expect.arrayContaining([...programsAtFirst]));
   });
 
+  test("has data afterwards on which the last release does not start", async () => {
+    const back = `mkdir /tmp/back; cp /mnt/a/node.rvd /mnt/a/identity.key /tmp/back
+      timeout 60 ${previous} up --data-dir /tmp/back --listen 127.0.0.1:0`;
+    await expect(guests[0].run(back)).rejects.toThrow("NODE_NEWER_FORMAT");
+  });
+
   test("keeps its daemon under settings that would not start, an older program, and an installation without systemd", async () => {
     const [, b] = guests;
     const pid = await b.run(mainPid);

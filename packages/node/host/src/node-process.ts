@@ -16,7 +16,17 @@ import { shortId } from "@revoada/fabric/internal";
 import type { ClusterDeclaration, ClusterMember, ClusterOperations } from "@revoada/formation";
 import { validate } from "@revoada/service-kit";
 import type { CommandRegistry } from "@revoada/service-kit/internal";
-import { deferOrRun, disposeAll, ignore, Mutex, sleep, sleepAligned, useOrDispose } from "@revoada/utils";
+import {
+  committedVersionOf,
+  deferOrRun,
+  disposeAll,
+  ignore,
+  Mutex,
+  ownVersion,
+  sleep,
+  sleepAligned,
+  useOrDispose,
+} from "@revoada/utils";
 import type { AuditNode, AuditReport, AuditSearch } from "./audit/report.ts";
 import { serveAudit } from "./audit/serve.ts";
 import { issueKubeconfig } from "./control/access-control.ts";
@@ -163,6 +173,8 @@ export class NodeProcess implements CoreNode {
     useOrDispose(this.#taken, cluster);
     meetCluster(founding);
     deferOrRun(this.#taken, () => node.peers.save());
+    // A write of the node file must end before the directory's lock is released.
+    deferOrRun(this.#taken, () => this.#saveMutex.run(() => Promise.resolve()));
     deferOrRun(this.#taken, () => this.#abort.abort());
     void node.peers.follow(cluster.gossip(), () => cluster.formation(), this.#abort.signal);
     const [listen] = node.transport.listening();
@@ -197,6 +209,7 @@ export class NodeProcess implements CoreNode {
     useOrDispose(this.#taken, await this.#openControl(control, commands));
     this.#started.resolve();
     void this.#watchExclusion();
+    void this.#recordClusterVersion();
     void this.#resumeRotation();
     const { id, cluster: clusterId } = this.status();
     logger.info("the node is up", {
@@ -240,6 +253,18 @@ export class NodeProcess implements CoreNode {
         return this.fail(removedWhileDead(this.name, this.#parts.data.paths.directory));
       if (exclusion !== undefined) return services.set.afterLeave();
       await sleepAligned(removalCheckMs, { clock, signal: this.#abort.signal });
+    }
+  }
+
+  /** Waits until the cluster has committed this build's version, and saves it. An older build would otherwise start from this directory, and vote. */
+  async #recordClusterVersion(): Promise<void> {
+    const { cluster, clock } = this.#parts;
+    const { signal } = this.#abort;
+    while (this.#stopping === undefined && cluster.isRunning() && this.#file.clusterVersion !== ownVersion) {
+      const members = [...cluster.gossip().view().members.values()];
+      if (committedVersionOf(members.map(({ keys }) => keys)) === ownVersion)
+        return this.#saveOnceItFits({ clusterVersion: ownVersion });
+      await sleepAligned(removalCheckMs, { clock, signal });
     }
   }
 

@@ -1,6 +1,7 @@
 import { chmodSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ClusterId, NodeId, StoreId } from "@revoada/fabric";
+import { ownVersion } from "@revoada/utils";
 import { describe, expect, test } from "vitest";
 import { DataDirectory } from "../src/data-directory/data-directory.ts";
 import { decodeNodeFile, encodeNodeFile, type NodeFile } from "../src/data-directory/node-file.ts";
@@ -44,13 +45,22 @@ describe("a node file", () => {
     expect(() => decodeNodeFile(Buffer.concat([bytes, Buffer.alloc(1)]), "node.rvd")).toThrow(/is corrupt/);
   });
 
+  test("with the cluster's version has a format that 0.6.0 refuses, and is refused by a build below that version", () => {
+    const raised = { ...file, clusterVersion: ownVersion };
+    expect(Buffer.from(encodeNodeFile(raised)).readUInt16BE(8)).toBe(2);
+    expect(decodeNodeFile(encodeNodeFile(raised), "node.rvd")).toEqual(raised);
+    expect(() => decodeNodeFile(encodeNodeFile({ ...file, clusterVersion: ownVersion + 1 }), "node.rvd")).toThrow(
+      expect.objectContaining({ code: "NODE_NEWER_FORMAT" }),
+    );
+  });
+
   test("of a newer format is reported as such", () => {
     const bytes = Buffer.from(encodeNodeFile(file));
-    bytes.writeUInt16BE(2, 8);
+    bytes.writeUInt16BE(3, 8);
     expect(() => decodeNodeFile(bytes, "node.rvd")).toThrow(
       expect.objectContaining({
         code: "NODE_NEWER_FORMAT",
-        message: "node.rvd has format 2, this release knows formats up to 1",
+        message: "node.rvd has format 3, this release knows formats up to 2",
       }),
     );
   });

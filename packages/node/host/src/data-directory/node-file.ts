@@ -1,6 +1,7 @@
 import { decodeCanonical, encodeCanonical } from "@revoada/attest-blake3/internal";
 import {
   type ClusterId,
+  FabricError,
   type Hash,
   InvalidValueError,
   isFabricError,
@@ -11,7 +12,7 @@ import {
   parseStoreId,
   type StoreId,
 } from "@revoada/fabric";
-import { FieldReader } from "@revoada/utils";
+import { FieldReader, ownVersion } from "@revoada/utils";
 import { NodeFileCorruptError } from "../errors.ts";
 import { maxBodyBytes, openFile, sealFile, type FileFormat } from "./sealed-file.ts";
 
@@ -38,13 +39,17 @@ export interface NodeFile {
   readonly rack?: string;
   /** True after the node has left. The directory cannot be reused. */
   readonly left?: boolean;
+  /** The version that the cluster has committed. An older build refuses to start with this file. */
+  readonly clusterVersion?: number;
 }
 
-const format: FileFormat = { magic: Buffer.from("RVDNODE\0", "latin1"), version: 1 };
+/** Format 2 adds `clusterVersion`. A file without it keeps format 1, so that the node can still go back to 0.6.0. */
+const format: FileFormat = { magic: Buffer.from("RVDNODE\0", "latin1"), version: 2 };
 
 /** The bytes of a node file. */
 export function encodeNodeFile(file: NodeFile): Uint8Array {
   const { node, cluster, store, generation, genesis, declaration, chain, recoveries, listen, zone, rack, left } = file;
+  const { clusterVersion } = file;
   const body = encodeCanonical({
     node,
     cluster,
@@ -58,13 +63,19 @@ export function encodeNodeFile(file: NodeFile): Uint8Array {
     ...(zone === undefined ? {} : { zone }),
     ...(rack === undefined ? {} : { rack }),
     ...(left === true ? { left } : {}),
+    ...(clusterVersion === undefined ? {} : { clusterVersion }),
   });
-  return sealFile(format, body);
+  return sealFile(clusterVersion === undefined ? { ...format, version: 1 } : format, body);
 }
 
 /** Reads a node file. Throws `NODE_NEWER_FORMAT` or `NODE_FILE_CORRUPT`; `path` is for the message. */
 export function decodeNodeFile(bytes: Uint8Array, path: string): NodeFile {
-  return readBody(openFile(format, bytes, path), path);
+  const file = readBody(openFile(format, bytes, path), path);
+  if ((file.clusterVersion ?? ownVersion) <= ownVersion) return file;
+  throw new FabricError(
+    "NODE_NEWER_FORMAT",
+    `${path} is of a cluster that has moved on to 0.${file.clusterVersion}.0; install that release or a later one`,
+  );
 }
 
 function readBody(body: Uint8Array, path: string): NodeFile {
@@ -82,6 +93,9 @@ function readBody(body: Uint8Array, path: string): NodeFile {
     if (told !== undefined && !Array.isArray(told)) throw new InvalidValueError("node.recoveries", told, "a list");
     const recoveries = (told as readonly unknown[] | undefined)?.map((hash) => parseHash(hash, "node.recoveries"));
     const left = fields.boolean("left", false);
+    const clusterVersion = fields.take("clusterVersion");
+    if (clusterVersion !== undefined && typeof clusterVersion !== "number")
+      throw new InvalidValueError("node.clusterVersion", clusterVersion, "a number");
     const generation = fields.number("generation");
     if (!Number.isSafeInteger(generation) || generation < 0)
       throw new InvalidValueError("node.generation", generation, "a count");
@@ -104,6 +118,7 @@ function readBody(body: Uint8Array, path: string): NodeFile {
       ...(zone === undefined ? {} : { zone }),
       ...(rack === undefined ? {} : { rack }),
       ...(left ? { left } : {}),
+      ...(clusterVersion === undefined ? {} : { clusterVersion }),
     };
     fields.finish();
     return file;

@@ -6,7 +6,7 @@ import { NodeFileCorruptError } from "../errors.ts";
 export interface FileFormat {
   /** 8 bytes. */
   readonly magic: Buffer;
-  /** The version that this release writes and the newest that it reads. */
+  /** The version to write, or the newest to read. The first is 1. */
   readonly version: number;
 }
 
@@ -42,7 +42,7 @@ export function openFile({ magic, version: known }: FileFormat, bytes: Uint8Arra
       "NODE_NEWER_FORMAT",
       `${path} has format ${version}, this release knows formats up to ${known}`,
     );
-  if (version !== known) throw new NodeFileCorruptError(path, `there is no format ${version}`);
+  if (version === 0) throw new NodeFileCorruptError(path, `there is no format ${version}`);
   const length = file.readUInt32BE(magicLength + 2);
   const end = headerLength + length;
   if (length > maxBodyBytes || file.length !== end + checksumLength) {
