@@ -682,10 +682,6 @@ importers:
         version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
 
   examples/service-disk-watch:
-    dependencies:
-      '@revoada/service-kit':
-        specifier: workspace:^
-        version: link:../../packages/node/service-kit
     devDependencies:
       '@revoada/cluster':
         specifier: workspace:^
@@ -693,6 +689,9 @@ importers:
       '@revoada/fabric':
         specifier: workspace:^
         version: link:../../packages/fabric
+      '@revoada/service-kit':
+        specifier: workspace:^
+        version: link:../../packages/node/service-kit
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.13
@@ -1020,6 +1019,9 @@ importers:
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.13
+      fast-check:
+        specifier: 'catalog:'
+        version: 5.0.1
       vitest:
         specifier: 'catalog:'
         version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
