@@ -81,8 +81,8 @@ test.each(["", "-", "5", "5min", "1h30", ".s", "1d", "1s ", "1h-1m", `${"9".repe
 
 test("a time zone has the names that Intl accepts, and no others", () => {
   const winterMs = Date.parse("2027-01-09T12:00Z");
-  const zones = ["utc", "europe/berlin", "Asia/Kathmandu", "PST"];
-  expect(zones.map((zone) => zoneOffsetMs(winterMs + 0.5, zone) / 60_000)).toEqual([0, 60, 345, -480]);
+  const zones = ["utc", "europe/berlin", "Asia/Kathmandu", "PST", "SystemV/EST5EDT"];
+  expect(zones.map((zone) => zoneOffsetMs(winterMs + 0.5, zone) / 60_000)).toEqual([0, 60, 345, -480, -300]);
   expect(zonedTime(Date.parse("2027-07-09T12:00Z"), "Europe/Berlin").hour).toBe(14);
   for (const zone of ["", "Mars/Olympus", "T12:00Z"]) expect(() => zonedTime(winterMs, zone)).toThrow(RangeError);
 });

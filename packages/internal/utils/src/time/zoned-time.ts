@@ -6,7 +6,9 @@ const maxZoneIds = 1024;
 export function zonedTime(atMs: number, zone = "UTC"): Temporal.ZonedDateTime {
   if (zoneIds.size >= maxZoneIds) zoneIds.clear();
   const id = zone === "UTC" ? zone : zoneIds.getOrInsertComputed(zone, resolveZone);
-  return Temporal.Instant.fromEpochMilliseconds(Math.floor(atMs)).toZonedDateTimeISO(id);
+  return Temporal.Instant.fromEpochMilliseconds(Math.floor(atMs)).toZonedDateTimeISO(
+    id.startsWith("SystemV/") ? offsetOf(id, atMs) : id,
+  );
 }
 
 /** How far a time zone is ahead of UTC at an instant. Throws a `RangeError` for an unknown zone. */
@@ -16,4 +18,10 @@ export function zoneOffsetMs(atMs: number, zone: string): number {
 
 function resolveZone(timeZone: string): string {
   return new Intl.DateTimeFormat("en", { timeZone }).resolvedOptions().timeZone;
+}
+
+/** Such as `-05:00`. `Intl` has the zones of System V, for which `Temporal` has no name. */
+function offsetOf(timeZone: string, atMs: number): string {
+  const text = new Intl.DateTimeFormat("en", { timeZone, timeZoneName: "longOffset" }).format(atMs);
+  return text.slice(text.indexOf("GMT") + "GMT".length);
 }
