@@ -3,9 +3,11 @@ import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { commands } from "../src/cli/commands.ts";
+import { runCli } from "../src/cli/run.ts";
 import { loadConfig } from "../src/config/config.ts";
 import { addSettings, machineSettings } from "../src/setup/settings-file.ts";
-import { temporaryDirectory } from "./helpers.ts";
+import { captureIo, temporaryDirectory } from "./helpers.ts";
 
 const text = "# Küche\nzone: a\nrack: b\n";
 const utf16 = (given: string) => Buffer.from(given, "utf16le");
@@ -77,4 +79,12 @@ test("a broken link to the settings is not taken for a machine without any", asy
   symlinkSync("unmounted/revoada.yaml", path);
   const machine = { listen: undefined, hasService: false };
   await expect(machineSettings(sourcesOf(path), machine)).rejects.toMatchObject({ code: "CLI_FILE_UNAVAILABLE" });
+});
+
+test("the URL of a notification's target is refused if it is not text, and is not shown", async () => {
+  const path = saved(Buffer.from("https://me:geh\u00e4im@example.org\n", "latin1"));
+  const io = captureIo();
+  expect(await runCli(["notify", "add", "webhook", "--url-file", path], commands, io)).not.toBe(0);
+  expect(io.err()).toContain("revoada.yaml:1: it is not UTF-8 text");
+  expect(io.err()).not.toContain("example.org");
 });

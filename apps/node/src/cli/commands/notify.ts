@@ -1,5 +1,6 @@
 import { addTarget, listTargets, removeTarget, type TargetLine, testTargets } from "@revoada/notify/internal";
 import type { Command } from "@revoada/service-kit";
+import { textOf } from "../../config/text-file.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { readInput, readStdin } from "../files.ts";
@@ -20,7 +21,7 @@ async function readUrl(invocation: Invocation): Promise<string> {
   if (file === "-" && invocation.io.terminal !== undefined)
     invocation.io.stderr.write("Paste the URL, then press Enter and Ctrl-D.\n");
   const bytes = await (file === "-" ? readStdin(invocation, maxUrlBytes) : readInput(invocation, file, maxUrlBytes));
-  return new TextDecoder().decode(bytes).trim();
+  return textOf(bytes, file === "-" ? "standard input" : file).trim();
 }
 
 function showTargets(invocation: Invocation, targets: readonly TargetLine[], success?: string): void {
