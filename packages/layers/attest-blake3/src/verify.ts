@@ -13,6 +13,7 @@
  *
  * @packageDocumentation
  */
+export { evidenceKind } from "./core/evidence.ts";
 export { exportFromJson, exportToJson } from "./core/export-json.ts";
 export type { ProofVerdict } from "./core/proof.ts";
 export { type SequenceVerdict, verifySequenceWith } from "./core/sequence.ts";

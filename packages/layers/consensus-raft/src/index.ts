@@ -5,9 +5,44 @@
  *
  * @packageDocumentation
  */
-export type { RaftCodec, RaftOptions } from "./driver/options.ts";
+export { decodeConfiguration, encodeConfiguration } from "./core/configuration-codec.ts";
+export type { CoreLimits } from "./core/types.ts";
+export { forwardProtocol } from "./driver/forwarding.ts";
+export { identityProtocol } from "./driver/identity-guard.ts";
+export type { RaftCodec, RaftLimits, RaftOptions } from "./driver/options.ts";
+export { heartbeatProtocol, raftProtocol } from "./driver/outbox.ts";
 export { raft } from "./driver/raft.ts";
-export { raftHost, type RaftHost, type RaftHostOptions } from "./groups/host.ts";
+export { runsProtocol } from "./driver/run-guard.ts";
+export { snapshotProtocol } from "./driver/snapshot-frames.ts";
+export {
+  RaftBackpressureError,
+  RaftBadCommandError,
+  RaftBadFrameError,
+  RaftBadSnapshotError,
+  RaftChangeInProgressError,
+  RaftDuplicateGroupError,
+  RaftLogCorruptError,
+  RaftLogForkedError,
+  RaftMachineBehindError,
+  RaftMachineFailedError,
+  RaftNewerCommandError,
+  RaftNoQuorumError,
+  RaftNotLeaderError,
+  RaftOtherGroupError,
+  RaftOtherStoreError,
+  RaftOutcomeUnknownError,
+  RaftResultNotKeptError,
+  RaftSessionExpiredError,
+  RaftSessionSequenceError,
+  RaftSnapshotDamagedError,
+  RaftStoppedError,
+  RaftTooLargeError,
+  RaftTransferFailedError,
+  RaftUnknownGroupError,
+  RaftVotersUnreachableError,
+} from "./errors.ts";
+export { groupsProtocol } from "./groups/host-frame.ts";
+export { type GroupOptions, raftHost, type RaftHost, type RaftHostOptions } from "./groups/host.ts";
 export { inMemoryMachine, type InMemoryState } from "./in-memory-machine.ts";
 export type { SessionLimits } from "./sessions/core/limits.ts";
 export type { Session, SessionCallOptions } from "./sessions/session.ts";

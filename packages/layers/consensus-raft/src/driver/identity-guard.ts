@@ -28,7 +28,7 @@ import type { ResolvedOptions } from "./options.ts";
 import type { OwnIdentity } from "./own-identity.ts";
 
 /** Asks a replica which group it belongs to. */
-const identityProtocol: Protocol = { name: "/revoada/raft-identity/1", channel: "consensus" };
+export const identityProtocol: Protocol = { name: "/revoada/raft-identity/1", channel: "consensus" };
 
 type Options = Pick<
   ResolvedOptions<never, never>,

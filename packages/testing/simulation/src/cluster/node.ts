@@ -1,6 +1,6 @@
 import { blake3Attestor, ed25519Verifier, identityFromSeed } from "@revoada/attest-blake3";
 import { catalog, catalogMachine, memoryStore } from "@revoada/catalog";
-import { decodeConfiguration, encodeConfiguration } from "@revoada/consensus-raft/internal";
+import { decodeConfiguration, encodeConfiguration, raft, walLogStore, type WalLogStore } from "@revoada/consensus-raft";
 import type { VirtualHost } from "@revoada/fabric/internal";
 import {
   type ClusterDeclaration,
@@ -9,7 +9,6 @@ import {
   joinCluster,
   planRecovery,
 } from "@revoada/formation";
-import { raft, walLogStore, type WalLogStore } from "@revoada/consensus-raft";
 import {
   isFabricError,
   type Attestor,

@@ -1,0 +1,6 @@
+/**
+ * The client of a control socket. It loads none of the face.
+ *
+ * @packageDocumentation
+ */
+export { type ControlClient, controlClient, type ControlClientOptions } from "@revoada/control/client";
