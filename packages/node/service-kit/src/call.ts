@@ -9,6 +9,7 @@ import {
 } from "@revoada/fabric";
 import { sleepOrThrow, unlessAborted } from "@revoada/utils";
 import { type Codec, jsonCodec } from "./codec.ts";
+import { checkOptions, requireFirst, requireValue, type Rules } from "./options.ts";
 import { type CallHandler, localAnswerer } from "./protocols.ts";
 import { isLeader, refuseLimited, type Rights } from "./roles.ts";
 import { type Schema, validate } from "./schema.ts";
@@ -52,7 +53,7 @@ export interface CallContext {
 /** What a node needs to ask another. */
 export interface CallerHost extends Pick<ServiceHost, "clock" | "signal"> {
   readonly node: Pick<ServiceHost["node"], "id">;
-  readonly nodes: Pick<ServiceHost["nodes"], "leader">;
+  readonly nodes: Pick<ServiceHost["nodes"], "leader"> & Partial<Pick<ServiceHost["nodes"], "list">>;
   readonly transport: Pick<ServiceHost["transport"], "request">;
 }
 
@@ -65,6 +66,21 @@ export interface Call<Input, Output, Parsed = Input> {
   /** Asks the leader, and waits through an election. The handler runs at most once. Rejects with `SERVICE_NO_LEADER` if it has not run in time. */
   askLeader(host: CallerHost, input: Input, options?: WaitOptions): Promise<Output>;
 }
+
+const definitionRules: Rules<CallDefinition<unknown, unknown>> = {
+  name: "string",
+  input: "function",
+  output: "function",
+  isLeaderOnly: "boolean",
+  hidesValues: "boolean",
+  timeoutMs: "number",
+  restricted: ["allow", "refuse"],
+  action: "string",
+  protocol: "object",
+  verb: "string",
+  codec: "object",
+};
+const waitRules: Rules<WaitOptions> = { timeoutMs: "number", signal: "object" };
 
 type Deadline = { readonly timeoutMs: number; readonly signal: AbortSignal };
 
@@ -121,37 +137,63 @@ function rethrowAsDelivered(error: unknown): never {
   throw new FabricError("SERVICE_CALL_FAILED", error.message, { retryable: true, cause: error });
 }
 
+/** Adds the node and the remedy to two errors of the transport, which knows neither names nor services. */
+function explain(error: unknown, { nodes }: CallerHost, node: NodeId, name: string, protocol: Protocol): unknown {
+  if (!isFabricError(error, "TRANSPORT_UNSUPPORTED", "TRANSPORT_HANDLER_FAILED")) return error;
+  // A handler may pass on the same code from a request of its own, which concerns another node.
+  if (!error.message.includes(protocol.name)) return error;
+  const nodeName = nodes.list?.().find(({ id }) => id === node)?.name ?? node;
+  const message =
+    error.code === "TRANSPORT_UNSUPPORTED"
+      ? `node ${nodeName} does not offer ${name}. Install or upgrade its service there, or wait until that has started`
+      : `the handler of ${name} failed on node ${nodeName}. The log of that node says why`;
+  return new FabricError(error.code, message, { retryable: error.retryable, cause: error });
+}
+
 /** Defines a request between nodes, for both the caller and the handler. */
 export function defineCall<Input = void, Output = void, Parsed = Input>(
   definition: CallDefinition<Input, Output, Parsed>,
 ): Call<Input, Output, Parsed> {
+  checkOptions("defineCall", definition, definitionRules, ["name"]);
   const { name, verb, codec = jsonCodec, restricted = "refuse", action = `call ${name}` } = definition;
   const { protocol = { name: `/revoada/service/${name}/1`, channel: "bulk" } } = definition;
-  const deadlineOf = (host: CallerHost, options: WaitOptions = {}): Deadline => ({
-    timeoutMs: options.timeoutMs ?? definition.timeoutMs ?? defaultTimeoutMs,
-    signal: options.signal ?? host.signal,
-  });
+  const deadlineOf = (path: string, host: CallerHost, options: WaitOptions = {}): Deadline => {
+    requireFirst(path, "host", host, "transport");
+    checkOptions(path, options, waitRules);
+    return {
+      timeoutMs: options.timeoutMs ?? definition.timeoutMs ?? defaultTimeoutMs,
+      signal: options.signal ?? host.signal,
+    };
+  };
+  const { hidesValues } = definition;
   const parseInput = async (payload: Uint8Array): Promise<Parsed> => {
     if (definition.input === undefined) return undefined as Parsed;
     const decoded = codec.decode(payload);
-    if (verb === undefined) return validate(definition.input, decoded, name, definition);
+    if (verb === undefined) return validate(definition.input, decoded, name, { hidesValues });
     const { verb: _verb, ...fields } = decoded as { readonly verb: string };
-    return validate(definition.input, fields, name, definition);
+    return validate(definition.input, fields, name, { hidesValues });
   };
   const ask: Call<Input, Output>["ask"] = async (host, node, input, options) => {
+    const deadline = deadlineOf(`${name}.ask`, host, options);
+    requireValue(`${name}.ask.node`, node, "string");
     const payload = codec.encode(verb === undefined ? input : { verb, ...input });
-    const deadline = deadlineOf(host, options);
-    const bytes = await (node === host.node.id
-      ? askSelf(host, protocol, payload, deadline)
-      : host.transport.request(node, protocol, payload, deadline));
+    const asking =
+      node === host.node.id
+        ? askSelf(host, protocol, payload, deadline)
+        : host.transport.request(node, protocol, payload, deadline);
+    const bytes = await asking.catch((error: unknown) => {
+      throw explain(error, host, node, name, protocol);
+    });
     const answer = codec.decode(bytes);
     if (definition.output === undefined) return answer as Output;
-    return validate(definition.output, answer, `${name}.answer`, definition);
+    return validate(definition.output, answer, `${name}.answer`, { hidesValues });
   };
   return {
     ask,
-    askLeader: (host, input, options) =>
-      atLeader(host, name, deadlineOf(host, options), (leader, deadline) => ask(host, leader, input, deadline)),
+    askLeader: async (host, input, options) =>
+      atLeader(host, name, deadlineOf(`${name}.askLeader`, host, options), (leader, deadline) =>
+        ask(host, leader, input, deadline),
+      ),
     handle: (handler) => ({
       protocol,
       ...(verb === undefined ? {} : { route: { verb, codec } }),

@@ -1,6 +1,15 @@
 /** Typed methods of the control socket. */
-import type { MethodAudit, PlainValue, ServiceCall, ServiceHost, ServiceMethod, WaitOptions } from "@revoada/fabric";
+import {
+  FabricError,
+  type MethodAudit,
+  type PlainValue,
+  type ServiceCall,
+  type ServiceHost,
+  type ServiceMethod,
+  type WaitOptions,
+} from "@revoada/fabric";
 import { auditFields, toPlain } from "@revoada/utils";
+import { checkOptions, requireFirst, type Rules } from "./options.ts";
 import { refuseLimited, type Rights } from "./roles.ts";
 import { type Schema, validate } from "./schema.ts";
 
@@ -10,7 +19,7 @@ export interface CommandDefinition<Input, Parsed = Input> extends Rights {
   readonly name: string;
   /** One line for users. `revoada call` offers the commands that have one. */
   readonly summary?: string;
-  /** Checks the parameters; none count as `{}`. Without it, the handler gets undefined. */
+  /** Checks the parameters; none count as `{}`. Without it, the handler gets undefined, and a command with a `summary` refuses any. */
   readonly input?: Schema<Input, Parsed> | Schema<unknown, Parsed>;
   /** What errors of validation call the parameters. Default: the name. */
   readonly inputName?: string;
@@ -50,6 +59,17 @@ export interface StreamCommand<Input, Item, Parsed = Input> {
   stream(client: CommandClient, input: Input, options?: { readonly signal?: AbortSignal }): AsyncIterable<Item>;
 }
 
+const definitionRules: Rules<CommandDefinition<unknown>> = {
+  name: "string",
+  summary: "string",
+  input: "function",
+  inputName: "string",
+  hidesValues: "boolean",
+  audit: "object",
+  restricted: ["allow", "refuse"],
+  action: "string",
+};
+
 export function auditOf({ audit = {} }: CommandDefinition<unknown, unknown>): MethodAudit {
   return Array.isArray(audit) ? { input: auditFields(...(audit as readonly string[])) } : (audit as MethodAudit);
 }
@@ -60,9 +80,13 @@ export async function admit<Parsed>(
   parameters: PlainValue,
   refuseIfLimited: (action: string) => void,
 ): Promise<Parsed> {
-  const { name, input, inputName = name, restricted, action = `run ${name}` } = definition;
+  const { name, summary, input, inputName = name, hidesValues, restricted, action = `run ${name}` } = definition;
   if (restricted === "refuse") refuseIfLimited(action);
-  return input === undefined ? (undefined as Parsed) : validate(input, parameters ?? {}, inputName, definition);
+  if (input !== undefined) return validate(input, parameters ?? {}, inputName, { hidesValues });
+  // People type only commands with a summary. Others, such as `ui.link`, get parameters that only the audit log reads.
+  if (summary !== undefined && Object.keys(parameters ?? {}).length > 0)
+    throw new FabricError("FABRIC_INVALID_VALUE", `${name} takes no parameters`);
+  return undefined as Parsed;
 }
 
 function admitOn<Parsed>(
@@ -82,13 +106,17 @@ function describe(definition: CommandDefinition<unknown, unknown>): Pick<Service
 export function defineCommand<Input = void, Result = unknown, Parsed = Input>(
   definition: CommandDefinition<Input, Parsed>,
 ): Command<Input, Result, Parsed> {
+  checkOptions("defineCommand", definition, definitionRules, ["name"]);
   return {
     definition,
     handle: (handler) => ({
       ...describe(definition),
       answer: async (parameters, call) => handler(await admitOn(call.host, definition, parameters), call),
     }),
-    call: (client, input, options) => client.call(definition.name, toPlain(input ?? {}), options) as Promise<Result>,
+    async call(client, input, options) {
+      requireFirst(`${definition.name}.call`, "client", client, "call");
+      return client.call(definition.name, toPlain(input ?? {}), options) as Promise<Result>;
+    },
   };
 }
 
@@ -96,6 +124,7 @@ export function defineCommand<Input = void, Result = unknown, Parsed = Input>(
 export function defineStreamCommand<Input = void, Item = unknown, Parsed = Input>(
   definition: CommandDefinition<Input, Parsed>,
 ): StreamCommand<Input, Item, Parsed> {
+  checkOptions("defineStreamCommand", definition, definitionRules, ["name"]);
   return {
     definition,
     handle: (handler) => ({
@@ -104,7 +133,9 @@ export function defineStreamCommand<Input = void, Item = unknown, Parsed = Input
         yield* handler(await admitOn(call.host, definition, parameters), call);
       },
     }),
-    stream: (client, input, options) =>
-      client.stream(definition.name, toPlain(input ?? {}), options) as AsyncIterable<Item>,
+    stream(client, input, options) {
+      requireFirst(`${definition.name}.stream`, "client", client, "stream");
+      return client.stream(definition.name, toPlain(input ?? {}), options) as AsyncIterable<Item>;
+    },
   };
 }

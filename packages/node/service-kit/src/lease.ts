@@ -1,6 +1,7 @@
 /** A lease of the catalog that is renewed while its holder works. */
 import { FabricError, type Fence, isFabricError, type LeaseId, type ServiceHost } from "@revoada/fabric";
 import { ignore, sleep, unlessCode } from "@revoada/utils";
+import { checkOptions, requireFirst, type Rules } from "./options.ts";
 
 /** A new leader restarts all leases, so an election must not end the work. */
 const defaultSilenceMs = 60_000;
@@ -42,6 +43,17 @@ export interface LeaseHost extends Pick<ServiceHost, "clock"> {
   readonly catalog: Pick<ServiceHost["catalog"], "leases">;
   readonly signal?: AbortSignal | undefined;
 }
+
+const optionRules: Rules<HoldLeaseOptions> = {
+  name: "string",
+  holder: "string",
+  ttlMs: "number",
+  renewMs: "number",
+  replacesOwn: "boolean",
+  maxSilenceMs: "number",
+  releaseTimeoutMs: "number",
+  lost: "function",
+};
 
 function leaseLost(why: string): Error {
   return new FabricError("SERVICE_LEASE_LOST", `the lease ${why}`, { retryable: true });
@@ -108,6 +120,8 @@ export function keepLease(
  * ```
  */
 export async function holdLease(host: LeaseHost, options: HoldLeaseOptions): Promise<HeldLease | undefined> {
+  requireFirst("holdLease", "host", host, "catalog");
+  checkOptions("holdLease", options, optionRules, ["name"]);
   const { name: duty, holder = "", ttlMs = 15_000, renewMs = Math.floor(ttlMs / 3), replacesOwn = false } = options;
   const { leases } = host.catalog;
   const wait = host.signal && { signal: host.signal };

@@ -11,8 +11,10 @@ import {
 } from "@revoada/fabric";
 import { privateKey } from "@revoada/fabric/objects";
 import { encodeUtf8, equalBytes, keyAfter } from "@revoada/utils";
+import { checkOptions, requireFirst, requireValue, type Rules } from "./options.ts";
 import { type RecordFormat, wrappedFormat } from "./record-format.ts";
 import { type Schema, validate } from "./schema.ts";
+import { queueWrite } from "./write-queue.ts";
 
 const maxAttempts = 16;
 /** Small, because Raft shares this thread. */
@@ -73,7 +75,7 @@ export interface ServiceRecord<Value> {
   read(host: RecordHost, options?: RecordOptions): Promise<StoredRecord<Value> | undefined>;
   /** The records of `at`, by name. */
   list(host: RecordHost, options?: RecordOptions): Promise<Map<string, Value>>;
-  /** Replaces the value by compare-and-swap, so `change` may be called again. Undefined deletes it. Resolves with the new value. */
+  /** Replaces the value by compare-and-swap, so `change` may be called again. The updates of one node take turns. Undefined deletes it. Resolves with the new value. */
   update<Next extends Value | undefined>(
     host: RecordHost,
     change: (value: Value | undefined) => Next,
@@ -94,6 +96,27 @@ export interface RecordTransaction {
 }
 
 type Definition = RecordDefinition<unknown>;
+
+const definitionRules: Rules<Definition> = {
+  service: "string",
+  key: "string",
+  schema: "function",
+  version: "number",
+  upgrade: "function",
+  // Any value may be the blank.
+  blank: () => {},
+  format: "object",
+};
+const optionRules: Rules<RecordOptions> = {
+  consistency: ["linearizable", "stale"],
+  fence: "object",
+  conflict: "function",
+};
+
+function checkArguments(path: string, host: RecordHost, options: RecordOptions = {}): void {
+  requireFirst(path, "host", host, "catalog");
+  checkOptions(path, options, optionRules);
+}
 
 const keyOf = ({ service, key }: Definition): Uint8Array => privateKey(service, encodeUtf8(key));
 const nameOf = ({ service, key }: Definition): string => `${service}/${key}`;
@@ -220,6 +243,7 @@ export async function transact<Result>(
   work: (transaction: RecordTransaction) => Result | Promise<Result>,
   options: RecordOptions = {},
 ): Promise<Result> {
+  checkArguments("transact", host, options);
   for (let attempts = 0; attempts < maxAttempts; attempts += 1) {
     const attempt = new Attempt(host, attempts === 0 ? options : { ...options, consistency: "linearizable" });
     const result = await work(attempt);
@@ -234,6 +258,7 @@ async function list<Value>(
   host: RecordHost,
   options?: RecordOptions,
 ): Promise<Map<string, Value>> {
+  checkArguments(`${nameOf(definition)}.list`, host, options);
   const folder = keyOf({ ...definition, key: `${definition.key}/` });
   // "0" is the character after "/".
   const end = keyOf({ ...definition, key: `${definition.key}0` });
@@ -251,7 +276,9 @@ async function list<Value>(
   }
 }
 
-async function* watch(start: Uint8Array, host: Pick<ServiceHost, "cluster" | "signal">): AsyncIterable<boolean> {
+async function* watch(definition: Definition, host: Pick<ServiceHost, "cluster" | "signal">): AsyncIterable<boolean> {
+  requireFirst(`${nameOf(definition)}.watch`, "host", host, "cluster");
+  const start = keyOf(definition);
   const { signal } = host;
   const catalog = host.cluster.catalog();
   const { entries, revision } = await catalog.range({ start }, { consistency: "stale", signal });
@@ -266,23 +293,31 @@ async function* watch(start: Uint8Array, host: Pick<ServiceHost, "cluster" | "si
 
 /** Defines a value that the cluster replicates, and that its backups hold. */
 export function defineRecord<Value>(definition: RecordDefinition<Value>): ServiceRecord<Value> {
+  checkOptions("defineRecord", definition, definitionRules, ["service", "key"]);
+  const path = nameOf(definition);
   const record: ServiceRecord<Value> = {
     definition,
     at: (name) => defineRecord({ ...definition, key: `${definition.key}/${name}` }),
     get: async (host, options) => (await record.read(host, options))?.value,
-    read: (host, options = {}) => new Attempt(host, options).read(record),
+    async read(host, options = {}) {
+      checkArguments(`${path}.read`, host, options);
+      return new Attempt(host, options).read(record);
+    },
     list: (host, options) => list(definition, host, options),
-    update: (host, change, options) =>
-      transact(
-        host,
-        async (transaction) => {
-          const value = change(await transaction.get(record));
-          transaction.set(record, value);
-          return value;
-        },
-        options,
-      ),
-    watch: (host) => watch(keyOf(definition), host),
+    async update(host, change, options) {
+      checkArguments(`${path}.update`, host, options);
+      requireValue(`${path}.update.change`, change, "function");
+      const work = async (transaction: RecordTransaction) => {
+        const value = change(await transaction.get(record));
+        // To await it would deadlock on a nested update, and JSON would store it as `{}`.
+        if (value instanceof Promise)
+          throw new FabricError("FABRIC_INVALID_VALUE", `${path}.update: the change must not be async; use transact`);
+        transaction.set(record, value);
+        return value;
+      };
+      return queueWrite(host, path, () => transact(host, work, options));
+    },
+    watch: (host) => watch(definition, host),
     async untilStored(host) {
       for await (const isStored of record.watch(host)) if (isStored) return;
     },

@@ -2,6 +2,7 @@
 import { FabricError } from "@revoada/fabric";
 import { describeValue } from "@revoada/fabric/internal";
 import type * as valibot from "valibot";
+import { checkOptions, requireValue } from "./options.ts";
 
 /** The module `valibot`. */
 export type SchemaBuilder = typeof valibot;
@@ -43,12 +44,21 @@ function expectationOf({ type, expected, requirement }: valibot.BaseIssue<unknow
   return expected ?? `a valid ${type.replaceAll("_", " ")}`;
 }
 
+function isMissingField(issue: SchemaIssue): boolean {
+  const { input, path } = issue as valibot.BaseIssue<unknown>;
+  return input === undefined && path?.at(-1)?.origin === "key";
+}
+
+function isUnknownField(issue: SchemaIssue): boolean {
+  return (issue as valibot.BaseIssue<unknown>).expected === "never";
+}
+
 function describeIssue(issue: SchemaIssue, hidesValues: boolean): string {
   // valibot's own messages quote whole values, and call a missing field an invalid key.
   if (!("received" in issue && issue.message.startsWith("Invalid "))) return issue.message;
   const details = issue as valibot.BaseIssue<unknown>;
-  if (details.input === undefined && details.path?.at(-1)?.origin === "key") return "is missing";
-  if (details.expected === "never") return "no such field";
+  if (isMissingField(issue)) return "is missing";
+  if (isUnknownField(issue)) return "no such field";
   const expected = `expected ${expectationOf(details)}`;
   return hidesValues ? expected : `${expected}, got ${describeValue(details.input)}`;
 }
@@ -58,14 +68,19 @@ export async function validate<Output>(
   schema: Schema<unknown, Output>,
   value: unknown,
   path: string,
-  { hidesValues = false }: { readonly hidesValues?: boolean | undefined } = {},
+  options: { readonly hidesValues?: boolean | undefined } = {},
 ): Promise<Output> {
+  requireValue("validate.schema", schema, "function");
+  checkOptions("validate", options, { hidesValues: "boolean" });
+  const { hidesValues = false } = options;
   const v = builder ?? (await loadBuilder());
   const standard = built.get(schema) ?? schema(v);
   built.set(schema, standard);
   const result = await standard["~standard"].validate(value);
   if (result.issues === undefined) return result.value as Output;
-  const [issue = { message: "is invalid" }] = result.issues;
+  const [first = { message: "is invalid" }] = result.issues;
+  // A misspelt field is both missing and unknown, and its author must see what they typed.
+  const issue = isMissingField(first) ? (result.issues.find(isUnknownField) ?? first) : first;
   const keys = (issue.path ?? []).map((part) => String(typeof part === "object" ? part.key : part));
   const field = [path, ...keys.map((key) => key.slice(0, maxKeyLength))].join(".");
   throw new FabricError("FABRIC_INVALID_VALUE", `${field}: ${describeIssue(issue, hidesValues)}`);

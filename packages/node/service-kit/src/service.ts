@@ -1,6 +1,7 @@
 /** The lifecycle of a service. */
 import type { NodeService, ServiceHost, ServiceInstance, ServiceMethod } from "@revoada/fabric";
 import { keepWatching, waitAtMost } from "@revoada/utils";
+import { checkOptions, listWith, requireValue, type Rules } from "./options.ts";
 import { type CallHandler, serveCalls } from "./protocols.ts";
 import { hasReplica, isLeader, onRolesChange, untilRoles } from "./roles.ts";
 
@@ -24,6 +25,29 @@ export interface ServiceDefinition extends Omit<ServiceInstance, "start"> {
   /** How long a stop waits for `run` to end. Default: 1 s. */
   readonly stopTimeoutMs?: number;
 }
+
+const definitionRules: Rules<ServiceDefinition> = {
+  start: "function",
+  run: "function",
+  runsOn(path, value) {
+    if (typeof value !== "function") requireValue(path, value, ["every-node", "replicas", "leader"]);
+  },
+  untilUsed: "function",
+  failureMessage: "string",
+  stopTimeoutMs: "number",
+  calls: listWith("bind", "the result of a call's handle(…)"),
+  methods: listWith("name", "the result of a command's handle(…)"),
+  status: "function",
+  problems: "function",
+  offers: listWith("api", "the result of a key's offer(…)"),
+  duties: "object",
+  beforeLeave: "function",
+  beforeStop: "function",
+  afterLeave: "function",
+  stepTimeoutMs: "number",
+  wrapCatalog: "function",
+  valueBytes: "function",
+};
 
 function fits(host: ServiceHost, runsOn: ServiceDefinition["runsOn"]): boolean {
   if (runsOn === "leader") return isLeader(host);
@@ -103,6 +127,8 @@ export function defineService<Needs extends ServiceHost = ServiceHost>(
   name: string,
   create: (started: Promise<Needs>) => ServiceDefinition | Promise<ServiceDefinition>,
 ): NodeService<NoInfer<Needs>> {
+  requireValue("defineService.name", name, "string");
+  requireValue("defineService.create", create, "function");
   return {
     name,
     async create() {
@@ -110,6 +136,7 @@ export function defineService<Needs extends ServiceHost = ServiceHost>(
       // The node reports a failed start, whether or not anything awaits this.
       void Promise.allSettled([started.promise]);
       const definition = await create(started.promise as Promise<Needs>);
+      checkOptions(name, definition, definitionRules);
       return {
         ...definition,
         methods: (definition.methods ?? []).map((method) => afterStart(method, started.promise)),

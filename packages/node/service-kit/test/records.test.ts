@@ -1,3 +1,5 @@
+import { setImmediate } from "node:timers/promises";
+import { FabricError } from "@revoada/fabric";
 import { privateKey } from "@revoada/fabric/objects";
 import { defineRecord, holdLease, transact } from "@revoada/service-kit";
 import { bareFormat, decodeRecord, encodeRecord, flatFormat } from "@revoada/service-kit/internal";
@@ -115,4 +117,31 @@ test("an entry that is written or read past the kit has the bytes of its record"
   await host.catalog.txn({ compare: [], then: [{ type: "put", ...entry }], else: [] });
   expect([await counter.get(host), await decodeRecord(counter, entry.value)]).toEqual([7, 7]);
   await expect(decodeRecord(counter, Buffer.from('{"version":1,"value":"7"}'))).rejects.toThrow("expected number");
+});
+
+test("the updates of one node take turns, also after one that fails", async () => {
+  const { a } = await start();
+  const failing = counter.update(a, () => "text" as never);
+  const adding = Array.from({ length: 100 }, () => counter.update({ ...a }, (n = 0) => n + 1));
+  await expect(failing).rejects.toMatchObject({ code: "FABRIC_INVALID_VALUE" });
+  expect((await Promise.all(adding)).at(-1)).toBe(100);
+});
+
+test("a waiting update ends with its signal, and an outage starts all that wait", async () => {
+  const { a } = await start();
+  const reads: PromiseWithResolvers<undefined>[] = [];
+  const get = () => reads[reads.push(Promise.withResolvers()) - 1]!.promise;
+  const catalog = { ...a.catalog, get };
+  const end = new AbortController();
+  const [first, aborted] = [a.signal, end.signal, a.signal, a.signal].map((signal) =>
+    counter.update({ catalog, signal }, () => 1),
+  );
+  end.abort(new Error("given up"));
+  await expect(aborted).rejects.toThrow("given up");
+  await setImmediate();
+  expect(reads).toHaveLength(1);
+  reads[0]!.reject(new FabricError("RAFT_NO_QUORUM", "no quorum", { retryable: true }));
+  await expect(first).rejects.toThrow("no quorum");
+  await setImmediate();
+  expect(reads).toHaveLength(3);
 });

@@ -44,18 +44,18 @@ export class Store {
   }
 
   /** By the apps' ids. */
-  records(options: ReadOptions): Promise<ReadonlyMap<string, AppRecord>> {
-    return appRecords.list({ catalog: this.#catalog, signal: options.signal }, options);
+  records({ signal, consistency = "linearizable" }: ReadOptions): Promise<ReadonlyMap<string, AppRecord>> {
+    return appRecords.list({ catalog: this.#catalog, signal }, { consistency });
   }
 
   /** By the apps' ids. Some may have ended. */
-  mutes(options: ReadOptions): Promise<ReadonlyMap<string, Mute>> {
-    return muteRecords.list({ catalog: this.#catalog, signal: options.signal }, options);
+  mutes({ signal, consistency = "linearizable" }: ReadOptions): Promise<ReadonlyMap<string, Mute>> {
+    return muteRecords.list({ catalog: this.#catalog, signal }, { consistency });
   }
 
   /** By address. */
-  entrances(options: ReadOptions): Promise<ReadonlyMap<string, EntranceRecord>> {
-    return entranceRecords.list({ catalog: this.#catalog, signal: options.signal }, options);
+  entrances({ signal, consistency = "linearizable" }: ReadOptions): Promise<ReadonlyMap<string, EntranceRecord>> {
+    return entranceRecords.list({ catalog: this.#catalog, signal }, { consistency });
   }
 
   save(records: readonly AppRecord[], removed: readonly string[], signal: AbortSignal): Promise<void> {

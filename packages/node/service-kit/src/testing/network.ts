@@ -31,9 +31,9 @@ export interface Links {
 const closed = (): FabricError => new FabricError("TRANSPORT_CLOSED", "the connection has ended", { retryable: true });
 
 /** What is left of an error after a socket: no class, cause or other field, and nothing of a bug. */
-export function acrossWire(error: unknown, defectCode: string): FabricError {
+export function acrossWire(error: unknown, defectCode: string, handler = "the handler"): FabricError {
   if (isFabricError(error)) return new FabricError(error.code, error.message, { retryable: error.retryable });
-  return new FabricError(defectCode, "the handler has failed", { cause: error });
+  return new FabricError(defectCode, `${handler} has failed`, { cause: error });
 }
 
 function duplexPair(one: Endpoint, other: Endpoint): readonly [Duplex, Duplex] {
@@ -87,7 +87,9 @@ export function testMessenger(own: Endpoint, links: Links): Messenger {
       const { handler, context } = connect(peer, protocol, "onRequest");
       const answering = unlessAborted(Promise.try(handler, payload, context), context.signal).catch(
         (error: unknown) => {
-          throw context.signal.aborted ? closed() : acrossWire(error, "TRANSPORT_HANDLER_FAILED");
+          throw context.signal.aborted
+            ? closed()
+            : acrossWire(error, "TRANSPORT_HANDLER_FAILED", `the handler of ${protocol.name}`);
         },
       );
       const answer = await waitAtMost(timeoutMs, answering, { clock: own.clock, signal });
