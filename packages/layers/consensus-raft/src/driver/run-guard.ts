@@ -11,7 +11,7 @@ import type { ResolvedOptions } from "./options.ts";
 import { readRunFile, writeRunFile, type RunRecord } from "./run-file.ts";
 
 /** Asks the other replicas whether this process may take part. */
-const runsProtocol: Protocol = { name: "/revoada/raft-runs/1", channel: "gossip" };
+export const runsProtocol: Protocol = { name: "/revoada/raft-runs/1", channel: "gossip" };
 
 type GuardOptions = Pick<
   ResolvedOptions<never, never>,
