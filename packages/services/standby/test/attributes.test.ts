@@ -20,7 +20,7 @@ test("a stream removes the ACL of a new file, wherever it is cut into chunks", a
   expect(await buffer(withoutInheritedAcls([cut]))).toEqual(cut);
 });
 
-test("a primary whose release sends no attributes causes no difference", async () => {
+test("a primary that cannot read attributes causes no difference", async () => {
   const entry = { path: "file", digest: "same" };
   const findings = await compare(ReadableStream.from([{ ...entry, attributes: 7 }]), ReadableStream.from([entry]));
   expect(damageOf(findings)).toBeUndefined();

@@ -31,7 +31,6 @@ test.each<[string, Partial<Report>, string | undefined]>([
   ["sound", idle, "b"],
   ["damaged", damaged, undefined],
   ["not updated", { ...idle, failure: "Input/output error" }, undefined],
-  ["of an earlier release", {}, undefined],
 ])("health names the files of a damaged primary, which moves only to a sound standby: %s", (_, change, target) => {
   const given = situation({ a: primary(5, damaged), b: standby(5, { ...change, directory: "/pool" }) });
   expect(handOverTarget(recordWith(), given)).toBe(target);
@@ -40,6 +39,13 @@ test.each<[string, Partial<Report>, string | undefined]>([
       ? "in /pool/copies/\\*/ on b.*volume verify shop/db.*backup restore"
       : "volume move shop/db --to b";
   const message = expect.stringMatching(`shop/db on node a is damaged: .*"photo".*${choice}`);
+  expect(decide(recordWith(), given).record.problems).toContainEqual({ message, failsHealth: true });
+});
+
+test("a damaged primary stays if the pods do not fit on its standby, and health says so", () => {
+  const given = situation({ a: primary(5, damaged), b: standby(5, idle) }, {}, { b: { fitsPods: false } });
+  expect(handOverTarget(recordWith(), given)).toBeUndefined();
+  const message = expect.stringMatching("is damaged: .*cannot run the pods.*volume move shop/db --to b");
   expect(decide(recordWith(), given).record.problems).toContainEqual({ message, failsHealth: true });
 });
 

@@ -167,7 +167,7 @@ describe("the controller", () => {
 
     test.for([
       ["is fetching", keeping([2]), []],
-      ["runs an earlier release", {}, []],
+      ["reports no history", {}, []],
       ["has all", keeping([1, 2]), ["b"]],
     ] as const)(
       "retires the source of a move only for a primary that has the history: it %s",

@@ -21,7 +21,7 @@ export async function recordPool(
   const metadata = { name: `${claim.namespace}-${claim.name}` };
   const id = nextStandbyId({ apiVersion: "v1", kind: "PersistentVolume", metadata }, random.bytes(6).toHex());
   const settings = settingsFrom(parameters);
-  // Without an origin no holder makes files of its own, not even one of an earlier release.
+  // Without an origin no holder makes files of its own.
   const record: VolumeRecord = {
     ...newRecord({ id, claim, sizeBytes, settings, primary: node }),
     isSearching: false,

@@ -38,11 +38,11 @@ export function mayRetireCopies({ primary, standbys }: VolumeRecord, { reports }
   return reports.get(primary)?.damage === undefined && ![primary, ...copies].some(isAwaited);
 }
 
-/** A standby that gets the primary's changes, can verify them, and could run the pods. */
+/** A standby that gets the primary's changes, and could run the pods. */
 function soundStandby(record: VolumeRecord, situation: Situation): string | undefined {
   return record.standbys
     .filter((standby) => isCurrent(record, standby, situation))
-    .find(({ node }) => takesPods(situation, node) && situation.reports.get(node)?.verification !== undefined)?.node;
+    .find(({ node }) => takesPods(situation, node))?.node;
 }
 
 /** The standby to which a damaged primary should be moved now. The move itself makes sure that nothing is lost. */
@@ -91,7 +91,7 @@ function remedyFor(record: VolumeRecord, node: string, situation: Situation): st
     return `It moves to node ${target} if that loses nothing. If it stays, run: revoada volume move ${name} --to ${target}`;
   const current = record.standbys.find((standby) => isCurrent(record, standby, situation))?.node;
   if (current !== undefined)
-    return `Node ${current} has a current copy, but cannot run the pods or needs an upgrade. Change that, or run: revoada volume move ${name} --to ${current}`;
+    return `Node ${current} has a current copy, but cannot run the pods. Change that, or run: revoada volume move ${name} --to ${current}`;
   const reason = situation.reports.get(node)?.damage?.reason;
   if (reason === strayBlocks.reason || reason === countedErrors.reason)
     return `No file is known to be lost. To check again, run: revoada volume verify ${name}`;
@@ -152,7 +152,7 @@ export function damageProblems(record: VolumeRecord, situation: Situation): read
   return problems;
 }
 
-/** A node's own damage, if the record lacks it. A leader of an earlier release records none. */
+/** A node's own damage, if the record lacks it, as it does while there is no leader. */
 export function unrecordedDamage(record: VolumeRecord, node: string, { damage }: Report): readonly Problem[] {
   const subject = damageSubject(record, node);
   if (damage === undefined || damage.reason === inexactCopy.reason || record.retired.includes(node)) return [];

@@ -2,7 +2,7 @@
  * The history in the record. The primary takes and numbers the points, and the controller records them and notes who has each.
  *
  * Every holder keeps the recorded points, and those of its ledger that have higher numbers. So a record that has forgotten its points, after a
- * restore or under a leader of an earlier release, deletes none and gets them back.
+ * restore, deletes none and gets them back.
  */
 import type { KeptPoint, Ledger } from "./points.ts";
 import type { VolumeRecord } from "./record.ts";

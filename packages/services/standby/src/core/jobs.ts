@@ -7,7 +7,7 @@ import type { EndedJob, VolumeRecord } from "./record.ts";
 import type { Situation } from "./situation.ts";
 import { compareSnapshots } from "./snapshot-name.ts";
 
-/** A standby of an earlier release copies only at the end of its interval. */
+/** How long a Job waits for the standbys while the primary answers. */
 const copyWaitMs = 15_000;
 /** Enough for a failover, after which the Job runs again without ever having counted as complete. */
 const failoverWaitMs = 45_000;

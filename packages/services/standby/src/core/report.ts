@@ -43,7 +43,7 @@ export interface Report extends PoolState {
   readonly growthFailure?: string | undefined;
   /** Why a standby's pool cannot grow to take a copy in which every file has changed. */
   readonly lackOfRoom?: string | undefined;
-  /** The absolute path of its pool. Absent before release 0.5.0. */
+  /** The absolute path of its pool. Absent while that is not open. */
   readonly directory?: string | undefined;
   /** The `since` of its live files. */
   readonly live?: number | undefined;
@@ -63,9 +63,9 @@ export interface Report extends PoolState {
   readonly usedBytes?: number | undefined;
   /** The directories with writes that only this node has. */
   readonly setAside: readonly string[];
-  /** Absent before release 0.5.0. */
+  /** Absent if the node does not hold the volume. */
   readonly verification?: Verification | undefined;
-  /** Absent if its release keeps no history. */
+  /** Absent if the node runs without the service. */
   readonly history?: HistoryReport | undefined;
   /** Only in the answer to `take-point`. Without it, `failure` says why. */
   readonly taken?: KeptPoint | undefined;

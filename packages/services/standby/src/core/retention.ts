@@ -74,7 +74,7 @@ export function lastToGo(record: VolumeRecord, points: readonly KeptPoint[]): re
   return [...newest, ...needed];
 }
 
-/** Those of the points that the class keeps. All stay while the record does not say, as under a leader of an earlier release. */
+/** Those of the points that the class keeps. All stay while the record does not say, as in one that an earlier release has stored. */
 export function retained(record: VolumeRecord, points: readonly KeptPoint[]): readonly KeptPoint[] {
   const tiers = record.settings.history;
   if (tiers === undefined) return points;

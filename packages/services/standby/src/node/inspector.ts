@@ -6,7 +6,7 @@ export interface FileDigest {
   readonly path: string;
   /** Covers type, mode, owner and contents. Or else `unreadable`, or `skipped`. */
   readonly digest: string;
-  /** Covers extended attributes, ACLs and capabilities. Absent if they could not be read, or the node's release does not read them. */
+  /** Covers extended attributes, ACLs and capabilities. Absent if they could not be read. */
   readonly attributes?: number | undefined;
 }
 

@@ -162,7 +162,7 @@ export class Verifier {
     if (verified === undefined || this.#isUnverified() || this.#isRebuilt) return true;
     if (store.state.damage?.reason === countedErrors.reason) return true;
     if (hasNewErrors && node.clock.monotonicMs() >= this.#quietUntilMs) return true;
-    // An earlier release may have received the copy with wrong ACLs, and only an upgraded primary can tell.
+    // An earlier release may have received the copy with wrong ACLs.
     if (!context.isPrimary && verified.hasAttributes === undefined) return true;
     const isSettled = damage === undefined && (context.isPrimary || verified.hasAttributes === true);
     // The clock may have been set back. A program may have replaced its damaged files.

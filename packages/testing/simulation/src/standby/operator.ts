@@ -127,7 +127,7 @@ export class VolumeOperator {
     return this.#change({ move: undefined });
   }
 
-  /** As a node of an earlier release does whenever it writes the record. */
+  /** Makes the record forget its points, as a restore can. */
   dropHistory(): Promise<void> {
     return this.#change({ history: undefined, lastPoint: undefined });
   }
