@@ -197,10 +197,7 @@ export class Cluster extends ClusterOperations implements AsyncDisposable {
   }
 }
 
-// The method syntax admits the functions of earlier releases, which require layers.
-type MakeCluster = {
-  make(declaration: ClusterDeclaration, layers?: ClusterLayers, local?: LocalOptions): Cluster;
-}["make"];
+type MakeCluster = (declaration: ClusterDeclaration, layers?: ClusterLayers, local?: LocalOptions) => Cluster;
 
 /** Puts a cluster together step by step. Nothing is taken or started before {@link start}. */
 export class ClusterBuilder {

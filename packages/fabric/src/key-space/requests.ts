@@ -50,7 +50,7 @@ export type SpaceRequest =
       readonly place: number;
       readonly previous: boolean;
       readonly until: number | undefined;
-      /** Asks for `touched` in the answer. Older releases ignore it. */
+      /** Asks for `touched` in the answer. */
       readonly touchedAfter?: number | undefined;
       /** The watch began before `from`, so a compaction does not hide the changes that are still in memory. */
       readonly isLive?: boolean;

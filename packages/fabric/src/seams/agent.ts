@@ -53,9 +53,9 @@ export type AgentCall =
   | { readonly verb: "worker"; readonly pod: PodName; readonly request: string }
   /** One frame on `stdout`: JSON of CPU time, memory and processes by pod and container. */
   | { readonly verb: "statistics"; readonly pod?: PodName }
-  /** One frame on `stdout`: JSON of the whole machine's CPU time, memory and disk. Earlier releases reject it with `FABRIC_INVALID_VALUE`. */
+  /** One frame on `stdout`: JSON of the whole machine's CPU time, memory and disk. */
   | { readonly verb: "machine"; readonly pod?: undefined }
-  /** One frame on `stdout`: what a kubelet serves at a path such as `/metrics/cadvisor`. Earlier releases reject it likewise. */
+  /** One frame on `stdout`: what a kubelet serves at a path such as `/metrics/cadvisor`. */
   | { readonly verb: "metrics"; readonly path: string; readonly pod?: undefined };
 
 /**

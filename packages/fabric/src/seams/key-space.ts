@@ -190,7 +190,7 @@ export interface SpaceStatus {
     readonly term: number;
     readonly commitIndex: number;
     readonly appliedIndex: number;
-    /** True while the replica hears a leader, however far behind it is. Releases before 0.5.0 do not report it. */
+    /** True while the replica hears a leader, however far behind it is. */
     readonly quorum?: boolean;
   };
 }

@@ -132,7 +132,7 @@ export interface ServedFaceContext {
   readonly nodes: ClusterNodes;
   readonly access: ClusterAccess;
   readonly agents: AgentAccess;
-  /** Health, incidents, backups, addresses and volumes. Absent in hosts of earlier releases. */
+  /** Health, incidents, backups, addresses and volumes. Absent if the host offers none. */
   readonly overview?: ClusterOverview | undefined;
   readonly formats: FormatRegistry;
   readonly clock: Clock;

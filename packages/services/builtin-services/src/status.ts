@@ -8,7 +8,7 @@ import { type NetworkPolicyReport, programsKey, type RuntimeReport } from "@revo
 export interface NodeStatus extends CoreStatus {
   /** What runs the programs of pods here; empty where the settings switch on nothing. */
   readonly runtimes: readonly RuntimeReport[];
-  /** Absent without `workloads()`, and in earlier releases, which enforce none. */
+  /** Absent without `workloads()`. */
   readonly networkPolicies?: NetworkPolicyReport | undefined;
   /** On the masters of a cluster that uses backups. */
   readonly backup?: BackupStatus | undefined;

@@ -23,7 +23,7 @@ function scopeOf(invocation: Invocation): Scope {
   throw new CliValueError("give the namespace either in --claim or as --namespace");
 }
 
-/** The values of `--size` or `--class` by `namespace/claim`, or by `*`. Undefined without any, which an earlier master would refuse. */
+/** The values of `--size` or `--class` by `namespace/claim`, or by `*`. Undefined without any. */
 function choicesOf(
   invocation: Invocation,
   flag: string,

@@ -153,7 +153,6 @@ class AskedCatalog implements RemoteCatalog {
     const timeoutMs = options.timeoutMs ?? writeTimeoutMs;
     const answer = await this.#pool.ask({
       verb: "txn",
-      // Older releases ignore the last field.
       parameters: [encodeCommand({ type: "txn", transaction }), timeoutMs, options.brief === true],
       isWrite: writes(transaction),
       signal: options.signal,
@@ -299,7 +298,6 @@ class AskedCatalog implements RemoteCatalog {
       }
       const parts = within?.map((part) => [part.start, part.end]) ?? null;
       const delayMs = progressMs === undefined ? null : Math.ceil(Math.min(progressMs, maxProgressMs));
-      // Older releases ignore up to four of the last fields.
       return [start, end ?? null, next, resetEntries, parts, delayMs, previous];
     };
     // The next replica resends a partly received batch.

@@ -87,7 +87,7 @@ export class ControlConnection {
     window: number = streamWindow,
   ): AsyncGenerator<unknown, void, undefined> {
     const inbox = new Inbox<unknown>(window);
-    // An older server ignores the offer, so credit must return before `streamWindow` items are taken.
+    // For large items the server narrows the window, so credit must return before `streamWindow` items are taken.
     const creditBatch = window === streamWindow ? 1 : streamWindow / 2;
     let taken = 0;
     const call = this.#begin(method, parameters, signal === undefined ? {} : { signal }, {

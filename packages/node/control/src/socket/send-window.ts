@@ -11,7 +11,7 @@ export class SendWindow {
   readonly #acknowledged = new Credit(0);
   #bytes = 0;
 
-  /** `offered` is the client's unvalidated window. Older clients send none. */
+  /** `offered` is the client's unvalidated window. */
   constructor(offered: unknown) {
     this.#maxItems =
       typeof offered === "number" && offered > streamWindow ? Math.min(Math.floor(offered), watchWindow) : streamWindow;

@@ -387,7 +387,7 @@ function bounded(records: Iterable<ChainRecord>, maxBytes: number): readonly Cha
   return taken.slice(0, end);
 }
 
-/** How far this node has the chain, as part of a request. `reached` is only sent where needed, because older versions do not know it. */
+/** How far this node has the chain, as part of a request. */
 export function encodeKnown({ height, reached }: KnownUpTo, more: Readonly<Record<string, number>> = {}): Uint8Array {
   return encodeCanonical({ ...more, afterHeight: height, ...(reached === undefined ? {} : { reached }) });
 }

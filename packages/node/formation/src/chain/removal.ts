@@ -79,7 +79,7 @@ export class RemovalNotice {
     logger.error(forgottenText, { toldBy: shortId(member) });
   }
 
-  /** Earlier releases send no `memberAt`, and read only `removed`. */
+  /** A peer that is not in its own formation yet sends no `memberAt`. */
   #answer(request: Uint8Array, peer: NodeId): Uint8Array {
     const { generation, nodes, tombstones } = this.#options.formation();
     const memberAt = openMessage(request, "removed").take("memberAt");

@@ -60,7 +60,7 @@ export function decodeJoinRequest(bytes: Uint8Array): JoinRequest {
   return request;
 }
 
-/** A join request as older releases read it, and what later ones have added. */
+/** An encoded request of the first join protocol, and what the later protocols add. */
 export interface NamedRequest {
   readonly message: Uint8Array;
   readonly name?: string;

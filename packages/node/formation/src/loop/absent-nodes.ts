@@ -42,7 +42,7 @@ export class AbsentNodes {
   }
 }
 
-/** A member of an earlier release still passes on the gossip of a removed voter, which must not be readmitted for it. */
+/** A member that has not learnt of the removal still passes on the gossip of a removed voter, which must not be readmitted for it. */
 export function withRemovedAsDead(view: MembershipView, names: Names): MembershipView {
   const heard = removedInSeat(names).flatMap((id) => view.members.get(id) ?? []);
   if (heard.length === 0) return view;

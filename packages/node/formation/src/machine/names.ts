@@ -15,7 +15,7 @@ import { trees } from "./trees.ts";
 
 /** The committed names of the members. */
 export interface Names {
-  /** Counts the changes. 0 until the first name is committed, which older releases cannot apply. */
+  /** Counts the changes. 0 until the first name is committed. */
   readonly revision: number;
   /** Both keys of a rotation have the name. A member whose name was taken over has {@link displaced}. */
   readonly byNode: ReadonlyMap<NodeId, string>;
@@ -43,8 +43,8 @@ export function parseNodeName(value: unknown, path: string): string {
 }
 
 /**
- * The name of a dead voter from its removal until another node takes its seat. It is an ordinary name, so that replicas of earlier releases apply it,
- * and their controllers see that no member has the former one.
+ * The name of a dead voter from its removal until another node takes its seat. It is an ordinary name, so controllers see that no
+ * member has the former one.
  */
 export function removedName(node: NodeId): string {
   return `removed-${node.slice(0, 32)}`;

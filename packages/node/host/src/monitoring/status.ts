@@ -55,14 +55,14 @@ export interface CoreStatus extends Pick<
   readonly upgrade?: UpgradeReport;
   readonly pid: number;
   readonly dataDir: string;
-  /** Where the node looks for packages. Earlier releases do not report it. */
+  /** Where the node looks for packages. */
   readonly workingDirectory?: string;
   readonly listen: readonly string[];
   readonly advertise: readonly string[];
   readonly admin: string;
   /** The faces that this node serves on endpoints of their own. */
   readonly faces: readonly FaceReport[];
-  /** The faces and controllers whose thread has failed. Earlier releases leave it out. */
+  /** The faces and controllers whose thread has failed. */
   readonly restarts?: readonly RestartReport[];
   readonly role?: string;
   readonly state: string;
@@ -103,9 +103,9 @@ export interface CoreStatus extends Pick<
   readonly clock?: ClusterHealth["clock"];
   /** Why this node cannot apply the active declaration, if so. */
   readonly refusal?: string;
-  /** The lines of the services that have one. Earlier releases leave it out. */
+  /** The lines of the services that have one. */
   readonly services?: readonly ServiceReport[];
-  /** What the node's services report. Earlier releases leave it out. */
+  /** What the node's services report. */
   readonly problems?: readonly ServiceProblem[];
   /** Absent if the node keeps no audit log. */
   readonly audit?: AuditStatus | undefined;

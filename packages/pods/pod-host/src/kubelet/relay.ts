@@ -47,7 +47,7 @@ async function connect(node: NodeId, address: string, { transport, clock }: Rela
     await peer.send(Buffer.from(address));
     if ((await messages.next()).done !== true) return byteStream(peer, messages);
   } catch {
-    // The node is gone, or of an earlier release.
+    // The node is gone, or does not offer the protocol.
   } finally {
     cancel();
   }

@@ -91,7 +91,6 @@ export class ProbeEndpoint implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#socket[Symbol.asyncDispose]();
-    // An earlier release would report the lease as that of an unknown pod.
     await rm(this.#leaseFile, { force: true });
   }
 

@@ -1,7 +1,7 @@
 /** What a node tells the others about the floating addresses that it could hold. It names no pool, so it is still true when the pool changes. */
 import { ipv4Number } from "@revoada/utils";
 
-/** The fact in gossip. Earlier releases have none. */
+/** The fact in gossip. */
 export const addressOfferKey: string = "addresses.offer";
 /** As many as fit into a gossiped value. */
 const maxSubnets = 24;

@@ -35,7 +35,7 @@ export const healthTimingsAnnotation: string = "revoada.dev/health-timings";
 export const imageTimingsCondition: string = "revoada.dev/ImageHealthTimings";
 /**
  * As the first word of a command in a container that has {@link DockerOptions}: the second is the JSON of {@link DockerExecOptions}, and the rest is
- * the command. Without one, it only succeeds. An earlier node finds no such program, so it cannot run the command without the options.
+ * the command. Without one, it only succeeds.
  */
 export const dockerExecCommand: string = "/.revoada/exec";
 /** On a pod: a JSON list of {@link StartDependency}. */

@@ -26,7 +26,7 @@ export interface ImageRequest {
   readonly secrets?: readonly string[];
   /** Identifies the update or the pods that wait for this pull, so that each resolves the tag anew. */
   readonly rollout?: string;
-  /** Asks whether the node can run the image's architecture. An agent of an earlier release ignores it. */
+  /** Asks whether the node can run the image's architecture. */
   readonly checksPlatform?: boolean;
 }
 

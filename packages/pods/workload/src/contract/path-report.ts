@@ -2,7 +2,7 @@
  * What a node gossips about the pod network. The value has three lines: its responder's address and MTU with a dash if it runs no containers, the outcomes by responder, and a note.
  */
 
-/** A node of an earlier release lacks this key, and so does one outside the pod network. */
+/** The key in gossip. A node outside the pod network lacks it. */
 export const podPathsKey: string = "pods.paths";
 
 /**

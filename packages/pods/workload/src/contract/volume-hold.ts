@@ -6,7 +6,7 @@ export const volumeHoldKind: { readonly group: string; readonly kind: string } =
   kind: "VolumeHold",
 };
 
-/** On a claim: the uid of its latest hold. Nodes look for a hold only then, because older replicas refuse that read to workers. */
+/** On a claim: the uid of its latest hold. Nodes look for a hold only then. */
 export const holdAnnotation: string = "revoada.dev/hold";
 
 /** Keeps new pods off the claim of the same name while its data is replaced. It has a lease, and so ends with its holder. */

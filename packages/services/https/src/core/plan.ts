@@ -65,7 +65,7 @@ function isSatisfied(request: Request, { secrets, policy }: Facts): boolean {
 function assess(request: Request, history: History, facts: Facts, limits: Limits, nowMs: number): Assessment {
   const certificate = certificateIn(facts, request);
   const advice = facts.advice.get(certificate?.id ?? "");
-  // Advice only brings a renewal forward. A master of an earlier release ignores it, and would call a later renewal overdue.
+  // Advice only brings a renewal forward.
   const advisedMs = certificate && advice ? advisedTimeMs(advice, certificate, history, nowMs) : Infinity;
   const renewAtMs = certificate && Math.min(advisedMs, renewalTimeMs(certificate, history, nowMs));
   const known = {
