@@ -1,11 +1,9 @@
 /** Reads a unit that some release has written, and that its operator may have edited. */
+import { retiredLines } from "../migrations/unit-lines.ts";
 import { renderUnit, type UnitOptions } from "./unit.ts";
 
 const startsProgram = /^(ExecStart=)(.+?)(?= up(?: |$))/m;
 const reloadsProgram = /^(ExecReload=)(.+?)(?= reload(?: |$))/m;
-
-/** Lines that only earlier releases wrote. */
-const retiredLines = ["After=network-online.target"];
 
 /** The settings file that a unit names. */
 export function configFileOf(unit: string): string | undefined {

@@ -32,10 +32,11 @@ import type {
 } from "./core/types.ts";
 import { BackupError } from "./errors.ts";
 import type { BackupHost } from "./host.ts";
+import { adoptDefaults } from "./migrations/default-schedules.ts";
 import { mayRunRestic } from "./nodes.ts";
 import { isDirectory } from "./repository-directory.ts";
 import { parseOrder } from "./requests.ts";
-import { adoptDefaults, Schedule, statusNow } from "./schedule.ts";
+import { Schedule, statusNow } from "./schedule.ts";
 import { maxErrorLength, readBackupState, updateState } from "./store.ts";
 
 const probeMs = 20_000;

@@ -7,7 +7,7 @@ import { statusOf } from "./core/status.ts";
 import type { BackupState, BackupStatus } from "./core/types.ts";
 import type { BackupHost } from "./host.ts";
 import { lockHolder } from "./lock.ts";
-import { withDefaultSchedules } from "./migrations/default-schedules.ts";
+import { adoptDefaults } from "./migrations/default-schedules.ts";
 import { backupStateKey, decodeState, maxErrorLength, updateState } from "./store.ts";
 
 /** Timers do not notice that the wall clock was set. */
@@ -17,13 +17,6 @@ const recheckMs = 2_000;
 export function statusNow(host: BackupHost, state: BackupState): BackupStatus {
   const next = (schedule: string, afterMs: number): number | undefined => nextTime(schedule, undefined, afterMs);
   return statusOf(state, { nowMs: host.clock.wallMs(), running: lockHolder(host), nextTime: next });
-}
-
-/** Stores the default schedules if the settings are those of an earlier release. */
-export async function adoptDefaults({ catalog, clock }: BackupHost, known: BackupState): Promise<void> {
-  const nowMs = clock.wallMs();
-  if (withDefaultSchedules(known, nowMs) !== known)
-    await updateState(catalog, (state) => withDefaultSchedules(state, nowMs));
 }
 
 export interface ScheduledWork {

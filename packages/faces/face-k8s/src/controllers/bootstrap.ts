@@ -3,13 +3,14 @@ import { isDefaultClass, localStorageClass, timestamp } from "@revoada/workload/
 import type { ServedFaceContext } from "@revoada/fabric";
 import { defaultBindings, defaultRoles } from "../access/default-roles.ts";
 import { addressObject, type AddressRange } from "../admission/service-addresses.ts";
-import { type KubeObject, listAt, typed, untyped } from "../api/object.ts";
+import { type KubeObject, typed, untyped } from "../api/object.ts";
 import { builtinKind } from "../kinds/builtin.ts";
-import { automanagedLabel, builtinApiServices } from "./local-api-services.ts";
+import { builtinApiServices } from "./local-api-services.ts";
 import { formationKinds } from "./formation-kinds.ts";
 import { historyKinds } from "./history-kinds.ts";
 import { refOf } from "../kinds/kind.ts";
 import type { KindRegistry } from "../kinds/registry.ts";
+import { upgraded } from "../migrations/initial-objects.ts";
 import type { Store } from "../store/store.ts";
 import { withIdentity } from "./identity.ts";
 
@@ -87,16 +88,6 @@ function serviceObjects({ start, size }: AddressRange, now: string): readonly Ku
 async function storageClass(store: Store, signal: AbortSignal): Promise<KubeObject> {
   const { objects } = await store.list(builtinKind("storage.k8s.io", "StorageClass"), signal);
   return untyped(localStorageClass(!objects.some(({ object }) => isDefaultClass(typed(object)))));
-}
-
-/** A stored object with what earlier releases left out of it; undefined if it lacks nothing. No user could have set or removed these. */
-function upgraded(stored: KubeObject, wanted: KubeObject): KubeObject | undefined {
-  if (wanted.kind === "ServiceCIDR" && listAt(stored, "status", "conditions").length === 0)
-    return { ...stored, status: wanted["status"] };
-  const { metadata } = stored;
-  if (wanted.kind === "APIService" && metadata.labels?.[automanagedLabel] === undefined)
-    return { ...stored, metadata: { ...metadata, labels: { ...metadata.labels, ...wanted.metadata.labels } } };
-  return undefined;
 }
 
 /** Creates the standard namespaces, roles and other initial objects that are missing. What an operator has changed stays. */

@@ -19,7 +19,7 @@ import { notFound, tooLargeVersion } from "../api/status.ts";
 import { inStoredVersion, inVersion } from "../kinds/conversion.ts";
 import { complete } from "../kinds/defaults.ts";
 import { apiVersionOf, type Kind, refOf, resourceName } from "../kinds/kind.ts";
-import { withRestoredIntegers } from "../schema/large-integers.ts";
+import { withRestoredIntegers } from "../migrations/large-integers.ts";
 import { KindFeed, type FeedBatch } from "./feed.ts";
 import type { Scope } from "./scope-index.ts";
 import type { VersionFormat } from "./version-format.ts";

@@ -25,7 +25,7 @@ import {
   strategicMergePatch,
   trackWrite,
 } from "../schema/index.ts";
-import { withNormalIntegers } from "../schema/large-integers.ts";
+import { withNormalIntegers } from "../migrations/large-integers.ts";
 
 /** The manager, time and subresource of a write. */
 export interface FieldWriter {

@@ -1,13 +1,12 @@
 // Follows the pods of a job: the status, health and service registrations of its allocations.
 import { hasAdmissionGate } from "@revoada/workload/internal/controller";
-import { unreachableTaint } from "@revoada/workload/internal/objects";
-import type { Pod } from "@revoada/workload/objects";
 import { recordImages } from "./images.ts";
 import { type Fields, own } from "../decode.ts";
 import { taskVariables } from "./environment.ts";
 import { disconnectOf } from "../job/disconnect.ts";
 import { findGroup, interpolator } from "../job/spec.ts";
 import type { MigrateStrategy, Service, Task, TaskGroup } from "../job/types.ts";
+import { ensureToleration } from "../migrations/tolerations.ts";
 import {
   type Allocation,
   clientDescriptions,
@@ -29,7 +28,7 @@ import { countDeployment } from "./deployments.ts";
 import { cancelFollowup, isUnreported, markLost, markUnknown, mustNotRunAgain, stopsOnClient } from "./disconnect.ts";
 import { evaluate } from "./jobs.ts";
 import { lostAtMs } from "./lost-after.ts";
-import { clientStatusOf, innerPort, podOf, type Report, reportOf, tolerationsOf } from "./pods.ts";
+import { clientStatusOf, innerPort, podOf, type Report, reportOf } from "./pods.ts";
 import { hasAttemptsLeft } from "./reschedule.ts";
 
 function isUp(group: TaskGroup, strategy: MigrateStrategy, { tasks, checksPass }: Report): boolean {
@@ -100,14 +99,6 @@ function awaitReturn(tx: Transaction, allocation: Allocation): string | undefine
     return undefined;
   markLost(tx, allocation, !isSuperseded(allocation) && mustNotRunAgain(tx, allocation));
   return "max-disconnect-timeout";
-}
-
-/** Pods of earlier releases lack the toleration, so the cluster would delete them with their node. */
-function ensureToleration(tx: Transaction, pod: Pod, group: TaskGroup | undefined): void {
-  const { tolerations = [] } = pod.spec;
-  const wanted = tolerationsOf(group);
-  if (wanted.length > 0 && !tolerations.some(({ key }) => key === unreachableTaint))
-    tx.patch("pods", pod, { spec: { ...pod.spec, tolerations: [...tolerations, ...wanted] } });
 }
 
 /** Returns the trigger of the evaluation that the change calls for, if any. */

@@ -8,6 +8,7 @@ import {
   type Volume,
 } from "@revoada/workload/internal/objects";
 import type { KubernetesObject, PodSpec } from "@revoada/workload/objects";
+import { mountedPlaces } from "../../migrations/project-places.ts";
 import type { Choice } from "../choices.ts";
 import { textsOf } from "../compose-project.ts";
 import { normalName, normalPath } from "../data-names.ts";
@@ -120,17 +121,6 @@ export function usesOfPrograms(programs: readonly KubernetesObject[], nodes: rea
     }
   }
   return { uses, choices };
-}
-
-/** The places of a project whose record is of an earlier release, which did not note which of them are only read. */
-function mountedPlaces(record: KubernetesObject): readonly (readonly [string, string])[] {
-  const mounted = Object.values(textsOf(record, "mounts") ?? {});
-  const former = Object.values(textsOf(record, "formerMounts") ?? {});
-  return Object.entries(textsOf(record, "places") ?? {}).flatMap(([volume, place]) =>
-    mounted.includes(volume) || (mounted.length === 0 && !former.includes(volume))
-      ? [[String(place), "write"] as const]
-      : [],
-  );
 }
 
 /** For the record of a Compose project, which is all that is left of it while it is down. `programs` are those of its namespace. */

@@ -4,7 +4,7 @@
  */
 import { doubleOf } from "@revoada/format";
 import { isMap, type Json } from "../api/object.ts";
-import { type CustomSchema, schemaOfField } from "./custom/custom-schema.ts";
+import { type CustomSchema, schemaOfField } from "../schema/custom/custom-schema.ts";
 
 const maxInt64 = 2n ** 63n - 1n;
 const minInt64 = -(2n ** 63n);
