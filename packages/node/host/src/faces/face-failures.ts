@@ -1,16 +1,24 @@
 import { type Clock, isFabricError } from "@revoada/fabric";
-import { messageOf } from "@revoada/utils";
+import { fieldOf, messageOf } from "@revoada/utils";
 import { ThreadFailedError } from "../thread/thread.ts";
 
 /** How long a face must serve after a crash to count as healthy. */
 const minProbationMs = 30_000;
 /** A crash after a longer run than this is not taken for a repetition. */
 const maxRepetitionMs = 600_000;
+/** Causes can form a cycle. */
+const maxCauses = 4;
+
+/** Tells whether an error or one of its causes has a code. A face may wrap the error of its server, and so does the crash of its thread. */
+export function isCausedBy(error: unknown, code: string): boolean {
+  let cause = error;
+  for (let depth = 0; depth < maxCauses && fieldOf(cause, "code") !== code; depth += 1) cause = fieldOf(cause, "cause");
+  return fieldOf(cause, "code") === code;
+}
 
 function remedyOf(error: unknown): string {
-  const message = messageOf(error);
-  if (message.includes("EADDRINUSE")) return "Stop the program that listens there, or change the face's `listen`";
-  if (isFabricError(error, "FABRIC_INVALID_VALUE") || message.includes("EADDRNOTAVAIL"))
+  if (isCausedBy(error, "EADDRINUSE")) return "Stop the program that listens there, or change the face's `listen`";
+  if (isFabricError(error, "FABRIC_INVALID_VALUE") || isCausedBy(error, "EADDRNOTAVAIL"))
     return "Correct the face's settings, then restart the node";
   if (isFabricError(error, "FACE_PACKAGE_INVALID")) return "Install or repair the package, then restart the node";
   if (isFabricError(error, "CLUSTER_NODE_RESTRICTED")) return "Give the face `serve: false` on this node";

@@ -10,7 +10,7 @@ import {
 import { isDefect, messageOf, sleep, waitAtMost } from "@revoada/utils";
 import type { TaskRunner } from "../thread/task-runner.ts";
 import type { TaskServices } from "../thread/task.ts";
-import { FaceFailures } from "./face-failures.ts";
+import { FaceFailures, isCausedBy } from "./face-failures.ts";
 
 /** The back-off after failures. It begins anew once a face has run for `stableMs`. */
 const firstRetryMs = 500;
@@ -165,7 +165,7 @@ class HostedFace {
         error,
         ...(!this.#awaitsCluster && traceOf(error)),
       });
-    if (message.includes("EADDRINUSE")) this.#lastPort = undefined;
+    if (isCausedBy(error, "EADDRINUSE")) this.#lastPort = undefined;
     this.#endpoints = undefined;
     this.#error = message;
     this.#onOutcome();
