@@ -7,7 +7,7 @@ import { whyNoStandbys } from "../../src/standby/cluster.ts";
 import { inScratch } from "../../src/torture/scratch.ts";
 
 /** Where `.ci/install` puts the previous release. */
-const previous = join(guestFiles, "previous");
+const previous = join(guestFiles, "last-release");
 
 test.skipIf(whyNoStandbys() !== undefined || !existsSync(join(previous, "packages/standby")))(
   "pools of the previous release open whole, and are copied both ways during a rolling upgrade",

@@ -1,5 +1,5 @@
 import { execFileSync, spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync, symlinkSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { raft } from "@revoada/consensus-raft";
@@ -19,10 +19,16 @@ describe.skipIf(!hasRelease)("beside the code of the last release without identi
 
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), "revoada-release-"));
-    const input = execFileSync("git", ["archive", release, "src"], { cwd: root, maxBuffer: 2 ** 26 });
+    const archive = ["archive", `${release}:packages`, "consensus-raft", "fabric"];
+    const input = execFileSync("git", archive, { cwd: join(root, "../../.."), maxBuffer: 2 ** 26 });
     execFileSync("tar", ["-x", "-C", folder], { input });
-    symlinkSync(join(root, "node_modules"), join(folder, "node_modules"));
-    old = { ...small, create: ((await import(join(folder, "src/index.ts"))) as { raft: typeof raft }).raft };
+    mkdirSync(join(folder, "node_modules/@revoada"), { recursive: true });
+    symlinkSync(join(folder, "fabric"), join(folder, "node_modules/@revoada/fabric"));
+    symlinkSync(join(root, "node_modules/cbor-x"), join(folder, "node_modules/cbor-x"));
+    old = {
+      ...small,
+      create: ((await import(join(folder, "consensus-raft/src/index.ts"))) as { raft: typeof raft }).raft,
+    };
   });
   afterAll(() => rmSync(folder, { recursive: true }));
 

@@ -329,7 +329,7 @@ describe("before a restore", () => {
     const duty = await cluster.takeDuty();
     await cluster.wait(async () => (await cluster.needs(versionOne())).length);
     await duty[Symbol.asyncDispose]();
-    await expect(cluster.fetch(versionOne())).rejects.toThrow(/upgrade all masters/);
+    await expect(cluster.fetch(versionOne())).rejects.toThrow(/the controllers have not asked node/);
   });
 });
 

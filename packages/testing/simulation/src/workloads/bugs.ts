@@ -99,7 +99,7 @@ const bugs: readonly Omit<PlantedBug, "number">[] = [
     breaks: twice,
     patches: [
       {
-        file: "fabric/src/runtime/session.ts",
+        file: "internal/utils/src/runtime/session.ts",
         text: "return this.#onEnding(Math.max(0, leftMs - killBeforeEndMs));",
         replacement: "return this.#onEnding(60_000);",
       },
