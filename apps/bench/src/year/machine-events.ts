@@ -183,7 +183,7 @@ export async function replaceMachine(stage: Stage): Promise<void> {
     if (app === undefined || saved === undefined) throw new Error(`the advice fits no backup: ${command}`);
     act("the restore that the removal names");
     // The restore of a claim changes no service.
-    const restored = await app.goBack({ ...saved, edition: app.edition }, () => home.onMaster(command));
+    const restored = await app.goBack({ ...saved, edition: app.edition }, () => home.onMaster(`${command} --yes`));
     if (/^restored/m.test(restored)) await expectAnswer({ ...stage, app }, "restored");
   }
   const successor = await home.buy();
