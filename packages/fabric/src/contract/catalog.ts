@@ -16,7 +16,7 @@ import { rangeCases } from "./catalog/ranges.ts";
 import { transactionCases } from "./catalog/transactions.ts";
 import { watchCases } from "./catalog/watches.ts";
 
-export { type ContractCase, type ContractTime, ContractViolation, realTime, virtualTime } from "./case.ts";
+export { type ContractCase, type ContractTime, realTime, virtualTime } from "./case.ts";
 export { keySpaceContract, type KeySpaceFixture } from "./catalog/key-space.ts";
 export type { CatalogFixture } from "./catalog/kit.ts";
 

@@ -14,7 +14,7 @@ import { configurationCases } from "./consensus/configurations.ts";
 import { failureCases } from "./consensus/failures.ts";
 import { type ConsensusFixture, Replicas } from "./consensus/replicas.ts";
 
-export { type ContractCase, type ContractTime, ContractViolation, realTime, virtualTime } from "./case.ts";
+export { type ContractCase, type ContractTime, realTime, virtualTime } from "./case.ts";
 export type { ConsensusFixture } from "./consensus/replicas.ts";
 export { stateMachineContract, type StateMachineFixture } from "./consensus/state-machine.ts";
 

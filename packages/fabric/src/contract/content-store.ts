@@ -13,7 +13,7 @@ import { blobCases } from "./content-store/blobs.ts";
 import type { ContentStoreFixture } from "./content-store/kit.ts";
 import { peerCases } from "./content-store/peers.ts";
 
-export { type ContractCase, type ContractTime, ContractViolation, realTime, virtualTime } from "./case.ts";
+export { type ContractCase, type ContractTime, realTime, virtualTime } from "./case.ts";
 export type { ContentStoreFixture } from "./content-store/kit.ts";
 
 /** Returns the contract's cases. Each runs with a fresh fixture. */

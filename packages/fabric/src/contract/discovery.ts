@@ -13,7 +13,7 @@ import type { AddressHint, Discovery } from "../seams/discovery.ts";
 import { parseAddress } from "../util/host-port.ts";
 import { check, type ContractCase, contractCases, type ContractTime, equal } from "./case.ts";
 
-export { type ContractCase, type ContractTime, ContractViolation, realTime, virtualTime } from "./case.ts";
+export { type ContractCase, type ContractTime, realTime, virtualTime } from "./case.ts";
 
 /** An unstarted source with one node to discover. */
 export interface DiscoveryFixture extends AsyncDisposable {

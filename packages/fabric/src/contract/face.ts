@@ -15,7 +15,7 @@ import { lifeCases } from "./face/life.ts";
 import { resourceCases } from "./face/resources.ts";
 import { watchCases } from "./face/watches.ts";
 
-export { type ContractCase, type ContractTime, ContractViolation, realTime, virtualTime } from "./case.ts";
+export { type ContractCase, type ContractTime, realTime, virtualTime } from "./case.ts";
 export type { FaceFixture, SampleResource } from "./face/kit.ts";
 
 /** Returns the contract's cases. Each runs with a fresh fixture. */

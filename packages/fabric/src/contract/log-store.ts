@@ -14,7 +14,7 @@ import { durabilityCases } from "./log-store/durability.ts";
 import { entryCases, openingCases } from "./log-store/entries.ts";
 import type { LogStoreFixture } from "./log-store/kit.ts";
 
-export { type ContractCase, type ContractTime, ContractViolation, realTime, virtualTime } from "./case.ts";
+export { type ContractCase, type ContractTime, realTime, virtualTime } from "./case.ts";
 export type { LogStoreFixture } from "./log-store/kit.ts";
 
 /** Returns the contract's cases. Each runs with a fresh fixture. */

@@ -13,7 +13,7 @@ import { factCases } from "./membership/facts.ts";
 import type { MembershipFixture } from "./membership/kit.ts";
 import { statusCases } from "./membership/statuses.ts";
 
-export { type ContractCase, type ContractTime, ContractViolation, realTime, virtualTime } from "./case.ts";
+export { type ContractCase, type ContractTime, realTime, virtualTime } from "./case.ts";
 export type { MembershipFixture } from "./membership/kit.ts";
 
 /** Returns the contract's cases. Each runs with a fresh fixture. */

@@ -15,7 +15,7 @@ import { logCases } from "./pod-runtime/logs.ts";
 import { restartCases } from "./pod-runtime/restarts.ts";
 import { runCases } from "./pod-runtime/runs.ts";
 
-export { type ContractCase, type ContractTime, ContractViolation, realTime } from "./case.ts";
+export { type ContractCase, type ContractTime, realTime } from "./case.ts";
 export type { PodRuntimeFixture } from "./pod-runtime/kit.ts";
 
 /** Returns the contract's cases. Each runs with a fresh fixture. */

@@ -12,7 +12,7 @@ import { ignore } from "../failures/handlers.ts";
 import type { FaceEndpoint, ServedFace, ServedFaceContext, StartedFace } from "../seams/served-face.ts";
 import { check, type ContractCase, contractCases, type ContractTime, equal } from "./case.ts";
 
-export { type ContractCase, type ContractTime, ContractViolation, realTime, virtualTime } from "./case.ts";
+export { type ContractCase, type ContractTime, realTime, virtualTime } from "./case.ts";
 
 /** A face that has not been started, and how to send it a request. */
 export interface ServedFaceFixture extends AsyncDisposable {

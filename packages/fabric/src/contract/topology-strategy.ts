@@ -12,7 +12,7 @@ import type { TopologyStrategy } from "../seams/topology-strategy.ts";
 import type { ContractCase } from "./case.ts";
 import { nodesAt, shapeCases, type PlaceOf } from "./topology-strategy/shapes.ts";
 
-export { type ContractCase, ContractViolation } from "./case.ts";
+export type { ContractCase } from "./case.ts";
 
 /** Options of {@link topologyStrategyContract}. */
 export interface TopologyContractOptions {

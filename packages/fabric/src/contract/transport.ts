@@ -15,7 +15,7 @@ import { peerCases } from "./transport/peers.ts";
 import { requestCases } from "./transport/requests.ts";
 import { streamCases } from "./transport/streams.ts";
 
-export { type ContractCase, type ContractTime, ContractViolation, realTime, virtualTime } from "./case.ts";
+export { type ContractCase, type ContractTime, realTime, virtualTime } from "./case.ts";
 export type { TransportFixture } from "./transport/kit.ts";
 
 /** Returns the contract's cases. Each runs with a fresh fixture. */

@@ -16,8 +16,7 @@ import { apiGroup, fullName, type Process, type Program, programOf, storedGroup 
 import { currentState } from "./process/state.ts";
 
 export type { Environment } from "./config/config-file.ts";
-export type { Options } from "./config/ini.ts";
-export type { ProcessGroup, Program } from "./objects.ts";
+export type { Program } from "./objects.ts";
 
 /** One Program for each process group of the file. `env` has the values of `%(ENV_X)s`. Throws `FORMAT_INVALID`. */
 export function objectsOfFile(path: string, text: string, env: Environment = {}): Program[] {
@@ -52,7 +51,7 @@ export function reviewProgram(ref: ResourceRef, value: ObjectValue): ResourceRev
 }
 
 /** How `revoada get` lists a kind. */
-export interface ListedKind extends FaceKind {
+interface ListedKind extends FaceKind {
   readonly columns: readonly { readonly name: string; cell(object: object): string }[];
 }
 

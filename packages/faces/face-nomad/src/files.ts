@@ -13,9 +13,6 @@ import type { KubernetesObject } from "@revoada/workload/objects";
 import { jobManifest } from "./job/manifest.ts";
 import { type JobspecOptions, parseJobspec } from "./jobspec/parse.ts";
 
-export { type ObjectReader, reviewJob } from "./job/review.ts";
-export { type JobspecOptions, parseJobspec } from "./jobspec/parse.ts";
-
 /** Options of {@link objectsOfFile}. */
 export interface JobFileOptions extends JobspecOptions {
   /** The namespace of a job that names none. */

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { parseJobspec } from "@revoada/face-nomad/files";
 import { expect, test } from "vitest";
+import { parseJobspec } from "../src/jobspec/parse.ts";
 
 const directory = join(import.meta.dirname, "testdata");
 const file = (name: string) => readFileSync(join(directory, name), "utf8");

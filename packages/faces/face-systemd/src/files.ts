@@ -92,7 +92,7 @@ export function reviewFile(file: SourceFile, others: readonly SourceFile[]): Res
 }
 
 /** How `revoada get` lists a kind. */
-export interface ListedKind extends FaceKind {
+interface ListedKind extends FaceKind {
   readonly columns: readonly { readonly name: string; readonly cell: (object: object) => string }[];
 }
 
