@@ -160,7 +160,7 @@ export async function replaceRouter(stage: Stage): Promise<void> {
   };
   const command = await until("health to name the command", advice, patiently(stage));
   act("the command that health names");
-  const output = await home.onMaster(`${command} --yes`);
+  const output = await home.onMaster(command);
   act("a new kubeconfig");
   await home.onMaster("revoada kubeconfig >/mnt/kubeconfig");
   act("change the DNS records");
