@@ -1,6 +1,7 @@
 /** The directory that both kinds of package hold. */
 import { chmodSync, copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { releaseOfBuild } from "../../packages/internal/utils/src/cluster-version.ts";
 import { readSource, root } from "../workspace.ts";
 import { bundleProgram } from "./bundle.ts";
 import { libraryLicenses } from "./licenses.ts";
@@ -12,7 +13,7 @@ export const shells = ["bash", "zsh", "fish"] as const;
 
 /** The version of the working tree. */
 export function programVersion(): string {
-  return (JSON.parse(readSource("apps/node/package.json")) as { readonly version: string }).version;
+  return releaseOfBuild((JSON.parse(readSource("apps/node/package.json")) as { readonly version: string }).version);
 }
 
 /** Writes everything but Node, which is all that differs between architectures. */

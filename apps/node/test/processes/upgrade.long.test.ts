@@ -332,6 +332,12 @@ describe.skipIf(!canRun)("a cluster of the last release", () => {
     await expect(guests[0].run(back)).rejects.toThrow("NODE_NEWER_FORMAT");
   });
 
+  test("admits no new node of the last release afterwards", async () => {
+    const late = `timeout 60 ${previous} up --data-dir /tmp/late --name late --listen 192.0.2.11:7410 --join /mnt/a/join-token`;
+    await expect(guests[0].run(late)).rejects.toThrow("CLUSTER_RELEASE_TOO_OLD");
+    expect((await statusOf(guests[0])).members).toHaveLength(3);
+  });
+
   test("keeps its daemon under settings that would not start, an older program, and an installation without systemd", async () => {
     const [, b] = guests;
     const pid = await b.run(mainPid);
@@ -340,7 +346,7 @@ describe.skipIf(!canRun)("a cluster of the last release", () => {
     await expect(b.run("revoada service upgrade")).rejects.toThrow(/NODE_UPGRADE_DEFERRED[^]*face-that-is-gone/);
     writeFileSync(shared("b.yaml"), settings);
     const older = `cp -al /usr/lib/revoada/package /opt/older
-      sed -i 's/"${version}"/"0.3.9"/' /opt/older/node_modules/@revoada/host/package.json
+      sed -i 's/"version":"[^"]*"/"version":"0.3.9"/' /opt/older/node_modules/@revoada/host/package.json
       /opt/older/revoada service upgrade`;
     await expect(b.run(older)).rejects.toThrow(/NODE_UPGRADE_DEFERRED.*0\.3\.9.*--allow-downgrade/);
     const withoutSystemd = "mount -t tmpfs run /run; /var/lib/dpkg/info/revoada.postinst configure";

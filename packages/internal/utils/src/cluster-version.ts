@@ -35,6 +35,11 @@ export function versionOfRelease(release: string): number | undefined {
   return minor === undefined ? undefined : Number(minor);
 }
 
+/** Returns the release that this build reports. Between two releases the manifests name the last one, for which nobody may take this build. */
+export function releaseOfBuild(manifestVersion: string): string {
+  return versionOfRelease(manifestVersion) === ownVersion - 1 ? `0.${ownVersion}.0-dev` : manifestVersion;
+}
+
 function numberIn(facts: Facts, key: string): number | undefined {
   const text = facts?.get(key) ?? "";
   return /^\d{1,6}$/.test(text) ? Number(text) : undefined;

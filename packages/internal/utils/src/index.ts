@@ -12,6 +12,7 @@ export {
   memberAllows,
   oldestPeerVersion,
   ownVersion,
+  releaseOfBuild,
   versionKeys,
   versionOfMember,
   versionOfRelease,

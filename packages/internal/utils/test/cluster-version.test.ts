@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { clusterAllows, memberAllows } from "../src/cluster-version.ts";
+import { clusterAllows, memberAllows, ownVersion, releaseOfBuild, versionOfRelease } from "../src/cluster-version.ts";
 
 const member = (facts: Readonly<Record<string, string>>) => ({ facts: new Map(Object.entries(facts)) });
 const current = member({ version: "0.6.0", "member-version": "7" });
@@ -19,4 +19,9 @@ test.each([
 
 test("one member lacks a feature only if it is known to be older", () => {
   expect([current, previous, unheard].map((one) => memberAllows(one, "backupPaths"))).toEqual([true, false, true]);
+});
+
+test("a build between two releases is not taken for the last one", () => {
+  expect(versionOfRelease(releaseOfBuild(`0.${ownVersion - 1}.2`))).toBe(ownVersion);
+  expect(releaseOfBuild(`0.${ownVersion}.1`)).toBe(`0.${ownVersion}.1`);
 });

@@ -1,4 +1,5 @@
 import { readFileSync } from "node:fs";
+import { releaseOfBuild } from "@revoada/utils";
 
 interface Manifest {
   readonly version: string;
@@ -8,4 +9,4 @@ interface Manifest {
 const manifest = JSON.parse(readFileSync(new URL("../package.json", import.meta.url), "utf8")) as Manifest;
 
 /** The version of this release. */
-export const version: string = manifest.version;
+export const version: string = releaseOfBuild(manifest.version);

@@ -206,7 +206,7 @@ export class JoinServer {
   #refuseOldRelease({ node, version }: JoinRequest, name: string | undefined): Uint8Array | undefined {
     const { machine, release } = this.#options;
     const committed = machine.formation.state?.clusterVersion ?? oldestPeerVersion;
-    // A request names only the release, and a build between two releases still has the number of the last one.
+    // A program that embeds the library passes a version of its own, which may be lower.
     const required = Math.min(committed, versionOfRelease(release) ?? committed);
     if ((versionOfRelease(version) ?? required) >= required) return undefined;
     const { code, message } = new ReleaseTooOldError("the joining node", required);
