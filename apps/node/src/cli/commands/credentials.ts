@@ -246,7 +246,7 @@ export const credentialCommands: readonly CommandSpec[] = [
     path: ["credential", "status"],
     summary: "show the certificate authority, the token key and their overlaps",
     flags: clientFlags,
-    examples: [{ command: "revoada credential status", meaning: "also names nodes that prevent a rotation" }],
+    examples: [{ command: "revoada credential status", meaning: "also says until when previous keys are accepted" }],
     run: (invocation) => call(invocation, methods.credentialStatus, undefined, renderKeys),
   },
   {
