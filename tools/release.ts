@@ -3,6 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Changeset, withRelease } from "./changelog.ts";
+import { requireOwnVersion } from "./publish/guards.ts";
 import { runOrThrow } from "./run.ts";
 import { readSource, root } from "./workspace.ts";
 
@@ -28,6 +29,7 @@ if (version === undefined) {
   process.stderr.write("nothing to release: add a changeset with pnpm changeset\n");
   process.exit(1);
 }
+requireOwnVersion(version);
 runOrThrow("changeset", ["version"]);
 writeFileSync(join(root, "CHANGELOG.md"), withRelease(readSource("CHANGELOG.md"), version, changesets));
 process.stdout.write(`the packages are at ${version}; go on with "A release" in CONTRIBUTING.md\n`);

@@ -1,5 +1,12 @@
 import { expect, test } from "vitest";
-import { requireRelease, requireSameRegistry } from "./guards.ts";
+import { ownVersion } from "../../packages/internal/utils/src/cluster-version.ts";
+import { requireOwnVersion, requireRelease, requireSameRegistry } from "./guards.ts";
+
+test("a release has the cluster version of its build", () => {
+  expect(() => requireOwnVersion(`0.${ownVersion}.1`)).not.toThrow();
+  expect(() => requireOwnVersion(`0.${ownVersion - 1}.1`)).toThrow("ownVersion");
+  expect(() => requireOwnVersion(`0.${ownVersion + 1}.0`)).toThrow("ownVersion");
+});
 
 test("only a committed tree without changesets is a release", () => {
   expect(() => requireRelease(["config.json"], "")).not.toThrow();

@@ -1,4 +1,13 @@
 /** What must hold before publishing. A registry accepts each version only once. */
+import { ownVersion, versionOfRelease } from "../../packages/internal/utils/src/cluster-version.ts";
+
+/** Throws unless a release has this build's cluster version. A patch of the last release would report itself as a prerelease of the next. */
+export function requireOwnVersion(release: string): void {
+  if (versionOfRelease(release) === ownVersion) return;
+  throw new Error(
+    `the changesets lead to ${release}, but ownVersion in cluster-version.ts is ${ownVersion}. Change either, so that the release is 0.${ownVersion}.x`,
+  );
+}
 
 /** Throws unless the working tree is what its version says. Takes the names in `.changeset`, and the output of `git status --porcelain`. */
 export function requireRelease(changesetFiles: readonly string[], gitStatus: string): void {
