@@ -1,6 +1,6 @@
 /** A lease of the catalog that is renewed while its holder works. */
 import { FabricError, type Fence, isFabricError, type LeaseId, type ServiceHost } from "@revoada/fabric";
-import { ignore, sleep, unlessCode } from "@revoada/utils";
+import { ignore, sleepAligned, unlessCode } from "@revoada/utils";
 import { checkOptions, requireFirst, type Rules } from "./options.ts";
 
 /** A new leader restarts all leases, so an election must not end the work. */
@@ -94,7 +94,7 @@ export function keepLease(
   };
   const keepRenewing = async (): Promise<void> => {
     while (!signal.aborted) {
-      await sleep(renewMs, { clock, signal });
+      await sleepAligned(renewMs, { clock, signal });
       await renew({ timeoutMs: renewMs }).catch(ignore("the signal tells when the lease is lost"));
     }
   };

@@ -62,3 +62,17 @@ test("a lease that has ended gives its holder's own error", async () => {
   await host.catalog.leases.revoke(lease!.id);
   await expect(lease?.confirm()).rejects.toThrow("the work has ended");
 });
+
+test("renewals come to fall on multiples of their period, where an idle node wakes anyway", async () => {
+  await using cluster = await start();
+  await cluster.pass(1_700);
+  const { clock, catalog } = cluster.leader.host;
+  const renewedMs: number[] = [];
+  const keepAlive: typeof catalog.leases.keepAlive = (...call) => {
+    renewedMs.push(clock.monotonicMs());
+    return catalog.leases.keepAlive(...call);
+  };
+  await using _lease = await holdLease({ clock, catalog: { leases: { ...catalog.leases, keepAlive } } }, work);
+  await cluster.pass(60_000);
+  expect(renewedMs.slice(-2).map((atMs) => atMs % 5_000)).toEqual([0, 0]);
+});
