@@ -14,7 +14,7 @@ export const interfaceGroups: Readonly<Record<string, readonly NarrowInterface[]
       name: "NodeService",
       purpose: "run a feature on each node",
       guide: "docs/services.md",
-      example: { mentions: "NodeService" },
+      example: { mentions: "defineService" },
     },
     {
       name: "FacePlugin",

@@ -9,7 +9,7 @@ import { brokenLinks } from "./links.ts";
 import { collectPages } from "./manual.ts";
 import { base, outputFolder, pagesFolder, siteFolder } from "./paths.ts";
 
-const page = /^((packages|examples)\/[^/]+\/)?(README|docs\/.*)\.md$/;
+const page = /^((packages(\/[^/]+)?|examples)\/[^/]+\/)?(README|docs\/.*)\.md$/;
 const manual = collectPages(sourceFiles("", (path) => page.test(path)));
 const api = await readApi();
 
