@@ -40,8 +40,9 @@ async function install({ url }: Registry, ...names: readonly string[]): Promise<
 
 async function checkTopology(registry: Registry): Promise<void> {
   const modules = join(await install(registry, "@revoada/topology"), "node_modules");
-  assert.deepEqual(readdirSync(modules).toSorted(), [".package-lock.json", "@revoada"]);
-  assert.deepEqual(readdirSync(join(modules, "@revoada")).toSorted(), ["fabric", "topology"]);
+  assert.deepEqual(readdirSync(modules).toSorted(), [".package-lock.json", "@exodus", "@revoada"]);
+  assert.deepEqual(readdirSync(join(modules, "@exodus")), ["bytes"]);
+  assert.deepEqual(readdirSync(join(modules, "@revoada")).toSorted(), ["fabric", "topology", "utils"]);
   assert.match(readFileSync(join(modules, "@revoada/topology/README.md"), "utf8"), /^npm install @revoada\/topology/m);
 }
 
@@ -58,7 +59,7 @@ try {
   await publish(registry);
   report(`${publishedPackages().length} packages are published at ${registry.url}`);
   await checkTopology(registry);
-  report("@revoada/topology brings only @revoada/fabric");
+  report("@revoada/topology brings only @revoada/fabric, @revoada/utils and @exodus/bytes");
   await runExample(registry);
   report("the README's example runs on @revoada/cluster and @revoada/face-k8s");
   await publish(registry);
