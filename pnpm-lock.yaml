@@ -352,6 +352,9 @@ importers:
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.13
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
 
   apps/node:
     dependencies:
@@ -1532,6 +1535,9 @@ importers:
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.13
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
 
   packages/pods/devices:
     dependencies:
@@ -1548,6 +1554,9 @@ importers:
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.13
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
 
   packages/pods/pod-host:
     dependencies:
@@ -1993,6 +2002,9 @@ importers:
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.13
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.2(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(jiti@2.7.0)(yaml@2.9.1))
 
   packages/testing/simulation:
     dependencies:
