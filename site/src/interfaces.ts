@@ -14,7 +14,7 @@ export const interfaceGroups: Readonly<Record<string, readonly NarrowInterface[]
       name: "NodeService",
       purpose: "run a feature on each node",
       guide: "docs/services.md",
-      example: { mentions: "defineService" },
+      example: { file: "examples/service-disk-watch/src/service.ts" },
     },
     {
       name: "FacePlugin",
