@@ -8,9 +8,9 @@
  */
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { type AgentFrame, type AgentStream, isFabricError, type RunStatus } from "@revoada/fabric";
+import { type AgentFrame, isFabricError, type RunStatus } from "@revoada/fabric";
 import { readJsonFile, replaceFile } from "@revoada/fabric/node";
-import { retry } from "@revoada/utils";
+import { ignore, retry } from "@revoada/utils";
 import type { FaceWorker } from "@revoada/workload/controller";
 import type { FaceWorkerContext } from "@revoada/workload/internal/controller";
 import { controllerOf } from "@revoada/workload/internal/objects";
@@ -28,6 +28,7 @@ import {
 } from "./objects.ts";
 import type { WorkerCall } from "./process/calls.ts";
 import { commandError, programSpec } from "./process/command.ts";
+import { attachInput, type ProgramInput } from "./process/input.ts";
 import { type ProcessHost, ProcessMachine } from "./process/machine.ts";
 import { ProcessOutput } from "./process/output.ts";
 import type { ProcessReport, ProcessSpec } from "./process/state.ts";
@@ -44,7 +45,7 @@ class ProcessWorker implements FaceWorker {
   readonly #machine: ProcessMachine;
   #copying: Promise<void> = Promise.resolve();
   #listener: ListenerProtocol | undefined;
-  #stdin: AgentStream | undefined;
+  #stdin: Promise<ProgramInput> | undefined;
 
   constructor(context: FaceWorkerContext) {
     const { spec, previous } = assignmentOf(context.pod());
@@ -164,8 +165,9 @@ class ProcessWorker implements FaceWorker {
     if (this.#latestRun() === undefined) await this.#checkOwner(assigned);
     // The runtime serves the logs of the latest run, so the previous one has to be copied first.
     await this.#copying;
-    await this.#stdin?.[Symbol.asyncDispose]();
+    const stdin = this.#stdin;
     this.#stdin = undefined;
+    await (await stdin?.catch(ignore("the write has failed with it")))?.[Symbol.asyncDispose]();
     const spec = programSpec(this.#config, assigned.group, this.#context.nodeName);
     try {
       const run = await this.#context.start(spec);
@@ -194,7 +196,10 @@ class ProcessWorker implements FaceWorker {
   }
 
   async #write(text: string): Promise<void> {
-    this.#stdin ??= await this.#context.runtime.attach(this.#context.uid, containerName, { stdin: true });
-    await this.#stdin.send({ channel: "stdin", bytes: Buffer.from(text) });
+    this.#stdin ??= attachInput(this.#context, containerName).catch((error: unknown) => {
+      this.#stdin = undefined;
+      throw error;
+    });
+    await (await this.#stdin).send({ channel: "stdin", bytes: Buffer.from(text) });
   }
 }

@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { join } from "node:path";
 import type { RunStatus } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
@@ -74,6 +74,21 @@ describe.skipIf(process.platform !== "linux")("log files", () => {
     }
     expect(["a", "a.1", "a.2"].map(read)).toEqual(["4", "three", "two"]);
     expect(existsSync(join(directory, "a.3"))).toBe(false);
+  });
+
+  test("leave no file open when the pod is removed while its process runs", async () => {
+    const { context, config, directory } = await fixture({ stdout_logfile: "a" });
+    const targetOf = (link: string) => (existsSync(link) ? readlinkSync(link) : "");
+    const openLogs = () =>
+      readdirSync("/proc/self/fd")
+        .map((fd) => targetOf(`/proc/self/fd/${fd}`))
+        .filter((path) => path.startsWith(directory) && path.endsWith("/0.log"));
+    const removal = new AbortController();
+    const writer = LogWriter.of({ ...context, signal: removal.signal }, config, "stdout")!;
+    await writer.write(Buffer.from("one"));
+    expect(openLogs()).not.toEqual([]);
+    removal.abort();
+    await expect.poll(openLogs).toEqual([]);
   });
 
   test("that cannot be written give an event, and the output is kept", async () => {

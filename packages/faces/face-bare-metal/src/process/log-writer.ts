@@ -1,7 +1,7 @@
-import type { AgentStream } from "@revoada/fabric";
 import { ignore, messageOf } from "@revoada/utils";
 import type { FaceWorkerContext, ProgramSpec } from "@revoada/workload/internal/controller";
 import { type Channel, hostPlaceholder, type ProcessConfig } from "../config/process-config.ts";
+import { attachInput, type ProgramInput } from "./input.ts";
 
 /** Appends its input to a file and rotates it as supervisord does. `dd` passes each read on at once, and returns before the file can be much too large. */
 const script = `
@@ -37,7 +37,7 @@ export class LogWriter {
   readonly #context: FaceWorkerContext;
   readonly #spec: ProgramSpec;
   readonly #path: string;
-  #input: Promise<AgentStream | undefined> | undefined;
+  #input: Promise<ProgramInput | undefined> | undefined;
   #ended: Promise<void> = Promise.resolve();
   #hasFailed = false;
 
@@ -66,7 +66,7 @@ export class LogWriter {
   }
 
   /** Creates the file, or takes over the writer of an earlier daemon. */
-  open(): Promise<AgentStream | undefined> {
+  open(): Promise<ProgramInput | undefined> {
     return (this.#input ??= this.#start());
   }
 
@@ -89,9 +89,8 @@ export class LogWriter {
     return this.#context.runs().get(this.#spec.name)?.state === "running";
   }
 
-  async #start(): Promise<AgentStream | undefined> {
-    const { runtime, uid } = this.#context;
-    const attach = () => runtime.attach(uid, this.#spec.name, { stdin: true }).catch(ignore("the writer has exited"));
+  async #start(): Promise<ProgramInput | undefined> {
+    const attach = () => attachInput(this.#context, this.#spec.name).catch(ignore("the writer has exited"));
     try {
       const input =
         (this.#isRunning() ? await attach() : undefined) ?? (await this.#context.start(this.#spec).then(attach));
