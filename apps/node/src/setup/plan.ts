@@ -34,10 +34,16 @@ export interface SetupOrder {
   readonly signal: AbortSignal;
 }
 
+interface SetupPlan {
+  /** What the owner has set. The settings of `subject` also have what the node has chosen by itself. */
+  readonly config: NodeConfig;
+  readonly subject: Subject;
+  readonly steps: readonly Step[];
+  readonly warning: string | undefined;
+}
+
 /** Rejects if the input is wrong, or contradicts what the machine has. */
-export async function planSetup(
-  order: SetupOrder,
-): Promise<{ readonly subject: Subject; readonly steps: readonly Step[]; readonly warning: string | undefined }> {
+export async function planSetup(order: SetupOrder): Promise<SetupPlan> {
   const { sources, pool, signal } = order;
   const token = order.token === undefined ? undefined : parseJoinToken(order.token);
   const peers = token?.addresses.map((address) => splitAddress(address).host) ?? [];
@@ -75,6 +81,7 @@ export async function planSetup(
   ];
   const rejoin = member && order.token !== undefined ? rejoinSteps(config.dataDir, order.token, subject.status) : [];
   return {
+    config,
     subject: { ...subject, hasPool: subject.hasPool || pool.length > 0 },
     steps: [...steps, ...serviceSteps(settings, steps.length > 0), ...rejoin],
     warning: member === undefined ? natWarning(config, peers) : undefined,

@@ -35,7 +35,7 @@ export interface SetupOptions extends SetupOrder {
 /** `revoada init` and `revoada join`. */
 export async function setUpMachine(options: SetupOptions): Promise<void> {
   const { say, pool } = options;
-  const { subject, steps, warning } = await planSetup(options);
+  const { config, subject, steps, warning } = await planSetup(options);
   const obstacle = whyCannotSetUp();
   if (obstacle !== undefined && !options.isDryRun) throw new SetupRefusedError(obstacle);
   const findings = await examine(subject, options.checks);
@@ -58,13 +58,12 @@ export async function setUpMachine(options: SetupOptions): Promise<void> {
   if (options.isDryRun) return;
   try {
     for (const step of steps) await runStep(step, options);
-    await finish(subject.config, options);
+    await finish(config, options);
   } catch (error) {
-    const removal = asRemoval(error, subject.config.dataDir);
+    const removal = asRemoval(error, config.dataDir);
     if (removal !== undefined) throw removal;
     // Unless the machine became a member, the whole command must be repeated anyway.
-    if (pool.length > 0 && existsSync(dataPaths(subject.config.dataDir).node))
-      say(await rescuePool(subject.config, options));
+    if (pool.length > 0 && existsSync(dataPaths(config.dataDir).node)) say(await rescuePool(config, options));
     throw error;
   }
 }
