@@ -10,7 +10,14 @@ import { job, machine, obstacle, project, server, sharesComposeMachine, startDae
 
 /** `.ci/install` puts it there. */
 const tree = join(guestFiles, "last-release");
-const earlier = [process.execPath, "--conditions=@revoada/source", join(tree, "apps/node/src/main.ts")];
+// 0.6.0 needs the variable to mount an image of six layers with a current mount.
+const earlier = [
+  "env",
+  "LIBMOUNT_FORCE_MOUNT2=always",
+  process.execPath,
+  "--conditions=@revoada/source",
+  join(tree, "apps/node/src/main.ts"),
+];
 const canRun = obstacle === undefined && existsSync(join(tree, "installed"));
 const hasPools = spawnSync("restic", ["version"]).status === 0 && (await whyNoStandbyVolumes()) === undefined;
 

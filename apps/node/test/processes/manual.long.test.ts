@@ -279,6 +279,7 @@ const otherPages = [
   "topologies",
   "updates",
   "upgrading",
+  "visitors",
   "what-if",
 ];
 
