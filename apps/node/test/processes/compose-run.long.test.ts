@@ -118,7 +118,7 @@ describe.skipIf(obstacle !== undefined)("revoada compose", { concurrent: true },
       `echo '${JSON.stringify({ defaultAction: "SCMP_ACT_ALLOW", syscalls: [rule] })}' >filter.json; revoada compose up`,
     );
     expect(await inside("mkdir /tmp/a", 1)).toContain("Too many links");
-    expect(await inside("true </dev/control && echo readable; true >/dev/control", 1)).toMatch(
+    expect(await inside("exec 2>&1; true </dev/control && echo readable; true >/dev/control", 1)).toMatch(
       /readable\n.*not permitted/,
     );
     expect(await inside("stat -c %u:%a /scratch /run/secrets/key")).toBe("5:750\n6:400\n");
