@@ -35,7 +35,7 @@ export function versionOfRelease(release: string): number | undefined {
   return minor === undefined ? undefined : Number(minor);
 }
 
-/** Returns the release that this build reports. Between two releases the manifests name the last one, for which nobody may take this build. */
+/** Returns the release that this build reports. Between two releases, the manifests still name the last one, so it reports a prerelease of the next. */
 export function releaseOfBuild(manifestVersion: string): string {
   return versionOfRelease(manifestVersion) === ownVersion - 1 ? `0.${ownVersion}.0-dev` : manifestVersion;
 }
