@@ -13,6 +13,7 @@ export const oldestPeerVersion: number = ownVersion - 1;
 export const clusterFeatures = {
   backupPaths: { since: 7, summary: "backups of the machines' paths" },
   namespaceUsers: { since: 7, summary: "a user for each namespace on volumes that move" },
+  elasticVolumes: { since: 7, summary: "volumes without a size, and pools that follow their data" },
 } as const;
 
 /** The name of a row of {@link clusterFeatures}. */

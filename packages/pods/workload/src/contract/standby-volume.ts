@@ -31,6 +31,9 @@ export const failoversAnnotation: string = "revoada.dev/failovers";
 /** On a pod that got its volume by a failover: the most milliseconds of writes that were lost. */
 export const lostWritesAnnotation: string = "revoada.dev/lost-writes-ms";
 
+/** The size of a standby volume that has no limit. No disk is that large. */
+export const noLimitBytes: number = 2 ** 48;
+
 const maxCopies = 8;
 /** 5 s to fetch a copy, 10 s between two checks, and 5 s for a check. */
 const fetchAndCheckMs = 20_000;

@@ -222,6 +222,7 @@ export {
   maxLossWarning,
   nextStandbyId,
   nodesOfStandby,
+  noLimitBytes,
   parseStandbySettings,
   primaryOf,
   replacedPoolAnnotation,

@@ -76,6 +76,7 @@ class SubvolumeSpace implements PoolSpace {
     const { usedBytes } = this.#last;
     return {
       capacityBytes: this.#capacityBytes,
+      reservedBytes: usedBytes,
       usedBytes,
       isShared: true,
       pendingBytes: shared.pendingBytes,

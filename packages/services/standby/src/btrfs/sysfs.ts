@@ -55,6 +55,7 @@ export async function spaceMeter(target: string): Promise<() => Promise<Space>> 
     const takenBytes = dataGroupsBytes + read("system/total_bytes") + read("metadata/bytes_used");
     return {
       capacityBytes: totalBytes,
+      reservedBytes: totalBytes,
       usedBytes: totalBytes - freeBytes,
       pendingBytes,
       freeBytes: Math.max(0, freeBytes - pendingBytes),

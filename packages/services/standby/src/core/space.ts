@@ -15,6 +15,8 @@ export const volumeIsFull = "the volume is full, and its copies have stopped";
 /** The space of a pool at one moment. */
 export interface Space {
   readonly capacityBytes: number;
+  /** What it takes of its machine's disk. */
+  readonly reservedBytes: number;
   /** Without `pendingBytes`. */
   readonly usedBytes: number;
   /** Written since the last commit, which may also free what it has overwritten. */
@@ -35,6 +37,11 @@ export interface Space {
  */
 export function poolBytesFor(sizeBytes: number): number {
   return (2 * Math.ceil(sizeBytes / mebibyte) + 768) * mebibyte;
+}
+
+/** What a new pool takes of its disk once it holds this much data. */
+export function diskBytesFor(dataBytes: number): number {
+  return Math.ceil(1.05 * dataBytes) + 128 * mebibyte;
 }
 
 /** The room that the live files of a volume must always have. */

@@ -131,7 +131,14 @@ class MemoryPool implements Pool {
 
   async space(): Promise<Space> {
     const bytes = Number.MAX_SAFE_INTEGER;
-    return { capacityBytes: bytes, usedBytes: 0, pendingBytes: 0, freeBytes: bytes, metadataFreeBytes: bytes };
+    return {
+      capacityBytes: bytes,
+      reservedBytes: 0,
+      usedBytes: 0,
+      pendingBytes: 0,
+      freeBytes: bytes,
+      metadataFreeBytes: bytes,
+    };
   }
 
   async usedBytes(): Promise<number> {
