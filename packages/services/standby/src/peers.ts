@@ -36,10 +36,10 @@ export class Peers {
   /** Leaves out the nodes that do not answer. */
   async reports(
     names: Iterable<string>,
-    { id, sizeBytes }: Pick<PeerRequest, "id" | "sizeBytes">,
+    { id, sizeBytes, dataBytes }: Pick<PeerRequest, "id" | "sizeBytes" | "dataBytes">,
   ): Promise<Map<string, Report>> {
     const answers = [...new Set(names)].map((name) =>
-      this.ask(name, { verb: "report", id, sizeBytes }).then(
+      this.ask(name, { verb: "report", id, sizeBytes, dataBytes }).then(
         (report) => [[name, report] as const],
         (error: unknown) => {
           this.#host.logger[isDefect(error) ? "error" : "debug"]("got no report on a volume", {

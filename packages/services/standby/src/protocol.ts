@@ -20,8 +20,10 @@ export const digestProtocol: Protocol = { name: "/revoada/standby-digests/1", ch
 export interface PeerRequest {
   readonly verb: "report" | "verify" | "discard-set-aside" | "discard-pool" | "take-point" | "copy-now";
   readonly id: string;
-  /** A node without a pool tells whether it could make one for this size. */
+  /** The volume's limit. A node without `elasticVolumes` reserves room for all of it. */
   readonly sizeBytes: number;
+  /** A node without a pool tells whether it has room for this much data. Default: none. */
+  readonly dataBytes?: number | undefined;
   /** For `take-point`. */
   readonly cause?: PointCause | undefined;
 }
@@ -40,6 +42,7 @@ export const peerCall: Call<PeerRequest, unknown> = defineCall<PeerRequest, unkn
       verb: v.picklist(["report", "verify", "discard-set-aside", "discard-pool", "take-point", "copy-now"]),
       id: volumeIdField(v),
       sizeBytes: amountField(v),
+      dataBytes: v.optional(amountField(v)),
       cause: v.optional(v.object({ reason: v.picklist(pointReasons), note: v.optional(note) })),
     });
   },

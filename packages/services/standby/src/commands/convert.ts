@@ -89,7 +89,7 @@ async function plan(
     refuse(
       `its files take ${Math.ceil(usedBytes / 2 ** 20)} MiB, and must fit the claim of a standby volume: raise the claim's request first`,
     );
-  const { refusal } = await peers.ask(primary, { verb: "report", id, sizeBytes });
+  const { refusal } = await peers.ask(primary, { verb: "report", id, sizeBytes, dataBytes: usedBytes });
   if (refusal !== undefined) refuse(`node ${primary}: ${refusal}`);
   return newRecord({
     id,

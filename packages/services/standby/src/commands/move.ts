@@ -57,10 +57,10 @@ async function check(context: CommandContext, record: VolumeRecord, to: string):
   if (record.pendingRollback !== undefined) throw new VolumeError("VOLUME_BUSY", `claim ${name} is being rolled back`);
   if (record.isSearching || record.outage !== undefined)
     refuse(record.problems[0]?.message ?? `${name} has no primary`);
-  for (const node of [primary, to]) {
-    const { refusal } = await peers.ask(node, { verb: "report", id, sizeBytes });
-    if (refusal !== undefined) refuse(`node ${node}: ${refusal}`);
-  }
+  const source = await peers.ask(primary, { verb: "report", id, sizeBytes });
+  if (source.refusal !== undefined) refuse(`node ${primary}: ${source.refusal}`);
+  const { refusal } = await peers.ask(to, { verb: "report", id, sizeBytes, dataBytes: source.usedBytes });
+  if (refusal !== undefined) refuse(`node ${to}: ${refusal}`);
   const storageClass = await objects.get(storageClassRef((await readClaim(context, record.claim)).claim.object));
   const target = await objects.get({ kind: "Node", name: to });
   if (storageClass && target && !isInTopology(objectOf<StorageClass>(storageClass), objectOf<Node>(target)))

@@ -77,6 +77,7 @@ export class Observer {
       wallMs,
     };
     history.noteAges(record, situation, askedMs);
+    history.dataBytes = reports.get(primary)?.usedBytes ?? history.dataBytes;
     const judged = { ...situation, lagging: history.lagging(record, situation, askedMs) };
     await this.#askCandidates(record, judged, new Set(asked));
     return judged;
@@ -89,6 +90,8 @@ export class Observer {
   #historyOf({ id, since }: VolumeRecord): VolumeHistory {
     const known = this.#histories.get(id);
     const history = known?.since === since ? known : new VolumeHistory(since, this.#context.clock.monotonicMs());
+    // A new primary needs a standby before it has measured its files.
+    history.dataBytes ??= known?.dataBytes;
     this.#histories.set(id, history);
     return history;
   }
@@ -112,13 +115,14 @@ export class Observer {
   ): Promise<void> {
     const { peers, clock } = this.#context;
     const nowMs = clock.monotonicMs();
+    const volume = { ...record, dataBytes: this.#historyOf(record).dataBytes };
     const keyOf = (node: string): string => `${record.id} ${node}`;
     const nextCandidate = (): string | undefined => chooseStandbys(record, situation).find((node) => !asked.has(node));
     for (const [key, { untilMs }] of this.#refusals) if (untilMs < nowMs) this.#refusals.delete(key);
     for (let node = nextCandidate(); node !== undefined; node = nextCandidate()) {
       asked.add(node);
       const known = node === record.move?.to ? undefined : this.#refusals.get(keyOf(node))?.report;
-      const report = known ?? (await peers.reports([node], record)).get(node);
+      const report = known ?? (await peers.reports([node], volume)).get(node);
       if (report !== undefined) situation.reports.set(node, report);
     }
     for (const [node, report] of situation.reports)

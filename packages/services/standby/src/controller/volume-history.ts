@@ -22,6 +22,8 @@ export class VolumeHistory {
   readonly obstacles: Pick<Durations, "update"> = new Durations();
   /** As of the last check that found pods. */
   needsConsent: string | undefined;
+  /** The size of the files, as a primary has last reported it. */
+  dataBytes: number | undefined;
   /** Since when it has known that runs of Jobs have ended. */
   readonly endedJobs: Pick<Durations, "update"> = new Durations();
   readonly #behind = new Durations();

@@ -1,5 +1,5 @@
 /** What people are told about a volume. The texts are stored, so they hold nothing that changes by the second. */
-import { toAcceptLoss, toRestore } from "@revoada/workload/internal/objects";
+import { noLimitBytes, toAcceptLoss, toRestore } from "@revoada/workload/internal/objects";
 import { isCurrent, isDamaged, isFailing, staleAfterMs, takesPods } from "./copies.ts";
 import { copiesPath, damageProblems, setAsideKind } from "./damage.ts";
 import { whyLossIsRefused } from "./failover.ts";
@@ -133,6 +133,18 @@ function whyNoFailover({ settings }: VolumeRecord, situation: Situation): string
   return situation.needsConsent;
 }
 
+function limitNotices(record: VolumeRecord, { reports }: Situation): readonly string[] {
+  const { primary, sizeBytes } = record;
+  const usedBytes = reports.get(primary)?.usedBytes ?? 0;
+  if (sizeBytes >= noLimitBytes || usedBytes <= nearlyFull * sizeBytes) return [];
+  const claim = `claim ${nameOf(record)}`;
+  const limit = "the claim's request (in Compose: --size)";
+  if (usedBytes <= sizeBytes) return [`${claim} is over ${100 * nearlyFull} % full: raise ${limit}`];
+  return [
+    `${claim} is overfull: its files exceed its size, so writes and copies may fail. Raise ${limit}, or delete some`,
+  ];
+}
+
 function noticesOf(record: VolumeRecord, situation: Situation): readonly string[] {
   const name = nameOf(record);
   const notices = [...historyNotices(record, situation)];
@@ -146,13 +158,7 @@ function noticesOf(record: VolumeRecord, situation: Situation): readonly string[
     if (lack !== undefined)
       notices.push(`the pool of ${name} on its standby ${node} is short of room, and cannot grow: ${lack}`);
   }
-  const usedBytes = situation.reports.get(record.primary)?.usedBytes ?? 0;
-  if (usedBytes > record.sizeBytes)
-    notices.push(
-      `claim ${name} is overfull: its files exceed its size, so writes and copies may fail. Raise the claim's request, or delete some`,
-    );
-  else if (usedBytes > nearlyFull * record.sizeBytes)
-    notices.push(`claim ${name} is over ${100 * nearlyFull} % full: raise the claim's request`);
+  notices.push(...limitNotices(record, situation));
   for (const node of holdersOf(record)) {
     const path = situation.reports.get(node)?.setAside.findLast((one) => setAsideKind(one) === "lost");
     if (path === undefined) continue;

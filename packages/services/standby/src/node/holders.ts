@@ -103,7 +103,7 @@ export class Holders {
     return holder.primary;
   }
 
-  async answer({ verb, id, sizeBytes, cause }: PeerRequest): Promise<Report> {
+  async answer({ verb, id, dataBytes = 0, cause }: PeerRequest): Promise<Report> {
     const holder = this.#holders.get(id);
     await holder?.looked;
     if (verb === "take-point" && cause !== undefined) return this.#takePoint(id, cause);
@@ -114,7 +114,7 @@ export class Holders {
     const isAssigned = (): boolean => holder?.record !== undefined && this.#isHolder(holder.record);
     // The pool that an assigned node is creating takes the very room that it would look for.
     const isCandidate = holder?.report().hasPool !== true && !isAssigned();
-    const refusal = isCandidate ? await this.context.pools.refusal(sizeBytes) : undefined;
+    const refusal = isCandidate ? await this.context.pools.refusal(dataBytes) : undefined;
     const report = holder?.report() ?? { ...noPool, history: historyReportOf(undefined, undefined) };
     return { ...report, refusal: report.refusal ?? refusal, isStopping: this.isStopping };
   }
