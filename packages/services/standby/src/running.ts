@@ -14,6 +14,7 @@ import { waitAtMost, whenAborted } from "@revoada/utils";
 import type { History, HistoryPoint, PastRollback } from "@revoada/workload/internal/objects";
 import { btrfsInspectors } from "./btrfs/btrfs-inspector.ts";
 import { btrfsPools } from "./btrfs/btrfs-pools.ts";
+import { serveClaim } from "./commands/claim-requests.ts";
 import { type CommandContext, requireRecord } from "./commands/context.ts";
 import { convert } from "./commands/convert.ts";
 import { describe } from "./commands/describe.ts";
@@ -66,6 +67,7 @@ export class RunningStandby implements StandbyAccess {
       sessionTtlMs,
       inspect,
       handOver,
+      serveClaim: (claim, signal) => serveClaim({ ...host, signal, peers: node.peers }, claim),
     });
     return new RunningStandby(host, node);
   }

@@ -21,6 +21,7 @@ export interface StandbyNodeOptions {
   readonly sessionTtlMs: () => number;
   readonly inspect?: NodeContext["inspect"];
   readonly handOver?: ControllerContext["handOver"];
+  readonly serveClaim?: ControllerContext["serveClaim"];
 }
 
 /** A node's holders, and the controller while it leads. They run until the host's signal aborts. */

@@ -1,7 +1,12 @@
 import { standbyVolumes } from "@revoada/standby";
 import {
   asStandbyVolume,
+  limitBytesOf,
+  maxLossAnnotation,
+  noLimitBytes,
   parseStandbySettings,
+  requestStateAnnotation,
+  sizeLimitAnnotation,
   standbyParametersOf,
   withStandbyParameters,
 } from "@revoada/workload/internal/objects";
@@ -9,6 +14,7 @@ import { expect, test } from "vitest";
 import { parseRecord } from "../src/core/record.ts";
 import { parseReport } from "../src/core/report.ts";
 import { defaultTiers } from "../src/core/retention.ts";
+import { hasOpenRequest, parametersFor } from "../src/requests.ts";
 import { recordWith, standby } from "./situations.ts";
 
 test("a class without parameters has one standby, copies every 10 s, and loses nothing unasked", () => {
@@ -27,7 +33,7 @@ test.for([
   [{ interval: "10" }, "such as 30s"],
   [{ interval: "10ms" }, "from 1s"],
   [{ maxLoss: "5s" }, "more than the interval"],
-  [{ replicas: "2" }, "known: copies, history, interval, maxLoss"],
+  [{ replicas: "2" }, "known: adjustable, copies, history, interval, maxLoss"],
 ] as const)("the parameters %j are refused", ([parameters, message]) => {
   expect(() => parseStandbySettings(parameters)).toThrow(message);
 });
@@ -55,4 +61,50 @@ test("a record of the first format is read", () => {
     "standbys":[{"node":"b","snapshot":"1-5-00000000","atMs":0}],"forks":[],"retired":[],
     "isSearching":false,"isLossAccepted":false,"isDeleted":false,"problems":[]}`;
   expect(parseRecord(JSON.parse(stored), "spec")).toEqual(recordWith());
+});
+
+const adjustable = { copies: "auto", adjustable: "true" };
+const claimWith = (annotations: Record<string, string>) =>
+  ({ metadata: { name: "data", annotations }, spec: { resources: { requests: { storage: "5Gi" } } } }) as never;
+const classWith = (parameters: Record<string, string>) => ({ metadata: { name: "one" }, parameters }) as never;
+const volumeWith = (parameters: Record<string, string>) =>
+  asStandbyVolume({ metadata: { name: "pv" }, spec: { capacity: { storage: "5Gi" } } } as never, {
+    id: "pvc-1",
+    primary: "a",
+    parameters,
+  });
+const wishes = { [sizeLimitAnnotation]: "1Gi", [maxLossAnnotation]: "45s" };
+
+test("a claim chooses the limit and maxLoss of an adjustable class, and of no other", () => {
+  const own = parametersFor(claimWith(wishes), classWith(adjustable));
+  expect(parseStandbySettings(own)).toEqual({ copies: 1, intervalMs: 3_000, maxLossMs: 45_000 });
+  expect(limitBytesOf(volumeWith(own))).toBe(2 ** 30);
+  const fixed = parametersFor(claimWith(wishes), classWith({ maxLoss: "5m" }));
+  expect(parseStandbySettings(fixed).maxLossMs).toBe(300_000);
+  expect(limitBytesOf(volumeWith(fixed))).toBe(5 * 2 ** 30);
+});
+
+test("a claim that asks an adjustable class for nothing has no limit, and an optional copy", () => {
+  const own = parametersFor(claimWith({}), classWith(adjustable));
+  expect(parseStandbySettings(own)).toEqual({ copies: 1, intervalMs: 10_000, maxLossMs: 0, isCopyOptional: true });
+  expect(limitBytesOf(volumeWith(own))).toBe(noLimitBytes);
+});
+
+test.each([
+  [{ [sizeLimitAnnotation]: "1Mi" }, adjustable, "a size from 16Mi"],
+  [{ [maxLossAnnotation]: "soon" }, adjustable, "a duration"],
+  [{}, { ...adjustable, maxLoss: "1m" }, "leaves maxLoss and limit to its claims"],
+])("a claim with %o gets no volume of the class %o", (annotations, parameters, message) => {
+  expect(() => parametersFor(claimWith(annotations), classWith(parameters))).toThrow(message);
+});
+
+test("a refused request is open again once the claim asks for something else, or asks anew", () => {
+  const volume = volumeWith(adjustable);
+  const refused = JSON.stringify({ phase: "refused", wish: "1Gi 45s" });
+  expect(hasOpenRequest(claimWith({}), volume)).toBe(false);
+  expect(hasOpenRequest(claimWith(wishes), volumeWith({}))).toBe(false);
+  expect(hasOpenRequest(claimWith(wishes), volume)).toBe(true);
+  expect(hasOpenRequest(claimWith({ ...wishes, [requestStateAnnotation]: refused }), volume)).toBe(false);
+  expect(hasOpenRequest(claimWith({ [requestStateAnnotation]: refused }), volume)).toBe(true);
+  expect(hasOpenRequest(claimWith({ ...wishes, [requestStateAnnotation]: "again" }), volume)).toBe(true);
 });

@@ -24,6 +24,7 @@ import { sessionTimings } from "@revoada/fabric/internal";
 import { systemClock } from "@revoada/fabric/node";
 import { updateObject } from "@revoada/fabric/objects";
 import { KeyedMutex, unlessAborted } from "@revoada/utils";
+import { standbyFeature } from "../contract/claim-requests.ts";
 import { confinementHandler, dockerOptionsHandler, umaskHandler } from "../contract/docker-options.ts";
 import { endingsHandler } from "../contract/endings.ts";
 import { historyPointHandler } from "../contract/history-viewer.ts";
@@ -426,6 +427,7 @@ class RunningAgent implements NodeAgent {
       devices: await this.#devices.resources(),
       // An empty list says that the node runs no pods.
       runtimes: handlers.length === 0 ? [] : [...handlers, historyPointHandler],
+      features: this.#plugins.find({ flexVolume: {} }) === undefined ? [] : [standbyFeature],
       addresses: [
         { type: "InternalIP", address: node.address },
         ...(publicAddress === "none" ? [] : [{ type: "ExternalIP", address: publicAddress }]),

@@ -19,7 +19,7 @@ export const maxCopyWaitMs: number = 60_000;
 
 /** True for a volume whose class asks for standbys. */
 export function wantsStandbys(volume: PersistentVolume): boolean {
-  return standbyIdOf(volume) !== undefined && Number(standbyParametersOf(volume)["copies"] ?? 1) > 0;
+  return standbyIdOf(volume) !== undefined && Number(standbyParametersOf(volume)["copies"] ?? 1) !== 0;
 }
 
 /** True until a Job has ended or may complete. A CronJob runs again anyway, and a copy for each run would wear the disks. */

@@ -19,6 +19,8 @@ export interface NodeRegistration {
   readonly devices?: Readonly<Record<string, DeviceCount>> | undefined;
   /** Runtimes that are switched on here, such as `process` and `cri`. */
   readonly runtimes: readonly string[];
+  /** The `declaredFeatures` that not every node of this release has. */
+  readonly features?: readonly string[];
   readonly addresses: NonNullable<NodeStatus["addresses"]>;
   /** True if visitors cannot reach the machine. */
   readonly takesNoVisitors?: boolean | undefined;
@@ -172,7 +174,7 @@ export function registeredNode(current: Node | undefined, registration: NodeRegi
       ...(port !== undefined && { daemonEndpoints: { kubeletEndpoint: { Port: port } } }),
       nodeInfo,
       runtimeHandlers: runtimes.map((runtime) => ({ name: runtime })),
-      declaredFeatures: [guardsFeature],
+      declaredFeatures: [guardsFeature, ...(registration.features ?? [])],
     },
   };
   return withDeviceCounts(node, registration.devices);

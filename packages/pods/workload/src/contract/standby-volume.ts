@@ -5,7 +5,7 @@
  * node when the session ends, because that node writes only to its own disk.
  */
 import { InvalidValueError } from "@revoada/fabric";
-import { FieldReader, readDuration } from "@revoada/utils";
+import { FieldReader, parseQuantity, readDuration } from "@revoada/utils";
 import type { PersistentVolume } from "../types/storage.ts";
 import { type HistoryTier, parseHistoryTiers } from "./history-schedule.ts";
 
@@ -34,6 +34,9 @@ export const lostWritesAnnotation: string = "revoada.dev/lost-writes-ms";
 /** The size of a standby volume that has no limit. No disk is that large. */
 export const noLimitBytes: number = 2 ** 48;
 
+/** The least size of a standby volume. A subvolume's own metadata counts against its limit. */
+const minLimitBytes = 16 * 2 ** 20;
+
 const maxCopies = 8;
 /** 5 s to fetch a copy, 10 s between two checks, and 5 s for a check. */
 const fetchAndCheckMs = 20_000;
@@ -43,6 +46,8 @@ const placePrefix = "standby:";
 export interface StandbySettings {
   /** The number of standbys. */
   readonly copies: number;
+  /** Set by `copies: auto` without a `maxLoss`: the volume is healthy while no other node can keep its copy. */
+  readonly isCopyOptional?: boolean | undefined;
   readonly intervalMs: number;
   /** The most that a failover may lose without an operator's consent. */
   readonly maxLossMs: number;
@@ -51,10 +56,11 @@ export interface StandbySettings {
 }
 
 function parseCopies(value: unknown, path: string): number {
+  if (value === "auto") return 1;
   const copies =
     (typeof value === "string" && value.trim() !== "") || typeof value === "number" ? Number(value) : Number.NaN;
   if (Number.isInteger(copies) && copies >= 0 && copies <= maxCopies) return copies;
-  throw new InvalidValueError(path, value, `a number from 0 to ${maxCopies}`);
+  throw new InvalidValueError(path, value, `a number from 0 to ${maxCopies}, or auto`);
 }
 
 function parseDurationMs(value: unknown, path: string): number {
@@ -63,12 +69,27 @@ function parseDurationMs(value: unknown, path: string): number {
   throw new InvalidValueError(path, value, "a duration such as 30s or 5m");
 }
 
-/** Reads the parameters of a class. Throws `FABRIC_INVALID_VALUE`, also for an unknown one. */
+function parseSwitch(value: unknown, path: string): boolean {
+  if (String(value) === "true" || String(value) === "false") return String(value) === "true";
+  throw new InvalidValueError(path, value, "true or false");
+}
+
+function parseLimitBytes(value: unknown, path: string): number {
+  const bytes = Math.ceil((typeof value === "string" ? parseQuantity(value) : undefined) ?? 0);
+  if (bytes >= minLimitBytes) return Math.min(bytes, noLimitBytes);
+  throw new InvalidValueError(path, value, "a size from 16Mi, such as 20Gi");
+}
+
+/** Reads the parameters of a class or a volume. Throws `FABRIC_INVALID_VALUE`, also for an unknown one. */
 export function parseStandbySettings(parameters: unknown): StandbySettings {
   const fields = new FieldReader(parameters ?? {}, "parameters");
   const copies = fields.optional("copies", parseCopies) ?? 1;
-  const intervalMs = fields.optional("interval", parseDurationMs) ?? 10_000;
   const maxLossMs = fields.optional("maxLoss", parseDurationMs) ?? 0;
+  const isAdjustable = fields.optional("adjustable", parseSwitch) ?? false;
+  // A claim cannot choose its interval, so that follows its maxLoss.
+  const usualMs = isAdjustable && maxLossMs > 0 && maxLossMs < 60_000 ? 3_000 : 10_000;
+  const intervalMs = fields.optional("interval", parseDurationMs) ?? usualMs;
+  if (isAdjustable) fields.optional("limit", parseLimitBytes);
   const history = fields.optional("history", parseHistoryTiers);
   fields.finish();
   if (copies === 0 && maxLossMs > 0)
@@ -81,7 +102,8 @@ export function parseStandbySettings(parameters: unknown): StandbySettings {
       fields.take("maxLoss"),
       `more than the interval of ${intervalMs / 1000}s`,
     );
-  return { copies, intervalMs, maxLossMs, ...(history && { history }) };
+  const isCopyOptional = fields.take("copies") === "auto" && maxLossMs === 0;
+  return { copies, intervalMs, maxLossMs, ...(history && { history }), ...(isCopyOptional && { isCopyOptional }) };
 }
 
 /**
@@ -137,11 +159,30 @@ export function standbyIdAt(place: string | undefined): string | undefined {
   return place?.startsWith(placePrefix) === true ? place.slice(placePrefix.length) : undefined;
 }
 
-/** The parameters that a standby volume has from its class. */
+/** The parameters that hold for a standby volume: those of its class, and in an adjustable one the `maxLoss` and `limit` of its claim. */
 export function standbyParametersOf({ metadata, spec }: PersistentVolume): Readonly<Record<string, string>> {
   const { id: _id, seed: _seed, ...parameters } = spec?.flexVolume?.options ?? {};
   const history = metadata.annotations?.[historyAnnotation];
   return history === undefined ? parameters : { ...parameters, history };
+}
+
+/** Tells whether these parameters leave the size limit and `maxLoss` to the claim. Its request then limits nothing. */
+export function isAdjustable(parameters: Readonly<Record<string, unknown>> | undefined): boolean {
+  return String(parameters?.["adjustable"]) === "true";
+}
+
+/** The limit of a standby volume with these parameters and this capacity, or {@link noLimitBytes}. */
+export function limitBytesFor(
+  parameters: Readonly<Record<string, string>>,
+  capacity: string | number | undefined,
+): number {
+  const size = isAdjustable(parameters) ? (parameters["limit"] ?? noLimitBytes) : capacity;
+  return Math.min(Math.max(minLimitBytes, Math.ceil(parseQuantity(size) ?? 0)), noLimitBytes);
+}
+
+/** The limit that holds for the files of a standby volume, or {@link noLimitBytes}. */
+export function limitBytesOf(volume: PersistentVolume): number {
+  return limitBytesFor(standbyParametersOf(volume), volume.spec?.capacity?.["storage"]);
 }
 
 /** Gives a standby volume the parameters of another class. */

@@ -150,6 +150,7 @@ export {
   isReclaimable,
   localClass,
   localProvisioner,
+  isProvisioned,
   localStorageClass,
   localVolume,
   localVolumeName,
@@ -214,10 +215,26 @@ export {
   workloadKeys,
 } from "../contract/session.ts";
 export {
+  adjustedParameters,
+  convertToAnnotation,
+  maxLossAnnotation,
+  noCopyAnnotation,
+  type RequestState,
+  requestStateAnnotation,
+  requestStateOf,
+  sizeLimitAnnotation,
+  standbyFeature,
+  wishOf,
+} from "../contract/claim-requests.ts";
+export { earlierComposeMaxLoss } from "../migrations/compose-classes.ts";
+export {
   asStandbyVolume,
   failoversAnnotation,
+  isAdjustable,
   isStandbyReclaimable,
   leastMaxLossMs,
+  limitBytesFor,
+  limitBytesOf,
   lostWritesAnnotation,
   maxLossWarning,
   nextStandbyId,

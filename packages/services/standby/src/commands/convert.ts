@@ -1,5 +1,6 @@
 /** `revoada volume convert`: gives a local claim a standby volume, or a standby volume another class. */
 import {
+  type ClaimHold,
   type ClaimName,
   claimText,
   holdClaims,
@@ -7,11 +8,13 @@ import {
   readClaim,
   VolumeError,
 } from "@revoada/pod-host/internal/volumes";
-import { messageOf, sleepOrThrow } from "@revoada/utils";
+import { formatBytes, messageOf, sleepOrThrow } from "@revoada/utils";
 import {
   asStandbyVolume,
   fencedObjects,
   holdRef,
+  isAdjustable,
+  limitBytesOf,
   nextStandbyId,
   nodeOfClaim,
   nodeOfVolume,
@@ -19,6 +22,7 @@ import {
   type PersistentVolume,
   type PersistentVolumeClaim,
   standbyIdOf,
+  standbyParametersOf,
   standbyProvisioner,
   type StorageClass,
   valueOf,
@@ -28,7 +32,7 @@ import { objectOf } from "@revoada/workload/objects";
 import { type Change, commit } from "../controller/context.ts";
 import { asDeleted, newRecord, type VolumeRecord } from "../core/record.ts";
 import { recordOf, recordRef, recordValue } from "../records.ts";
-import { parametersOf, refuse, requireSupport, settingsFor, sizeOf } from "../requests.ts";
+import { parametersFor, refuse, requireSupport, requireVersion, settingsFrom, sizeOf } from "../requests.ts";
 import { type CommandContext, pollMs, requireRecord } from "./context.ts";
 import { untilFilled } from "./filling.ts";
 import { holdProjectOf, untilDisplaced } from "./project-lease.ts";
@@ -38,6 +42,12 @@ const firstCopyMs = 30_000;
 const maxAttempts = 20;
 /** Btrfs counts metadata too, and a program needs room to start. */
 const fullestShare = 0.9;
+
+/** A class, and the parameters that it gives one volume. */
+export interface Target {
+  readonly className: string;
+  readonly parameters: Readonly<Record<string, string>>;
+}
 
 /** Changes a claim's volume, and gives the claim its class. `change` returns undefined if nothing is to be done. */
 async function rebind(
@@ -60,45 +70,91 @@ async function rebind(
   throw new VolumeError("VOLUME_BUSY", `claim ${claimText(name)} keeps changing`);
 }
 
-function ofClass(volume: PersistentVolume, storageClass: StorageClass): PersistentVolume {
-  const next = withStandbyParameters(volume, parametersOf(storageClass));
-  return { ...next, spec: { ...next.spec, storageClassName: storageClass.metadata.name } };
+function ofClass(volume: PersistentVolume, { className, parameters }: Target): PersistentVolume {
+  const next = withStandbyParameters(volume, parameters);
+  return { ...next, spec: { ...next.spec, storageClassName: className } };
 }
 
-/** Checks all that can be known before the pods stop. */
-async function plan(
+/** Rejects unless the class of this name makes standby volumes. */
+export async function standbyClassNamed({ objects }: CommandContext, className: string): Promise<StorageClass> {
+  const stored = await objects.get({ group: "storage.k8s.io", kind: "StorageClass", name: className });
+  const storageClass = stored && objectOf<StorageClass>(stored);
+  if (storageClass === undefined)
+    refuse(`there is no storageclass ${className}; docs/standby-volumes.md shows how to create one`);
+  if (storageClass.provisioner !== standbyProvisioner)
+    refuse(
+      `there is no storageclass ${className} with the provisioner ${standbyProvisioner}; only a backup and a restore make a volume local again`,
+    );
+  return storageClass;
+}
+
+async function measure(context: CommandContext, node: string, directory: string): Promise<number> {
+  const call = { paths: [directory], withinMs: measureMs, signal: context.signal };
+  const [usedBytes] = (await inspectNode(context, node, call)).sizes;
+  return typeof usedBytes === "number"
+    ? usedBytes
+    : refuse(`node ${node} cannot measure ${directory}: it is ${usedBytes}`);
+}
+
+function requireFit(usedBytes: number, limitBytes: number, parameters: Target["parameters"]): void {
+  if (usedBytes <= fullestShare * limitBytes) return;
+  const remedy = isAdjustable(parameters) ? "" : ": raise the claim's request first";
+  refuse(
+    `its files take ${formatBytes(usedBytes)}, and must fit a limit of ${formatBytes(limitBytes)} with a tenth to spare${remedy}`,
+  );
+}
+
+/** Rejects if the files of a standby volume do not fit a lower limit. The primary's last report may be minutes behind them. */
+export async function checkLimit(
+  context: CommandContext,
+  volume: PersistentVolume,
+  next: PersistentVolume,
+): Promise<void> {
+  if (limitBytesOf(next) >= limitBytesOf(volume)) return;
+  const { id, sizeBytes, primary } = await requireRecord(context, standbyIdOf(volume) ?? "");
+  const { directory, live, refusal } = await context.peers.ask(primary, { verb: "report", id, sizeBytes });
+  if (directory === undefined || live === undefined)
+    refuse(`node ${primary}: ${refusal ?? "it has not opened the volume yet"}`);
+  requireFit(
+    await measure(context, primary, `${directory}/live-${live}`),
+    limitBytesOf(next),
+    standbyParametersOf(next),
+  );
+}
+
+/** Gives a standby volume other parameters, or another class, while its pods run. */
+export async function changeClass(context: CommandContext, name: ClaimName, target: Target): Promise<void> {
+  await rebind(context, name, async (now) => {
+    if (standbyIdOf(now) === undefined) refuse(`claim ${claimText(name)} has a local volume again`);
+    return { volume: ofClass(now, target) };
+  });
+}
+
+/** Checks all that can be known before the pods of a local claim stop. */
+export async function planConversion(
   context: CommandContext,
   name: ClaimName,
-  {
-    claim,
-    volume,
-    storageClass,
-  }: { claim: PersistentVolumeClaim; volume: PersistentVolume; storageClass: StorageClass },
+  { claim, volume }: { readonly claim: PersistentVolumeClaim; readonly volume: PersistentVolume },
+  { parameters }: Target,
 ): Promise<VolumeRecord> {
-  const { peers, random, signal } = context;
+  const { peers, random } = context;
   const directory = pathOfVolume(volume);
   const primary = nodeOfVolume(volume) ?? nodeOfClaim(claim);
   if (directory === undefined || primary === undefined) refuse(`claim ${claimText(name)} has no local volume`);
   if (volume.spec?.mountOptions?.length) refuse("a standby volume takes no mountOptions");
   const id = nextStandbyId(volume, random.bytes(6).toHex());
-  const sizeBytes = sizeOf(claim, volume);
-  await requireSupport(context, peers, id);
-  const [usedBytes] = (await inspectNode(context, primary, { paths: [directory], withinMs: measureMs, signal })).sizes;
-  if (typeof usedBytes !== "number") refuse(`node ${primary} cannot measure ${directory}: it is ${usedBytes}`);
-  if (usedBytes > fullestShare * sizeBytes)
-    refuse(
-      `its files take ${Math.ceil(usedBytes / 2 ** 20)} MiB, and must fit the claim of a standby volume: raise the claim's request first`,
-    );
-  const { refusal } = await peers.ask(primary, { verb: "report", id, sizeBytes, dataBytes: usedBytes });
-  if (refusal !== undefined) refuse(`node ${primary}: ${refusal}`);
-  return newRecord({
-    id,
-    claim: name,
-    sizeBytes,
-    settings: settingsFor(claim, storageClass),
-    primary,
-    origin: { directory },
-  });
+  const sizeBytes = sizeOf(parameters, claim, volume);
+  const requireRoom = async (dataBytes: number): Promise<void> => {
+    const { refusal } = await peers.ask(primary, { verb: "report", id, sizeBytes, dataBytes });
+    if (refusal !== undefined) refuse(`node ${primary}: ${refusal}`);
+  };
+  await requireSupport(context, peers, id, parameters);
+  // A machine that can have no pool need not measure its files.
+  await requireRoom(0);
+  const usedBytes = await measure(context, primary, directory);
+  requireFit(usedBytes, sizeBytes, parameters);
+  await requireRoom(usedBytes);
+  return newRecord({ id, claim: name, sizeBytes, settings: settingsFrom(parameters), primary, origin: { directory } });
 }
 
 /** Gives the claim its directory back, unless the primary has taken the files over. False then. */
@@ -115,20 +171,20 @@ function undo(context: CommandContext, { id, claim }: VolumeRecord, former: Pers
   });
 }
 
-/** Only the undo does without the project's lease, which `context` needs for its writes. */
-async function* fill(
-  { context, unfenced }: { readonly context: CommandContext; readonly unfenced: CommandContext },
+/** Keeps new pods off the claim of a planned conversion. */
+export function holdForConversion(context: CommandContext, { claim, primary }: VolumeRecord): Promise<ClaimHold> {
+  return holdClaims(context, [claim], { reason: "being converted", target: primary, signal: context.signal });
+}
+
+/** Stops the pods, and gives the claim a standby volume that its primary then fills. */
+export async function* switchToPool(
+  context: CommandContext,
+  hold: ClaimHold,
   record: VolumeRecord,
-  former: PersistentVolume,
-  storageClass: StorageClass,
+  target: Target,
 ): AsyncGenerator<string, void> {
   const { id, claim, primary } = record;
   const seed = record.origin?.directory;
-  await using hold = await holdClaims(context, [claim], {
-    reason: "being converted",
-    target: primary,
-    signal: context.signal,
-  });
   yield `stopping the pods of ${claimText(claim)}`;
   if (!(await hold.stopPods({ keepsData: true }))) refuse(`node ${primary} does not answer`);
   yield `copying ${seed} on node ${primary}`;
@@ -138,14 +194,31 @@ async function* fill(
       throw new VolumeError("VOLUME_INTERRUPTED", `claim ${claimText(claim)} was moved, or its hold has expired`);
     const created = { ref: recordRef(id), revision: 0, next: recordValue(record) } as const;
     const others = [{ ref: held.ref, revision: held.revision }, created];
-    return { volume: ofClass(asStandbyVolume(volume, { id, primary, seed }), storageClass), others };
+    return { volume: ofClass(asStandbyVolume(volume, { id, primary, seed }), target), others };
   });
-  try {
-    await untilFilled(context, record);
-  } catch (error) {
-    if (await undo(unfenced, record, former))
-      throw new VolumeError("VOLUME_COPY_FAILED", `${messageOf(error)}; ${claimText(claim)} keeps its local volume`);
-  }
+}
+
+/** Undoes a conversion whose filling has failed with `cause`, and rejects. Resolves if the primary has the files after all. */
+export async function giveUp(
+  context: CommandContext,
+  record: VolumeRecord,
+  former: PersistentVolume,
+  cause: unknown,
+): Promise<void> {
+  if (!(await undo(context, record, former))) return;
+  throw new VolumeError("VOLUME_COPY_FAILED", `${messageOf(cause)}; ${claimText(record.claim)} keeps its local volume`);
+}
+
+/** Only the undo does without the project's lease, which `context` needs for its writes. */
+async function* fill(
+  { context, unfenced }: { readonly context: CommandContext; readonly unfenced: CommandContext },
+  record: VolumeRecord,
+  former: PersistentVolume,
+  target: Target,
+): AsyncGenerator<string, void> {
+  await using hold = await holdForConversion(context, record);
+  yield* switchToPool(context, hold, record, target);
+  await untilFilled(context, record).catch((error: unknown) => giveUp(unfenced, record, former, error));
 }
 
 /** The pods run meanwhile. No failover can come before the first copy, which has all converted files. */
@@ -167,29 +240,21 @@ export async function* convert(
   className: string,
   takesOver = false,
 ): AsyncGenerator<string, void> {
-  const stored = await unfenced.objects.get({ group: "storage.k8s.io", kind: "StorageClass", name: className });
-  const storageClass = stored && objectOf<StorageClass>(stored);
-  if (storageClass === undefined)
-    refuse(`there is no storageclass ${className}; docs/standby-volumes.md shows how to create one`);
-  if (storageClass.provisioner !== standbyProvisioner)
-    refuse(
-      `there is no storageclass ${className} with the provisioner ${standbyProvisioner}; only a backup and a restore make a volume local again`,
-    );
+  const storageClass = await standbyClassNamed(unfenced, className);
   await using held = await holdProjectOf(unfenced, name, "volume convert", takesOver);
   const objects = held === undefined ? unfenced.objects : fencedObjects(unfenced.objects, held.fence);
   const context = { ...untilDisplaced(unfenced, held), objects };
   const { claim, volume } = await readClaim(context, name);
   if (volume === undefined) refuse(`claim ${claimText(name)} has no data yet: create it again with this class`);
-  settingsFor(claim.object, storageClass);
+  const target = { className, parameters: parametersFor(claim.object, storageClass) };
   if (standbyIdOf(volume.object) === undefined) {
-    const record = await plan(context, name, { claim: claim.object, volume: volume.object, storageClass });
-    yield* fill({ context, unfenced }, record, volume.object, storageClass);
+    const record = await planConversion(context, name, { claim: claim.object, volume: volume.object }, target);
+    yield* fill({ context, unfenced }, record, volume.object, target);
     if (record.settings.copies > 0) yield* awaitFirstCopy(unfenced, record);
   } else {
-    await rebind(context, name, async (now) => {
-      if (standbyIdOf(now) === undefined) refuse(`claim ${claimText(name)} has a local volume again`);
-      return { volume: ofClass(now, storageClass) };
-    });
+    requireVersion(context, target.parameters);
+    await checkLimit(context, volume.object, ofClass(volume.object, target));
+    await changeClass(context, name, target);
   }
   yield `${claimText(name)} has the class ${className}; revoada volume ls shows its copies`;
 }

@@ -1,4 +1,5 @@
 import type { ObjectValue, ObjectWrite, ResourceRef, Revision } from "@revoada/fabric";
+import type { ClaimName } from "@revoada/pod-host/internal/volumes";
 import type { EventRecord } from "@revoada/workload/internal/objects";
 import type { VolumeRecord } from "../core/record.ts";
 import type { StandbyHost } from "../host.ts";
@@ -14,6 +15,8 @@ export interface ControllerContext extends Omit<StandbyHost, "node" | "transport
   readonly awayMs: (node: string) => number;
   /** Starts to move a volume off its damaged primary, unless that is under way. */
   readonly handOver?: ((record: VolumeRecord, to: string) => void) | undefined;
+  /** Carries out the requests of a claim, until `signal` aborts. */
+  readonly serveClaim?: ((claim: ClaimName, signal: AbortSignal) => Promise<void>) | undefined;
   /** Asks a standby for a copy now. It may be lost. */
   readonly hurry?: ((record: VolumeRecord, node: string) => void) | undefined;
   readonly event: (record: Omit<EventRecord, "component">) => void;

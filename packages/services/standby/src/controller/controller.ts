@@ -1,17 +1,24 @@
 import type { CatalogObject } from "@revoada/fabric";
+import type { ClaimName } from "@revoada/pod-host/internal/volumes";
 import { ignore, whenAborted } from "@revoada/utils";
 import { WorkQueue } from "@revoada/workload/controller";
 import { EventWriter } from "@revoada/workload/internal/controller";
-import { standbyKind, standbyProvisioner } from "@revoada/workload/internal/objects";
+import { type PersistentVolumeClaim, standbyKind, standbyProvisioner } from "@revoada/workload/internal/objects";
 import type { StandbyHost } from "../host.ts";
 import type { Peers } from "../peers.ts";
 import { recordRef } from "../records.ts";
+import { hasOpenRequest } from "../requests.ts";
 import { ClusterCache, typed } from "./cluster-cache.ts";
 import type { ControllerContext } from "./context.ts";
 import { hasLostSession, membersOf } from "./members.ts";
 import { Observer } from "./observer.ts";
 import { awaitsVolume, provision } from "./provision.ts";
 import { reconcile } from "./reconcile.ts";
+
+function claimNamed(key: string): ClaimName {
+  const [namespace = "", name = ""] = key.split("/");
+  return { namespace, name };
+}
 
 /**
  * Decides on all standby volumes, until its host's signal aborts.
@@ -23,13 +30,15 @@ export class Controller {
   readonly #context: ControllerContext;
   readonly #volumes: WorkQueue;
   readonly #claims: WorkQueue;
+  /** Apart from new claims, which must not wait for a conversion. */
+  readonly #requests: WorkQueue;
   #awaySinceMs = new Map<string, number>();
   #sessionless: ReadonlySet<string> = new Set();
 
   constructor(
     host: StandbyHost,
     peers: Peers,
-    { sessionTtlMs, handOver }: Pick<ControllerContext, "sessionTtlMs" | "handOver">,
+    { sessionTtlMs, handOver, serveClaim }: Pick<ControllerContext, "sessionTtlMs" | "handOver" | "serveClaim">,
   ) {
     const { objects, clock, logger, nodes, signal } = host;
     const events = new EventWriter(objects, clock, logger);
@@ -55,10 +64,8 @@ export class Controller {
     const observer = new Observer(context);
     this.#context = context;
     this.#volumes = new WorkQueue(host, (id) => reconcile(context, observer, id));
-    this.#claims = new WorkQueue(host, (key) => {
-      const [namespace = "", name = ""] = key.split("/");
-      return provision(context, { namespace, name });
-    });
+    this.#claims = new WorkQueue(host, (key) => provision(context, claimNamed(key)));
+    this.#requests = new WorkQueue(host, async (key) => serveClaim?.(claimNamed(key), signal));
     context.cache.informer.onChange((changes) => {
       for (const change of changes) {
         if (change.previous !== undefined) this.#onObject(change.previous);
@@ -83,7 +90,15 @@ export class Controller {
     if (kind === "Node" && hasLostSession(this.#context.cache, name) !== this.#sessionless.has(name)) this.#onNodes();
     if (kind === "PersistentVolumeClaim" && awaitsVolume(typed(stored).object))
       this.#claims.add(`${namespace}/${name}`);
+    if (kind === "PersistentVolumeClaim") this.#noteRequest(typed(stored).object);
+    if (kind === "PersistentVolume") this.#noteRequest(this.#context.cache.claimOf(typed(stored).object)?.object);
     for (const id of this.#context.cache.idsAffectedBy(stored)) if (id !== undefined) this.#volumes.add(id);
+  }
+
+  #noteRequest(claim: PersistentVolumeClaim | undefined): void {
+    if (claim === undefined) return;
+    const volume = this.#context.cache.get({ kind: "PersistentVolume", name: claim.spec?.volumeName ?? "" });
+    if (hasOpenRequest(claim, volume?.object)) this.#requests.add(`${claim.metadata.namespace}/${claim.metadata.name}`);
   }
 
   #onNodes(): void {

@@ -7,15 +7,18 @@ import {
   asStandbyVolume,
   controllerOf,
   lostWritesAnnotation,
+  noCopyAnnotation,
   type PersistentVolume,
   type PersistentVolumeClaim,
   type PodTemplateSpec,
   refTo,
+  standbyParametersOf,
   valueOf,
   withFailover,
 } from "@revoada/workload/internal/objects";
 import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import type { Decision } from "../core/decide.ts";
+import { whyFewStandbys } from "../core/problems.ts";
 import type { Situation } from "../core/situation.ts";
 import { sizeOf } from "../requests.ts";
 import type { ClusterCache } from "./cluster-cache.ts";
@@ -42,21 +45,35 @@ function placedVolume(volume: PersistentVolume, from: string, decision: Decision
   return withFailover(placed, { from, to: primary, atMs: Math.round(wallMs), lostWritesMs: lostMs });
 }
 
+/** Health says nothing of an optional copy that is missing, so the claim does, for those who see only its namespace. */
+function withLackOfCopy(
+  claim: PersistentVolumeClaim,
+  { record }: Decision,
+  situation: Situation,
+): PersistentVolumeClaim {
+  const why = record.settings.isCopyOptional ? whyFewStandbys(record, situation) : undefined;
+  const { [noCopyAnnotation]: before, ...others } = claim.metadata.annotations ?? {};
+  if (why === before) return claim;
+  const annotations = { ...others, ...(why !== undefined && { [noCopyAnnotation]: why }) };
+  return { ...claim, metadata: { ...claim.metadata, annotations } };
+}
+
 /** `from` was the primary before the decision. A larger request becomes the capacity once the primary has raised the limit. */
 export function storageChanges(
   cache: ClusterCache,
   { volume, claim }: Subject,
   from: string,
   decision: Decision,
-  { reports, wallMs }: Situation,
+  situation: Situation,
 ): readonly Change[] {
+  const { reports, wallMs } = situation;
   const { primary } = decision.record;
   const placed = placedVolume(volume.object, from, decision, wallMs);
   const capacity = claim?.object.spec?.resources?.requests ?? {};
   const isLarger = (parseQuantity(capacity["storage"]) ?? 0) > (parseQuantity(placed.spec?.capacity?.["storage"]) ?? 0);
   if (claim === undefined) return changeOf(volume, placed);
-  const noted = withLostJobs(cache, claim.object, decision);
-  if (!isLarger || (reports.get(primary)?.limitBytes ?? 0) < sizeOf(noted))
+  const noted = withLackOfCopy(withLostJobs(cache, claim.object, decision), decision, situation);
+  if (!isLarger || (reports.get(primary)?.limitBytes ?? 0) < sizeOf(standbyParametersOf(placed), noted))
     return [...changeOf(volume, placed), ...changeOf(claim, noted)];
   return [
     ...changeOf(volume, { ...placed, spec: { ...placed.spec, capacity } }),

@@ -18,7 +18,7 @@ import {
 import { volumeId } from "../core/parsers.ts";
 import { newRecord } from "../core/record.ts";
 import { recordRef, recordValue } from "../records.ts";
-import { parametersOf, refuse, requireSupport, settingsFor, sizeOf } from "../requests.ts";
+import { parametersFor, refuse, requireSupport, settingsFrom, sizeOf } from "../requests.ts";
 import { commit, type ControllerContext } from "./context.ts";
 import { isEligible } from "./members.ts";
 
@@ -43,23 +43,30 @@ function emptiestNodes(context: ControllerContext, storageClass: StorageClass): 
     .toSorted((one, other) => cache.idsOn(one).length - cache.idsOn(other).length);
 }
 
-/** Rejects with the last refusal. Without its selected node, the scheduler tries another for the claim. */
-async function choosePrimary(
-  context: ControllerContext,
-  claim: Stored<PersistentVolumeClaim>,
-  storageClass: StorageClass,
-): Promise<string> {
+/** Makes the scheduler try another node for the claim, and tell its pods when none is left. */
+async function unselectNode(context: ControllerContext, claim: Stored<PersistentVolumeClaim>): Promise<void> {
   const { metadata } = claim.object;
   const { [selectedNodeAnnotation]: selected, ...annotations } = metadata.annotations ?? {};
-  const wanted = { id: localVolumeName(claim.object), sizeBytes: sizeOf(claim.object) };
+  const next = valueOf({ ...claim.object, metadata: { ...metadata, annotations } });
+  if (selected !== undefined) await commit(context, [{ ...claim, next }]);
+}
+
+/** Rejects with the last refusal. */
+async function choosePrimary(
+  context: ControllerContext,
+  claim: PersistentVolumeClaim,
+  storageClass: StorageClass,
+  parameters: Readonly<Record<string, string>>,
+): Promise<string> {
+  const selected = claim.metadata.annotations?.[selectedNodeAnnotation];
+  const wanted = { id: localVolumeName(claim), sizeBytes: sizeOf(parameters, claim) };
+  await requireSupport(context, context.peers, wanted.id, parameters);
   let refusal = "no node runs pods";
   for (const node of selected === undefined ? emptiestNodes(context, storageClass) : [selected]) {
     const report = (await context.peers.reports([node], wanted)).get(node);
     if (report !== undefined && report.refusal === undefined) return node;
     refusal = `node ${node}: ${report?.refusal ?? "it does not answer"}`;
   }
-  const next = valueOf({ ...claim.object, metadata: { ...metadata, annotations } });
-  if (selected !== undefined) await commit(context, [{ ...claim, next }]);
   return refuse(refusal);
 }
 
@@ -69,16 +76,19 @@ async function create(
   claim: Stored<PersistentVolumeClaim>,
   storageClass: StorageClass,
 ): Promise<void> {
-  const { cache, clock, random, peers } = context;
+  const { cache, clock, random } = context;
   const id = volumeId(localVolumeName(claim.object), "metadata.uid");
-  const settings = settingsFor(claim.object, storageClass);
+  const parameters = parametersFor(claim.object, storageClass);
   if (claim.object.spec?.selector) refuse("a claim with a selector gets no new volume");
-  await requireSupport(context, peers, id);
-  const primary = await choosePrimary(context, claim, storageClass);
+  const primary = await choosePrimary(context, claim.object, storageClass, parameters).catch(async (error: unknown) => {
+    if (isFabricError(error, "VOLUME_REFUSED")) await unselectNode(context, claim);
+    throw error;
+  });
   const plain = localVolume(claim.object, storageClass, { node: primary, path: "" });
   const metadata = { name: id, uid: uuidOf(random.bytes(16)), creationTimestamp: timestamp(clock.wallMs()) };
-  const volume = asStandbyVolume({ ...plain, metadata }, { id, primary, parameters: parametersOf(storageClass) });
-  const record = newRecord({ id, claim: name, sizeBytes: sizeOf(claim.object), settings, primary, origin: {} });
+  const volume = asStandbyVolume({ ...plain, metadata }, { id, primary, parameters });
+  const sizeBytes = sizeOf(parameters, claim.object);
+  const record = newRecord({ id, claim: name, sizeBytes, settings: settingsFrom(parameters), primary, origin: {} });
   // A restore keeps the record, and may bring the claim back unbound.
   const revision = cache.informer.revisionOf(recordRef(id));
   await commit(context, [

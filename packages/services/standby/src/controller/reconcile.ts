@@ -3,7 +3,10 @@ import { isDeepStrictEqual } from "node:util";
 import { claimText } from "@revoada/pod-host/internal/volumes";
 import { messageOf } from "@revoada/utils";
 import {
+  isAdjustable,
   isStandbyReclaimable,
+  limitBytesOf,
+  noLimitBytes,
   type PersistentVolume,
   primaryOf,
   replacedPoolAnnotation,
@@ -55,8 +58,11 @@ function wanted(
   settings: StandbySettings,
 ): VolumeRecord {
   const { namespace = "default", name = object.metadata.name } = object.spec?.claimRef ?? before?.claim ?? {};
-  const askedBytes = sizeOf(claim?.object, object);
-  const sizeBytes = Math.max(before?.sizeBytes ?? 0, sizeOf(undefined, object));
+  const parameters = standbyParametersOf(object);
+  const askedBytes = sizeOf(parameters, claim?.object, object);
+  // A capacity only grows, so a smaller one is from a restored snapshot of the catalog.
+  const mayShrink = isAdjustable(parameters) || before === undefined || before.sizeBytes >= noLimitBytes;
+  const sizeBytes = Math.max(mayShrink ? 0 : before.sizeBytes, limitBytesOf(object));
   const given = {
     claim: { namespace, name },
     sizeBytes,

@@ -16,8 +16,9 @@ function canServe(record: VolumeRecord, member: Member, situation: Situation): b
   if (member.name === record.primary || hasRefused(record, member.name, situation)) return false;
   const present = standbyOn(record, member.name);
   const isNamed = member.name === record.move?.to || member.name === situation.attachedTo;
-  // A copy that is there already still saves the data, so it stays until another node can take its place.
-  if (member.foreignImage !== undefined && !isNamed && present?.snapshot === undefined) return false;
+  // A copy that is there already, or an optional one, still saves the data. It stays until another node can take its place.
+  const savesData = present?.snapshot !== undefined || record.settings.isCopyOptional === true;
+  if (member.foreignImage !== undefined && !isNamed && !savesData) return false;
   if (present !== undefined) return member.standing !== "lost";
   // A worker gets no data that it could not get by running the pods, unless an operator moves it there.
   if (member.isRestricted && !isNamed && !(situation.hasPods && member.fitsPods)) return false;

@@ -21,8 +21,9 @@ export const maxNamedJobs = 8;
 const driftFactor = 1.05;
 
 /** True if a Job of the namespace can have written something that a failover would lose. */
-export function tracksJobs({ settings, outage, isSearching, isDeleted }: VolumeRecord): boolean {
-  return settings.copies > 0 && outage === undefined && !isSearching && !isDeleted;
+export function tracksJobs({ settings, standbys, outage, isSearching, isDeleted }: VolumeRecord): boolean {
+  const copies = settings.isCopyOptional ? standbys.length : settings.copies;
+  return copies > 0 && outage === undefined && !isSearching && !isDeleted;
 }
 
 export function isSameRun(one: Pick<EndedJob, "uid" | "run">, other: Pick<EndedJob, "uid" | "run">): boolean {

@@ -71,7 +71,7 @@ function whyNotRecent(record: VolumeRecord, { node, snapshot }: Standby, situati
   if (report === undefined) return undefined;
   const { refusal, failure = refusal, ageMs } = report;
   if (failure !== undefined) return `is not updated: ${failure}`;
-  if (snapshot === undefined) return "is still being made";
+  if (snapshot === undefined) return record.settings.isCopyOptional ? undefined : "is still being made";
   if (snapshot === record.final) return undefined;
   if (ageMs === undefined) return "is of unknown age until it has caught up";
   if (ageMs <= limitMs) return undefined;
@@ -80,6 +80,7 @@ function whyNotRecent(record: VolumeRecord, { node, snapshot }: Standby, situati
 
 function whyPodsDoNotFit({ settings }: VolumeRecord, node: string, { members }: Situation): string | undefined {
   const { fitsPods, obstacle } = members.get(node) ?? {};
+  if (settings.isCopyOptional) return undefined;
   // Without `maxLoss`, a pod may be tied to its node on purpose, and have the copy only to keep its data.
   if (fitsPods === true ? obstacle?.isLasting !== true : settings.maxLossMs === 0) return undefined;
   return `is of no use for a failover: its pods do not fit there${obstacle === undefined ? "" : ` (${obstacle.reason})`}`;
@@ -97,7 +98,8 @@ function standbyFaults(record: VolumeRecord, situation: Situation): readonly str
   });
 }
 
-function shortage(record: VolumeRecord, { reports, members }: Situation): string | undefined {
+/** Why a volume has fewer standbys than its class asks for. */
+export function whyFewStandbys(record: VolumeRecord, { reports, members }: Situation): string | undefined {
   const { standbys, settings } = record;
   if (standbys.length >= settings.copies) return undefined;
   const refusals = [...reports].flatMap(([node, { refusal }]) =>
@@ -106,8 +108,13 @@ function shortage(record: VolumeRecord, { reports, members }: Situation): string
   const foreign = [...members.values()].flatMap(({ name, foreignImage }) =>
     foreignImage === undefined ? [] : [`node ${name} cannot run the architecture of image "${foreignImage}"`],
   );
-  const [reason = "no other node can keep one"] = [...refusals, ...foreign];
-  return `claim ${nameOf(record)} has ${standbys.length} of ${settings.copies} standbys; ${reason}`;
+  return refusals[0] ?? foreign[0] ?? "no other node can keep one";
+}
+
+function shortage(record: VolumeRecord, situation: Situation): string | undefined {
+  const { standbys, settings } = record;
+  const reason = settings.isCopyOptional ? undefined : whyFewStandbys(record, situation);
+  return reason && `claim ${nameOf(record)} has ${standbys.length} of ${settings.copies} standbys; ${reason}`;
 }
 
 function faultsOf(record: VolumeRecord, situation: Situation): readonly (string | undefined)[] {
@@ -152,7 +159,7 @@ function noticesOf(record: VolumeRecord, situation: Situation): readonly string[
   if (obstacle !== undefined) notices.push(`a failover of ${name} may need an operator: ${obstacle}`);
   for (const { node } of record.standbys) {
     const { fitsPods, obstacle: passing } = situation.members.get(node) ?? {};
-    if (fitsPods === true && passing?.isLasting === false)
+    if (fitsPods === true && passing?.isLasting === false && !record.settings.isCopyOptional)
       notices.push(`the pods of ${name} do not fit on its standby ${node} at present (${passing.reason})`);
     const lack = situation.reports.get(node)?.lackOfRoom;
     if (lack !== undefined)

@@ -208,6 +208,7 @@ const parseTier = fieldsOf((fields) => ({
 
 const parseSettings = fieldsOf((fields) => ({
   copies: fields.read("copies", amount),
+  isCopyOptional: fields.boolean("isCopyOptional", false) || undefined,
   intervalMs: fields.read("intervalMs", amount),
   maxLossMs: fields.read("maxLossMs", amount),
   history: fields.optional("history", listOf(parseTier)),
