@@ -7,8 +7,8 @@ import { Segment, type SimulatedMachine } from "./address-segment.ts";
 const seeds = Array.from({ length: 60 }, (_, seed) => seed);
 const nodes = ["a", "b", "c"];
 
-async function settled(witnesses = ["gateway"]) {
-  const segment = new Segment(1);
+async function settled(witnesses = ["gateway"], plant?: (ports: KeeperPorts) => KeeperPorts) {
+  const segment = new Segment(1, plant);
   segment.witnesses = witnesses;
   await segment.clock.advanceAsync(6_000);
   const holder = segment.answering()[0] as SimulatedMachine;
@@ -23,6 +23,7 @@ async function runFaults(segment: Segment): Promise<void> {
     (machine) => (machine.side = 1),
     (machine) => machines.forEach((one) => (one.side = Number(one !== machine))),
     (machine) => (machine.isBlocked = true),
+    (machine) => (machine.isIsolated = true),
     (machine) => (machine.wantsToYield = true),
     (machine) => machine.daemon?.clock.stall(random.below(6_000)),
     (machine) =>
@@ -63,6 +64,7 @@ test.for<[string, (ports: KeeperPorts) => Partial<KeeperPorts>]>([
     "takes over without the witness",
     (ports) => ({ situation: () => ({ ...ports.situation(), ignoresWitnesses: true }) }),
   ],
+  ["sends no notice", ({ links }) => ({ links: { ...links, sendNotice: async () => undefined } })],
   ["hands over without muting", ({ links }) => ({ links: { ...links, mute: async () => true } })],
 ])("the simulation finds two holders if a keeper %s", async ([, plant]) => {
   let overlaps = 0;
@@ -101,6 +103,48 @@ test("a holder whose cluster port is blocked gives way to the majority", async (
   holder.isBlocked = true;
   await segment.clock.advanceAsync(10_000);
   expect(segment.answering()).toMatchObject([{ isBlocked: false }]);
+});
+
+test("a holder that reaches only the gateway has let go before the majority takes over", async () => {
+  const { segment, holder } = await settled();
+  holder.isIsolated = true;
+  await segment.clock.advanceAsync(5_000);
+  expect([segment.answering(), segment.overlaps]).toMatchObject([[{ isIsolated: false }], 0]);
+});
+
+test("a holder keeps the address if no machine reaches another, and gives way once two do", async () => {
+  const { segment, holder, others } = await settled();
+  for (const machine of segment.machines) machine.isIsolated = true;
+  await segment.clock.advanceAsync(30_000);
+  expect([segment.answering().map(({ name }) => name), segment.takeovers]).toEqual([[holder.name], 1]);
+  segment.heal(others);
+  await segment.clock.advanceAsync(6_000);
+  expect([segment.answering(), segment.overlaps]).toMatchObject([[{ isIsolated: false }], 0]);
+});
+
+test("a former holder that has missed its notices gets more, until it is back", async () => {
+  let isLost = true;
+  let notices = 0;
+  const { segment, holder } = await settled(["gateway"], (ports) => ({
+    ...ports,
+    links: {
+      ...ports.links,
+      async sendNotice(...call) {
+        notices += 1;
+        if (!isLost) await ports.links.sendNotice(...call);
+      },
+    },
+  }));
+  holder.isIsolated = true;
+  await segment.clock.advanceAsync(20_000);
+  expect(segment.answering()).toHaveLength(2);
+  isLost = false;
+  await segment.clock.advanceAsync(6_000);
+  expect(segment.answering()).toMatchObject([{ isIsolated: false }]);
+  segment.heal();
+  notices = 0;
+  await segment.clock.advanceAsync(20_000);
+  expect(notices).toBe(0);
 });
 
 test("a holder that ranks last may take its lapsed claim again, which the others cannot without its witness", () => {

@@ -16,11 +16,18 @@ export interface SimulatedMachine {
   side: number;
   /** A firewall drops the cluster's port. */
   isBlocked: boolean;
+  /** Its switch port leads only to the gateway. */
+  isIsolated: boolean;
   wantsToYield: boolean;
   daemon: { readonly clock: VirtualHost; readonly keeper: AddressKeeper } | undefined;
   /** When the kernel removes each address; undefined without power. */
   kernel: Map<string, number> | undefined;
   mutedUntilMs: number;
+  noticedUntilMs: number;
+}
+
+function hears(one: SimulatedMachine, other: SimulatedMachine): boolean {
+  return one === other || (one.side === other.side && !one.isIsolated && !other.isIsolated);
 }
 
 /** Three real keepers of one address, over models of the kernel, a switch, and a catalog that needs two of them. */
@@ -28,8 +35,8 @@ export class Segment {
   readonly clock: VirtualClock = virtualClock();
   readonly random: SeededRandom;
   readonly machines: readonly SimulatedMachine[] = ["a", "b", "c"].map((name) => ({
-    ...{ name, side: 0, isBlocked: false, wantsToYield: false },
-    ...{ daemon: undefined, kernel: undefined, mutedUntilMs: 0 },
+    ...{ name, side: 0, isBlocked: false, isIsolated: false, wantsToYield: false },
+    ...{ daemon: undefined, kernel: undefined, mutedUntilMs: 0, noticedUntilMs: 0 },
   }));
   witnesses: readonly string[] = ["gateway"];
   /** How often a machine began to answer while another did, on whatever side: a cut may heal at any moment. */
@@ -67,7 +74,8 @@ export class Segment {
 
   heal(machines: readonly SimulatedMachine[] = this.machines): void {
     for (const machine of machines) {
-      Object.assign(machine, { side: 0, isBlocked: false, wantsToYield: false, kernel: machine.kernel ?? new Map() });
+      Object.assign(machine, { side: 0, isBlocked: false, isIsolated: false, wantsToYield: false });
+      machine.kernel ??= new Map();
       if (machine.daemon !== undefined) continue;
       const clock = this.clock.host(`${machine.name}${(this.#count += 1)}`);
       const keeper = new AddressKeeper(this.#plant(this.#portsOf(machine, clock)));
@@ -78,7 +86,7 @@ export class Segment {
 
   #peersOf(self: SimulatedMachine): SimulatedMachine[] {
     return this.machines.filter(
-      (one) => one === self || (one.daemon && one.side === self.side && !one.isBlocked && !self.isBlocked),
+      (one) => one === self || (one.daemon && hears(self, one) && !one.isBlocked && !self.isBlocked),
     );
   }
 
@@ -95,7 +103,7 @@ export class Segment {
       if (this.answering().length > before) this[before > 0 ? "overlaps" : "takeovers"] += 1;
       return true;
     };
-    const isNear = (one: SimulatedMachine): boolean => one.kernel !== undefined && one.side === machine.side;
+    const isNear = (one: SimulatedMachine): boolean => one.kernel !== undefined && hears(machine, one);
     return {
       put: async (what, _, lifetime) => {
         const seconds = lifetime();
@@ -109,6 +117,11 @@ export class Segment {
       announce: async () => undefined,
       probe: async (what) =>
         (await arp(() => this.answering(what).some((one) => one !== machine && isNear(one)))) ? "mac" : undefined,
+      sendNotice: async ({ mac }) => {
+        const receiver = this.machines.find(({ name, side }) => name === mac && side === 0);
+        if (receiver !== undefined && machine.side === 0) receiver.noticedUntilMs = this.clock.monotonicMs() + 2_000;
+      },
+      hasNotice: async () => machine.noticedUntilMs > this.clock.monotonicMs(),
       reaches: (name) =>
         arp(() =>
           name === "gateway" ? machine.side === 0 : this.machines.some((one) => one.name === name && isNear(one)),
@@ -161,7 +174,10 @@ export class Segment {
         };
       },
       chooseWitnesses: async () => this.witnesses,
+      // The gateway answers only ARP.
       isRoutedBy: async () => true,
+      noticeMac: (witnesses) => (witnesses.length === 1 ? machine.name : undefined),
+      isAway: (id) => !this.#peersOf(machine).some(({ name }) => name === id),
       hook: async () => undefined,
       report: () => undefined,
     };

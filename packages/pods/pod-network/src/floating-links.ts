@@ -1,6 +1,7 @@
 import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
 import { setImmediate } from "node:timers/promises";
 import { ignore } from "@revoada/utils";
+import { ArpRelay, type NoticeRoute, relayTable } from "./arp-relay.ts";
 import { attempt, commandFailure, run, succeeds } from "./command.ts";
 import { contains, isAddress, parseCidr } from "./core/ipv4.ts";
 import { readWildcardPorts } from "./host-listeners.ts";
@@ -11,15 +12,16 @@ export const floatingSuffix = ":rv";
 const noMac = "00:00:00:00:00:00";
 const muteTable = "arp revoada-handover";
 
-/** Removes all floating addresses of this host, and the rule that mutes them. */
+/** Removes all floating addresses of this host, and their rules for ARP. */
 export async function removeFloatingAddresses(): Promise<void> {
   await succeeds(`ip -4 address flush label *${floatingSuffix}`);
-  await succeeds(`nft delete table ${muteTable}`);
+  for (const table of [muteTable, relayTable]) await succeeds(`nft delete table ${table}`);
 }
 
 /** Puts addresses with a lifetime on the host's links, and speaks ARP for them. Methods reject with `NETWORK_COMMAND_FAILED`. */
 export class FloatingLinks implements AsyncDisposable {
   readonly #ip = new IpSession();
+  readonly #relay = new ArpRelay(this.#ip);
   #own: readonly (NetworkInterfaceInfo & { readonly device: string })[] = [];
   /** Asked many times a second for each address, and emptied at each refresh. */
   readonly #devices = new Map<string, string | undefined>();
@@ -53,7 +55,12 @@ export class FloatingLinks implements AsyncDisposable {
 
   /** False for a tunnel, on which no address can be probed or announced. */
   hasArp(device: string): boolean {
-    return this.#own.some((one) => one.device === device && one.mac !== noMac);
+    return this.macOf(device) !== undefined;
+  }
+
+  /** The MAC address of a link that is up. */
+  macOf(device: string): string | undefined {
+    return this.#own.find((one) => one.device === device && one.mac !== noMac)?.mac;
   }
 
   /** The host's own addresses on links with ARP, as in `192.0.2.11/24`. */
@@ -130,9 +137,20 @@ export class FloatingLinks implements AsyncDisposable {
     return this.isOwn(address) || (await this.#arping("-f", address, device)) !== undefined;
   }
 
+  /** Signals a machine that this one may not reach, through a host that answers ARP for both. This one must send no packets to `unused`. */
+  sendNotice(route: NoticeRoute, device: string, unused: string): Promise<void> {
+    return this.#relay.send(route, device, unused);
+  }
+
+  /** True if another machine has sent a notice within the last two seconds. The first call only begins to listen. */
+  hasNotice(route: NoticeRoute): Promise<boolean> {
+    return this.#relay.hasArrived(route);
+  }
+
   /** Addresses stay until their lifetime ends. Remove the muted ones first. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#ip[Symbol.asyncDispose]();
+    await this.#relay[Symbol.asyncDispose]();
     if (this.#hasMuted) await succeeds(`nft delete table ${muteTable}`);
   }
 

@@ -9,6 +9,7 @@ export { type NetworkObject, readServices, type Service } from "./core/services.
 export { DnsClients, type DnsClientsOptions } from "./dns-clients.ts";
 export type { SocketAddress } from "./dns-forwarder.ts";
 export { type DnsClientLookup, DnsServer, type OutsideAccess } from "./dns-server.ts";
+export type { NoticeRoute } from "./arp-relay.ts";
 export { FloatingLinks } from "./floating-links.ts";
 export {
   KernelNetwork,

@@ -246,6 +246,8 @@ export class AddressAgent implements AsyncDisposable {
       situation: () => this.#situationOf(address),
       chooseWitnesses: (device) => this.#host.witnesses(device, this.#sources.pool().witness),
       isRoutedBy: (witnesses) => this.#host.isRoutedBy(witnesses, address),
+      noticeMac: (witnesses) => this.#host.noticeMac(witnesses, address),
+      isAway: (id) => this.#suspects.has(id),
       hook: (verb, device) => this.#host.runHook(verb, address, device),
       report: (state, detail = "") => {
         if (this.#log.record(address, state, detail, this.#services.get(address) ?? [])) this.refresh();

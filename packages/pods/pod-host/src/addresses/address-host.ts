@@ -151,6 +151,13 @@ export class AddressHost {
     return (await Promise.all(hosts.map((host) => knock({ host, port: knockPort, localAddress })))).every(Boolean);
   }
 
+  /** The MAC address of the address's link, unless the witness answers TCP or the voters are the witnesses. Those show a cut by themselves. */
+  noticeMac([witness, ...others]: readonly string[], address: string): string | undefined {
+    const device = this.deviceOf(address);
+    const answersOnlyArp = witness !== undefined && others.length === 0 && this.#answersTcp.get(witness) !== true;
+    return answersOnlyArp && device !== undefined ? this.links.macOf(device) : undefined;
+  }
+
   /** Rejects with `ADDRESS_HOOK_FAILED`. */
   async runHook(...words: readonly [verb: string, address: string, device: string]): Promise<void> {
     const { hook } = this.#options;

@@ -3,13 +3,15 @@ import { alignedDelayMs, ignore, waitAtMost } from "@revoada/utils";
 import type { Claim } from "./core/claim.ts";
 import { goneMs, restartMs, tickMs } from "./core/tenure.ts";
 import { Holding } from "./holding.ts";
-import type { KeeperPorts, Situation } from "./keeper-ports.ts";
+import { type KeeperPorts, sendNotice, type Situation } from "./keeper-ports.ts";
 import { Succession } from "./succession.ts";
 
 /** The witnesses are asked if the lease has not been renewed within this time. */
 const slowRenewalMs = 200;
 /** A node that was given the address and did not take it may only have been busy. The pause before the next attempt doubles. */
 const handoverRetry = { firstMs: 5_000, maxMs: 30_000 };
+/** The pause between the notices to a former holder that stays away, in case it has missed all before. */
+const remindMs = 5_000;
 
 /** Takes, holds and hands over one address on one node. `core/tenure.ts` has the rules. */
 export class AddressKeeper {
@@ -29,6 +31,9 @@ export class AddressKeeper {
   #renewedMs = -Infinity;
   /** Present until another node has taken the address. */
   #handover: { readonly atMs: number; readonly pauseMs: number } | undefined;
+  /** The last claim of another node, until that node is back. */
+  #predecessor: Claim | undefined;
+  #remindAtMs = -Infinity;
   #cancelTimer: (() => void) | undefined;
   #wasSuspect = false;
   #isStopped = false;
@@ -118,7 +123,10 @@ export class AddressKeeper {
   #contend(situation: Situation, isTick: boolean): void {
     const { claim, revision, device, isUsed, rank } = situation;
     this.#drop(false);
-    if (claim?.nodeId !== this.#ports.node.id) this.#handover = undefined;
+    if (claim?.nodeId !== this.#ports.node.id) {
+      this.#handover = undefined;
+      this.#predecessor = claim;
+    }
     const isCandidate = isUsed && device !== undefined && rank !== undefined;
     if (!isCandidate || this.#succession?.revision !== revision) {
       this.#succession = undefined;
@@ -145,7 +153,10 @@ export class AddressKeeper {
       await holding.renewByLease(askedMs);
     } else this.#ended = claim.lease;
     if (!holding.isOnLink) return;
-    if (isRenewed) ports.report("held");
+    if (isRenewed) {
+      ports.report("held");
+      this.#remindPredecessor(holding.device);
+    }
     if (!isRenewed || claim.lease !== this.#granted)
       return this.#replace(revision, () => this.#claim(claim.witnesses, revision));
     const witnesses = await ports.chooseWitnesses(holding.device);
@@ -158,6 +169,16 @@ export class AddressKeeper {
     });
   }
 
+  #remindPredecessor(device: string): void {
+    const ports = this.#ports;
+    if (this.#predecessor !== undefined && !ports.isAway(this.#predecessor.nodeId)) this.#predecessor = undefined;
+    const nowMs = ports.clock.monotonicMs();
+    if (this.#predecessor === undefined || nowMs < this.#remindAtMs) return;
+    // In step with the other keepers, so that they share one notice.
+    this.#remindAtMs = nowMs + alignedDelayMs(remindMs, ports.clock);
+    void sendNotice(ports, this.#predecessor, device);
+  }
+
   async #holdWithoutLease(holding: Holding): Promise<void> {
     const ports = this.#ports;
     const { claim, revision } = ports.situation();
@@ -168,14 +189,16 @@ export class AddressKeeper {
       this.#holding === holding && ports.clock.monotonicMs() - this.#renewedMs > goneMs / 2;
     if (!isUnleased()) return;
     ports.report(holding.isOnLink ? "unleased" : "idle");
-    if ((await holding.hasRival()) && isUnleased()) this.#drop(false);
+    if ((await holding.hasRival(claim)) && isUnleased()) this.#drop(false);
   }
 
   /** A lease that is not used expires by itself. */
   async #claim(witnesses: readonly string[], revision: number, ttlMs = goneMs): Promise<void> {
     const { node, leases } = this.#ports;
     const lease = (this.#granted = await leases.grant(ttlMs));
-    await this.#ports.write({ holder: node.name, nodeId: node.id, lease, witnesses, released: false }, revision);
+    const claim = { holder: node.name, nodeId: node.id, lease, witnesses, released: false };
+    const mac = this.#ports.noticeMac(witnesses);
+    await this.#ports.write(mac === undefined ? claim : { ...claim, mac }, revision);
   }
 
   async #release(claim: Claim, { revision, isUsed }: Situation): Promise<void> {

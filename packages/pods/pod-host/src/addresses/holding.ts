@@ -1,4 +1,5 @@
 import { ignore } from "@revoada/utils";
+import { type Claim, noticeRouteOf } from "./core/claim.ts";
 import { aloneMs, beaconOf, goneMs, lifetimeSeconds, witnessesNeeded } from "./core/tenure.ts";
 import { type KeeperPorts, reachesWitnesses, routedDevice } from "./keeper-ports.ts";
 
@@ -74,9 +75,11 @@ export class Holding {
   }
 
   /** True if a successor asks for the address, or has it already because this machine was paused. */
-  async hasRival(): Promise<boolean> {
+  async hasRival(claim: Claim): Promise<boolean> {
     const { address, links } = this.#ports;
     if (this.device === routedDevice || !this.isOnLink) return false;
+    const route = noticeRouteOf(claim);
+    if (route !== undefined && (await links.hasNotice(route).catch(ignore("the probes remain", false)))) return true;
     const probes = [address, beaconOf(address)].map((one) =>
       links.probe(one, this.device).catch(ignore("a failed probe is no answer")),
     );

@@ -1,7 +1,9 @@
 import type { Clock, LeaseId } from "@revoada/fabric";
 import type { FloatingLinks } from "@revoada/pod-network";
-import type { Claim } from "./core/claim.ts";
+import { ignore } from "@revoada/utils";
+import { type Claim, noticeRouteOf } from "./core/claim.ts";
 import type { AddressState } from "./core/offers.ts";
+import { beaconOf } from "./core/tenure.ts";
 
 /** An address on this link is routed to the node by the hook, and ARP plays no part. */
 export const routedDevice = "lo";
@@ -29,7 +31,7 @@ export interface KeeperPorts {
   readonly address: string;
   readonly node: { readonly id: string; readonly name: string; readonly formerIds: readonly string[] };
   readonly clock: Clock;
-  readonly links: Pick<FloatingLinks, "put" | "remove" | "mute" | "announce" | "probe" | "reaches">;
+  readonly links: Pick<FloatingLinks, "put" | "remove" | "mute" | "announce" | "probe" | "reaches" | "sendNotice" | "hasNotice">;
   readonly leases: {
     grant(ttlMs: number): Promise<LeaseId>;
     /** False if the lease has ended. */
@@ -44,9 +46,20 @@ export interface KeeperPorts {
   chooseWitnesses(device: string): Promise<readonly string[]>;
   /** False if a witness is known to answer IP packets, and does not answer one from the address. */
   isRoutedBy(witnesses: readonly string[]): Promise<boolean>;
+  /** This machine's MAC address, if with these witnesses only a notice could tell it of a successor that it does not hear. */
+  noticeMac(witnesses: readonly string[]): string | undefined;
+  /** True for a member that gossip suspects or holds dead. */
+  isAway(nodeId: string): boolean;
   hook(verb: "acquire" | "release", device: string): Promise<void>;
   /** `detail`: the MAC address of a conflict, or the message of a failure. */
   report(state: AddressState, detail?: string): void;
+}
+
+/** Asks the holder of a claim to let go, through its witness. Call only with a quorum. */
+export async function sendNotice({ address, links }: KeeperPorts, claim: Claim | undefined, device: string): Promise<void> {
+  const route = noticeRouteOf(claim);
+  if (route === undefined || device === routedDevice) return;
+  await links.sendNotice(route, device, beaconOf(address)).catch(ignore("the notice is repeated"));
 }
 
 /** Resolves as soon as `needed` of the witnesses have answered, or with false. */

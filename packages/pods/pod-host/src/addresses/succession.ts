@@ -1,7 +1,7 @@
 import { ignore } from "@revoada/utils";
-import type { Claim } from "./core/claim.ts";
+import { type Claim, noticeRouteOf } from "./core/claim.ts";
 import { beaconOf, goneMs, Silence, witnessesNeeded } from "./core/tenure.ts";
-import { type KeeperPorts, reachesWitnesses, routedDevice, type Situation } from "./keeper-ports.ts";
+import { type KeeperPorts, reachesWitnesses, routedDevice, sendNotice, type Situation } from "./keeper-ports.ts";
 
 /** The head start of each successor over the next. */
 const rankMs = 1_000;
@@ -54,6 +54,10 @@ export class Succession {
     this.#onNews();
   }
 
+  #hasQuorum(claim: Claim): Promise<boolean> {
+    return this.#ports.leases.remainingMs(claim).then(() => true, ignore("the failure is the answer", false));
+  }
+
   async #probe({ claim, ignoresWitnesses }: Situation, device: string): Promise<void> {
     const ports = this.#ports;
     const { address, node, clock, links } = ports;
@@ -62,11 +66,17 @@ export class Succession {
     const witnesses = claim === undefined || claim.nodeId === node.id || ignoresWitnesses ? [] : claim.witnesses;
     const probing = links.probe(address, device);
     const witnessing = reachesWitnesses(ports, witnesses, witnessesNeeded("successor", witnesses.length), device);
+    const needsNotice = claim !== undefined && claim.nodeId !== node.id && noticeRouteOf(claim) !== undefined;
+    const quorum = needsNotice ? this.#hasQuorum(claim) : undefined;
     const answer = await probing;
     const endedMs = clock.monotonicMs();
     if (answer !== undefined) this.#silence.break(endedMs);
     const isWitnessed = await witnessing;
-    if (answer === undefined && isWitnessed) this.#silence.add(startedMs, endedMs);
+    // A holder that needs a notice may be there unheard, so its silence counts only while it is told to let go.
+    if (answer === undefined && isWitnessed && (quorum === undefined || (await quorum))) {
+      this.#silence.add(startedMs, endedMs);
+      if (needsNotice) void sendNotice(ports, claim, device);
+    }
     if (!this.#hasLeaseEnded || ports.situation().revision !== this.revision) return;
     ports.report(answer === undefined ? (isWitnessed ? "idle" : "unwitnessed") : "conflict", answer);
     if (answer === undefined) this.#onNews();

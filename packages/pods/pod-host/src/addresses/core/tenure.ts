@@ -3,6 +3,7 @@
  *
  * A holder needs a proof for each renewal: its lease, or ARP answers of most of its witnesses. A successor needs the end of that lease, and a silence
  * during which it reached at least half of the same witnesses. Two nodes that reach one witness are on one segment and would hear each other.
+ * Where they do not, as on isolated switch ports, the witness routes the address to only one of them, or else relays a notice (ADR 0138).
  */
 
 export const tickMs = 400;
