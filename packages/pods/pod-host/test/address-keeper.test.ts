@@ -15,15 +15,16 @@ async function settled(witnesses = ["gateway"], plant?: (ports: KeeperPorts) => 
   return { segment, holder, others: segment.machines.filter((one) => one !== holder) };
 }
 
-async function runFaults(segment: Segment): Promise<void> {
+type Fault = (machine: SimulatedMachine) => unknown;
+
+async function runFaults(segment: Segment, steps = 30, further: readonly Fault[] = []): Promise<void> {
   const { random, clock, machines } = segment;
-  const faults: readonly ((machine: SimulatedMachine) => unknown)[] = [
+  const faults: readonly Fault[] = [
     (machine) => segment.kill(machine),
     (machine) => segment.crash(machine),
     (machine) => (machine.side = 1),
     (machine) => machines.forEach((one) => (one.side = Number(one !== machine))),
     (machine) => (machine.isBlocked = true),
-    (machine) => (machine.isIsolated = true),
     (machine) => (machine.wantsToYield = true),
     (machine) => machine.daemon?.clock.stall(random.below(6_000)),
     (machine) =>
@@ -33,8 +34,9 @@ async function runFaults(segment: Segment): Promise<void> {
         .then(() => segment.crash(machine)),
     () => (segment.witnesses = random.pick([["gateway"], nodes, []])),
     (machine) => segment.heal([machine]),
+    ...further,
   ];
-  for (let step = 0; step < 30; step += 1) {
+  for (let step = 0; step < steps; step += 1) {
     if (random.chance(0.35)) segment.heal();
     random.pick(faults)((random.chance(0.6) && segment.answering()[0]) || random.pick(machines));
     await clock.advanceAsync(1_200 + random.below(6_000));
@@ -64,7 +66,6 @@ test.for<[string, (ports: KeeperPorts) => Partial<KeeperPorts>]>([
     "takes over without the witness",
     (ports) => ({ situation: () => ({ ...ports.situation(), ignoresWitnesses: true }) }),
   ],
-  ["sends no notice", ({ links }) => ({ links: { ...links, sendNotice: async () => undefined } })],
   ["hands over without muting", ({ links }) => ({ links: { ...links, mute: async () => true } })],
 ])("the simulation finds two holders if a keeper %s", async ([, plant]) => {
   let overlaps = 0;
@@ -110,6 +111,23 @@ test("a holder that reaches only the gateway has let go before the majority take
   holder.isIsolated = true;
   await segment.clock.advanceAsync(5_000);
   expect([segment.answering(), segment.overlaps]).toMatchObject([[{ isIsolated: false }], 0]);
+});
+
+test("with isolated ports among the random faults, two holders last only if no notice is sent", async () => {
+  const isolate: Fault = (machine) => (machine.isIsolated = true);
+  const lastingPairs = async (plant?: (ports: KeeperPorts) => KeeperPorts): Promise<number> => {
+    let count = 0;
+    for (const seed of seeds) {
+      const segment = new Segment(seed, plant);
+      await runFaults(segment, 10, [isolate, isolate, isolate]);
+      await segment.clock.advanceAsync(10_000);
+      count += Number(segment.answering().length > 1);
+    }
+    return count;
+  };
+  expect(await lastingPairs()).toBe(0);
+  const withoutNotices = (ports: KeeperPorts) => ({ ...ports, links: { ...ports.links, sendNotice: async () => {} } });
+  expect(await lastingPairs(withoutNotices)).toBeGreaterThan(0);
 });
 
 test("a holder keeps the address if no machine reaches another, and gives way once two do", async () => {

@@ -1,4 +1,5 @@
 import type { ClusterNode, Formation } from "@revoada/fabric";
+import { seededRandom } from "@revoada/fabric/memory";
 import { encodePathReport, type PathOutcome, PodPaths, podPathsKey } from "@revoada/workload/internal/objects";
 import { describe, expect, test } from "vitest";
 import { pathCost, PathMoves } from "../src/addresses/core/path-moves.ts";
@@ -11,7 +12,7 @@ import { chooseTargets } from "../src/paths/core/targets.ts";
 
 const responderOf = (name: string) => `10.244.${name.codePointAt(0)}.254`;
 
-/** `failing` has paths such as `ab`, as `a` reports them. `aa` is its own forwarding. */
+/** `failing` has paths such as `ab`, as `a` reports them. `aa` is its own forwarding, and `ab%` loses a fifth of its packets. */
 function clusterOf(
   names: string,
   failing: string,
@@ -20,12 +21,14 @@ function clusterOf(
   const list = names.split("").map((name) => {
     const outcomes = names.split("").map((to): [string, PathOutcome] => {
       const lost = name === to ? "local" : (route as PathOutcome);
+      if (failing.split(" ").includes(`${name}${to}%`)) return [responderOf(to), "lossy"];
       return [responderOf(to), failing.split(" ").includes(name + to) ? lost : "works"];
     });
     const value = encodePathReport({
       responder: { address: responderOf(name), mtu: 1450 },
       isRouter: routers.includes(name),
       outcomes: new Map(outcomes),
+      lossPercents: new Map(outcomes.filter(([, outcome]) => outcome === "lossy").map(([to]) => [to, 20])),
     });
     const facts = new Map(earlier.includes(name) ? [] : [[podPathsKey, value]]);
     return { id: name, name, addresses: ["192.0.2.1:7400"], isAlive: true, facts } as unknown as ClusterNode;
@@ -58,6 +61,73 @@ describe("the results of probes", () => {
   test("with a slow failure detector, a path fails only after a dead machine is known to be dead", () => {
     const membership = { failureDetectorTimeoutMs: 2_000, suspicionMs: 10_000 };
     expect(missesUntilFailure({ membership } as never) * 2_000).toBeGreaterThan(12_000);
+  });
+});
+
+describe("a path that loses packets", () => {
+  /** The returned function plays rounds of 3 s at a share of lost probes, and returns what is reported after each. */
+  function pathOf(seed: number) {
+    const random = seededRandom(seed);
+    const tracker = new PathTracker();
+    return (share: number, rounds: number) =>
+      Array.from({ length: rounds }, () => {
+        const lostOf = (sent: number) => Array.from({ length: sent }).filter(() => random.chance(share)).length;
+        tracker.record("b", "works", 3);
+        if (tracker.needsSample("b", { result: "works", hasGaps: lostOf(3) > 0 }))
+          tracker.recordLoss("b", { sent: 50, lost: lostOf(50) });
+        return tracker.lossPercentOf("b");
+      });
+  }
+
+  test.for([0.2, 0.36, 0.51])(
+    "is reported steadily with a loss of %d, and no longer soon after the repair",
+    (share) => {
+      for (let seed = 0; seed < 10; seed += 1) {
+        const play = pathOf(seed);
+        const reported = play(share, 200);
+        const first = reported.findIndex((percent) => percent !== undefined);
+        expect(first).toBeOneOf([1, 2, 3, 4, 5, 6, 7, 8, 9]);
+        expect(reported.slice(first)).not.toContain(undefined);
+        expect(Math.abs((reported.at(-1) ?? 0) - 100 * share)).toBeLessThan(10);
+        expect(reported.filter((percent, at) => percent !== reported[at - 1]).length).toBeLessThan(12);
+        expect(play(0, 3).at(-1)).toBeUndefined();
+      }
+    },
+  );
+
+  test("is not reported in a day if it loses 2% in each direction", () => {
+    expect(new Set(pathOf(1)(0.04, 28_800))).toEqual(new Set([undefined]));
+  });
+
+  test("is not reported for a single sample that meets an outage", () => {
+    const play = pathOf(1);
+    expect(new Set([...play(0.9, 1), ...play(0, 1), ...play(0.9, 1)])).toEqual(new Set([undefined]));
+  });
+
+  test("fails the check and health with its loss", () => {
+    const cluster = clusterOf("abc", "ba%");
+    expect(networkReport(cluster, new Set(), []).paths.filter(({ result }) => result !== "works")).toMatchObject([
+      { from: "b", to: "a", result: "fails", lossPercent: 20, cause: expect.stringContaining("loses 20%") },
+    ]);
+    expect(pathProblems(pathFacts(cluster), "c")).toMatchObject([
+      { message: expect.stringMatching(/^packets are lost between a and b: the path loses 20%/), failsHealth: true },
+    ]);
+  });
+
+  test("still delivers, unless one end finds it cut", () => {
+    const delivers = (failing: string) => clusterOf("abc", failing).paths.delivers("a", "b");
+    expect(["ab% ba%", "ab% ba"].map(delivers)).toEqual([true, false]);
+  });
+
+  test.for([
+    ["nobody for one pair", "ab% ba%", ""],
+    ["nobody if all paths do", "ab% ba% ac% ca% bc% cb%", ""],
+    ["the node that all others lose packets to", "ab% ba% bc% cb%", "b: its pods lose packets from a, c"],
+    ["a node that is cut from both its ends", "ab ba bc cb ac% ca%", "b: its pods are not reached from a, c"],
+  ] as const)("blames %s", ([, failing, expected]) => {
+    const { paths } = clusterOf("abc", failing);
+    const blamed = paths.names.filter((name) => paths.blameOf(name) !== undefined);
+    expect(blamed.map((name) => `${name}: ${paths.blameOf(name)}`).join()).toBe(expected);
   });
 });
 
@@ -184,15 +254,24 @@ describe("floating addresses", () => {
     ["that node also if each has an ingress controller", "ab ba", (holder: string) => holder, "c"],
     ["a node that forwards", "bb ab ba bc cb", () => "b", "ac"],
     ["a node that is cut off, while the only pod is there", "ab ba bc cb", () => "b", "b"],
+    ["the node that reaches both ends of a lossy path", "ab%", () => "b", "c"],
+    ["the node of the pod if all paths are lossy", "ab% ba% bc% cb% ac% ca%", () => "b", "b"],
+    ["that node also if only its own paths are", "ab% ba% bc% cb%", () => "b", "b"],
     ["any node if all paths fail", "ab ba bc cb ac ca", () => "b", "abc"],
   ] as const)("belong on %s", ([, failing, pods, expected]) => {
     expect(bestOf(failing, pods)).toBe(expected);
   });
 
-  test("one without Services leaves a node that does not forward, and stays at a cut", () => {
+  test("a lossy path to the pods costs less than a cut one", () => {
+    const { paths } = clusterOf("abc", "ab ba bc% cb%");
+    expect(pathCost(paths, "c", [["b"]])).toBeLessThan(pathCost(paths, "a", [["b"]]));
+  });
+
+  test("one without Services leaves a node that does not forward or loses packets to all, and stays at a cut", () => {
     const costsOf = (failing: string) => ["a", "b"].map((name) => pathCost(clusterOf("abc", failing).paths, name, []));
     expect(costsOf("bb ab ba bc cb")).toEqual([0, expect.toSatisfy((cost: number) => cost > 0)]);
     expect(costsOf("bc cb")).toEqual([0, 0]);
+    expect(costsOf("ab% ba% bc% cb%")).toEqual([0, expect.toSatisfy((cost: number) => cost > 0)]);
   });
 
   test("each further move for a path waits twice as long, until there has been none for ten minutes", () => {

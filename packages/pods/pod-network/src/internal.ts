@@ -25,7 +25,7 @@ export { listIptables } from "./host-firewall/iptables.ts";
 export { whyNoKernelNetwork } from "./kernel-network.ts";
 export { withdrawNode } from "./pod-range.ts";
 export { selectsPod } from "./policies/policy-firewall.ts";
-export { askFromHost, type EchoResult } from "./probes/echo.ts";
+export { askFromHost, type Echo, type EchoResult, type LossSample } from "./probes/echo.ts";
 export { ProbeEndpoint } from "./probes/probe-endpoint.ts";
 export { readResolvConf, readUpstreams } from "./resolv-conf.ts";
 export type { WireGuardOptions } from "./wireguard-keys.ts";

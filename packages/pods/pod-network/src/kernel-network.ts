@@ -91,6 +91,8 @@ export interface KernelNetworkState extends NetworkState {
   readonly dnsOutsideAccess?: ((address: string) => OutsideAccess) | undefined;
   /** Live nodes whose pods do not answer probes from here. Services use those pods only if they have no others. */
   readonly avoidedNodes?: ReadonlySet<string> | undefined;
+  /** Live nodes to which many packets from here are lost. Services prefer their pods only to those of `avoidedNodes`. */
+  readonly lossyNodes?: ReadonlySet<string> | undefined;
   /** False while the cluster has no leader. */
   readonly canWrite?: boolean | undefined;
   /** Forwarded like `hostPorts`, but not reported as used. */
@@ -269,7 +271,9 @@ export class KernelNetwork implements AsyncDisposable {
     if (hasChanged) await this.#install(topology);
     if (this.#dns?.host !== gatewayOf(self)) await this.#serveDns(self, state);
     const avoided = peers.filter(({ name }) => state.avoidedNodes?.has(name));
-    const services = avoidingPodsOf(avoided, withoutPodsOf(cutOff, state.services), state.deadNodes);
+    const lossy = peers.filter(({ name }) => state.lossyNodes?.has(name));
+    const reached = avoidingPodsOf(avoided, withoutPodsOf(cutOff, state.services), state.deadNodes);
+    const services = avoidingPodsOf(lossy, reached, new Set([...state.deadNodes, ...(state.avoidedNodes ?? [])]));
     const ports = await this.#reviewPorts(state, arrivals);
     this.#rules = { ...state, ...ports, services, self, range, hostEndpoints, dnsAddress: dnsServiceAddress(services) };
     try {
@@ -279,7 +283,8 @@ export class KernelNetwork implements AsyncDisposable {
       await this.#serveDns(self, state);
     }
     const alive = peers.filter((peer) => !state.deadNodes.has(peer.name) && !avoided.includes(peer));
-    const standby = alive.find(({ pods }) => pods.base > self.pods.base) ?? alive[0];
+    const sound = alive.filter((peer) => !lossy.includes(peer));
+    const standby = sound.find(({ pods }) => pods.base > self.pods.base) ?? sound[0] ?? alive[0];
     try {
       if (hasChanged) await this.#connect(topology);
     } finally {

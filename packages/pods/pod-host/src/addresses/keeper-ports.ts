@@ -31,7 +31,10 @@ export interface KeeperPorts {
   readonly address: string;
   readonly node: { readonly id: string; readonly name: string; readonly formerIds: readonly string[] };
   readonly clock: Clock;
-  readonly links: Pick<FloatingLinks, "put" | "remove" | "mute" | "announce" | "probe" | "reaches" | "sendNotice" | "hasNotice">;
+  readonly links: Pick<
+    FloatingLinks,
+    "put" | "remove" | "mute" | "announce" | "probe" | "reaches" | "sendNotice" | "hasNotice"
+  >;
   readonly leases: {
     grant(ttlMs: number): Promise<LeaseId>;
     /** False if the lease has ended. */
@@ -56,7 +59,11 @@ export interface KeeperPorts {
 }
 
 /** Asks the holder of a claim to let go, through its witness. Call only with a quorum. */
-export async function sendNotice({ address, links }: KeeperPorts, claim: Claim | undefined, device: string): Promise<void> {
+export async function sendNotice(
+  { address, links }: KeeperPorts,
+  claim: Claim | undefined,
+  device: string,
+): Promise<void> {
   const route = noticeRouteOf(claim);
   if (route === undefined || device === routedDevice) return;
   await links.sendNotice(route, device, beaconOf(address)).catch(ignore("the notice is repeated"));

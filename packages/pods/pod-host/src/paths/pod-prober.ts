@@ -1,6 +1,6 @@
 import { isFabricError, type ServiceHost } from "@revoada/fabric";
 import type { KernelNetwork } from "@revoada/pod-network";
-import { type EchoResult, type NetworkLayout, ProbeEndpoint } from "@revoada/pod-network/internal";
+import { type Echo, type LossSample, type NetworkLayout, ProbeEndpoint } from "@revoada/pod-network/internal";
 import { messageOf, retry, sleepAligned, type TaskContext } from "@revoada/utils";
 import { encodePathReport, type PathOutcome, PodPaths, podPathsKey } from "@revoada/workload/internal/objects";
 import { missesUntilFailure, PathTracker, probeEveryMs } from "./core/path-tracker.ts";
@@ -10,6 +10,8 @@ import { chooseTargets } from "./core/targets.ts";
 const reopenMs = 60_000;
 /** A dead machine causes the first miss, and is known to be dead by the second. */
 const missesUntilRepair = 2;
+/** With these, every second probe notices a loss of a fifth. */
+const extraPackets = 2;
 
 export interface PodProberOptions extends TaskContext, Pick<ServiceHost, "cluster"> {
   readonly nodes: Pick<ServiceHost["nodes"], "list" | "formation" | "leader">;
@@ -22,23 +24,27 @@ export interface PodProberOptions extends TaskContext, Pick<ServiceHost, "cluste
   readonly applyRules: () => Promise<void>;
   /** Has the network restore what was deleted on the host. */
   readonly repair: () => void;
-  /** Called when `avoidedNodes` or the kind of routes has changed. */
+  /** Called when `avoidedNodes`, `lossyNodes` or the kind of routes has changed. */
   readonly onChange: () => void;
 }
 
 interface Target {
   readonly name: string;
   readonly responder: string;
-  readonly route: Exclude<PathOutcome, "works" | "small-only">;
+  readonly route: Exclude<PathOutcome, "works" | "lossy" | "small-only">;
   /** A path starts anew when its responder or route changes. */
   readonly key: string;
-  ask(): Promise<EchoResult>;
+  ask(): Promise<Echo>;
+  /** Absent for this node itself. */
+  sampleLoss?(): Promise<LossSample>;
 }
 
 /** Probes the pod networks of other nodes and this one's own forwarding, and gossips the results. Abort the signal before disposing of it. */
 export class PodProber implements AsyncDisposable {
   /** The live nodes whose pods do not answer. */
   avoidedNodes: ReadonlySet<string> = new Set();
+  /** The live nodes whose pods answer, but lose many packets. */
+  lossyNodes: ReadonlySet<string> = new Set();
   endpoint: ProbeEndpoint | undefined;
   readonly #options: PodProberOptions;
   readonly #running: Promise<void>;
@@ -107,7 +113,13 @@ export class PodProber implements AsyncDisposable {
     const targets = [own, ...steady, ...visited];
     const maxMisses = missesUntilFailure(cluster.declaration.strategy);
     tracker.keep(targets.map(({ key }) => key));
-    await Promise.all(targets.map(async (target) => tracker.record(target.key, await target.ask(), maxMisses)));
+    const asking = targets.map(async (target) => {
+      const echo = await target.ask();
+      tracker.record(target.key, echo.result, maxMisses);
+      if (target.sampleLoss !== undefined && tracker.needsSample(target.key, echo))
+        tracker.recordLoss(target.key, await target.sampleLoss());
+    });
+    await Promise.all(asking);
     if (signal.aborted) return;
     // A node that has died meanwhile needs no repair, and is not this one's to report.
     const answering = this.#peersOf(endpoint, layout, this.#paths());
@@ -133,7 +145,9 @@ export class PodProber implements AsyncDisposable {
       // TCP, too, uses the smaller one.
       const mtu = Math.min(endpoint.mtu, announced.mtu);
       const key = [name, responder, peer.route].join(" ");
-      peers.set(name, { name, responder, route: peer.route, key, ask: () => endpoint.ask({ responder, mtu }) });
+      const ask = (): Promise<Echo> => endpoint.ask({ responder, mtu, extraPackets });
+      const sampleLoss = (): Promise<LossSample> => endpoint.sampleLoss({ responder, mtu });
+      peers.set(name, { name, responder, route: peer.route, key, ask, sampleLoss });
     }
     return peers;
   }
@@ -157,18 +171,27 @@ export class PodProber implements AsyncDisposable {
   #publish({ address, mtu }: ProbeEndpoint, targets: readonly Target[]): void {
     const { kernel, isRouter, onChange } = this.#options;
     const outcomes = new Map<string, PathOutcome>();
+    const lossPercents = new Map<string, number>();
     const avoided = new Set<string>();
+    const lossy = new Set<string>();
     for (const { name, responder, route, key } of targets) {
       const result = this.#tracker.resultOf(key);
       if (result === undefined) continue;
       outcomes.set(responder, result === "silent" ? route : result);
       if (result !== "works" && route !== "local") avoided.add(name);
+      const lossPercent = this.#tracker.lossPercentOf(key);
+      if (lossPercent === undefined) continue;
+      outcomes.set(responder, "lossy");
+      lossPercents.set(responder, lossPercent);
+      lossy.add(name);
     }
     const table = kernel.droppingTable;
     const note = table && `the firewall's table "${table}" drops forwarded packets`;
-    this.#gossip(encodePathReport({ responder: { address, mtu }, isRouter, outcomes, note }));
-    if (avoided.symmetricDifference(this.avoidedNodes).size === 0) return;
+    this.#gossip(encodePathReport({ responder: { address, mtu }, isRouter, outcomes, lossPercents, note }));
+    if (avoided.symmetricDifference(this.avoidedNodes).size + lossy.symmetricDifference(this.lossyNodes).size === 0)
+      return;
     this.avoidedNodes = avoided;
+    this.lossyNodes = lossy;
     onChange();
   }
 

@@ -9,6 +9,8 @@ export interface PathLine {
   /** The node that has the floating address. */
   readonly holder?: string | undefined;
   readonly result: "works" | "fails" | "unknown";
+  /** For a path that fails by losing many packets: the share of the probes that do not come back. */
+  readonly lossPercent?: number | undefined;
   /** The likely cause of a failure, or why the result is not known. */
   readonly cause?: string | undefined;
   readonly remedy?: string | undefined;

@@ -460,6 +460,7 @@ export class NodeNetwork implements AsyncDisposable {
       ...state,
       canWrite: nodes.leader() !== undefined,
       avoidedNodes: this.#prober?.avoidedNodes,
+      lossyNodes: this.#prober?.lossyNodes,
       probePorts: probe?.hostPorts(this.#options.addresses.held, probePort),
       hostPorts: hostPorts(),
       reserved: [

@@ -8,7 +8,7 @@ import { bridgeName } from "../core/nft-table.ts";
 import { gatewayOf } from "../core/nodes.ts";
 import type { HostPort } from "../core/port-rules.ts";
 import { batch, findLink } from "../links.ts";
-import { answerQuestions, ask, type EchoResult, type Question, type Waiting } from "./echo.ts";
+import { answerQuestions, ask, type Echo, type LossSample, type Question, sampleLoss, type Waiting } from "./echo.ts";
 import { leaseProbeAddress, probeLink } from "./probe-lease.ts";
 import { openProbeSocket, type ProbePlace, questionPorts, responderPort } from "./probe-socket.ts";
 
@@ -75,13 +75,19 @@ export class ProbeEndpoint implements AsyncDisposable {
   }
 
   /** Asks the responder of another node. */
-  ask(question: Question): Promise<EchoResult> {
-    return this.#ask(question.responder, question);
+  ask(question: Question): Promise<Echo> {
+    return ask(this.#socket, this.#senderTo(question.responder), question, this.#context);
+  }
+
+  /** Counts the packets that are lost on the way to the responder of another node and back. */
+  sampleLoss(question: Question): Promise<LossSample> {
+    return sampleLoss(this.#socket, this.#senderTo(question.responder), question, this.#context);
   }
 
   /** Asks itself through the host's rules, as a pod reaches a Service on its own node. */
-  askSelf(): Promise<EchoResult> {
-    return this.#ask(this.#place.gateway, { responder: this.address, mtu: this.mtu });
+  askSelf(): Promise<Echo> {
+    const question = { responder: this.address, mtu: this.mtu };
+    return ask(this.#socket, this.#senderTo(this.#place.gateway), question, this.#context);
   }
 
   /** False once somebody has deleted the link, so that the endpoint has to be replaced. */
@@ -94,10 +100,10 @@ export class ProbeEndpoint implements AsyncDisposable {
     await rm(this.#leaseFile, { force: true });
   }
 
-  #ask(host: string, question: Question): Promise<EchoResult> {
+  /** Each sender is a new connection. */
+  #senderTo(host: string): (packet: Buffer) => void {
     this.#questions += 1;
     const port = questionPorts.first + (this.#questions % questionPorts.count);
-    const send = (packet: Buffer): void => this.#socket.send(packet, port, host, () => undefined);
-    return ask(this.#socket, send, question, this.#context);
+    return (packet) => this.#socket.send(packet, port, host, () => undefined);
   }
 }

@@ -6,10 +6,10 @@
 export const podPathsKey: string = "pods.paths";
 
 /**
- * `small-only`: packets of full size are lost. The others name the route on which all packets are lost; `local` leads to the node itself.
+ * `lossy`: many packets are lost. `small-only`: those of full size are. The others name the route on which all packets are lost; `local` leads to the node itself.
  * `unrouted`: the settings or keys of the two nodes allow no route.
  */
-export type PathOutcome = "works" | "small-only" | "local" | "direct" | "vxlan" | "wireguard" | "unrouted";
+export type PathOutcome = "works" | "lossy" | "small-only" | "local" | "direct" | "vxlan" | "wireguard" | "unrouted";
 
 /** One node's part of the probes. */
 export interface PathReport {
@@ -19,12 +19,15 @@ export interface PathReport {
   readonly isRouter?: boolean | undefined;
   /** By the address of the responder that was asked. Paths that are not known are left out. */
   readonly outcomes: ReadonlyMap<string, PathOutcome>;
+  /** For each `lossy` outcome, the share of the probes that do not come back. */
+  readonly lossPercents?: ReadonlyMap<string, number> | undefined;
   /** Why there is no responder, or what seems to drop packets on this machine. */
   readonly note?: string | undefined;
 }
 
 const letters: Readonly<Record<PathOutcome, string>> = {
   works: "+",
+  lossy: "%",
   "small-only": "s",
   local: "l",
   direct: "d",
@@ -35,10 +38,13 @@ const letters: Readonly<Record<PathOutcome, string>> = {
 const outcomeByLetter = new Map(Object.entries(letters).map(([outcome, letter]) => [letter, outcome as PathOutcome]));
 const maxValueBytes = 512;
 const responderPattern = /^(\d{1,3}(?:\.\d{1,3}){3}) (\d{3,5})( -)?/;
+const entryPattern = /^([^=]+)=(\d{1,2})?(.)$/;
 
 /** Has room for 16 outcomes. The note is cut to fit. */
-export function encodePathReport({ responder, isRouter, outcomes, note = "" }: PathReport): string {
-  const entries = [...outcomes].map(([address, outcome]) => `${address}=${letters[outcome]}`);
+export function encodePathReport({ responder, isRouter, outcomes, lossPercents, note = "" }: PathReport): string {
+  const entries = [...outcomes].map(
+    ([address, outcome]) => `${address}=${lossPercents?.get(address) ?? ""}${letters[outcome]}`,
+  );
   const lines = [
     responder === undefined ? "" : `${responder.address} ${responder.mtu}${isRouter === true ? " -" : ""}`,
     entries.toSorted().join(" "),
@@ -52,14 +58,19 @@ export function parsePathReport(value: string): PathReport {
   const [first = "", entries = "", note = ""] = value.split("\n");
   const [, address, mtu, dash] = responderPattern.exec(first) ?? [];
   const outcomes = new Map<string, PathOutcome>();
-  for (const [target = "", letter = ""] of entries.split(" ").map((entry) => entry.split("="))) {
+  const lossPercents = new Map<string, number>();
+  for (const entry of entries.split(" ")) {
+    const [, target = "", percent, letter = ""] = entryPattern.exec(entry) ?? [];
     const outcome = outcomeByLetter.get(letter);
-    if (outcome !== undefined) outcomes.set(target, outcome);
+    if (outcome === undefined || (outcome === "lossy") !== (percent !== undefined)) continue;
+    outcomes.set(target, outcome);
+    if (percent !== undefined) lossPercents.set(target, Number(percent));
   }
   return {
     responder: address === undefined ? undefined : { address, mtu: Number(mtu) },
     isRouter: dash !== undefined,
     outcomes,
+    lossPercents,
     note: note.replaceAll(/[^ -~]/g, " ") || undefined,
   };
 }

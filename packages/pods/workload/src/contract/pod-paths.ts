@@ -24,6 +24,8 @@ export class PodPaths {
   readonly #workers = new Set<string>();
   /** For each node, the others to which it has a working path. */
   readonly #reached = new Map<string, Set<string>>();
+  /** The nodes with a path that works or is only lossy. */
+  readonly #connected = new Set<string>();
   /** For each node, the others that say that they do not reach it. */
   readonly #accusers = new Map<string, Set<string>>();
   #isWhole = true;
@@ -53,7 +55,7 @@ export class PodPaths {
 
   /** False if nothing gets from any node to another. No move would help then. */
   get hasWorkingPath(): boolean {
-    return this.#reached.size > 0;
+    return this.#connected.size > 0;
   }
 
   reportOf(node: string): PathReport | undefined {
@@ -70,6 +72,13 @@ export class PodPaths {
     return address === undefined ? undefined : this.#reports.get(from)?.outcomes.get(address);
   }
 
+  /** The share of probes that a lossy path loses: what `from` says, or else the other end. */
+  lossPercent(from: string, to: string): number | undefined {
+    const measuredBy = (asker: string, other: string): number | undefined =>
+      this.#reports.get(asker)?.lossPercents?.get(this.#reports.get(other)?.responder?.address ?? "");
+    return measuredBy(from, to) ?? measuredBy(to, from);
+  }
+
   /** True if packets for the node's pods do not even get through its own rules. */
   dropsLocally(node: string): boolean {
     return (this.outcome(node, node) ?? "works") !== "works";
@@ -79,11 +88,18 @@ export class PodPaths {
     return [...(this.#accusers.get(node) ?? [])];
   }
 
-  /** True if the path fails, and not only by the word of one worker. */
+  /** True if the path fails, which includes a lossy one, and not only by the word of one worker. */
   isCut(one: string, other: string): boolean {
     const accuses = (from: string, to: string): boolean => this.#accusers.get(to)?.has(from) === true;
     if (accuses(one, other) && accuses(other, one)) return true;
     return (accuses(one, other) && !this.isWorker(one)) || (accuses(other, one) && !this.isWorker(other));
+  }
+
+  /** True if the path {@link isCut} only in that it loses many packets. */
+  isLossy(one: string, other: string): boolean {
+    const passes = (from: string, to: string): boolean =>
+      ["works", "lossy"].includes(this.outcome(from, to) ?? "works");
+    return this.isCut(one, other) && passes(one, other) && passes(other, one);
   }
 
   /** The nodes to which its path {@link isCut}, sorted. */
@@ -97,14 +113,17 @@ export class PodPaths {
     if (this.#reached.has(node)) return undefined;
     if (this.dropsLocally(node) && this.names.some((other) => this.outcome(other, other) === "works"))
       return "it does not forward the packets of pods";
+    const isBetterOff = (other: string): boolean =>
+      this.#reached.has(other) || (this.#connected.has(other) && !this.#connected.has(node));
     // The first node of a cluster that switches to WireGuard has no routes, and its pods are meant to stay.
     const witnesses = this.accusersOf(node).filter(
-      (other) => this.#reached.has(other) && this.outcome(other, node) !== "unrouted",
+      (other) => isBetterOff(other) && this.outcome(other, node) !== "unrouted",
     );
     if (witnesses.length < 2 || witnesses.every((other) => this.isWorker(other))) return undefined;
     // Few and sorted, because the text is stored with the Node.
     const named = witnesses.toSorted().slice(0, maxNamedNodes).join(", ");
-    return `its pods are not reached from ${named}${witnesses.length > maxNamedNodes ? " and others" : ""}`;
+    const fault = this.#connected.has(node) ? "its pods lose packets from" : "its pods are not reached from";
+    return `${fault} ${named}${witnesses.length > maxNamedNodes ? " and others" : ""}`;
   }
 
   /** False for the address of a process or a `hostNetwork` pod, about which the probes say nothing. */
@@ -113,14 +132,16 @@ export class PodPaths {
     return subnetOf(this.#reports.get(node)?.responder?.address ?? "") === subnetOf(address);
   }
 
-  /** False if what enters at `from` is known not to arrive at a pod of `to`. */
+  /** False if nothing that enters at `from` is expected to arrive at a pod of `to`. */
   delivers(from: string, to: string): boolean {
-    return !this.dropsLocally(from) && (from === to || !(this.dropsLocally(to) || this.isCut(from, to)));
+    if (this.dropsLocally(from) || this.dropsLocally(to)) return false;
+    return from === to || !this.isCut(from, to) || this.isLossy(from, to);
   }
 
   #add(from: string, to: string, outcome: PathOutcome): void {
     this.#isWhole &&= outcome === "works";
     if (from === to) return;
+    if (outcome === "works" || outcome === "lossy") this.#connected.add(from).add(to);
     if (outcome !== "works") return addTo(this.#accusers, to, from);
     addTo(this.#reached, from, to);
     addTo(this.#reached, to, from);

@@ -6,6 +6,8 @@ export type Backends = readonly (readonly string[])[];
 
 /** Even an address that needs no forwarding can be probed only on a node that forwards. That counts less than a Service. */
 const notForwardingCost = 0.9;
+/** A node that loses packets to all others probably loses those of visitors too. */
+const lossyLinkCost = 0.5;
 
 /** How many of the Services have pods, none of which the node reaches. */
 export function unreachedServices(paths: PodPaths, node: string, backends: Backends): number {
@@ -13,15 +15,23 @@ export function unreachedServices(paths: PodPaths, node: string, backends: Backe
 }
 
 /**
- * What failing paths take off a node's fitness: 1 for each Service that it cannot serve, and less than 1 for the other nodes that it does not
- * reach, because an ingress controller there passes visitors on to them. If all paths fail, only the node's own forwarding counts.
+ * What failing paths take off a node's fitness: 1 for each Service that it cannot serve, a little less for each that it serves only over lossy
+ * paths, and less again for the other nodes that it does not reach, because an ingress controller there passes visitors on to them. If all paths fail, only the node's own forwarding counts.
  */
 export function pathCost(paths: PodPaths, node: string, backends: Backends): number {
   if (paths.isWhole) return 0;
   if (paths.dropsLocally(node)) return unreachedServices(paths, node, backends) + notForwardingCost;
-  if (backends.length === 0 || !paths.hasWorkingPath) return 0;
-  const lost = paths.cutsOf(node).filter((other) => paths.blameOf(other) === undefined);
-  return unreachedServices(paths, node, backends) + lost.length / (paths.names.length + 1);
+  if (!paths.hasWorkingPath) return 0;
+  const cuts = paths.cutsOf(node);
+  if (backends.length === 0)
+    return paths.blameOf(node) !== undefined && cuts.some((other) => paths.isLossy(node, other)) ? lossyLinkCost : 0;
+  const lost = cuts.filter((other) => paths.blameOf(other) === undefined);
+  const lossy = backends.filter((nodes) => {
+    const reached = nodes.filter((to) => paths.delivers(node, to));
+    return reached.length > 0 && reached.every((to) => paths.isLossy(node, to));
+  });
+  const { length } = paths.names;
+  return unreachedServices(paths, node, backends) + (lossy.length * length + lost.length) / (length + 1);
 }
 
 /** A wait that doubles each time that it is used, until it has not been for a while. */

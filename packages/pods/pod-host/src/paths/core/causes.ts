@@ -13,7 +13,7 @@ export interface PathFacts {
   areDaemonsCut(one: string, other: string): boolean;
 }
 
-const byOutcome: Readonly<Record<Exclude<PathOutcome, "works" | "local">, Diagnosis>> = {
+const byOutcome: Readonly<Record<Exclude<PathOutcome, "works" | "lossy" | "local">, Diagnosis>> = {
   "small-only": {
     cause: "small packets pass and full-size ones are lost",
     remedy: "lower the MTU of the machines' links to what the network between them carries, and restart revoada",
@@ -50,6 +50,11 @@ export function diagnose(
   const { paths } = facts;
   const dropping = [to, from].find((node) => paths.dropsLocally(node));
   if (dropping !== undefined || outcome === "local") return diagnoseForwarding(paths, dropping ?? from);
+  if (outcome === "lossy")
+    return {
+      cause: `the path loses ${paths.lossPercent(from, to)}% of its packets, there and back`,
+      remedy: "check the cables, switch ports and wireless links between the machines",
+    };
   if (outcome === "small-only" || outcome === "unrouted") return byOutcome[outcome];
   if (facts.areDaemonsCut(from, to))
     return {

@@ -39,7 +39,9 @@ function podLine(facts: PathFacts, from: ClusterNode, to: ClusterNode): PathLine
   const path = { kind: "pods", from: from.name, to: to.name } as const;
   const outcome = facts.paths.outcome(from.name, to.name);
   if (outcome === "works") return { ...path, result: outcome };
-  if (outcome !== undefined) return { ...path, result: "fails", ...diagnose(facts, from.name, to.name, outcome) };
+  const loss = outcome === "lossy" ? { lossPercent: facts.paths.lossPercent(from.name, to.name) } : {};
+  if (outcome !== undefined)
+    return { ...path, result: "fails", ...loss, ...diagnose(facts, from.name, to.name, outcome) };
   const cause = whyNoResponder(from, facts.paths) ?? whyNoResponder(to, facts.paths) ?? "probes have no result yet";
   return { ...path, result: "unknown", cause };
 }

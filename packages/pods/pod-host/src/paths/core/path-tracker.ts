@@ -1,5 +1,6 @@
 import type { FabricStrategy } from "@revoada/fabric";
-import type { EchoResult } from "@revoada/pod-network/internal";
+import type { Echo, EchoResult, LossSample } from "@revoada/pod-network/internal";
+import { LossMeter } from "./loss-meter.ts";
 
 /** The pause between rounds while all paths work. After a miss, the next round follows at once. */
 export const probeEveryMs = 3_000;
@@ -16,6 +17,7 @@ interface Path {
   result: EchoResult | undefined;
   /** How many probes in a row have contradicted `result`. */
   doubts: number;
+  readonly loss: LossMeter;
 }
 
 /** Turns single probes into results that change only when they have lasted. It counts probes, so a pause of this process adds nothing. */
@@ -29,7 +31,7 @@ export class PathTracker {
   }
 
   record(key: string, probe: EchoResult, maxMisses: number): void {
-    const path = this.#paths.getOrInsertComputed(key, () => ({ result: undefined, doubts: 0 }));
+    const path = this.#paths.getOrInsertComputed(key, () => ({ result: undefined, doubts: 0, loss: new LossMeter() }));
     const hasFailed = (path.result ?? "works") !== "works";
     const isAnswered = probe === "works";
     path.doubts = isAnswered === hasFailed ? path.doubts + 1 : 0;
@@ -43,10 +45,25 @@ export class PathTracker {
     return this.#paths.get(key)?.result;
   }
 
-  /** True if the path has failed, or may be about to. */
+  /** True if the loss of a path is worth measuring after this probe. So a path that loses nothing costs nothing more. */
+  needsSample(key: string, { result, hasGaps }: Echo): boolean {
+    return result === "works" && (hasGaps || this.#paths.get(key)?.loss.isSuspect === true);
+  }
+
+  recordLoss(key: string, sample: LossSample): void {
+    this.#paths.get(key)?.loss.record(sample);
+  }
+
+  /** The share of lost probes on a path that works, but is lossy. Undefined for any other. */
+  lossPercentOf(key: string): number | undefined {
+    const path = this.#paths.get(key);
+    return path?.result === "works" ? path.loss.lossPercent : undefined;
+  }
+
+  /** True if the path has failed or is lossy, or may be about to. */
   isSuspect(key: string): boolean {
     const path = this.#paths.get(key);
-    return path !== undefined && (path.result !== "works" || path.doubts > 0);
+    return path !== undefined && (path.result !== "works" || path.doubts > 0 || path.loss.isSuspect);
   }
 
   /** Forgets all other paths. */

@@ -6,6 +6,7 @@ const maxNamedPairs = 3;
 
 interface FailingPair extends Diagnosis {
   readonly nodes: readonly [string, string];
+  readonly isLossy: boolean;
 }
 
 function problem(text: string, failsHealth: boolean): ServiceProblem {
@@ -20,7 +21,8 @@ function failingPairs(facts: PathFacts): readonly FailingPair[] {
       if (other < one || !forwarding.includes(other)) return [];
       const outcomes = [paths.outcome(one, other), paths.outcome(other, one)];
       const outcome = outcomes.find((found) => found !== undefined && found !== "works");
-      return outcome === undefined ? [] : [{ nodes: [one, other], ...diagnose(facts, one, other, outcome) }];
+      if (outcome === undefined) return [];
+      return [{ nodes: [one, other], isLossy: outcome === "lossy", ...diagnose(facts, one, other, outcome) }];
     }),
   );
 }
@@ -40,10 +42,14 @@ export function pathProblems(facts: PathFacts, self: string): readonly ServicePr
       const isSerious = hasPods(node) && [node, ...paths.accusersOf(node)].some(isTrusted);
       return problem(diagnoseForwarding(paths, node).cause, isSerious);
     });
-  const cut = [...Map.groupBy(failingPairs(facts), ({ cause }) => cause)].map(([cause, pairs]) => {
+  // The losses differ from pair to pair, and regrouping them by their figures would look like new problems.
+  const groups = Map.groupBy(failingPairs(facts), ({ isLossy, cause }) => (isLossy ? "lossy" : cause));
+  const cut = [...groups.values()].map((pairs) => {
+    const [first] = pairs;
     const named = pairs.slice(0, maxNamedPairs).map(({ nodes }) => nodes.join(" and "));
     const more = pairs.length > named.length ? `, and ${pairs.length - named.length} more pairs` : "";
-    const text = `pods do not reach each other between ${named.join(", ")}${more}: ${cause}; ${pairs[0]?.remedy}`;
+    const fault = first?.isLossy === true ? "packets are lost" : "pods do not reach each other";
+    const text = `${fault} between ${named.join(", ")}${more}: ${first?.cause}; ${first?.remedy}`;
     const isSerious = pairs.some(({ nodes }) => nodes.some(isTrusted) && nodes.some(hasPods));
     return problem(text, isSerious);
   });

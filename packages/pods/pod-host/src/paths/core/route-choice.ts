@@ -23,7 +23,7 @@ export class RouteChoice {
     if (current === "settled") return current;
     const route = current === "untried" ? "direct" : "vxlan";
     const tried = [...peers].filter(([, peer]) => peer.route === route).map(([name]) => name);
-    const works = tried.some((peer) => paths.outcome(self, peer) === "works");
+    const works = tried.some((peer) => ["works", "lossy"].includes(paths.outcome(self, peer) ?? route));
     const fails = !works && tried.some((peer) => isDropped(paths, self, peer, route));
     this.#failingSinceMs = fails && current === "failed" ? (this.#failingSinceMs ?? nowMs) : undefined;
     if (current === "failed") return nowMs - (this.#failingSinceMs ?? nowMs) >= retryDirectMs ? "untried" : current;
