@@ -264,6 +264,26 @@ describe.skipIf(whyNoContainers() !== undefined || !existsSync("/usr/bin/arping"
     await untilWhole();
   });
 
+  test("a holder that reaches only a witness which answers nothing but ARP gives way to the majority", async () => {
+    const witness = "192.0.2.3";
+    const rules = (hook: string, rule: string) => `{ chain cut { type filter hook ${hook} priority 0; ${rule}; }; }`;
+    await machines.desk.run("nft", `table ip cut ${rules("input", `ip daddr ${witness} drop`)}`);
+    await desk(`ip address add ${witness}/24 dev hub`);
+    await set({ witness });
+    for (const name of names) await expect.poll(async () => (await lineOf(api, name))?.witnesses).toEqual([witness]);
+    const holder = carriers(api)[0] as Name;
+    const port = machines.desk.portOf(machines[holder].pid);
+    await machines.desk.run(
+      "nft",
+      `table bridge cut ${rules("forward", `iifname ${port} drop; oifname ${port} drop`)}`,
+    );
+    await untilMoved(api, holder);
+    await expect.poll(askApi).toBe("ok");
+    await desk("nft delete table bridge cut");
+    await untilWhole();
+    await set({ witness: "auto" });
+  });
+
   test("the address moves when its machine dies, and stays when the quorum is lost next", async () => {
     await kill(await holderOf(api));
     await expect.poll(askApi).toBe("ok");

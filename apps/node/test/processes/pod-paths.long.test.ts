@@ -150,6 +150,18 @@ describe.skipIf(obstacle !== undefined)("a cluster whose pod network has worked"
     expect(await tainted()).toEqual([]);
   });
 
+  test("a path that loses a fifth of its packets fails with its loss, and the address goes to the pod", async () => {
+    const name = await otherHolder();
+    await placeShop(name);
+    const betweenPods = "ip saddr 10.244.0.0/16 ip daddr 10.244.0.0/16";
+    await cluster.router.run("nft", onSwitch(`${betweenPods} numgen random mod 5 0 drop`));
+
+    await eventually(async () => expect((await health(1)).out).toMatch(/between a and b: the path loses \d\d%/));
+    await eventually(async () => expect(await holder()).toBe(name));
+    await eventually(async () => expect(await check(cluster)).toMatchObject({ failing: ["pods a b", "pods b a"] }));
+    expect(await tainted()).toEqual([]);
+  });
+
   test("a path that loses only full-size packets fails, with the MTU as its remedy", async () => {
     await cluster.router.run("nft", onSwitch(`ip daddr ${addresses.c} udp dport 4789 ip length > 1400 drop`));
 

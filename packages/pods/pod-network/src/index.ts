@@ -3,13 +3,13 @@
  *
  * @packageDocumentation
  */
+export type { NoticeRoute } from "./arp-relay.ts";
 export type { DnsClient } from "./core/scoped-names.ts";
 export { ServiceIndex } from "./core/service-index.ts";
 export { type NetworkObject, readServices, type Service } from "./core/services.ts";
 export { DnsClients, type DnsClientsOptions } from "./dns-clients.ts";
 export type { SocketAddress } from "./dns-forwarder.ts";
 export { type DnsClientLookup, DnsServer, type OutsideAccess } from "./dns-server.ts";
-export type { NoticeRoute } from "./arp-relay.ts";
 export { FloatingLinks } from "./floating-links.ts";
 export {
   KernelNetwork,
