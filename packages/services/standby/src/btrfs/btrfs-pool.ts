@@ -21,12 +21,14 @@ import { type Ledger, parseLedger } from "../core/points.ts";
 import type { Origin } from "../core/record.ts";
 import { parsePoolState, type PoolState } from "../core/report.ts";
 import { headroomOf, poolBytesFor, type Space } from "../core/space.ts";
+import { describeUnsendable } from "../core/unsendable.ts";
 import { badMetadata } from "../core/verification.ts";
 import type { Pool, PoolContents } from "../node/pool.ts";
 import { decode, encode } from "../protocol.ts";
 import type { PoolSpace } from "./backing.ts";
 import { compactFiles, sizeOfFiles } from "./live-files.ts";
-import { receiveStream, sendStream } from "./streams.ts";
+import { Sender } from "./sender.ts";
+import { receiveStream } from "./streams.ts";
 import { btrfs, deleteTree, generationsOf, isDamageError, isSubvolume, run } from "./tools.ts";
 import { type Misfit, misfitOf } from "./tree-nodes.ts";
 
@@ -40,6 +42,7 @@ export class BtrfsPool implements Pool {
   readonly #copies: string;
   readonly #space: PoolSpace;
   readonly #rebuild: Rebuild;
+  readonly #sender = new Sender();
   #writtenLedger: Ledger | undefined;
 
   constructor(root: string, space: PoolSpace, rebuild: Rebuild) {
@@ -208,7 +211,7 @@ export class BtrfsPool implements Pool {
   }
 
   async *send(snapshot: string, parent: string | undefined, signal: AbortSignal): AsyncGenerator<Uint8Array, void> {
-    yield* sendStream(await this.#snapshotPath(snapshot), parent && (await this.#snapshotPath(parent)), signal);
+    yield* this.#sender.send(await this.#snapshotPath(snapshot), parent && (await this.#snapshotPath(parent)), signal);
   }
 
   async receive(
@@ -251,9 +254,11 @@ export class BtrfsPool implements Pool {
   }
 
   async #snapshotTo(since: number, path: string): Promise<void> {
-    const nested = /\bpath (.*)/.exec(await btrfs("subvolume", "list", "-o", this.pathOf(since)))?.[1];
+    const nested = /\bpath (?:.*?\blive-\d+\/)?(.*)/.exec(
+      await btrfs("subvolume", "list", "-o", this.pathOf(since)),
+    )?.[1];
     if (nested !== undefined)
-      throw new VolumeError("VOLUME_REFUSED", `a snapshot would leave out ${nested}, which is a subvolume of its own`);
+      throw new VolumeError("VOLUME_REFUSED", describeUnsendable(Buffer.from(nested), "subvolume"));
     await this.#space.withReserve(() => btrfs("subvolume", "snapshot", "-r", this.pathOf(since), path));
   }
 

@@ -9,11 +9,19 @@ export const commandTypes = {
   mksock: 7,
   symlink: 8,
   rename: 9,
+  link: 10,
+  unlink: 11,
+  rmdir: 12,
   setXattr: 13,
   removeXattr: 14,
+  clone: 16,
+  truncate: 17,
+  chmod: 18,
+  chown: 19,
+  utimes: 20,
 } as const;
 
-export const fieldTypes = { xattrName: 13, xattrData: 14, path: 15, pathTo: 16 } as const;
+export const fieldTypes = { xattrName: 13, xattrData: 14, path: 15, pathTo: 16, pathLink: 17, clonePath: 22 } as const;
 
 /** The magic and the version. */
 const preambleBytes = 17;
@@ -69,8 +77,12 @@ function decodeCommand(bytes: Buffer): Command {
   return { type: bytes.readUInt16LE(4), fields };
 }
 
-/** Yields all bytes of a stream, and decodes the commands of some types. It leaves a malformed stream for `btrfs receive` to refuse. */
-export async function* splitStream(chunks: ByteSource, wanted: readonly number[]): AsyncGenerator<Part, void> {
+/** Yields all bytes of a stream, and decodes the commands of some types that have at least `minBytes`. It leaves a malformed stream for `btrfs receive` to refuse. */
+export async function* splitStream(
+  chunks: ByteSource,
+  wanted: readonly number[],
+  minBytes = 0,
+): AsyncGenerator<Part, void> {
   let rest: Buffer = Buffer.alloc(0);
   /** Where the next command begins. File contents pass without being buffered. */
   let at = preambleBytes;
@@ -78,7 +90,7 @@ export async function* splitStream(chunks: ByteSource, wanted: readonly number[]
     rest = rest.length === 0 ? Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length) : Buffer.concat([rest, chunk]);
     while (at + headerBytes <= rest.length) {
       const end = at + headerBytes + rest.readUInt32LE(at);
-      if (end - at > maxCommandBytes || !wanted.includes(rest.readUInt16LE(at + 4))) {
+      if (end - at < minBytes || end - at > maxCommandBytes || !wanted.includes(rest.readUInt16LE(at + 4))) {
         at = end;
         continue;
       }

@@ -1,7 +1,9 @@
 /** `btrfs send` and `btrfs receive`. */
 import { dirname } from "node:path";
+import { VolumeError } from "@revoada/pod-host/internal/volumes";
 import { hasAcls, withoutInheritedAcls } from "./inherited-acls.ts";
 import { btrfs, startPiped, streamFailure } from "./tools.ts";
+import { isItemTooLarge } from "./tree-nodes.ts";
 
 /** A sync of gigabytes at the end would hold up the syncs of the Raft log on the same disk. */
 const syncBytes = 64 * 2 ** 20;
@@ -39,7 +41,14 @@ export async function receiveStream(
   );
   const checkOutcome = async (): Promise<void> => {
     const { status, stderr } = await receiver.outcome;
-    if (status !== 0) throw streamFailure(stderr);
+    if (status === 0) return;
+    const failure = streamFailure(stderr);
+    if (!isItemTooLarge(failure)) throw failure;
+    // A full pool gives the same error.
+    await check();
+    // The stream is sound, so it must not count as one that a full copy would mend.
+    const fault = "an extended attribute or link is too large for this node. Remove it, or shorten it to 3,900 bytes";
+    throw new VolumeError("VOLUME_REFUSED", `${fault}. ${failure.message}`);
   };
   let unsyncedBytes = 0;
   for await (const chunk of exact) {
