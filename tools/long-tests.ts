@@ -20,6 +20,7 @@ export const leftToFullRun: readonly string[] = [
     "gossip",
     "gossip-scenarios",
     "hiccups",
+    "spread-copies",
     "workloads",
   ),
   ...inPackage("layers/attest-blake3", "archive", "parallel", "tampering"),

@@ -37,6 +37,8 @@ export function situation(
     isRestricted: false,
     hasCompanion: false,
     load: 0,
+    primaries: 0,
+    volumes: 0,
     ...members[name],
   });
   return {

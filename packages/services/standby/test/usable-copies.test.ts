@@ -62,8 +62,8 @@ test("a standby is not replaced for lagging behind a primary that cannot read a 
   const lagging = [undefined, { reason: "1 file cannot be read", files: ["photo"] }].map((damage) => {
     const history = new VolumeHistory(1, 0);
     const now = situation({ a: primary(6, { damage }), b: standby(5, { failure: "Input/output error" }) });
-    history.lagging(recordWith(), now, 0);
-    return [...history.lagging(recordWith(), now, 120_000)];
+    history.lag.update(recordWith(), now, 0);
+    return [...history.lag.update(recordWith(), now, 120_000).lagging];
   });
   expect(lagging).toEqual([["b"], []]);
 });

@@ -10,6 +10,8 @@ import type { ClusterCache } from "./cluster-cache.ts";
 export interface ControllerContext extends Omit<StandbyHost, "node" | "transport"> {
   readonly cache: ClusterCache;
   readonly peers: Pick<Peers, "reports">;
+  /** By id, the nodes of volumes that are being made. Claims that come side by side would otherwise all get the same. */
+  readonly newPrimaries: Map<string, { readonly node: string; readonly atMs: number }>;
   readonly sessionTtlMs: () => number;
   /** For how long this leader has seen a member as not alive. */
   readonly awayMs: (node: string) => number;

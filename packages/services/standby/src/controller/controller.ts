@@ -46,6 +46,7 @@ export class Controller {
     const context: ControllerContext = {
       ...host,
       cache,
+      newPrimaries: new Map(),
       // A primary without a session would never close its term, so it counts as silent.
       peers: {
         reports: (names, record) =>

@@ -13,7 +13,10 @@ import { Observer } from "./observer.ts";
 import { reconcile } from "./reconcile.ts";
 
 /** A copy of the cluster. The monotonic time of its clock counts from the moment of the reports, at which the primaries died. */
-export type DryRunHost = Omit<ControllerContext, "cache" | "peers" | "awayMs" | "handOver" | "hurry" | "event">;
+export type DryRunHost = Omit<
+  ControllerContext,
+  "cache" | "newPrimaries" | "peers" | "awayMs" | "handOver" | "hurry" | "event"
+>;
 
 /** A real failover can come this much later, as when the controllers change hands. */
 const lateFailoverMs = 3_000;
@@ -44,6 +47,7 @@ export class StandbyDryRun {
     this.#context = {
       ...host,
       cache: new ClusterCache(host),
+      newPrimaries: new Map(),
       peers: { reports: async (nodes, { id }) => this.#reportsNow(new Set(nodes), id) },
       awayMs: () => host.clock.monotonicMs() - startMs,
       event: () => undefined,

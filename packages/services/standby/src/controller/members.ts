@@ -43,6 +43,13 @@ export function companionsOf(cache: ClusterCache, pods: readonly Pod[], id: stri
   return [...new Set(lasting.flatMap((name) => cache.idOfClaim(name) ?? []))].filter((other) => other !== id);
 }
 
+/** The volumes of which a node is the primary, without those that no claim has. */
+export function volumesServedBy(cache: ClusterCache, node: string): readonly VolumeRecord[] {
+  return cache
+    .recordsOn(node)
+    .filter(({ primary, isUnused, isDeleted }) => primary === node && !isUnused && !isDeleted);
+}
+
 /** Without what passes by itself: that is an obstacle. */
 function steady(node: Node): Node {
   const taints = (node.spec?.taints ?? []).filter(({ key }) => !key.startsWith("node.kubernetes.io/"));
@@ -128,13 +135,15 @@ export function membersFor(
       name,
       zone: node?.metadata.labels?.["topology.kubernetes.io/zone"] ?? "",
       standing: isAlive ? "alive" : absence,
+      isRebooting: isRebooting(node),
       isEligible: isEligible(node, storageClass),
       fitsPods: node !== undefined && fits(cache, node, pods),
       ...(node && architectureFit(cache, node, primary, pods)),
       obstacle: obstacle && { reason: obstacle.reason, isLasting },
       isRestricted: !isTrusted(context, nodeId),
       hasCompanion: shared.has(name),
-      load: cache.idsOn(name).filter((other) => other !== id).length,
+      primaries: volumesServedBy(cache, name).length,
+      volumes: cache.idsOn(name).filter((other) => other !== id).length,
     };
   });
   return new Map(members.map((member) => [member.name, member]));

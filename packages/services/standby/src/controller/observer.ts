@@ -7,8 +7,9 @@ import type { Jobs, Situation } from "../core/situation.ts";
 import { recordOf, recordRef } from "../records.ts";
 import type { ControllerContext } from "./context.ts";
 import { endedJobs, storedJob } from "./jobs.ts";
-import { companionsOf, membersFor } from "./members.ts";
+import { companionsOf, membersFor, volumesServedBy } from "./members.ts";
 import { hasSessionEnded, readEpoch, readSession } from "./session.ts";
+import { Spreader } from "./spreader.ts";
 import { VolumeHistory } from "./volume-history.ts";
 
 /** `"true"` on a pod says that its standby volumes may come back from different moments. */
@@ -22,6 +23,7 @@ export class Observer {
   /** By volume and node. */
   readonly #refusals = new Map<string, { readonly report: Report; readonly untilMs: number }>();
   readonly #histories = new Map<string, VolumeHistory>();
+  readonly #spreader = new Spreader();
 
   constructor(context: ControllerContext) {
     this.#context = context;
@@ -78,13 +80,15 @@ export class Observer {
     };
     history.noteAges(record, situation, askedMs);
     history.dataBytes = reports.get(primary)?.usedBytes ?? history.dataBytes;
-    const judged = { ...situation, lagging: history.lagging(record, situation, askedMs) };
-    await this.#askCandidates(record, judged, new Set(asked));
-    return judged;
+    const judged = { ...situation, ...history.lag.update(record, situation, askedMs) };
+    const related = { neighbours: volumesServedBy(cache, primary), hasCompanions: companions.length > 0 };
+    const weighed = this.#spreader.begin(record, judged, related, clock.monotonicMs());
+    return this.#spreader.end(record, await this.#askCandidates(record, weighed, new Set(asked)), clock.monotonicMs());
   }
 
   forget(id: string): void {
     this.#histories.delete(id);
+    this.#spreader.forget(id);
   }
 
   #historyOf({ id, since }: VolumeRecord): VolumeHistory {
@@ -108,12 +112,9 @@ export class Observer {
   }
 
   /** Adds reports until the choice names only nodes that were asked. */
-  async #askCandidates(
-    record: VolumeRecord,
-    situation: Situation & { readonly reports: Map<string, Report> },
-    asked: Set<string>,
-  ): Promise<void> {
+  async #askCandidates(record: VolumeRecord, given: Situation, asked: Set<string>): Promise<Situation> {
     const { peers, clock } = this.#context;
+    const situation = { ...given, reports: new Map(given.reports), silent: asked.difference(given.reports) };
     const nowMs = clock.monotonicMs();
     const volume = { ...record, dataBytes: this.#historyOf(record).dataBytes };
     const keyOf = (node: string): string => `${record.id} ${node}`;
@@ -123,11 +124,13 @@ export class Observer {
       asked.add(node);
       const known = node === record.move?.to ? undefined : this.#refusals.get(keyOf(node))?.report;
       const report = known ?? (await peers.reports([node], volume)).get(node);
-      if (report !== undefined) situation.reports.set(node, report);
+      if (report === undefined) situation.silent.add(node);
+      else situation.reports.set(node, report);
     }
     for (const [node, report] of situation.reports)
       if (hasRefused(record, node, situation) && !this.#refusals.has(keyOf(node)))
         this.#refusals.set(keyOf(node), { report, untilMs: nowMs + refusalMs });
+    return situation;
   }
 
   #needsConsent(pods: readonly Pod[], id: string): string | undefined {

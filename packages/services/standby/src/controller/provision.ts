@@ -20,7 +20,7 @@ import { newRecord } from "../core/record.ts";
 import { recordRef, recordValue } from "../records.ts";
 import { parametersFor, refuse, requireSupport, settingsFrom, sizeOf } from "../requests.ts";
 import { commit, type ControllerContext } from "./context.ts";
-import { isEligible } from "./members.ts";
+import { isEligible, volumesServedBy } from "./members.ts";
 
 const retryMs = 15_000;
 
@@ -31,7 +31,11 @@ export function awaitsVolume({ metadata, spec }: PersistentVolumeClaim): boolean
 
 /** For a class that does not wait for a pod. If the pod cannot run there, the volume follows it. */
 function emptiestNodes(context: ControllerContext, storageClass: StorageClass): readonly string[] {
-  const { cache } = context;
+  const { cache, newPrimaries, clock } = context;
+  for (const [id, { atMs }] of newPrimaries)
+    if (cache.idOfVolume(id) !== undefined || clock.monotonicMs() - atMs >= retryMs) newPrimaries.delete(id);
+  const loadOf = (name: string): number =>
+    volumesServedBy(cache, name).length + [...newPrimaries.values()].filter(({ node }) => node === name).length;
   const eligible = context.nodes
     .list()
     .filter(
@@ -40,7 +44,7 @@ function emptiestNodes(context: ControllerContext, storageClass: StorageClass): 
   const trusted = eligible.filter(({ id }) => isTrusted(context, id));
   return (trusted.length > 0 ? trusted : eligible)
     .map(({ name }) => name)
-    .toSorted((one, other) => cache.idsOn(one).length - cache.idsOn(other).length);
+    .toSorted((one, other) => loadOf(one) - loadOf(other));
 }
 
 /** Makes the scheduler try another node for the claim, and tell its pods when none is left. */
@@ -63,6 +67,7 @@ async function choosePrimary(
   await requireSupport(context, context.peers, wanted.id, parameters);
   let refusal = "no node runs pods";
   for (const node of selected === undefined ? emptiestNodes(context, storageClass) : [selected]) {
+    if (selected === undefined) context.newPrimaries.set(wanted.id, { node, atMs: context.clock.monotonicMs() });
     const report = (await context.peers.reports([node], wanted)).get(node);
     if (report !== undefined && report.refusal === undefined) return node;
     refusal = `node ${node}: ${report?.refusal ?? "it does not answer"}`;

@@ -160,7 +160,8 @@ async function steer(
   if (isAnswering && jobs.some(({ isReleased }) => !isReleased)) return jobWaitMs;
   const isUndecided = !situation.reports.has(record.primary) && decision.record.outage === undefined;
   const isTakingOver = situation.reports.has(record.primary) && situation.renewedAgoMs === undefined;
-  return isUndecided || isTakingOver || record.move !== undefined ? urgentMs : calmMs;
+  const isUrgent = isUndecided || isTakingOver || record.move !== undefined;
+  return isUrgent ? urgentMs : Math.min(calmMs, Math.max(urgentMs, situation.overdueInMs ?? calmMs));
 }
 
 /** Resolves with the time after which to look again. */

@@ -1,20 +1,11 @@
-import { isBehind, isFailing, reportedAgeMs } from "../core/copies.ts";
+import { reportedAgeMs } from "../core/copies.ts";
 import { standbyOn, type VolumeRecord } from "../core/record.ts";
-import { lostAfterMs, primaryState, type Situation } from "../core/situation.ts";
+import type { Situation } from "../core/situation.ts";
+import { Durations } from "./durations.ts";
+import { LagTimer } from "./lag.ts";
 
 /** A new leader restarts every lease, which is no renewal. Nor do the machines of one power cut stop in the same instant. */
 const takeoverMs = 3_000;
-
-/** Times a condition of several nodes. */
-class Durations {
-  #sinceMs = new Map<string, number>();
-
-  /** Takes the nodes for which it holds now, and returns for how long it has. */
-  update(nodes: readonly string[], nowMs: number): ReadonlyMap<string, number> {
-    this.#sinceMs = new Map(nodes.map((node) => [node, this.#sinceMs.get(node) ?? nowMs]));
-    return new Map(Array.from(this.#sinceMs, ([node, sinceMs]) => [node, nowMs - sinceMs]));
-  }
-}
 
 /** What this leader has seen of one volume under one primary. Times are on its monotonic clock. */
 export class VolumeHistory {
@@ -26,7 +17,7 @@ export class VolumeHistory {
   dataBytes: number | undefined;
   /** Since when it has known that runs of Jobs have ended. */
   readonly endedJobs: Pick<Durations, "update"> = new Durations();
-  readonly #behind = new Durations();
+  readonly lag: LagTimer = new LagTimer();
   readonly #copies = new Map<string, { readonly snapshot: string; readonly currentAtMs: number }>();
   readonly #startedMs: number;
 
@@ -52,18 +43,5 @@ export class VolumeHistory {
       if (copy !== undefined && ageMs !== undefined)
         this.#copies.set(node, { snapshot: copy.snapshot, currentAtMs: askedMs - ageMs });
     }
-  }
-
-  /** The standbys that have long been behind a primary that works. */
-  lagging(record: VolumeRecord, situation: Situation, nowMs: number): ReadonlySet<string> {
-    // A full copy would fail at the first of these, again and again.
-    const unreadable = situation.reports.get(record.primary)?.damage?.files ?? [];
-    const isSending =
-      primaryState(record, situation) === "sound" && !isFailing(situation, record.primary) && unreadable.length === 0;
-    const behind = record.standbys
-      .filter((one) => isSending && isBehind(record, one, situation))
-      .map(({ node }) => node);
-    const durationsMs = this.#behind.update(behind, nowMs);
-    return new Set(behind.filter((node) => (durationsMs.get(node) ?? 0) >= lostAfterMs));
   }
 }

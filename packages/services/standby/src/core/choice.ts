@@ -1,8 +1,8 @@
 /** Which nodes keep the copies of a volume. */
-import { isCurrent, takesPods } from "./copies.ts";
+import { isCurrent, isFailing, takesPods } from "./copies.ts";
 import { mayRetireCopies } from "./damage.ts";
 import { isNeededForHistory } from "./history.ts";
-import { holdersOf, standbyOn, type VolumeRecord } from "./record.ts";
+import { holdersOf, type Standby, standbyOn, type VolumeRecord } from "./record.ts";
 import { hasNoPool } from "./report.ts";
 import { isWilling, type Member, primaryState, type Situation } from "./situation.ts";
 
@@ -44,11 +44,13 @@ export function sharedNodes(
 
 /** True if a failover could not count on a copy there. A standby is given time to recover, since replacing it costs a full copy. */
 function isUnreliable(record: VolumeRecord, { name, standing }: Member, situation: Situation): boolean {
+  const { lagging, reports, silent } = situation;
   const present = standbyOn(record, name);
-  // If a replacement lags too, the cause is the primary, and further copies would only add to its load.
-  if (present === undefined) return situation.lagging.size > record.settings.copies;
-  if (standing === "alive") return situation.lagging.has(name);
-  return present.isLost === true || !takesPods(situation, record.primary);
+  // If a replacement answers and lags too, the cause is the primary, and further copies would only add to its load.
+  if (present === undefined)
+    return silent?.has(name) === true || lagging.intersection(reports).size > record.settings.copies;
+  if (lagging.has(name)) return true;
+  return standing !== "alive" && (present.isLost === true || !takesPods(situation, record.primary));
 }
 
 /** The first difference decides, and lower is better. */
@@ -65,12 +67,14 @@ function costsOf(record: VolumeRecord, member: Member, zones: ReadonlySet<string
     !member.hasCompanion,
     member.mayBeForeign === true && present === undefined,
     zones.has(member.zone),
+    member.name === situation.leaving,
     present === undefined,
     present !== undefined && member.standing !== "alive",
     present?.snapshot === undefined,
     member.isRestricted,
+    member.isAvoided === true,
   ];
-  return [...flaws.map(Number), member.load];
+  return [...flaws.map(Number), member.load ?? 0, member.primaries, member.volumes];
 }
 
 function compareCosts(one: readonly number[], other: readonly number[]): number {
@@ -108,14 +112,17 @@ export function withStandbys(record: VolumeRecord, situation: Situation): Volume
     if (!members.has(node)) return false;
     // If a replacement whose first copy fails were dropped, it would be chosen again at once.
     const isWorthKeeping = snapshot !== undefined || (situation.lagging.has(node) && isWilling(situation, node));
-    if (isNeededForHistory(record, node, chosen, situation)) return true;
+    const isSpare = situation.isUnsteady === true && isWilling(situation, node) && !isFailing(situation, node);
+    if (isSpare || isNeededForHistory(record, node, chosen, situation)) return true;
     return chosen.includes(node) || node === attachedTo || (isWorthKeeping && !isComplete);
   });
   const added = chosen.filter((node) => standbyOn(record, node) === undefined && isWilling(situation, node));
   const dropped = record.standbys.filter((one) => !kept.includes(one)).map(({ node }) => node);
+  // A failover and the scheduler prefer the first.
+  const rank = ({ node }: Standby): number => Number(!isSettled || node !== situation.heir);
   return {
     ...record,
-    standbys: [...kept, ...added.map((node) => ({ node }))],
+    standbys: [...kept.toSorted((one, other) => rank(one) - rank(other)), ...added.map((node) => ({ node }))],
     retired: [...record.retired.filter((node) => !added.includes(node)), ...dropped],
   };
 }

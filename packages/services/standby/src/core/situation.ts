@@ -1,7 +1,7 @@
 import { isAheadOf, type JobRun, type VolumeRecord } from "./record.ts";
 import type { Report } from "./report.ts";
 
-/** A reboot must not cause a full copy of every volume. */
+/** The longest wait for a standby that is away or behind. A reboot should not cause a full copy of every volume. */
 export const lostAfterMs = 120_000;
 /** The same for a node that is known to reboot. The run ends this wait sooner if it gives up on the node. */
 export const rebootingLostAfterMs = 3_600_000;
@@ -12,6 +12,8 @@ export interface Member {
   readonly zone: string;
   /** `away` turns into `lost` after longer than a reboot takes. */
   readonly standing: "alive" | "away" | "lost";
+  /** `revoada reboot` has cordoned it. */
+  readonly isRebooting?: boolean | undefined;
   /** It runs pods, and the class allows it. */
   readonly isEligible: boolean;
   /** The volume's pods could run on it if it were empty. */
@@ -26,8 +28,14 @@ export interface Member {
   readonly isRestricted: boolean;
   /** It has another volume of the same pods. */
   readonly hasCompanion: boolean;
-  /** The number of other standby volumes that it holds. */
-  readonly load: number;
+  /** It has lately failed as a standby of this primary. */
+  readonly isAvoided?: boolean | undefined;
+  /** The number of the primary's other volumes of which it has a copy. They would fail over together. */
+  readonly load?: number | undefined;
+  /** The number of standby volumes of which it is the primary. */
+  readonly primaries: number;
+  /** The number of other standby volumes that it holds in any role. */
+  readonly volumes: number;
 }
 
 /** The Jobs of a claim's namespace. */
@@ -58,8 +66,18 @@ export interface Situation {
   readonly primaryAwayMs: number;
   /** By standby, the age of its copy according to an earlier report. */
   readonly rememberedAgesMs: ReadonlyMap<string, number>;
-  /** The standbys that answer, and have been behind for `lostAfterMs`. */
+  /** The standbys that are about to miss `maxLoss`, or have been behind for `lostAfterMs`. */
   readonly lagging: ReadonlySet<string>;
+  /** The time after which another standby will lag, unless it gets a copy. */
+  readonly overdueInMs?: number | undefined;
+  /** Its standbys lag again and again. A surplus one then stays, or each time would cost a full copy. */
+  readonly isUnsteady?: boolean | undefined;
+  /** The nodes that were asked for a report in vain. */
+  readonly silent?: ReadonlySet<string> | undefined;
+  /** The standby whose copy moves to an emptier node. */
+  readonly leaving?: string | undefined;
+  /** The standby that should take over if several could. */
+  readonly heir?: string | undefined;
   /** Changes after each restore of the catalog. */
   readonly epoch: number;
   /** Why its pods need an operator's consent for any loss. */

@@ -20,7 +20,14 @@ import { nodeStates, type NodeState } from "./node-state.ts";
 import { Preemption, schedulerName as component } from "./preemption.ts";
 import { compareCosts, costsFor } from "./scores.ts";
 import { groupOfPod, SingletonGroups, withImpliedSingleton } from "./singletons.ts";
-import { chooseVolumes, missedVolumes, standbyRank, volumeRefusal, wrongAffinity } from "./volume-filters.ts";
+import {
+  chooseVolumes,
+  missedVolumes,
+  standbyCrowding,
+  standbyRank,
+  volumeRefusal,
+  wrongAffinity,
+} from "./volume-filters.ts";
 import { type Hold, holdsOn, reopenSelection, requestVolumes, withAwaitedPods } from "./volume-waits.ts";
 import { bindVolume, boundClaim, claimsOfPod, isExclusive, nodeOfClaim } from "./volumes.ts";
 
@@ -216,7 +223,7 @@ class Placement {
     const mayWait = storage.claims.length > 0 || platforms !== undefined;
     const states = mayWait ? withAwaitedPods(this.#view, this.#states, pod) : this.#states;
     const census = new Census(states);
-    const ownCosts = costsFor(pod, census, this.#view.placement);
+    const ownCosts = costsFor(pod, census, this.#view.placement, standbyCrowding(this.#view, storage.claims));
     const missed = missedVolumes(this.#view, storage.claims);
     const rank = standbyRank(this.#view, pod);
     const { afterFailure } = imageCostsFor(pod);

@@ -49,11 +49,12 @@ function placementCost(
   }
 }
 
-/** Gives the costs of a node for this pod, in order of importance. They compare lexicographically, and lower is better. */
+/** Gives the costs of a node for this pod, in order of importance. They compare lexicographically, and lower is better. `crowding` is that of the pod's new volumes. */
 export function costsFor(
   pod: Pod,
   census: Census,
   placement: PlacementStrategy,
+  crowding: (node: string) => number,
 ): (state: NodeState) => readonly number[] {
   const uid = controllerOf(pod)?.uid;
   const siblingsOn = ({ siblings }: NodeState): number => (uid === undefined ? 0 : (siblings.get(uid) ?? 0));
@@ -66,6 +67,7 @@ export function costsFor(
     soft.reduce((sum, constraint) => sum + skewOf(constraint, pod, state, census), 0),
     census.sum("siblings in zone", state, zoneOf, siblingsOn),
     siblingsOn(state),
+    crowding(state.name),
     images.pulls(state.node),
     placementCost(placement, siblingsOn, state, census),
     state.isMaster ? 1 : 0,

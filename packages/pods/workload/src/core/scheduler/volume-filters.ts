@@ -2,7 +2,7 @@
 import { uniqueVolumeName } from "../../contract/external-volume.ts";
 import { askedPointOf } from "../../contract/history-viewer.ts";
 import { nodeOfClaim, nodeOfVolume, storageClassRef } from "../../contract/local-volume.ts";
-import { nodesOfStandby, primaryOf } from "../../contract/standby-volume.ts";
+import { nodesOfStandby, primaryOf, standbyProvisioner } from "../../contract/standby-volume.ts";
 import { refOf } from "../../helpers/objects.ts";
 import { parseQuantity } from "../../helpers/quantity.ts";
 import { matchesLabels } from "../../helpers/selectors.ts";
@@ -118,6 +118,24 @@ export function missedVolumes(view: StorageView, claims: readonly PersistentVolu
 export function standbyRank(view: StorageView, pod: Pod): (node: string) => number {
   const orders = externalUsesOf(view, pod).map(({ volume }) => nodesOfStandby(volume));
   return (node) => orders.reduce((sum, nodes) => sum + Math.max(0, nodes.indexOf(node)), 0);
+}
+
+/** For a pod that gets a new standby volume: counts the primaries on a node, with those that are being made. They would all fail over at once. */
+export function standbyCrowding(view: StorageView, claims: readonly PersistentVolumeClaim[]): (node: string) => number {
+  const isNew = (claim: PersistentVolumeClaim): boolean =>
+    externalClassOf(view, claim)?.provisioner === standbyProvisioner;
+  if (!claims.some(isNew)) return () => 0;
+  const homeOf = (claim: PersistentVolumeClaim): string | undefined => {
+    if (isNew(claim)) return selectedNodeOf(claim);
+    const volume = view.index.usable<PersistentVolume>({
+      kind: "PersistentVolume",
+      name: claim.spec?.volumeName ?? "",
+    });
+    return volume && primaryOf(volume);
+  };
+  const all = view.index.ofKind<PersistentVolumeClaim>("PersistentVolumeClaim");
+  const byNode = Map.groupBy(all, ({ object }) => homeOf(object));
+  return (node) => byNode.get(node)?.length ?? 0;
 }
 
 /** A node and the pods that were placed on it. */
