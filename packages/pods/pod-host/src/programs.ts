@@ -14,6 +14,7 @@ export interface NodePrograms extends PodAccess {
   /** Runs work while pods of this node are frozen. */
   readonly whileFrozen?: BackupVolumes["whileFrozen"];
   readonly checkFreezer?: BackupVolumes["checkFreezer"];
+  diskPlaces?(): Promise<DiskPlaces>;
   networkPolicies?(): NetworkPolicyReport | undefined;
   /** The node stops and will come back. */
   prepareStop(): Promise<void>;
@@ -21,6 +22,16 @@ export interface NodePrograms extends PodAccess {
   prepareLeave?(): Promise<() => void>;
   /** Stops all programs for good. Their volumes stay. */
   end(): Promise<void>;
+}
+
+/** Where the programs of a node keep files outside of claims. */
+export interface DiskPlaces {
+  /** A directory of each runtime that has images. */
+  readonly images: readonly string[];
+  /** Each with the uid of its pod. */
+  readonly logs: readonly { readonly pod: string; readonly path: string }[];
+  /** The `emptyDir` volumes on disk. */
+  readonly scratch: DiskPlaces["logs"];
 }
 
 /** Which floating addresses a node could hold. */

@@ -3,6 +3,7 @@ import { isFabricError } from "@revoada/fabric";
 import { ignore, messageOf } from "@revoada/utils";
 import { copiesIn } from "./core/listing.ts";
 import { gapsOf, lacksOnlyChoices, reportOf } from "./core/manifest.ts";
+import { hasAllOf, type ReplacedData } from "./core/replaced.ts";
 import type { BackupReport, BackupState } from "./core/types.ts";
 import { NoRoomError, writeBackup } from "./create.ts";
 import { retain } from "./deletion.ts";
@@ -10,6 +11,7 @@ import { BackupError, roomAdvice } from "./errors.ts";
 import type { BackupHost } from "./host.ts";
 import type { Job } from "./job.ts";
 import type { Lock } from "./lock.ts";
+import { noteBackup } from "./replaced/store.ts";
 import { maxErrorLength, readBackupState, updateState } from "./store.ts";
 
 /** Each freezes pods again. */
@@ -57,19 +59,26 @@ async function writeOrMakeRoom(job: Job, lock: Lock, isConfigured: boolean): Ret
   }
 }
 
-/** `cancelled` is true if the caller has given up or the backup was cancelled, which is no failure. */
+interface AttemptOptions {
+  readonly isConfigured: boolean;
+  /** True if the caller has given up or the backup was cancelled, which is no failure. */
+  readonly cancelled: () => boolean;
+  /** What restores had replaced before the backup began. */
+  readonly replaced: readonly ReplacedData[];
+}
+
 export async function attemptBackup(
   job: Job,
   lock: Lock,
-  { isConfigured, cancelled }: { readonly isConfigured: boolean; readonly cancelled: () => boolean },
+  { isConfigured, cancelled, replaced }: AttemptOptions,
 ): Promise<BackupReport> {
   const { host, restic } = job;
   const before = await readBackupState(host.catalog);
   const { settings } = before;
   // A backup to another repository must not hide that the configured one fails.
+  const counts = isConfigured || settings === undefined;
   const record = async (change: BackupState): Promise<void> => {
-    if (isConfigured || settings === undefined)
-      await updateState(host.catalog, (state) => ({ ...state, ...change }), { fence: lock.fence });
+    if (counts) await updateState(host.catalog, (state) => ({ ...state, ...change }), { fence: lock.fence });
   };
   job.begin("opening the repository");
   if (!isConfigured) await restic.openOrCreate();
@@ -87,6 +96,12 @@ export async function attemptBackup(
     const empty = (manifest.paths ?? []).flatMap(({ name, hasNoData }) => (hasNoData ? name : []));
     const found = { copies, emptyPaths: empty.length === 0 ? undefined : empty.slice(0, maxEmptyPaths) };
     await record(state === "whole" ? { ...found, success, attempt: undefined, obstacle: undefined } : found);
+    if (counts && state === "whole")
+      await noteBackup(
+        host,
+        id,
+        replaced.filter((one) => hasAllOf(manifest, one)),
+      );
     const { error: retentionError } = isConfigured ? await retain(job, lock, { isConfigured, made: id }) : {};
     if (retentionError !== before.retentionError) await record({ retentionError });
     lacksChoice = lacksOnlyChoices(manifest) || undefined;

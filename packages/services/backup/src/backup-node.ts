@@ -18,6 +18,7 @@ import type { Lock, Purpose } from "./lock.ts";
 import { mayRunRestic } from "./nodes.ts";
 import { run } from "./program.ts";
 import { Readiness } from "./readiness.ts";
+import { Expiry } from "./replaced/expiry.ts";
 import { requireRepository, serverOfDirectory } from "./repository-directory.ts";
 import { checkVolumeOrder, parseOrder, probeOrder, stopOrder } from "./requests.ts";
 import { Restic } from "./restic.ts";
@@ -37,15 +38,23 @@ const pathVerbs: ReadonlySet<string> = new Set<VolumeVerb>([
   "pack-left-out",
   "link-left-out",
 ]);
+const readingVerbs: ReadonlySet<string> = new Set<VolumeVerb>([
+  "check-volumes",
+  "room",
+  "pool-room",
+  "inspect-path",
+  "examine-path",
+  "pack-left-out",
+  "list-directories",
+]);
 const progressMs = 250;
 const stopMs = 10_000;
 
 /** Work in one queue runs in turn, so that the work of a caller who is gone has ended before a sweep or the next hook. No restore waits for a hook. */
 function queueOf({ verb, order }: Request): string | undefined {
-  if (["check-volumes", "room", "pool-room", "inspect-path", "examine-path", "pack-left-out"].includes(verb))
-    return undefined;
+  if (readingVerbs.has(verb)) return undefined;
   if (verb === "export") return `export ${(order as Partial<ExportOrder> | undefined)?.volumes?.[0]?.name}`;
-  return verb === "try" ? "try" : "restore";
+  return verb === "try" || verb === "delete-replaced" ? verb : "restore";
 }
 
 export class BackupNode implements AsyncDisposable {
@@ -55,10 +64,12 @@ export class BackupNode implements AsyncDisposable {
   readonly #running = new Set<Promise<unknown>>();
   readonly #readiness = new Readiness();
   readonly #exclusive: ExclusiveWork;
+  readonly expiry: Expiry;
 
   constructor(host: BackupHost) {
     this.#host = host;
     this.#exclusive = new ExclusiveWork(host, (...call) => this.ask(...call));
+    this.expiry = new Expiry(host, this.#askerFor(this.signal), this.signal);
     // A killed daemon may have left one. The next verification reports a failure.
     this.#volumeWork.run("try", () => removeTrial(host)).catch(ignore("the next verification tries again"));
   }
@@ -189,7 +200,8 @@ export class BackupNode implements AsyncDisposable {
       if (onlyIfDue && !(await this.#isDue("nextMs"))) return undefined;
       const cancelled = (): boolean =>
         isFabricError(job.signal.reason, "BACKUP_CANCELLED") || (call.signal.aborted && !this.signal.aborted);
-      return attemptBackup(job, lock, { cancelled, isConfigured: order.repository === undefined });
+      const replaced = await this.expiry.track().catch(ignore("the next backup counts for the replaced data", []));
+      return attemptBackup(job, lock, { cancelled, replaced, isConfigured: order.repository === undefined });
     });
   }
 
@@ -208,6 +220,10 @@ export class BackupNode implements AsyncDisposable {
       const lock = await take();
       return work(await this.#job(order, own), lock);
     });
+  }
+
+  #askerFor(signal: AbortSignal): Job["ask"] {
+    return (node, verb, order, own) => this.ask(node, { verb, order }, { signal, ...own }) as never;
   }
 
   async #job(order: Partial<RestoreOrder>, call: Call): Promise<Job> {
@@ -231,8 +247,7 @@ export class BackupNode implements AsyncDisposable {
       const progress: BackupProgress = { step: warning, bytes: 0, totalBytes: 0, isWarning: true };
       call.emit?.(progress).catch(ignore("the client has gone"));
     };
-    const ask: Job["ask"] = (node, verb, given, own) =>
-      this.ask(node, { verb, order: given }, { signal, ...own }) as never;
+    const ask = this.#askerFor(signal);
     const restic = repository && new Restic(host, repository, signal);
     return {
       ...{ host, signal, begin, warn, ask },

@@ -89,7 +89,7 @@ export interface BackupService extends Backups, AsyncDisposable {
   files?(order: BackupFileOrder, signal: AbortSignal): AsyncIterable<FileAnswer>;
   /** Answers a stream of {@link BackupHost.protocol}. */
   serve(stream: Duplex): Promise<void>;
-  /** Runs the schedule and sets the metrics from now on. Call it once, on masters. Returns a function for the latest known status. */
+  /** Runs the schedule, deletes replaced data that is due, and sets the metrics from now on. Call it once, on masters. Returns a function for the latest known status. */
   follow(): () => BackupStatus | undefined;
 }
 
@@ -222,6 +222,7 @@ class Service implements BackupService {
       .run({ backUpIfDue: () => this.#run("create-if-due", {}), verifyIfDue: () => this.#run("verify-if-due", {}) })
       .catch((error: unknown) => this.#host.logger.error("the schedule of backups has stopped", { error }));
     void this.#keepChecking(schedule);
+    void this.#node.expiry.run();
     return () => schedule.status();
   }
 

@@ -2,6 +2,7 @@ import type { Call } from "./calls.ts";
 import type { BackupHost } from "./host.ts";
 import { examinePath, stagePath, swapPath } from "./paths/import.ts";
 import { inspectPath } from "./paths/inspect.ts";
+import { deleteReplaced, listDirectories } from "./replaced/files.ts";
 import type { Restic } from "./restic.ts";
 import { exportVolumes } from "./volume-export.ts";
 import {
@@ -33,6 +34,8 @@ interface VolumeVerbs {
   readonly "examine-path": typeof examinePath;
   readonly "stage-path": typeof stagePath;
   readonly "swap-path": typeof swapPath;
+  readonly "list-directories": typeof listDirectories;
+  readonly "delete-replaced": typeof deleteReplaced;
 }
 
 export type VolumeVerb = keyof VolumeVerbs;
@@ -55,6 +58,8 @@ export const volumeVerbs: VolumeVerbs = {
   "examine-path": examinePath,
   "stage-path": stagePath,
   "swap-path": swapPath,
+  "list-directories": listDirectories,
+  "delete-replaced": deleteReplaced,
 };
 
 /** One command, on the master that runs restic. */

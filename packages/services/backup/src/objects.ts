@@ -1,6 +1,7 @@
 import type { CatalogObject, ObjectListOptions } from "@revoada/fabric";
-import type { BackupVolumes } from "@revoada/pod-host/internal/keys";
+import type { BackupVolumes, RestoredPools } from "@revoada/pod-host/internal/keys";
 import { storedFault, usableObject } from "@revoada/workload/internal/controller";
+import { standbyKind } from "@revoada/workload/internal/objects";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import type { VolumeEntry } from "./core/manifest.ts";
 import { volumeEntries } from "./core/volumes.ts";
@@ -26,6 +27,12 @@ export async function listObjects<T extends KubernetesObject>(
 export function volumesOf({ volumes, nodeName }: BackupHost): BackupVolumes {
   if (volumes !== undefined) return volumes;
   throw new BackupError("BACKUP_REFUSED", `node ${nodeName} runs no workloads`);
+}
+
+/** The node's access to pools. Undefined in a cluster that has none, which does not load their code. */
+export async function poolsInUse({ objects, volumes }: BackupHost): Promise<RestoredPools | undefined> {
+  const { items } = await objects.list(standbyKind, { limit: 1, count: false });
+  return items.length === 0 ? undefined : volumes?.pools?.();
 }
 
 export async function listVolumes(host: Pick<BackupHost, "objects">): Promise<readonly VolumeEntry[]> {

@@ -42,6 +42,8 @@ const volumeOrders: Readonly<Record<VolumeVerb, Schema<unknown>>> = {
   "examine-path": (v) => v.object(pathFields(v)),
   "stage-path": (v) => v.object({ ...pathFields(v), id: v.string() }),
   "swap-path": (v) => v.object({ ...pathFields(v), id: v.string(), mayReplace: v.boolean() }),
+  "list-directories": (v) => v.unknown(),
+  "delete-replaced": (v) => v.object({ name: v.string(), place: v.string() }),
 };
 
 /** Rejects with `FABRIC_INVALID_VALUE` unless the order fits its verb. The handler then gets it whole, with any further fields. */

@@ -109,7 +109,7 @@ export async function restoreClaim(job: Job, order: RestoreOrder, takeLock: Take
     reportOf({ ...summary, bytes }, { ...manifest, volumes, paths: [], blobs: [], lostBlobs: [], omitted: [] }, [
       ...imageWarnings,
       ...backup.notes,
-      ...former.map(formerDataNote),
+      ...former.map((one) => formerDataNote(one)),
       ...waitingNotes(volumes, places, order),
       ...silentNodeNotes(host, [home]),
       ...notes,

@@ -1,6 +1,7 @@
 /** Restores a whole cluster. All data is first put where nothing uses it; then one commit replaces the catalog. */
 import { privateKey } from "@revoada/fabric/objects";
 import { encodeRecord, recordKey } from "@revoada/service-kit/internal";
+import { ignore } from "@revoada/utils";
 import { uuidOf } from "@revoada/workload/internal/controller";
 import { imagesOfWorkloads, withRestoredImages, type WorkloadImages } from "@revoada/workload/internal/images";
 import {
@@ -31,6 +32,7 @@ import { openBackup, type OpenedBackup } from "./opened-backup.ts";
 import { PathRestore } from "./paths/restore.ts";
 import { chooseNodes } from "./placement.ts";
 import { ProjectLeases, type TakeLock } from "./project-leases.ts";
+import { readReplaced, replacedRecord } from "./replaced/store.ts";
 import { stageContent } from "./restore-content.ts";
 import { prepareImages, previewImages } from "./restore-images.ts";
 import { isWithin, presentObjects, restoreTransform, type Survey, survey } from "./restored-entries.ts";
@@ -98,7 +100,12 @@ async function adaptationOf(host: BackupHost, { backup, surveyed, nodes, volumes
   const notes = [
     ...backup.notes,
     ...[...nodes].flatMap(([from, to]) => (from === to ? [] : `node ${to} takes the place of ${from}`)),
-    ...replaced.map(formerDataNote),
+    ...replaced.map((one) =>
+      formerDataNote(
+        one,
+        volumes.some(({ name, copy }) => copy && name === one.name),
+      ),
+    ),
     ...adaptation.notes,
     ...(schedule === undefined ? [] : [`the schedule "${schedule}" continues, with the repository ${location}`]),
   ];
@@ -132,13 +139,18 @@ async function commit({ host, signal }: Job, plan: Plan, places: Relocation["pla
   const handovers = handoversFor(surveyed.saved, [], relocation);
   const claims = [...ofKind(surveyed.saved, "PersistentVolumeClaim").values()];
   const fitted = claims.flatMap((claim) => relocated(claim, relocation) ?? []);
+  const replaced = await readReplaced(host).catch(ignore("data that is not listed stays on its disk", []));
   const transform = await restoreTransform(catalog, surveyed, {
     kept: [
       ...kept.filter((one) => !handovers.some((other) => idOf(other) === idOf(one))),
       ...handovers,
       ...(await chosenClasses(host, surveyed, places)),
     ],
-    keptEntries: [encodeRecord(stateRecord, next), ...(repository ? [repository] : [])],
+    keptEntries: [
+      encodeRecord(stateRecord, next),
+      encodeRecord(replacedRecord, replaced),
+      ...(repository ? [repository] : []),
+    ],
     latestAccess: plan.latest,
     drops: (key) => dropped.has(key.toHex()) || droppedRanges.some((range) => isWithin(range, key)),
     change(object) {

@@ -119,7 +119,7 @@ async function compare(host: BackupHost, source: Source, places: Relocation["pla
   const pool = readAddressPool(poolObjectIn(objects));
   const notes = [
     ...backup.notes,
-    ...replaced.map(formerDataNote),
+    ...replaced.map((one) => formerDataNote(one)),
     ...plan.notes,
     ...[...ofKind(inside, "Service").values()].flatMap((one) => addressNotes(one, pool, isOnLink)),
     ...silentNodeNotes(

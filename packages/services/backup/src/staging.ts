@@ -6,16 +6,16 @@ import { freeBytesAt } from "@revoada/fabric/node";
 import type { RestoredPools } from "@revoada/pod-host/internal/keys";
 import { mapAsync, messageOf } from "@revoada/utils";
 import { writeDurably } from "@revoada/utils/node";
-import { standbyIdAt, standbyKind, standbyPlace, unsoundMark } from "@revoada/workload/internal/objects";
+import { standbyIdAt, standbyPlace, unsoundMark } from "@revoada/workload/internal/objects";
 import { isUnsound, type VolumeEntry, volumePart } from "./core/manifest.ts";
 import type { Place } from "./core/relocation.ts";
-import { replicationStep, type Storage } from "./core/storage.ts";
+import { expectsCopy, type Storage } from "./core/storage.ts";
 import type { RestoreOrder } from "./core/types.ts";
 import { BackupError } from "./errors.ts";
 import type { Job } from "./job.ts";
 import { keepLeftOut, withLeftOut } from "./left-out.ts";
 import type { Lock } from "./lock.ts";
-import { listVolumes, volumesOf } from "./objects.ts";
+import { listVolumes, poolsInUse, volumesOf } from "./objects.ts";
 import type { OpenedBackup } from "./opened-backup.ts";
 import { checkedDirectory } from "./placement.ts";
 import { mustWait, type Targets } from "./targets.ts";
@@ -35,9 +35,7 @@ export async function sweep(job: Job, lock: Lock): Promise<void> {
     const used = volumes.flatMap(({ path }) => path ?? []);
     const live = host.nodes.list().filter(({ isAlive }) => isAlive);
     await Promise.all(live.map(({ name }) => job.ask(name, "sweep", used, { signal }).catch(warn)));
-    // A cluster without standby volumes does not load their code.
-    const { items } = await host.objects.list(standbyKind, { limit: 1, count: false });
-    if (items.length > 0) await (await host.volumes?.pools?.())?.sweep(signal);
+    await (await poolsInUse(host))?.sweep(signal);
   } catch (error) {
     warn(error);
   }
@@ -143,13 +141,14 @@ export async function replicate(
   places: ReadonlyMap<string, Place>,
 ): Promise<readonly string[]> {
   const notes: string[] = [];
-  for (const name of targets.pooled) {
+  for (const [name, dataBytes] of targets.pooled) {
     const { path, storage } = places.get(name) ?? {};
     const id = standbyIdAt(path);
     if (id === undefined || storage === undefined) continue;
-    job.begin(replicationStep(name, storage));
-    const lack = await (await poolsOf(job)).replicate(id, storage.formerPool, job.signal);
-    if (lack !== undefined) notes.push(`warning: ${name} has no standby copy: ${lack}`);
+    const isCopied = expectsCopy(storage, job.host.nodes.list().length);
+    job.begin(isCopied ? `copying ${name} to its standby` : `finishing the pool of ${name}`);
+    const lack = await (await poolsOf(job)).replicate({ id, formerId: storage.formerPool, dataBytes }, job.signal);
+    if (lack !== undefined && isCopied) notes.push(`warning: ${name} has no standby copy: ${lack}`);
   }
   return notes;
 }

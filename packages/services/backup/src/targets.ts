@@ -1,11 +1,11 @@
 /** Decides how each volume of a restore is prepared, and checks that all fit. Changes nothing. */
-import type { PoolRoom, RestoredPools } from "@revoada/pod-host/internal/keys";
-import { ignore } from "@revoada/utils";
-import { parseStandbySettings } from "@revoada/workload/internal/objects";
+import type { PoolRoom } from "@revoada/pod-host/internal/keys";
+import { clusterAllows, ignore } from "@revoada/utils";
+import { isAdjustable } from "@revoada/workload/internal/objects";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import { isUnsound, type VolumeEntry } from "./core/manifest.ts";
-import { bytesNeeded, type Need, type NodeRoom, overfullNotes, whyNoRoom } from "./core/room.ts";
-import { type Storage, storageNotes, storagesFor, type StorageView } from "./core/storage.ts";
+import { type Need, type NodeRoom, overfullNotes, poolBytesOf, whyNoRoom } from "./core/room.ts";
+import { expectsCopy, type Storage, storageNotes, storagesFor, type StorageView } from "./core/storage.ts";
 import type { RestoreOrder } from "./core/types.ts";
 import { BackupError } from "./errors.ts";
 import type { BackupHost } from "./host.ts";
@@ -18,8 +18,8 @@ export type Storages = ReadonlyMap<string, Storage>;
 export interface Targets {
   /** By the names of the volumes that get new data. */
   readonly storages: Storages;
-  /** The standby volumes whose pools are made before the commit. The others are filled from a directory after it. */
-  readonly pooled: ReadonlySet<string>;
+  /** The standby volumes whose pools are made before the commit, with the bytes of their data. The others are filled from a directory after it. */
+  readonly pooled: ReadonlyMap<string, number>;
   readonly notes: readonly string[];
 }
 
@@ -73,27 +73,21 @@ async function askPoolRooms(job: Job, needed: ReadonlySet<string>): Promise<Map<
   return new Map((await Promise.all(answers)).flat());
 }
 
-function requireFit(rooms: readonly NodeRoom[], pools: RestoredPools | undefined): void {
-  const fault = whyNoRoom(rooms, (sizeBytes) => pools?.bytesFor(sizeBytes) ?? 2 * sizeBytes);
-  if (fault !== undefined) throw new BackupError("BACKUP_REFUSED", fault);
-}
-
 /** Only a dry run needs them: a restore says how it went. */
 function standbyNotes(
   rooms: readonly NodeRoom[],
   all: ReadonlyMap<string, PoolRoom>,
   storages: Storages,
-  pools: RestoredPools,
+  nodeCount: number,
 ): readonly string[] {
-  const bytesFor = (sizeBytes: number): number => pools.bytesFor(sizeBytes);
   const spare = new Map([...all].map(([node, room]) => [node, room.spareBytes]));
-  for (const { node, needs } of rooms) spare.set(node, (spare.get(node) ?? 0) - bytesNeeded(needs, bytesFor).pools);
+  for (const { node, needs } of rooms) spare.set(node, (spare.get(node) ?? 0) - poolBytesOf(needs));
   return rooms.flatMap(({ node, needs }) =>
-    needs.flatMap(({ name, sizeBytes }) => {
-      if (sizeBytes === undefined || parseStandbySettings(storages.get(name)?.parameters).copies === 0) return [];
-      const found = [...spare].find(([other, bytes]) => other !== node && bytes > bytesFor(sizeBytes));
+    needs.flatMap(({ name, pool }) => {
+      if (pool === undefined || !expectsCopy(storages.get(name) ?? {}, nodeCount)) return [];
+      const found = [...spare].find(([other, bytes]) => other !== node && bytes > pool.diskBytes);
       if (found === undefined) return `warning: ${name} would have no standby copy: no other node has room for one`;
-      spare.set(found[0], found[1] - bytesFor(sizeBytes));
+      spare.set(found[0], found[1] - pool.diskBytes);
       return [];
     }),
   );
@@ -111,24 +105,33 @@ export async function planTargets(
     return storage === undefined ? [] : { volume, storage, node: volume.node ?? "" };
   });
   const standby = filled.filter(({ storage }) => storage.parameters !== undefined);
+  const elastic = standby.find(
+    ({ storage: { parameters } }) => isAdjustable(parameters) || parameters?.["copies"] === "auto",
+  );
+  if (elastic !== undefined && !clusterAllows(job.host.nodes, "elasticVolumes"))
+    throw new BackupError(
+      "BACKUP_REFUSED",
+      `the class of ${elastic.volume.name} needs the cluster's upgrade to finish: see revoada status`,
+    );
   const pools = standby.length === 0 ? undefined : await job.host.volumes?.pools?.();
   const poolRooms =
     standby.length === 0 ? new Map<string, never>() : await askPoolRooms(job, new Set(standby.map(({ node }) => node)));
   const canPrepare = pools !== undefined;
-  const pooled = new Set(standby.flatMap(({ volume }) => (canPrepare && !mustWait(volume, order) ? volume.name : [])));
+  const prepared = standby.filter(({ volume }) => canPrepare && !mustWait(volume, order));
+  const pooled = new Map(prepared.map(({ volume: { name, copy } }) => [name, copy?.bytes ?? 0]));
   const rooms: NodeRoom[] = [];
   for (const [node, own] of Map.groupBy(filled, (one) => one.node)) {
-    const needs = own.map(({ volume: { name, copy }, storage: { parameters, sizeBytes, isSizeGiven } }): Need => ({
-      name,
-      isSizeGiven,
-      fileBytes: copy?.bytes ?? 0,
-      sizeBytes: parameters && sizeBytes,
-      isStaged: !pooled.has(name),
-    }));
+    const needs = own.map(({ volume: { name, copy }, storage: { parameters, sizeBytes, isSizeGiven } }): Need => {
+      const fileBytes = copy?.bytes ?? 0;
+      const diskBytes = pools?.bytesFor(fileBytes) ?? fileBytes;
+      const pool = parameters && { diskBytes, limitBytes: sizeBytes, isLimitGiven: isSizeGiven };
+      return { name, fileBytes, pool, isStaged: !pooled.has(name) };
+    });
     const freeBytes = await job.ask(node, "room", undefined);
     rooms.push({ node, needs, freeBytes, pools: poolRooms.get(node) });
   }
-  requireFit(rooms, pools);
+  const fault = whyNoRoom(rooms);
+  if (fault !== undefined) throw new BackupError("BACKUP_REFUSED", fault);
   const kept = await Promise.all(filled.map(({ volume }) => leftOutNotes(job, volume, pooled.has(volume.name))));
   const notes = [
     ...storageNotes(storages),
@@ -139,7 +142,9 @@ export async function planTargets(
       : [
           `warning: node ${job.host.nodeName} runs no standby volumes, so the new pools are made and copied only after the pods have stopped`,
         ]),
-    ...(order.dryRun === true && pools !== undefined ? standbyNotes(rooms, poolRooms, storages, pools) : []),
+    ...(order.dryRun === true && pools !== undefined
+      ? standbyNotes(rooms, poolRooms, storages, job.host.nodes.list().length)
+      : []),
   ];
   return { storages, pooled, notes };
 }

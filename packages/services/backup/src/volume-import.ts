@@ -28,7 +28,7 @@ export async function roomForVolumes(host: BackupHost): Promise<number> {
 
 export async function roomForPools({ volumes }: BackupHost): Promise<PoolRoom> {
   const room = await (await volumes?.pools?.())?.room();
-  return room ?? { spareBytes: 0, sharesDisk: false, obstacle: "it runs without standby volumes", formerPools: [] };
+  return room ?? { spareBytes: 0, sharesDisk: false, obstacle: "it runs without standby volumes" };
 }
 
 /** Unpacks an archive straight into a new pool. False if it is needed once more. */

@@ -1,11 +1,20 @@
-import { asStandbyVolume, type ConfigMap, localVolume, standbyIdOf } from "@revoada/workload/internal/objects";
+import {
+  adjustedParameters,
+  asStandbyVolume,
+  type ConfigMap,
+  limitBytesOf,
+  localVolume,
+  noLimitBytes,
+  standbyIdOf,
+  standbyParametersOf,
+} from "@revoada/workload/internal/objects";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
 import { planClaim } from "../src/core/claim-plan.ts";
 import { planNamespace } from "../src/core/namespace-plan.ts";
 import { restoreOrder } from "../src/core/orders.ts";
 import { type Need, type NodeRoom, whyNoRoom } from "../src/core/room.ts";
-import { bytesOf, replicationStep, storagesFor } from "../src/core/storage.ts";
+import { bytesOf, expectsCopy, storagesFor } from "../src/core/storage.ts";
 import type { RestoreOrder } from "../src/core/types.ts";
 import type { Job } from "../src/job.ts";
 import { parseOrder } from "../src/requests.ts";
@@ -14,17 +23,14 @@ import { object } from "./objects.ts";
 
 type Objects = readonly KubernetesObject[];
 
-const bytesFor = (sizeBytes: number) => 2 * sizeBytes + bytesOf("768Mi");
-const pool = (name: string, files: string, size: string, more: Partial<Need> = {}): Need => ({
-  name,
-  fileBytes: bytesOf(files),
-  sizeBytes: bytesOf(size),
-  isSizeGiven: false,
+const bytesFor = (dataBytes: number) => dataBytes + bytesOf("128Mi");
+const directory = (name: string, files: string): Need => ({ name, fileBytes: bytesOf(files), isStaged: true });
+const pool = (name: string, files: string, limit = "256Ti", isLimitGiven = false): Need => ({
+  ...directory(name, files),
+  pool: { diskBytes: bytesFor(bytesOf(files)), limitBytes: bytesOf(limit), isLimitGiven },
   isStaged: false,
-  ...more,
 });
-const directory = (name: string, files: string) => pool(name, files, "0", { sizeBytes: undefined, isStaged: true });
-const poolRoom = (spare: string) => ({ spareBytes: bytesOf(spare), sharesDisk: true, formerPools: [] });
+const poolRoom = (spare: string) => ({ spareBytes: bytesOf(spare), sharesDisk: true });
 const nodeWith = (spare: string, ...needs: Need[]): NodeRoom => ({
   node: "a",
   needs,
@@ -32,61 +38,39 @@ const nodeWith = (spare: string, ...needs: Need[]): NodeRoom => ({
   pools: poolRoom(spare),
 });
 
-/** The needs after the flags of a suggestion. */
-function withFlags(room: NodeRoom, flags: string): NodeRoom {
-  const needs = room.needs.map((need) => {
-    const size = new RegExp(`--size ${need.name}=(\\w+)`).exec(flags)?.[1];
-    if (flags.includes(`--class ${need.name}=local-path`)) return directory(need.name, String(need.fileBytes));
-    return size === undefined ? need : { ...need, sizeBytes: bytesOf(size), isSizeGiven: true };
-  });
-  return { ...room, needs };
-}
-
-describe("a restore is refused, and fits with each set of flags that the refusal names,", () => {
-  test.for([
-    ["if the disk lacks room for a second pool", nodeWith("3Gi", pool("db", "1Mi", "2Gi")), /3.0 GiB.*4.8 GiB/],
-    [
-      "if two pools fit only one by one",
-      nodeWith("4Gi", pool("db", "1Mi", "1Gi"), pool("files", "1Mi", "1Gi")),
-      /5.5 GiB/,
-    ],
-    [
-      "if a pool and a directory fit only one by one",
-      nodeWith("4Gi", pool("db", "1Mi", "1Gi"), directory("logs", "2Gi")),
-      /4.8 GiB/,
-    ],
-    [
-      "if staged files take the room of their pool",
-      nodeWith("5Gi", pool("db", "500Mi", "2Gi", { isStaged: true })),
-      /5.2 GiB/,
-    ],
-    ["if the files far exceed their claim", nodeWith("20Gi", pool("db", "1200Mi", "128Mi")), /1.2 GiB.*128Mi/],
-    [
-      "if the files exceed a size that was given",
-      nodeWith("20Gi", pool("db", "20Mi", "16Mi", { isSizeGiven: true })),
-      /16Mi/,
-    ],
-    ["if only a directory can hold the files", nodeWith("2Gi", pool("db", "1200Mi", "128Mi")), /It fits with --class/],
-    [
-      "if the node has no Btrfs",
-      { ...nodeWith("9Gi", pool("db", "1Mi", "1Gi")), pools: { ...poolRoom("0"), obstacle: "no btrfs" } },
-      /no btrfs/,
-    ],
-  ] as const)("%s", ([, room, numbers]) => {
-    const refusal = whyNoRoom([room], bytesFor) ?? "";
-    expect(refusal).toMatch(numbers);
-    const choices = /It fits with (.*?)(\. |$)/.exec(refusal)?.[1]?.split(", or ") ?? [""];
-    for (const flags of choices) expect(whyNoRoom([withFlags(room, flags)], bytesFor), flags).toBeUndefined();
-  });
+test.for([
+  ["the disk lacks room for the data", nodeWith("1Gi", pool("db", "2Gi")), /1.0 GiB.*2.1 GiB for db.*revoada df$/],
+  ["two pools fit only one by one", nodeWith("2Gi", pool("db", "1Gi"), pool("files", "1Gi")), /2.3 GiB for db, files/],
+  [
+    "a pool and a directory fit only one by one",
+    nodeWith("2Gi", pool("db", "1Gi"), directory("logs", "1Gi")),
+    /2.1 GiB/,
+  ],
+  ["staged files take the room of their pool", nodeWith("2Gi", { ...pool("db", "1Gi"), isStaged: true }), /2.1 GiB/],
+  [
+    "the node has no Btrfs",
+    { ...nodeWith("9Gi", pool("db", "1Mi")), pools: { ...poolRoom("0"), obstacle: "no btrfs" } },
+    /no btrfs.*--class db=local-path$/,
+  ],
+] as const)("a restore is refused if %s", ([, room, message]) => {
+  expect(whyNoRoom([room])).toMatch(message);
 });
+
+test.for([
+  ["1200Mi", "128Mi", false],
+  ["20Mi", "16Mi", true],
+] as const)(
+  "files of %s are refused for a limit of %s, and fit with the one that is named",
+  ([files, limit, isGiven]) => {
+    const refusal = whyNoRoom([nodeWith("20Gi", pool("db", files, limit, isGiven))]);
+    const [, named] = /It fits with --size db=(\w+)$/.exec(refusal ?? "") ?? [];
+    expect(named).toBeDefined();
+    expect(whyNoRoom([nodeWith("20Gi", pool("db", files, named, true))])).toBeUndefined();
+  },
+);
 
 test("a claim that was a little overfull is restored as it was", () => {
-  expect(whyNoRoom([nodeWith("9Gi", pool("db", "200Mi", "128Mi"))], bytesFor)).toBeUndefined();
-});
-
-test("a refusal that no flag can help names the pools that earlier restores have left", () => {
-  const room = { ...nodeWith("1Gi", pool("db", "2Gi", "4Gi")), pools: { ...poolRoom("1Gi"), formerPools: ["old"] } };
-  expect(whyNoRoom([room], bytesFor)).toMatch(/for db\)\. Free space.*discard --pool old$/);
+  expect(whyNoRoom([nodeWith("9Gi", pool("db", "200Mi", "128Mi"))])).toBeUndefined();
 });
 
 const labels = { "compose.revoada.dev/project": "shop" };
@@ -108,6 +92,24 @@ function project(storage: string, storageClassName = "compose-standby-60s"): Obj
   const local = localVolume(claim, undefined, { node: "a", path: "/old" });
   const placement = { id: "old", primary: "a", parameters: { maxLoss: "60s" } };
   return [record, claim, storageClassName === "local-path" ? local : asStandbyVolume(local, placement), standbyClass];
+}
+
+const composeClass = object("storage.k8s.io/StorageClass", "compose", {
+  provisioner: "revoada.dev/standby",
+  parameters: { copies: "auto", adjustable: "true" },
+});
+
+/** A project with Compose's default class. Its request limits nothing. */
+function adjustable(limit?: string, maxLoss?: string): Objects {
+  const annotations = {
+    ...(limit && { "revoada.dev/size-limit": limit }),
+    ...(maxLoss && { "revoada.dev/max-loss": maxLoss }),
+  };
+  const spec = { volumeName: "pvc-data", storageClassName: "compose", resources: { requests: { storage: "5Gi" } } };
+  const claim = object("PersistentVolumeClaim", "shop/data", { spec }, { labels, annotations });
+  const parameters = adjustedParameters({ copies: "auto", adjustable: "true" }, claim);
+  const local = localVolume(claim, undefined, { node: "a", path: "/old" });
+  return [record, claim, asStandbyVolume(local, { id: "old", primary: "a", parameters }), composeClass];
 }
 
 describe.for(["namespace", "claim"])("the restore of a %s", (scope) => {
@@ -146,7 +148,7 @@ describe.for(["namespace", "claim"])("the restore of a %s", (scope) => {
     expect(claim).toMatchObject({ spec: { storageClassName: "local-path" } });
     expect(volume).toMatchObject({ spec: { storageClassName: "local-path", local: { path: "/new" } } });
     expect(standbyIdOf(volume)).toBeUndefined();
-    expect(flags).toMatchObject({ "max-loss": "none" });
+    expect(flags).toMatchObject({ "max-loss": "none", "storage-class": "local-path" });
   });
 
   test("makes a local volume a standby volume", () => {
@@ -157,11 +159,58 @@ describe.for(["namespace", "claim"])("the restore of a %s", (scope) => {
   });
 
   test.for([
+    [undefined, undefined, noLimitBytes],
+    ["20Gi", "60s", bytesOf("20Gi")],
+  ] as const)("keeps the limit %s and the maxLoss %s of a claim", ([limit, maxLoss, limitBytes]) => {
+    const { claim, volume, flags } = restore(adjustable(limit, maxLoss), adjustable(limit, maxLoss));
+    expect([limitBytesOf(volume), standbyParametersOf(volume)["maxLoss"]]).toEqual([limitBytes, maxLoss]);
+    expect(claim?.metadata.annotations?.["revoada.dev/size-limit"]).toBe(limit);
+    expect(flags).toEqual({ size: "1Gi", "max-loss": "1m" });
+  });
+
+  test.for([
+    ["64Mi", bytesOf("64Mi")],
+    ["none", noLimitBytes],
+  ] as const)("with the size %s changes the limit of such a claim, and not its request", ([size, limitBytes]) => {
+    const restored = restore(adjustable("1Gi"), adjustable("1Gi"), { sizes: { "*": size } });
+    expect(restored).toMatchObject({ ...ofSize("5Gi"), flags: { size } });
+    expect(limitBytesOf(restored.volume)).toBe(limitBytes);
+    expect(restored.claim?.metadata.annotations?.["revoada.dev/size-limit"] ?? "none").toBe(size);
+  });
+
+  test("from before a claim's conversion gives it no limit", () => {
+    const { volume, flags } = restore(project("1Gi", "local-path"), adjustable());
+    expect(limitBytesOf(volume)).toBe(noLimitBytes);
+    if (scope === "namespace") expect(flags).toEqual({ size: "none", "max-loss": "none", "storage-class": "compose" });
+  });
+
+  test.for([
+    [{ sizes: { "*": "none" } }, "needs a size"],
     [{ sizes: { "shop/other": "1Gi" } }, "a volume that is restored: shop/data"],
     [{ classes: { "*": "fast" } }, "there is no storageclass fast"],
   ] as const)("refuses the choice %j", ([order, message]) => {
     expect(() => restore(project("1Gi"), project("1Gi"), order)).toThrow(message);
   });
+});
+
+test("a limit that was lowered below the files of the backup goes back, and a maxLoss does not", () => {
+  const large = { ...entry, copy: { bytes: bytesOf("2Gi"), method: "" } };
+  const view = { saved: adjustable(undefined, "60s"), present: adjustable("1Gi"), replacesAll: false };
+  const storage = storagesFor([large], view, {}).get(entry.name);
+  expect(storage).toMatchObject({ limit: "none", sizeBytes: noLimitBytes });
+  expect(storage?.parameters).toEqual({ copies: "auto", adjustable: "true" });
+});
+
+test("a project brings its class, its limit and its maxLoss to a new cluster", () => {
+  const saved = adjustable("20Gi", "60s");
+  const storage = storagesFor([entry], { saved, present: [], replacesAll: false }, {}).get(entry.name);
+  const places = new Map([[entry.name, { node: "b", path: "standby:new", storage }]]);
+  const view = { saved, present: [], nodes: new Map(), places, newUid: () => "uid", wallMs: 0 };
+  const { groups, notes } = planNamespace("shop", view);
+  expect(groups[0]).toEqual([composeClass]);
+  expect(notes).toEqual([]);
+  const volume = groups.flat().find(({ kind }) => kind === "PersistentVolume") as KubernetesObject;
+  expect(standbyParametersOf(volume)).toMatchObject({ limit: "20Gi", maxLoss: "60s" });
 });
 
 test("the restore of a cluster leaves a claim the size that it has grown to", () => {
@@ -182,8 +231,8 @@ describe("a restore of a standby volume", () => {
     return planTargets({ ask, host: { nodes, volumes } } as unknown as Job, [entry], storages, {});
   }
 
-  test("fills its pool before the commit", async () => {
-    expect((await plan("9Gi")).pooled).toEqual(new Set([entry.name]));
+  test("needs room for its data only, and fills its pool before the commit", async () => {
+    expect((await plan("200Mi")).pooled).toEqual(new Map([[entry.name, entry.copy.bytes]]));
   });
 
   test("is refused if its node has no room for the pool", async () => {
@@ -192,8 +241,10 @@ describe("a restore of a standby volume", () => {
 });
 
 test.for([
-  [{}, "copying shop/db to its standby"],
-  [{ copies: "0" }, "finishing the pool of shop/db"],
-] as const)("a restore into a class with the parameters %j says %j", ([parameters, step]) => {
-  expect(replicationStep("shop/db", { parameters })).toBe(step);
+  [{}, 1, true],
+  [{ copies: "0" }, 2, false],
+  [{ copies: "auto" }, 1, false],
+  [{ copies: "auto" }, 2, true],
+] as const)("a restore with the parameters %j on %d machines expects a copy: %s", ([parameters, count, expects]) => {
+  expect(expectsCopy({ parameters }, count)).toBe(expects);
 });

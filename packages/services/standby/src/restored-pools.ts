@@ -1,8 +1,9 @@
 import type { RestoredPools } from "@revoada/pod-host/internal/keys";
 import type { CommandContext } from "./commands/context.ts";
 import { recordPool, replicatePool, sweepPools } from "./commands/prepare.ts";
+import { deleteReplacedPool, listPools } from "./commands/replaced.ts";
 import { holdersOf, type VolumeRecord } from "./core/record.ts";
-import { poolBytesFor } from "./core/space.ts";
+import { diskBytesFor } from "./core/space.ts";
 import type { Holders } from "./node/holders.ts";
 import { fillPool } from "./node/restored-pool.ts";
 
@@ -18,14 +19,13 @@ export function replacedPools(holders: Holders): readonly VolumeRecord[] {
 export function restoredPools(holders: Holders, command: (signal: AbortSignal) => CommandContext): RestoredPools {
   const { pools } = holders.context;
   return {
-    bytesFor: poolBytesFor,
-    room: async () => ({
-      ...((await pools.room?.()) ?? unlimited),
-      formerPools: replacedPools(holders).map(({ id }) => id),
-    }),
+    bytesFor: diskBytesFor,
+    room: async () => (await pools.room?.()) ?? unlimited,
     fill: (id, archive, signal) => fillPool(holders, id, archive, signal),
     record: (order, signal) => recordPool(command(signal), order),
-    replicate: (id, formerId, signal) => replicatePool(command(signal), id, formerId),
+    replicate: (pool, signal) => replicatePool(command(signal), pool),
     sweep: (signal) => sweepPools(command(signal)),
+    list: (signal) => listPools(command(signal)),
+    deleteReplaced: (id, signal) => deleteReplacedPool(command(signal), id),
   };
 }

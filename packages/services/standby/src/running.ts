@@ -4,6 +4,7 @@ import { sessionTimings } from "@revoada/fabric/internal";
 import type { MoveProgress, VolumeLine } from "@revoada/pod-host/internal/client";
 import {
   programsKey,
+  type PoolUsage,
   type RestoredPools,
   type StandbyAccess,
   type StandbyMoveOptions,
@@ -35,6 +36,7 @@ import { refuseLeaveWithWrites, sendLastChanges } from "./node/departure.ts";
 import { gaugeWriter } from "./node/gauges.ts";
 import { standbyMounter } from "./node/mounter.ts";
 import { PointMounts } from "./node/point-mounts.ts";
+import { PoolMeter } from "./node/pool-meter.ts";
 import { localSeeds } from "./node/seeds.ts";
 import { standbyFolder, type StandbyOptions } from "./options.ts";
 import { replacedPools, restoredPools } from "./restored-pools.ts";
@@ -49,6 +51,7 @@ export class RunningStandby implements StandbyAccess {
   readonly node: StandbyNode;
   readonly mounter: VolumeMounter;
   readonly #host: ServiceHost;
+  readonly #meter: PoolMeter;
 
   static async start(host: ServiceHost, options: StandbyOptions): Promise<RunningStandby> {
     const { poolDirectory, bytesPerSecond = defaultBytesPerSecond } = options;
@@ -75,6 +78,7 @@ export class RunningStandby implements StandbyAccess {
   private constructor(host: ServiceHost, node: StandbyNode) {
     this.#host = host;
     this.node = node;
+    this.#meter = new PoolMeter(node.holders, join(host.directory, standbyFolder, "pools"));
     this.mounter = standbyMounter(node.holders, new PointMounts((...call) => this.openPoint(...call)));
     const withdraw = host.metrics.beforeRead?.(gaugeWriter(node.holders));
     if (withdraw !== undefined) whenAborted(host.signal, withdraw);
@@ -85,7 +89,7 @@ export class RunningStandby implements StandbyAccess {
     const records = this.node.holders.records()?.filter(({ isDeleted, isReplaced }) => !isDeleted && !isReplaced) ?? [];
     const former = replacedPools(this.node.holders).map(
       ({ id, claim }) =>
-        `; it has former data of ${claimText(claim)} until you run: revoada volume discard --pool ${id}`,
+        `; it has former data of ${claimText(claim)}. To delete it now, run: revoada volume discard --pool ${id}`,
     );
     if (records.length + former.length === 0) return undefined;
     const primary = records.filter((record) => record.primary === name).length;
@@ -101,13 +105,19 @@ export class RunningStandby implements StandbyAccess {
     return record === undefined ? { copies: [] } : describe(this.#command(this.#host.signal), record);
   }
 
+  poolUsage(): Promise<readonly PoolUsage[]> {
+    return this.#meter.usage();
+  }
+
   move(claim: ClaimName, to: string, signal: AbortSignal, options?: StandbyMoveOptions): AsyncIterable<MoveProgress> {
     return moveStandby(this.#command(signal), claim, to, options);
   }
 
   async requireRoom(id: string, node: string, signal: AbortSignal): Promise<void> {
-    const { sizeBytes } = await requireRecord(this.#command(signal), id);
-    const { refusal } = await this.node.peers.ask(node, { verb: "report", id: "next", sizeBytes });
+    const { peers } = this.node;
+    const record = await requireRecord(this.#command(signal), id);
+    const dataBytes = (await peers.reports([record.primary], record)).get(record.primary)?.usedBytes;
+    const { refusal } = await peers.ask(node, { verb: "report", id: "next", sizeBytes: record.sizeBytes, dataBytes });
     if (refusal !== undefined) refuse(`node ${node}: ${refusal}`);
   }
 

@@ -41,6 +41,11 @@ class LazyStandby implements AsyncDisposable {
     this.#options = options;
   }
 
+  /** False on a node that has never used the service, and so need not load it. */
+  async hasPools(): Promise<boolean> {
+    return existsSync(join((await this.#started).directory, standbyFolder));
+  }
+
   async load(): Promise<RunningStandby> {
     const host = await this.#started;
     const { signal } = this.#end;
@@ -104,7 +109,7 @@ function methodsOf(load: Load): readonly ServiceMethod[] {
   ];
 }
 
-function offersOf(load: Load): readonly ServiceOffer[] {
+function offersOf(load: Load, standby: LazyStandby): readonly ServiceOffer[] {
   return [
     reportsKey.offer(async (...call) => (await load()).node.peers.reports(...call)),
     historiesKey.offer({
@@ -116,6 +121,7 @@ function offersOf(load: Load): readonly ServiceOffer[] {
     }),
     standbyKey.offer({
       describe: async (id) => (await load()).describe(id),
+      poolUsage: async () => ((await standby.hasPools()) ? (await load()).poolUsage() : []),
       requireRoom: async (...call) => (await load()).requireRoom(...call),
       restoredPools: async () => (await load()).restoredPools(),
       snapshot: async (id) => (await load()).snapshot(id),
@@ -142,13 +148,13 @@ export function standbyService(
       return standby;
     },
     async run(host) {
-      if (!existsSync(join(host.directory, standbyFolder))) await untilFirstUse(host);
+      if (!(await standby.hasPools())) await untilFirstUse(host);
       if (!host.signal.aborted) await load();
     },
     failureMessage: "failed to start standby volumes",
     calls: callsOf(standby),
     methods: methodsOf(load),
-    offers: offersOf(load),
+    offers: offersOf(load, standby),
     status: () => standby.running?.status(),
     problems: () => standby.running?.node.problems() ?? [],
     beforeLeave: async () => standby.running?.beforeLeave(),

@@ -84,6 +84,6 @@ test("the points of a restored pool are numbered after those of the former one",
     { ...prepared(), final: "1-1-00000000" },
     recordWith({ id: "former", lastPoint: 12 }),
   );
-  await replicatePool(context, "new", "former");
+  await replicatePool(context, { id: "new", formerId: "former", dataBytes: 0 });
   expect(await readRecord(context.objects, "new")).toMatchObject({ lastPoint: 12 });
 });

@@ -6,8 +6,9 @@ export {
   archiveFilesKey,
   type BackupVolumes,
   backupVolumesKey,
+  type ClaimDirectory,
   type FileOrder,
 } from "../volumes/backup-access.ts";
 export type { ClaimName } from "../volumes/context.ts";
-export type { PoolRoom, RestoredPools } from "../volumes/restored-pools.ts";
-export { type StandbyAccess, standbyKey, type StandbyMoveOptions } from "../volumes/standby-access.ts";
+export type { FilledPool, PoolRoom, RestoredPools } from "../volumes/restored-pools.ts";
+export { type PoolUsage, type StandbyAccess, standbyKey, type StandbyMoveOptions } from "../volumes/standby-access.ts";

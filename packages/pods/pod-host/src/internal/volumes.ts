@@ -5,6 +5,7 @@ export { pack, unpack } from "../volumes/archive.ts";
 export { ClaimHold, holdClaims } from "../volumes/claim-hold.ts";
 export { allStored, claimsOf, readClaim, type Stored, usersOf } from "../volumes/claims.ts";
 export { type ClaimName, claimText, isTrusted, volumeDirectory, type VolumeNode } from "../volumes/context.ts";
+export { claimDirectories } from "../volumes/directories.ts";
 export { VolumeError } from "../volumes/errors.ts";
 export { readPointFiles } from "../volumes/files/of-point.ts";
 export type { FileLine } from "../volumes/files/order.ts";

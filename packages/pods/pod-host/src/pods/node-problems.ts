@@ -27,7 +27,7 @@ export function announcedProblems(
     const pressure = facts.get(nodeProblemKeys.diskPressure);
     if (!isAlive || notReady === shuttingDown) return [];
     if (!notReady && !pressure) return [];
-    const state = notReady ? `cannot start pods: ${notReady}` : `gets no new pods: ${pressure}`;
+    const state = notReady ? `cannot start pods: ${notReady}` : `gets no new pods: ${pressure}. See: revoada df`;
     // A node that joined with a worker's token is not trusted to fail the health of all others.
     const failsHealth = id === self || formation.nodes.get(id)?.limitedTo !== "worker";
     return { ...podsProblem(`node ${name} ${state}`), failsHealth };

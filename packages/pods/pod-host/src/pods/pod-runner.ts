@@ -33,7 +33,7 @@ import { pathFacts } from "../paths/core/network-report.ts";
 import { pathProblems } from "../paths/core/problems.ts";
 import type { NetworkReport } from "../paths/report.ts";
 import type { PolicyMode } from "../policies/policy-mode.ts";
-import type { AddressFit, NetworkPolicyReport, RuntimeReport } from "../programs.ts";
+import type { AddressFit, DiskPlaces, NetworkPolicyReport, RuntimeReport } from "../programs.ts";
 import { isTrusted } from "../volumes/context.ts";
 import { networkDirectory } from "./container-runtime.ts";
 import { FileSystems } from "./file-systems.ts";
@@ -144,6 +144,12 @@ export class PodRunner implements AsyncDisposable {
     if (this.#agent === undefined)
       throw new PodRuntimeError("RUNTIME_UNAVAILABLE", "the node's runtimes have not started");
     await this.#agent.whileFrozen(...call);
+  }
+
+  async diskPlaces(): Promise<DiskPlaces> {
+    const { podPlaces } = await import("./disk-places.ts");
+    const images = this.#runtimes.opened.flatMap(({ runtime }) => runtime.storage?.directory ?? []);
+    return { images, ...(await podPlaces(this.#options.directory, this.#agent?.pods() ?? [])) };
   }
 
   async checkNetwork(signal: AbortSignal): Promise<NetworkReport> {

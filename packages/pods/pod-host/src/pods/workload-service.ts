@@ -26,6 +26,7 @@ export function workloadService(options: WorkloadOptions): ServiceInstance<PodHo
       usesClaim: async (claim) => pods?.usesClaim(claim) ?? true,
       whileFrozen: async (...call) => (await started.promise).pods.whileFrozen(...call),
       checkFreezer: async (selects) => pods?.checkFreezer(selects),
+      diskPlaces: async () => (await started.promise).pods.diskPlaces(),
       networkPolicies: () => pods?.networkPolicies(),
       prepareStop: async () => pods?.prepareStop(),
       prepareLeave: async () => pods?.prepareLeave() ?? (() => undefined),

@@ -130,7 +130,7 @@ async function requireRoom(directory: string, reserveBytes: number): Promise<voi
   const { bsize, bavail, files, ffree } = await statfs(directory);
   // A file system that makes inodes as needed reports none.
   if (bavail * bsize < reserveBytes || (files > 0 && ffree < reserveInodes))
-    throw new VolumeError("VOLUME_COPY_FAILED", `the disk of ${dirname(directory)} is full`);
+    throw new VolumeError("VOLUME_COPY_FAILED", `the disk of ${dirname(directory)} is full (see revoada df)`);
 }
 
 /** A new directory may have inherited ACLs, and would pass them on to all files. With `--acls`, tar removes those that an archive lacks. */

@@ -5,12 +5,26 @@ import type { NodeAgent } from "@revoada/workload/agent";
 import type { ClaimName } from "./context.ts";
 import type { RestoredPools } from "./restored-pools.ts";
 
+/** A directory that a node has provisioned for a claim. */
+export interface ClaimDirectory {
+  readonly path: string;
+  /** As `namespace/name`, from the name of the directory. */
+  readonly claim: string | undefined;
+  /** 0 on a file system that does not record it. */
+  readonly createdMs: number;
+  /** A reset has kept it, and no pod has used it since. */
+  readonly isKept: boolean;
+  /** A restore has unpacked it, and no pod has used it since. */
+  readonly isStaged: boolean;
+}
+
 /** The local volumes of a node. */
 export interface BackupVolumes extends Pick<NodeAgent, "whileFrozen"> {
   /** The parent of their directories. */
   readonly directory: string;
   /** Has a file for each directory that a restore may still delete. The host removes it before a pod uses the directory of that name. */
   readonly stagedMarks: string;
+  directories(): Promise<readonly ClaimDirectory[]>;
   /** The disk space that temporary copies must leave free. */
   readonly reserveBytes: number;
   readonly agents: AgentAccess;

@@ -7,6 +7,7 @@ import { holdClaims } from "./claim-hold.ts";
 import { readClaim } from "./claims.ts";
 import { volumeDirectory, type VolumeNode } from "./context.ts";
 import { newCopy } from "./copies.ts";
+import { claimDirectories } from "./directories.ts";
 import { standbyKey } from "./standby-access.ts";
 
 /** More than the default at which pods are evicted. */
@@ -28,6 +29,7 @@ export function backupVolumes(context: VolumeNode): BackupVolumes | undefined {
     unpack: (chunks, directory, signal, reserve = reserveBytes) => unpack(chunks, directory, signal, reserve),
     directory: volumeDirectory(context, "claims"),
     stagedMarks: stagedMarks(volumeDirectory(context, "claims")),
+    directories: () => claimDirectories(context),
     reserveBytes,
     async replace(claim, target, copy, signal, objects = context.objects) {
       await using hold = await holdClaims({ ...context, objects }, [claim], {

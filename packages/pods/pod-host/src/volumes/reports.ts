@@ -10,6 +10,8 @@ export interface VolumeLine {
   readonly node?: string | undefined;
   readonly path?: string | undefined;
   readonly capacityBytes?: number | undefined;
+  /** True for a standby volume without a limit. It has no `capacityBytes`. */
+  readonly isUnlimited?: boolean | undefined;
   /** What a local volume takes on its disk, if its node measured that in time. */
   readonly usedBytes?: number | undefined;
   /** The standbys of a standby volume. One that has no copy yet has no age. */

@@ -9,10 +9,34 @@ export interface StandbyMoveOptions {
   readonly skipsVerification?: boolean;
 }
 
+/** What a pool takes of its node's disk. The amounts do not overlap. */
+export interface PoolUsage {
+  readonly id: string;
+  /** As `namespace/name`. Absent if the cluster has no record of the pool. */
+  readonly claim?: string | undefined;
+  /** A pool that a restore has replaced, or that no volume uses, counts wholly as set aside. */
+  readonly state: "used" | "replaced" | "unused";
+  readonly dataBytes: number;
+  readonly historyBytes: number;
+  readonly copyBytes: number;
+  readonly setAsideBytes: number;
+  readonly spareBytes: number;
+  /** It has writes that a failover or a repair has set aside. */
+  readonly hasSetAside: boolean;
+  /** False if a measurement has not ended in time. */
+  readonly isMeasured: boolean;
+  /** The directory of its live files. */
+  readonly livePath?: string | undefined;
+  /** The directory that it was filled from, which stays until a standby has the files. */
+  readonly seed?: string | undefined;
+}
+
 /** What `revoada volume` and backups need from the service that keeps standby volumes. */
 export interface StandbyAccess {
   /** What the catalog does not tell about the volume with this id. Needs no quorum, and answers within seconds. */
   describe(id: string): Promise<Partial<VolumeLine>>;
+  /** The pools of this node. Needs no quorum, and answers within seconds. */
+  poolUsage(): Promise<readonly PoolUsage[]>;
   move(claim: ClaimName, to: string, signal: AbortSignal, options?: StandbyMoveOptions): AsyncIterable<MoveProgress>;
   /** Rejects unless a node could make one more pool for the volume with this id. */
   requireRoom(id: string, node: string, signal: AbortSignal): Promise<void>;

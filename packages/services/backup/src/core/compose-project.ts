@@ -2,15 +2,19 @@
 import { isRecord } from "@revoada/utils";
 import {
   type ConfigMap,
+  earlierComposeMaxLoss,
   type Job,
-  localClass,
+  maxLossAnnotation,
   type PersistentVolumeClaim,
+  sizeLimitAnnotation,
   storageClassRef,
 } from "@revoada/workload/internal/objects";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import { kindOf, ofKind } from "./kinds.ts";
 
 export const projectRecordName = "revoada-compose";
+/** The class that Compose gives a claim by default. */
+const composeClass = "compose";
 const projectLabel = "compose.revoada.dev/project";
 /** Those of `compose run`, and of the pods that pull images and copy files. */
 const helperLabels = ["compose.revoada.dev/run", "compose.revoada.dev/helper"];
@@ -20,6 +24,13 @@ const deletedVolumesAnnotation = "compose.revoada.dev/deleted-volumes";
 /** True for the ConfigMap that has a project's settings and the places of its data. */
 export function isProjectRecord(object: KubernetesObject): boolean {
   return kindOf(object) === "ConfigMap" && object.metadata.name === projectRecordName;
+}
+
+/** True for a StorageClass that Compose has made for its projects. */
+export function isComposeClass(object: KubernetesObject): boolean {
+  const { name } = object.metadata;
+  const isOwn = name === composeClass || earlierComposeMaxLoss(name) !== undefined;
+  return isOwn && kindOf(object) === "storage.k8s.io/StorageClass";
 }
 
 /** True for what the next `up` can make again, which is all but the claims. */
@@ -92,16 +103,21 @@ function prefixesOf(record: ConfigMap, claim: string): readonly string[] {
   );
 }
 
-function classSettings(className: string): Readonly<Record<string, string>> {
-  const maxLoss = /^compose-standby-(\d+s)$/.exec(className)?.[1];
-  if (maxLoss !== undefined) return { "max-loss": maxLoss, "storage-class": "none" };
-  const isHistory = className === "compose-history";
-  const named = isHistory || className === localClass ? "none" : className;
-  return { "max-loss": "none", history: isHistory ? "true" : "none", "storage-class": named };
+/** The settings under which `up` leaves a claim as it is. A volume has a claim of its own only while it has one of them. */
+function settingsOf(claim: PersistentVolumeClaim): Readonly<Record<string, string>> {
+  const className = storageClassRef(claim).name;
+  const { [sizeLimitAnnotation]: limit = "none", [maxLossAnnotation]: maxLoss = "none" } =
+    claim.metadata.annotations ?? {};
+  if (className === composeClass) return { size: limit, "max-loss": maxLoss, "storage-class": className };
+  const size = String(claim.spec?.resources?.requests?.["storage"]);
+  const seconds = earlierComposeMaxLoss(className);
+  if (seconds === undefined) return { size, "max-loss": "none", history: "none", "storage-class": className };
+  if (seconds > 0) return { size, "max-loss": `${seconds}s`, "storage-class": "none" };
+  return { size, "max-loss": "none", history: "true", "storage-class": "none" };
 }
 
 /**
- * A project's record, with flags for the claims that a restore gives another size or class than the record was written for. Otherwise the next `up`
+ * A project's record, with flags for the claims that a restore gives another size, `max-loss` or class than the record was written for. Otherwise the next `up`
  * would try to shrink, grow or convert them. Returns the same object if nothing changes.
  */
 export function withClaimSettings(
@@ -110,15 +126,15 @@ export function withClaimSettings(
   after: readonly KubernetesObject[],
 ): ConfigMap {
   const former = ofKind<PersistentVolumeClaim>(before, "PersistentVolumeClaim");
-  const sizeOf = ({ spec }: PersistentVolumeClaim): string => String(spec?.resources?.requests?.["storage"]);
   const added = [...ofKind<PersistentVolumeClaim>(after, "PersistentVolumeClaim")].flatMap(([name, claim]) => {
     const old = former.get(name);
     if (old === undefined || claim.metadata.labels?.[projectLabel] !== record.metadata.namespace) return [];
-    const className = storageClassRef(claim).name;
-    const isSameClass = className === storageClassRef(old).name;
-    if (isSameClass && sizeOf(claim) === sizeOf(old)) return [];
-    // A volume has a claim of its own only while it has one of these settings, so the size is always set.
-    const settings = Object.entries({ size: sizeOf(claim), ...(!isSameClass && classSettings(className)) });
+    const isSameClass = storageClassRef(claim).name === storageClassRef(old).name;
+    const changed = Object.entries(settingsOf(claim)).filter(
+      ([key, value]) => !isSameClass || value !== settingsOf(old)[key],
+    );
+    const keepsOwnClaim = changed.length > 0 && storageClassRef(claim).name === composeClass;
+    const settings = keepsOwnClaim ? [...changed, ["storage-class", composeClass] as const] : changed;
     return prefixesOf(record, claim.metadata.name).flatMap((prefix) =>
       settings.map(([key, value]) => [prefix + key, value]),
     );

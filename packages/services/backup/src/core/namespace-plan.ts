@@ -14,7 +14,7 @@ import {
 } from "@revoada/workload/internal/objects";
 import { counterOf, type KubernetesObject, type OwnerReference, type Pod } from "@revoada/workload/objects";
 import { BackupError } from "../errors.ts";
-import { isProjectRecord, withClaimSettings } from "./compose-project.ts";
+import { isComposeClass, isProjectRecord, withClaimSettings } from "./compose-project.ts";
 import { isLaterRun, mustEnd, removedPod, restartedPod } from "./ending-pods.ts";
 import { handoversFor } from "./images.ts";
 import { kindOf, nameOf, selectorOf, someOf } from "./kinds.ts";
@@ -33,6 +33,7 @@ const rbac = "rbac.authorization.k8s.io";
 export const relatedKinds: readonly string[] = [
   "Namespace",
   "PersistentVolume",
+  "storage.k8s.io/StorageClass",
   definitionKind,
   `${rbac}/ClusterRoleBinding`,
   "nomad.revoada.dev/NomadJob",
@@ -222,14 +223,22 @@ export function planNamespace(namespace: string, given: NamespaceView): Namespac
   const staying = later.filter((one) => !controllerOf(one) && !isInitial(one) && !touched.has(idOf(one))).map(idOf);
   const handovers = handoversFor(view.saved, written, view);
   const lacking = [...new Set(needsOf(namespace, view.saved).map(formatResourceRef))].filter((id) => !present.has(id));
+  // A project has brought its class, and no administrator would create it.
+  const classes = view.saved.filter((one) => isComposeClass(one) && lacking.includes(idOf(one)));
   return {
-    groups: [...groups.map((group) => group.map((one) => reowned(one, all))), ...handovers.map((one) => [one])],
+    groups: [
+      ...classes.map((one) => [one]),
+      ...groups.map((group) => group.map((one) => reowned(one, all))),
+      ...handovers.map((one) => [one]),
+    ],
     ...endings(namespace, view, programs, { written, replaces }),
     replaces,
     notes: [
       ...results.flatMap(({ notes }) => notes),
       ...programs.notes,
-      ...lacking.map((id) => `not restored: ${id}, which belongs to the whole cluster`),
+      ...lacking
+        .filter((id) => !classes.some((one) => idOf(one) === id))
+        .map((id) => `not restored: ${id}, which belongs to the whole cluster`),
       ...(staying.length === 0 ? [] : [`created after the backup, and left in place: ${someOf(staying)}`]),
     ],
   };

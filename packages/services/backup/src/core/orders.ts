@@ -2,7 +2,7 @@
 import { describeValue } from "@revoada/fabric/internal";
 import type { Schema, SchemaBuilder } from "@revoada/service-kit";
 import { dayMs, isRecord } from "@revoada/utils";
-import { bytesOf, minStandbyBytes } from "./storage.ts";
+import { bytesOf, minStandbyBytes, noLimit } from "./storage.ts";
 import type {
   BackupFileOrder,
   BackupOrder,
@@ -53,8 +53,10 @@ function between(v: SchemaBuilder, least: number, most: number) {
 function sizes(v: SchemaBuilder) {
   return v.pipe(
     texts(v),
-    refusing(v, "a size from 16Mi to 256Ti, such as 20Gi", (all: Readonly<Record<string, string>>) =>
-      Object.values(all).find((size) => bytesOf(size) < minStandbyBytes || bytesOf(size) > 2 ** 48),
+    refusing(v, "a size from 16Mi to 256Ti, such as 20Gi, or none", (all: Readonly<Record<string, string>>) =>
+      Object.values(all).find(
+        (size) => size !== noLimit && (bytesOf(size) < minStandbyBytes || bytesOf(size) > 2 ** 48),
+      ),
     ),
   );
 }

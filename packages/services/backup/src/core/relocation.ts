@@ -17,6 +17,7 @@ import { isProjectRecord, withRenamedNodes } from "./compose-project.ts";
 import { kindOf, nameOf } from "./kinds.ts";
 import type { VolumeEntry } from "./manifest.ts";
 import { programKinds } from "./omitted.ts";
+import { untilExpiry } from "./replaced.ts";
 import { claimOfRestoredVolume, type Place, restoredVolume } from "./restored-volume.ts";
 
 const hostnameLabel = "kubernetes.io/hostname";
@@ -99,11 +100,14 @@ export function isSameVolume(one: VolumeEntry, other: VolumeEntry): boolean {
   return one.volume === other.volume && one.uid === other.uid;
 }
 
-/** For a volume that no claim has after the restore. */
-export function formerDataNote({ name, volume, node, path }: VolumeEntry): string {
+/** For a volume that no claim has after the restore. `isReplaced` is true if its claim gets data from the backup. */
+export function formerDataNote({ name, volume, node, path, isProvisioned }: VolumeEntry, isReplaced = true): string {
   const id = standbyIdAt(path);
-  if (id !== undefined)
-    return `no rollback reaches the former data of ${name} or its history. It stays until you run: revoada volume discard --pool ${id}`;
+  const expires = isReplaced && isProvisioned === true;
+  if (id !== undefined) {
+    const stay = expires ? `${untilExpiry}. To delete it now,` : "until you";
+    return `no rollback reaches the former data of ${name} or its history. It stays ${stay} run: revoada volume discard --pool ${id}`;
+  }
   const place = path === undefined ? `its storage system, as ${volume}` : `${path} on ${node ?? "its node"}`;
-  return `the former data of ${name} stays in ${place}`;
+  return `the former data of ${name} stays in ${place}${expires ? ` ${untilExpiry}` : ""}`;
 }

@@ -2,18 +2,22 @@
 import { externalClaimAnnotation, movedVolume } from "@revoada/workload/internal/agent";
 import {
   asStandbyVolume,
+  convertToAnnotation,
   localProvisioner,
   nextStandbyId,
+  noCopyAnnotation,
   type PersistentVolume,
   type PersistentVolumeClaim,
   replacedPoolAnnotation,
+  requestStateAnnotation,
   selectedNodeAnnotation,
+  sizeLimitAnnotation,
   standbyIdAt,
   standbyIdOf,
   withoutStandby,
 } from "@revoada/workload/internal/objects";
 import type { KubernetesObject } from "@revoada/workload/objects";
-import type { Storage } from "./storage.ts";
+import { noLimit, type Storage } from "./storage.ts";
 
 export interface Place {
   readonly node: string;
@@ -25,6 +29,8 @@ export interface Place {
 
 /** They belong to the former class. */
 const classAnnotations = /^volume\.(beta\.)?kubernetes\.io\/storage-(class|provisioner)$/;
+
+const requestAnnotations = [convertToAnnotation, requestStateAnnotation, noCopyAnnotation];
 
 function annotated<T extends KubernetesObject>(
   object: T,
@@ -62,7 +68,7 @@ export function restoredVolume(volume: PersistentVolume, place: Place): Persiste
 
 export function claimOfRestoredVolume(claim: PersistentVolumeClaim, { node, storage }: Place): PersistentVolumeClaim {
   if (storage === undefined) return annotated(claim, { [selectedNodeAnnotation]: node });
-  const { size, className, isClassChanged, parameters } = storage;
+  const { size, limit, className, isClassChanged, parameters } = storage;
   const resources = { ...claim.spec?.resources, requests: { ...claim.spec?.resources?.requests, storage: size ?? "" } };
   const next = {
     ...claim,
@@ -73,5 +79,12 @@ export function claimOfRestoredVolume(claim: PersistentVolumeClaim, { node, stor
     },
     ...(size !== undefined && { status: { ...claim.status, capacity: { storage: size } } }),
   };
-  return annotated(next, { [selectedNodeAnnotation]: node, [externalClaimAnnotation]: parameters && "true" }, storage);
+  const annotations = {
+    [selectedNodeAnnotation]: node,
+    [externalClaimAnnotation]: parameters && "true",
+    ...(limit !== undefined && { [sizeLimitAnnotation]: limit === noLimit ? undefined : limit }),
+    // The controller would otherwise go on with a request that was meant for the former class.
+    ...(isClassChanged && Object.fromEntries(requestAnnotations.map((key) => [key, undefined]))),
+  };
+  return annotated(next, annotations, storage);
 }

@@ -2,7 +2,11 @@
 import { InvalidValueError } from "@revoada/fabric";
 import { parseQuantity } from "@revoada/utils";
 import {
+  adjustedParameters,
+  isAdjustable,
   isLocalClass,
+  limitBytesFor,
+  limitBytesOf,
   localClass,
   parseStandbySettings,
   type PersistentVolume,
@@ -22,17 +26,22 @@ import type { RestoreOrder } from "./types.ts";
 
 /** The key of a size or a class that is given for no claim in particular. */
 const everyClaim = "*";
+/** As a size, it lifts the limit of a claim with an adjustable class. */
+export const noLimit = "none";
 export const minStandbyBytes: number = 16 * 2 ** 20;
 
 export interface Storage {
   /** Present if the claim or the volume gets another. */
   readonly size?: string | undefined;
+  /** The same for a claim of an adjustable class, whose request stays: its limit, or {@link noLimit}. */
+  readonly limit?: string | undefined;
+  /** The limit of a standby volume. */
   readonly sizeBytes: number;
   /** The order has chosen the size. */
   readonly isSizeGiven: boolean;
   readonly className: string;
   readonly isClassChanged: boolean;
-  /** Those of its class, if it is a standby volume. */
+  /** Those that hold for it, if it is a standby volume. */
   readonly parameters?: Readonly<Record<string, string>> | undefined;
   /** The id of the standby volume that the claim has now. */
   readonly formerPool?: string | undefined;
@@ -114,7 +123,26 @@ function classFor(name: string, base: Pair, given: string | undefined, classes: 
   // A claim that no pod has used yet may name a class that does not exist yet either.
   const parameters = given === undefined && !classes.has(own) ? undefined : parametersOf(className, classes);
   if (parameters !== undefined) checkStandby(name, base);
-  return { className, isClassChanged: className !== own, parameters };
+  const adjusted = parameters && claim ? adjustedParameters(parameters, claim) : parameters;
+  return { className, isClassChanged: className !== own, parameters: adjusted };
+}
+
+/** The limit of a claim with an adjustable class. One that was lowered below the backup's files goes back to what it was then. */
+function limitOf(
+  parameters: Readonly<Record<string, string>>,
+  given: string | undefined,
+  { volume: saved }: Pair,
+  fileBytes: number,
+): Pick<Storage, "limit" | "sizeBytes" | "parameters"> {
+  const presentBytes = limitBytesFor(parameters, undefined);
+  const before = saved === undefined ? {} : standbyParametersOf(saved);
+  const goesBack =
+    saved !== undefined && isAdjustable(before) && presentBytes < Math.min(fileBytes, limitBytesOf(saved));
+  const limit = given ?? (goesBack ? (before["limit"] ?? noLimit) : undefined);
+  if (limit === undefined) return { sizeBytes: presentBytes, parameters };
+  const { limit: _former, ...others } = parameters;
+  const next = { ...others, ...(limit !== noLimit && { limit }) };
+  return { limit, sizeBytes: limitBytesFor(next, undefined), parameters: next };
 }
 
 function checkChoices(flag: string, choices: Readonly<Record<string, string>>, names: readonly string[]): void {
@@ -147,16 +175,18 @@ export function storagesFor(
       refuse(`claim ${name} now has no local volume; --skip ${name} restores the rest`);
     const ofClass = classFor(name, base, chosen[name] ?? chosen[everyClaim], classes);
     const given = sizes[name] ?? sizes[everyClaim];
+    const common = { ...ofClass, isSizeGiven: given !== undefined, formerPool: now.volume && standbyIdOf(now.volume) };
+    if (ofClass.parameters !== undefined && isAdjustable(ofClass.parameters))
+      return { ...common, ...limitOf(ofClass.parameters, given, before, copy?.bytes ?? 0) };
+    if (given === noLimit) refuse(`the class ${ofClass.className} needs a size, so ${name} cannot have ${noLimit}`);
     const isTooSmall = ofClass.parameters !== undefined && (copy?.bytes ?? 0) > bytesOf(sizeOf(now));
     const size =
       given ?? largest(sizeOf(base), keepsPresent && !isTooSmall ? undefined : sizeOf(before), requestOf(now));
     const isSame = bytesOf(size) === bytesOf(ofClass.parameters ? capacityOf(base) : sizeOf(base));
     return {
-      ...ofClass,
+      ...common,
       size: isSame && given === undefined ? undefined : size,
       sizeBytes: Math.max(minStandbyBytes, bytesOf(size)),
-      isSizeGiven: given !== undefined,
-      formerPool: now.volume && standbyIdOf(now.volume),
     };
   };
   return new Map(volumes.map((volume) => [volume.name, storageOf(volume)]));
@@ -164,16 +194,18 @@ export function storagesFor(
 
 /** What the operator has not asked for in so many words, or should see confirmed. */
 export function storageNotes(storages: ReadonlyMap<string, Storage>): readonly string[] {
-  return [...storages].flatMap(([name, { size, className, isClassChanged }]) => {
+  return [...storages].flatMap(([name, { size, limit, className, isClassChanged }]) => {
     const changes = [
       ...(size === undefined ? [] : [`the size ${size}`]),
+      ...(limit === undefined ? [] : [limit === noLimit ? "no limit" : `the limit ${limit}`]),
       ...(isClassChanged ? [`the class ${className}`] : []),
     ];
     return changes.length === 0 ? [] : `${name} gets ${changes.join(" and ")}`;
   });
 }
 
-/** What a restore says while a filled pool gets its first snapshot, and any copies of it. */
-export function replicationStep(name: string, { parameters }: Pick<Storage, "parameters">): string {
-  return Number(parameters?.["copies"] ?? 1) === 0 ? `finishing the pool of ${name}` : `copying ${name} to its standby`;
+/** Tells whether a restore is to copy a pool. One with `copies: auto` misses no copy in a cluster of one machine. */
+export function expectsCopy({ parameters }: Pick<Storage, "parameters">, nodeCount: number): boolean {
+  const { copies, isCopyOptional = false } = parseStandbySettings(parameters);
+  return copies > 0 && (nodeCount > 1 || !isCopyOptional);
 }

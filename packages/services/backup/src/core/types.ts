@@ -194,7 +194,7 @@ export interface RestoreOrder extends BackupOrder {
   readonly skip?: readonly string[] | undefined;
   /** The nodes of this cluster that take the place of nodes in the backup, by the names of those. */
   readonly nodes?: Readonly<Record<string, string>> | undefined;
-  /** Quantities such as `20Gi`, by `namespace/claim`. The key `*` stands for the only volume. */
+  /** Quantities such as `20Gi`, or `none` for no limit, by `namespace/claim`. The key `*` stands for the only volume. */
   readonly sizes?: Readonly<Record<string, string>> | undefined;
   /** The names of local or standby classes, by `namespace/claim`. The key `*` stands for all other volumes. */
   readonly classes?: Readonly<Record<string, string>> | undefined;

@@ -16,5 +16,6 @@ export type {
 } from "../core/types.ts";
 export { readClaimBackups } from "../coverage.ts";
 export type { AppPointSource } from "../host.ts";
+export { type DataOnDisks, readDataOnDisks } from "../replaced/report.ts";
 export { readBackupState } from "../store.ts";
 export { codec } from "../stored-entries.ts";

@@ -1,4 +1,4 @@
-/** Puts the copy of a path back, on its machine. It is unpacked beside the present files, which are then set aside and never deleted. */
+/** Puts the copy of a path back, on its machine. It is unpacked beside the present files, which are then set aside. */
 import { constants } from "node:fs";
 import { chmod, chown, lstat, mkdir, open, readdir, readFile, rename, rm, rmdir } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
@@ -20,6 +20,11 @@ const stagePrefix = ".revoada-restore-";
 const formerPrefix = ".revoada-before-restore-";
 /** The entries of a mount point that are not the app's. */
 const notOfApp = /^(lost\+found$|\.revoada-(before-)?restore-)/;
+
+/** Tells whether a path has a name that {@link swapPath} gives to former files. */
+export function isFormerPath(path: string): boolean {
+  return /^\/.*\.(revoada-)?before-restore-\d{8}T\d{6}Z-[\da-f]{4}$/s.test(path);
+}
 
 export interface PathOrder {
   readonly entry: PathEntry;

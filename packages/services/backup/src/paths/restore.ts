@@ -12,6 +12,7 @@ import { restartedPod } from "../core/ending-pods.ts";
 import { nameOf, someOf } from "../core/kinds.ts";
 import { isUnsound, type PathEntry, reportOf, totalBytes, volumePart, withoutVolumes } from "../core/manifest.ts";
 import { holdsPath, namedPath, planPathRestore } from "../core/paths/restore-plan.ts";
+import { untilExpiry } from "../core/replaced.ts";
 import type { BackupReport, RestoreOrder } from "../core/types.ts";
 import { BackupError } from "../errors.ts";
 import type { Job } from "../job.ts";
@@ -20,6 +21,7 @@ import { listObjects, listVolumes } from "../objects.ts";
 import { openBackup, type OpenedBackup } from "../opened-backup.ts";
 import { ProjectLeases, type TakeLock } from "../project-leases.ts";
 import { chooseNodes } from "../placement.ts";
+import { noteReplaced } from "../replaced/store.ts";
 import { sweep, sweptOnFailure } from "../staging.ts";
 import { readBackupState } from "../store.ts";
 import type { PathOrder, PathTarget } from "./import.ts";
@@ -91,7 +93,10 @@ export class PathRestore {
       const call = { signal: lock.signal };
       const former = await this.#on(entry, (node) => job.ask(node, "swap-path", { ...order, mayReplace }, call));
       this.#pending.shift();
-      if (former !== undefined) this.notes.push(`the former files of ${placeOf(entry)} stay in ${former}`);
+      if (former === undefined) continue;
+      const { node = "", path } = entry;
+      await noteReplaced(job.host, [{ name: `${node}:${path}`, uid: `${node}:${path}`, node, place: former }]);
+      this.notes.push(`the former files of ${placeOf(entry)} stay in ${former} ${untilExpiry}`);
     }
     for (const pod of await this.#podsOn(this.entries)) this.#holders.set(pod.metadata.uid, pod);
   }

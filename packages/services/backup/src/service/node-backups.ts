@@ -1,4 +1,4 @@
-/** The service. It watches one key, and loads the code of backups on first use. */
+/** The service. It watches two keys, and loads the code of backups on first use. */
 import type { Protocol, ServiceHost } from "@revoada/fabric";
 import type { ServiceDefinition } from "@revoada/service-kit";
 import { untilRoles } from "@revoada/service-kit/internal";
@@ -6,6 +6,7 @@ import { whenAborted } from "@revoada/utils";
 import type { BackupService } from "../backups.ts";
 import type { BackupStatus } from "../core/types.ts";
 import { onlyVotes } from "../nodes.ts";
+import { replacedRecord } from "../replaced/store.ts";
 import { stateRecord } from "../store.ts";
 import { backupCommand } from "./command.ts";
 import { backupsKey } from "./keys.ts";
@@ -44,7 +45,12 @@ export function nodeBackups(restic: string, started: Promise<BackupNeeds>): Serv
     // Not `runsOn`: the schedule cannot be stopped, and a node that has lost its vote leaves the work to a master.
     async untilUsed(host) {
       await untilRoles(host, () => followsSchedule(host));
-      await stateRecord.untilStored(host);
+      // A restore from a repository that is not configured stores no state.
+      const found = new AbortController();
+      const watching = { ...host, signal: AbortSignal.any([host.signal, found.signal]) };
+      await Promise.race([stateRecord.untilStored(watching), replacedRecord.untilStored(watching)]).finally(() =>
+        found.abort(),
+      );
     },
     async run({ signal }) {
       status = (await open()).follow();

@@ -1,4 +1,5 @@
 import type { VolumeLine } from "@revoada/pod-host/internal/client";
+import { noLimitBytes } from "@revoada/workload/internal/objects";
 import { setAsideKind } from "../core/damage.ts";
 import { holdersOf, type Standby, type VolumeRecord } from "../core/record.ts";
 import type { CommandContext } from "./context.ts";
@@ -22,6 +23,9 @@ export async function describe({ peers, clock }: CommandContext, record: VolumeR
     setAside: [...reports].flatMap(([node, { setAside }]) =>
       setAside.map((path) => ({ node, path, ...(setAsideKind(path) !== "lost" && { isDifference: true }) })),
     ),
+    ...(record.sizeBytes < noLimitBytes
+      ? { capacityBytes: record.sizeBytes }
+      : { capacityBytes: undefined, isUnlimited: true }),
     ...(isAbsent && { state: "missing" }),
     ...(record.move && record.move.to !== record.primary && { reason: `moving to node ${record.move.to}` }),
   };

@@ -39,7 +39,7 @@ export async function discardPool(context: CommandContext, id: string): Promise<
   const isSound = record !== undefined && !record.isSearching && record.outage === undefined;
   if (user !== undefined && (strays.length === 0 || !isSound)) refuse(`persistentvolume ${user} uses the pool ${id}`);
   if (record === undefined && strays.length === 0)
-    throw new VolumeError("VOLUME_NOT_FOUND", `no node that answers has the pool ${id}: see revoada health`);
+    throw new VolumeError("VOLUME_NOT_FOUND", `no node that answers has the pool ${id}: see revoada df`);
   if (user === undefined) await changeRecord(context, id, asDeleted);
   for (const node of strays) await peers.ask(node, { verb: "discard-pool", id, sizeBytes: 0 });
   return `deleting the pool ${id} on ${[...(user === undefined ? named : []), ...strays].join(", ")}; no volume uses it there`;

@@ -1,5 +1,5 @@
 /** Prepares pools for a restore. Until its commit names them in a PersistentVolume, the claims keep their present data. */
-import type { RestoredPools } from "@revoada/pod-host/internal/keys";
+import type { FilledPool, RestoredPools } from "@revoada/pod-host/internal/keys";
 import { allStored, claimText, VolumeError } from "@revoada/pod-host/internal/volumes";
 import { sleepOrThrow } from "@revoada/utils";
 import { usableObject } from "@revoada/workload/internal/controller";
@@ -35,10 +35,10 @@ export async function recordPool(
  * The holders of the pool that is replaced are known to suit its pods. The numbers of its points go on, so that a command which names one of them
  * cannot reach another.
  */
-async function release(context: CommandContext, id: string, formerId: string | undefined): Promise<void> {
+async function release(context: CommandContext, { id, formerId, dataBytes }: FilledPool): Promise<void> {
   const former = formerId === undefined ? undefined : await readRecord(context.objects, formerId);
   const known = former === undefined ? [] : [...former.standbys.map(({ node }) => node), former.primary];
-  const reports = await context.peers.reports(known, await requireRecord(context, id));
+  const reports = await context.peers.reports(known, { ...(await requireRecord(context, id)), dataBytes });
   await changeRecord(context, id, (record) => {
     const { preparation, primary, settings } = record;
     if (preparation === undefined) return record;
@@ -48,22 +48,23 @@ async function release(context: CommandContext, id: string, formerId: string | u
   });
 }
 
-async function whyNoStandby({ nodes, peers }: CommandContext, record: VolumeRecord): Promise<string> {
+async function whyNoStandby(
+  { nodes, peers }: CommandContext,
+  record: VolumeRecord,
+  dataBytes: number,
+): Promise<string> {
   const others = nodes.list().flatMap(({ name }) => (name === record.primary ? [] : name));
-  const refusals = [...(await peers.reports(others, record))].flatMap(([node, { refusal }]) =>
+  const refusals = [...(await peers.reports(others, { ...record, dataBytes }))].flatMap(([node, { refusal }]) =>
     refusal === undefined ? [] : `node ${node}: ${refusal}`,
   );
   return refusals[0] ?? "no other node can keep one";
 }
 
 /** Lets the standbys copy a filled pool. Resolves once they have, or with the reason why none can. Rejects if the primary fails. */
-export async function replicatePool(
-  context: CommandContext,
-  id: string,
-  formerId: string | undefined,
-): Promise<string | undefined> {
+export async function replicatePool(context: CommandContext, pool: FilledPool): Promise<string | undefined> {
+  const { id, dataBytes } = pool;
   const { peers, clock } = context;
-  await release(context, id, formerId);
+  await release(context, pool);
   const heardMs = new Map<string, number>();
   for (; ; await sleepOrThrow(pollMs, context)) {
     const record = await requireRecord(context, id);
@@ -83,7 +84,7 @@ export async function replicatePool(
     const faults = standbys.filter(({ snapshot }) => snapshot !== final).map(({ node }) => faultOf(node));
     if (final === undefined || faults.includes(undefined)) continue;
     if (settings.copies === 0 || faults.length < standbys.length) return undefined;
-    return faults[0] ?? whyNoStandby(context, record);
+    return faults[0] ?? whyNoStandby(context, record, dataBytes);
   }
 }
 
