@@ -16,6 +16,7 @@ import { composeExportCommand } from "./commands/compose-export.ts";
 import { composeCommands } from "./commands/compose.ts";
 import { composeLifeCommands } from "./commands/compose-life.ts";
 import { configCommands } from "./commands/config.ts";
+import { dfCommand } from "./commands/df.ts";
 import { doctorCommand } from "./commands/doctor.ts";
 import { dutyListCommand } from "./commands/duties.ts";
 import { formationExplainCommand, formationProposeCommand, formationSwitchCommand } from "./commands/formation.ts";
@@ -122,6 +123,7 @@ export const commands: readonly CommandSpec[] = [
   watchCommand,
   ...contentCommands,
   ...imageCommands,
+  dfCommand,
   ...volumeCommands,
   ...leaseCommands,
   snapshotSaveCommand,

@@ -11,7 +11,7 @@ export const helpGroups: ReadonlyMap<string, readonly string[]> = new Map([
     "Resources and programs",
     ["compose", "list", "watch", "systemctl", "manifest", "lease", "address", "network-policy"],
   ],
-  ["Data", ["backup", "snapshot", "volume", "image", "content"]],
+  ["Data", ["df", "backup", "snapshot", "volume", "image", "content"]],
   [
     "The cluster",
     [

@@ -66,6 +66,12 @@ describe.skipIf(!canRun)("the restore of a Compose project", { timeout: 300_000 
     const discard = /revoada volume discard --pool \S+/.exec(await sh(`${restore} --namespace paths --replace --yes`));
     expect(await sh(inWeb(`cat ${files}`))).toBe("first\nfirst\nfirst\nsecond\n");
     expect(await sh(`cat ${root}/config.before-restore-*/notes`), "lost write").toBe("second\n");
+    const awaited = /config; goes in 7 days, once a whole backup has all files/;
+    expect(await sh("revoada df")).toMatch(awaited);
+    expect(await sh("revoada backup create >/dev/null; revoada df")).toMatch(/config; goes in 7 days\n/);
+    await expect
+      .poll(() => sh("revoada volume ls"))
+      .toMatch(/MiB on .* replaced of paths\/data .*, once a whole backup/);
 
     await sh(
       `${writeAll("third")}; revoada compose down; revoada backup create; revoada compose up; ${writeAll("last")}`,

@@ -8,6 +8,7 @@ import { programsKey } from "@revoada/pod-host/internal/keys";
 import { askWitness } from "@revoada/utils/runtime";
 import { WitnessedNodes } from "@revoada/workload/rights";
 import { addressService } from "./addresses.ts";
+import { diskUsageService } from "./disk-usage/service.ts";
 import { formationObjectService } from "./formation-objects.ts";
 import { type HostedNode, withFeatures } from "./handle.ts";
 import { incidentService } from "./incidents/service.ts";
@@ -39,6 +40,7 @@ function featuresOf(options: NodeOptions): NodeFeatures {
       addressService(),
       snapshotService(options.snapshots),
       removalService(),
+      diskUsageService(),
     ],
     complete: (set, faces) => addImpliedServices(set, faces, options),
     statusOf: featureStatus,

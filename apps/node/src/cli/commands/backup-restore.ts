@@ -73,7 +73,12 @@ export const restoreCommand: CommandSpec = {
       summary: "restore all but this claim, or this NODE:/PATH",
     },
     { name: "node", value: "OLD=NEW", repeatable: true, summary: "the node that takes the place of one in the backup" },
-    { name: "size", value: "[CLAIM=]SIZE", repeatable: true, summary: "another size for a claim, larger or smaller" },
+    {
+      name: "size",
+      value: "[CLAIM=]SIZE",
+      repeatable: true,
+      summary: "another limit for a claim, larger or smaller, or none",
+    },
     {
       name: "class",
       value: "[CLAIM=]CLASS",

@@ -98,7 +98,7 @@ const discardCommand: CommandSpec = {
   path: ["volume", "discard"],
   summary: "delete the writes that failovers of a claim have set aside, or a pool that no volume uses",
   arguments: [{ name: "CLAIM", required: false }],
-  flags: [{ name: "pool", value: "ID", summary: "as revoada health names it" }, yesFlag, namespaceFlag, ...clientFlags],
+  flags: [{ name: "pool", value: "ID", summary: "as revoada df names it" }, yesFlag, namespaceFlag, ...clientFlags],
   examples: [{ command: "revoada volume discard shop/db", meaning: "the volume itself and its copies stay" }],
   run: async (invocation) => {
     const [claim] = invocation.arguments;

@@ -1,7 +1,11 @@
+import type { Removable } from "@revoada/builtin-services/internal/client";
+import { diskUsage } from "@revoada/builtin-services/internal/methods";
 import { type MoveProgress, type VolumeLine, volumeList, volumeMove } from "@revoada/pod-host/internal/client";
-import { formatAge, formatBytes } from "@revoada/utils";
+import { formatAge, formatBytes, ignore } from "@revoada/utils";
+import type { NodeClient } from "../../client.ts";
 import { CliValueError } from "../../errors.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
+import { renderRemovable } from "../disk-tables.ts";
 import { type Cell, renderTable } from "../output.ts";
 import { ProgressBar } from "../progress.ts";
 import { parseClaim } from "./claim-argument.ts";
@@ -17,7 +21,8 @@ const jsonFlag: FlagSpec = { name: "json", summary: "as --output json" };
 
 function rowOf(line: VolumeLine): readonly Cell[] {
   const { namespace, name, kind = "-", node = "-", capacityBytes, usedBytes, users, state, reason = state } = line;
-  const sizes = [capacityBytes, usedBytes].map((bytes) => (bytes === undefined ? "-" : formatBytes(bytes)));
+  const sizeText = (bytes: number | undefined): string => (bytes === undefined ? "-" : formatBytes(bytes));
+  const sizes = [line.isUnlimited === true ? "no limit" : sizeText(capacityBytes), sizeText(usedBytes)];
   const style = state === "bound" ? "green" : "yellow";
   return [`${namespace}/${name}`, kind, node, ...sizes, users.join(",") || "-", { text: reason, style }];
 }
@@ -58,17 +63,33 @@ function tableOf(volumes: readonly VolumeLine[], paint: Parameters<typeof render
   return renderTable(headings, rows, paint) + (notes.length === 0 ? "" : `\n${notes.join("")}`);
 }
 
+/** The pools that restores have replaced, or that no volume uses. */
+async function formerPoolsOf({ io }: Invocation, node: NodeClient): Promise<readonly Removable[]> {
+  const usage = await diskUsage
+    .call(node.control, { isPoolsOnly: true }, { signal: io.signal })
+    .catch(ignore("the claims are listed without them, as by a daemon of an earlier release"));
+  return usage?.removable.filter(({ pool }) => pool !== undefined) ?? [];
+}
+
 const listCommand: CommandSpec = {
   path: ["volume", "ls"],
-  summary: "list all claims, with the place, size and users of their volumes",
+  summary: "list all claims, with the place, size and users of their volumes, and former pools",
   flags: [{ ...namespaceFlag, summary: "only the claims of this namespace" }, jsonFlag, ...clientFlags],
   examples: [{ command: "revoada volume ls", meaning: "USED is measured on the node of a local volume" }],
   run: onNode(async (invocation, node) => {
-    const answer = await volumeList.call(node.control, undefined, { signal: invocation.io.signal });
-    const volumes = answer.volumes.filter(
-      ({ namespace }) => namespace === (invocation.value("namespace") ?? namespace),
+    const [answer, pools] = await Promise.all([
+      volumeList.call(node.control, undefined, { signal: invocation.io.signal }),
+      formerPoolsOf(invocation, node),
+    ]);
+    const isWanted = (namespace: string | undefined): boolean =>
+      namespace === (invocation.value("namespace") ?? namespace);
+    const volumes = answer.volumes.filter(({ namespace }) => isWanted(namespace));
+    const formerPools = pools.filter(({ source }) => isWanted(source?.split("/")[0]));
+    show(
+      invocation,
+      { volumes, formerPools },
+      (paint) => (volumes.length === 0 ? "no claims\n" : tableOf(volumes, paint)) + renderRemovable(formerPools),
     );
-    show(invocation, { volumes }, (paint) => (volumes.length === 0 ? "no claims\n" : tableOf(volumes, paint)));
   }),
 };
 

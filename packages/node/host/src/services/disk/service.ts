@@ -9,8 +9,8 @@ function problemsOf({ cluster, nodes }: Needs): readonly ServiceProblem[] {
   if (full === undefined) return [];
   const names = full.nodes.map((id) => nodes.list().find((node) => node.id === id)?.name ?? shortId(id)).join(", ");
   const message = full.refusesGrowth
-    ? `new data is refused, because the disk is full on ${names}. Free space there, or delete resources or keys`
-    : `the disk is full on ${names}. Free space there`;
+    ? `new data is refused, because the disk is full on ${names}. Free space there, or delete resources or keys. See: revoada df`
+    : `the disk is full on ${names}. Free space there. See: revoada df`;
   return [{ subject: "disk", message, failsHealth: true }];
 }
 
