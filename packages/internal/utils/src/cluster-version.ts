@@ -14,6 +14,7 @@ export const clusterFeatures = {
   backupPaths: { since: 7, summary: "backups of the machines' paths" },
   namespaceUsers: { since: 7, summary: "a user for each namespace on volumes that move" },
   elasticVolumes: { since: 7, summary: "volumes without a size, and pools that follow their data" },
+  manualFailover: { since: 7, summary: "pods that run on through a cut if their volume has no maxLoss" },
 } as const;
 
 /** The name of a row of {@link clusterFeatures}. */

@@ -12,7 +12,7 @@ import { memoryCatalog } from "@revoada/fabric/memory";
 import { objectCatalog } from "@revoada/fabric/objects";
 import { defaultFormats } from "@revoada/format";
 import { storedObjectCodec } from "@revoada/format/internal";
-import { ifGone, timestamp, toAcceptLoss, toRestore, valueOf } from "@revoada/workload/internal/objects";
+import { describeLoss, ifGone, timestamp, toAcceptLoss, toRestore, valueOf } from "@revoada/workload/internal/objects";
 import type { Pod } from "@revoada/workload/objects";
 import { expect, test, vi } from "vitest";
 import { type Absence, withAbsence } from "../src/incidents/core/absence.ts";
@@ -376,4 +376,20 @@ test.for([
   };
   const [entry] = withPods(withAbsence([], absence, [pod("web-1", "a")]), now);
   expect(withNeeds(entry!, now).needs ?? []).toHaveLength(count);
+});
+
+test("the need of a pod that stays with its volume gives the loss before the command", () => {
+  const remedy = toAcceptLoss({ namespace: "shop", name: "db" });
+  const message = `waiting for node a; ${describeLoss(17_200, true)}, and the volume has no maxLoss. ${remedy}`;
+  const kept = { ...pod("web-1", "a"), status: { conditions: [{ type: "Ready", status: "False", message }] } };
+  const now = {
+    formation: { nodes: new Map() },
+    pods: [{ pod: kept as Pod, createRevision: 1 }],
+    nodes: [],
+    wallMs: 0,
+  };
+  const [entry] = withPods(withAbsence([], absence, [pod("web-1", "a")]), now);
+  expect(withNeeds(entry!, now).needs).toEqual([
+    `The newest copy lacks up to 18 s of writes (more if that machine is only cut off, and still runs its pod). ${remedy}`,
+  ]);
 });

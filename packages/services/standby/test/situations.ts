@@ -50,6 +50,7 @@ export function situation(
     sessionTtlMs: 10_000,
     renewedAgoMs: "a" in reports ? 0 : undefined,
     mayOutlastSession: false,
+    keepsPods: true,
     primaryAwayMs: 0,
     rememberedAgesMs: new Map(),
     lagging: new Set(),

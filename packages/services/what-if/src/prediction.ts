@@ -18,6 +18,8 @@ export interface Outage {
   readonly remedy: string;
   /** The id of another outage of the same prediction that causes this one, such as a program's volume, or `quorum`. */
   readonly causedBy?: string | undefined;
+  /** True for a volume that has a whole copy, and waits only because it has no `maxLoss`. As a risk, it counts as accepted. */
+  readonly isIntended?: boolean | undefined;
   /** The programs and pods that it takes down, as in `Risk.affects` of `@revoada/fabric`. */
   readonly affects?: readonly string[] | undefined;
 }

@@ -11,6 +11,7 @@ import {
 } from "@revoada/fabric";
 import { jsonObjectCodec, memoryCatalog, seededRandom, virtualClock } from "@revoada/fabric/memory";
 import { objectCatalog, privateCatalog } from "@revoada/fabric/objects";
+import { ownVersion } from "@revoada/utils";
 import type { Prediction } from "@revoada/what-if";
 import { workloadDuty } from "@revoada/workload";
 import { sessionKey } from "@revoada/workload/conventions";
@@ -81,7 +82,7 @@ export class TestCluster {
       names.map((name, at) => ({
         ...{ id: idOf(name), name, addresses: [`192.0.2.${at + 1}:7400`], isAlive: !this.dead.has(name) },
         facts: new Map(
-          Object.entries({ name, store: idOf(name).slice(32), version: "0.5.0", ...this.facts.get(name) }),
+          Object.entries({ name, store: idOf(name).slice(32), version: `0.${ownVersion}.0`, ...this.facts.get(name) }),
         ),
       }));
     const members = () =>

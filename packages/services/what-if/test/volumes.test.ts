@@ -8,6 +8,7 @@ import {
   type VolumeAttachment,
 } from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
+import { assess, reportOf } from "../src/risks/report.ts";
 import type { SnapshotSource } from "../src/snapshot.ts";
 import { app, downIn, TestCluster } from "./cluster.ts";
 
@@ -187,7 +188,29 @@ test.each(["b", "c"])("a pod comes back if the standby on %s is one copy behind 
 
 test("a class without maxLoss needs consent", async () => {
   const { outages } = await (await onStandby("0s")).lose("a", copyOfAge(0));
-  expect(outages[0]).toMatchObject({ reason: "needs-consent", cause: expect.stringContaining("no maxLoss") });
+  expect(outages).toMatchObject([
+    { reason: "needs-consent", cause: expect.stringMatching(/up to \d+ s of writes.*no maxLoss/), isIntended: true },
+    { kind: "program", causedBy: "volume/default/data" },
+  ]);
+});
+
+test("the wait of a volume without maxLoss is listed as an accepted risk, and that for an old copy is open", async () => {
+  const riskOf = async (maxLoss: string) => {
+    const prediction = await (await onStandby(maxLoss)).lose("a", copyOfAge(90_000));
+    return reportOf(assess([prediction]), new Map());
+  };
+  expect(await riskOf("0s")).toMatchObject({
+    state: "survives",
+    risks: [{ id: "volume/default/data", isAccepted: true }],
+  });
+  expect(await riskOf("1m")).toMatchObject({ state: "at-risk", risks: [{ isAccepted: false }] });
+});
+
+test("a program that consent would not bring back has an outage of its own", async () => {
+  const cluster = await onStandby("0s");
+  for (const name of ["b", "c"])
+    await cluster.changeNode(name, (node) => ({ ...node, spec: { ...node.spec, unschedulable: true } }));
+  expect(downIn(await cluster.lose("a", copyOfAge(0)))).toContain("program/statefulset/default/db unschedulable");
 });
 
 test("a pod fails with the machine that serves its NFS volume, wherever it runs", async () => {

@@ -19,7 +19,7 @@ async function start() {
   const world = new WorkloadWorld({ random: seededRandom(1), totals: noWorkloadTotals(), directory });
   const operator = new VolumeOperator(world);
   expect(operator.maxLossMs).toBeGreaterThanOrEqual(60_000);
-  const storage = new Storage(world, operator.maxLossMs);
+  const storage = new Storage(world);
   world.startVolumes = (parts) => storage.start(parts);
   await world.found();
   await operator.apply();

@@ -80,8 +80,8 @@ const failoverCommand: CommandSpec = {
   path: ["volume", "failover"],
   summary: "go on with the newest standby copy of a claim whose node is lost",
   details: [
-    "The writes after that copy are lost. If the node returns, it sets them aside. The command says how many",
-    "seconds that would be, and asks.",
+    "The writes after that copy are lost. The command says how many seconds that would be, and asks.",
+    "A node that is only cut off may still run the pod. When it returns, it kills the pod and sets those writes aside.",
   ],
   arguments: [{ name: "CLAIM", required: true }],
   flags: [yesFlag, { name: "accept-loss", summary: "the same as --yes" }, namespaceFlag, ...clientFlags],

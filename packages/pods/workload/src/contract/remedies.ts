@@ -16,6 +16,24 @@ export function toAcceptLoss({ namespace, name }: { readonly namespace: string; 
   return `To go on with the newest copy, run: revoada volume failover ${namespace}/${name} --accept-loss`;
 }
 
+const growth = " (more if that machine is only cut off, and still runs its pod)";
+
+/** What a failover would lose, as a clause. `mayGrow` says that the silent primary may still write. */
+export function describeLoss(lossMs: number | undefined, mayGrow: boolean): string {
+  if (lossMs === undefined)
+    return `the age of the newest copy is unknown${mayGrow ? ", and its pod may still run" : ""}`;
+  return `the newest copy lacks up to ${Math.ceil(lossMs / 1000)} s of writes${mayGrow ? growth : ""}`;
+}
+
+const losses = new RegExp(
+  `the age of the newest copy is unknown(, and its pod may still run)?|the newest copy lacks up to \\d+ s of writes(${RegExp.escape(growth)})?`,
+);
+
+/** Finds the clause of {@link describeLoss} in a message. */
+export function lossIn(message: string): string | undefined {
+  return losses.exec(message)?.[0];
+}
+
 const word = "[a-z0-9][a-z0-9.-]*";
 const anyClaim = { namespace: word, name: word };
 const remedies = new RegExp(`\\. (${ifGone(word)}|${toRestore(anyClaim)}|${toAcceptLoss(anyClaim)})$`);

@@ -24,6 +24,10 @@ const primaryAnnotation = "revoada.dev/primary";
 const historyAnnotation = "revoada.dev/history";
 /** On a standby volume: why no pod can be placed for it now. */
 export const volumeWaitAnnotation: string = "revoada.dev/waits";
+/** On a standby volume: its {@link FailoverRule}. */
+const ruleAnnotation = "revoada.dev/failover";
+/** On a standby volume: present while no pod can have it mounted. */
+const closedAnnotation = "revoada.dev/closed";
 /** On a restored volume: the id of the standby volume that its claim had before. */
 export const replacedPoolAnnotation: string = "revoada.dev/replaced-pool";
 /** On a standby volume: its last failovers that have lost writes, in JSON. */
@@ -41,6 +45,12 @@ const maxCopies = 8;
 /** 5 s to fetch a copy, 10 s between two checks, and 5 s for a check. */
 const fetchAndCheckMs = 20_000;
 const placePrefix = "standby:";
+
+/**
+ * Why the pods of a standby volume stay on a silent primary. `manual`: no failover ever loses writes without consent, so they need no session.
+ * `refused`: this one would need consent, so they are only paused.
+ */
+export type FailoverRule = "manual" | "refused";
 
 /** The parameters of a StorageClass with standby copies. */
 export interface StandbySettings {
@@ -137,6 +147,17 @@ export function primaryOf(volume: PersistentVolume): string | undefined {
   return standbyIdOf(volume) && volume.metadata.annotations?.[primaryAnnotation];
 }
 
+/** Returns why a standby volume does not fail over by itself, or undefined if it may. */
+export function failoverRuleOf({ metadata }: PersistentVolume): FailoverRule | undefined {
+  const rule = metadata.annotations?.[ruleAnnotation];
+  return rule === "manual" || rule === "refused" ? rule : undefined;
+}
+
+/** Tells whether no pod has mounted a standby volume, and none can before the leader opens it. */
+export function isStandbyClosed({ metadata }: PersistentVolume): boolean {
+  return metadata.annotations?.[closedAnnotation] === "true";
+}
+
 /** The nodes on which the pods of a standby volume may run, the best first. */
 export function nodesOfStandby(volume: PersistentVolume): readonly string[] {
   if (standbyIdOf(volume) === undefined) return [];
@@ -208,20 +229,27 @@ export interface StandbyPlacement {
   readonly nodes?: readonly string[] | undefined;
   readonly seed?: string | undefined;
   readonly wait?: string | undefined;
+  readonly failoverRule?: FailoverRule | undefined;
+  readonly isClosed?: boolean | undefined;
   /** Default: those that it has. */
   readonly parameters?: Readonly<Record<string, string>> | undefined;
 }
+
+/** The annotations that the controller writes anew with each decision. */
+const decided = [volumeWaitAnnotation, ruleAnnotation, closedAnnotation];
 
 /** Makes a volume a standby volume in this place. */
 export function asStandbyVolume(volume: PersistentVolume, placement: StandbyPlacement): PersistentVolume {
   const { id, primary, nodes = [primary], seed, wait, parameters = standbyParametersOf(volume) } = placement;
   const { local: _local, hostPath: _hostPath, ...spec } = volume.spec ?? {};
-  const { [volumeWaitAnnotation]: _wait, ...others } = volume.metadata.annotations ?? {};
+  const others = Object.entries(volume.metadata.annotations ?? {}).filter(([key]) => !decided.includes(key));
   const annotations = {
-    ...others,
+    ...Object.fromEntries(others),
     "pv.kubernetes.io/provisioned-by": standbyProvisioner,
     [primaryAnnotation]: primary,
     ...(wait !== undefined && { [volumeWaitAnnotation]: wait }),
+    ...(placement.failoverRule !== undefined && { [ruleAnnotation]: placement.failoverRule }),
+    ...(placement.isClosed === true && { [closedAnnotation]: "true" }),
   };
   const onNodes = { matchExpressions: [{ key: "kubernetes.io/hostname", operator: "In", values: nodes }] } as const;
   const placed = {
@@ -239,7 +267,7 @@ export function asStandbyVolume(volume: PersistentVolume, placement: StandbyPlac
 /** A standby volume without its pool and its marks, which can be given a directory. */
 export function withoutStandby(volume: PersistentVolume): PersistentVolume {
   const { flexVolume: _flexVolume, ...spec } = volume.spec ?? {};
-  const marks = [primaryAnnotation, volumeWaitAnnotation, historyAnnotation, failoversAnnotation];
+  const marks = [primaryAnnotation, ...decided, historyAnnotation, failoversAnnotation];
   const kept = Object.entries(volume.metadata.annotations ?? {}).filter(([key]) => !marks.includes(key));
   return { ...volume, metadata: { ...volume.metadata, annotations: Object.fromEntries(kept) }, spec };
 }

@@ -10,7 +10,7 @@ export { archiveLimitOf } from "../contract/archive-limit.ts";
 export { backupNotice, type BackupNotice, readBackupNotice } from "../contract/backup-notice.ts";
 export { lostJobsAnnotation, needsCopies, writesCopiedCondition } from "../contract/job-copies.ts";
 export { externalClaimAnnotation, movedVolume } from "../contract/local-volume.ts";
-export { parsePatience } from "../contract/patience.ts";
+export { offeredPatienceMs, parsePatience } from "../contract/patience.ts";
 export { defaultUserPolicy } from "../core/agent/user-policy.ts";
 export { displacedPod } from "../core/controllers/displaced-pods.ts";
 export { readObject } from "../core/engine/indexed.ts";

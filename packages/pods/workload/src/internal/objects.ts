@@ -202,7 +202,7 @@ export {
   registeredNode,
   withRuntimeProblem,
 } from "../contract/registered-node.ts";
-export { ifGone, splitRemedy, toAcceptLoss, toRestore } from "../contract/remedies.ts";
+export { describeLoss, ifGone, lossIn, splitRemedy, toAcceptLoss, toRestore } from "../contract/remedies.ts";
 export { restoredDigestsOf, restoredImagesAnnotation } from "../contract/restored-images.ts";
 export {
   claimRange,
@@ -235,6 +235,7 @@ export {
   leastMaxLossMs,
   limitBytesFor,
   limitBytesOf,
+  type FailoverRule,
   lostWritesAnnotation,
   maxLossWarning,
   nextStandbyId,

@@ -1,6 +1,6 @@
 import { dependencyWaitReason } from "../contract/docker-options.ts";
 import { imageWaitReason } from "../contract/image-requests.ts";
-import { splitRemedy } from "../contract/remedies.ts";
+import { lossIn, splitRemedy } from "../contract/remedies.ts";
 import { conditionOf } from "../helpers/conditions.ts";
 import { isPodFinished, isPodReady } from "../helpers/pods.ts";
 import type { ContainerStateTerminated, ContainerStatus, Pod } from "../types/pod.ts";
@@ -40,6 +40,7 @@ export function stateIfLost(pod: Pod): State | undefined {
   if (reason !== "WaitingForSessionEnd") return undefined;
   // Only a wait without an end has a remedy, such as that for a deleted pod which was allowed to outlast its node's session.
   const { remedy } = splitRemedy(message ?? "");
+  if (lossIn(message ?? "") !== undefined) return { phase: "blocked", text: message ?? silent, pod };
   if (remedy !== undefined) return { phase: "blocked", text: `${silent}. ${remedy}`, pod };
   return { phase: "starting", text: message ?? silent, pod };
 }

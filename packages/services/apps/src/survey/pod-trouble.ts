@@ -4,6 +4,7 @@ import {
   conditionIn,
   isInterruption,
   listAt,
+  lossIn,
   numberAt,
   splitRemedy,
   textAt,
@@ -78,7 +79,15 @@ function containerTrouble(container: unknown, subject: string): Trouble | undefi
 export function placementTrouble(pod: unknown, label: string): Trouble | undefined {
   if (textAt(pod, "spec", "nodeName") !== "") return undefined;
   const condition = conditionIn(pod, "PodScheduled", "False");
-  const { cause } = splitRemedy(textAt(condition, "message"));
+  const { cause, remedy } = splitRemedy(textAt(condition, "message"));
+  const loss = remedy && lossIn(cause);
+  if (loss !== undefined)
+    return {
+      type: "wait",
+      link: "volume",
+      message: `${label} waits for its volume: ${loss}. ${remedy}`,
+      needsMachine: true,
+    };
   if (cause === "") return { type: "wait", link: "pod", message: `${label} waits for a machine` };
   const reason = textAt(condition, "reason");
   if (reason === "WaitingForImage") return { type: "slow", link: "pod", message: `${label} waits: ${cause}` };

@@ -1,4 +1,11 @@
-import type { Instance, Program } from "@revoada/workload/internal/objects";
+import {
+  conditionIn,
+  type Instance,
+  lossIn,
+  type Program,
+  splitRemedy,
+  textAt,
+} from "@revoada/workload/internal/objects";
 import type { Trouble } from "./part.ts";
 
 export interface Pod {
@@ -34,8 +41,12 @@ export function error(message: string): Trouble {
   return { type: "error", link: "pod", message };
 }
 
-export function lostTrouble({ row: { node }, isLost }: Pod, label: string): Trouble | undefined {
-  return isLost ? { ...error(`${label} is on ${node}, which does not answer`), cause: `node/${node}` } : undefined;
+export function lostTrouble({ row: { node }, value, isLost }: Pod, label: string): Trouble | undefined {
+  if (!isLost) return undefined;
+  const { cause, remedy } = splitRemedy(textAt(conditionIn(value, "Ready", "False"), "message"));
+  const loss = remedy && lossIn(cause);
+  const consent = loss === undefined ? "" : `; ${loss}. ${remedy}`;
+  return { ...error(`${label} is on ${node}, which does not answer${consent}`), cause: `node/${node}` };
 }
 
 export function activeOf(pods: readonly Pod[]): readonly Pod[] {

@@ -38,9 +38,9 @@ function changeOf<Type extends KubernetesObject>(stored: Stored<Type>, next: Typ
 
 /** A loss is noted in the commit of its failover, from where it reaches the incidents. */
 function placedVolume(volume: PersistentVolume, from: string, decision: Decision, wallMs: number): PersistentVolume {
-  const { record, nodes, wait, lostMs } = decision;
+  const { record, nodes, wait, failoverRule, isClosed, lostMs } = decision;
   const { id, primary, origin } = record;
-  const placed = asStandbyVolume(volume, { id, primary, nodes, wait, seed: origin?.directory });
+  const placed = asStandbyVolume(volume, { id, primary, nodes, wait, failoverRule, isClosed, seed: origin?.directory });
   if (lostMs === undefined) return placed;
   return withFailover(placed, { from, to: primary, atMs: Math.round(wallMs), lostWritesMs: lostMs });
 }
@@ -82,7 +82,7 @@ export function storageChanges(
 }
 
 /** The replacement of such a pod would be on the same node. */
-async function isPinned({ objects }: ControllerContext, pod: Pod): Promise<boolean> {
+export async function isPinned({ objects }: ControllerContext, pod: Pod): Promise<boolean> {
   const owner = controllerOf(pod);
   const stored = owner && (await objects.get(refTo(owner, owner.name, pod.metadata.namespace)));
   const spec = stored?.value["spec"] as { readonly template?: Partial<PodTemplateSpec> } | undefined;

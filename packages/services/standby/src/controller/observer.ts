@@ -1,3 +1,4 @@
+import { clusterAllows } from "@revoada/utils";
 import { type PersistentVolume, singletonAnnotation } from "@revoada/workload/internal/objects";
 import type { Pod } from "@revoada/workload/objects";
 import { chooseStandbys, hasRefused, sharedNodes } from "../core/choice.ts";
@@ -8,7 +9,7 @@ import { recordOf, recordRef } from "../records.ts";
 import type { ControllerContext } from "./context.ts";
 import { endedJobs, storedJob } from "./jobs.ts";
 import { companionsOf, membersFor, volumesServedBy } from "./members.ts";
-import { hasSessionEnded, readEpoch, readSession } from "./session.ts";
+import { hasSessionEnded, readEpoch, readSession, readStranded } from "./session.ts";
 import { Spreader } from "./spreader.ts";
 import { VolumeHistory } from "./volume-history.ts";
 
@@ -49,6 +50,9 @@ export class Observer {
     if (pods.length > 0 || record.outage === undefined)
       history.needsConsent = isScattered ? "no standby has all volumes of its pod" : this.#needsConsent(pods, id);
     const hasEnded = attachedTo !== primary && (await hasSessionEnded(this.#context, record));
+    const keepsPods = clusterAllows(this.#context.nodes, "manualFailover");
+    const isAway = keepsPods && members.get(primary)?.standing !== "alive";
+    const stranded = isAway ? await readStranded(this.#context, record, unfinished) : undefined;
     const askedMs = clock.monotonicMs();
     const asked = record.isSearching ? [...members.keys()] : holdersOf(record);
     const others = await peers.reports(
@@ -69,6 +73,8 @@ export class Observer {
       // Counted from before the reports, as the ages are, so that the age at the last renewal is never understated.
       renewedAgoMs: renewedMs === undefined || history.isTakingOver(renewedMs) ? undefined : askedMs - renewedMs,
       mayOutlastSession,
+      keepsPods,
+      stranded,
       primaryAwayMs: this.#context.awayMs(primary),
       rememberedAgesMs: history.agesMs(record, askedMs),
       lagging: new Set<string>(),

@@ -2,11 +2,20 @@
 import { isFabricError } from "@revoada/fabric";
 import { privateKey } from "@revoada/fabric/objects";
 import { epochKey, sessionKey } from "@revoada/workload/conventions";
-import { parsePatience } from "@revoada/workload/internal/agent";
-import { claimRange, parseClaim, patienceKey, subjectOfKey, workloadKeys } from "@revoada/workload/internal/objects";
+import { offeredPatienceMs, parsePatience } from "@revoada/workload/internal/agent";
+import {
+  claimRange,
+  isSingletonPod,
+  parseClaim,
+  patienceKey,
+  subjectOfKey,
+  workloadKeys,
+} from "@revoada/workload/internal/objects";
 import { objectOf, type Pod } from "@revoada/workload/objects";
 import type { VolumeRecord } from "../core/record.ts";
+import type { StrandedPods } from "../core/situation.ts";
 import type { ControllerContext } from "./context.ts";
+import { isPinned } from "./effects.ts";
 
 export interface Session {
   /** On this node's monotonic clock. Undefined if it has ended. */
@@ -30,19 +39,45 @@ async function uidsOfDeletedPods(context: ControllerContext, { primary, claim }:
   return uids;
 }
 
-export async function hasSessionEnded(context: ControllerContext, record: VolumeRecord): Promise<boolean> {
-  const { catalog, signal } = context;
-  if ((await catalog.get(privateKey(workloadKeys, sessionKey(record.primary)), { signal })) !== undefined) return false;
-  return (await uidsOfDeletedPods(context, record)).length === 0;
+/** Tells whether the primary has a session. */
+export async function hasSession(
+  { catalog, signal }: Pick<ControllerContext, "catalog" | "signal">,
+  { primary }: VolumeRecord,
+): Promise<boolean> {
+  return (await catalog.get(privateKey(workloadKeys, sessionKey(primary)), { signal })) !== undefined;
 }
 
-async function hasPatientPod(context: ControllerContext, record: VolumeRecord, pods: readonly Pod[]): Promise<boolean> {
+export async function hasSessionEnded(context: ControllerContext, record: VolumeRecord): Promise<boolean> {
+  return !(await hasSession(context, record)) && (await uidsOfDeletedPods(context, record)).length === 0;
+}
+
+/** The longest time by which the primary has recorded that a pod of the volume outlasts its session. */
+async function patienceMsOf(context: ControllerContext, record: VolumeRecord, pods: readonly Pod[]): Promise<number> {
   const { catalog, signal } = context;
   const stored = await catalog.get(privateKey(workloadKeys, patienceKey(record.primary)), { signal });
-  if (stored === undefined) return false;
+  if (stored === undefined) return 0;
   const patience = parsePatience(stored.value);
   const uids = [...pods.map(({ metadata }) => metadata.uid ?? ""), ...(await uidsOfDeletedPods(context, record))];
-  return uids.some((uid) => (patience.get(uid) ?? 0) > 0);
+  return Math.max(0, ...uids.map((uid) => patience.get(uid) ?? 0));
+}
+
+/** Reads what the volume's pods on a primary that is away can still do. */
+export async function readStranded(
+  context: ControllerContext,
+  record: VolumeRecord,
+  pods: readonly Pod[],
+): Promise<StrandedPods> {
+  const own = pods.filter(({ spec }) => spec.nodeName === record.primary);
+  const wanted = own.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+  const isHeld = await hasSession(context, record);
+  const patienceMs = await patienceMsOf(context, record, own);
+  return {
+    hasSession: isHeld,
+    mayRunOn: patienceMs > 0 || !own.every(isSingletonPod),
+    isEndless: patienceMs === Infinity,
+    asksToStay: wanted.some((pod) => offeredPatienceMs(pod) === Infinity),
+    isPinned: (await Promise.all(wanted.map((pod) => isPinned(context, pod)))).includes(true),
+  };
 }
 
 function unlessEnded(error: unknown): undefined {
@@ -56,7 +91,7 @@ export async function readSession(
   pods: readonly Pod[],
 ): Promise<Session> {
   const { catalog, clock, signal, sessionTtlMs } = context;
-  const isPatient = await hasPatientPod(context, record, pods);
+  const isPatient = (await patienceMsOf(context, record, pods)) > 0;
   const stored = await catalog.get(privateKey(workloadKeys, sessionKey(record.primary)), { signal });
   const lease = stored?.lease && (await catalog.leases.timeToLive(stored.lease, { signal }).catch(unlessEnded));
   if (!lease) return { renewedMs: undefined, mayOutlastSession: isPatient };

@@ -1,8 +1,9 @@
 /** The next record of a volume, and where its pods may run. */
 import { isFromFuture } from "@revoada/utils";
+import type { FailoverRule } from "@revoada/workload/internal/objects";
 import { withoutFinished, withStandbys } from "./choice.ts";
 import { isDamaged, isFailing } from "./copies.ts";
-import { type Succession, withSuccession } from "./failover.ts";
+import { failoverRuleOf, type Succession, withSuccession } from "./failover.ts";
 import { withHistory } from "./history.ts";
 import { withJobs } from "./jobs.ts";
 import { inheritedBound, withLossBounds } from "./loss-bound.ts";
@@ -18,6 +19,9 @@ export interface Decision extends Succession {
   readonly nodes: readonly string[];
   /** Why no new pod is placed. */
   readonly wait: string | undefined;
+  readonly failoverRule?: FailoverRule | undefined;
+  /** No pod has the volume mounted, and none can before the next decision. */
+  readonly isClosed?: boolean;
 }
 
 function withReportedCopy(record: VolumeRecord, standby: Standby, { reports, wallMs }: Situation): Standby {
@@ -100,11 +104,15 @@ export function decide(before: VolumeRecord, situation: Situation): Decision {
   const wait = whyWaiting(record, situation);
   // A search stops no pod that runs.
   const waitingOn = record.isSearching ? (situation.attachedTo ?? record.primary) : record.primary;
+  // The pods that keep a volume must not count as immovable, or they would wait for the removal of their node.
+  const isConfined = wait !== undefined && record.outage?.isKept !== true;
   return {
     record: { ...record, problems: problemsOf(record, situation) },
     lostMs,
     lostJobs,
-    nodes: wait === undefined ? nodesFor(record, before.primary, situation) : [waitingOn],
+    nodes: isConfined ? [waitingOn] : nodesFor(record, before.primary, situation),
     wait,
+    failoverRule: failoverRuleOf(record, situation),
+    isClosed: situation.keepsPods && !record.isSearching && (record.origin ?? record.final) !== undefined,
   };
 }

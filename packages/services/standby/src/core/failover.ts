@@ -1,4 +1,5 @@
 /** When a standby becomes the primary. */
+import type { FailoverRule } from "@revoada/workload/internal/objects";
 import { isDamaged, reportedAgeMs, takesPods } from "./copies.ts";
 import { jobsLostBy, whyJobsNeedConsent } from "./jobs.ts";
 import { awaitsPrimary, provenLossMs } from "./loss-bound.ts";
@@ -87,13 +88,21 @@ function hasStopped(record: VolumeRecord, situation: Situation): boolean {
   return state === "silent" && situation.hasSessionEnded && situation.attachedTo !== record.primary;
 }
 
-/** The primary wrote nothing after the outage was first seen, so the loss does not grow while the volume waits. */
-function outageOf(record: VolumeRecord, heirs: readonly Standby[], situation: Situation): Outage {
-  const snapshot = heirs[0]?.snapshot;
-  if (snapshot === undefined) return record.outage ?? {};
-  if (record.outage?.snapshot === snapshot && record.outage.lossMs !== undefined) return record.outage;
+/** The outage as if the primary had written until now. */
+function measuredOutage(record: VolumeRecord, heirs: readonly Standby[], situation: Situation): Outage {
   const ages = heirs.flatMap(({ node }) => reportedAgeMs(record, node, situation) ?? []);
-  return { snapshot, lossMs: ages.length === 0 ? undefined : Math.ceil(Math.min(...ages)) };
+  return { snapshot: heirs[0]?.snapshot, lossMs: ages.length === 0 ? undefined : Math.ceil(Math.min(...ages)) };
+}
+
+/** A primary that has stopped wrote nothing after the outage was first seen, so the loss does not grow while the volume waits. */
+function outageOf(record: VolumeRecord, heirs: readonly Standby[], situation: Situation, isKept: boolean): Outage {
+  // What was measured while the pods had the volume proves nothing once they have stopped.
+  const known = isKept || record.outage?.isKept !== true ? record.outage : undefined;
+  const isSameCopy = heirs.length === 0 || (known?.snapshot === heirs[0]?.snapshot && known?.lossMs !== undefined);
+  const { snapshot, lossMs } = isSameCopy ? (known ?? {}) : measuredOutage(record, heirs, situation);
+  if (!isKept) return { snapshot, lossMs };
+  const mayGrow = situation.stranded?.mayRunOn === true && record.final === undefined;
+  return { snapshot, lossMs, isKept, mayGrow: mayGrow || undefined };
 }
 
 /** A failover would then give up writes, and bring nothing back. */
@@ -112,10 +121,41 @@ export function whyLossIsRefused(record: VolumeRecord, situation: Situation): st
   const node = failoverCandidates(record, situation)[0]?.node ?? "";
   const damage = situation.reports.get(node)?.damage;
   if (damage !== undefined) return `the copy on node ${node} is damaged: ${describeDamage(damage)}`;
-  if (maxLossMs === 0) return "its class has no maxLoss";
+  if (maxLossMs === 0) return "the volume has no maxLoss";
   if (record.isStopping) return "the node was shut down, and is expected back";
   if (lossMs === undefined || lossMs > maxLossMs) return `maxLoss is ${maxLossMs / 1000} s`;
   return whyNoneCouldRun(record, situation) ?? situation.needsConsent ?? whyJobsNeedConsent(record, situation);
+}
+
+/** Returns why the pods of a volume stay on a silent primary, or undefined if a failover may replace them. */
+export function failoverRuleOf(record: VolumeRecord, situation: Situation): FailoverRule | undefined {
+  const { keepsPods, needsConsent, stranded } = situation;
+  if (keepsPods && (record.settings.maxLossMs === 0 || needsConsent !== undefined)) return "manual";
+  if (stranded === undefined || stranded.asksToStay || primaryState(record, situation) !== "silent") return undefined;
+  // The node has not heard that the volume has got a `maxLoss`.
+  if (stranded.isEndless) return "refused";
+  const outage = measuredOutage(record, failoverCandidates(record, situation), situation);
+  const isRefused = outage.snapshot === undefined || whyLossIsRefused({ ...record, outage }, situation) !== undefined;
+  return isRefused ? "refused" : undefined;
+}
+
+/** Tells whether the volume waits for an operator while the pods of its primary still have it. */
+function isKeptByPods(record: VolumeRecord, situation: Situation): boolean {
+  if (situation.stranded?.hasSession !== false || primaryState(record, situation) !== "silent") return false;
+  const hasCopy = record.standbys.some(({ snapshot }) => snapshot !== undefined);
+  return hasCopy && !hasStopped(record, situation) && failoverRuleOf(record, situation) !== undefined;
+}
+
+/** Tells whether a failover would take the volume from pods that can run nowhere else. */
+export function isTiedToPrimary({ primary, outage }: VolumeRecord, { members, stranded }: Situation): boolean {
+  const hasPlace = members.values().some(({ name, fitsPods }) => name !== primary && fitsPods);
+  return outage?.isKept === true && (stranded?.isPinned === true || !hasPlace);
+}
+
+/** The most that going on with a copy loses now. */
+function lossNowMs(record: VolumeRecord, heirs: readonly Standby[], situation: Situation): number {
+  const lossMs = record.outage?.mayGrow ? measuredOutage(record, heirs, situation).lossMs : provenLossMs(record);
+  return lossMs ?? Math.max(1, Math.ceil(situation.wallMs - (heirs[0]?.atMs ?? 0)));
 }
 
 /** Hands the volume to a standby if that loses nothing, or no more than is allowed. Otherwise records what it would lose. */
@@ -125,17 +165,23 @@ export function withSuccession(before: VolumeRecord, situation: Situation): Succ
   const heirs = failoverCandidates(before, situation);
   const [heir] = heirs;
   const isWhole = heir !== undefined && heir.snapshot === before.final && !isDamaged(situation, heir.node);
-  if (isWhole || !hasStopped(before, situation))
+  const isKept = isKeptByPods(before, situation);
+  if (isWhole || !(isKept || hasStopped(before, situation)))
     return { record: { ...before, outage: undefined, isLossAccepted: false } };
-  const outage = outageOf(before, heirs, situation);
-  // The consent was given for another copy.
-  const isLossAccepted = before.isLossAccepted && outage.snapshot === before.outage?.snapshot;
+  const outage = outageOf(before, heirs, situation, isKept);
+  // A consent holds for one copy. A primary that is only cut from the leader may have sent a later one since.
+  const order = compareSnapshots(outage.snapshot, before.outage?.snapshot);
+  const isAccepted = outage.snapshot === before.outage?.snapshot || (before.outage?.isKept === true && order > 0);
+  const isLossAccepted = before.isLossAccepted && isAccepted;
   const record = { ...before, outage, isLossAccepted };
   // Without a pod nothing is gained, and the primary may return.
   const isAllowed =
-    situation.hasPods && whyLossIsRefused(record, situation) === undefined && !awaitsPrimary(record, situation);
-  if (heir === undefined || !(isAllowed || isLossAccepted)) return { record };
-  const lostMs = provenLossMs(record) ?? Math.max(1, Math.ceil(situation.wallMs - (heir.atMs ?? 0)));
+    !isKept &&
+    situation.hasPods &&
+    whyLossIsRefused(record, situation) === undefined &&
+    !awaitsPrimary(record, situation);
+  if (heir === undefined || !(isAllowed || isLossAccepted) || isTiedToPrimary(record, situation)) return { record };
+  const lostMs = lossNowMs(record, heirs, situation);
   const lostJobs = jobsLostBy(record, heir.snapshot);
   const jobs = record.jobs?.filter((job) => !lostJobs.includes(job));
   const untoldLossMs = (record.untoldLossMs ?? 0) + lostMs;

@@ -23,7 +23,7 @@ const driftFactor = 1.05;
 /** True if a Job of the namespace can have written something that a failover would lose. */
 export function tracksJobs({ settings, standbys, outage, isSearching, isDeleted }: VolumeRecord): boolean {
   const copies = settings.isCopyOptional ? standbys.length : settings.copies;
-  return copies > 0 && outage === undefined && !isSearching && !isDeleted;
+  return copies > 0 && (outage === undefined || outage.mayGrow === true) && !isSearching && !isDeleted;
 }
 
 export function isSameRun(one: Pick<EndedJob, "uid" | "run">, other: Pick<EndedJob, "uid" | "run">): boolean {

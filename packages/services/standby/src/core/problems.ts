@@ -1,8 +1,8 @@
 /** What people are told about a volume. The texts are stored, so they hold nothing that changes by the second. */
-import { noLimitBytes, toAcceptLoss, toRestore } from "@revoada/workload/internal/objects";
+import { describeLoss, ifGone, noLimitBytes, toAcceptLoss, toRestore } from "@revoada/workload/internal/objects";
 import { isCurrent, isDamaged, isFailing, staleAfterMs, takesPods } from "./copies.ts";
 import { copiesPath, damageProblems, setAsideKind } from "./damage.ts";
-import { whyLossIsRefused } from "./failover.ts";
+import { isTiedToPrimary, whyLossIsRefused } from "./failover.ts";
 import { historyNotices } from "./history.ts";
 import { awaitsPrimary, primaryWaitMs, provenLossMs } from "./loss-bound.ts";
 import { holdersOf, type Problem, type Standby, standbyOn, type VolumeRecord } from "./record.ts";
@@ -39,15 +39,16 @@ export function whyWaiting(record: VolumeRecord, situation: Situation): string |
     return `node ${record.primary} cannot make the pool of ${nameOf(record)}: ${obstacle}`;
   const absence = describeAbsence(record, situation);
   if (!record.standbys.some(({ node, snapshot }) => snapshot !== undefined && isWilling(situation, node)))
-    return `${absence}; no copy can be reached. ${toRestore(claim)}`;
+    return `${absence}; no copy can be reached. ${outage.isKept ? ifGone(record.primary) : toRestore(claim)}`;
+  if (isTiedToPrimary(record, situation))
+    return `${absence}; no other node can run its pods. ${ifGone(record.primary)}`;
   const delay = `a standby takes over by itself once the node has been missing for ${primaryWaitMs / 60_000} minutes`;
-  const reason = whyLossIsRefused(record, situation) ?? (awaitsPrimary(record, situation) ? delay : undefined);
+  const reason =
+    whyLossIsRefused(record, situation) ??
+    (outage.isKept ? "its pod is not known to have stopped" : undefined) ??
+    (awaitsPrimary(record, situation) ? delay : undefined);
   if (reason === undefined) return undefined;
-  const lossMs = provenLossMs(record);
-  const loss =
-    lossMs === undefined
-      ? "the age of the newest copy is unknown"
-      : `the newest copy lacks up to ${Math.ceil(lossMs / 1000)} s of writes`;
+  const loss = describeLoss(provenLossMs(record), outage.mayGrow === true);
   return `${absence}; ${loss}, and ${reason}${describeNewerCopy(record, situation)}. ${toAcceptLoss(claim)}`;
 }
 

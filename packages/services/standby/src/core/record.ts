@@ -23,12 +23,16 @@ export interface Standby {
   readonly isLost?: boolean | undefined;
 }
 
-/** The primary has stopped, and may have writes that no copy has. */
+/** The primary has stopped or lost its session, and may have writes that no copy has. */
 export interface Outage {
   /** The newest copy that can be reached. */
   readonly snapshot?: string | undefined;
   /** The most that going on with it loses. Absent if no node has measured it. */
   readonly lossMs?: number | undefined;
+  /** The pods of the primary still have the volume, and only an operator takes it from them. */
+  readonly isKept?: boolean | undefined;
+  /** They may run without a session, so `lossMs` holds only for a machine that is off. */
+  readonly mayGrow?: boolean | undefined;
 }
 
 /** An operator's move. */
@@ -235,6 +239,8 @@ const parseStandby = fieldsOf((fields) => ({
 const parseOutage = fieldsOf((fields) => ({
   snapshot: fields.optional("snapshot", parseSnapshotName),
   lossMs: fields.optional("lossMs", amount),
+  isKept: fields.boolean("isKept", false) || undefined,
+  mayGrow: fields.boolean("mayGrow", false) || undefined,
 }));
 
 const parseMove = fieldsOf((fields) => ({

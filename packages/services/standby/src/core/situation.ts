@@ -47,6 +47,20 @@ export interface Jobs {
   exists(job: JobRun): boolean;
 }
 
+/** The pods on a primary that is away. */
+export interface StrandedPods {
+  /** The primary's session had not ended before the reports were made. */
+  readonly hasSession: boolean;
+  /** One may write after the session's end. */
+  readonly mayRunOn: boolean;
+  /** The node has recorded that one does so without a limit. */
+  readonly isEndless: boolean;
+  /** The controllers offer that to one, because they would never replace it. */
+  readonly asksToStay: boolean;
+  /** The template of one names the node. */
+  readonly isPinned: boolean;
+}
+
 /** All that a decision about one volume rests on, beside its record. */
 export interface Situation {
   readonly members: ReadonlyMap<string, Member>;
@@ -62,6 +76,10 @@ export interface Situation {
   readonly renewedAgoMs: number | undefined;
   /** The primary is silent, and its pods may write for longer than `sessionTtlMs` after the last renewal. */
   readonly mayOutlastSession: boolean;
+  /** All members know that pods stay with a volume whose failover needs consent. */
+  readonly keepsPods: boolean;
+  /** Present while the primary is not alive, if `keepsPods`. */
+  readonly stranded?: StrandedPods | undefined;
   /** For how long this leader has seen the primary as not alive. */
   readonly primaryAwayMs: number;
   /** By standby, the age of its copy according to an earlier report. */

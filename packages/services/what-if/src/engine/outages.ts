@@ -1,7 +1,7 @@
 import type { Forecast, Outage } from "../prediction.ts";
 
 /** Why something stays down. */
-export type Obstacle = Pick<Outage, "reason" | "cause" | "remedy" | "causedBy">;
+export type Obstacle = Pick<Outage, "reason" | "cause" | "remedy" | "causedBy" | "isIntended">;
 
 /** Collects the outages of one prediction. */
 export class Outages {

@@ -1,11 +1,14 @@
 /** What becomes of the pods that a loss affects. */
+import { whyNotOn } from "@revoada/workload/internal/agent";
 import {
+  isPodActive,
   isSingletonPod,
   missingImages,
   type Node,
   runtimeOfPod,
   uncheckedImage,
 } from "@revoada/workload/internal/objects";
+import type { Pod } from "@revoada/workload/objects";
 import type { ProgramForecast } from "../prediction.ts";
 import type { PlacedPod } from "./baseline.ts";
 import { whyDown } from "./causes.ts";
@@ -90,8 +93,26 @@ function isPinned({ pod, program }: Move, { reason, cause }: Obstacle): boolean 
   return selectsNodes || cause.includes("template names it") || program.face === "nomad";
 }
 
+/** Present if a pod would fit on no remaining node, together with the pods that share its volumes. */
+function lackOfRoom({ index, nodes: members }: World, { pod, node }: Move): Obstacle | undefined {
+  const all = Array.from(index.ofKind<Pod>("Pod"), ({ object }) => object).filter(isPodActive);
+  const ids = volumeIdsOf(pod);
+  const group = all.filter((one) => one.spec.nodeName === node && volumeIdsOf(one).some((id) => ids.includes(id)));
+  const nodes = members.flatMap(({ name, isAlive }) => (isAlive && index.usable<Node>({ kind: "Node", name })) || []);
+  const others = all.filter((one) => !group.includes(one));
+  const reasons = nodes.map(({ metadata }) => whyNotOn(metadata.name, group, { nodes, others, index }));
+  if (group.length === 0 || reasons.length === 0 || reasons.includes(undefined)) return undefined;
+  return {
+    reason: "unschedulable",
+    cause: `it would fit on no other node, also after a failover (${reasons[0]})`,
+    remedy: "lower the requests of programs, relax its constraints, or add a machine",
+  };
+}
+
 function obstacleOf(run: DryRun, move: Move, outages: Outages): Obstacle {
   const inherited = outages.inherited("quorum", ...volumeIdsOf(move.pod)) ?? lostFileServer(run.world, move.pod);
+  // What neither consent nor a planned move would mend must not hide behind that wait.
+  if (inherited?.reason === "needs-consent") return lostPath(outages, move) ?? lackOfRoom(run.world, move) ?? inherited;
   if (inherited !== undefined) return inherited;
   const obstacle = whyDown(run, move);
   // Who accepts a path because all machines mount it expects the program to move, so only a pin is a part of that risk.

@@ -4,6 +4,7 @@ import { claimRefsOf } from "@revoada/workload/internal/controller";
 import {
   controllerOf,
   fencingAnnotation,
+  ifGone,
   isReclaimable,
   nodeOfClaim,
   nodeOfVolume,
@@ -25,6 +26,9 @@ import { isOutsideAddress } from "./file-servers.ts";
 import type { Move } from "./moves.ts";
 import type { Obstacle, Outages } from "./outages.ts";
 import type { World } from "./world.ts";
+
+const projectLabel = "compose.revoada.dev/project";
+const noMaxLoss = "has no maxLoss";
 
 /** A claim whose data is on a lost machine, or is mounted there. */
 export interface AffectedVolume extends Pick<VolumeForecast, "id" | "subject" | "type" | "from"> {
@@ -95,17 +99,22 @@ export function affectedVolumes({ index, lost, baseline }: World): readonly Affe
   });
 }
 
-function consentRemedy(wait: string, path: string): string {
+function consentRemedy({ index }: World, wait: string, path: string): string {
   if (wait.includes("independent-volumes"))
     return 'if its volumes may come back from different moments, give the pod revoada.dev/independent-volumes: "true"';
   if (wait.includes("singleton")) return "remove the annotation revoada.dev/singleton from its pod";
   if (wait.includes("damaged")) return `revoada volume verify ${path}`;
-  const convert = `revoada volume convert ${path} --class CLASS`;
-  if (wait.includes("has no maxLoss")) return `give it a class with maxLoss: ${convert}`;
-  return `let the copy catch up (see revoada volume ls), or give it a class with a larger maxLoss: ${convert}`;
+  const [namespace = "", name = ""] = path.split("/");
+  const labels = index.usable({ kind: "PersistentVolumeClaim", namespace, name })?.metadata.labels;
+  const allow = (amount: string): string =>
+    labels?.[projectLabel] === undefined
+      ? `give it a class with ${amount}maxLoss: revoada volume convert ${path} --class CLASS`
+      : `give the project ${amount}maxLoss: revoada compose up --max-loss DURATION`;
+  if (wait.includes(noMaxLoss)) return allow("a ");
+  return `let the copy catch up (see revoada volume ls), or ${allow("a larger ")}`;
 }
 
-/** Undefined for a volume that only waits because no pod asks for it. */
+/** Undefined for a volume that only waits because no pod asks for it, or none could follow it. */
 function standbyFate({ world, standby, promotedMs }: DryRun, affected: AffectedVolume): Fate | undefined {
   const { standbyId = "", volume, path } = affected;
   const record = standby?.record(standbyId);
@@ -123,9 +132,10 @@ function standbyFate({ world, standby, promotedMs }: DryRun, affected: AffectedV
       remedy: "see revoada volume ls: wait for the copy, repair its machine, or raise the copies of its class",
     };
   const wait = volume && world.index.usable(refOf(volume))?.metadata.annotations?.[volumeWaitAnnotation];
-  if (wait === undefined) return undefined;
+  if (wait === undefined || wait.endsWith(ifGone(affected.from))) return undefined;
   const cause = splitRemedy(wait).cause.replace(/^waiting for [^;]*; /, "a failover would wait for your consent: ");
-  return { reason: "needs-consent", cause, remedy: consentRemedy(wait, path) };
+  const remedy = consentRemedy(world, wait, path);
+  return { reason: "needs-consent", cause, remedy, ...(wait.includes(noMaxLoss) && { isIntended: true }) };
 }
 
 function sharedFate(run: DryRun, { id, subject, volume }: AffectedVolume, users: readonly Move[]): Fate | undefined {

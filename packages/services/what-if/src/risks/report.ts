@@ -55,7 +55,8 @@ function remedyOf({ kind, remedy }: Outage, nodes: readonly string[]): string {
 }
 
 /** What an acceptance of the outage covers. */
-function reasonsOf({ kind, reason, affects = [] }: Outage, machines: number): readonly string[] {
+function reasonsOf({ kind, reason, isIntended, affects = [] }: Outage, machines: number): readonly string[] {
+  if (isIntended === true) return [];
   // Who accepts a single voter on two machines must hear of it again when the third has joined.
   if (kind === "quorum") return [`${reason}/${machines}`];
   // Another program may have other data under the same path.

@@ -129,6 +129,38 @@ const bugs: readonly Omit<PlantedBug, "number">[] = [
       },
     ],
   },
+  {
+    title: "a pod without maxLoss needs the session",
+    breaks: ["runs-on"],
+    patches: [
+      {
+        file: "pods/workload/src/core/controllers/nodes/patience.ts",
+        text: "needsConsentToMove(view, pod)",
+        replacement: "false",
+      },
+    ],
+  },
+  bug(
+    "a new maxLoss holds before the node knows of it",
+    ["never-twice", "runs-on", ...loss],
+    "core/failover.ts",
+    "!isKept && situation.hasPods",
+    "situation.hasPods",
+  ),
+  bug(
+    "the loss does not grow while a cut machine writes",
+    loss,
+    "core/failover.ts",
+    "record.outage?.mayGrow ?",
+    "false ?",
+  ),
+  bug(
+    "a paused pod is replaced although no failover is allowed",
+    ["resumes"],
+    "core/failover.ts",
+    'isRefused ? "refused" : undefined',
+    "undefined",
+  ),
 ];
 
 /** The planted bugs of the simulator of standby volumes. */

@@ -13,13 +13,17 @@ export class History {
   /** The time span of the writes that were lost last. */
   lostMs = 0;
   rollbacks = 0;
-  /** A restore of the catalog may bring back any earlier primary, and an operator may accept any loss. */
+  /** A restore of the catalog may bring back any earlier primary. */
   isExcused = false;
   readonly #monitor: Pick<Monitor, "fail">;
-  readonly #maxLossMs: number;
   readonly #writes = [{ previous: 0, atMs: 0 }];
   /** What the volume has, unless a failover has lost some of it. */
   #head: Content = 0;
+  #latest: Content = 0;
+  /** The most that the failovers since the last loss were allowed to lose. */
+  #allowedMs = 0;
+  /** When an operator last gave up a primary. The stated loss does not cover what that writes afterwards. */
+  #consentAtMs = Infinity;
   /** What the last rollback has brought back. */
   #floor: Content = 0;
   /** What the volume had before each rollback. */
@@ -27,13 +31,24 @@ export class History {
   /** The most that a controller has stated since the last loss. */
   #statedMs: number | undefined;
 
-  constructor(monitor: Pick<Monitor, "fail">, maxLossMs: number) {
+  constructor(monitor: Pick<Monitor, "fail">) {
     this.#monitor = monitor;
-    this.#maxLossMs = maxLossMs;
   }
 
+  /** The last write that counts. */
   get latest(): Content {
-    return this.#writes.length - 1;
+    return this.#latest;
+  }
+
+  /** A failover under this `maxLoss`. */
+  allow(maxLossMs: number): void {
+    this.#allowedMs = Math.max(this.#allowedMs, maxLossMs);
+  }
+
+  /** A failover that an operator has asked for. */
+  consent(atMs: number): void {
+    this.#allowedMs = Infinity;
+    this.#consentAtMs = atMs;
   }
 
   state(lostMs: number): void {
@@ -49,9 +64,14 @@ export class History {
 
   write(onto: Content, atMs: number): Content {
     this.#goOnFrom(onto);
-    this.#writes.push({ previous: onto, atMs });
-    this.#head = this.latest;
-    return this.latest;
+    this.#latest = this.writeAside(onto, atMs);
+    this.#head = this.#latest;
+    return this.#latest;
+  }
+
+  /** A write of a program that has been replaced. The volume must never go on with it. */
+  writeAside(onto: Content, atMs: number): Content {
+    return this.#writes.push({ previous: onto, atMs }) - 1;
   }
 
   /** A committed rollback. Its undo point must have all writes. */
@@ -80,12 +100,14 @@ export class History {
       return this.#monitor.fail("prefix", `write ${kept} is back, although the volume had gone on without it`);
     let first = this.#writes[this.#head];
     while (first !== undefined && first.previous !== kept) first = this.#writes[first.previous];
-    const lostMs = Math.round((this.#writes[this.#head]?.atMs ?? 0) - (first?.atMs ?? 0));
-    if (this.#maxLossMs === 0 || lostMs > driftFactor * this.#maxLossMs)
-      this.#monitor.fail("bounded-loss", `${lostMs} ms of writes were lost, and maxLoss is ${this.#maxLossMs} ms`);
+    const lostMs = Math.round(Math.min(this.#writes[this.#head]?.atMs ?? 0, this.#consentAtMs) - (first?.atMs ?? 0));
+    if (this.#allowedMs === 0 || lostMs > driftFactor * this.#allowedMs)
+      this.#monitor.fail("bounded-loss", `${lostMs} ms of writes were lost, and maxLoss is ${this.#allowedMs} ms`);
     if (this.#statedMs === undefined || lostMs > driftFactor * this.#statedMs)
       this.#monitor.fail("stated-loss", `${lostMs} ms of writes were lost, and the pod was told ${this.#statedMs}`);
     this.#statedMs = undefined;
+    this.#allowedMs = 0;
+    this.#consentAtMs = Infinity;
     this.losses += 1;
     this.lostMs = lostMs;
   }

@@ -7,12 +7,16 @@ import {
   isConditionTrue,
   type Job,
   lostWritesAnnotation,
+  type PersistentVolume,
   refOf,
+  standbyIdOf,
+  standbyParametersOf,
   standbyKind,
   standbyProvisioner,
   type StatefulSet,
   type StorageClass,
   valueOf,
+  withStandbyParameters,
 } from "@revoada/workload/internal/objects";
 import { objectOf, type Pod } from "@revoada/workload/objects";
 import type { WorkloadWorld } from "../workloads/world.ts";
@@ -20,12 +24,14 @@ import { writerPod } from "./storage.ts";
 
 /** A machine has room for one such pod. */
 const resources = { requests: { memory: "5Gi" } };
+/** The first is the default. */
+const maxLossesMs = [0, 25_000, 0, 60_000, 60_000, 120_000];
 const jobRef = { group: "batch", kind: "Job", namespace: "default", name: "migrate" };
 
 /** Declares a StatefulSet on a standby volume, and gives the orders of `revoada volume`. */
 export class VolumeOperator {
   readonly copies: number;
-  readonly maxLossMs: number;
+  maxLossMs: number;
   readonly #world: WorkloadWorld;
   readonly #objects: ObjectCatalog;
   readonly #bindingMode: string;
@@ -34,7 +40,7 @@ export class VolumeOperator {
     this.#world = world;
     this.#objects = objectCatalog(world.operator.catalog, jsonObjectCodec());
     this.copies = world.random.pick([1, 2]);
-    this.maxLossMs = world.random.pick([0, 25_000, 25_000, 60_000, 60_000, 120_000]);
+    this.maxLossMs = world.random.pick(maxLossesMs);
     this.#bindingMode = world.random.pick(["Immediate", "WaitForFirstConsumer"]);
   }
 
@@ -67,6 +73,20 @@ export class VolumeOperator {
     };
     const writes = [storageClass, set].map((one) => ({ type: "put", ref: refOf(one), value: valueOf(one) }) as const);
     return this.#world.do(() => this.#objects.write({ writes }));
+  }
+
+  /** Sets, changes or removes `maxLoss` under the running writer. */
+  setMaxLoss(maxLossMs: number = this.#world.random.pick(maxLossesMs)): Promise<void> {
+    this.maxLossMs = maxLossMs;
+    this.#world.note("operator", `sets maxLoss to ${maxLossMs} ms`);
+    return this.#world.do(async () => {
+      for (const { ref } of (await this.#objects.list({ group: "", kind: "PersistentVolume" })).items)
+        await updateObject(this.#objects, ref, (stored) => {
+          const volume = stored && objectOf<PersistentVolume>(stored);
+          if (volume === undefined || standbyIdOf(volume) === undefined) return "keep";
+          return valueOf(withStandbyParameters(volume, { ...standbyParametersOf(volume), maxLoss: `${maxLossMs}ms` }));
+        });
+    });
   }
 
   /** Leaves the writer no memory on a machine. */
@@ -136,6 +156,13 @@ export class VolumeOperator {
     return this.#change({ isLossAccepted: true });
   }
 
+  /** Resolves with false if that could not be written. */
+  async withdrawConsent(): Promise<boolean> {
+    let isWithdrawn = false;
+    await this.#change({ isLossAccepted: false }, () => (isWithdrawn = true));
+    return isWithdrawn;
+  }
+
   /** By force, and with its claim if the data is gone. */
   deleteWriter({ withClaim }: { readonly withClaim: boolean }): Promise<void> {
     const pod = { kind: "Pod", namespace: "default", name: writerPod };
@@ -154,13 +181,14 @@ export class VolumeOperator {
     return text;
   }
 
-  #change(change: Partial<VolumeRecord>): Promise<void> {
+  #change(change: Partial<VolumeRecord>, onDone?: () => void): Promise<void> {
     return this.#world.do(async () => {
       for (const { ref } of (await this.#objects.list(standbyKind)).items)
         await updateObject(this.#objects, ref, (stored) => {
           if (stored === undefined) return "keep";
           return { ...stored.value, spec: toPlain({ ...(stored.value["spec"] as ObjectValue), ...change }) };
         });
+      onDone?.();
     });
   }
 }

@@ -3,7 +3,7 @@ import { cutPath, injectFault } from "../workloads/chaos.ts";
 import type { Machine } from "../workloads/machine.ts";
 import type { WorkloadWorld } from "../workloads/world.ts";
 import type { Content } from "./history.ts";
-import { interruptSession } from "./interruptions.ts";
+import { cutAlone, interruptSession } from "./interruptions.ts";
 import { VolumeOperator } from "./operator.ts";
 import { Points } from "./points.ts";
 import { cutPower, fallBehind } from "./power-cut.ts";
@@ -19,6 +19,8 @@ const primaryWaitMs = 180_000;
 /** Controllers wait this much longer for a crashed daemon than for a dead machine. */
 const daemonWaitMs = 20_000;
 const resumeMs = 10_000;
+/** For a node to notice that it is back, and to read its pods. */
+const killMs = 4_000;
 /** For two checks of the leader, and a copy. */
 const settleMs = 30_000;
 /** Of a command that is refused while machines boot or a standby takes over. */
@@ -35,6 +37,8 @@ export class Scenario {
     blackoutsProven: 0,
     blackoutsUnproven: 0,
     jobsRepeated: 0,
+    ranOn: 0,
+    abandoned: 0,
   };
   readonly #world: WorkloadWorld;
   readonly #operator: VolumeOperator;
@@ -43,7 +47,7 @@ export class Scenario {
   constructor(world: WorkloadWorld) {
     this.#world = world;
     this.#operator = new VolumeOperator(world);
-    this.storage = new Storage(world, this.#operator.maxLossMs);
+    this.storage = new Storage(world);
     this.#rollbacks = new Rollbacks(world, this.storage);
     this.points = new Points(world, this.storage);
     this.storage.onRecord = (record) => this.points.observe(record);
@@ -58,7 +62,8 @@ export class Scenario {
     await this.#heal();
     await this.#requireHistory();
     for (let round = 0; round < 2; round += 1) await this.#crashRollback();
-    await this.#pauseWriter();
+    await this.#interruptWriter();
+    await this.#cutWriter();
     await this.#moveToNewMachine();
     const ending = this.#world.random.pick(["loss", "cut", "full", "blackout", "blackout"] as const);
     if (ending === "full") await this.#fillStandbys();
@@ -87,6 +92,8 @@ export class Scenario {
       this.#rollbacks.mayStart(random.pick(world.members));
       if (random.chance(0.05)) await this.#operator.dropHistory();
       if (random.chance(0.03)) await this.#restartAll();
+      if (random.chance(0.15)) await this.#operator.setMaxLoss();
+      if (random.chance(0.3) && (await this.#operator.record())?.outage !== undefined) await this.#acceptLoss();
       const machine = (random.chance(0.5) ? this.#writer : undefined) ?? random.pick(world.members);
       await injectFault(world, machine, random.below(random.pick([8_000, 30_000, 30_000])));
     }
@@ -163,16 +170,86 @@ export class Scenario {
     await this.#require("history", fault ?? "", () => false, 0);
   }
 
-  async #pauseWriter(): Promise<void> {
+  /** The same process runs on: after a pause, or without `maxLoss` all the time. */
+  async #interruptWriter(): Promise<void> {
     const world = this.#world;
     await this.#require("runs-again", "the writer does not run", () => this.#writer !== undefined, recoveryMs);
     const machine = this.#writer as Machine;
+    world.monitor.steadyPod = writerPod;
+    if (world.random.chance(0.5)) await this.#operator.setMaxLoss();
+    await world.pass(5_000);
+    const { maxLossMs } = this.#operator;
     const { resumed } = world.totals;
-    await interruptSession(world, machine, this.#operator.maxLossMs);
-    const hasResumed = (): boolean => world.totals.resumed > resumed && this.#writer === machine;
-    await this.#require("resumes", "the writer was not resumed", hasResumed, resumeMs);
-    await world.pass(10_000);
+    if (maxLossMs > 0) world.monitor.steadyPod = undefined;
+    await interruptSession(world, machine, maxLossMs);
+    if (maxLossMs > 0) await this.#requireResumed(machine, resumed);
+    else this.totals.ranOn += 1;
+    await world.pass(settleMs);
+    world.monitor.steadyPod = undefined;
     await this.#requireCopies(replacementMs);
+  }
+
+  #requireResumed(machine: Machine, before: number): Promise<void> {
+    const hasResumed = (): boolean => this.#world.totals.resumed > before && this.#writer === machine;
+    return this.#require("resumes", "the writer was not resumed", hasResumed, resumeMs);
+  }
+
+  /** Cuts the writer's machine off while no failover is allowed. */
+  async #cutWriter(): Promise<void> {
+    const world = this.#world;
+    const machine = this.#writer as Machine;
+    const { maxLossMs } = this.#operator;
+    if (world.random.chance(0.5)) return;
+    if (maxLossMs === 0) await this.#abandonWriter(machine);
+    else {
+      const { resumed } = world.totals;
+      this.storage.links.blocksCopies = true;
+      await world.pass(maxLossMs + 5_000);
+      cutAlone({ world, machine, durationMs: failoverMs });
+      await world.pass(failoverMs);
+      this.storage.links.blocksCopies = false;
+      await this.#requireResumed(machine, resumed);
+    }
+    await world.pass(settleMs);
+    await this.#requireCopies(replacementMs);
+  }
+
+  /** A `maxLoss` of which the machine has not heard allows nothing. Consent does, although the writer runs on. */
+  async #abandonWriter(machine: Machine): Promise<void> {
+    const world = this.#world;
+    const { setAside } = this.storage;
+    world.monitor.steadyPod = writerPod;
+    world.network.cut([machine.name], 1);
+    if (world.random.chance(0.5)) await this.#operator.setMaxLoss(120_000);
+    await world.pass(failoverMs + world.random.below(failoverMs));
+    if (world.random.chance(0.3)) await this.#operator.deleteWriter({ withClaim: false });
+    world.monitor.steadyPod = undefined;
+    await this.#acceptLoss();
+    await this.#require(
+      "fails-over",
+      "consent was not enough",
+      () => ![undefined, machine].includes(this.#writer),
+      failoverMs,
+    );
+    await world.pass(1 + world.random.below(10_000));
+    world.network.cut([machine.name], 0);
+    await this.#require("killed", "the former writer runs on", () => world.monitor.supersededOn().length === 0, killMs);
+    await this.#require(
+      "set-aside",
+      "its writes were not set aside",
+      () => this.storage.setAside > setAside,
+      recoveryMs,
+    );
+    this.totals.abandoned += 1;
+  }
+
+  /** The consent counts until the record is known to be without it. */
+  async #acceptLoss(): Promise<void> {
+    this.#world.note("operator", "accepts the loss");
+    this.storage.hasConsent = true;
+    await this.#operator.acceptLoss();
+    await this.#world.pass(2_000);
+    this.storage.hasConsent = !(await this.#operator.withdrawConsent());
   }
 
   async #restartAll(): Promise<void> {
@@ -235,14 +312,17 @@ export class Scenario {
     this.storage.links.blocksCopies = false;
     await world.heal();
     await this.#operator.cancelMove();
+    this.storage.hasConsent = !(await this.#operator.withdrawConsent());
     const mayNeedOperator = world.totals.removals > 0 || this.storage.history.isExcused;
     if (mayNeedOperator && !(await this.#until(runs, recoveryMs))) {
       this.storage.history.isExcused = true;
-      await this.#operator.acceptLoss();
+      await this.#acceptLoss();
       this.storage.mayDelete = world.totals.removals > 0 && !(await this.#until(runs, recoveryMs));
       if (this.storage.mayDelete) await this.#operator.deleteWriter({ withClaim: true });
     }
     await this.#require("runs-again", "the writer does not run", runs, recoveryMs);
+    // A restore or a new claim may have brought back another.
+    await this.#operator.setMaxLoss(this.#operator.maxLossMs);
     await world.pass(10_000);
     await this.#requireCopies(replacementMs);
     this.storage.history.isExcused = false;
@@ -263,8 +343,7 @@ export class Scenario {
     if (isDaemonOnly) await world.pass(daemonWaitMs);
     if (this.#operator.maxLossMs === 0) {
       await world.pass(failoverMs);
-      this.storage.history.isExcused = true;
-      await this.#operator.acceptLoss();
+      await this.#acceptLoss();
     }
     await this.#require(
       "fails-over",
@@ -274,7 +353,7 @@ export class Scenario {
     );
     await world.pass(1_000);
     if (isCut) primary?.powerOff();
-    // It finds a paused writer that was replaced.
+    // It finds a writer that was replaced.
     if (isDaemonOnly) primary?.startDaemon();
     await this.#requireCopies(settleMs);
     if (migrated !== undefined) await this.#checkMigration(migrated);

@@ -1,7 +1,16 @@
 import { type ObjectCatalog, type ObjectTransaction, silentMetrics, type VolumePlugin } from "@revoada/fabric";
 import { type CommandContext, standbyMounter, StandbyNode, type VolumeRecord } from "@revoada/standby/internal/testing";
 import { fieldOf, sleep } from "@revoada/utils";
-import { lostWritesAnnotation, sessionTtlMs, standbyKind, volumeHoldKind } from "@revoada/workload/internal/objects";
+import {
+  failoversOf,
+  lostWritesAnnotation,
+  parseStandbySettings,
+  type PersistentVolume,
+  standbyParametersOf,
+  sessionTtlMs,
+  standbyKind,
+  volumeHoldKind,
+} from "@revoada/workload/internal/objects";
 import type { DaemonParts, DaemonVolumes } from "../workloads/machine.ts";
 import type { WorkloadWorld } from "../workloads/world.ts";
 import { type Content, History } from "./history.ts";
@@ -23,6 +32,8 @@ export class Storage {
   readonly links: Links;
   /** Once the claim is deleted, so is its data. */
   mayDelete = false;
+  /** True while an operator accepts the loss of an outage. */
+  hasConsent = false;
   /** Gets each record that a controller has committed. */
   onRecord: (record: VolumeRecord) => void = () => undefined;
   readonly #world: WorkloadWorld;
@@ -32,10 +43,11 @@ export class Storage {
   readonly #proposed = new Map<string, { readonly undo: Content; readonly to: Content }>();
   /** The ids of rollbacks. */
   readonly #committed = new Set<string>();
+  readonly #failovers = new Set<string>();
 
-  constructor(world: WorkloadWorld, maxLossMs: number) {
+  constructor(world: WorkloadWorld) {
     this.#world = world;
-    this.history = new History(world.monitor, maxLossMs);
+    this.history = new History(world.monitor);
     this.links = new Links(world.network);
     this.#keepWriting();
   }
@@ -113,6 +125,8 @@ export class Storage {
         const annotations = write.type === "put" ? fieldOf(write.value["metadata"], "annotations") : undefined;
         const stated = fieldOf(annotations, lostWritesAnnotation);
         if (stated !== undefined) this.history.state(Number(stated));
+        if (write.type === "put" && write.ref.kind === "PersistentVolume")
+          this.#noteFailover(write.value as unknown as PersistentVolume);
         if (write.type === "put" && write.ref.kind === standbyKind.kind)
           this.#noteRollback(write.value["spec"] as unknown as VolumeRecord, writes);
       }
@@ -131,6 +145,17 @@ export class Storage {
         return result;
       },
     };
+  }
+
+  /** The write expects the volume's revision, so it has the `maxLoss` that holds if it is committed. */
+  #noteFailover(volume: PersistentVolume): void {
+    const failover = failoversOf(volume).at(-1);
+    if (failover === undefined || this.#failovers.has(JSON.stringify(failover))) return;
+    this.#failovers.add(JSON.stringify(failover));
+    this.history.allow(parseStandbySettings(standbyParametersOf(volume)).maxLossMs);
+    if (!this.hasConsent) return;
+    this.history.consent(this.#world.time.monotonicMs());
+    this.#world.monitor.abandon(writerPod, failover.from);
   }
 
   /** Its caller may never learn of the commit. But a pod gets the volume only after another write of the record, by somebody who has read it. */
@@ -170,12 +195,13 @@ export class Storage {
   #keepWriting(): void {
     const world = this.#world;
     for (const [name, { pools, mounted = "" }] of this.#disks) {
-      if (!world.runs(writerPod, name) || world.machine(name).isFrozen) continue;
+      const counts = world.runs(writerPod, name);
+      if (!(counts || world.monitor.supersededOn().includes(name)) || world.machine(name).isFrozen) continue;
       const [, id = "", since] = mounted.split("/");
       const live = pools.get(id)?.live;
       const content = live?.get(Number(since));
       if (content === undefined) world.monitor.fail("set-aside", `${name} took ${mounted} from a running program`);
-      else live?.set(Number(since), this.history.write(content, world.time.monotonicMs()));
+      else live?.set(Number(since), this.history[counts ? "write" : "writeAside"](content, world.time.monotonicMs()));
     }
     world.time.schedule(writeMs, () => this.#keepWriting());
   }

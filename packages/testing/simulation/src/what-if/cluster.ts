@@ -54,7 +54,7 @@ export class RandomCluster {
     this.#hasContainers = weakness === "missingRuntime" || this.plan.programs.some(({ container }) => container?.image);
     this.world = new WorkloadWorld({ random, totals: noWorkloadTotals(), directory, machines: this.#drawMachines() });
     this.world.isCalm = true;
-    this.storage = new Storage(this.world, maxLossMs);
+    this.storage = new Storage(this.world);
     this.#objects = objectCatalog(this.world.operator.catalog, jsonObjectCodec());
     this.world.startVolumes = (parts) => {
       this.#daemons.set(parts.name, parts);

@@ -31,7 +31,7 @@ export function daemonKill({ world, machine, durationMs }: Strike): boolean {
   return true;
 }
 
-function plannedRestart({ world, machine, durationMs }: Strike): boolean {
+export function plannedRestart({ world, machine, durationMs }: Strike): boolean {
   if (!machine.hasDaemon || machine.isFrozen) return false;
   void machine.stopDaemon().then(() =>
     world.time.schedule(durationMs, () => {

@@ -33,8 +33,14 @@ export class Monitor {
   readonly #homes = new Map<string, string>();
   /** The uids of pods that were stopped at their session's deadline. */
   readonly #expired = new Set<string>();
+  /** The runs that an operator lets others replace, although they may go on. */
+  readonly #abandoned = new Set<string>();
+  /** Those of them that have been replaced, and still run. They do not count as running. */
+  readonly #superseded = new Map<string, ProgramFacts>();
   /** True while no program may start or end. */
   isSteady = false;
+  /** The name of a pod that may neither start, pause nor end. */
+  steadyPod: string | undefined;
   /** The first violated invariant. */
   violation: InvariantViolation | undefined;
 
@@ -52,7 +58,12 @@ export class Monitor {
   }
 
   started({ machine, pod, uid, run }: ProgramFacts): void {
-    if (this.isSteady) this.fail("left-alone", `${pod} started on ${machine} after a short fault`);
+    this.#requireSteady(pod, `started on ${machine}`);
+    for (const [key, one] of this.#running) {
+      if (!this.#abandoned.has(key) || one.machine === machine || identityOf(one.pod) !== identityOf(pod)) continue;
+      this.#running.delete(key);
+      this.#superseded.set(key, one);
+    }
     // It was stopped for a replacement that never came.
     if (this.#expired.delete(uid)) this.#totals.needlessRestarts += 1;
     this.#trace.record(this.#nowMs(), machine, `starts ${pod}`);
@@ -68,12 +79,13 @@ export class Monitor {
 
   paused(facts: ProgramFacts): void {
     const { machine, pod, run } = facts;
-    if (this.isSteady) this.fail("left-alone", `${pod} was paused on ${machine} after a short fault`);
+    this.#requireSteady(pod, `was paused on ${machine}`);
+    const isSuperseded = this.#superseded.delete(`${machine} ${run}`);
     this.#trace.record(this.#nowMs(), machine, `pauses ${pod}`);
     // A machine that was frozen as a whole pauses its programs late. An earlier run on such a machine is no replacement.
     const later = [...this.#running.values()].slice([...this.#running.keys()].indexOf(`${machine} ${run}`) + 1);
     this.#running.delete(`${machine} ${run}`);
-    const isReplaced = later.some((other) => identityOf(other.pod) === identityOf(pod));
+    const isReplaced = isSuperseded || later.some((other) => identityOf(other.pod) === identityOf(pod));
     this.#paused.set(`${machine} ${run}`, { facts, isReplaced });
   }
 
@@ -89,7 +101,8 @@ export class Monitor {
   }
 
   ended({ machine, pod, uid, run }: ProgramFacts, isByDeadline = false): void {
-    if (this.isSteady) this.fail("left-alone", `${pod} ended on ${machine} after a short fault`);
+    this.#requireSteady(pod, `ended on ${machine}`);
+    this.#superseded.delete(`${machine} ${run}`);
     if (isByDeadline) this.#expired.add(uid);
     this.#trace.record(this.#nowMs(), machine, `ended ${pod}${isByDeadline ? " at the session's deadline" : ""}`);
     if (isByDeadline) this.#totals.deadlines += 1;
@@ -99,8 +112,19 @@ export class Monitor {
 
   /** Everything on a machine has ended at once. */
   lost(machine: string): void {
-    for (const [key, one] of this.#running) if (one.machine === machine) this.#running.delete(key);
+    for (const runs of [this.#running, this.#superseded])
+      for (const [key, one] of runs) if (one.machine === machine) runs.delete(key);
     for (const [key, { facts }] of this.#paused) if (facts.machine === machine) this.#paused.delete(key);
+  }
+
+  /** An operator has consented to the replacement of a pod that may still run. */
+  abandon(pod: string, machine: string): void {
+    for (const [key, one] of this.#running) if (one.pod === pod && one.machine === machine) this.#abandoned.add(key);
+  }
+
+  /** The machines on which an abandoned pod runs beside its replacement. */
+  supersededOn(): readonly string[] {
+    return Array.from(this.#superseded.values(), ({ machine }) => machine);
   }
 
   /** Records the first violation. It is not thrown, because the code under test would catch it. */
@@ -131,5 +155,10 @@ export class Monitor {
       const places = `${other.machine} (${other.pod}) and ${one.machine} (${one.pod})`;
       this.fail("never-twice", `${identity} runs on ${places}`);
     }
+  }
+
+  #requireSteady(pod: string, event: string): void {
+    if (this.isSteady) this.fail("left-alone", `${pod} ${event} after a short fault`);
+    if (pod === this.steadyPod) this.fail("runs-on", `${pod} ${event}, although nothing could replace it`);
   }
 }

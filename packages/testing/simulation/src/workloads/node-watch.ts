@@ -10,6 +10,7 @@ import {
   type StoreId,
 } from "@revoada/fabric";
 import type { VirtualHost } from "@revoada/fabric/internal";
+import { ownVersion, versionKeys } from "@revoada/utils";
 import { encodePaths, pathsKey } from "@revoada/utils";
 import type { WitnessAnswer } from "@revoada/utils/runtime";
 import { agentStartedKey, nodeProblemKeys } from "@revoada/workload/internal/objects";
@@ -111,6 +112,7 @@ export class NodeWatch implements ClusterNodes {
       isAlive: this.#isAlive(name),
       facts: new Map([
         [agentStartedKey, "1"],
+        [versionKeys.member, String(ownVersion)],
         [pathsKey, this.#pathsFrom(name)],
         [nodeProblemKeys.notReady, this.#startFaults.get(name) ?? ""],
         [nodeProblemKeys.memoryPressure, this.#peers.memoryPressure(name)],

@@ -179,7 +179,8 @@ export class BoundPods implements StatusSource {
     }
     // By pod, because programs that hang on one volume must not keep the others mounted.
     const remove = async ([uid, parts]: readonly [string, readonly RecoveredPod[]]): Promise<void> => {
-      await Promise.all(parts.map((stray) => workers.removeStray(stray)));
+      const hasLostVolume = mounted.includes(uid) && !claimed.includes(uid);
+      await Promise.all(parts.map((stray) => workers.removeStray(stray, hasLostVolume)));
       if (mounted.includes(uid)) plugins.unmountStray(uid, isStray);
     };
     await retry("failed to remove orphaned pods", this.#options, async () => {

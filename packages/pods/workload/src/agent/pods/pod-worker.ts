@@ -9,6 +9,7 @@ import {
 } from "@revoada/fabric";
 import { messageOf, waitAtMost } from "@revoada/utils";
 import { startBlockedCondition } from "../../contract/node-problems.ts";
+import { pauseLimitMs } from "../../contract/pause.ts";
 import {
   fencingTokenAnnotation,
   formatPorts,
@@ -228,6 +229,13 @@ export abstract class PodWorker {
     return this.deleted.aborted && this.#halt !== "stopping";
   }
 
+  /** A pod on a standby volume that was given up in the node's absence is killed: whatever it still answered would be lost. */
+  get #orphanGraceMs(): number {
+    const { singletons } = this.dependencies;
+    const wasAway = !singletons.hasSession() || singletons.isReturning();
+    return wasAway && pauseLimitMs(this.#pod) > 0 ? 0 : orphanGraceMs;
+  }
+
   /** Resolves once the programs have stopped. Those of a deleted pod are stopping already, and no hook may run twice. */
   async shutDown(graceMs: number): Promise<void> {
     const isTerminating = this.#isTerminating;
@@ -282,8 +290,8 @@ export abstract class PodWorker {
     if (this.#isOrphan) return;
     this.#isOrphan = true;
     if (isSingletonPod(this.#pod) || !this.dependencies.singletons.isReturning()) {
-      this.#maxGraceMs = orphanGraceMs;
-      if (this.deleted.aborted || this.#halt !== "none") this.#stopWithin(orphanGraceMs);
+      this.#maxGraceMs = this.#orphanGraceMs;
+      if (this.deleted.aborted || this.#halt !== "none" || this.#maxGraceMs === 0) this.#stopWithin(this.#maxGraceMs);
     }
     this.#onDeleted();
     this.wake();
@@ -291,7 +299,7 @@ export abstract class PodWorker {
 
   /** Stops a singleton pod whose claim is gone. It restarts here only under a new claim. */
   revoke(): void {
-    if (isSingletonPod(this.#pod)) this.#stopWithin(orphanGraceMs);
+    if (isSingletonPod(this.#pod)) this.#stopWithin(this.#orphanGraceMs);
   }
 
   /** Fails the pod unless it has finished, and frees its ephemeral storage. Bypasses the sync loop, which may be waiting for a quorum. */

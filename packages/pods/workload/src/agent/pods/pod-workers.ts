@@ -65,8 +65,9 @@ export class PodWorkers {
   }
 
   /** Stops and removes a recovered pod that should no longer run here. */
-  async removeStray({ runtime, pod, runs }: RecoveredPod): Promise<void> {
-    const { graceMs = orphanGraceMs } = pod;
+  async removeStray({ runtime, pod, runs }: RecoveredPod, hasLostVolume = false): Promise<void> {
+    // Only singletons have no grace period of their own. Whatever one writes after the loss of its volume is lost.
+    const { graceMs = hasLostVolume ? 0 : orphanGraceMs } = pod;
     this.#strays.add(pod.id);
     this.#dependencies.plugins.interruptAfter(pod.id, () => graceMs);
     await Promise.all(runs.map(({ program }) => runtime.stop(pod.id, program, { graceMs })));

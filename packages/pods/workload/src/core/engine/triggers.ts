@@ -139,6 +139,9 @@ function podTasks({ before, after }: IndexChange, view: ClusterView, origin: Cha
     next?.metadata.deletionTimestamp !== former?.metadata.deletionTimestamp;
   if (node !== undefined && (isOrphaned || (isNews && standingOf(view, node, 0) !== "alive")))
     tasks.push({ controller: "lost-pods", ref: { kind: "Node", name: node } });
+  // The volumes of a new pod tell whether a predecessor that was deleted by force has been given up.
+  if (former === undefined && next !== undefined && claimRefsOf(next).length > 0)
+    for (const name of view.silentSinceMs.keys()) tasks.push({ controller: "lost-pods", ref: { kind: "Node", name } });
   const beginsToWait = former !== undefined && next !== undefined && !awaitsStart(former) && awaitsStart(next);
   if (node !== undefined && (isNews || beginsToWait))
     tasks.push({ controller: "taint-eviction", ref: { kind: "Node", name: node } });

@@ -19,7 +19,8 @@ import { Census } from "./census.ts";
 import { nodeStates, type NodeState } from "./node-state.ts";
 import { Preemption, schedulerName as component } from "./preemption.ts";
 import { compareCosts, costsFor } from "./scores.ts";
-import { groupOfPod, SingletonGroups, withImpliedSingleton } from "./singletons.ts";
+import { groupOfPod } from "./singleton-group.ts";
+import { SingletonGroups, withImpliedSingleton } from "./singletons.ts";
 import {
   chooseVolumes,
   missedVolumes,

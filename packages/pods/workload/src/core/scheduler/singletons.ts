@@ -1,8 +1,5 @@
-import type { ResourceRef } from "@revoada/fabric";
-import { formatResourceRef } from "@revoada/fabric/internal";
-import { asSingleton, isSingletonPod, singletonGroupAnnotation } from "../../contract/pod-marks.ts";
+import { asSingleton, isSingletonPod } from "../../contract/pod-marks.ts";
 import type { PodClaim } from "../../contract/session.ts";
-import { faceOfPrefix } from "../admission/face-objects.ts";
 import { describeWait } from "../controllers/nodes/claim-release.ts";
 import { forbidsOverlap } from "../controllers/nodes/mobility.ts";
 import type { Plan } from "../controllers/plan.ts";
@@ -10,40 +7,11 @@ import { standingOf, type ClusterView } from "../engine/cluster-view.ts";
 import { schedulablePods } from "../engine/lookups.ts";
 import { type Indexed, kindKey } from "../engine/object-index.ts";
 import { isSingletonByVolume } from "../storage/external-uses.ts";
-import { controllerOf, refOf, refTo } from "../../helpers/objects.ts";
+import { controllerOf } from "../../helpers/objects.ts";
 import { isPodActive } from "../../helpers/pods.ts";
 import type { ReplicaSet } from "../../types/apps.ts";
-import type { KubernetesObject } from "../../types/meta.ts";
 import type { Pod } from "../../types/pod.ts";
-
-/** Owner references can form a cycle. */
-const maxOwnerDepth = 32;
-
-/** The top-level owner, such as the Deployment of a pod's ReplicaSet. A deleted owner is identified by name. */
-function rootOf(view: ClusterView, object: KubernetesObject, depth = 0): ResourceRef {
-  const controller = controllerOf(object);
-  if (controller === undefined || depth === maxOwnerDepth) return refOf(object);
-  const named = refTo(controller, controller.name, object.metadata.namespace);
-  const owner = view.index.withUid(controller.uid)?.object;
-  if (owner === undefined) return named;
-  // Anybody can write an owner reference. It must not lead into the group of another namespace or of a face.
-  const { namespace = object.metadata.namespace } = owner.metadata;
-  const isFaces = faceOfPrefix(owner.apiVersion) !== undefined;
-  const isOwn = !isFaces || (depth === 0 && owner.apiVersion === controller.apiVersion);
-  return isOwn && namespace === object.metadata.namespace ? rootOf(view, owner, depth + 1) : named;
-}
-
-/**
- * The group within which claims may not outnumber wanted pods. Bare, StatefulSet and DaemonSet pods form a group by
- * name, all others by top-level owner.
- */
-export function groupOfPod(view: ClusterView, pod: Pod): string {
-  const group = pod.metadata.annotations?.[singletonGroupAnnotation];
-  if (group !== undefined) return `group ${pod.metadata.namespace}/${group}`;
-  const kind = controllerOf(pod)?.kind;
-  const isNamed = kind === undefined || kind === "StatefulSet" || kind === "DaemonSet";
-  return formatResourceRef(isNamed ? refOf(pod) : rootOf(view, pod));
-}
+import { groupOfPod } from "./singleton-group.ts";
 
 /** Makes a pod a singleton before it is bound, if its manifest or a volume forbids an overlap. Agents without sessions cannot run singletons. */
 export function withImpliedSingleton(view: ClusterView, pod: Pod): Pod {

@@ -1,6 +1,6 @@
 /** Which waits only a person can end. */
 import type { ClusterNode, Formation } from "@revoada/fabric";
-import { conditionOf, ifGone, splitRemedy, timeOf } from "@revoada/workload/internal/objects";
+import { conditionOf, ifGone, lossIn, splitRemedy, timeOf } from "@revoada/workload/internal/objects";
 import type { Pod } from "@revoada/workload/objects";
 import { strandedVoters, toFillSeat } from "../../removal/stranded-voters.ts";
 import { awaitsApp } from "./answers.ts";
@@ -24,6 +24,9 @@ function needOfPod({ metadata, spec, status }: Pod, { nodes, wallMs }: Situation
   // The remedy only shortens this wait.
   if (cause.includes("a standby takes over by itself")) return undefined;
   const isOnLiveNode = nodes.some(({ name, isAlive }) => isAlive && name === spec.nodeName);
+  const loss = remedy && lossIn(cause);
+  // A node that has only lost its session is alive, and its volume waits for consent all the same.
+  if (loss !== undefined) return `${loss.replace(/^t/, "T")}. ${remedy}`;
   if (!isOnLiveNode && (spec.nodeName || remedy !== undefined)) return remedy;
   if (cause.includes("is being restored")) return undefined;
   // A new machine under the old name lacks the data. A tenant can word such a message, so its command is not passed on.

@@ -5,16 +5,17 @@ import type { Pod } from "../../../types/pod.ts";
 import { type ClusterView, hasSessionEnded } from "../../engine/cluster-view.ts";
 import type { Plan } from "../plan.ts";
 import { isSwitchedOff, whyImmovable } from "./mobility.ts";
+import { consentFor, isGivenUp } from "./standby-pods.ts";
 
 /** The time by which the node may let a pod outlast its session. */
 function patienceMsOf(view: ClusterView, node: string, uid: string): number {
   const patienceMs = view.patience.get(node)?.value.get(uid) ?? 0;
   const pod = view.index.withUid(uid)?.object as Pod | undefined;
-  if (patienceMs === 0 || isSwitchedOff(view, node, pod)) return 0;
+  if (patienceMs === 0 || isSwitchedOff(view, node, pod) || isGivenUp(view, node, uid)) return 0;
   if (view.members.has(node)) return patienceMs;
   // A removed node can confirm nothing. Its removal alone starts no second copy: that takes the deletion of its record, the pod or what held it there.
-  const isGivenUp = pod === undefined || pod.metadata.deletionTimestamp !== undefined;
-  return isGivenUp || whyImmovable(view, pod) !== undefined ? 0 : patienceMs;
+  const isDeleted = pod === undefined || pod.metadata.deletionTimestamp !== undefined;
+  return isDeleted || whyImmovable(view, pod) !== undefined ? 0 : patienceMs;
 }
 
 function patienceLeftMs(view: ClusterView, node: string, uid: string, { moment }: Plan): number {
@@ -39,7 +40,7 @@ export function describeWait(view: ClusterView, node: string, uid: string, plan:
   const waiting = `waiting for node ${node}`;
   if (!view.areSessionsComplete) return `${waiting} for up to two minutes after the restore`;
   const patienceMs = patienceMsOf(view, node, uid);
-  if (patienceMs === Infinity) return `${waiting}. ${ifGone(node)}`;
+  if (patienceMs === Infinity) return consentFor(view, node, uid) ?? `${waiting}. ${ifGone(node)}`;
   if (patienceMs > 0) return `${waiting} until its session has been over for ${patienceMs / 1000} s`;
   const { wallMs } = plan.moment;
   const backByMs = view.sessions.get(node)?.value.backByMs ?? 0;

@@ -21,6 +21,7 @@ import { describeWait, releaseIfStopped } from "./claim-release.ts";
 import type { LossReason } from "./loss-reasons.ts";
 import { forbidsOverlap, isSwitchedOff, jobOf, toleratedMs, whyImmovable } from "./mobility.ts";
 import { awaitsDaemon } from "./pause.ts";
+import { keptVolumeOf } from "./standby-pods.ts";
 
 const component = "node-controller";
 /** How long a pod that was created for an absent node waits for it, as in Kubernetes. */
@@ -75,9 +76,12 @@ function whyStays(view: ClusterView, pod: Pod, node: string, plan: Plan): string
   const isDeleted = pod.metadata.deletionTimestamp !== undefined;
   const silent = `node ${node} ${view.members.get(node)?.hasLostSession ? "has lost its session" : "does not answer"}`;
   if (!isDeleted && controllerOf(pod)?.kind === "DaemonSet") return silent;
-  if (!isDeleted && controllerOf(pod) === undefined) return endless(view, node, silent);
+  const kept = isDeleted ? undefined : keptVolumeOf(view, pod);
+  if (!isDeleted && controllerOf(pod) === undefined && kept === undefined) return endless(view, node, silent);
   const immovable = isDeleted ? whyVolumeStays(view, pod) : whyImmovable(view, pod);
   if (immovable !== undefined) return endless(view, node, `${silent}; ${immovable}`);
+  if (kept !== undefined)
+    return kept.wait ?? `${silent}; it has the newest data of persistentvolumeclaim "${kept.claim}"`;
   if (isDeleted && isSwitchedOff(view, node, pod)) return undefined;
   const hasLocalClaim = claimRefsOf(pod).length > externalUsesOf(view, pod).length;
   if (!isSingleton && (forbidsOverlap(view, pod) || (isDeleted && hasLocalClaim)))

@@ -9,11 +9,12 @@ import type { Task } from "../../engine/tasks.ts";
 import { type Moment, Plan } from "../plan.ts";
 import { jobOf, toleratedMs, whyImmovable } from "./mobility.ts";
 import { mayPause } from "./pause.ts";
+import { needsConsentToMove } from "./standby-pods.ts";
 
 function patienceMsOf(view: ClusterView, pod: Pod): number {
   const isNeverReplaced =
     controllerOf(pod) === undefined && pod.metadata.annotations?.[singletonGroupAnnotation] === undefined;
-  if (isNeverReplaced || whyImmovable(view, pod) !== undefined) return Infinity;
+  if (isNeverReplaced || needsConsentToMove(view, pod) || whyImmovable(view, pod) !== undefined) return Infinity;
   // A Job loses its work, and perhaps its only attempt, when it is stopped.
   return toleratedMs(pod) ?? (jobOf(view, pod) === undefined ? 0 : view.sessionTimings.restartMs);
 }

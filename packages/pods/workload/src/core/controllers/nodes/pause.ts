@@ -10,6 +10,7 @@ import type { ClusterView } from "../../engine/cluster-view.ts";
 import { claimRefsOf } from "../../engine/pod-claims.ts";
 import { externalUsesOf } from "../../storage/external-uses.ts";
 import type { Plan } from "../plan.ts";
+import { isWithoutVolume } from "./standby-pods.ts";
 
 const pluginKinds = ["csi", "nfs", "flexVolume"];
 /** For the last copy, the detection of the crash and the decision on the failover. */
@@ -48,9 +49,13 @@ function toleratesWait(volume: PersistentVolume, waitMs: number): boolean {
 export function awaitsDaemon(view: ClusterView, pod: Pod, plan: Plan): boolean {
   // Also a deleted pod, which then gets its stop signal and sends its last writes.
   if (pauseLimitMs(pod) === 0) return false;
+  const node = pod.spec.nodeName ?? "";
+  // A pod with unlimited patience is not paused, and goes on serving.
+  if (view.patience.get(node)?.value.get(pod.metadata.uid ?? "") === Infinity || isWithoutVolume(view, pod))
+    return false;
   // A daemon that crashes again and again is never away for long.
   const { wallMs, monotonicMs = wallMs } = plan.moment;
-  const sinceMs = view.sessionlessSinceMs.get(pod.spec.nodeName ?? "") ?? monotonicMs;
+  const sinceMs = view.sessionlessSinceMs.get(node) ?? monotonicMs;
   const leftMs = sinceMs + view.sessionTimings.restartMs - monotonicMs;
   if (leftMs <= 0) return false;
   plan.again(wallMs + Math.ceil(leftMs));
