@@ -133,7 +133,7 @@ describe.skipIf(!canRun)("a standby volume", () => {
     await cluster.run("uncordon a");
     expect(await line()).toMatchObject({ setAside: [] });
 
-    await expect.poll(async () => (await cluster.run("get pod db-0 -o yaml")).out).not.toContain("unlimited");
+    await expect.poll(async () => (await cluster.run("get pod db-0 -o yaml")).out).toContain("unlimited");
     await inPod("echo only b has this >/data/late");
     await b.daemon.kill();
     await b.daemon.endPrograms();
@@ -143,10 +143,11 @@ describe.skipIf(!canRun)("a standby volume", () => {
     const removal = (await a.run("node remove b --gone --dry-run")).out;
     expect(removal).toMatch(/^(?![^]*data-db-0: )[^]*revoada volume failover default\/data-db-0/);
     expect((await a.run("volume failover data-db-0", 1)).err).toMatch(/lacks up to \d+ s of writes[^]*--yes/);
-    // No pod is left that could tell the incident of the loss.
+    // No new pod comes that could tell the incident of the loss.
     await cluster.kubectl("scale", "statefulset/db", "--replicas=0");
+    await expect.poll(async () => (await cluster.kubectl("get", "pods")).out).toContain("Terminating");
+    expect((await a.run(command)).out).toMatch(/is on node a; up to \d+ s of writes were lost. If node b still runs/);
     await expect.poll(async () => (await cluster.kubectl("get", "pods")).out).not.toContain("db-0");
-    expect((await a.run(command)).out).toMatch(/is on node a; up to \d+ s of writes were lost/);
     await expect
       .poll(async () => (await a.run("incidents")).out)
       .toMatch(/b lost .* volume default\/data-db-0 moved to a \(up to \d+ s of writes lost\)/);
