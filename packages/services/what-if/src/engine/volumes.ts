@@ -108,10 +108,10 @@ function consentRemedy({ index }: World, wait: string, path: string): string {
   const labels = index.usable({ kind: "PersistentVolumeClaim", namespace, name })?.metadata.labels;
   const allow = (amount: string): string =>
     labels?.[projectLabel] === undefined
-      ? `give it a class with ${amount}maxLoss: revoada volume convert ${path} --class CLASS`
-      : `give the project ${amount}maxLoss: revoada compose up --max-loss DURATION`;
-  if (wait.includes(noMaxLoss)) return allow("a ");
-  return `let the copy catch up (see revoada volume ls), or ${allow("a larger ")}`;
+      ? `give it a class with ${amount} maxLoss: revoada volume convert ${path} --class CLASS`
+      : `give the project ${amount} maxLoss: revoada compose up --max-loss DURATION`;
+  if (wait.includes(noMaxLoss)) return allow("a");
+  return `let the copy catch up (see revoada volume ls), or ${allow("a larger")}`;
 }
 
 /** Undefined for a volume that only waits because no pod asks for it, or none could follow it. */
