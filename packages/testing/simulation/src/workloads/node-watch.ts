@@ -10,8 +10,7 @@ import {
   type StoreId,
 } from "@revoada/fabric";
 import type { VirtualHost } from "@revoada/fabric/internal";
-import { ownVersion, versionKeys } from "@revoada/utils";
-import { encodePaths, pathsKey } from "@revoada/utils";
+import { encodePaths, ownVersion, pathsKey, versionKeys } from "@revoada/utils";
 import type { WitnessAnswer } from "@revoada/utils/runtime";
 import { agentStartedKey, nodeProblemKeys } from "@revoada/workload/internal/objects";
 import type { Network } from "./network.ts";
