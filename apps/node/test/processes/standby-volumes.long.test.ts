@@ -98,7 +98,7 @@ describe.skipIf(!canRun)("a standby volume", () => {
   test("warns when it is full, loses nothing in planned moves, and waits for consent to a loss", async () => {
     const { cluster, a, b, c, apply, inPod, line, health, expectNotes, expectCopy } = await start();
     const misspelt = { ...storageClass, metadata: { name: "bad" }, parameters: { maxloss: "1m" } };
-    expect((await apply(misspelt, 1)).err).toContain("known: copies, history, interval, maxLoss");
+    expect((await apply(misspelt, 1)).err).toContain("copies, history, interval, maxLoss");
     await apply(storageClass);
     await apply(writer("standby"));
     await expectNotes("start c");

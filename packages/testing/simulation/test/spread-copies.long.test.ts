@@ -21,7 +21,7 @@ async function start({ apps = 12, copies = 1, startsAlone = false, volumeBinding
   const totals = noWorkloadTotals();
   const world = new WorkloadWorld({ random: seededRandom(1), totals, directory, machines, startsAlone });
   world.isCalm = true;
-  const storage = new Storage(world, 60_000);
+  const storage = new Storage(world);
   world.startVolumes = (parts) => storage.start(parts);
   const records = new Map<string, VolumeRecord>();
   const seen = { added: 0, mostSurplus: 0 };
