@@ -20,7 +20,7 @@ const harmless = {
   "only reads": list(`address list, apps, apps show, audit show, audit verify, backup files, backup list, backup status,
     backup verify, chain pending, chain show, chain verify, completion, compose convert, compose files, compose history,
     compose logs, compose ls, compose ps, config schema, config show, config validate, content ls, content providers,
-    content stat, credential authority, credential list, credential status, describe, doctor, duty list, encryption status,
+    content stat, credential authority, credential list, credential status, describe, df, doctor, duty list, encryption status,
     formation, formation explain, get, health, https status, identity, image ls, image registry, incidents, lease list,
     lease timetolive, list, logs, network check, notify list, operator list, reboot status, risk list, snapshot list, status,
     strategy show, token list, version, volume files, volume history, volume ls, wait, wal inspect, wal verify, watch, what-if`),

@@ -2,7 +2,7 @@
 import { type Incident, type NodeId, parseNodeId } from "@revoada/fabric";
 import { defineStatus } from "@revoada/host/internal/methods";
 import { type Command, defineCommand } from "@revoada/service-kit/internal/command";
-import type { DiskUsage } from "./disk-usage/reports.ts";
+import type { DiskUsage, Removable } from "./disk-usage/reports.ts";
 import type { LastBackups, LostVolume, RemovalPlan, RemovalTarget } from "./removal/reports.ts";
 import type { NodeStatus } from "./status.ts";
 
@@ -18,19 +18,15 @@ export const incidentEvidence: Command<string, Uint8Array | null> = defineComman
   input: (v) => v.string(),
 });
 
-/** Asks what takes the room of the disks. */
-export interface DiskQuestion {
-  /** Leaves out all but the pools of standby volumes, and so measures no directory. */
-  readonly isPoolsOnly?: boolean | undefined;
-}
+const diskRights = { restricted: "refuse", action: "see what takes the room of the disks" } as const;
 
-export const diskUsage: Command<DiskQuestion, DiskUsage> = defineCommand<DiskQuestion, DiskUsage>({
-  name: "df.report",
-  restricted: "refuse",
-  action: "see what takes the room of the disks",
-  // Then it is a part of `volume ls`, which has a record of its own.
-  audit: { skips: (question) => (question as DiskQuestion | undefined)?.isPoolsOnly === true },
-  input: (v) => v.strictObject({ isPoolsOnly: v.optional(v.boolean()) }),
+export const diskUsage: Command<void, DiskUsage> = defineCommand({ name: "df.report", ...diskRights });
+
+/** The pools that restores have replaced, or that no volume uses. It is a part of `volume ls`, which has an audit record of its own. */
+export const formerPools: Command<void, readonly Removable[]> = defineCommand({
+  name: "df.formerPools",
+  audit: { skips: () => true },
+  ...diskRights,
 });
 
 /** What the last restore of a snapshot has changed. */

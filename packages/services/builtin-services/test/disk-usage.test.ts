@@ -211,7 +211,7 @@ test("a machine that is silent or runs 0.6.0 is named, and the others have their
   const { host } = cluster.node("a");
   const list = () =>
     host.nodes.list().map((one) => (one.name === "c" ? { ...one, facts: new Map([["version", "0.6.0"]]) } : one));
-  const usage = await cluster.clock.run(surveyDisks({ ...host, nodes: { ...host.nodes, list } }, false));
+  const usage = await cluster.clock.run(surveyDisks({ ...host, nodes: { ...host.nodes, list } }));
   expect(usage.machines.map(({ name }) => name)).toEqual(["a", "d", "e"]);
   expect(usage.missing).toEqual([
     { name: "b", why: "it does not answer" },
@@ -222,7 +222,7 @@ test("a machine that is silent or runs 0.6.0 is named, and the others have their
 test("a worker may neither run the command nor ask another node", async () => {
   await using cluster = await new TestCluster({ services: [diskUsageService()], workers: ["w"] }).start();
   const { control, host } = cluster.node("w");
-  await expect(diskUsage.call(control, {})).rejects.toMatchObject({ code: "CLUSTER_NODE_RESTRICTED" });
+  await expect(diskUsage.call(control, undefined)).rejects.toMatchObject({ code: "CLUSTER_NODE_RESTRICTED" });
   const asking = usageCall.ask(host, cluster.leader.host.node.id, { paths: [], isPoolsOnly: true });
   await expect(asking).rejects.toThrow("measure the disks of other nodes");
 });

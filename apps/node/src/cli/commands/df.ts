@@ -20,7 +20,7 @@ export const dfCommand: CommandSpec = {
     { command: "revoada df -o json", meaning: "in bytes, and each app also by machine" },
   ],
   run: onNode(async (invocation, node) => {
-    const usage = await diskUsage.call(node.control, {}, { signal: invocation.io.signal, timeoutMs });
+    const usage = await diskUsage.call(node.control, undefined, { signal: invocation.io.signal, timeoutMs });
     show(invocation, usage, (paint) => renderDiskUsage(usage, paint));
   }),
 };

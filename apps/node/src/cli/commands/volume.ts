@@ -1,8 +1,6 @@
-import type { Removable } from "@revoada/builtin-services/internal/client";
-import { diskUsage } from "@revoada/builtin-services/internal/methods";
+import { formerPools } from "@revoada/builtin-services/internal/methods";
 import { type MoveProgress, type VolumeLine, volumeList, volumeMove } from "@revoada/pod-host/internal/client";
 import { formatAge, formatBytes, ignore } from "@revoada/utils";
-import type { NodeClient } from "../../client.ts";
 import { CliValueError } from "../../errors.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
 import { renderRemovable } from "../disk-tables.ts";
@@ -63,14 +61,6 @@ function tableOf(volumes: readonly VolumeLine[], paint: Parameters<typeof render
   return renderTable(headings, rows, paint) + (notes.length === 0 ? "" : `\n${notes.join("")}`);
 }
 
-/** The pools that restores have replaced, or that no volume uses. */
-async function formerPoolsOf({ io }: Invocation, node: NodeClient): Promise<readonly Removable[]> {
-  const usage = await diskUsage
-    .call(node.control, { isPoolsOnly: true }, { signal: io.signal })
-    .catch(ignore("the claims are listed without them, as by a daemon of an earlier release"));
-  return usage?.removable.filter(({ pool }) => pool !== undefined) ?? [];
-}
-
 const listCommand: CommandSpec = {
   path: ["volume", "ls"],
   summary: "list all claims, with the place, size and users of their volumes, and former pools",
@@ -79,16 +69,18 @@ const listCommand: CommandSpec = {
   run: onNode(async (invocation, node) => {
     const [answer, pools] = await Promise.all([
       volumeList.call(node.control, undefined, { signal: invocation.io.signal }),
-      formerPoolsOf(invocation, node),
+      formerPools
+        .call(node.control, undefined, { signal: invocation.io.signal })
+        .catch(ignore("the claims are listed without them, as by a daemon of an earlier release", [])),
     ]);
     const isWanted = (namespace: string | undefined): boolean =>
       namespace === (invocation.value("namespace") ?? namespace);
     const volumes = answer.volumes.filter(({ namespace }) => isWanted(namespace));
-    const formerPools = pools.filter(({ source }) => isWanted(source?.split("/")[0]));
+    const former = pools.filter(({ source }) => isWanted(source?.split("/")[0]));
     show(
       invocation,
-      { volumes, formerPools },
-      (paint) => (volumes.length === 0 ? "no claims\n" : tableOf(volumes, paint)) + renderRemovable(formerPools),
+      { volumes, formerPools: former },
+      (paint) => (volumes.length === 0 ? "no claims\n" : tableOf(volumes, paint)) + renderRemovable(former),
     );
   }),
 };

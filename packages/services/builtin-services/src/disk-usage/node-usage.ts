@@ -37,7 +37,6 @@ export interface NodeUsage {
 export const usageCall: Call<UsageOrder, NodeUsage> = defineCall<UsageOrder, NodeUsage>({
   name: "df.measure",
   action: "measure the disks of other nodes",
-  timeoutMs: 8_000,
   input: (v) => v.object({ paths: v.array(v.pipe(v.string(), v.startsWith("/"))), isPoolsOnly: v.boolean() }),
   output(v) {
     const bytes = v.pipe(v.number(), v.minValue(0), v.finite());

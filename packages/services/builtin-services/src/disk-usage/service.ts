@@ -1,6 +1,6 @@
 import type { NodeService } from "@revoada/fabric";
 import { defineService } from "@revoada/service-kit";
-import { diskUsage } from "../methods.ts";
+import { diskUsage, formerPools } from "../methods.ts";
 import type { DirectorySizes } from "./directory-sizes.ts";
 import { usageCall } from "./node-usage.ts";
 
@@ -16,8 +16,11 @@ export function diskUsageService(): NodeService {
         }),
       ],
       methods: [
-        diskUsage.handle(async ({ isPoolsOnly = false }, { host, signal }) =>
-          (await import("./survey.ts")).surveyDisks({ ...host, signal }, isPoolsOnly),
+        diskUsage.handle(async (_input, { host, signal }) =>
+          (await import("./survey.ts")).surveyDisks({ ...host, signal }),
+        ),
+        formerPools.handle(async (_input, { host, signal }) =>
+          (await import("./survey.ts")).surveyFormerPools({ ...host, signal }),
         ),
       ],
     };
