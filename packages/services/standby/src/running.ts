@@ -11,7 +11,7 @@ import {
 } from "@revoada/pod-host/internal/keys";
 import { type ClaimName, claimText } from "@revoada/pod-host/internal/volumes";
 import { refuseLimited } from "@revoada/service-kit/internal";
-import { waitAtMost, whenAborted } from "@revoada/utils";
+import { clusterAllows, waitAtMost, whenAborted } from "@revoada/utils";
 import type { History, HistoryPoint, PastRollback } from "@revoada/workload/internal/objects";
 import { btrfsInspectors } from "./btrfs/btrfs-inspector.ts";
 import { btrfsPools } from "./btrfs/btrfs-pools.ts";
@@ -56,7 +56,13 @@ export class RunningStandby implements StandbyAccess {
   static async start(host: ServiceHost, options: StandbyOptions): Promise<RunningStandby> {
     const { poolDirectory, bytesPerSecond = defaultBytesPerSecond } = options;
     const reserveBytes = (): number | undefined => host.service(programsKey)?.diskReserveBytes;
-    const pools = await btrfsPools({ directory: join(host.directory, standbyFolder), poolDirectory, reserveBytes });
+    const pools = await btrfsPools({
+      ...host,
+      directory: join(host.directory, standbyFolder),
+      poolDirectory,
+      reserveBytes,
+      isElastic: () => clusterAllows(host.nodes, "elasticVolumes"),
+    });
     const sessionTtlMs = (): number => sessionTimings(host.cluster.declaration.strategy.sessions).ttlMs;
     // A low rate is set for a slow link, and verification reads only the local disk.
     const inspect = btrfsInspectors(host.clock, Math.max(bytesPerSecond, defaultBytesPerSecond));

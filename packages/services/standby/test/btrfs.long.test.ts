@@ -2,8 +2,9 @@ import { createHash } from "node:crypto";
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, expect, test } from "vitest";
+import { leastResizeBytes } from "../src/core/pool-size.ts";
 import type { Offer } from "../src/node/transfer.ts";
-import { backings, canRun, copy, machine, primaryOf, shell, signal, sizeBytes } from "./real-pools.ts";
+import { backings, canRun, copy, machine, primaryOf, shell, signal } from "./real-pools.ts";
 import { command, streamOf, streamUuid } from "./send-stream.ts";
 import { snapshot } from "./situations.ts";
 
@@ -47,7 +48,7 @@ describe.skipIf(!canRun).each(backings)("pools in %s", { timeout: 180_000 }, (ba
     expect(await pool.hasChanged(1, snapshot(1))).toBe(true);
     shell(live, "btrfs subvolume create nested");
     await expect(pool.snapshot(1, snapshot(2))).rejects.toThrow("would leave out");
-    await pools.create("volume", sizeBytes).catch(() => undefined);
+    await pools.create("volume").catch(() => undefined);
     expect(await (await pools.open("volume"))?.read()).toMatchObject({ live: 1 });
     expect(await pools.refusal(2 ** 47)).toContain("lacks room for a pool");
   });
@@ -113,11 +114,11 @@ test.skipIf(!canRun)(
   { timeout: 180_000 },
   async () => {
     const { pool, store, role, offer, fillDisk } = await primaryOf();
-    fillDisk();
+    await fillDisk();
     await role.step();
     await offer();
     shell(pool.pathOf(1), "fallocate -l 600M ../ballast; sync -f .");
-    await expect(role.step()).rejects.toThrow(/is full, .* cannot grow: .* lacks room for a pool.* Free room/);
+    await expect(role.step()).rejects.toThrow(/is full, .* its disk is full. Free room/);
     await expect(offer()).rejects.toThrow("the volume is full");
     expect(store.state.snapshots).toEqual([]);
     shell(pool.pathOf(1), "head -c 8M /dev/zero >file; rm ../ballast; sync -f .");
@@ -127,11 +128,12 @@ test.skipIf(!canRun)(
   },
 );
 
-test.skipIf(!canRun)("a volume that cannot grow keeps its size, and its copies go on", async () => {
-  const { role, store, offer } = await primaryOf({ wantedBytes: 2 ** 46 });
+test.skipIf(!canRun)("a claim that is larger than the disk reserves nothing, and is copied", async () => {
+  const { pool, role, store, offer } = await primaryOf({ wantedBytes: 2 ** 46 });
   await role.step();
   await offer();
-  expect(role.report()).toMatchObject({ limitBytes: sizeBytes, growthFailure: expect.stringContaining("lacks room") });
+  expect(role.report()).toMatchObject({ limitBytes: 2 ** 46 });
+  expect((await pool.space()).reservedBytes).toBe(leastResizeBytes);
   expect(store.state.snapshots).toHaveLength(1);
 });
 

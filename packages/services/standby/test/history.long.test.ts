@@ -8,7 +8,7 @@ import { mebibyte } from "../src/core/space.ts";
 import type { PrimaryRole } from "../src/node/primary-role.ts";
 import type { Store } from "../src/node/store.ts";
 import { damage, holderPair, shell } from "./holder-pair.ts";
-import { backings, canRun, primaryOf } from "./real-pools.ts";
+import { backings, canRun, primaryOf, wasteBlocks } from "./real-pools.ts";
 
 const hourMs = 3_600_000;
 const patiently = { timeout: 20_000, interval: 100 };
@@ -181,15 +181,42 @@ describe.skipIf(!canRun).each(backings)(
   "the points of a primary with its pool in %s",
   { timeout: 180_000 },
   (backing) => {
-    test("give way to the limit, the oldest first and the one before an update last, and cause no rewrite", async () => {
-      const { pool, role, store } = await primaryOf({ settings, sizeBytes: 256 * mebibyte }, backing);
+    test("give way to their share of the disk, the oldest first and the one before an update last", async () => {
+      const { pool, role, store, disk } = await primaryOf({ settings, sizeBytes: 256 * mebibyte }, backing);
       await role.step();
-      await ballastPoints(role, pool.pathOf(1), 220, ["update", ...Array.from({ length: 7 }, () => "manual" as const)]);
+      await ballastPoints(role, pool.pathOf(1), 220, ["update", ...Array.from({ length: 8 }, () => "manual" as const)]);
       const givenUp = () => role.step().then(() => role.report().history?.givenUp);
-      await expect.poll(givenUp, patiently).toEqual([2, 3]);
-      await expect.poll(() => store.state.snapshots.length, patiently).toBe(6);
-      expect(role.report().history?.whyGivenUp).toContain("lacks room");
-      expect(await pool.hasChanged(1, store.state.newest ?? "")).toBe(false);
+      // With this reserve, the disk has about 600 MiB to spare.
+      disk.reserveBytes = 200 * mebibyte + ((await pool.space()).spareBytes - 600 * mebibyte) / 2;
+      await expect.poll(givenUp, patiently).toContain(2);
+      expect(await givenUp()).not.toContain(1);
+      expect(store.state.snapshots.length).toBeGreaterThan(5);
+      expect(role.report().history?.whyGivenUp).toContain("their share of the disk");
+    });
+
+    test("outlast any amount of waste in the live files", async () => {
+      const { pool, role } = await primaryOf({ settings, sizeBytes: 64 * mebibyte }, backing);
+      await role.step();
+      await ballastPoints(role, pool.pathOf(1), 1, ["manual", "update", "manual"]);
+      const usedBytes = () => role.step().then(async () => (await pool.space()).usedBytes);
+      for (const round of ["a", "b", "c", "d"]) {
+        shell(pool.pathOf(1), wasteBlocks(round, 40));
+        await expect.poll(usedBytes, patiently).toBeLessThan(64 * mebibyte);
+      }
+      expect(role.report().history).toMatchObject({ givenUp: [], kept: { length: 3 } });
+    });
+
+    test("cause no rewrite of the other files when they keep deleted ones", async () => {
+      const { pool, role, store } = await primaryOf({ settings, sizeBytes: 2_048 * mebibyte }, backing);
+      await role.step();
+      shell(pool.pathOf(1), "head -c 8M /dev/urandom >kept");
+      await ballastPoints(role, pool.pathOf(1), 900, ["manual"]);
+      await expect.poll(() => role.step().then(() => role.report().usedBytes), patiently).toBe(908 * mebibyte);
+      shell(pool.pathOf(1), "rm ballast");
+      await role.takePoint({ reason: "manual" });
+      await expect.poll(() => role.step().then(() => role.report().usedBytes), patiently).toBe(8 * mebibyte);
+      await role.step();
+      expect(await store.exclusively(() => pool.hasChanged(1, store.state.newest ?? ""))).toBe(false);
     });
   },
 );
@@ -198,10 +225,13 @@ describe.skipIf(!canRun)("in a pool that cannot grow", { timeout: 180_000 }, () 
   test("points give way before the program lacks room", async () => {
     const { pool, role, fillDisk } = await primaryOf({ settings, sizeBytes: 128 * mebibyte });
     await role.step();
-    fillDisk();
-    await ballastPoints(role, pool.pathOf(1), 120, ["update", ...Array.from({ length: 9 }, () => "manual" as const)]);
-    expect(await pool.isShort(128 * mebibyte)).toBe(false);
-    expect(role.report().history?.givenUp.slice(0, 4)).toEqual([2, 3, 4, 5]);
+    await fillDisk(1_024);
+    const freeBytes = () => role.step().then(async () => (await pool.space()).freeBytes);
+    for (const reason of ["update", ...Array.from({ length: 9 }, () => "manual" as const)] as const) {
+      await ballastPoints(role, pool.pathOf(1), 120, [reason]);
+      await expect.poll(freeBytes, patiently).toBeGreaterThan(512 * mebibyte);
+    }
+    expect(role.report().history?.givenUp.slice(0, 3)).toEqual([2, 3, 4]);
     expect(role.report().history?.givenUp).not.toContain(1);
   });
 
@@ -210,7 +240,7 @@ describe.skipIf(!canRun)("in a pool that cannot grow", { timeout: 180_000 }, () 
     await role.step();
     await ballastPoints(role, pool.pathOf(1), 1, ["manual", "update", "manual", "manual"]);
     const snapshots = store.state.ledger?.points.map(({ snapshot }) => snapshot);
-    fillDisk();
+    await fillDisk(784);
     shell(pool.pathOf(1), "fallocate -l 600M big; sync -f .");
     await expect.poll(() => role.step().catch(String), patiently).toMatch(/exceed the claim/);
     expect([store.state.snapshots, role.report().history?.givenUp]).toEqual([snapshots, []]);
@@ -219,11 +249,11 @@ describe.skipIf(!canRun)("in a pool that cannot grow", { timeout: 180_000 }, () 
   test("a standby gives up its own points, the oldest first, and keeps copying", async () => {
     const { b, take, points, primary, live, until } = await withPod();
     for (const version of [1, 2]) await take(version);
-    b.fillDisk();
+    await b.fillDisk();
     const { freeBytes } = await (b.holder.store as Store).pool.space();
-    shell(b.root, `fallocate -l ${Math.floor(freeBytes / mebibyte) - 300}M ballast; sync -f .`);
-    await until(() => points().every(({ holders }) => holders?.join() === "a"));
-    expect(b.report().history?.givenUp).toEqual([1, 2]);
+    shell(b.root, `fallocate -l ${Math.floor(freeBytes / mebibyte) - 12}M ballast; sync -f .`);
+    await until(() => points().every(({ holders, number }) => holders?.join() === "a" || number === 2));
+    expect(b.report().history?.givenUp).toContain(1);
     shell(live, "echo 3 >version");
     const point = await primary.takePoint({ reason: "manual" });
     await until(() => b.report().copy?.snapshot === point.snapshot);

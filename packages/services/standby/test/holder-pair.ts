@@ -11,7 +11,7 @@ import { Notifier } from "@revoada/utils";
 import { unmountBelow } from "@revoada/utils/runtime";
 import { expect, onTestFinished } from "vitest";
 import { btrfsInspectors } from "../src/btrfs/btrfs-inspector.ts";
-import { btrfsPools } from "../src/btrfs/btrfs-pools.ts";
+import { type BtrfsOptions, btrfsPools } from "../src/btrfs/btrfs-pools.ts";
 import { withHistory } from "../src/core/history.ts";
 import type { VolumeRecord } from "../src/core/record.ts";
 import type { NodeContext } from "../src/node/context.ts";
@@ -21,6 +21,7 @@ import { Pacer } from "../src/node/pacer.ts";
 import { offerPoint } from "../src/node/point-transfer.ts";
 import { serveCopy } from "../src/node/transfer.ts";
 import { digestProtocol, pointProtocol } from "../src/protocol.ts";
+import { diskOptions } from "./real-pools.ts";
 import { recordWith, situation } from "./situations.ts";
 
 export const verifyRate = 200 * 2 ** 20;
@@ -55,11 +56,13 @@ export async function holderPair(script: string, { isShared = false, makesDigest
   const end = new AbortController();
   const changed = new Notifier();
   const holders = new Map<string, Holder>();
+  const contexts: NodeContext[] = [];
   const clock = hastyClock();
   onTestFinished(async () => {
     end.abort();
     for (const holder of holders.values()) holder.endRole();
     await Promise.all(holders.values().map(({ stopped }) => stopped));
+    for (const { pools } of contexts) await pools.close(record.id);
     await unmountBelow(folder);
     rmSync(folder, { recursive: true });
   });
@@ -88,8 +91,8 @@ export async function holderPair(script: string, { isShared = false, makesDigest
       if (protocol === digestProtocol && !makesDigests) throw new FabricError("TRANSPORT_UNSUPPORTED", "not offered");
       return connect(serverOn(holders.get(peer) as Holder, protocol, context));
     };
-    const disk = { reserveBytes: 1 };
-    const context: NodeContext = await contextOf(home, isShared, disk, {
+    const { options, fillDisk } = diskOptions(home, end.signal);
+    const context: NodeContext = await contextOf(home, isShared, options, {
       node: { name },
       clock,
       signal: end.signal,
@@ -97,9 +100,10 @@ export async function holderPair(script: string, { isShared = false, makesDigest
       seeds,
       tellController,
     });
+    contexts.push(context);
     return {
       context,
-      fillDisk: () => void (disk.reserveBytes = 2 ** 50),
+      fillDisk,
       root: join(home, "pools", record.id),
       image: join(home, isShared ? "raw" : `pools/${record.id}.img`),
     };
@@ -178,14 +182,14 @@ async function verify({ verifier }: Holder, changed: Notifier) {
 async function contextOf(
   directory: string,
   isShared: boolean,
-  disk: { reserveBytes: number },
+  options: BtrfsOptions,
   parts: object,
 ): Promise<NodeContext> {
   const poolDirectory = isShared ? join(directory, "disk") : undefined;
   const pacer = new Pacer(systemClock(), Infinity);
   const context = {
     ...parts,
-    pools: await btrfsPools({ directory, poolDirectory, reserveBytes: () => disk.reserveBytes }),
+    pools: await btrfsPools({ ...options, poolDirectory }),
     inspect: btrfsInspectors(systemClock(), verifyRate),
     nodes: { list: () => ["a", "b"].map((name) => ({ id: name, name, isAlive: true })) },
     random: systemRandom(),

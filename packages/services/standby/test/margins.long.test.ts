@@ -11,13 +11,13 @@ const digestOfFiles = "find . -type f | sort | xargs cat | md5sum";
 async function primaryWithStandby() {
   const { pool, role, make, fillDisk } = await primaryOf({ sizeBytes });
   const standby = await make("standby");
-  for (const one of [pool, standby]) await one.grow(sizeBytes);
-  fillDisk();
+  await fillDisk(864);
   const space = new StandbySpace(await contextOf(standby, { sizeBytes }));
   let snapshots: string[] = [];
-  const receive: Parameters<typeof role.offer>[2] = async ({ snapshot, chunks = ReadableStream.from([]) }) => {
-    await standby.receive(snapshot, space.guard(chunks, snapshots.length === 0), signal);
-    snapshots = [snapshot];
+  const receive: Parameters<typeof role.offer>[2] = async (offer) => {
+    const chunks = space.guard(offer, snapshots.length === 0);
+    if (chunks !== undefined) await standby.receive(offer.snapshot, chunks, signal);
+    snapshots = [offer.snapshot];
   };
   return {
     live: pool.pathOf(1),

@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { pack } from "@revoada/pod-host/internal/volumes";
 import { describe, expect, test } from "vitest";
 import { unpackIntoPool } from "../src/node/restored-pool.ts";
-import { backings, canRun, machine, shell, signal, sizeBytes } from "./real-pools.ts";
+import { backings, canRun, machine, shell, signal } from "./real-pools.ts";
 
 async function restoring(script: string, backing = "files") {
   const { folder, pools } = await machine(backing);
@@ -10,8 +10,7 @@ async function restoring(script: string, backing = "files") {
   return {
     pools,
     archive: () => pack(join(folder, "saved"), signal),
-    unpack: (archive: AsyncIterable<Uint8Array>) =>
-      unpackIntoPool(pools, { id: "new", since: 1, sizeBytes }, archive, signal),
+    unpack: (archive: AsyncIterable<Uint8Array>) => unpackIntoPool(pools, { id: "new", since: 1 }, archive, signal),
     inPool: async (command: string) => shell((await pools.open("new"))?.pathOf(1) ?? "", command),
   };
 }

@@ -4,7 +4,6 @@ import { describe, expect, test, vi } from "vitest";
 import type { KeptPoint } from "../src/core/points.ts";
 import { defaultTiers } from "../src/core/retention.ts";
 import { rolledBack } from "../src/core/rollback.ts";
-import type { Pool } from "../src/node/pool.ts";
 import type { PrimaryRole } from "../src/node/primary-role.ts";
 import { holderPair, shell } from "./holder-pair.ts";
 import { canRun } from "./real-pools.ts";
@@ -74,7 +73,6 @@ describe.skipIf(!canRun)("a rollback of real pools", { timeout: 120_000 }, () =>
   test("frees a volume whose program fills the pool to the last block while it stops", async () => {
     const { a, live, point, startPod, rollBack } = await withPoint();
     await rollBack(point, async () => {
-      vi.spyOn(a.holder.store?.pool as Pool, "enlarge").mockRejectedValue(new Error("the disk is full"));
       shell(live, "echo ruined >version; head -c 4G /dev/zero >junk || sync -f .");
       await expect(a.holder.primary?.step()).rejects.toThrow("full");
     });

@@ -2,29 +2,36 @@ import { statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { Readable } from "node:stream";
 import { describe, expect, test } from "vitest";
-import { mebibyte, poolBytesFor } from "../src/core/space.ts";
+import { mebibyte } from "../src/core/space.ts";
 import { canReservePoolBlocks } from "../src/factory.ts";
 import type { Pool } from "../src/node/pool.ts";
 import { StandbySpace } from "../src/node/standby-space.ts";
-import { backings, canRun, contextOf, copy, machine, primaryOf, shell, signal, sizeBytes } from "./real-pools.ts";
+import {
+  backings,
+  canRun,
+  contextOf,
+  copy,
+  machine,
+  primaryOf,
+  shell,
+  signal,
+  sizeBytes,
+  wasteBlocks,
+} from "./real-pools.ts";
 import { snapshot } from "./situations.ts";
 
 const patiently = { timeout: 60_000, interval: 200 };
-const poolBytes = poolBytesFor(sizeBytes);
+const poolBytes = 800 * mebibyte;
 const collect = (items: AsyncIterable<unknown>) => Readable.from(items).toArray();
+const guarded = (space: StandbySpace, chunks: AsyncIterable<Uint8Array>, isFull: boolean) =>
+  space.guard({ chunks, fileBytes: mebibyte, usedBytes: mebibyte }, isFull) as AsyncIterable<Uint8Array>;
 const usedMebibytes = async (pool: Pool) => (await pool.space()).usedBytes / mebibyte;
-
-/** Each file ends up with 8 KiB, which keep an extent of 12 MiB. */
-const wasteBlocks = (prefix: string, count: number) => `for n in $(seq ${count}); do f=$(printf '${prefix} \\377'$n)
-  fallocate -l 12M "$f"; dd if=/dev/urandom of="$f" bs=8k count=1 conv=notrunc,fsync; truncate -s 8k "$f"; done; sync -f .`;
 
 describe.skipIf(!canRun).each(backings)("a primary with its pool in %s", { timeout: 180_000 }, (backing) => {
   test("frees wasted blocks again and again, and leaves contents and times as they were", async () => {
-    const { pool, role, make, fillDisk } = await primaryOf({}, backing);
+    const { pool, role, fillDisk } = await primaryOf({}, backing);
     const listing = "md5sum *; stat -c %y *";
-    // The pool must not be able to grow.
-    if (backing === "files") fillDisk();
-    else for (const id of ["second", "third"]) await make(id);
+    if (backing === "files") await fillDisk();
     await role.step();
     for (const round of ["a", "b", "c"]) {
       const before = shell(pool.pathOf(1), `${wasteBlocks(round, 36)}; ${listing}`);
@@ -41,9 +48,9 @@ describe.skipIf(!canRun).each(backings)("a primary with its pool in %s", { timeo
     const other = await make("other");
     await role.step();
     shell(pool.pathOf(1), "fallocate -l 600M big; sync -f .");
-    await expect(role.step()).rejects.toThrow("its files exceed the claim. Delete some");
+    await expect(role.step()).rejects.toThrow("the files exceed the claim. Delete files");
     expect(() => shell(pool.pathOf(1), "fallocate -l 900M more")).toThrow(/No space left|quota exceeded/);
-    expect(await other.isShort(sizeBytes)).toBe(false);
+    expect((await other.space()).freeBytes).toBeGreaterThan(512 * mebibyte);
   });
 });
 
@@ -76,11 +83,13 @@ describe.skipIf(!canRun)("a pool", { timeout: 180_000 }, () => {
     const { pool } = await machine("files");
     const root = dirname(pool.pathOf(1));
     const reservedBytes = () => 512 * statSync(`${root}.img`).blocks;
+    shell(root, "fallocate -l 200M file; sync -f .");
+    await expect.poll(reservedBytes, patiently).toBeGreaterThan(220 * mebibyte);
     shell(root, "fstrim . || true");
-    expect(reservedBytes()).toBeGreaterThanOrEqual(poolBytes);
-    shell(root, `fallocate --punch-hole -o 600M -l 100M ${root}.img`);
-    await pool.grow(sizeBytes);
-    expect(reservedBytes()).toBeGreaterThanOrEqual(poolBytes);
+    expect(reservedBytes()).toBeGreaterThan(220 * mebibyte);
+    const holeBytes = reservedBytes() - 100 * mebibyte;
+    shell(root, `fallocate --punch-hole -o 100M -l ${holeBytes} ${root}.img`);
+    await expect.poll(reservedBytes, patiently).toBeGreaterThan(220 * mebibyte);
   });
 
   test("is known to be unsafe on a file system that reserves no blocks", async () => {
@@ -90,21 +99,14 @@ describe.skipIf(!canRun)("a pool", { timeout: 180_000 }, () => {
     expect(await canReservePoolBlocks(join(folder, "ram"))).toBe(false);
   });
 
-  test("on an operator's file system is refused the room that others were promised", async () => {
-    const { make } = await machine("an operator's file system");
-    await make("second");
-    await make("third");
-    await expect(make("fourth")).rejects.toThrow("lacks room for a pool");
-  });
-
   test("of a standby grows for the next copy, and asks for one full copy to shed waste", async () => {
     const { pool } = await machine("files");
     const space = new StandbySpace(await contextOf(pool));
     expect(await space.prepare()).toBe(false);
-    shell(dirname(pool.pathOf(1)), "fallocate -l 600M ballast");
+    shell(dirname(pool.pathOf(1)), "fallocate -l 580M ballast");
     expect(await space.prepare()).toBe(true);
-    expect(await pool.isShort(sizeBytes)).toBe(false);
-    await collect(space.guard(ReadableStream.from([]), true));
+    expect((await pool.space()).freeBytes).toBeGreaterThan(256 * mebibyte);
+    await collect(guarded(space, ReadableStream.from([]), true));
     expect(await space.prepare()).toBe(false);
   });
 
@@ -117,11 +119,11 @@ describe.skipIf(!canRun)("a pool", { timeout: 180_000 }, () => {
     await copy(a, b, snapshot(1));
     shell(a.pathOf(1), "fallocate --punch-hole -o 8k -l 1M file");
     await a.snapshot(1, snapshot(2));
-    const changes = space.guard(a.send(snapshot(2), snapshot(1), signal), false);
-    await expect(b.receive(snapshot(2), changes, signal)).rejects.toThrow("larger than the claim");
+    const changes = guarded(space, a.send(snapshot(2), snapshot(1), signal), false);
+    await expect(b.receive(snapshot(2), changes, signal)).rejects.toThrow("larger than the volume");
     expect(space.needsFullCopy).toBe(true);
     await b.prune([snapshot(1)]);
-    await b.receive(snapshot(2), space.guard(a.send(snapshot(2), undefined, signal), true), signal);
+    await b.receive(snapshot(2), guarded(space, a.send(snapshot(2), undefined, signal), true), signal);
     expect(space.needsFullCopy).toBe(false);
   });
 });
@@ -139,9 +141,10 @@ async function formerPool() {
 
 describe.skipIf(!canRun)("a pool of 0.4.0", { timeout: 180_000 }, () => {
   test("loses its quota", async () => {
-    const { old } = await formerPool();
+    const { old, pools } = await formerPool();
     expect(() => shell(old.pathOf(1), "fallocate -l 20M file")).toThrow("quota exceeded");
-    await old.grow(sizeBytes);
+    await pools.close("old");
+    await pools.open("old");
     shell(old.pathOf(1), "fallocate -l 20M file");
   });
 

@@ -2,7 +2,7 @@
 import { setImmediate } from "node:timers/promises";
 import { silentLogger } from "@revoada/fabric";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { headroomOf, mebibyte } from "../src/core/space.ts";
+import { mebibyte } from "../src/core/space.ts";
 import { PrimarySpace } from "../src/node/primary-space.ts";
 import { StandbySpace } from "../src/node/standby-space.ts";
 import { Store } from "../src/node/store.ts";
@@ -36,8 +36,16 @@ function wastefulPool({ pool = {}, inspector = {} } = {}) {
     freeBytes: 2 * gibibyte,
     pendingBytes: 0,
     metadataFreeBytes: gibibyte,
+    spareBytes: 0,
   };
-  const fake = { space: async () => space, usedBytes: async () => mebibyte, reclaim: nothing, write: nothing, ...pool };
+  const fake = {
+    space: async () => space,
+    usedBytes: async () => mebibyte,
+    limit: nothing,
+    reclaim: nothing,
+    write: nothing,
+    ...pool,
+  };
   const context = {
     node: { clock: { monotonicMs: () => nowMs, wallMs: () => nowMs, schedule }, logger: silentLogger },
     store: new Store(fake as never, { state: { term: 2, snapshots: [] }, live: undefined, setAside: [] }),
@@ -108,7 +116,7 @@ test("a primary that runs short gives up a verification before its snapshots", a
   const { context, space, pass } = wastefulPool({ inspector: { clone } });
   const reading = readPrimary({ ...context, isPrimary: true }, undefined, async (_, signal) => {
     await pass(1_000);
-    space.freeBytes = headroomOf(gibibyte) + 100 * mebibyte;
+    space.freeBytes = 300 * mebibyte;
     await pass(1_000);
     signal.throwIfAborted();
   });
@@ -116,11 +124,11 @@ test("a primary that runs short gives up a verification before its snapshots", a
 });
 
 test("a standby tells why its pool cannot grow until it has room again", async () => {
-  const { context, space } = wastefulPool({ pool: { enlarge: () => Promise.reject(new Error("no space")) } });
+  const { context, space } = wastefulPool();
   const standby = new StandbySpace(context);
-  space.freeBytes = gibibyte / 2;
+  space.freeBytes = gibibyte / 8;
   await standby.prepare();
-  expect(standby.lackOfRoom).toBe("no space");
+  expect(standby.lackOfRoom).toBe("its disk is full");
   space.freeBytes = 2 * gibibyte;
   await standby.prepare();
   expect(standby.lackOfRoom).toBeUndefined();
@@ -131,7 +139,7 @@ test.each([
   ["are full, is not balanced", 0, 0],
 ])("a pool without room for metadata or growth, whose block groups of data %s", async (_, freeInGroups, balances) => {
   const balance = vi.fn<() => Promise<void>>(nothing);
-  const { context, space } = wastefulPool({ pool: { balance, enlarge: () => Promise.reject(new Error("no space")) } });
+  const { context, space } = wastefulPool({ pool: { balance } });
   // This is what statfs(2) then says.
   Object.assign(space, { usedBytes: space.capacityBytes, freeBytes: 0 });
   Object.assign(space, { metadataFreeBytes: 4 * mebibyte, dataGroupsFreeBytes: freeInGroups });

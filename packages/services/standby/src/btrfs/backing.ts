@@ -1,12 +1,12 @@
-import { mebibyte, type Space } from "../core/space.ts";
+import type { Space } from "../core/space.ts";
 
 /** The space of one mounted pool. */
 export interface PoolSpace {
   /** The free space that a stream must leave. */
   readonly reserveBytes: number;
   measure(): Promise<Space>;
-  /** Enlarges the pool to at least this size, and makes that its only limit. It is cheap if there is nothing to do. */
-  grow(poolBytes: number): Promise<void>;
+  /** See `Pool.limit`. */
+  limit(poolBytes: number): Promise<void>;
   /** Moves data out of sparsely used block groups, whose room metadata can then take. */
   balance(): Promise<void>;
   /** Runs a small change that must also succeed in a full pool. It may run several times. */
@@ -15,12 +15,12 @@ export interface PoolSpace {
 
 /** Where the pools of a node are stored. */
 export interface Backing {
+  /** Names the disk in messages. */
+  readonly directory: string;
   ids(): Promise<readonly string[]>;
-  /** Why a new pool of this size does not fit. */
-  refusal(poolBytes: number): Promise<string | undefined>;
   /** What all new pools together may take. */
   spareBytes(): Promise<number>;
-  create(id: string, poolBytes: number): Promise<void>;
+  create(id: string): Promise<void>;
   mount(id: string, target: string): Promise<void>;
   spaceOf(id: string, target: string): Promise<PoolSpace>;
   /** The pool must not be mounted. */
@@ -29,7 +29,3 @@ export interface Backing {
 
 /** Without `noatime`, a volume that is only read would change. */
 export const mountFlags = "nodev,nosuid,noatime";
-
-export function lacksRoom(poolBytes: number, directory: string): string {
-  return `${directory} lacks room for a pool of ${Math.ceil(poolBytes / mebibyte)} MiB`;
-}

@@ -7,6 +7,7 @@ import type { Clock } from "@revoada/fabric";
 import { freeBytesAt } from "@revoada/fabric/node";
 import { VolumeError } from "@revoada/pod-host/internal/volumes";
 import { ignore, Mutex, unlessAborted, unlessMissing } from "@revoada/utils";
+import { leastRoomBytes } from "../core/space.ts";
 import type { Clone, FileDigest, Inspector, ScrubResult } from "../node/inspector.ts";
 import { Pacer } from "../node/pacer.ts";
 import type { Pool } from "../node/pool.ts";
@@ -17,8 +18,6 @@ import { receiveStream } from "./streams.ts";
 import { btrfs, deleteTree, isSubvolume, rawPath, startFilter } from "./tools.ts";
 
 const scratchPrefix = "scratch-";
-/** The room that a second copy must leave. */
-const reserveBytes = 128 * 2 ** 20;
 
 /** What the pools of a node share. */
 interface Limits {
@@ -76,7 +75,7 @@ class BtrfsInspector implements Inspector {
 
   async receiveAgain(...[snapshot, chunks, commit, signal]: Parameters<Inspector["receiveAgain"]>): Promise<void> {
     const check = async (): Promise<void> => {
-      if ((await freeBytesAt(this.#root)) < reserveBytes)
+      if ((await freeBytesAt(this.#root)) < leastRoomBytes)
         throw new VolumeError("VOLUME_COPY_FAILED", "its pool lacks room for a second copy");
     };
     await check();

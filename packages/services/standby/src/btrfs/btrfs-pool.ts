@@ -20,8 +20,8 @@ import { runTool } from "@revoada/utils/runtime";
 import { type Ledger, parseLedger } from "../core/points.ts";
 import type { Origin } from "../core/record.ts";
 import { parsePoolState, type PoolState } from "../core/report.ts";
-import { headroomOf, poolBytesFor, type Space } from "../core/space.ts";
 import { describeUnsendable } from "../core/unsendable.ts";
+import type { Space } from "../core/space.ts";
 import { badMetadata } from "../core/verification.ts";
 import type { Pool, PoolContents } from "../node/pool.ts";
 import { decode, encode } from "../protocol.ts";
@@ -85,21 +85,13 @@ export class BtrfsPool implements Pool {
     this.#writtenLedger = ledger;
   }
 
-  grow(sizeBytes: number): Promise<void> {
-    return this.enlarge(poolBytesFor(sizeBytes));
-  }
-
-  enlarge(poolBytes: number): Promise<void> {
-    return this.#space.grow(poolBytes);
+  limit(poolBytes: number): Promise<void> {
+    return this.#space.limit(poolBytes);
   }
 
   async space(): Promise<Space> {
     await access(this.#root, constants.W_OK);
     return this.#space.measure();
-  }
-
-  async isShort(sizeBytes: number): Promise<boolean> {
-    return (await this.space()).freeBytes < headroomOf(sizeBytes);
   }
 
   balance(): Promise<void> {
@@ -126,6 +118,7 @@ export class BtrfsPool implements Pool {
       await deleteTree(unfinished);
       await this.reclaim();
     }
+    if (write !== undefined || directory !== undefined) await this.limit(Number.POSITIVE_INFINITY);
     // The `cp` of a killed daemon may still be writing to its own path.
     const draft = join(this.#root, `draft-${randomUUID()}`);
     await btrfs("subvolume", "create", draft);

@@ -4,23 +4,27 @@ import { syncDirectory } from "@revoada/fabric/node";
 import { VolumeError } from "@revoada/pod-host/internal/volumes";
 import { ignore, unlessMissing } from "@revoada/utils";
 import { mountsBelow, unmountBelow } from "@revoada/utils/runtime";
-import { poolBytesFor } from "../core/space.ts";
+import { diskBytesFor, mebibyte } from "../core/space.ts";
 import type { Pool, PoolRoom, Pools, PoolUser } from "../node/pool.ts";
 import type { Backing } from "./backing.ts";
 import { BtrfsPool } from "./btrfs-pool.ts";
+import type { DiskHost } from "./disk-watch.ts";
 import { ImageFiles } from "./image-files.ts";
 import { whyNoPools } from "./machine-check.ts";
 import { Subvolumes } from "./subvolumes.ts";
 import { deviceAt, hasDeletedFile, setDiscards } from "./sysfs.ts";
 import type { Misfit } from "./tree-nodes.ts";
 
-export interface BtrfsOptions {
+export interface BtrfsOptions extends DiskHost {
   /** Gets `pools`, with their files and mount points, and `users`. */
   readonly directory: string;
   /** An operator's Btrfs directory, for new pools. */
   readonly poolDirectory?: string | undefined;
-  /** The free space below which the node evicts pods, if it was set. */
-  readonly reserveBytes: () => number | undefined;
+}
+
+/** Two digits, because a record quotes the figure, and must not change with each write. */
+function roughMebibytes(bytes: number): number {
+  return Number((bytes / mebibyte).toPrecision(2));
 }
 
 class BtrfsPools implements Pools {
@@ -30,20 +34,24 @@ class BtrfsPools implements Pools {
   readonly #files: ImageFiles;
   readonly #forNew: Backing;
 
-  constructor({ directory, poolDirectory }: BtrfsOptions, files: ImageFiles) {
+  constructor(options: BtrfsOptions, files: ImageFiles) {
+    const { directory, poolDirectory } = options;
     this.#pools = join(directory, "pools");
     this.#users = join(directory, "users");
     this.#poolDirectory = poolDirectory;
     this.#files = files;
-    this.#forNew = poolDirectory === undefined ? this.#files : new Subvolumes(poolDirectory);
+    this.#forNew = poolDirectory === undefined ? this.#files : new Subvolumes(poolDirectory, options);
   }
 
   async ids(): Promise<readonly string[]> {
     return [...new Set([...(await this.#files.ids()), ...(await this.#forNew.ids())])];
   }
 
-  async refusal(sizeBytes: number): Promise<string | undefined> {
-    return (await this.#obstacle()) ?? this.#forNew.refusal(poolBytesFor(sizeBytes));
+  async refusal(dataBytes: number): Promise<string | undefined> {
+    const { obstacle, spareBytes } = await this.room();
+    const poolBytes = diskBytesFor(dataBytes);
+    if (obstacle !== undefined || poolBytes < spareBytes) return obstacle;
+    return `${this.#forNew.directory} lacks room for a pool of ${roughMebibytes(poolBytes)} MiB`;
   }
 
   async room(): Promise<PoolRoom> {
@@ -52,12 +60,12 @@ class BtrfsPools implements Pools {
     return { spareBytes, obstacle, sharesDisk: this.#poolDirectory === undefined };
   }
 
-  async create(id: string, sizeBytes: number): Promise<void> {
-    const refusal = await this.refusal(sizeBytes);
+  async create(id: string): Promise<void> {
+    const refusal = await this.refusal(0);
     if (refusal !== undefined) throw new VolumeError("VOLUME_REFUSED", refusal);
     // The mount of a file that somebody has deleted would pass for the new pool.
     await this.close(id);
-    await this.#forNew.create(id, poolBytesFor(sizeBytes));
+    await this.#forNew.create(id);
   }
 
   async open(id: string): Promise<Pool | undefined> {
@@ -84,6 +92,7 @@ class BtrfsPools implements Pools {
 
   async close(id: string): Promise<void> {
     const target = join(this.#pools, id);
+    await this.#files.release(id);
     if ((await this.#backingOf(id)) === this.#files) await setDiscards(await deviceAt(target), "on");
     await unmountBelow(target);
     // This also detaches its copies in the mount namespaces of pods.
@@ -130,7 +139,7 @@ export async function btrfsPools(options: BtrfsOptions): Promise<Pools> {
   for (const name of ["pools", "users"]) await mkdir(join(options.directory, name), { recursive: true, mode: 0o700 });
   for (const parent of [".", ".."]) await syncDirectory(join(options.directory, parent));
   const directory = await realpath(options.directory);
-  const files = new ImageFiles(join(directory, "pools"), options.reserveBytes);
+  const files = new ImageFiles(join(directory, "pools"), options);
   await files.removeDrafts();
   return new BtrfsPools({ ...options, directory }, files);
 }

@@ -7,7 +7,8 @@
 import { mkdir, readdir, rm, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fieldOf, ignore, messageOf, Mutex, unlessMissing } from "@revoada/utils";
-import { headroomOf, mebibyte, type Space } from "../core/space.ts";
+import { headroomBytes, mebibyte } from "../core/space.ts";
+import type { OwnSpace } from "./sysfs.ts";
 import { btrfs } from "./tools.ts";
 
 const files = Array.from({ length: 16 }, (_, index) => `file-${index}`);
@@ -41,10 +42,11 @@ export class Reserve {
   }
 
   /** Takes the parts that are due, as far as there is room for them. */
-  async keep({ freeBytes, metadataFreeBytes }: Space): Promise<void> {
+  async keep({ capacityBytes, freeBytes, metadataFreeBytes }: OwnSpace): Promise<void> {
     if (metadataFreeBytes <= leastRoomBytes) return;
     if (!this.#hasFiles && freeBytes > leastRoomBytes) await this.#mutex.run(() => this.#takeFiles());
-    if (!this.#hasLinks && metadataFreeBytes < headroomOf(0)) await this.#mutex.run(() => this.#takeLinks());
+    const mayRunOut = metadataFreeBytes < Math.min(headroomBytes, capacityBytes / 3);
+    if (!this.#hasLinks && mayRunOut) await this.#mutex.run(() => this.#takeLinks());
   }
 
   /** Repeats work that fails for lack of room with more and more of the reserve, and takes that back before a program can. */

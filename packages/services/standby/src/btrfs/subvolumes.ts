@@ -1,22 +1,22 @@
 import { existsSync } from "node:fs";
 import { mkdir, readdir } from "node:fs/promises";
 import { join } from "node:path";
-import { freeBytesAt } from "@revoada/fabric/node";
-import { VolumeError } from "@revoada/pod-host/internal/volumes";
-import { ignore, Mutex } from "@revoada/utils";
-import { headroomOf, type Space } from "../core/space.ts";
-import { type Backing, lacksRoom, mountFlags, type PoolSpace } from "./backing.ts";
-import { spaceMeter } from "./sysfs.ts";
+import { ignore } from "@revoada/utils";
+import { sizeFor } from "../core/pool-size.ts";
+import { headroomBytes, type Space } from "../core/space.ts";
+import { type Backing, mountFlags, type PoolSpace } from "./backing.ts";
+import { type DiskHost, readDisk } from "./disk-watch.ts";
+import { type Meter, meterAt } from "./sysfs.ts";
 import { btrfs, deleteTree, isSubvolume, run } from "./tools.ts";
 
+/** What a quiet volume may still write once the disk has no room to spare. */
+const lastRoomBytes = headroomBytes / 4;
 /** Before Linux 6.11, each deleted subvolume leaves its quota group behind. */
 const changesPerSweep = 300;
 
-/** The limit is 0 if there is none. */
-async function quotaOf(subvolume: string): Promise<{ readonly usedBytes: number; readonly limitBytes: number }> {
-  const table = await btrfs("qgroup", "show", "--raw", "-r", "-f", subvolume);
-  const row = /^0\/\d+\s+(\d+)\s+\d+\s+(\d*)/m.exec(table);
-  return { usedBytes: Number(row?.[1] ?? 0), limitBytes: Number(row?.[2] ?? 0) };
+async function quotaOf(subvolume: string): Promise<{ readonly usedBytes: number }> {
+  const table = await btrfs("qgroup", "show", "--raw", "-f", subvolume);
+  return { usedBytes: Number(/^0\/\d+\s+(\d+)/m.exec(table)?.[1] ?? 0) };
 }
 
 async function liveIn(pool: string): Promise<string | undefined> {
@@ -46,50 +46,55 @@ async function usedBytesOf(pool: string): Promise<number> {
   return copies.reduce((sum, { ownBytes }) => sum + ownBytes, main?.usedBytes ?? 0);
 }
 
-/** A quota stands in for the end of the pool. That of the pool's own subvolume records the size, and that of the live files enforces it. */
+/** A quota of the live files stands in for the end of the pool. It follows the limit and the free room, as the size of a pool in a file does. */
 class SubvolumeSpace implements PoolSpace {
   /** Copies must leave room for the live files of other volumes. */
-  readonly reserveBytes = 2 * headroomOf(0);
+  readonly reserveBytes = 2 * headroomBytes;
   readonly #root: string;
-  readonly #measureShared: () => Promise<Space>;
-  readonly #promise: (poolBytes: number) => Promise<number>;
+  readonly #meter: Meter;
+  readonly #spareBytes: () => Promise<number>;
   #capacityBytes = 0;
+  #leastBytes: number | undefined;
   #limited: string | undefined;
   #last = { sharedBytes: -1, usedBytes: 0 };
   #changes = 0;
 
-  constructor(root: string, measureShared: () => Promise<Space>, promise: (poolBytes: number) => Promise<number>) {
+  constructor(root: string, meter: Meter, spareBytes: () => Promise<number>) {
     this.#root = root;
-    this.#measureShared = measureShared;
-    this.#promise = promise;
+    this.#meter = meter;
+    this.#spareBytes = spareBytes;
   }
 
   async measure(): Promise<Space> {
-    const shared = await this.#measureShared();
+    const shared = await this.#meter.space();
     if (shared.usedBytes !== this.#last.sharedBytes) {
       this.#last = { sharedBytes: shared.usedBytes, usedBytes: await usedBytesOf(this.#root) };
       this.#changes += 1;
       if (this.#changes % changesPerSweep === 0)
         await btrfs("qgroup", "clear-stale", this.#root).catch(ignore("it needs btrfs-progs 6.1, and is tried again"));
     }
-    this.#capacityBytes ||= (await quotaOf(this.#root)).limitBytes;
     const { usedBytes } = this.#last;
+    const capacityBytes = Math.max(this.#capacityBytes, usedBytes);
     return {
-      capacityBytes: this.#capacityBytes,
+      capacityBytes,
       reservedBytes: usedBytes,
       usedBytes,
       isShared: true,
       pendingBytes: shared.pendingBytes,
-      freeBytes: Math.max(0, Math.min(shared.freeBytes, this.#capacityBytes - usedBytes)),
+      freeBytes: Math.min(shared.freeBytes, capacityBytes - usedBytes),
       metadataFreeBytes: Number.POSITIVE_INFINITY,
+      spareBytes: await this.#spareBytes(),
     };
   }
 
-  async grow(poolBytes: number): Promise<void> {
+  async limit(limitBytes: number): Promise<void> {
+    const { usedBytes, spareBytes } = await this.measure();
+    if (spareBytes > 0 || this.#leastBytes === undefined) this.#leastBytes = usedBytes + lastRoomBytes;
+    const reservedBytes = Math.min(this.#leastBytes, limitBytes);
+    const capacityBytes = sizeFor({ sizeBytes: this.#capacityBytes, reservedBytes, limitBytes }, spareBytes);
     const live = await liveIn(this.#root);
-    if (poolBytes <= this.#capacityBytes && live === this.#limited) return;
-    const capacityBytes = await this.#promise(poolBytes);
-    if (live !== undefined) await btrfs("qgroup", "limit", String(capacityBytes), live);
+    if (live !== undefined && (capacityBytes !== this.#capacityBytes || live !== this.#limited))
+      await btrfs("qgroup", "limit", String(Math.ceil(capacityBytes)), live);
     this.#capacityBytes = capacityBytes;
     this.#limited = live;
   }
@@ -103,71 +108,42 @@ class SubvolumeSpace implements PoolSpace {
   }
 }
 
-/** One subvolume for each pool, on an operator's file system. No room is promised to two pools. */
+/** One subvolume for each pool, on an operator's file system. */
 export class Subvolumes implements Backing {
-  readonly #root: string;
-  readonly #directory: string;
-  readonly #mutex = new Mutex();
+  readonly directory: string;
+  readonly #pools: string;
+  readonly #host: DiskHost;
 
-  constructor(root: string) {
-    this.#root = root;
-    this.#directory = join(root, "revoada-pools");
+  constructor(directory: string, host: DiskHost) {
+    this.directory = directory;
+    this.#pools = join(directory, "revoada-pools");
+    this.#host = host;
   }
 
   async ids(): Promise<readonly string[]> {
-    return existsSync(this.#directory) ? readdir(this.#directory) : [];
+    return existsSync(this.#pools) ? readdir(this.#pools) : [];
   }
 
-  async refusal(poolBytes: number): Promise<string | undefined> {
-    return (await this.spareBytes()) > poolBytes ? undefined : lacksRoom(poolBytes, this.#root);
+  async spareBytes(): Promise<number> {
+    return (await readDisk(this.directory, this.#host)).spareBytes;
   }
 
-  create(id: string, poolBytes: number): Promise<void> {
-    const pool = join(this.#directory, id);
-    return this.#mutex.run(async () => {
-      await this.#requireRoom(poolBytes, 0);
-      // The operator's mount may honour the devices and setuid programs in a volume.
-      await mkdir(this.#directory, { recursive: true, mode: 0o700 });
-      await btrfs("quota", "enable", this.#root);
-      await btrfs("subvolume", "create", pool);
-      await btrfs("qgroup", "limit", String(poolBytes), pool);
-    });
+  async create(id: string): Promise<void> {
+    // The operator's mount may honour the devices and setuid programs in a volume.
+    await mkdir(this.#pools, { recursive: true, mode: 0o700 });
+    await btrfs("quota", "enable", this.directory);
+    await btrfs("subvolume", "create", join(this.#pools, id));
   }
 
   async mount(id: string, target: string): Promise<void> {
-    await run("mount", "--options", `bind,${mountFlags}`, join(this.#directory, id), target);
+    await run("mount", "--options", `bind,${mountFlags}`, join(this.#pools, id), target);
   }
 
   async spaceOf(_id: string, target: string): Promise<PoolSpace> {
-    const promise = (poolBytes: number): Promise<number> => this.#mutex.run(() => this.#promise(target, poolBytes));
-    return new SubvolumeSpace(target, await spaceMeter(target), promise);
+    return new SubvolumeSpace(target, await meterAt(target), () => this.spareBytes());
   }
 
   remove(id: string): Promise<void> {
-    return deleteTree(join(this.#directory, id));
-  }
-
-  /** Raises the recorded size of a pool, and resolves with it. A pool of release 0.4.0 has none, and gets its first one unchecked. */
-  async #promise(pool: string, poolBytes: number): Promise<number> {
-    const { limitBytes } = await quotaOf(pool);
-    if (limitBytes >= poolBytes) return limitBytes;
-    if (limitBytes > 0) await this.#requireRoom(poolBytes, limitBytes);
-    await btrfs("qgroup", "limit", String(poolBytes), pool);
-    return poolBytes;
-  }
-
-  async #requireRoom(poolBytes: number, promisedBytes: number): Promise<void> {
-    if ((await this.spareBytes()) <= poolBytes - promisedBytes)
-      throw new VolumeError("VOLUME_REFUSED", lacksRoom(poolBytes, this.#root));
-  }
-
-  /** The free space that no pool may still take. */
-  async spareBytes(): Promise<number> {
-    let spareBytes = await freeBytesAt(this.#root);
-    for (const id of await this.ids()) {
-      const pool = join(this.#directory, id);
-      spareBytes -= Math.max(0, (await quotaOf(pool)).limitBytes - (await usedBytesOf(pool)));
-    }
-    return spareBytes;
+    return deleteTree(join(this.#pools, id));
   }
 }

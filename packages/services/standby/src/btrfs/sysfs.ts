@@ -42,25 +42,61 @@ export async function deviceFiles(uuid: string, name: string): Promise<readonly 
   return devices.map((device) => join(directory, device, name));
 }
 
-/** Returns a function that measures the file system at a mount point. statfs(2) alone lags by a commit, which is up to 30 s. */
-export async function spaceMeter(target: string): Promise<() => Promise<Space>> {
+/** True unless sysfs shows that a file system has no quotas. */
+export function hasQuotas(uuid: string | undefined): boolean {
+  return uuid === undefined || existsSync(join(fileSystems, uuid, "qgroups"));
+}
+
+/** The kernel refuses it while the file system is so small that it makes smaller chunks anyway. Before Linux 6.0, they have up to 1 GiB. */
+export async function setChunkSize(uuid: string | undefined, bytes: number): Promise<void> {
+  if (uuid === undefined) return;
+  for (const kind of ["data", "metadata"])
+    await writeFile(join(fileSystems, uuid, "allocation", kind, "chunk_size"), String(bytes)).catch(
+      ignore("larger chunks only take more room"),
+    );
+}
+
+/** What a file system knows of its own space. */
+export type OwnSpace = Omit<Space, "reservedBytes" | "spareBytes">;
+
+/** Measures a mounted file system. statfs(2) alone lags by a commit, which is up to 30 s. */
+export interface Meter {
+  readonly uuid: string | undefined;
+  space(): Promise<OwnSpace>;
+  /** The size of all chunks, and what is in them or about to be. Undefined if sysfs is hidden. */
+  allocation(): { readonly chunkBytes: number; readonly dataBytes: number; readonly metadataBytes: number } | undefined;
+}
+
+export async function meterAt(target: string): Promise<Meter> {
   const uuid = await uuidAt(target);
   // These files are counters in memory, so the reads do not block.
   const read = (name: string): number =>
     uuid === undefined ? 0 : Number(readFileSync(join(fileSystems, uuid, "allocation", name), "utf8"));
-  return async () => {
-    const { freeBytes, totalBytes } = await diskSpaceAt(target);
-    const pendingBytes = read("data/bytes_may_use") + read("data/bytes_reserved");
-    const dataGroupsBytes = read("data/total_bytes");
-    const takenBytes = dataGroupsBytes + read("system/total_bytes") + read("metadata/bytes_used");
-    return {
-      capacityBytes: totalBytes,
-      reservedBytes: totalBytes,
-      usedBytes: totalBytes - freeBytes,
-      pendingBytes,
-      freeBytes: Math.max(0, freeBytes - pendingBytes),
-      metadataFreeBytes: totalBytes - takenBytes,
-      dataGroupsFreeBytes: dataGroupsBytes - read("data/bytes_used") - pendingBytes,
-    };
+  const pending = (): number => read("data/bytes_may_use") + read("data/bytes_reserved");
+  return {
+    uuid,
+    async space() {
+      const { freeBytes, totalBytes } = await diskSpaceAt(target);
+      const pendingBytes = pending();
+      const dataGroupsBytes = read("data/total_bytes");
+      const dataBytes = read("data/bytes_used");
+      const metadataBytes = read("metadata/bytes_used");
+      return {
+        capacityBytes: totalBytes,
+        usedBytes: uuid === undefined ? totalBytes - freeBytes : dataBytes + metadataBytes,
+        pendingBytes,
+        freeBytes: Math.max(0, freeBytes - pendingBytes),
+        metadataFreeBytes: totalBytes - dataGroupsBytes - read("system/total_bytes") - metadataBytes,
+        dataGroupsFreeBytes: dataGroupsBytes - dataBytes - pendingBytes,
+      };
+    },
+    allocation() {
+      if (uuid === undefined) return undefined;
+      return {
+        chunkBytes: read("data/total_bytes") + read("metadata/total_bytes") + read("system/total_bytes"),
+        dataBytes: read("data/bytes_used") + pending(),
+        metadataBytes: read("metadata/bytes_used"),
+      };
+    },
   };
 }

@@ -38,6 +38,14 @@ export async function run(...command: readonly string[]): Promise<string> {
   return outcome.stdout;
 }
 
+/** Kills the program when the signal aborts. */
+export async function runUntil(signal: AbortSignal, ...command: readonly string[]): Promise<void> {
+  const { child, ended } = startFilter(command, signal);
+  child.stdout.resume();
+  const failure = await ended;
+  if (failure !== undefined) throw failure;
+}
+
 export function btrfs(...words: readonly string[]): Promise<string> {
   return run("btrfs", ...words);
 }

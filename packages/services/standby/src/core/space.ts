@@ -1,9 +1,11 @@
 /**
- * When a pool grows, and when its files are rewritten.
+ * How large a pool may get, and when its files are rewritten. `pool-size.ts` says how much of that it takes of its disk.
  *
  * A pool holds more than its files. Snapshots keep old blocks until the next copy. Btrfs also keeps a whole extent, up to 128 MiB, while a file
  * uses one block of it. That waste has no bound, and only a rewrite of the file frees it.
  */
+import { noLimitBytes } from "@revoada/workload/internal/objects";
+
 export const mebibyte: number = 2 ** 20;
 
 /** Above this share of a claim, health warns. */
@@ -12,12 +14,18 @@ export const nearlyFull = 0.85;
 /** How a primary begins to say that its pool is short. Its standbys recognize it. */
 export const volumeIsFull = "the volume is full, and its copies have stopped";
 
+/** What a fast program writes or wastes until its node reacts. It follows the speed of a disk, and not the claim. */
+export const headroomBytes: number = 256 * mebibyte;
+
+/** The room that a quiet volume needs for its copies. It counts on a full disk, where no pool has more. */
+export const leastRoomBytes: number = 16 * mebibyte;
+
 /** The space of a pool at one moment. */
 export interface Space {
   readonly capacityBytes: number;
   /** What it takes of its machine's disk. */
   readonly reservedBytes: number;
-  /** Without `pendingBytes`. */
+  /** Its data and metadata, without `pendingBytes`. */
   readonly usedBytes: number;
   /** Written since the last commit, which may also free what it has overwritten. */
   readonly pendingBytes: number;
@@ -29,30 +37,35 @@ export interface Space {
   readonly metadataFreeBytes: number;
   /** That free space. Once metadata runs out, Btrfs no longer counts it in `freeBytes`. */
   readonly dataGroupsFreeBytes?: number;
-}
-
-/**
- * A new pool: the live files, as much again for old blocks, and three margins of 256 MiB. The files must always have one, the second takes what is
- * written while the pool grows or is compacted, and the third holds metadata. The margins follow the speed of a disk and not the claim.
- */
-export function poolBytesFor(sizeBytes: number): number {
-  return (2 * Math.ceil(sizeBytes / mebibyte) + 768) * mebibyte;
+  /** What all pools together may still take of the disk. */
+  readonly spareBytes: number;
 }
 
 /** What a new pool takes of its disk once it holds this much data. */
 export function diskBytesFor(dataBytes: number): number {
-  return Math.ceil(1.05 * dataBytes) + 128 * mebibyte;
+  return Math.ceil(1.05 * dataBytes) + 320 * mebibyte;
 }
 
-/** The room that the live files of a volume must always have. */
-export function headroomOf(sizeBytes: number): number {
-  return 256 * mebibyte + Math.min(sizeBytes / 4, 4_096 * mebibyte);
+/** Bounds what is not counted as files, such as a deleted file that is still open. */
+export function maxPoolBytesFor(sizeBytes: number, setAsideCount: number): number {
+  return sizeBytes >= noLimitBytes ? Number.POSITIVE_INFINITY : (5 + setAsideCount) * sizeBytes + 8_192 * mebibyte;
 }
 
-/** The free space at which a verification gives up its clone. That comes after growth has failed, and before the snapshots of the copies must go. */
-export function cloneFloorBytes(sizeBytes: number, freeAtStartBytes: number): number {
-  const spareBytes = Math.max(0, freeAtStartBytes - headroomOf(sizeBytes));
-  return headroomOf(sizeBytes) + Math.min(spareBytes, headroomOf(0)) / 2;
+/** True if both data and metadata have this much room. */
+export function hasRoom({ freeBytes, metadataFreeBytes }: Space, wantedBytes: number): boolean {
+  return freeBytes >= wantedBytes && metadataFreeBytes >= Math.min(wantedBytes, headroomBytes) / 2;
+}
+
+/** The limit at which a pool has `wantedBytes` free. It rises in large steps, so that it does so seldom. */
+export function limitFor(space: Space, limitBytes: number, wantedBytes: number): number {
+  const { capacityBytes, freeBytes, metadataFreeBytes } = space;
+  const missingBytes = Math.max(wantedBytes - freeBytes, headroomBytes / 2 - metadataFreeBytes);
+  return capacityBytes + missingBytes <= limitBytes ? limitBytes : capacityBytes + missingBytes + headroomBytes;
+}
+
+/** True if metadata lacks room that block groups of data hold without using it. */
+export function needsBalance({ freeBytes, metadataFreeBytes, dataGroupsFreeBytes = 0 }: Space): boolean {
+  return metadataFreeBytes < leastRoomBytes && Math.max(freeBytes, dataGroupsFreeBytes) > headroomBytes;
 }
 
 /** How full a volume is. */
@@ -70,34 +83,14 @@ export function maySpareSnapshots(before: Fill, now: Fill, sizeBytes: number): b
   return now.fileBytes > sizeBytes || now.freeBytes >= before.freeBytes / 2;
 }
 
-/** Bounds what is not counted as files, such as a deleted file that is still open. */
-export function maxPoolBytesFor(sizeBytes: number, setAsideCount: number): number {
-  return (5 + setAsideCount) * sizeBytes + 8_192 * mebibyte;
-}
-
-/** The use of a pool above which points give way, and that above which also the last ones do. The first leaves a primary's pool about as it was made. */
-export function historyLimitsFor(
-  sizeBytes: number,
-  setAsideCount: number,
-): { readonly bytes: number; readonly lastBytes: number } {
-  const bytes = (2 + setAsideCount) * sizeBytes + 1_024 * mebibyte;
-  return { bytes, lastBytes: bytes + sizeBytes + 1_024 * mebibyte };
-}
-
-function lacksMetadataRoom({ metadataFreeBytes }: Space, sizeBytes: number): boolean {
-  return metadataFreeBytes < headroomOf(sizeBytes) / 2;
-}
-
-/** True if metadata lacks room that block groups of data hold without using it. */
-export function needsBalance(space: Space, sizeBytes: number): boolean {
-  const { freeBytes, dataGroupsFreeBytes = 0 } = space;
-  return lacksMetadataRoom(space, sizeBytes) && Math.max(freeBytes, dataGroupsFreeBytes) > headroomOf(sizeBytes);
-}
-
-/** By how much a pool must grow to have `wantedBytes` free. It grows in large steps, so that it does so seldom. */
-export function growthFor(space: Space, sizeBytes: number, wantedBytes: number): number {
-  if (space.freeBytes >= wantedBytes && !lacksMetadataRoom(space, sizeBytes)) return 0;
-  return Math.max(wantedBytes - space.freeBytes, headroomOf(sizeBytes));
+/** The use of a pool above which its older points give way. It falls as the disk fills, but a small history never pays for another app's files. */
+export function historyLimitFor(
+  { spareBytes }: Space,
+  volume: { readonly fileBytes: number; readonly sizeBytes: number; readonly setAsideCount: number },
+): number {
+  const { fileBytes, sizeBytes, setAsideCount } = volume;
+  const allowedBytes = (2 + setAsideCount) * fileBytes + 1_024 * mebibyte + Math.max(0, spareBytes) / 4;
+  return Math.min(allowedBytes, maxPoolBytesFor(sizeBytes, setAsideCount) - sizeBytes - 2_048 * mebibyte);
 }
 
 /** Tells whether enough was added to a pool since its last rewrite to pay for another. What a rewrite cannot free thus causes only one. */
@@ -109,16 +102,11 @@ export class RewriteBudget {
     this.#lowestUsedBytes = Math.min(this.#lowestUsedBytes, usedBytes);
   }
 
-  allows({ usedBytes }: Space, sizeBytes: number): boolean {
-    return usedBytes > this.#lowestUsedBytes + sizeBytes / 4 + 128 * mebibyte;
+  allows({ usedBytes }: Space, costBytes: number): boolean {
+    return usedBytes > this.#lowestUsedBytes + costBytes + 128 * mebibyte;
   }
 
   spend(): void {
     this.#lowestUsedBytes = Number.POSITIVE_INFINITY;
   }
-}
-
-/** True if a primary should rewrite its files now, while there is room for it. */
-export function isWasteful({ usedBytes, capacityBytes }: Space, sizeBytes: number): boolean {
-  return usedBytes > Math.max(1.5 * sizeBytes + 256 * mebibyte, capacityBytes / 2);
 }

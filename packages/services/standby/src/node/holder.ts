@@ -218,7 +218,7 @@ export class Holder {
     if (part === "standby" && this.#replacedSince === record?.since) await this.removePool();
     this.#replacedSince = undefined;
     const needsPool = part === "standby" || (part === "primary" && record?.origin !== undefined);
-    const store = this.#store ?? (await this.#open(part, needsPool ? record?.sizeBytes : undefined));
+    const store = this.#store ?? (await this.#open(part, needsPool));
     if (record === undefined || store === undefined || part === "none" || record.term < store.state.term) return idleMs;
     if (record.term > store.state.term) await store.exclusively(() => this.#noteTerm(store, record));
     const { live } = store.contents;
@@ -236,15 +236,14 @@ export class Holder {
     return delayMs;
   }
 
-  /** Creates the pool if it is given a size. */
-  async #open(part: Part, sizeBytes: number | undefined): Promise<Store | undefined> {
+  async #open(part: Part, needsPool: boolean): Promise<Store | undefined> {
     const { pools } = this.#context;
     try {
       this.#hasPool = (await pools.ids()).includes(this.#id);
-      if (!this.#hasPool && sizeBytes !== undefined) {
+      if (!this.#hasPool && needsPool) {
         // Otherwise a deletion meanwhile would count as done, and leave the pool behind.
         this.#hasPool = true;
-        await pools.create(this.#id, sizeBytes);
+        await pools.create(this.#id);
       }
       const pool = await pools.open(this.#id);
       // Its disk may be mounted later.

@@ -6,16 +6,19 @@ import type { VolumeRecord } from "../core/record.ts";
 import type { PoolState } from "../core/report.ts";
 import { lastToGo } from "../core/retention.ts";
 import { isPinned } from "../core/rollback.ts";
-import { historyLimitsFor } from "../core/space.ts";
+import { historyLimitFor } from "../core/space.ts";
 import { BackgroundTask } from "./background-task.ts";
+import { sizeOfClaim } from "./pool-limit.ts";
 import type { RoleContext } from "./role.ts";
 
 /** What the points need of the role that keeps them. */
 export interface PointOwner {
-  /** Grows the pool if it has less room than the role wants. Resolves with why it cannot. */
+  /** Makes the room that the role needs. Resolves with why it cannot. */
   lackOfRoom(): Promise<string | undefined>;
-  /** True if the pool is so full of other things that its points make no difference. */
-  isOverfull?(): Promise<boolean>;
+  /** Undefined until the files have been measured. */
+  fileBytes(): number | undefined;
+  /** True if other things than points take the room, so that giving them up would not help. */
+  arePointsBlameless?(): Promise<boolean>;
   /** Deletes the snapshots that nothing needs. The caller has the store exclusively. */
   prune(): Promise<void>;
 }
@@ -60,7 +63,7 @@ export class PointKeeper {
     return this.wanted.map(({ snapshot }) => snapshot);
   }
 
-  /** True if points may hold old blocks. A rewrite of the files would then free nothing, and double their size. */
+  /** True if points may hold old blocks. A rewrite of the files then doubles their size. */
   get holdsBlocks(): boolean {
     return this.snapshots.some((name) => this.#context.store.state.snapshots.includes(name));
   }
@@ -138,19 +141,20 @@ export class PointKeeper {
     return wanted.find((point) => !last.includes(point)) ?? (sparesLast ? undefined : last[0]);
   }
 
-  /** Undefined unless a point must go, and one may. */
-  async #pressure(): Promise<{ readonly lack: string; readonly sparesLast: boolean } | undefined> {
-    const { record, store } = this.#context;
+  /** Why a point must go. Undefined if none must, or may. */
+  async #pressure(): Promise<string | undefined> {
+    const { store } = this.#context;
     if (this.wanted.length === 0) return undefined;
     const obstacle = await this.#owner.lackOfRoom();
-    const { usedBytes } = await store.pool.space();
-    const limits = historyLimitsFor(record().sizeBytes, store.contents.setAside.length);
-    const sparesLast = usedBytes <= limits.lastBytes;
-    const excess =
-      usedBytes > limits.bytes ? "the points outgrow the claim. Raise its request to keep more" : undefined;
-    const lack = obstacle ?? excess;
-    if (lack === undefined || !this.mayGiveWay({ sparesLast })) return undefined;
-    return (await this.#owner.isOverfull?.()) === true ? undefined : { lack, sparesLast };
+    if (!this.mayGiveWay({ sparesLast: true })) return undefined;
+    const space = await store.pool.space();
+    const limitBytes = historyLimitFor(space, {
+      fileBytes: this.#owner.fileBytes() ?? space.usedBytes,
+      sizeBytes: sizeOfClaim(this.#context),
+      setAsideCount: store.contents.setAside.length,
+    });
+    const lack = obstacle ?? (space.usedBytes > limitBytes ? "the points outgrow their share of the disk" : undefined);
+    return lack === undefined || (await this.#owner.arePointsBlameless?.()) === true ? undefined : lack;
   }
 
   async #makeRoom(): Promise<void> {
@@ -158,11 +162,11 @@ export class PointKeeper {
     while ((await this.#pressure()) !== undefined) {
       // What was deleted may not be free yet.
       await store.pool.reclaim();
-      const pressure = await this.#pressure();
-      if (pressure === undefined) return;
+      const lack = await this.#pressure();
+      if (lack === undefined) return;
       await store.exclusively(async () => {
         signal.throwIfAborted();
-        this.giveWay(pressure.lack, pressure);
+        this.giveWay(lack, { sparesLast: true });
         await this.#owner.prune();
       });
     }

@@ -16,14 +16,10 @@ export interface PoolContents {
 export interface Pool {
   read(): Promise<PoolContents>;
   write(state: PoolState): Promise<void>;
-  /** Makes sure of the room that a volume of this size starts with. It is cheap if the pool has it. */
-  grow(sizeBytes: number): Promise<void>;
-  /** Raises the pool's capacity. */
-  enlarge(poolBytes: number): Promise<void>;
+  /** Lets the pool have this capacity, as far as its disk has room. It keeps what it holds. The call is cheap if nothing changes. */
+  limit(poolBytes: number): Promise<void>;
   /** Rejects if the pool takes no writes. */
   space(): Promise<Space>;
-  /** True if snapshots have left too little room for the live files. */
-  isShort(sizeBytes: number): Promise<boolean>;
   /** Ends the transaction, which frees the blocks that were overwritten in it. */
   commit(): Promise<void>;
   /** Makes some free space available to metadata. */
@@ -85,11 +81,11 @@ export interface PoolRoom {
 /** The pools of a node. */
 export interface Pools {
   ids(): Promise<readonly string[]>;
-  /** Why a pool for a volume of this size cannot be made. */
-  refusal(sizeBytes: number): Promise<string | undefined>;
+  /** Why a pool for this much data cannot be made. */
+  refusal(dataBytes: number): Promise<string | undefined>;
   /** Absent if nothing limits them. */
   room?(): Promise<PoolRoom>;
-  create(id: string, sizeBytes: number): Promise<void>;
+  create(id: string): Promise<void>;
   /** Undefined if there is none. */
   open(id: string): Promise<Pool | undefined>;
   /** False if an opened pool was unmounted or deleted, or takes no more writes. */

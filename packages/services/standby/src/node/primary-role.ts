@@ -1,5 +1,5 @@
 import { VolumeError } from "@revoada/pod-host/internal/volumes";
-import { alignedDelayMs, messageOf, Notifier, waitAtMost } from "@revoada/utils";
+import { alignedDelayMs, Notifier, waitAtMost } from "@revoada/utils";
 import type { KeptPoint, PointCause } from "../core/points.ts";
 import { isAheadOf, isOpen } from "../core/record.ts";
 import type { Report } from "../core/report.ts";
@@ -9,6 +9,7 @@ import { compareSnapshots, nextSnapshotName } from "../core/snapshot-name.ts";
 import { BackgroundTask } from "./background-task.ts";
 import { PointKeeper } from "./point-keeper.ts";
 import { PointFetcher } from "./point-transfer.ts";
+import { sizeOfClaim } from "./pool-limit.ts";
 import { PrimarySpace } from "./primary-space.ts";
 import type { Role, RoleContext } from "./role.ts";
 import type { CopyRequest, Offer, Offerer } from "./transfer.ts";
@@ -46,15 +47,15 @@ export class PrimaryRole implements Role {
   #scheduledAtMs: number;
   #prunedAtMs = Number.NEGATIVE_INFINITY;
   #limitBytes: number | undefined;
-  #growthFailure: string | undefined;
 
   constructor(context: RoleContext) {
     this.#context = context;
     this.#since = context.record().since;
     this.#space = new PrimarySpace(context, () => this.#points.holdsBlocks);
     this.#points = new PointKeeper(context, {
-      lackOfRoom: () => this.#space.isShort().then(() => this.#space.growth.obstacle),
-      isOverfull: () => this.#space.isOverfull(),
+      lackOfRoom: () => this.#space.lackOfRoom(),
+      fileBytes: () => this.#space.fileBytes,
+      arePointsBlameless: () => this.#arePointsBlameless(),
       prune: () => this.#prune(),
     });
     this.#fetcher = new PointFetcher(context, this.#points);
@@ -68,7 +69,7 @@ export class PrimaryRole implements Role {
     return {
       limitBytes: this.#limitBytes,
       usedBytes: this.#space.fileBytes,
-      growthFailure: this.#growthFailure,
+      lackOfRoom: this.#space.limit.isDiskFull ? this.#space.limit.obstacle : undefined,
       history: this.#points.report(),
     };
   }
@@ -77,8 +78,8 @@ export class PrimaryRole implements Role {
     const { store, record, isBusy, node } = this.#context;
     if (store.contents.live !== this.#since) await store.exclusively(() => this.#createLive());
     await this.#withLive(async () => {
-      await this.#applySize();
       const hasRoom = await this.#keepRoom();
+      this.#noteLimit();
       if (!isBusy() && store.state.closed?.term !== record().term) await this.#close();
       await this.#pruneIfDue();
       if (!hasRoom && store.state.closed === undefined) throw this.#space.fullError();
@@ -104,7 +105,7 @@ export class PrimaryRole implements Role {
     return this.#withLive(async () => {
       const { term } = record();
       if (!isOpen(record()) || (store.state.closed?.term ?? 0) >= term) return undefined;
-      await this.#applySize();
+      await this.#space.isShort();
       // Programs that run in a full pool would take the room for this write.
       if (store.state.term !== term || store.state.closed !== undefined) {
         await store.update({ term, closed: undefined });
@@ -173,13 +174,15 @@ export class PrimaryRole implements Role {
     const snapshot = await this.#current(request.maxAgeMs);
     const currentAtMs = this.#currentAtMs;
     this.#offered.set(sending.standby, snapshot);
-    if (request.snapshots.includes(snapshot)) return { snapshot, currentAtMs, chunks: undefined };
+    const { usedBytes, pendingBytes } = await store.pool.space();
+    const header = { snapshot, currentAtMs, fileBytes: this.#space.fileBytes, usedBytes: usedBytes + pendingBytes };
+    if (request.snapshots.includes(snapshot)) return { ...header, chunks: undefined };
     if (store.isSending(snapshot)) return undefined;
     const shared = store.state.snapshots.filter((name) => !request.isFull && request.snapshots.includes(name));
     sending.snapshot = snapshot;
     sending.turn = store.use([], { sends: snapshot });
     sending.parent = parentAmong(this.#context.record(), shared);
-    return { snapshot, currentAtMs, chunks: store.pool.send(snapshot, sending.parent, signal) };
+    return { ...header, chunks: store.pool.send(snapshot, sending.parent, signal) };
   }
 
   async #createLive(): Promise<void> {
@@ -196,18 +199,12 @@ export class PrimaryRole implements Role {
     node.tellController(id);
   }
 
-  /** A volume that cannot grow keeps working at its former size. */
-  async #applySize(): Promise<void> {
-    const { store, record, node } = this.#context;
-    const { sizeBytes, wantedBytes = sizeBytes, id } = record();
-    this.#growthFailure = await store.pool
-      .grow(sizeBytes)
-      .then(() => (wantedBytes > sizeBytes ? store.pool.grow(wantedBytes) : undefined))
-      .then(() => undefined, messageOf);
-    const limitBytes = this.#growthFailure === undefined ? wantedBytes : sizeBytes;
+  #noteLimit(): void {
+    const { record, node } = this.#context;
+    const limitBytes = sizeOfClaim(this.#context);
     if (this.#limitBytes === limitBytes) return;
     this.#limitBytes = limitBytes;
-    node.tellController(id);
+    node.tellController(record().id);
   }
 
   /** The program comes before its history and its copies: gives up snapshots, the oldest first, until there is room. The standbys then need a full copy. False if that is not enough. */
@@ -225,7 +222,7 @@ export class PrimaryRole implements Role {
       node.logger.warn("deleting a snapshot to keep room for a volume", {
         volume: record().id,
         snapshot: oldest,
-        reason: this.#space.growth.obstacle,
+        reason: this.#space.limit.obstacle,
       });
       for (const { snapshot, parent, abort } of this.#sending)
         if (snapshot === oldest || parent === oldest) abort.abort(this.#space.fullError());
@@ -237,24 +234,27 @@ export class PrimaryRole implements Role {
     return true;
   }
 
-  /** Such files have no right to the room, and may be the very thing that a rollback is to undo. */
-  get #exceedsClaim(): boolean {
-    return (this.#space.fileBytes ?? 0) > this.#context.record().sizeBytes;
+  #arePointsBlameless(): Promise<boolean> {
+    const hasCopies = this.#context.store.state.snapshots.some((name) => !this.#points.snapshots.includes(name));
+    return this.#space.arePointsBlameless({ hasCopies });
   }
 
+  /** The points that `rollback` needs stay: what fills the volume may be the very thing that it is to undo. */
   async #shedPoints(): Promise<void> {
     const { store } = this.#context;
-    while (this.#points.mayGiveWay({ sparesLast: this.#exceedsClaim }) && (await this.#space.isShort())) {
-      if (await this.#space.isOverfull()) return;
-      this.#points.giveWay(this.#space.growth.obstacle ?? "", { sparesLast: this.#exceedsClaim });
+    while (this.#points.mayGiveWay({ sparesLast: true }) && (await this.#space.isShort())) {
+      if (await this.#arePointsBlameless()) return;
+      this.#points.giveWay(this.#space.limit.obstacle ?? "", { sparesLast: true });
       await this.#prune();
       await store.pool.reclaim();
     }
   }
 
-  /** Not even that may keep a volume full whose files have been deleted. True if there is room then. */
+  /** Not even those may keep a volume full whose files have been deleted. True if there is room then. */
   async #shedLastPoint(): Promise<boolean> {
-    if (this.#points.snapshots.length === 0 || !(await this.#space.holdsMoreThanClaim())) return false;
+    await this.#shedPoints();
+    if (!(await this.#space.isShort())) return true;
+    if (this.#points.snapshots.length === 0 || !(await this.#space.keepsDeletedFiles())) return false;
     if (!this.#points.giveWay("it holds the blocks of deleted files", { sparesLast: false })) return false;
     await this.#prune();
     await this.#context.store.pool.reclaim();
@@ -332,7 +332,7 @@ export class PrimaryRole implements Role {
     const kept = this.#keptSnapshots();
     const hasSurplus = store.state.snapshots.some((name) => !kept.includes(name));
     const mayHaveLeftovers = node.clock.monotonicMs() - this.#prunedAtMs >= leftoversMs;
-    if (hasSurplus || mayHaveLeftovers || this.#space.growth.obstacle !== undefined) await this.#prune();
+    if (hasSurplus || mayHaveLeftovers || this.#space.limit.obstacle !== undefined) await this.#prune();
   }
 
   async #prune(): Promise<void> {

@@ -2,9 +2,9 @@ import { VolumeError } from "@revoada/pod-host/internal/volumes";
 import { dayMs, Mutex, sleep, waitAtMost } from "@revoada/utils";
 import {
   type Fill,
-  growthFor,
-  headroomOf,
-  isWasteful,
+  hasRoom,
+  headroomBytes,
+  leastRoomBytes,
   maySpareSnapshots,
   mebibyte,
   nearlyFull,
@@ -13,7 +13,7 @@ import {
   volumeIsFull,
 } from "../core/space.ts";
 import { BackgroundTask } from "./background-task.ts";
-import { PoolGrowth } from "./pool-growth.ts";
+import { PoolLimit, sizeOfClaim } from "./pool-limit.ts";
 import type { RoleContext } from "./role.ts";
 
 /** After a large write, the pool is checked often for a while. */
@@ -23,9 +23,9 @@ const measuring = { minPauseMs: 3_000, share: 0.02, waitMs: 200, longWaitMs: 1_5
 /** It doubles, because each pass rewrites and sends all files before the one at which it fails. */
 const compactionRetryMs = 60_000;
 
-/** Keeps room for the live files: measures them, frees wasted blocks and grows the pool. Growth waits for no snapshot, as the program does not either. */
+/** Keeps room for the live files: measures them, frees wasted blocks and raises the limit of the pool. That waits for no snapshot, as the program does not either. */
 export class PrimarySpace {
-  readonly growth: PoolGrowth;
+  readonly limit: PoolLimit;
   readonly #context: RoleContext;
   readonly #holdsBlocks: () => boolean;
   readonly #since: number;
@@ -36,23 +36,31 @@ export class PrimarySpace {
   readonly #committing: BackgroundTask;
   readonly #compacting: BackgroundTask;
   #fileBytes: number | undefined;
+  /** What the pool held when they were measured. */
+  #measuredAtBytes = 0;
+  /** Their largest size since the pool has been short. */
+  #fullestBytes = 0;
+  /** Their largest size that snapshots may still hold, and when they last had it. */
+  #peak = { bytes: 0, atMs: 0 };
   #isSizeStale = true;
   #measureAfterMs = Number.NEGATIVE_INFINITY;
   #compactAfterMs = Number.NEGATIVE_INFINITY;
+  #compactedAtMs = Number.NEGATIVE_INFINITY;
   #burstUntilMs = Number.NEGATIVE_INFINITY;
   #takenBytes: number | undefined;
+  #isMeasuring = false;
   #isLow = false;
   #isCompactionDue = false;
   #failedPasses = 0;
   /** From when a backup or a move began to need snapshots. */
   #spared: Fill | undefined;
 
-  /** While `holdsBlocks`, the use of the pool says nothing about waste. Points give way first, and the files are rewritten if that was not enough. */
+  /** `holdsBlocks` tells whether points may explain why the pool holds more than its files. */
   constructor(context: RoleContext, holdsBlocks: () => boolean) {
     this.#holdsBlocks = holdsBlocks;
     this.#context = context;
     this.#since = context.record().since;
-    this.growth = new PoolGrowth(context);
+    this.limit = new PoolLimit(context);
     this.#watching = new BackgroundTask("cannot check the pool of a standby volume", context, () => this.#watch());
     this.#measuring = new BackgroundTask("cannot measure the files of a standby volume", context, () =>
       this.#measure(),
@@ -77,55 +85,64 @@ export class PrimarySpace {
 
   /** Makes what room it can. Resolves with true if there is still too little, so that snapshots must go. */
   async isShort(): Promise<boolean> {
-    const { store, record } = this.#context;
-    await this.#mutex.run(() => this.#check());
-    void this.#watching.run();
-    return this.growth.obstacle !== undefined && store.pool.isShort(record().sizeBytes);
+    const isShort = (await this.#lackOf(1)) !== undefined;
+    this.#fullestBytes = isShort ? Math.max(this.#fullestBytes, this.#fileBytes ?? 0) : 0;
+    return isShort;
+  }
+
+  /** Likewise, resolves with why the pool will soon be short. Its older points go then, before its copies must stop. */
+  lackOfRoom(): Promise<string | undefined> {
+    return this.#lackOf(2);
   }
 
   /** Says that the pool is short, and what to do. */
   fullError(): VolumeError {
-    const isOverfull = (this.#fileBytes ?? 0) > this.#context.record().sizeBytes;
-    const remedy = isOverfull
-      ? "its files exceed the claim. Delete some, or raise the claim's request"
-      : `its pool cannot grow: ${this.growth.obstacle}. Free room on that disk, or delete files of the volume`;
+    const remedy = this.limit.isDiskFull
+      ? "its disk is full. Free room there, or delete files of the volume: see revoada df"
+      : `${this.limit.obstacle ?? "it is short of room"}. Delete files, or raise its size`;
     return new VolumeError("VOLUME_COPY_FAILED", `${volumeIsFull}: ${remedy}`);
   }
 
   /** True while the snapshots of a backup or a move may stay, though the pool is short. It compares with the first call since `endSparing`. */
   async maySpare(): Promise<boolean> {
-    const { store, record } = this.#context;
-    const { freeBytes, pendingBytes } = await store.pool.space();
+    const { freeBytes, pendingBytes } = await this.#context.store.pool.space();
     const now = { fileBytes: this.#fileBytes ?? 0, freeBytes: freeBytes + pendingBytes };
     const { fileBytes: mostBytes = 0, freeBytes: firstBytes = now.freeBytes } = this.#spared ?? {};
     this.#spared = { fileBytes: Math.max(mostBytes, now.fileBytes), freeBytes: firstBytes };
     this.noteChange();
-    return maySpareSnapshots(this.#spared, now, record().sizeBytes);
+    return maySpareSnapshots(this.#spared, now, sizeOfClaim(this.#context));
   }
 
-  /** True if the pool holds much more than its files and one version within the claim. */
-  async holdsMoreThanClaim(): Promise<boolean> {
-    const { store, record, signal } = this.#context;
-    const { sizeBytes } = record();
-    // Block groups of metadata count as used too.
-    const limitBytes = (await store.pool.space()).usedBytes - sizeBytes - headroomOf(sizeBytes);
-    // The last measurement lags behind files that grow.
-    return (this.#fileBytes ?? 0) < limitBytes && (await store.pool.usedBytes(this.#since, signal)) < limitBytes;
+  /** True if files were deleted from the full volume, and their room has not come back. */
+  async keepsDeletedFiles(): Promise<boolean> {
+    const { store, node } = this.#context;
+    await waitAtMost(measuring.longWaitMs, this.#measuring.run(), node);
+    const deletedBytes = this.#fullestBytes - (this.#fileBytes ?? 0);
+    return deletedBytes > 2 * leastRoomBytes && (await store.pool.space()).freeBytes < deletedBytes / 2;
   }
 
-  /** True if files that exceed their claim fill the pool by themselves. To give up points would then end the history, and free next to nothing. */
-  async isOverfull(): Promise<boolean> {
-    const { store, record, node } = this.#context;
-    const { sizeBytes } = record();
+  /** True if the files fill the pool by themselves, or wasted blocks may, which are being freed. To give up points would then gain nothing. */
+  async arePointsBlameless({ hasCopies }: { readonly hasCopies: boolean }): Promise<boolean> {
+    const { store, node } = this.#context;
+    if (this.#isCompactionDue && this.#failedPasses === 0) return true;
+    if (hasCopies && node.clock.monotonicMs() < this.#compactedAtMs + this.#keptMs) return true;
     const { usedBytes } = await store.pool.space();
-    const leastBytes = Math.max(sizeBytes, usedBytes - headroomOf(sizeBytes));
+    const leastBytes = usedBytes - Math.max(usedBytes / 20, 2 * leastRoomBytes);
     // The last measurement lags behind files that grow.
     if ((this.#fileBytes ?? 0) <= leastBytes) await waitAtMost(measuring.longWaitMs, this.#measuring.run(), node);
-    return (this.#fileBytes ?? 0) > leastBytes;
+    return (this.#fileBytes ?? 0) > leastBytes || this.#isSizeUnknown(usedBytes);
   }
 
   endSparing(): void {
     this.#spared = undefined;
+  }
+
+  async #lackOf(margins: number): Promise<string | undefined> {
+    const { freeBytes } = await this.#mutex.run(() => this.#check());
+    void this.#watching.run();
+    // A quiet volume must not lose its copies because another program has filled the disk.
+    const isQuiet = this.limit.isDiskFull && this.#context.node.clock.monotonicMs() >= this.#burstUntilMs;
+    return freeBytes < margins * (isQuiet ? leastRoomBytes : headroomBytes) ? this.limit.obstacle : undefined;
   }
 
   async #watch(): Promise<void> {
@@ -137,54 +154,87 @@ export class PrimarySpace {
     }
   }
 
-  async #check(): Promise<void> {
-    const { store, node, record, isBusy } = this.#context;
-    const { sizeBytes } = record();
-    const space = await store.pool.space();
+  /** True while a measurement is under way that may explain most of what the pool holds beside the files. */
+  #isSizeUnknown(usedBytes: number): boolean {
+    return this.#isMeasuring && usedBytes - this.#measuredAtBytes > (usedBytes - (this.#fileBytes ?? 0)) / 2;
+  }
+
+  async #check(): Promise<Space> {
+    const { store, node, isBusy } = this.#context;
+    const before = await store.pool.space();
     const nowMs = node.clock.monotonicMs();
-    this.#observe(space, nowMs);
-    const wantedBytes = headroomOf(sizeBytes) + headroomOf(0);
-    this.#isLow = growthFor(space, sizeBytes, wantedBytes) > 0;
-    const mayGrow = this.#isLow && this.growth.obstacle === undefined;
+    this.#observe(before, nowMs);
+    this.#isLow = !hasRoom(before, 2 * headroomBytes);
+    const mayGrow = this.#isLow && this.limit.obstacle === undefined;
     if (this.#isSizeStale && (mayGrow || nowMs >= this.#measureAfterMs)) {
       const measured = this.#measuring.run();
       if (mayGrow || this.#fileBytes === undefined) await waitAtMost(measuring.waitMs, measured, node);
     }
-    await this.growth.ensureFree(space, wantedBytes, this.#fileBytes);
+    const measuredBytes = this.#fileBytes ?? 0;
+    const addedBytes = Math.max(0, before.usedBytes + before.pendingBytes - this.#measuredAtBytes);
+    const space = await this.limit.forFiles(before, { measuredBytes, mostBytes: measuredBytes + addedBytes });
     if (space.pendingBytes > Math.max(burst.bytes, space.freeBytes / 4)) void this.#committing.run();
-    this.#isCompactionDue ||= this.#isWorthCompacting(space);
+    this.#isCompactionDue ||= this.#isWorthCompacting(space, addedBytes);
     if (this.#isCompactionDue && isBusy() && nowMs >= this.#compactAfterMs) void this.#compacting.run();
+    return space;
   }
 
   #observe(space: Space, nowMs: number): void {
     const takenBytes = space.usedBytes + space.pendingBytes;
     if (takenBytes !== this.#takenBytes) this.noteChange();
     if (takenBytes > (this.#takenBytes ?? takenBytes) + burst.bytes) this.#burstUntilMs = nowMs + burst.lastsMs;
+    // Otherwise each start of the daemon would take a long history for waste.
+    if (this.#takenBytes === undefined && this.#holdsBlocks()) this.#budget.spend();
     this.#takenBytes = takenBytes;
     this.#budget.observe(space);
   }
 
-  #isWorthCompacting(space: Space): boolean {
-    const { sizeBytes } = this.#context.record();
-    if (this.#holdsBlocks()) return false;
+  /** How much of the pool may be deleted files that snapshots still have. A rewrite would not free those. */
+  #deletedBytes({ usedBytes }: Space, fileBytes: number): number {
+    const nowMs = this.#context.node.clock.monotonicMs();
+    const isReleased = !this.#holdsBlocks() && nowMs > this.#peak.atMs + this.#keptMs + compactionRetryMs;
+    if (fileBytes >= this.#peak.bytes || isReleased) this.#peak = { bytes: fileBytes, atMs: nowMs };
+    else this.#peak = { ...this.#peak, bytes: Math.max(fileBytes, Math.min(this.#peak.bytes, usedBytes)) };
+    return this.#peak.bytes - fileBytes;
+  }
+
+  /** The snapshots of the copies keep old blocks for some intervals. */
+  get #keptMs(): number {
+    return 4 * this.#context.record().settings.intervalMs;
+  }
+
+  /** `addedBytes` have come since the files were measured, and may be new files. */
+  #isWorthCompacting(space: Space, addedBytes: number): boolean {
+    if (this.#fileBytes === undefined) return false;
+    const fileBytes = this.#fileBytes;
+    const usedBytes = space.usedBytes - addedBytes - this.#deletedBytes(space, fileBytes);
+    // Nothing tells waste from the blocks of points. So a rewrite, which doubles the files, must cost little beside what it may free.
+    if (this.#holdsBlocks()) {
+      const fits = space.freeBytes + space.spareBytes > Math.min(8 * fileBytes, 2 * fileBytes + headroomBytes);
+      return fits && usedBytes > 3 * fileBytes + headroomBytes && this.#budget.allows(space, 2 * fileBytes);
+    }
     // A rewrite cannot help files that fill the pool themselves, and would separate those that share blocks.
-    if (this.#fileBytes === undefined || 1.5 * this.#fileBytes > space.usedBytes) return false;
-    if (this.growth.obstacle !== undefined) return this.#budget.allows(space, 0);
-    return (this.#isLow || isWasteful(space, sizeBytes)) && this.#budget.allows(space, sizeBytes);
+    if (usedBytes < 1.4 * fileBytes) return false;
+    if (this.limit.obstacle !== undefined) return this.#budget.allows(space, 0);
+    return usedBytes > 1.4 * fileBytes + 1.5 * headroomBytes && this.#budget.allows(space, fileBytes / 4);
   }
 
   async #measure(): Promise<void> {
     const { store, node, record, signal } = this.#context;
-    const isNearlyFull = (): boolean => (this.#fileBytes ?? 0) > nearlyFull * record().sizeBytes;
+    const isNearlyFull = (): boolean => (this.#fileBytes ?? 0) > nearlyFull * sizeOfClaim(this.#context);
     const wasNearlyFull = isNearlyFull();
     const startedMs = node.clock.monotonicMs();
     this.#isSizeStale = false;
+    this.#isMeasuring = true;
     try {
+      const { usedBytes, pendingBytes } = await store.pool.space();
       this.#fileBytes = await store.pool.usedBytes(this.#since, signal);
+      this.#measuredAtBytes = usedBytes + pendingBytes;
     } catch (error) {
       this.noteChange();
       throw error;
     } finally {
+      this.#isMeasuring = false;
       const tookMs = node.clock.monotonicMs() - startedMs;
       this.#measureAfterMs = startedMs + Math.max(measuring.minPauseMs, tookMs / measuring.share);
     }
@@ -216,6 +266,7 @@ export class PrimarySpace {
       await steps.return?.();
     }
     this.#budget.spend();
+    this.#compactedAtMs = node.clock.monotonicMs();
     this.#failedPasses = 0;
     this.#isCompactionDue = false;
     node.logger.info("compacted the files of a volume", { volume: record().id });

@@ -22,7 +22,9 @@ async function unreadableOnPrimary(context: VerifyContext): Promise<Paths | unde
   }
 }
 
-async function replaceCopy(context: VerifyContext, { snapshot, chunks }: Offer, signal: AbortSignal): Promise<void> {
+async function replaceCopy(context: VerifyContext, offer: Offer, signal: AbortSignal): Promise<void> {
+  const { snapshot } = offer;
+  const chunks = new StandbySpace(context).guard(offer, true);
   const { store, record, inspector } = context;
   const { since } = record();
   const { copy } = store.state;
@@ -41,7 +43,7 @@ async function replaceCopy(context: VerifyContext, { snapshot, chunks }: Offer, 
         await store.reread();
       }
     });
-  await inspector.receiveAgain(snapshot, new StandbySpace(context).guard(chunks, true), commit, signal);
+  await inspector.receiveAgain(snapshot, chunks, commit, signal);
 }
 
 /** Fetches all files again, and then deletes the damaged copy. */

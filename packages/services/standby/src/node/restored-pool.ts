@@ -6,24 +6,24 @@ import type { ByteSource } from "@revoada/utils";
 import { unsoundMark } from "@revoada/workload/internal/objects";
 import { isItemTooLarge } from "../btrfs/tree-nodes.ts";
 import { awaitsFiles, type VolumeRecord } from "../core/record.ts";
-import { headroomOf } from "../core/space.ts";
+import { leastRoomBytes } from "../core/space.ts";
 import type { Holders } from "./holders.ts";
 import type { Pools } from "./pool.ts";
 
 /** False if the pool had to be made anew with larger tree nodes, and needs the archive once more. */
 export async function unpackIntoPool(
   pools: Pools,
-  { id, since, sizeBytes }: Pick<VolumeRecord, "id" | "since" | "sizeBytes">,
+  { id, since }: Pick<VolumeRecord, "id" | "since">,
   archive: ByteSource | undefined,
   signal: AbortSignal,
 ): Promise<boolean> {
-  if (!(await pools.ids()).includes(id)) await pools.create(id, sizeBytes);
+  if (!(await pools.ids()).includes(id)) await pools.create(id);
   const pool = await pools.open(id);
   if (pool === undefined) throw new VolumeError("VOLUME_NOT_FOUND", `the new pool ${id} is gone`);
   if ((await pool.read()).live !== undefined)
     throw new VolumeError("VOLUME_REFUSED", `the pool ${id} has files already`);
   const write = async (directory: string): Promise<void> => {
-    await unpack(archive ?? [], directory, signal, headroomOf(0) / 2);
+    await unpack(archive ?? [], directory, signal, leastRoomBytes);
     // The files of a volume that must wait for a person do not come this way.
     await rm(join(directory, unsoundMark), { force: true, recursive: true });
   };

@@ -1,6 +1,6 @@
 import { isFabricError, type Metrics } from "@revoada/fabric";
 import { VolumeError } from "@revoada/pod-host/internal/volumes";
-import { mapAsync, messageOf, Notifier } from "@revoada/utils";
+import { dayMs, mapAsync, Notifier } from "@revoada/utils";
 import { lastNumberOf } from "../core/history.ts";
 import { standbyOn } from "../core/record.ts";
 import type { Report } from "../core/report.ts";
@@ -19,6 +19,7 @@ const recordWaitMs = 1_000;
 const catchUp = { roundMs: 1_500, rounds: 5, intervalMs: 5_000 };
 /** After this many changes that could not be applied, the standby asks for all files. */
 const maxBadStreams = 3;
+const firstRetryMs = 120_000;
 
 /** Fetches a copy from the primary once in each interval, and between them the points that it lacks. */
 export class StandbyRole implements Role {
@@ -36,16 +37,20 @@ export class StandbyRole implements Role {
   #isHurried = false;
   /** The snapshot of the copy that is under way. */
   #arriving: string | undefined;
-  /** The size of the claim when the points were last wanted in full. Undefined after a full copy, which frees room. */
-  #triedBytes: number | undefined;
+  /** When the points that it has given up are next wanted again. The disk may have room by then. */
+  #retry = { atMs: 0, pauseMs: firstRetryMs, sizeBytes: 0 };
   #receivedBytes: number | undefined;
-  #growthFailure: string | undefined;
   #badStreams = 0;
   #moveRounds = 0;
 
   constructor(context: RoleContext) {
     this.#context = context;
-    this.#points = new PointKeeper(context, { lackOfRoom: () => this.#space.reserve(), prune: () => this.#prune() });
+    this.#points = new PointKeeper(context, {
+      lackOfRoom: () => this.#space.reserve(),
+      // More than the primary allows itself, since a copy wastes other blocks.
+      fileBytes: () => this.#space.fileBytes && 1.5 * this.#space.fileBytes,
+      prune: () => this.#prune(),
+    });
     this.#fetcher = new PointFetcher(context, this.#points, () =>
       this.#copied.until(() => this.#arriving === undefined),
     );
@@ -57,7 +62,6 @@ export class StandbyRole implements Role {
     const lagMs = this.#context.node.clock.monotonicMs() - (this.#currentAtMs ?? this.#startedMs);
     return {
       lagMs,
-      growthFailure: this.#growthFailure,
       lackOfRoom: this.#space.lackOfRoom,
       ageMs: this.#currentAtMs === undefined ? undefined : lagMs,
       isCaughtUp: this.#moveRounds >= catchUp.rounds,
@@ -87,8 +91,7 @@ export class StandbyRole implements Role {
       await this.#prune();
       await this.#points.save();
     });
-    if (this.#triedBytes !== record.sizeBytes) this.#points.wantAllAgain();
-    this.#triedBytes = record.sizeBytes;
+    this.#retryPoints();
     const isTarget = move?.to === node.node.name;
     if (!isTarget) this.#moveRounds = 0;
     const lacksFinal = final !== undefined && final !== copy?.snapshot && final !== this.#askedFinal;
@@ -109,6 +112,18 @@ export class StandbyRole implements Role {
     return 0;
   }
 
+  #retryPoints(): void {
+    const { node, record } = this.#context;
+    const nowMs = node.clock.monotonicMs();
+    const { atMs, pauseMs, sizeBytes } = this.#retry;
+    const hasGivenUp = this.#points.report().givenUp.length > 0;
+    const isDue = nowMs >= atMs && this.#space.lackOfRoom === undefined;
+    if (hasGivenUp && !isDue && sizeBytes === record().sizeBytes) return;
+    const nextMs = hasGivenUp ? Math.min(4 * pauseMs, dayMs) : pauseMs;
+    this.#retry = { atMs: nowMs + nextMs, pauseMs: nextMs, sizeBytes: record().sizeBytes };
+    this.#points.wantAllAgain();
+  }
+
   async #followRollback(): Promise<void> {
     const { node, store, record } = this.#context;
     const copy = copyAfterRollback(record(), standbyOn(record(), node.node.name), store.state);
@@ -125,10 +140,9 @@ export class StandbyRole implements Role {
     isTarget: boolean;
   }): Promise<void> {
     const { node, store, record, signal } = this.#context;
-    const { id, since, primary, sizeBytes } = record();
+    const { id, since, primary } = record();
     // A deleted file works until the next reboot, and must not count as a copy.
     if (!(await node.pools.isSound(id))) throw new VolumeError("VOLUME_COPY_FAILED", "its pool is gone or read-only");
-    this.#growthFailure = await store.pool.grow(sizeBytes).then(() => undefined, messageOf);
     // A former primary may be full, and would refuse every stream.
     if (isUrgent) await this.#space.reserve();
     // The pods of a move would wait for a full copy.
@@ -140,11 +154,10 @@ export class StandbyRole implements Role {
       isFull: isWasteful || this.#space.needsFullCopy || this.#badStreams >= maxBadStreams,
       maxAgeMs,
     };
-    await fetchCopy(node, { primary, request, signal }, (offer, stalled) => {
-      const chunks = offer.chunks && this.#space.guard(offer.chunks, request.isFull);
-      return this.#take({ ...offer, chunks }, stalled);
-    });
-    if (isWasteful) this.#triedBytes = undefined;
+    await fetchCopy(node, { primary, request, signal }, (offer, stalled) =>
+      this.#take({ ...offer, chunks: this.#space.guard(offer, request.isFull) }, stalled),
+    );
+    if (isWasteful) this.#points.wantAllAgain();
   }
 
   async #take({ snapshot, currentAtMs, chunks }: Offer, signal: AbortSignal): Promise<void> {

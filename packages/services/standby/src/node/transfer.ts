@@ -32,6 +32,9 @@ export interface Offer {
   /** When it had all writes, on this node's monotonic clock. */
   readonly currentAtMs: number;
   readonly chunks: AsyncIterable<Uint8Array> | undefined;
+  /** The size of the volume's files when they were last measured, and all that the primary's pool holds now. */
+  readonly fileBytes?: number | undefined;
+  readonly usedBytes?: number | undefined;
 }
 
 /** Makes an offer, and keeps its snapshots until `send` has settled. */
@@ -53,6 +56,8 @@ const parseRequest: Parser<CopyRequest> = fieldsOf((fields) => ({
 const parseHeader = fieldsOf((fields) => ({
   snapshot: fields.read("snapshot", parseSnapshotName),
   afterRequestMs: fields.number("afterRequestMs"),
+  fileBytes: fields.optional("fileBytes", amount),
+  usedBytes: fields.optional("usedBytes", amount),
 }));
 
 /** Breaks a stream off when its owner gives up, or when it has not moved for too long. */
@@ -91,8 +96,8 @@ export async function serveCopy(context: NodeContext, stream: Duplex, offerer: O
   const first = await stream.receive()[Symbol.asyncIterator]().next();
   if (first.done === true) return;
   const requestedMs = context.clock.monotonicMs();
-  const send = async ({ snapshot, currentAtMs, chunks }: Offer, signal: AbortSignal): Promise<void> => {
-    await put(types.header, encode({ snapshot, afterRequestMs: currentAtMs - requestedMs }));
+  const send = async ({ currentAtMs, chunks, ...header }: Offer, signal: AbortSignal): Promise<void> => {
+    await put(types.header, encode({ ...header, afterRequestMs: currentAtMs - requestedMs }));
     for await (const chunk of chunks ?? []) {
       await context.sending.take(chunk.length, signal);
       await unlessAborted(put(types.data, chunk), signal);
@@ -143,10 +148,10 @@ export async function fetchCopy(
     const requestedMs = clock.monotonicMs();
     await stream.send(encode(request));
     const header = await next(types.header);
-    const { snapshot, afterRequestMs } = parseHeader(header && decode(header), "header");
+    const { snapshot, afterRequestMs, ...sizes } = parseHeader(header && decode(header), "header");
     const currentAtMs = Math.min(requestedMs + afterRequestMs, clock.monotonicMs());
     const isKnown = request.snapshots.includes(snapshot);
-    await take({ snapshot, currentAtMs, chunks: isKnown ? undefined : chunks() }, watchdog.signal);
+    await take({ ...sizes, snapshot, currentAtMs, chunks: isKnown ? undefined : chunks() }, watchdog.signal);
   } finally {
     stream.abort();
   }

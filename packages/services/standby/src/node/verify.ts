@@ -6,7 +6,7 @@ import { VolumeError } from "@revoada/pod-host/internal/volumes";
 import { sleepOrThrow, unlessAborted } from "@revoada/utils";
 import { keptFilesName, rescuedFilesName } from "../core/damage.ts";
 import { sinceOf } from "../core/snapshot-name.ts";
-import { cloneFloorBytes, headroomOf } from "../core/space.ts";
+import { headroomBytes } from "../core/space.ts";
 import { badMetadata, type Damage, inexactCopy, type Outcome, strayBlocks } from "../core/verification.ts";
 import { compare, damageOf, type Findings, findUnreadable, type Paths } from "./comparison.ts";
 import { fetchDigests } from "./digest-transfer.ts";
@@ -42,22 +42,21 @@ export function isRemote(error: unknown): boolean {
 
 /** A clone keeps old blocks while the volume changes. So the signal of `work` aborts when the pool runs short. */
 async function whileRoomLasts<Result>(
-  { node: { clock }, store, record, isPrimary, signal: given }: VerifyContext,
+  { node: { clock }, store, signal: given }: VerifyContext,
   work: (signal: AbortSignal) => Promise<Result>,
 ): Promise<Result> {
   const end = new AbortController();
   const signal = AbortSignal.any([given, end.signal]);
   const nextFreeBytes = async (): Promise<number> => {
     await sleepOrThrow(roomCheckMs, { clock, signal });
-    const { freeBytes, pendingBytes } = await store.pool.space();
-    return freeBytes + pendingBytes;
+    const { freeBytes, pendingBytes, spareBytes } = await store.pool.space();
+    // The limit of a pool makes way for snapshots, so only the disk counts.
+    return freeBytes + pendingBytes + spareBytes;
   };
   const watch = async (): Promise<never> => {
     let freeBytes = await nextFreeBytes();
-    // A standby has no live files, and its pool grows only below this.
-    const usualBytes = isPrimary ? cloneFloorBytes(record().sizeBytes, freeBytes) : headroomOf(0);
-    // A full volume must be able to move.
-    const floorBytes = record().move !== undefined && freeBytes < usualBytes ? freeBytes / 2 : usualBytes;
+    // That comes before the snapshots of the copies must go. A full volume must still be able to move.
+    const floorBytes = Math.min(1.25 * headroomBytes, freeBytes / 2);
     while (freeBytes >= floorBytes) freeBytes = await nextFreeBytes();
     throw new VolumeError("VOLUME_BUSY", "its pool is too full to keep a snapshot while it is read");
   };

@@ -118,16 +118,11 @@ class MemoryPool implements Pool {
   }
 
   // Room is not simulated.
-  async grow(): Promise<void> {}
-  async enlarge(): Promise<void> {}
+  async limit(): Promise<void> {}
   async commit(): Promise<void> {}
   async balance(): Promise<void> {}
   async *compact(): AsyncGenerator<number, void> {}
   async reclaim(): Promise<void> {}
-
-  async isShort(): Promise<boolean> {
-    return false;
-  }
 
   async space(): Promise<Space> {
     const bytes = Number.MAX_SAFE_INTEGER;
@@ -138,6 +133,7 @@ class MemoryPool implements Pool {
       pendingBytes: 0,
       freeBytes: bytes,
       metadataFreeBytes: bytes,
+      spareBytes: bytes,
     };
   }
 

@@ -1,0 +1,248 @@
+import type { Clock, Logger } from "@revoada/fabric";
+import { VolumeError } from "@revoada/pod-host/internal/volumes";
+import { fieldOf, formatBytes, ignore, messageOf, TaskFailures } from "@revoada/utils";
+import {
+  bytesOf,
+  type Disk,
+  type Image,
+  leastResizeBytes,
+  reservationFor,
+  roundUp,
+  sizeFor,
+} from "../core/pool-size.ts";
+import { leastRoomBytes, mebibyte, type Space } from "../core/space.ts";
+import type { PoolSpace } from "./backing.ts";
+import type { MountedImage } from "./mounted-image.ts";
+import { Reserve } from "./reserve.ts";
+import { Shrinker } from "./shrinker.ts";
+import type { OwnSpace } from "./sysfs.ts";
+
+/** Above this many bytes in about the last second and a half, a pool counts as busy. */
+const busyBytes = 32 * mebibyte;
+const maxAheadBytes = 2_048 * mebibyte;
+const chunksEveryMs = 3_000;
+const retryMs = 2_000;
+/** Enough for a block group, and for the pool's own reserve. */
+const extensionBytes = 32 * mebibyte;
+
+/** What the pools on one disk share. */
+export interface SharedDisk {
+  readonly directory: string;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly signal: AbortSignal;
+  /** False while the node may go back to a release that would fill every hole of a pool. */
+  isElastic(): boolean;
+  read(): Promise<Disk & { readonly freeBytes: number }>;
+  /** Runs work that takes room, one at a time. */
+  exclusively<Result>(work: () => Promise<Result>): Promise<Result>;
+  /** The number of pools that are written to fast. */
+  busyCount(): number;
+}
+
+/** Keeps the file of a mounted pool as `core/pool-size.ts` wants it. */
+export class ElasticPool implements PoolSpace {
+  readonly reserveBytes: number = leastRoomBytes / 2;
+  readonly #image: MountedImage;
+  readonly #disk: SharedDisk;
+  readonly #reserve: Reserve;
+  readonly #shrinker: Shrinker;
+  readonly #end = new AbortController();
+  readonly #signal: AbortSignal;
+  readonly #failures: TaskFailures;
+  #limitBytes: number | undefined;
+  #lastSpace: OwnSpace | undefined;
+  #borrowedBytes = 0;
+  #isElastic = false;
+  #chunksAtMs = Number.NEGATIVE_INFINITY;
+  #written = { atMs: 0, takenBytes: Number.POSITIVE_INFINITY, recentBytes: 0 };
+  #retryAtMs = Number.NEGATIVE_INFINITY;
+  /** The tasks of `tend` that are under way. */
+  readonly #running = new Map<string, Promise<void>>();
+
+  constructor(image: MountedImage, target: string, disk: SharedDisk) {
+    const { clock } = disk;
+    const logger = disk.logger.child({ pool: image.file });
+    this.#image = image;
+    this.#disk = disk;
+    this.#signal = AbortSignal.any([disk.signal, this.#end.signal]);
+    this.#reserve = new Reserve(target, () => this.#extend());
+    this.#shrinker = new Shrinker(image, { clock, logger, signal: this.#signal });
+    this.#failures = new TaskFailures("cannot fit a pool to its disk", { clock, logger, signal: this.#signal });
+  }
+
+  get isBusy(): boolean {
+    return this.#written.recentBytes > busyBytes;
+  }
+
+  /** True while a second is too long to leave it alone. */
+  get needsAttention(): boolean {
+    return this.isBusy || this.#shrinker.isCutting;
+  }
+
+  async measure(): Promise<Space> {
+    const [space, { reservedBytes }, { spareBytes }] = await Promise.all([
+      this.#image.meter.space(),
+      this.#image.blocks(),
+      this.#disk.read(),
+    ]);
+    this.#lastSpace = space;
+    return { ...space, reservedBytes, spareBytes };
+  }
+
+  async limit(poolBytes: number): Promise<void> {
+    if (poolBytes !== this.#limitBytes) {
+      this.#limitBytes = poolBytes;
+      await this.fit();
+      this.#lastSpace = undefined;
+    }
+    await this.#reserve.keep(this.#lastSpace ?? (await this.#image.meter.space()));
+  }
+
+  /** Brings the file and its file system up to date. It never rejects. */
+  async fit(): Promise<void> {
+    await this.#attempt(async () => {
+      if (this.#areChunksStale()) await this.#readChunks();
+      await this.#reserveBlocks();
+      await this.#resize();
+    });
+  }
+
+  async balance(): Promise<void> {
+    // Empty block groups go first, since moving data needs room for metadata.
+    await this.#image.pack(0, this.#signal);
+    await this.#image.pack(75, this.#signal);
+  }
+
+  withReserve<Result>(work: () => Promise<Result>): Promise<Result> {
+    return this.#reserve.spendOn(work);
+  }
+
+  /** Starts what is due. Its tasks do not wait for each other, because a resize waits for a commit. */
+  tend(disk: Disk): void {
+    if (this.#disk.clock.monotonicMs() < this.#retryAtMs) return;
+    this.#start("look", async () => {
+      const image = await this.#look();
+      const needsBlocks = reservationFor(image, disk) > image.reservedBytes;
+      const needsResize = this.#sizeFor(image, disk) !== image.sizeBytes;
+      if (needsBlocks) this.#start("reserve", () => this.#reserveBlocks());
+      if (needsResize && !this.#shrinker.isCutting) this.#start("resize", () => this.#resize());
+      if (this.#areChunksStale()) this.#start("chunks", () => this.#readChunks());
+      if (this.isBusy) this.#shrinker.postpone();
+      else if (image.isElastic && this.#disk.isElastic() && this.#shrinker.isDue(image.reservedBytes))
+        this.#start("shrink", () => this.#shrinker.run());
+      if (!needsBlocks && !needsResize) this.#failures.clear();
+    });
+  }
+
+  /** Resolves once nothing more is done to the pool. */
+  async stop(): Promise<void> {
+    this.#end.abort();
+    while (this.#running.size > 0) await Promise.all(this.#running.values());
+  }
+
+  #start(name: string, task: () => Promise<void>): void {
+    if (this.#running.has(name) || this.#signal.aborted) return;
+    this.#running.set(
+      name,
+      this.#attempt(task).finally(() => this.#running.delete(name)),
+    );
+  }
+
+  async #attempt(task: () => Promise<void>): Promise<void> {
+    try {
+      await task();
+    } catch (error) {
+      // A new pool has no files yet. Its holder reports one that is gone or read-only.
+      if (fieldOf(error, "code") === "ENOENT") return;
+      if (!/read-only file system/i.test(messageOf(error))) this.#failures.record(error);
+      this.#retryAtMs = this.#disk.clock.monotonicMs() + retryMs;
+    }
+  }
+
+  async #look(): Promise<Image> {
+    const [sizeBytes, { reservedBytes, isSparse }] = await Promise.all([this.#image.sizeBytes(), this.#image.blocks()]);
+    const allocation = this.#image.meter.allocation();
+    const takenBytes = allocation?.dataBytes ?? sizeBytes - (await this.#image.meter.space()).freeBytes;
+    const atMs = this.#disk.clock.monotonicMs();
+    const last = this.#written;
+    const recentBytes =
+      last.recentBytes / 2 ** ((atMs - last.atMs) / 1_000) + Math.max(0, takenBytes - last.takenBytes);
+    this.#written = { atMs, takenBytes, recentBytes };
+    // A node that has just started may not know its cluster's version yet.
+    this.#isElastic ||= allocation !== undefined && (isSparse || this.#disk.isElastic());
+    const endBytes = allocation === undefined ? takenBytes : this.#image.estimateEnd(allocation.chunkBytes);
+    return {
+      sizeBytes,
+      reservedBytes,
+      endBytes: Math.min(endBytes, sizeBytes),
+      aheadBytes: this.isBusy ? Math.min(3 * recentBytes, maxAheadBytes) : 0,
+      limitBytes: this.#limitBytes ?? sizeBytes,
+      borrowedBytes: this.#borrowedBytes,
+      isElastic: this.#isElastic,
+    };
+  }
+
+  /** Pools that grow at the same time share the room. */
+  #sizeFor(image: Image, { spareBytes }: Disk): number {
+    const ownBytes = image.isElastic ? spareBytes / (this.isBusy ? Math.max(1, this.#disk.busyCount()) : 1) : 0;
+    const reservedBytes = Math.max(image.reservedBytes, image.endBytes);
+    if (reservedBytes < leastResizeBytes) return Math.min(image.sizeBytes, leastResizeBytes);
+    return sizeFor({ ...image, reservedBytes }, ownBytes);
+  }
+
+  #reserveBlocks(): Promise<void> {
+    return this.#disk.exclusively(async () => {
+      const [image, disk] = await Promise.all([this.#look(), this.#disk.read()]);
+      const bytes = reservationFor(image, disk);
+      if (bytes <= image.reservedBytes || this.#shrinker.isCutting) return;
+      await this.#image.reserve(bytes);
+      const borrowedBytes = bytes - image.reservedBytes - disk.spareBytes;
+      this.#borrowedBytes = borrowedBytes > 0 ? this.#borrowedBytes + borrowedBytes : 0;
+    });
+  }
+
+  async #resize(): Promise<void> {
+    this.#shrinker.interrupt();
+    const size = async (): Promise<number | undefined> => {
+      const [image, disk] = await Promise.all([this.#look(), this.#disk.read()]);
+      const bytes = this.#sizeFor(image, disk);
+      return bytes === image.sizeBytes ? undefined : bytes;
+    };
+    try {
+      await this.#image.resize(size);
+    } catch (error) {
+      if (!messageOf(error).includes("No space left")) throw error;
+      // A chunk was further on than estimated, and the disk may be about to fill.
+      await this.#image.commit();
+      await this.#readChunks();
+      await this.#image.resize(size);
+    }
+  }
+
+  #areChunksStale(): boolean {
+    if (this.#disk.clock.monotonicMs() < this.#chunksAtMs + chunksEveryMs) return false;
+    const knownBytes = bytesOf(this.#image.chunks);
+    return (this.#image.meter.allocation()?.chunkBytes ?? knownBytes) !== knownBytes;
+  }
+
+  async #readChunks(): Promise<void> {
+    this.#chunksAtMs = this.#disk.clock.monotonicMs();
+    await this.#image.readChunks().catch(ignore("the last list gives an estimate"));
+  }
+
+  /** Enlarges a full pool a little, also beyond its limit and into the room that the node keeps free. */
+  async #extend(): Promise<void> {
+    await this.#disk.exclusively(async () => {
+      const sizeBytes = await this.#image.sizeBytes();
+      const bytes = Math.max(roundUp(sizeBytes) + extensionBytes, leastResizeBytes);
+      const neededBytes = bytes - sizeBytes + extensionBytes;
+      if ((await this.#disk.read()).freeBytes < neededBytes) {
+        const fault = `its pool is full, and so is ${this.#disk.directory}. Free ${formatBytes(neededBytes)} there`;
+        throw new VolumeError("VOLUME_REFUSED", fault);
+      }
+      await this.#image.reserve(bytes);
+    });
+    await this.#resize();
+  }
+}

@@ -1,0 +1,125 @@
+import { statSync } from "node:fs";
+import { open, stat } from "node:fs/promises";
+import { join } from "node:path";
+import { VolumeError } from "@revoada/pod-host/internal/volumes";
+import { Mutex } from "@revoada/utils";
+import { diskSpaceAt } from "@revoada/utils/node";
+import { bytesOf, type Chunk, chunkBytes, endOf, roundDown } from "../core/pool-size.ts";
+import { readChunks } from "./chunks.ts";
+import { type Meter, setChunkSize } from "./sysfs.ts";
+import { btrfs, run, runUntil } from "./tools.ts";
+
+/** Changes the file of a mounted pool, and the size of its file system. Each step leaves both whole, wherever it is interrupted. */
+export class MountedImage {
+  readonly file: string;
+  readonly meter: Meter;
+  /** As of the last {@link readChunks}. */
+  chunks: readonly Chunk[] = [];
+  /** A rebuild gives the name to another file. */
+  readonly #inode: number;
+  /** It exists only in the mounted pool. With the mount point, a command could resize the machine's own Btrfs after an unmount. */
+  readonly #inside: string;
+  readonly #device: string;
+  /** Btrfs refuses a resize during another, or during a balance. */
+  readonly #exclusive = new Mutex();
+  /** Keeps a cut and a reservation apart. */
+  readonly #blocks = new Mutex();
+  #deviceBytes = 0;
+  /** ZFS accepts a reservation, and makes none. */
+  #assumedBytes = 0;
+
+  constructor(file: string, target: string, device: string, meter: Meter) {
+    this.#inode = statSync(file).ino;
+    this.file = file;
+    this.meter = meter;
+    this.#inside = join(target, "copies");
+    this.#device = device;
+  }
+
+  async sizeBytes(): Promise<number> {
+    return (await diskSpaceAt(this.#inside)).totalBytes;
+  }
+
+  async blocks(): Promise<{ readonly reservedBytes: number; readonly isSparse: boolean }> {
+    const { size, blocks } = await stat(this.file);
+    const isSparse = 512 * blocks < size;
+    // The disk's own tables count as blocks of the file.
+    return { reservedBytes: Math.max(this.#assumedBytes, isSparse ? roundDown(512 * blocks) : size), isSparse };
+  }
+
+  async readChunks(): Promise<void> {
+    this.chunks = await readChunks(this.file);
+  }
+
+  /** Where the last chunk ends, if those that are not committed yet are all behind it. `allocatedBytes` is the size of all. */
+  estimateEnd(allocatedBytes: number): number {
+    return endOf(this.chunks) + Math.max(0, allocatedBytes - bytesOf(this.chunks));
+  }
+
+  /** Gives the file all blocks up to here. */
+  reserve(bytes: number): Promise<void> {
+    return this.#blocks.run(async () => {
+      await run("fallocate", "--length", String(bytes), this.file);
+      if ((await this.blocks()).reservedBytes < bytes) this.#assumedBytes = bytes;
+    });
+  }
+
+  /** `size` is asked once no other change is under way. Btrfs first moves what is beyond it, and fails if it cannot. */
+  resize(size: () => Promise<number | undefined>): Promise<void> {
+    return this.#exclusive.run(async () => {
+      const bytes = await size();
+      if (bytes !== undefined) await this.#resize(bytes);
+    });
+  }
+
+  /** Frees the blocks from here on. The file system ends there meanwhile, which proves that it has nothing beyond. */
+  cut(bytes: number, signal: AbortSignal): Promise<void> {
+    return this.#exclusive.run(async () => {
+      const formerBytes = await this.sizeBytes();
+      const { reservedBytes } = await this.blocks();
+      await runUntil(signal, "btrfs", "filesystem", "resize", String(bytes), this.#inside);
+      await this.#blocks.run(async () => {
+        // Not by a program: one that outlasted a killed daemon could free blocks that are in use again.
+        await using handle = await open(this.file, "r+");
+        if ((await this.sizeBytes()) > bytes || (await handle.stat()).ino !== this.#inode)
+          throw new VolumeError("VOLUME_INTERRUPTED", "the pool has changed meanwhile");
+        await handle.truncate(bytes);
+        this.#assumedBytes = 0;
+      });
+      // The disk has gained what the file has lost.
+      if (formerBytes > reservedBytes) await this.#resize(formerBytes);
+      await this.readChunks();
+    });
+  }
+
+  move({ startBytes, isData }: Chunk, signal: AbortSignal): Promise<void> {
+    return this.#balance(`-${isData ? "d" : "m"}devid=1,drange=${startBytes}..${startBytes + 1}`, signal);
+  }
+
+  /** Empties four of the chunks of data that are less full than this. */
+  pack(percent: number, signal: AbortSignal): Promise<void> {
+    return this.#balance(`-dusage=${percent},limit=4`, signal);
+  }
+
+  async commit(): Promise<void> {
+    await btrfs("filesystem", "sync", this.#inside);
+  }
+
+  #balance(filter: string, signal: AbortSignal): Promise<void> {
+    return this.#exclusive.run(() => runUntil(signal, "btrfs", "balance", "start", filter, this.#inside));
+  }
+
+  async #resize(bytes: number): Promise<void> {
+    await this.#blocks.run(async () => {
+      await using handle = await open(this.file, "r+");
+      if ((await handle.stat()).size >= bytes) return;
+      await handle.truncate(bytes);
+      // Btrfs mounts no file that is shorter than it says.
+      await handle.sync();
+    });
+    if (this.#deviceBytes < bytes) await run("losetup", "--set-capacity", this.#device);
+    this.#deviceBytes = Math.max(this.#deviceBytes, bytes);
+    await btrfs("filesystem", "resize", String(bytes), this.#inside);
+    await setChunkSize(this.meter.uuid, chunkBytes);
+  }
+}
