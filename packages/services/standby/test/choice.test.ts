@@ -24,6 +24,12 @@ test("two copies go to two other zones", () => {
   expect(standbysOf(decide(record, situation(empty, {}, zones)))).toEqual(["b", "d"]);
 });
 
+test("a new copy avoids a bad path to the primary, and one that keeps up stays", () => {
+  const members = { b: { hasBadPath: true, zone: "two" } };
+  expect(standbysOf(decide(recordWith({ standbys: [] }), situation(empty, {}, members)))).toEqual(["c"]);
+  expect(standbysOf(decide(recordWith(), situation({ ...empty, b: standby(5) }, {}, members)))).toEqual(["b"]);
+});
+
 test("a worker that could not run the pods gets no copy, and health says why the others have none", () => {
   const reports = { a: primary(5), b: noPool, c: { ...noPool, refusal: "btrfs-progs is not installed" } };
   const now = situation(reports, {}, { b: { isRestricted: true, fitsPods: false } });

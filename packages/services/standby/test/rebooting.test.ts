@@ -22,7 +22,10 @@ function standbyWith(annotations: object, awayMs?: number) {
   const context = {
     cache,
     clock: { monotonicMs: () => 0 },
-    nodes: { list: () => [{ name: "b", isAlive: awayMs === undefined }], formation: () => ({ nodes: new Map() }) },
+    nodes: {
+      list: () => [{ name: "b", isAlive: awayMs === undefined, facts: new Map() }],
+      formation: () => ({ nodes: new Map() }),
+    },
     cluster: { rights: () => ({ isRestricted: () => false }) },
     awayMs: () => awayMs ?? 0,
   } as unknown as ControllerContext;

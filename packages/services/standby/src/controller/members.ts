@@ -12,6 +12,7 @@ import {
   type Node,
   nodeOfClaim,
   type PersistentVolume,
+  PodPaths,
   type StorageClass,
   storageClassRef,
   uncheckedImage,
@@ -116,7 +117,7 @@ export function membersFor(
   shared: ReadonlySet<string>,
   history: VolumeHistory,
 ): ReadonlyMap<string, Member> {
-  const { cache, clock } = context;
+  const { cache, clock, nodes } = context;
   const { id } = record;
   const placements = placementsOf(context, record);
   const pods = placements.podsOf(id);
@@ -126,6 +127,7 @@ export function membersFor(
   const durationsMs = history.obstacles.update(counted, clock.monotonicMs());
   const storageClass = cache.get<StorageClass>(storageClassRef(volume))?.object;
   const primary = cache.get<Node>({ kind: "Node", name: record.primary })?.object;
+  const paths = new PodPaths(nodes.list(), nodes.formation());
   const members = membersOf(context).map(({ id: nodeId, name, isAlive }): Member => {
     const node = cache.get<Node>({ kind: "Node", name })?.object;
     const absence = context.awayMs(name) < (isRebooting(node) ? rebootingLostAfterMs : lostAfterMs) ? "away" : "lost";
@@ -142,6 +144,7 @@ export function membersFor(
       obstacle: obstacle && { reason: obstacle.reason, isLasting },
       isRestricted: !isTrusted(context, nodeId),
       hasCompanion: shared.has(name),
+      hasBadPath: paths.isCut(record.primary, name),
       primaries: volumesServedBy(cache, name).length,
       volumes: cache.idsOn(name).filter((other) => other !== id).length,
     };

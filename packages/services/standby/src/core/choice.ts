@@ -66,6 +66,8 @@ function costsOf(record: VolumeRecord, member: Member, zones: ReadonlySet<string
     member.obstacle !== undefined && (member.obstacle.isLasting || present === undefined),
     !member.hasCompanion,
     member.mayBeForeign === true && present === undefined,
+    // A standby that is there already loses its place only if it lags.
+    member.hasBadPath === true && present === undefined,
     zones.has(member.zone),
     member.name === situation.leaving,
     present === undefined,

@@ -28,6 +28,8 @@ export interface Member {
   readonly isRestricted: boolean;
   /** It has another volume of the same pods. */
   readonly hasCompanion: boolean;
+  /** Probes find its path to the primary cut or lossy. */
+  readonly hasBadPath?: boolean | undefined;
   /** It has lately failed as a standby of this primary. */
   readonly isAvoided?: boolean | undefined;
   /** The number of the primary's other volumes of which it has a copy. They would fail over together. */
