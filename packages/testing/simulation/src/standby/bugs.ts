@@ -144,8 +144,8 @@ const bugs: readonly Omit<PlantedBug, "number">[] = [
     "a new maxLoss holds before the node knows of it",
     ["never-twice", "runs-on", ...loss],
     "core/failover.ts",
-    "!isKept && situation.hasPods",
-    "situation.hasPods",
+    "    !isKept &&\n",
+    "",
   ),
   bug(
     "the loss does not grow while a cut machine writes",
