@@ -2,7 +2,6 @@
 import { type Machine, testImage } from "@revoada/harness/machines";
 
 export const appCount = 12;
-export const claimMebibytes = 50;
 
 export interface App {
   readonly name: string;

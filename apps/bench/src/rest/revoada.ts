@@ -1,14 +1,17 @@
 /** The apps on three packaged nodes, each on a standby volume with one copy. */
-import { mkdirSync, statSync, writeFileSync } from "node:fs";
+import { globSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { pause } from "../host.ts";
 import { startOrDispose } from "../leftovers.ts";
 import type { Installation } from "../packaged.ts";
 import { StandbyCluster } from "../standby/cluster.ts";
 import { imagesOf } from "../standby/pools.ts";
-import { type App, appCount, apps, claimMebibytes, composeFileOf, visit } from "./app.ts";
+import { type App, appCount, apps, composeFileOf, visit } from "./app.ts";
 import type { Side } from "./side.ts";
 
-const maxLossSeconds = 60;
+const maxAgeMs = 60_000;
+/** Longer than a pool takes to give back what it has reserved ahead. */
+const shrinkMs = 90_000;
 const parallelInstalls = 3;
 
 interface Service {
@@ -18,9 +21,21 @@ interface Service {
 
 /** The pools of one machine. */
 export interface PoolUse {
-  readonly claimedBytes: number;
   /** What their files take of the disk. */
   readonly reservedBytes: number;
+  /** To their loop devices, since those were set up. */
+  readonly writtenBytes: number;
+}
+
+function reservedBytesOf(image: string): number {
+  return 512 * statSync(image).blocks;
+}
+
+/** The seventh field of a device's `stat` counts the sectors that were written. */
+function writtenBytesOf(image: string): number {
+  const link = globSync("/sys/block/loop*/loop/backing_file").find((one) => readFileSync(one, "utf8").trim() === image);
+  if (link === undefined) throw new Error(`no loop device has ${image}`);
+  return 512 * Number(readFileSync(join(link, "../../stat"), "utf8").trim().split(/\s+/)[6]);
 }
 
 export class RevoadaSide implements Side, AsyncDisposable {
@@ -49,16 +64,33 @@ export class RevoadaSide implements Side, AsyncDisposable {
       await visit(this.#cluster.hub, address, app);
     }
     const copied = (await this.#cluster.claims()).filter(({ copies = [] }) =>
-      copies.some(({ ageMs = Infinity }) => ageMs < 1_000 * maxLossSeconds),
+      copies.some(({ ageMs = Infinity }) => ageMs < maxAgeMs),
     );
     if (copied.length !== appCount) throw new Error(`${copied.length} of ${appCount} volumes have a current copy`);
   }
 
   pools(): readonly PoolUse[] {
     return this.machines.map(imagesOf).map((images) => ({
-      claimedBytes: images.length * claimMebibytes * 2 ** 20,
-      reservedBytes: images.reduce((sum, image) => sum + 512 * statSync(image).blocks, 0),
+      reservedBytes: images.reduce((sum, image) => sum + reservedBytesOf(image), 0),
+      writtenBytes: images.reduce((sum, image) => sum + writtenBytesOf(image), 0),
     }));
+  }
+
+  /** Has one app write files of 10 MB. Resolves with what its pools take once they are copied, the largest first. */
+  async reservedAfterWriting(bytes: number): Promise<readonly number[]> {
+    const cluster = this.#cluster;
+    const write = `for n in $(seq ${Math.round(bytes / 1e7)}); do dd if=/dev/zero of=/data/$n bs=1000000 count=10 status=none; done`;
+    await cluster.onWorkstation(`cd ~/app1; revoada compose exec -T db sh -ec '${write}' </dev/null`);
+    const writtenMs = performance.now();
+    const isCopied = async (): Promise<boolean> => {
+      await pause(5_000);
+      const { copies = [] } = (await cluster.claims()).find(({ namespace }) => namespace === "app1") ?? {};
+      return copies.some(({ ageMs = Infinity }) => ageMs < performance.now() - writtenMs);
+    };
+    await cluster.until("the copy of the files", isCopied, 900_000);
+    await pause(shrinkMs);
+    const sizes = this.machines.flatMap(imagesOf).map(reservedBytesOf);
+    return sizes.toSorted((one, other) => other - one).slice(0, 2);
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -81,8 +113,6 @@ export class RevoadaSide implements Side, AsyncDisposable {
     const directory = join(this.#cluster.hub.directory, app.name);
     mkdirSync(directory);
     writeFileSync(join(directory, "compose.yaml"), JSON.stringify(composeFileOf(app)));
-    await this.#cluster.onWorkstation(
-      `cd ~/${app.name}; revoada compose up --size ${claimMebibytes}Mi --max-loss ${maxLossSeconds}s >&2`,
-    );
+    await this.#cluster.onWorkstation(`cd ~/${app.name}; revoada compose up >&2`);
   }
 }

@@ -162,9 +162,14 @@ function noticesOf(record: VolumeRecord, situation: Situation): readonly string[
     const { fitsPods, obstacle: passing } = situation.members.get(node) ?? {};
     if (fitsPods === true && passing?.isLasting === false && !record.settings.isCopyOptional)
       notices.push(`the pods of ${name} do not fit on its standby ${node} at present (${passing.reason})`);
+  }
+  for (const node of holdersOf(record)) {
     const lack = situation.reports.get(node)?.lackOfRoom;
+    const place = node === record.primary ? "node" : "its standby";
     if (lack !== undefined)
-      notices.push(`the pool of ${name} on its standby ${node} is short of room, and cannot grow: ${lack}`);
+      notices.push(
+        `the pool of ${name} on ${place} ${node} is short of room, and cannot grow: ${lack}. See revoada df`,
+      );
   }
   notices.push(...limitNotices(record, situation));
   for (const node of holdersOf(record)) {

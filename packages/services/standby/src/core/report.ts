@@ -39,9 +39,9 @@ export interface Report extends PoolState {
   readonly lacksService?: boolean | undefined;
   /** Why its work keeps failing. */
   readonly failure?: string | undefined;
-  /** Why its pool keeps a former size. Its work goes on. */
+  /** Why the pool of a node of the last release keeps a former size. Its work goes on. */
   readonly growthFailure?: string | undefined;
-  /** Why a standby's pool cannot grow to take a copy in which every file has changed. */
+  /** Why its pool has little room left, and gets no more. */
   readonly lackOfRoom?: string | undefined;
   /** The absolute path of its pool. Absent while that is not open. */
   readonly directory?: string | undefined;
