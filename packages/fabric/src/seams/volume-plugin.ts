@@ -87,6 +87,8 @@ export interface MountedVolume {
   readonly path: string;
   /** Asks the agent to give the files to the pod's `fsGroup`. */
   readonly needsOwnership?: boolean;
+  /** Asks the agent to let setuid bits and devices work in a container's `subPath`, although the mount forbids them. */
+  readonly allowsSpecialFiles?: boolean;
   /** Asks for another call of `mount` after this long. */
   readonly refreshMs?: number;
   /** For the metrics of a volume whose file system shows other sizes. It must not block, and returns undefined while they are unknown. */

@@ -1,7 +1,7 @@
 import type { MountedVolume, VolumeMounter, VolumeRequest, VolumeUsage } from "@revoada/fabric";
 import { claimText, VolumeError } from "@revoada/pod-host/internal/volumes";
-import { fieldOf, unlessAborted, waitAtMost } from "@revoada/utils";
-import { standbyProvisioner } from "@revoada/workload/internal/objects";
+import { fieldOf, ignore, isRecord, unlessAborted, waitAtMost } from "@revoada/utils";
+import { isAdjustable, noLimitBytes, standbyProvisioner } from "@revoada/workload/internal/objects";
 import { volumeId } from "../core/parsers.ts";
 import { isAheadOf, standbyOn, type VolumeRecord } from "../core/record.ts";
 import type { Holder } from "./holder.ts";
@@ -21,6 +21,10 @@ function idOf({ source, persistent }: VolumeRequest): string {
   if (persistent.mountOptions.length > 0)
     throw new VolumeError("VOLUME_REFUSED", "a standby volume takes no mountOptions");
   return volumeId(fieldOf(source["options"], "id"), "flexVolume.options.id");
+}
+
+function optionsOf({ source: { options } }: VolumeRequest): Readonly<Record<string, unknown>> {
+  return isRecord(options) ? options : {};
 }
 
 function whyWaiting(holder: Holder, node: string): string {
@@ -82,9 +86,20 @@ async function admit(
   throw new VolumeError("VOLUME_BUSY", whyWaiting(holder, node.name));
 }
 
-function usageOf(holder: Holder): VolumeUsage | undefined {
-  const { limitBytes, usedBytes } = holder.report();
-  return limitBytes === undefined || usedBytes === undefined ? undefined : { capacityBytes: limitBytes, usedBytes };
+/** Returns what tells the usage of a volume. One without a limit can hold its files and what its disk has free. */
+function usageMeter({ context: { pools } }: Holders, holder: Holder): () => VolumeUsage | undefined {
+  let spareBytes: number | undefined;
+  const measure = (): void =>
+    void pools.room?.().then((room) => (spareBytes = room.spareBytes), ignore("the next reading tries again"));
+  if (holder.record?.sizeBytes === noLimitBytes) measure();
+  return () => {
+    const { limitBytes, usedBytes } = holder.report();
+    if (limitBytes === undefined || usedBytes === undefined) return undefined;
+    if (limitBytes < noLimitBytes) return { capacityBytes: limitBytes, usedBytes };
+    // The caller must not wait, so it gets the room as of its last call.
+    measure();
+    return spareBytes === undefined ? undefined : { capacityBytes: usedBytes + Math.max(0, spareBytes), usedBytes };
+  };
 }
 
 async function mount(holders: Holders, request: VolumeRequest, signal: AbortSignal): Promise<MountedVolume> {
@@ -94,10 +109,12 @@ async function mount(holders: Holders, request: VolumeRequest, signal: AbortSign
   try {
     await unlessAborted(holder.looked, signal);
     const { store } = holder;
-    const usage = (): VolumeUsage | undefined => usageOf(holder);
+    // An adjustable volume stands in for a local one, and must run what that does.
+    const traits = { usage: usageMeter(holders, holder), allowsSpecialFiles: isAdjustable(optionsOf(request)) };
     const isMounted = request.pod.isRunning && holder.users.has(request.pod.uid);
-    if (isMounted && store?.contents.live !== undefined) return { path: store.pool.pathOf(store.contents.live), usage };
-    return { path: await admit(holders, id, request, signal), needsOwnership: true, usage };
+    if (isMounted && store?.contents.live !== undefined)
+      return { path: store.pool.pathOf(store.contents.live), ...traits };
+    return { path: await admit(holders, id, request, signal), needsOwnership: true, ...traits };
   } finally {
     holder.waiters -= 1;
     holder.wake();

@@ -7,10 +7,11 @@ import { removeTree, runTool, unmountBelow } from "@revoada/utils/runtime";
 export type HelperTask =
   | {
       readonly type: "bind";
+      readonly allowsSpecialFiles?: boolean;
       readonly root: string;
       readonly subPath: string;
       readonly target: string;
-      readonly mode: number | undefined;
+      readonly mode?: number | undefined;
     }
   | { readonly type: "open"; readonly root: string }
   | { readonly type: "own"; readonly root: string; readonly group: number; readonly trustsRoot: boolean };
@@ -35,12 +36,12 @@ export async function bindSubPath(
   subPath: string,
   directory: string,
   signal: AbortSignal,
-  mode?: number,
+  options: { readonly mode?: number | undefined; readonly allowsSpecialFiles?: boolean } = {},
 ): Promise<string> {
   await unbindSubPaths(directory);
   await mkdir(directory, { recursive: true, mode: 0o700 });
   const target = join(await realpath(directory), "mount");
-  await runHelper({ type: "bind", root, subPath, target, mode }, signal);
+  await runHelper({ type: "bind", root, subPath, target, ...options }, signal);
   return target;
 }
 

@@ -47,6 +47,8 @@ export class PluginVolumes {
   /** By volume. The binding of a claim in use does not change. */
   readonly #resolved = new Map<string, Resolved | undefined>();
   readonly #usages = new Map<string, MountedVolume["usage"]>();
+  /** The roots of the volumes in which containers may use setuid bits and devices. */
+  readonly #permissive = new Set<string>();
   readonly #mutex = new KeyedMutex();
   readonly #ended = new AbortController();
 
@@ -72,9 +74,17 @@ export class PluginVolumes {
   }
 
   /** `key` tells the mounts of a pod apart. */
-  subPath({ metadata: { uid = "" } }: Pod, key: string, root: string, subPath: string, mode?: number): Promise<string> {
+  subPath(
+    { metadata: { uid = "" } }: Pod,
+    key: string,
+    root: string,
+    subPath: string,
+    { mode, isIsolated }: { readonly mode: number | undefined; readonly isIsolated: boolean },
+  ): Promise<string> {
     const directory = join(this.#dependencies.plugins.subPathDirectory(uid), encodeURIComponent(key));
-    return this.#inTurn((signal) => bindSubPath(root, subPath, directory, signal, mode));
+    // Outside a container, a file from another node would give its program the rights of this machine's root.
+    const allowsSpecialFiles = isIsolated && this.#permissive.has(root);
+    return this.#inTurn((signal) => bindSubPath(root, subPath, directory, signal, { mode, allowsSpecialFiles }));
   }
 
   /** Applies the pod's `fsGroup` to a local volume, as it is applied to those of plugins. */
@@ -127,6 +137,7 @@ export class PluginVolumes {
       throw error;
     });
     this.#usages.set(name, mounted.usage);
+    if (mounted.allowsSpecialFiles === true && !readOnly) this.#permissive.add(mounted.path);
     this.refreshMs = Math.min(this.refreshMs, mounted.refreshMs ?? Number.POSITIVE_INFINITY);
     const isDevice = resolved.persistent?.isBlock === true;
     if (mounted.needsOwnership === true && !readOnly && !isDevice) await this.#own(pod, name, mounted.path, signal);

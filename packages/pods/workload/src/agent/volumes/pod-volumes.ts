@@ -202,7 +202,7 @@ export class PodVolumes {
     const external = this.#users?.external;
     if (volume.isExternal === true && external !== undefined)
       return external
-        .subPath(pod, key, volume.source, subPath, mode)
+        .subPath(pod, key, volume.source, subPath, { mode, isIsolated: this.#isIsolated })
         .then((source) => ({ ...volume, source }), unresolved);
     const within = realpathSync(volume.source);
     const source = resolveSubPath(within, subPath, volume.isOfHost && !this.#isIsolated, mode);
