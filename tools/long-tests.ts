@@ -91,7 +91,7 @@ export const leftToFullRun: readonly string[] = [
   ...inPackage("services/backup", "full-repository"),
   ...inPackage("services/standby", "full-volume", "margins", "space", "verification"),
   ...daemons("backup", "backup-new-machines", "copies", "csi", "database", "local-snapshots", "volume-move"),
-  ...daemons("compose-restore", "restore-kills"),
+  ...daemons("compose-restore", "compose-volumes", "restore-kills"),
   ...torture("pool-upgrade", "standby-volumes", "volume-failover"),
 ];
 

@@ -131,7 +131,7 @@ export function translate(input: ComposeProject, options: TranslateOptions = {})
   refuseDroppedSettings(context, storage);
   skipUnusedDefinitions(context);
   reportUnreadKeys(root, report);
-  const { conversions, followed } = storage;
+  const { conversions, mayBeLocal, followed } = storage;
   return {
     name,
     namespace,
@@ -141,6 +141,7 @@ export function translate(input: ComposeProject, options: TranslateOptions = {})
     volumes: claimedVolumesOf(context, storage, earlierPlaces),
     followed,
     conversions,
+    mayBeLocal,
     ports,
     clientAddress,
     urls,

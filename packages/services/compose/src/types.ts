@@ -53,9 +53,11 @@ export interface Flags {
   readonly allow?: readonly string[] | undefined;
   /** Services that anybody may visit, whatever their labels or the project's settings say. */
   readonly public?: readonly string[] | undefined;
+  /** The most that the data may take. Default: no limit. */
   readonly size?: string | undefined;
+  /** The most that a failover may lose without consent. Default: nothing. */
   readonly maxLoss?: string | undefined;
-  /** `true` keeps a history of the data on a single machine. `maxLoss` includes one. */
+  /** `true` makes it an error if the data can have no history. */
   readonly history?: string | undefined;
   readonly storageClass?: string | undefined;
   readonly pullSecret?: string | undefined;
@@ -110,6 +112,10 @@ export interface ClusterFacts {
   readonly record?: KubernetesObject | undefined;
   /** All PersistentVolumeClaims of that namespace. */
   readonly claims: readonly KubernetesObject[];
+  /** Why no claim can get a standby volume. New claims are local then. */
+  readonly whyNoPools?: string | undefined;
+  /** The default StorageClass. New claims get one that an administrator has put in the place of `local-path`. */
+  readonly defaultClass?: string | undefined;
   /** The node that absolute paths and devices mean: the caller's machine if it is a node, or the only node. */
   readonly defaultNode?: string | undefined;
   /** They tell what the record of an earlier release does not. */
@@ -222,14 +228,14 @@ export interface FollowedPath {
   readonly mountPoints: readonly string[];
 }
 
-/** An existing claim to which `max-loss` or `history` does not apply yet. */
+/** An existing claim that is to get the class `compose`, and with it a copy, a history, and its `size` and `max-loss`. */
 export interface ClaimConversion {
   readonly claim: string;
-  /** Default: `max-loss`. */
-  readonly setting?: "max-loss" | "history";
-  /** What holds instead, as a clause. */
+  /** The setting that does not apply until then. Absent if the claim may stay as it is. */
+  readonly setting?: "max-loss" | "history" | "storage-class";
+  /** What holds until then. It completes "the claim …". */
   readonly state: string;
-  /** To be run on a master, once the objects are applied. */
+  /** To be run on a master, once the objects are applied. A deployment asks the cluster instead. */
   readonly command: string;
 }
 
@@ -263,6 +269,8 @@ export interface Translation {
   readonly volumes?: readonly ClaimedVolume[];
   readonly followed?: readonly FollowedPath[];
   readonly conversions: readonly ClaimConversion[];
+  /** The new claims that no setting keeps from being local, should no machine give them a standby volume. */
+  readonly mayBeLocal?: readonly string[];
   readonly ports: readonly PublishedPort[];
   readonly clientAddress?: ClientAddressPlan | undefined;
   /** The `https://` URL of each host. */

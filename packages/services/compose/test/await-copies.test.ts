@@ -1,16 +1,17 @@
 import type { ApiCall, ClusterClient } from "@revoada/compose/deploy";
 import { lostJobsAnnotation, writesCopiedCondition } from "@revoada/workload/internal/agent";
-import { lostWritesAnnotation } from "@revoada/workload/internal/objects";
+import { lostWritesAnnotation, noCopyAnnotation } from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
 import { apiOf } from "../src/deploy/api/project-api.ts";
 import { awaitStandbys, warnOfLostImports } from "../src/deploy/data/await-standbys.ts";
 import { callerWith } from "./callers.ts";
 
 /** A project whose Jobs end as `job` says. */
-function project(storageClassName: string, job: object) {
+function project(storageClassName: string, job: object, annotations = {}) {
   const methods: string[] = [];
   const call = async (path: string, { method }: ApiCall) => {
-    if (path.endsWith("/persistentvolumeclaims")) return { items: [{ spec: { storageClassName } }] };
+    if (path.endsWith("/persistentvolumeclaims"))
+      return { items: [{ metadata: { annotations }, spec: { storageClassName } }] };
     methods.push(method ?? "GET");
     return { metadata: {}, ...job };
   };
@@ -24,8 +25,11 @@ function project(storageClassName: string, job: object) {
 
 const complete = { type: "Complete", status: "True" };
 
-test("a project with only local claims waits for nothing", async () => {
-  const { api, methods } = project("local-path", {});
+test.each([
+  ["only local claims", "local-path", {}],
+  ["no machine for its copy", "compose", { [noCopyAnnotation]: "no other node can keep one" }],
+])("a project with %s waits for nothing", async (_, className, annotations) => {
+  const { api, methods } = project(className, {}, annotations);
   await awaitStandbys(api, "up");
   expect(methods).toEqual([]);
 });

@@ -1,4 +1,4 @@
-import { dockerOptionsHandler, type Node } from "@revoada/workload/internal/objects";
+import { dockerOptionsHandler, maxLossAnnotation, type Node } from "@revoada/workload/internal/objects";
 import { expect, test } from "vitest";
 import { checkNodes } from "../src/deploy/deployment/preflight.ts";
 import type { Translation } from "../src/types.ts";
@@ -13,7 +13,9 @@ test.for([
 ] as const)("what --max-loss warns of on %s", ([, nodes, expected]) => {
   const warnings: string[] = [];
   const caller = { report: ({ text }: { readonly text: string }) => warnings.push(text) };
-  const objects = [{ kind: "StorageClass", metadata: { name: "compose-standby-60s" } }];
+  const objects = [
+    { kind: "PersistentVolumeClaim", metadata: { name: "data", annotations: { [maxLossAnnotation]: "60s" } } },
+  ];
   checkNodes({ caller } as never, { objects } as unknown as Translation, nodes);
   expect(warnings).toEqual(expected);
 });

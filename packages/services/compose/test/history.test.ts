@@ -1,18 +1,15 @@
 import { planRollback, readHistory } from "@revoada/compose/deploy";
 import { FabricError } from "@revoada/fabric";
-import { type ConfigMap, dockerOptionsHandler, type Node, type StorageClass } from "@revoada/workload/internal/objects";
+import { type ConfigMap } from "@revoada/workload/internal/objects";
 import { describe, expect, test } from "vitest";
-import { apiOf } from "../src/deploy/api/project-api.ts";
 import { placesOf } from "../src/deploy/commands/cp/at-point.ts";
 import { listVolumePaths } from "../src/deploy/commands/cp/list.ts";
 import { removeServices } from "../src/deploy/commands/down/remove-services.ts";
 import { takeDown } from "../src/deploy/commands/leased.ts";
 import { stopProject } from "../src/deploy/commands/start-stop/stop.ts";
-import { unconverted } from "../src/deploy/data/claims.ts";
-import { checkNodes } from "../src/deploy/deployment/preflight.ts";
 import { World } from "./data-world.ts";
 import { failure, HistoryCluster } from "./history-cluster.ts";
-import { after, allOf, convert, find, refusals, volume, warningsOf } from "./projects.ts";
+import { after, convert, find, volume } from "./projects.ts";
 
 /** Without replicas, a service is ready at once. */
 const version = (tag: number) => ({ web: { image: `app:${tag}`, scale: 0 } });
@@ -164,8 +161,9 @@ describe("up", () => {
 
   test.each([
     ["FACE_RESOURCE_NOT_FOUND", "true", true],
-    ["FACE_RESOURCE_NOT_FOUND", "none", false],
-    ["KUBERNETES_FORBIDDEN", "none", false],
+    ["FACE_RESOURCE_NOT_FOUND", "false", false],
+    ["KUBERNETES_FORBIDDEN", "false", false],
+    ["KUBERNETES_FORBIDDEN", "none", true],
   ])("works if the history answers %s, and with the setting %s warns: %s", async (denial, history, warns) => {
     const cluster = await running({ history });
     cluster.denial = denial;
@@ -187,7 +185,7 @@ describe("up", () => {
     ["revoada.dev/standby", "app:1"],
     ["nfs.csi.k8s.io", "app:2"],
   ])("without that right, on the owner's class of %s, leaves %s", async (provisioner, image) => {
-    const cluster = await running({ history: "none" });
+    const cluster = await running({ history: "false" });
     const annotations = { "volume.kubernetes.io/storage-provisioner": provisioner };
     for (const [path, one] of cluster.objects)
       if (one.kind === "PersistentVolumeClaim")
@@ -199,7 +197,7 @@ describe("up", () => {
   });
 
   test("on a local claim names the backups if it fails, and history and rollback give the cluster's reason", async () => {
-    const cluster = await running({ history: "none" });
+    const cluster = await running({ history: "false" });
     cluster.absence = "its claim data is local";
     await expect(cluster.up(version(2), { rollout: failure })).rejects.toThrow(/code 1\. .*revoada backup list$/);
     expect(cluster.said).toBe("");
@@ -330,44 +328,6 @@ describe("rollback", () => {
       code: "HISTORY_REFUSED",
       message: "no node has app:1",
     });
-  });
-});
-
-describe("the setting history", () => {
-  const services = { web: { volumes: [volume("rows")] } };
-  const top = { volumes: { rows: {} } };
-  const parametersWith = (flags: object) =>
-    allOf(convert(services, { top, flags }), "StorageClass").map((one) => (one as StorageClass).parameters?.["copies"]);
-
-  test("gives a class without copies, unless max-loss asks for one", () => {
-    expect(parametersWith({ history: "true" })).toEqual(["0"]);
-    expect(parametersWith({ history: "true", maxLoss: "1m" })).toEqual(["1"]);
-    expect(refusals(services, { top, flags: { history: "true", storageClass: "fast" } })).toContain(
-      "exclude each other",
-    );
-  });
-
-  test("names the conversion of a local claim, and takes no copies from a standby claim", () => {
-    const next = (flags: object) =>
-      convert(services, {
-        top,
-        cluster: after(convert(services, { top, flags })),
-        flags: { history: "true", maxLoss: "none" },
-      });
-    expect(unconverted(next({}))?.message).toMatch(
-      /history does not apply.*convert shop\/data --class compose-history$/,
-    );
-    expect(next({ maxLoss: "1m" }).conversions).toEqual([]);
-  });
-
-  test("warns of the single machine once, when the claim is new", () => {
-    const first = convert(services, { top, flags: { history: "true" } });
-    expect(warningsOf(first)).toContain("is lost with it");
-    expect(warningsOf(convert(services, { top, cluster: after(first) }))).not.toContain("max-loss");
-    const cluster = new HistoryCluster();
-    const node = { status: { runtimeHandlers: [{ name: "cri" }, { name: dockerOptionsHandler }] } };
-    checkNodes(apiOf(cluster.target), first, [node as unknown as Node]);
-    expect(cluster.said).toBe("");
   });
 });
 

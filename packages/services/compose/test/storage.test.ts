@@ -54,10 +54,7 @@ test("all kinds of data share one standby claim, at paths that must never change
     fill: ["/a", "/c/d"],
     anonymousVolumes: { subPath: "anonymous/web" },
   });
-  expect(after(result).claims).toMatchObject([
-    { spec: { storageClassName: "compose-standby-60s", resources: { requests: { storage: "20Gi" } } } },
-  ]);
-  expect(find(result, "StorageClass", "compose-standby-60s")).toMatchObject({ parameters: { maxLoss: "60s" } });
+  expect(after(result).claims).toMatchObject([{ spec: { storageClassName: "compose" } }]);
   expect(result.warnings).toEqual([]);
 });
 
@@ -78,30 +75,19 @@ test("two instances never write to one volume", () => {
   expect(refusals({ web: { ...app.web, scale: 2 } })).toContain("2 replicas would write to media");
 });
 
-test("a claim keeps its class and does not shrink", () => {
-  const first = convert(app, { flags: { size: "2Gi" } });
-  expect(warningsOf(first)).toContain("data is on one machine");
-  const cluster = after(first);
-  const second = convert(app, { cluster, flags: { maxLoss: "1m" } });
-  expect(after(second).claims).toEqual(cluster.claims);
-  expect(warningsOf(second)).toContain("revoada volume convert shop/data --class compose-standby-60s");
-  expect(convert(app, { cluster: after(second) }).conversions).toMatchObject([{ claim: "data" }]);
-  expect(convert(app, { cluster: after(convert(app, { flags: { maxLoss: "1m" } })) }).conversions).toEqual([]);
-  expect(after(convert(app, { cluster, flags: { size: "1Gi" } })).claims).toEqual(cluster.claims);
-  expect(refusals(app, { cluster, flags: { storageClass: "nas" } })).toContain("class cannot change");
-});
-
 test.each([
-  ["the project's", (size: string) => ({ maxLoss: "1m", size })],
-  ["a volume's", (size: string) => ({ volume: ["media:max-loss=1m", `media:size=${size}`] })],
-])("%s size can be taken back as far as its claim has not grown", (_, flagsWith) => {
+  ["the project's", (size: string) => ({ storageClass: "fast", size })],
+  ["a volume's", (size: string) => ({ volume: ["media:storage-class=fast", `media:size=${size}`] })],
+])("%s size in a named class can be taken back as far as its claim has not grown", (_, flagsWith) => {
   const { record, claims } = after(convert({ web: app.web }, { flags: flagsWith("200Ti") }));
   const cluster = { record, claims: claims.map((claim) => ({ ...claim, status: { capacity: { storage: "1Gi" } } })) };
   const requestAfter = (size: string) => after(convert({ web: app.web }, { cluster, flags: flagsWith(size) })).claims;
   expect(requestAfter("2Gi")).toMatchObject([{ spec: { resources: { requests: { storage: "2Gi" } } } }]);
   for (const size of ["1Gi", "none"])
     expect(requestAfter(size)).toMatchObject([{ spec: { resources: { requests: { storage: "1Gi" } } } }]);
-  expect(refusals({ web: app.web }, { cluster, flags: flagsWith("100Mi") })).toContain("has 1Gi, and cannot shrink");
+  expect(refusals({ web: app.web }, { cluster, flags: flagsWith("100Mi") })).toContain(
+    "has 1Gi, and its class fast cannot shrink",
+  );
   expect(warningsOf(convert({ web: app.web }, { cluster }))).toContain("has not grown to 200Ti");
 });
 
@@ -113,7 +99,11 @@ test.each(["size=1Ti", "nfs=nas:/media"])("setting or removing %s leaves data be
   const moved = convert(app, { cluster, flags: { ...flags, abandon: ["media"] } });
   expect(podOf(moved).spec.volumes).not.toEqual(podOf(moved, "db").spec.volumes);
   const back = { volume: [`media:${setting.replace(/=.*/, "=none")}`] };
-  expect(refusals(app, { cluster: after(moved), flags: back })).toContain("--abandon media");
+  if (setting.startsWith("nfs"))
+    expect(refusals(app, { cluster: after(moved), flags: back })).toContain("--abandon media");
+  else expect(podOf(convert(app, { cluster: after(moved), flags: back }))).toEqual(podOf(moved));
+  const returned = convert(app, { cluster: after(moved), flags: { ...back, abandon: ["media"] } });
+  expect(podOf(returned).spec.volumes).toEqual(podOf(returned, "db").spec.volumes);
 });
 
 test("a pod with two standby claims is refused", () => {

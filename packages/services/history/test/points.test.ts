@@ -180,7 +180,7 @@ test("a namespace that is deleted takes its points with it", async () => {
 
 test("a local claim has no history, and says where else to look", async () => {
   const world = await World.start(record(), ...claim());
-  expect((await world.history())?.absence).toMatch(/revoada backup list.*--max-loss.*volume convert/);
+  expect((await world.history())?.absence).toMatch(/revoada backup list.*revoada compose up/);
   const status = await world.outcome(await world.submit({ action: "take", reason: "manual" }));
   expect(status).toMatchObject({ phase: "Failed", code: "HISTORY_REFUSED", message: (await world.history())?.absence });
 });

@@ -2,12 +2,13 @@
 import { type CatalogObject, type Revision, type ServiceHost } from "@revoada/fabric";
 import { untilRoles } from "@revoada/service-kit/internal";
 import { fieldOf, isDefect, keepWatching } from "@revoada/utils";
-import { standbyKind, standbyProvisioner } from "@revoada/workload/internal/objects";
+import { convertToAnnotation, standbyKind, standbyProvisioner } from "@revoada/workload/internal/objects";
 
 const selectors = [
   standbyKind,
   { group: "storage.k8s.io", kind: "StorageClass" },
   { group: "", kind: "PersistentVolume" },
+  { group: "", kind: "PersistentVolumeClaim" },
 ];
 /** The watch has no use for progress, which would wake every replica after every write. */
 const progressMs = 3_600_000;
@@ -16,6 +17,9 @@ function showsUse(stored: CatalogObject): boolean {
   const { kind } = stored.ref;
   try {
     if (kind === "StorageClass") return stored.value["provisioner"] === standbyProvisioner;
+    // A request deserves its answer also if its class does not exist.
+    if (kind === "PersistentVolumeClaim")
+      return fieldOf(fieldOf(stored.value["metadata"], "annotations"), convertToAnnotation) !== undefined;
     if (kind !== "PersistentVolume") return kind === standbyKind.kind;
     if (stored.mayHaveField?.("flexVolume") === false) return false;
     return fieldOf(fieldOf(stored.value["spec"], "flexVolume"), "driver") === standbyProvisioner;

@@ -12,7 +12,7 @@ export const composeHistoryCommands: readonly CommandSpec[] = [
   {
     path: ["compose", "history"],
     summary: "list the points to which an app can go back",
-    details: ["IMAGES has those that differ from the point before. A project with data needs --history or --max-loss."],
+    details: ["IMAGES has those that differ from the point before. Data in a local claim has no history."],
     leadingFlags,
     refusedFlags: otherFlags,
     flags: [formatFlag, outputFlag, ...leadingFlags],

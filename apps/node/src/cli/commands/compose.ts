@@ -33,7 +33,7 @@ export const composeCommands: readonly CommandSpec[] = [
     summary: "start or update the app of a Compose file, and wait until it runs",
     details: [
       "Checks the project and pulls its images before it stops anything. Restarts only what has changed, and deletes no data.",
-      "If the project keeps a history, it takes a point before its first change, for revoada compose rollback.",
+      "The data gets a history and a copy on a second machine. An update first takes a point, for revoada compose rollback.",
       "The settings from --login to --volume are kept for a later up. The value none removes one.",
       "It starts services that are stopped or have ended. With names, it leaves all but these and their dependencies alone.",
     ],
@@ -71,7 +71,7 @@ export const composeCommands: readonly CommandSpec[] = [
     ],
     examples: [
       {
-        command: "revoada compose up --host web=git.example.org --size 1Gi --max-loss 1m",
+        command: "revoada compose up --host web=git.example.org",
         meaning: "with HTTPS, and data that survives its machine",
       },
       { command: "revoada compose up --pull always", meaning: "update to the newest images" },

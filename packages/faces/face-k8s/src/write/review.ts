@@ -6,7 +6,7 @@ import { invalidObject, StatusError } from "../api/status.ts";
 import { behaviourOf } from "../kinds/behaviours.ts";
 import { apiVersionOf, type Kind } from "../kinds/kind.ts";
 import { isEmptyEnum } from "../validate/checks.ts";
-import { isStandbyClass, maxLossWarnings } from "../validate/max-loss.ts";
+import { maySetMaxLoss, maxLossWarnings } from "../validate/max-loss.ts";
 import { objectErrors, warningsOf } from "../validate/rules.ts";
 import { completed, schemaErrors, shapeObject } from "./kind-schemas.ts";
 import { misspeltAnnotations } from "./misspelt-annotations.ts";
@@ -56,7 +56,7 @@ function check(kind: Kind, given: KubeObject, namespace: KubeObject | undefined)
     ...tooLarge.map(({ text }) => `the Kubernetes API would refuse the data: ${text}`),
     ...emptyEnums.map(({ path, text }) => `the Kubernetes API would refuse ${path}: ${text}`),
     ...warningsOf(kind, next),
-    ...(isStandbyClass(kind, next) ? maxLossWarnings(next, undefined) : []),
+    ...(maySetMaxLoss(kind, next) ? maxLossWarnings(next, undefined) : []),
     ...podSecurityWarnings(kind, next, namespace),
   ];
   return error === undefined ? { warnings } : { error, warnings };

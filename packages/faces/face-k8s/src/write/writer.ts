@@ -16,7 +16,7 @@ import { behaviourOf } from "../kinds/behaviours.ts";
 import { type Kind, refOf, resourceName } from "../kinds/kind.ts";
 import type { Found, Store, StoreWrite } from "../store/store.ts";
 import type { FieldErrors } from "../validate/checks.ts";
-import { isStandbyClass, maxLossWarnings } from "../validate/max-loss.ts";
+import { maySetMaxLoss, maxLossWarnings } from "../validate/max-loss.ts";
 import { changeErrors, objectErrors, warningsOf } from "../validate/rules.ts";
 import { ConflictRetries, type IsCurrent, maxAttempts } from "./conflict-retries.ts";
 import { completed, normalized, sameButTimes, schemaErrors, track, withDefaults } from "./kind-schemas.ts";
@@ -79,7 +79,7 @@ export class Writer {
   }
 
   async #warnOfMaxLoss(target: WriteTarget, object: KubeObject): Promise<void> {
-    if (!isStandbyClass(target.kind, object)) return;
+    if (!maySetMaxLoss(target.kind, object)) return;
     for (const text of maxLossWarnings(object, (await this.#overview?.health())?.sessionTtlMs)) target.warn(text);
   }
 

@@ -67,7 +67,7 @@ function driverPlace(context: Context, volume: string): Place | undefined {
   return fields.refuse("driver_opts", `this mount of type ${type} is not supported: ${remedy}`);
 }
 
-/** The place that the volume's settings name, if any. */
+/** The place that the volume's settings name or have named, if any. */
 export function chosenPlace(context: Context, mount: Mount): Place | undefined {
   const { settings, report } = context;
   const { volume } = mount;
@@ -82,7 +82,9 @@ export function chosenPlace(context: Context, mount: Mount): Place | undefined {
     return { type: "nfs", server: nfs.slice(0, colon), path: nfs.slice(colon + 1), subPath: "" };
   }
   if (claim !== undefined) return claim === mainClaim ? mainPlace(context, mount) : usersClaim(context, volume, claim);
-  if (own === undefined) return undefined;
+  // The removal of a limit must not take a volume away from its data.
+  const hasOwnClaim = context.record.places.get(volume)?.startsWith(`claim ${objectName(`${mainClaim}-${volume}`)}/`);
+  if (own === undefined && !hasOwnClaim) return undefined;
   return { type: "claim", ...pathInOwnClaim(context, volume, subPathOf(context, mount)), settingsPrefix };
 }
 

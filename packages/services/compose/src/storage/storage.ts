@@ -1,12 +1,11 @@
 /** Gives each volume a place, and refuses a change that would leave its data behind. */
 import { shellWord } from "@revoada/utils";
-import type { KubernetesObject } from "@revoada/workload/objects";
 import type { Context } from "../context.ts";
 import type { Service } from "../project.ts";
-import type { ClaimConversion, DataImport, FollowedPath } from "../types.ts";
+import type { DataImport, FollowedPath } from "../types.ts";
 import { recordBackups } from "./backups.ts";
 import { isUnusual } from "./claim-paths.ts";
-import { claimsFor } from "./claims.ts";
+import { type Claims, claimsFor } from "./claims.ts";
 import { dataPlace } from "./data-places.ts";
 import { isClaimedData, isLeftAlone, ofImage, overlaps, recordUsage, splitSite } from "./history.ts";
 import { placeUnknownVolumes, withoutFleetingVolumes } from "./image-volumes.ts";
@@ -17,16 +16,14 @@ import { type PlacedMount, placeText } from "./place.ts";
 import { RelativeBinds } from "./relative-binds.ts";
 import { copyWritableFiles } from "./writable-files.ts";
 
-export interface Storage {
+export interface Storage extends Claims {
   readonly mounts: readonly PlacedMount[];
   readonly besideData: ReadonlySet<Service>;
   /** Where the main claim keeps the volumes of each image that no pull has shown yet. */
   readonly imagePaths: ReadonlyMap<Service, string>;
   readonly nodes: ReadonlyMap<Service, string>;
-  readonly objects: readonly KubernetesObject[];
   readonly imports: readonly DataImport[];
   readonly followed: readonly FollowedPath[];
-  readonly conversions: readonly ClaimConversion[];
 }
 
 /** How to keep the data of a place that only a setting can name. */

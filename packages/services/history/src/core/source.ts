@@ -14,7 +14,7 @@ export function chooseClaim(
 export function whyNoHistory({ metadata: { namespace, name } }: PersistentVolumeClaim, hasVolume: boolean): string {
   if (!hasVolume) return `the claim ${name} has no data yet`;
   const backups = `Only a backup brings its data back: see revoada backup list, and revoada backup restore --namespace ${namespace}`;
-  const up = "run revoada compose up with --max-loss 1m, or with --history on a single machine";
-  const remedy = `A history from now on takes two steps: ${up}. It ends with an error that names a revoada volume convert command: run that on a master`;
+  const remedy =
+    "For a history from now on, run revoada compose up, with --storage-class none if that was set. It says if it cannot give one";
   return `the claim ${name} is no standby volume, and keeps no history. ${backups}. ${remedy}`;
 }

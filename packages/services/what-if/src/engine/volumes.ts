@@ -14,6 +14,7 @@ import {
   primaryOf,
   refOf,
   splitRemedy,
+  isAdjustable,
   standbyIdOf,
   standbyProvisioner,
   type StorageClass,
@@ -99,15 +100,20 @@ export function affectedVolumes({ index, lost, baseline }: World): readonly Affe
   });
 }
 
+function isOfProject(index: World["index"], path: string): boolean {
+  const [namespace = "", name = ""] = path.split("/");
+  return (
+    index.usable({ kind: "PersistentVolumeClaim", namespace, name })?.metadata.labels?.[projectLabel] !== undefined
+  );
+}
+
 function consentRemedy({ index }: World, wait: string, path: string): string {
   if (wait.includes("independent-volumes"))
     return 'if its volumes may come back from different moments, give the pod revoada.dev/independent-volumes: "true"';
   if (wait.includes("singleton")) return "remove the annotation revoada.dev/singleton from its pod";
   if (wait.includes("damaged")) return `revoada volume verify ${path}`;
-  const [namespace = "", name = ""] = path.split("/");
-  const labels = index.usable({ kind: "PersistentVolumeClaim", namespace, name })?.metadata.labels;
   const allow = (amount: string): string =>
-    labels?.[projectLabel] === undefined
+    !isOfProject(index, path)
       ? `give it a class with ${amount} maxLoss: revoada volume convert ${path} --class CLASS`
       : `give the project ${amount} maxLoss: revoada compose up --max-loss DURATION`;
   if (wait.includes(noMaxLoss)) return allow("a");
@@ -154,8 +160,9 @@ function sharedFate(run: DryRun, { id, subject, volume }: AffectedVolume, users:
 
 /** Prefers a class with `maxLoss`, since no other fails over by itself. */
 function conversionRemedy({ index }: World, path: string): string {
+  if (isOfProject(index, path)) return "revoada compose up --storage-class none --max-loss 1m";
   const classes = [...index.ofKind<StorageClass>("StorageClass", "storage.k8s.io")].filter(
-    ({ object }) => object.provisioner === standbyProvisioner,
+    ({ object }) => object.provisioner === standbyProvisioner && !isAdjustable(object.parameters),
   );
   const best = classes.find(({ object }) => object.parameters?.["maxLoss"] !== undefined) ?? classes[0];
   const command = `revoada volume convert ${path} --class ${best?.ref.name ?? "standby"}`;

@@ -48,7 +48,7 @@ function shortMaxLosses({ records, sessionTtlMs }: DataFacts): readonly Warning[
     return {
       id: `max-loss/${path}`,
       message: `volume ${path}: ${warning}`,
-      remedy: `give it a class with a maxLoss of at least ${least}: revoada volume convert ${path} --class CLASS`,
+      remedy: `give it a class with a maxLoss of at least ${least}: revoada volume convert ${path} --class CLASS (in Compose: up --max-loss ${least})`,
       reasons: ["power-cut"],
     };
   });

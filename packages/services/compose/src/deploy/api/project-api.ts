@@ -128,7 +128,10 @@ export class ProjectApi {
   }
 
   /** Sets some fields of an object that exists. Each call must name all that the last one for this `purpose` did, or they are removed. */
-  async amend(fields: KubernetesObject, purpose: "state" | "images" | "history" | "volumes" = "state"): Promise<void> {
+  async amend(
+    fields: KubernetesObject,
+    purpose: "state" | "images" | "history" | "volumes" | "requests" = "state",
+  ): Promise<void> {
     await this.#patch(fields, { fieldManager: `${fieldManager}-${purpose}` });
   }
 

@@ -73,8 +73,12 @@ export function helperPod(
   return { apiVersion: "v1", kind: "Pod", metadata: helperMetadata(purpose), spec: spec as PodSpec };
 }
 
-/** Creates the pod, and resolves with it once its container has started or ended, or evidently cannot start. */
-export async function startHelper(api: ProjectApi, pod: Pod, isHopeless?: (state: string) => boolean): Promise<Pod> {
+/** Creates the pod, and resolves with it once its container has started or ended, or evidently cannot start. `isOver` may end the wait sooner. */
+export async function startHelper(
+  api: ProjectApi,
+  pod: Pod,
+  isOver?: (state: string) => Promise<boolean>,
+): Promise<Pod> {
   const { name } = pod.metadata;
   await api.apply(pod);
   const progress = new Progress(api.caller);
@@ -87,8 +91,8 @@ export async function startHelper(api: ProjectApi, pod: Pod, isHopeless?: (state
     const { phase, text } = stateOfPod(live);
     const isSlow = performance.now() - startedMs > quietMs;
     if (isSlow && text !== "starting" && ["starting", "blocked"].includes(phase)) progress.show(name, text);
-    if (phase === "blocked")
-      return (cannotPull(live) || isHopeless?.(text) === true || performance.now() - unblockedMs > blockedMs) && live;
+    if (await isOver?.(text)) return live;
+    if (phase === "blocked") return (cannotPull(live) || performance.now() - unblockedMs > blockedMs) && live;
     unblockedMs = performance.now();
     return phase !== "starting" && live;
   });
@@ -99,9 +103,13 @@ export async function removeHelper(api: ProjectApi, helper: KubernetesObject): P
 }
 
 /** As {@link startHelper}, and removes the pod again. */
-export async function tryHelper(api: ProjectApi, pod: Pod): Promise<Pod> {
+export async function tryHelper(api: ProjectApi, pod: Pod, isOver?: (state: string) => Promise<boolean>): Promise<Pod> {
   try {
-    return await startHelper(api, pod, isArchitectureRefusal);
+    return await startHelper(
+      api,
+      pod,
+      async (state) => isArchitectureRefusal(state) || (await isOver?.(state)) === true,
+    );
   } finally {
     await removeHelper(api, pod);
   }

@@ -8,10 +8,11 @@ import { startStep, withoutStarts } from "../cluster/restart.ts";
 import { defaultTimeoutMs, rollOut, type Step } from "../cluster/rollout.ts";
 import { belongsTo } from "../cluster/workloads.ts";
 import { awaitStandbys } from "../data/await-standbys.ts";
-import { unconverted } from "../data/claims.ts";
+import { noteLoneData } from "../data/claims.ts";
+import { awaitConversions, convertClaims, planConversions, type PlannedConversion } from "../deployment/conversions.ts";
 import { checkEphemeralData, type ImageVolumes } from "../data/image-volumes.ts";
 import { droppedCopies, pruneReadOnlyCopies, restartOutdated } from "../data/read-only-copies/update.ts";
-import { type Change, changesOf, dataChangesOf, networkChangesOf } from "../deployment/changes.ts";
+import { type Change, changesOf, claimChangesOf, dataChangesOf, networkChangesOf } from "../deployment/changes.ts";
 import { install } from "../deployment/install.ts";
 import type { DeployOptions } from "../deployment/options.ts";
 import { planSteps, withFollowers } from "../deployment/plan.ts";
@@ -41,18 +42,20 @@ interface Pulled {
   /** The steps of the rollout. */
   readonly completed: readonly Step[];
   readonly imageVolumes: ImageVolumes;
+  readonly conversions: readonly PlannedConversion[];
   readonly gaps: HostGaps;
   readonly wayBack: UpdateHistory;
 }
 
 async function carryOut(api: ProjectApi, pulled: Pulled, options: DeployOptions): Promise<DeployOutcome> {
-  const { found, steps, completed, imageVolumes, gaps, wayBack } = pulled;
+  const { found, steps, completed, imageVolumes, conversions, gaps, wayBack } = pulled;
   const { timeoutMs = defaultTimeoutMs, skipsHostCheck: skipsVisit = false, noStart = false } = options;
   const { translation, nodes } = found;
   const published = await asPublished(api, translation, nodes);
   await wayBack.beforeInstall(completed);
   const update = await install(api, { ...found, translation: published }, steps, imageVolumes);
   await wayBack.beforeRollout(completed);
+  const failure = await convertClaims(api, conversions, completed);
   await restartOutdated(
     api,
     update,
@@ -60,7 +63,8 @@ async function carryOut(api: ProjectApi, pulled: Pulled, options: DeployOptions)
   );
   await rollOut(api, completed, { timeoutMs: options.timeoutMs, failsIfUnhealthy: true });
   // An app may migrate its data at its own start.
-  if (!noStart && completed.some(({ isChanged }) => isChanged)) await awaitStandbys(api, "up");
+  const hasRestarted = completed.some(({ isChanged }) => isChanged) || conversions.some(({ obstacle }) => !obstacle);
+  if (!noStart && hasRestarted) await awaitStandbys(api, "up");
   await prune(api, translation.objects, (object) => belongsTo(found.untouched, object));
   const dropped = droppedCopies(found.record, translation.objects.find(isRecordObject));
   await pruneReadOnlyCopies(
@@ -69,9 +73,10 @@ async function carryOut(api: ProjectApi, pulled: Pulled, options: DeployOptions)
     dropped,
     steps.map(({ workload }) => workload),
   );
-  if (noStart) return { isUp: false, ports: [], urls: [], failure: unconverted(translation) };
+  await noteLoneData(api);
+  if (noStart) return { isUp: false, ports: [], urls: [], failure };
   const outcome = await awaitOutcome(api, translation, nodes, { gaps, timeoutMs, skipsVisit, urls: translation.urls });
-  return { ...outcome, failure: unconverted(translation) };
+  return { ...outcome, failure };
 }
 
 async function planWith(
@@ -93,6 +98,7 @@ async function planWith(
   const planned = found.hasNamespace ? await planSteps(api, translation, running, found.forced) : undefined;
   if (planned !== undefined)
     await checkEphemeralData(api, replacedBy(found, withFollowers(planned)), options.flags ?? {});
+  const conversions = await planConversions(api, found, options);
   const resumed = running.filter(({ workload }) => belongsTo(found.resumed, workload)).map((live) => startStep(live));
   const completed = (steps: readonly Step[]): readonly Step[] =>
     options.noStart ? withoutStarts(steps) : [...resumed, ...steps];
@@ -101,14 +107,19 @@ async function planWith(
       ...(await networkChangesOf(api, translation)),
       ...moves.map(({ host, from }) => ({ subject: `host ${host}`, action: `move from the project ${from}` })),
       ...dataChangesOf(found),
-      ...changesOf(found, planned && completed(withFollowers(planned))),
+      ...claimChangesOf(found, conversions),
+      ...changesOf(found, planned && completed(withFollowers(planned)), conversions),
     ],
     deploy: () =>
       wayBack.around(async () => {
         const beforeChange = (steps: readonly Step[]): Promise<void> => wayBack.beforeChange(completed(steps));
         const { steps, imageVolumes } = await prepare(api, found, planned, { ...options, beforeChange });
         if (steps !== undefined)
-          return carryOut(api, { found, steps, completed: completed(steps), imageVolumes, gaps, wayBack }, options);
+          return carryOut(
+            api,
+            { found, steps, completed: completed(steps), imageVolumes, conversions, gaps, wayBack },
+            options,
+          );
         // The second plan takes a new namespace for one that was there before.
         return withNamespace(api, found, async () =>
           (await planWith(target, program, project, options, new Map([...known, ...imageVolumes]))).deploy(),
@@ -127,9 +138,10 @@ export function deployProject(
   project: ComposeProject,
   options: DeployOptions = {},
 ): Promise<DeployOutcome> {
-  return withLease({ ...target, caller: warningOnce(target.caller) }, "compose up", async (leased) =>
-    (await planWith(leased, program, project, options, new Map())).deploy(),
-  );
+  return withLease({ ...target, caller: warningOnce(target.caller) }, "compose up", async (leased) => {
+    await awaitConversions(apiOf(leased));
+    return (await planWith(leased, program, project, options, new Map())).deploy();
+  });
 }
 
 /** Compares `project`, which `program` has read, with the cluster. Changes nothing. Rejects with `COMPOSE_REFUSED`. */

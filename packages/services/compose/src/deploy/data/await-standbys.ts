@@ -7,13 +7,14 @@ import {
   isConditionTrue,
   type Job,
   lostWritesAnnotation,
+  noCopyAnnotation,
   type PersistentVolumeClaim,
 } from "@revoada/workload/internal/objects";
 import type { KubernetesObject } from "@revoada/workload/objects";
+import { isLocal } from "../../storage/claims.ts";
 import { warn } from "../api/caller.ts";
 import type { ProjectApi } from "../api/project-api.ts";
 import { helperMetadata, idleContainer, removeHelper } from "../cluster/helper-pods.ts";
-import { isLocal } from "./claims.ts";
 
 /** The cluster gives up on a standby sooner. */
 const waitMs = 50_000;
@@ -43,7 +44,8 @@ export async function awaitStandbys(
   api: ProjectApi,
   command: "import" | "update" | "up" | "run" | "down" | "undelete" | "discard",
 ): Promise<void> {
-  if ((await api.list<PersistentVolumeClaim>("PersistentVolumeClaim")).every(isLocal)) return;
+  const claims = await api.list<PersistentVolumeClaim>("PersistentVolumeClaim");
+  if (claims.every((claim) => isLocal(claim) || claim.metadata.annotations?.[noCopyAnnotation] !== undefined)) return;
   const job = emptyJob(command);
   const live = await outcomeOf(api, job).catch((error: unknown) => {
     if (!api.caller.signal.aborted)

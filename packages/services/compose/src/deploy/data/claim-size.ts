@@ -1,30 +1,16 @@
-/** Checks and changes the size of a claim. A claim never shrinks, so a mistyped size must not last. */
+/** Grows a claim of a class that the user has named. Such a claim never shrinks, so a mistyped size must not last. */
 import { FabricError } from "@revoada/fabric";
-import { formatBytes, ignore, parseQuantity } from "@revoada/utils";
-import type { Event, Node, PersistentVolumeClaim } from "@revoada/workload/internal/objects";
+import { ignore, parseQuantity } from "@revoada/utils";
+import type { Event, PersistentVolumeClaim } from "@revoada/workload/internal/objects";
 import { note, warn } from "../api/caller.ts";
-import { refusal } from "../api/errors.ts";
 import type { ProjectApi } from "../api/project-api.ts";
 
 const growthMs = 20_000;
-/** A local claim's size is not enforced, and an estimate that is merely too high does no harm. */
-const typoFactor = 10;
-/** No size up to this is taken for a typo, however small the disk. It is above the default size. */
-const leastTypoBytes = 2 ** 36;
 
 export const requestOf = (claim: PersistentVolumeClaim | undefined): string | undefined =>
   claim?.spec?.resources?.requests?.["storage"]?.toString();
 
 const bytesOf = (size: string | number | undefined): number => parseQuantity(size) ?? 0;
-
-/** A new local claim gets any size at once, and could then never become a standby volume. */
-export function checkLocalSize(claim: PersistentVolumeClaim, nodes: readonly Node[]): void {
-  const diskBytes = Math.max(0, ...nodes.map(({ status }) => bytesOf(status?.capacity?.["ephemeral-storage"])));
-  if (diskBytes > 0 && bytesOf(requestOf(claim)) > Math.max(leastTypoBytes, typoFactor * diskBytes))
-    throw refusal(
-      `the claim ${claim.metadata.name} cannot have ${requestOf(claim)}: the largest disk has ${formatBytes(diskBytes)}. Check its size`,
-    );
-}
 
 async function resizeFailures(api: ProjectApi, { metadata }: PersistentVolumeClaim): Promise<readonly Event[]> {
   const fieldSelector = `involvedObject.name=${metadata.name},reason=VolumeResizeFailed`;

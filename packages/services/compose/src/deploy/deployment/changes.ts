@@ -1,6 +1,6 @@
 /** What a deployment will do, for people. */
 import { formatBytes } from "@revoada/utils";
-import { addressOfAnnotation, guardOf, type PersistentVolumeClaim } from "@revoada/workload/internal/objects";
+import { addressOfAnnotation, guardOf, type PersistentVolumeClaim, wishOf } from "@revoada/workload/internal/objects";
 import type { KubernetesObject } from "@revoada/workload/objects";
 import { publishedName } from "../../names.ts";
 import { parseRecord } from "../../record.ts";
@@ -10,8 +10,10 @@ import { keyOf, type ProjectApi } from "../api/project-api.ts";
 import { isRecordObject } from "../cluster/project-record.ts";
 import type { Step } from "../cluster/rollout.ts";
 import { isWorkload, serviceOf } from "../cluster/workloads.ts";
+import { describeWish } from "../data/claim-requests.ts";
 import { requestOf } from "../data/claim-size.ts";
 import { claimsIn } from "../data/claims.ts";
+import type { PlannedConversion } from "./conversions.ts";
 import { droppedCopies } from "../data/read-only-copies/update.ts";
 import { describeReadOnlyCopy } from "../data/read-only-copies/versions.ts";
 import { originOf } from "../local/origin.ts";
@@ -27,14 +29,21 @@ export interface Change {
   readonly action: string;
 }
 
-function actionOf({ live, isChanged, isStart }: Step): string {
+function actionOf({ live, isChanged, isStart }: Step, conversions: readonly PlannedConversion[]): string {
   if (live === undefined) return "create";
   if (isStart) return "start";
-  return isChanged ? "recreate" : "keep";
+  if (isChanged) return "recreate";
+  return conversions.some(({ restarted, obstacle }) => obstacle === undefined && restarted.includes(live))
+    ? "restart"
+    : "keep";
 }
 
 /** Without `steps`, the namespace is new, and so is every service. */
-export function changesOf(found: Survey, steps: readonly Step[] | undefined): readonly Change[] {
+export function changesOf(
+  found: Survey,
+  steps: readonly Step[] | undefined,
+  conversions: readonly PlannedConversion[] = [],
+): readonly Change[] {
   const { translation, imports } = found;
   const workloads = translation.objects.filter(isWorkload);
   const all = steps ?? workloads.map((workload) => ({ workload, live: undefined, isChanged: true }));
@@ -57,22 +66,36 @@ export function changesOf(found: Survey, steps: readonly Step[] | undefined): re
     ...all.map((step) => {
       const name = serviceOf(step.workload);
       // It has changed its kind, as from a Job of an earlier release.
-      return { subject: `service ${name}`, action: obsolete.includes(name) ? "recreate" : actionOf(step) };
+      return { subject: `service ${name}`, action: obsolete.includes(name) ? "recreate" : actionOf(step, conversions) };
     }),
   ];
 }
 
-export function* dataChangesOf({ record: stored, project, translation, claims }: Survey): Generator<Change> {
+function actionOfConversion(claim: PersistentVolumeClaim, { state, obstacle }: PlannedConversion): string {
+  if (obstacle !== undefined) return `keep; it ${state}: ${obstacle}`;
+  return `convert to a standby volume with a copy, a history, ${describeWish(claim)}`;
+}
+
+export function* claimChangesOf(
+  { translation, claims }: Survey,
+  conversions: readonly PlannedConversion[],
+): Generator<Change> {
+  for (const claim of claimsIn(translation)) {
+    const { name } = claim.metadata;
+    const subject = `claim ${name}`;
+    const live: PersistentVolumeClaim | undefined = claims.find(({ metadata }) => metadata.name === name);
+    const conversion = conversions.find((one) => one.claim === name);
+    if (live === undefined) continue;
+    if (conversion !== undefined) yield { subject, action: actionOfConversion(claim, conversion) };
+    else if (wishOf(live) !== wishOf(claim)) yield { subject, action: `give it ${describeWish(claim)}` };
+    else if (requestOf(live) !== requestOf(claim)) yield { subject, action: `resize to ${requestOf(claim)}` };
+  }
+}
+
+export function* dataChangesOf({ record: stored, project, translation }: Survey): Generator<Change> {
   const origin = stored && originOf(stored);
   if (origin?.isMarked !== true || origin.directory !== project.directory)
     yield { subject: `directory ${project.directory}`, action: "mark as the project's" };
-  for (const claim of claimsIn(translation)) {
-    const live: PersistentVolumeClaim | undefined = claims.find(
-      ({ metadata }) => metadata.name === claim.metadata.name,
-    );
-    if (live !== undefined && requestOf(live) !== requestOf(claim))
-      yield { subject: `claim ${claim.metadata.name}`, action: `resize to ${requestOf(claim)}` };
-  }
   const before = [...parseRecord(stored).places].filter(([volume]) => !volume.endsWith(ofImage));
   const { places, retired } = parseRecord(translation.objects.find(isRecordObject));
   for (const [earlier, place] of before) {

@@ -1,9 +1,7 @@
 /** What `up` checks of the cluster before it writes. A check that the user has no rights for is left out. */
-import { formatBytes, ignore, parseQuantity } from "@revoada/utils";
-import { dockerOptionsHandler, type Node, type PersistentVolumeClaim } from "@revoada/workload/internal/objects";
-import type { KubernetesObject } from "@revoada/workload/objects";
+import { dockerOptionsHandler, type Node } from "@revoada/workload/internal/objects";
 import { recordName, repositoryOf } from "../../names.ts";
-import { hasCopies } from "../../storage/claims.ts";
+import { hasMaxLoss } from "../../storage/claims.ts";
 import type { Translation } from "../../types.ts";
 import { warn } from "../api/caller.ts";
 import { refusal } from "../api/errors.ts";
@@ -11,9 +9,6 @@ import { keyOf, type ProjectApi, unlessForbidden } from "../api/project-api.ts";
 import { isHelper } from "../cluster/helper-pods.ts";
 import { refuseRestoredCopy } from "../cluster/project-record.ts";
 import { containerNodes, containersIn, liveServicesOf, type LiveWorkload } from "../cluster/workloads.ts";
-import { checkLocalSize } from "../data/claim-size.ts";
-import { claimsIn, isLocal } from "../data/claims.ts";
-import type { LocalData } from "../local/local-data.ts";
 
 const deletionMs = 120_000;
 
@@ -67,7 +62,7 @@ export function checkNodes({ caller, client }: ProjectApi, translation: Translat
   );
   if (withoutContainerd.length > 0)
     throw refusal(`these nodes need containerd: ${withoutContainerd.map(({ metadata }) => metadata.name).join(", ")}`);
-  if (!translation.objects.some(hasCopies)) return;
+  if (!translation.objects.some(hasMaxLoss)) return;
   if (usable.length === 1)
     warn(caller, "--max-loss: the data has no copy, as only one machine runs containers. Add one with: revoada join");
   // The third is needed only for its vote.
@@ -76,59 +71,4 @@ export function checkNodes({ caller, client }: ProjectApi, translation: Translat
       caller,
       "--max-loss: a failover needs three machines, and there are two. A small third will do: revoada join --vote-only",
     );
-}
-
-async function isMissing(api: ProjectApi, storageClass: KubernetesObject): Promise<boolean> {
-  const exists = (await api.get("StorageClass", storageClass.metadata.name)) !== undefined;
-  // The cluster knows how short a maxLoss its sessions allow.
-  const check = api.dryRun(storageClass, (text) => warn(api.caller, `--max-loss: ${text}`));
-  await (exists ? check.catch(ignore("a class that exists is used as it is")) : check);
-  return !exists;
-}
-
-/** The StorageClasses to create. Projects share them, so none is changed or deleted. */
-export async function missingClasses(
-  api: ProjectApi,
-  translation: Translation,
-  liveClaims: readonly PersistentVolumeClaim[],
-): Promise<readonly KubernetesObject[]> {
-  const inUse = new Set(liveClaims.map(({ spec }) => spec?.storageClassName));
-  const own = translation.objects.filter(({ kind }) => kind === "StorageClass");
-  const missing: KubernetesObject[] = [];
-  for (const storageClass of own) {
-    const { name } = storageClass.metadata;
-    const answer = await isMissing(api, storageClass).catch(unlessForbidden);
-    if (answer === true) missing.push(storageClass);
-    if (answer !== undefined || inUse.has(name)) continue;
-    const remedy =
-      "Ask an administrator for a class of standby volumes, and give its name with --storage-class instead";
-    throw refusal(
-      `${hasCopies(storageClass) ? "--max-loss" : "--history"} needs the StorageClass ${name}, which you may not read or create. ${remedy}`,
-    );
-  }
-  const existing = await api.list("StorageClass").catch(unlessForbidden);
-  const known = [...own, ...(existing ?? [])].map(({ metadata }) => metadata.name);
-  for (const name of claimsIn(translation).flatMap(({ spec }) => spec?.storageClassName ?? []))
-    if (existing !== undefined && !known.includes(name) && !inUse.has(name))
-      throw refusal(`there is no StorageClass ${name}, known: ${known.join(", ")}`);
-  return missing;
-}
-
-export function checkRoom(translation: Translation, imports: readonly Pick<LocalData, "claim" | "bytes">[]): void {
-  for (const { metadata, spec } of claimsIn(translation).filter((claim) => !isLocal(claim))) {
-    const size = spec?.resources?.requests?.["storage"];
-    if (size === undefined) continue;
-    const bytes = imports.filter(({ claim }) => claim === metadata.name).reduce((sum, one) => sum + one.bytes, 0);
-    if (bytes > (parseQuantity(size) ?? Infinity))
-      throw refusal(`${formatBytes(bytes)} of data do not fit the claim ${metadata.name} of ${size}. Raise --size`);
-  }
-}
-
-export function checkLocalSizes(
-  translation: Translation,
-  live: readonly KubernetesObject[],
-  nodes: readonly Node[],
-): void {
-  for (const claim of claimsIn(translation).filter(isLocal))
-    if (!live.some(({ metadata }) => metadata.name === claim.metadata.name)) checkLocalSize(claim, nodes);
 }

@@ -9,7 +9,7 @@ import { isRecordObject } from "../cluster/project-record.ts";
 import { recordPulled, recordRestored } from "../cluster/pull-record.ts";
 import type { Step } from "../cluster/rollout.ts";
 import { belongsTo, containerNodes, type LiveWorkload } from "../cluster/workloads.ts";
-import { applyClaims, claimsIn } from "../data/claims.ts";
+import { applyClaims } from "../data/claims.ts";
 import { changesTranslation, checkEphemeralData, type ImageVolumes, possiblyRenamed } from "../data/image-volumes.ts";
 import { publish } from "../network/client-address.ts";
 import { checkLargePaths } from "./large-paths.ts";
@@ -98,7 +98,7 @@ export function prepare(
     await (pull === "always" ? recordPulled(api, workloads, running) : recordRestored(api, running));
     await publish(api.uninterrupted(), translation, nodes);
     for (const storageClass of classes) await api.apply(storageClass);
-    await applyClaims(api, claimsIn(translation), workloads, containerNodes(nodes));
+    await applyClaims(api, translation, pulled, containerNodes(nodes));
     return { imageVolumes, steps: withFollowers(pulled) };
   });
 }

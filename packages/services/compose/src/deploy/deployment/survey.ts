@@ -23,8 +23,9 @@ import { checkLoopbackPorts } from "../network/loopback-ports.ts";
 import { checkLocalData, checkOwnDirectory, inactiveServices } from "./identity-checks.ts";
 import type { DeployOptions } from "./options.ts";
 import { checkReplacedCopies, openSource, planImports } from "./planned-imports.ts";
-import { checkLocalSizes, checkNamespace, checkNodes, checkRoom, checkSameApp, missingClasses } from "./preflight.ts";
+import { checkNamespace, checkNodes, checkSameApp } from "./preflight.ts";
 import { selectForDeployment, type Selection } from "./selection.ts";
+import { checkRoom, missingClasses, readStorageFacts } from "./storage-checks.ts";
 import { checkOrphans, withoutUntouched } from "./untouched.ts";
 
 /** What the checks have found. */
@@ -39,6 +40,7 @@ export interface Survey extends Selection {
   readonly running: readonly LiveWorkload[];
   readonly nodes: readonly Node[];
   readonly classes: readonly KubernetesObject[];
+  readonly whyNoPools?: string | undefined;
   readonly imports: readonly LocalData[];
   readonly followed: readonly ReadOnlyCopy[];
   /** The record of the last `up`. */
@@ -88,7 +90,9 @@ export async function survey(
   const wasRolledBack = record !== undefined && (await findHistory(api)).history?.lastRollback !== undefined;
   const source = await openSource(api.caller, project, { record, claims, running, wasRolledBack }, options);
   const foundAccess = await readAccess(api, nodes, source.access);
+  const storage = await readStorageFacts(api, nodes);
   const facts = {
+    ...storage,
     access: foundAccess,
     record,
     claims,
@@ -109,9 +113,8 @@ export async function survey(
   checkOrphans(translation, untouched, running);
   if (!removesOrphans && !options.adopts && !flags?.rename) checkSameApp(translation, running);
   await checkLocalData(api, project, translation, { ...facts, wasRolledBack }, options);
-  checkLocalSizes(translation, claims, nodes ?? []);
   await checkLoopbackPorts(api, translation, running);
-  const classes = await missingClasses(api, translation, claims);
+  const classes = missingClasses(translation, storage, claims);
   const imports = await planImports(api.caller, source, translation);
   await checkUnfinishedImport(api, project, imports, translation.volumes ?? [], untouched);
   warnOfLostImports(api, claims);
@@ -127,6 +130,7 @@ export async function survey(
     running,
     nodes: nodes ?? [],
     classes,
+    whyNoPools: storage.whyNoPools,
     imports,
     followed,
     record,

@@ -1,10 +1,11 @@
 /** Takes the point before an `up`, and names it if that fails. */
 import { FabricError, isFabricError } from "@revoada/fabric";
 import { ignore } from "@revoada/utils";
+import { isLocal } from "../../storage/claims.ts";
 import { note } from "../api/caller.ts";
 import type { Step } from "../cluster/rollout.ts";
 import { serviceOf } from "../cluster/workloads.ts";
-import { claimsIn, isLocal } from "../data/claims.ts";
+import { claimsIn } from "../data/claims.ts";
 import { backupsAdvice, findHistory, type ProjectWithHistory } from "../history/project-history.ts";
 import { type PointCause, takePoint } from "../history/take-point.ts";
 import { noteUnfinished, settleUpdate } from "../history/unfinished-update.ts";

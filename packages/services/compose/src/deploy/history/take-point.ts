@@ -1,7 +1,9 @@
 /** The point that a command takes before its first change. */
 import { type FabricError, isFabricError } from "@revoada/fabric";
 import { type PersistentVolumeClaim, standbyProvisioner } from "@revoada/workload/internal/objects";
-import { keepsHistory } from "../../storage/claims.ts";
+import { recordName } from "../../names.ts";
+import { parseRecord } from "../../record.ts";
+import { hasMaxLoss, hasOwnClass, keepsHistory } from "../../storage/claims.ts";
 import { mainClaim } from "../../storage/place.ts";
 import { note, warn } from "../api/caller.ts";
 import { refusal } from "../api/errors.ts";
@@ -29,15 +31,25 @@ function isInPool({ metadata }: PersistentVolumeClaim): boolean {
   return metadata.annotations?.["volume.kubernetes.io/storage-provisioner"] === standbyProvisioner;
 }
 
-/** Rejects if the project has a history, and only the caller's rights are in the way. Otherwise it warns those who expect one. */
+/** A role that was enough for a local claim stays enough when its project gets a history by default. */
+async function hasAskedForHistory(
+  { api, history }: ProjectWithHistory,
+  claims: readonly PersistentVolumeClaim[],
+): Promise<boolean> {
+  if (!claims.some(hasOwnClass))
+    return claims.some((claim) => keepsHistory(claim) || isInPool(claim)) || Boolean(history?.points.length);
+  return claims.some(hasMaxLoss) || parseRecord(await api.get("ConfigMap", recordName)).flags.get("history") === "true";
+}
+
+/** Rejects if the project has asked for a history, and only the caller's rights are in the way. Otherwise it warns those who expect one. */
 async function proceedWithoutPoint(
   project: ProjectWithHistory,
   { type, why }: NonNullable<HistoryLookup["lack"]>,
 ): Promise<undefined> {
-  const { api, history } = project;
+  const { api } = project;
   const claims = await api.listOwn<PersistentVolumeClaim>("PersistentVolumeClaim");
   const isExpected = claims.some(keepsHistory);
-  if (type === "forbidden" && (isExpected || claims.some(isInPool) || history?.points.length)) throw noPoint(why);
+  if (type === "forbidden" && (await hasAskedForHistory(project, claims))) throw noPoint(why);
   if (isExpected) warn(api.caller, `no point is taken, so a rollback cannot undo this change: ${why}`);
   return undefined;
 }

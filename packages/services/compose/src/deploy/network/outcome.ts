@@ -2,7 +2,6 @@
 import { FabricError } from "@revoada/fabric";
 import type { Node } from "@revoada/workload/internal/objects";
 import { isScheduled } from "../../pod/schedule.ts";
-import { hasCopies } from "../../storage/claims.ts";
 import type { Translation } from "../../types.ts";
 import { note, warn } from "../api/caller.ts";
 import type { ProjectApi } from "../api/project-api.ts";
@@ -18,7 +17,7 @@ import { warnIfApart, warnIfTaken } from "./loopback-ports.ts";
 const listenMs = 15_000;
 
 /** What is to be reached. */
-type Exposure = Pick<Translation, "objects" | "ports" | "urls" | "conversions">;
+type Exposure = Pick<Translation, "objects" | "ports" | "urls">;
 
 /** Where an app whose services have started can be visited. */
 export interface DeployOutcome {
@@ -76,10 +75,5 @@ export async function awaitOutcome(
   if (translation.urls.length === 0) note(caller, "not checked: whether the app answers, because it has no host");
   else if (address !== undefined) note(caller, "not checked: whether the published ports answer");
   const ports = address === undefined ? [] : describePorts(translation, address);
-  if (translation.conversions.length === 0 && translation.objects.some(hasCopies))
-    note(
-      caller,
-      "the data survives its machine only once it has a copy. To see that, run on a master: revoada volume ls",
-    );
   return { isUp, ports, urls: translation.urls };
 }

@@ -79,7 +79,6 @@ export async function awaitApp(api: ProjectApi, options: AwaitOptions): Promise<
     objects,
     urls,
     ports: publishedPorts(await api.get("Service", publishedName), active),
-    conversions: [],
   };
   const nodes = (await api.list<Node>("Node").catch(unlessForbidden)) ?? [];
   return awaitOutcome(api, app, nodes, { gaps: await gapsOfHosts(api, app), timeoutMs, skipsVisit, urls });

@@ -58,7 +58,7 @@ async function start(api: ProjectApi, name: string, objects: OneOffObjects): Pro
     return { ...object, metadata: { ...object.metadata, labels, ownerReferences } };
   };
   for (const object of objects.others) await api.apply(owned(object));
-  const pod = await startHelper(api, owned(objects.pod), (text) => unknownUser.test(text));
+  const pod = await startHelper(api, owned(objects.pod), async (text) => unknownUser.test(text));
   const { phase, text } = stateOfPod(pod);
   const exit = statusOf(pod)?.state?.terminated;
   if (phase === "blocked" || exit?.reason === "StartError")
