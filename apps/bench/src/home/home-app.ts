@@ -35,7 +35,7 @@ export function composeFileOf({ name, data, hasDatabase, frontPage }: HomeApp): 
     volumes: ["files:/data"],
     "x-revoada": { host: hostOf(name), "tls-secret": `${name}-tls` },
   };
-  const settings = { size: hasDatabase ? "256Mi" : "64Mi", ...(data === "standby" ? { "max-loss": "1m" } : {}) };
+  const settings = data === "standby" ? { "max-loss": "1m" } : { "storage-class": "local-path" };
   if (!hasDatabase) return { name, "x-revoada": settings, services: { web }, volumes: { files: {} } };
   const db = {
     image: "postgres",

@@ -82,7 +82,7 @@ async function install(cluster: ProjectCluster): Promise<GiteaClient> {
   await cluster.configureBackups();
   copyFileSync(join(import.meta.dirname, "compose.yaml"), join(cluster.hub.directory, "compose.yaml"));
   writeFileSync(join(cluster.hub.directory, ".env"), `DATABASE_PASSWORD=${randomUUID()}\n`);
-  await cluster.run(cluster.compose("up", "--host", `web=${giteaHost}`, "--size", "3Gi", "--max-loss", "1m"));
+  await cluster.run(cluster.compose("up", "--host", `web=${giteaHost}`, "--max-loss", "1m"));
   const create = `exec -T web gitea --config /etc/gitea/app.ini admin user create --username ${giteaUser}
     --email ${giteaUser}@example.org --random-password --must-change-password=false --access-token`;
   const output = await cluster.run(cluster.compose(...create.split(/\s+/)));

@@ -95,7 +95,7 @@ class Shop {
     const file = { name: "shop", services, volumes: { files: {} } };
     writeFileSync(join(cluster.hub.directory, "compose.yaml"), JSON.stringify(file));
     cluster.push(image(version));
-    const output = await cluster.run(cluster.compose("up", "--pull", "always", "--size", "32Mi", "--max-loss", "1m"));
+    const output = await cluster.run(cluster.compose("up", "--pull", "always", "--max-loss", "1m"));
     assert.doesNotMatch(output, /refuse connections/);
     this.#url = /http:\/\/[\d.]+:8080/.exec(output)?.[0] ?? assert.fail(`up printed no URL:\n${output}`);
     const record = randomUUID().slice(0, 8);

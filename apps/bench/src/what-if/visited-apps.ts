@@ -70,8 +70,8 @@ async function composeUp(cluster: ObservedCluster, app: PlannedApp): Promise<voi
   const directory = join(cluster.hub.directory, name);
   mkdirSync(directory);
   writeFileSync(join(directory, "compose.yaml"), JSON.stringify({ services: { web }, volumes: { records: {} } }));
-  const flags = { composeStandby: "--size 32Mi --max-loss 45s", composePath: `--node web=${machine}` }[kind as string];
-  await cluster.onWorkstation(`cd ${directory}; revoada compose up ${flags ?? ""}`);
+  const flags = { composeStandby: "--max-loss 45s", composePath: `--node web=${machine}` }[kind as string];
+  await cluster.onWorkstation(`cd ${directory}; revoada compose up ${flags ?? "--storage-class local-path"}`);
 }
 
 async function applyManifests(cluster: ObservedCluster, app: PlannedApp): Promise<void> {

@@ -55,7 +55,10 @@ export function composeFileOf(app: AppName, { release, edit }: Edition): object 
     volumes: ["files:/data"],
     ...entrance,
   };
-  const project = { name: app, "x-revoada": { size: "256Mi", ...(app === "recipes" ? {} : { "max-loss": "1m" }) } };
+  const project = {
+    name: app,
+    "x-revoada": { size: "256Mi", ...(app === "recipes" ? { "storage-class": "local-path" } : { "max-loss": "1m" }) },
+  };
   if (app !== "photos") return { ...project, services: { web: server }, volumes: { files: {} } };
   const db = {
     image: "postgres",

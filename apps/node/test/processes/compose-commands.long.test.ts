@@ -162,11 +162,10 @@ describe.skipIf(obstacle !== undefined)("revoada compose", { concurrent: true },
     const { sh, write } = project("board");
     const read = () => sh("revoada compose -p board exec -T app cat /app.ini");
     write({ app: server("chown 7 /app.ini || exit", { volumes: ["/data", "./app.ini:/app.ini"] }) });
-    await sh("echo 1 >app.ini; revoada compose up --size 32Mi; echo 2 >app.ini");
-    const output = await sh("revoada compose up --max-loss 1m --size 48Mi", 1);
-    expect(output).toMatch(/COMPOSE_NOT_CONVERTED.*still on one machine/);
+    await sh("echo 1 >app.ini; revoada compose up --storage-class local-path; echo 2 >app.ini");
+    await sh("revoada compose up");
     await sh("revoada compose -p board exec -T app sh -c 'echo saved >>/app.ini'");
-    await sh(`${/revoada volume convert.*/.exec(output)?.[0]}; revoada compose up`);
+    await sh("revoada compose up --storage-class none --max-loss 1m");
     expect(await sh("echo 3 >app.ini; revoada compose up", 1)).toContain("--abandon ./app.ini");
     expect(await read(), "lost write").toBe("2\nsaved\n");
     await sh("revoada compose up --abandon ./app.ini");
@@ -176,13 +175,13 @@ describe.skipIf(obstacle !== undefined)("revoada compose", { concurrent: true },
     await sh("revoada compose down -vy");
   });
 
-  test("a standby claim without room is withdrawn, and a smaller one takes the imported data", async ({ skip }) => {
+  test("a limit that the imported data exceeds is refused, and a larger one takes it", async ({ skip }) => {
     skip((await whyNoStandbyVolumes()) !== undefined, "needs Btrfs");
     const { sh, write } = project("large");
     write({ db: server(":", { volumes: ["./data:/data"] }) });
-    await sh("mkdir data; echo kept >data/file");
-    expect(await sh("revoada compose up --max-loss 1m --size 900Ti", 1)).toMatch(/COMPOSE_NO_VOLUME.*node attic/);
-    await sh("revoada compose up --max-loss 1m --size 32Mi");
+    await sh("mkdir data; echo kept >data/file; head -c 20000000 /dev/zero >data/large");
+    expect(await sh("revoada compose up --size 16Mi", 2)).toContain("Raise --size");
+    await sh("revoada compose up --size 32Mi");
     expect(await sh("revoada compose exec db cat /data/file")).toBe("kept\n");
     await sh("revoada compose down -vy");
   });
@@ -251,7 +250,6 @@ describe.skipIf(obstacle !== undefined)("revoada compose", { concurrent: true },
     write({ web: server(":", { privileged: true, volumes: ["/data"] }) });
     expect(await sh(`${anna} up`, 2)).toContain("it has the Deployment theirs");
     expect(await sh(`k delete deployment theirs; ${anna} up`, 2)).toContain("PodSecurity");
-    expect(await sh(`${anna} up --max-loss 1m`, 2)).toContain("--storage-class");
     expect(await sh(`${anna} up -p other`, 1)).toContain("KUBERNETES_FORBIDDEN");
     expect(await sh("k get all,pvc -o name")).toBe("");
 

@@ -1,7 +1,6 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { buildImage } from "@revoada/harness/machines";
-import { whyNoStandbyVolumes } from "@revoada/standby/internal";
 import { describe, expect, test } from "vitest";
 import { machine, obstacle, project, server, sharesComposeMachine } from "./compose-machine.ts";
 
@@ -78,22 +77,5 @@ describe.skipIf(obstacle !== undefined)("the data of a Compose project", { concu
     expect(await sh("revoada compose up", 2)).toContain("--abandon web/store");
     expect(await sh("revoada compose down", 1)).toMatch(/the files in web:\/store.*NO BACKUP[^]*--yes/);
     await sh("revoada compose up --abandon web/store");
-  });
-
-  test("keeps its size if no machine can hold the new one", async ({ skip }) => {
-    skip((await whyNoStandbyVolumes()) !== undefined, "needs Btrfs");
-    const { sh, write } = project("sized");
-    const sizes = () =>
-      sh("k get pvc data -o jsonpath='{.spec.resources.requests.storage} {.status.capacity.storage}'");
-    write({ db: server(":", { volumes: ["/data"] }) });
-    expect(await sh("revoada compose up --size 200Ti", 2)).toContain("the largest disk has");
-    await sh("revoada compose up --max-loss 1m --size 32Mi");
-    expect(await sh("revoada compose up --size 200Ti", 1)).toMatch(/COMPOSE_NO_VOLUME.*stays at 32Mi/);
-    expect(await sizes()).toBe("32Mi 32Mi");
-    // As an earlier release left it.
-    await sh(`k patch pvc data -p '{"spec": {"resources": {"requests": {"storage": "200Ti"}}}}'`);
-    await sh("revoada compose up --size 48Mi");
-    expect(await sizes()).toBe("48Mi 48Mi");
-    await sh("revoada compose down --purge -y");
   });
 });

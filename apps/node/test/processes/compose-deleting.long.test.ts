@@ -9,12 +9,12 @@ describe.skipIf(obstacle !== undefined)("revoada compose down --volumes", { conc
   sharesComposeMachine();
 
   test.for([
-    ["local", ""],
-    ["standby", "--size 64Mi --history"],
+    ["local", "--storage-class local-path"],
+    ["standby", ""],
   ])(
     "on a %s claim keeps bind mounts, can be undone, and is final after a week",
     async ([name = "", flags], { skip }) => {
-      if (flags !== "" && noPools !== undefined) skip(noPools);
+      if (flags === "" && noPools !== undefined) skip(noPools);
       const { sh, write } = project(name);
       const inside = (script: string) => sh(`revoada compose exec -T web sh -c '${script}'`);
       const files = () => inside("find /photos /cache /scratch -type f | sort | xargs");

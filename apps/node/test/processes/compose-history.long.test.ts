@@ -24,9 +24,7 @@ describe.skipIf(obstacle !== undefined || lacksPools)("the history of a Compose 
     write({ web: server(script, { image: `${registry}/store`, ports: ["8081:80"], volumes: ["rows:/data"] }) }, top);
     const auths = { [registry]: { auth: btoa("anna:secret") } };
     await sh(`mkdir docker; echo '${JSON.stringify({ auths })}' >docker/config.json`);
-    await sh(
-      "revoada compose up --store-login --history --size 32Mi; revoada compose exec -T web sh -c 'echo paid >/data/orders'",
-    );
+    await sh("revoada compose up --store-login; revoada compose exec -T web sh -c 'echo paid >/data/orders'");
     expect(await sh("revoada compose up --pull always")).not.toContain("took point");
     push(2);
     const [, point] = /took point (\d+)/.exec(await sh("revoada compose up --pull always")) ?? [];
@@ -109,16 +107,12 @@ describe.skipIf(obstacle !== undefined || lacksPools)("the history of a Compose 
       );
     };
     version("true");
-    await sh("revoada compose up --history --size 32Mi; revoada compose exec -T web sh -c 'echo kept >/data/note'");
+    await sh("revoada compose up; revoada compose exec -T web sh -c 'echo kept >/data/note'");
     version("test -e /data/healthy");
     const up = start("revoada compose up");
     await eventually(() => expect(up.output).toContain("waiting for db"));
     const rollback = "revoada volume rollback stuck/data --yes --no-wait";
-    for (const command of [
-      rollback,
-      "revoada volume convert stuck/data --class compose-history",
-      "revoada compose stop",
-    ])
+    for (const command of [rollback, "revoada volume convert stuck/data --class compose", "revoada compose stop"])
       expect(await sh(command, 6)).toMatch(/compose up \(started by \S+@\S+ at .*--take-over/);
     expect(await sh(`${rollback} --take-over`)).toContain("this ends compose up");
     expect([await up.code, up.output]).toEqual([6, expect.stringContaining("has taken over the project stuck")]);
@@ -169,10 +163,9 @@ describe.skipIf(obstacle !== undefined || lacksPools)("the history of a Compose 
   test("is offered for a local claim, and begins with its conversion", async () => {
     const { sh, write } = project("plain");
     write({ web: server(":", { volumes: ["rows:/data"] }) }, top);
-    await sh("revoada compose up --size 32Mi");
-    expect(await sh("revoada compose rollback", 1)).toMatch(/backup list.*--history/);
-    const output = await sh("revoada compose up --history", 1);
-    await sh(/revoada volume convert.*/.exec(output)?.[0] ?? "false");
+    await sh("revoada compose up --storage-class local-path");
+    expect(await sh("revoada compose rollback", 1)).toMatch(/backup list.*--storage-class none/);
+    await sh("revoada compose up --storage-class none");
     expect(await sh("revoada compose up --force-recreate")).toContain("took point");
     await sh("revoada compose down -vy");
   });

@@ -111,6 +111,7 @@ describe.skipIf(!canRun)("a project of the last release", { timeout: 300_000 }, 
     expect(await readData()).toBe(data);
     expect(await shop.sh(visit)).toBe("1\n");
     expect(await shop.sh("k get pvc data -o jsonpath={.spec.resources.requests.storage}")).toBe("2Gi");
+    if (hasPools) expect(await shop.sh("k get pvc data -o jsonpath={.spec.storageClassName}")).toBe("compose");
   });
 
   test("keeps its data, and its proxy reaches the backend, through an update", async () => {

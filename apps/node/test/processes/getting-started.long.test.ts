@@ -146,6 +146,10 @@ describe.skipIf(obstacle !== undefined)("the guides", () => {
     expect(output).not.toContain("warning");
   });
 
+  test("max-loss is set without a restart", async () => {
+    expect(await onWorkstation(compose.next("on the workstation"))).toMatch(/max-loss of 60s[^]*^web: .*unchanged/m);
+  });
+
   test("ps, logs, exec and convert show the app", async () => {
     const output = await onWorkstation(compose.next("on the workstation"));
     expect(output).toMatch(/^web .* running[^]*^web \| .*Gitea version: 1[^]*^kind: Deployment/m);

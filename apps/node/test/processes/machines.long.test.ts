@@ -113,10 +113,8 @@ describe.skipIf(obstacle !== undefined)("the page about machines", () => {
 
   test("a second machine is told of the voter, and gets a copy of the data", async () => {
     expect(await joinAs(machines.b, "on the second machine")).toContain("--vote-only");
-    const refusal = await onWorkstation(page.next("on the workstation")).catch(String);
-    const convert = page.next("on the first machine");
-    expect(refusal).toContain(convert.trim());
-    await type(machines.a, convert);
+    await awaitCopy(machines.a);
+    expect(await onWorkstation(page.next("on the workstation"))).toContain("unchanged");
     await awaitApp();
     await expectServed();
   });
