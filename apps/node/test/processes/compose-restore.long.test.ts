@@ -94,24 +94,26 @@ describe.skipIf(!canRun)("the restore of a Compose project", { timeout: 300_000 
     await sh(`revoada backup configure --remove; rm -r ${root}`);
   });
 
-  test("is refused while the app runs if it cannot fit, and up follows the size and class that make it", async () => {
+  test("is refused while the app runs if it exceeds its limit, and up follows the size and class that it gets", async () => {
     const { sh, write, pods } = project("sized");
-    write({ web: server(":", stored) }, { ...top, "x-revoada": { size: "32Mi", "max-loss": "1m" } });
-    await sh(`revoada compose up; ${inWeb("head -c 320000000 /dev/zero >/store/big")}; ${backUp}`);
+    write({ web: server(":", stored) }, { ...top, "x-revoada": { size: "100Ti", "max-loss": "1m" } });
+    await sh(`revoada compose up; ${inWeb("head -c 40000000 /dev/zero >/store/big")}; ${backUp}`);
     const before = await pods();
     const restore = "revoada backup restore latest --namespace sized --replace --yes";
-    expect(await sh("revoada backup verify")).toContain("It fits with --size sized/data=384Mi");
-    for (const flags of ["--dry-run", ""]) {
-      expect(await sh(`${restore} ${flags}`, 1)).toContain("It fits with --size sized/data=384Mi");
-      expect(await sh(`${restore} --size 100Ti ${flags}`, 1)).toMatch(/has room for .* its volumes need 200.0 TiB/);
-    }
+    expect(await sh("revoada backup verify")).not.toContain("would be refused");
+    for (const flags of ["--dry-run", ""])
+      expect(await sh(`${restore} --size 16Mi ${flags}`, 1)).toContain("It fits with --size sized/data=48Mi");
     expect(await pods()).toEqual(before);
-    for (const [flags, claim] of [
-      ["--size data=384Mi", /384Mi .* compose-standby-60s/],
-      ["--claim data --class local-path", /384Mi .* local-path/],
+    // As on a new cluster.
+    await sh("revoada compose down --purge --yes; k delete storageclass compose");
+    expect(await sh(restore)).not.toContain("not restored");
+    expect(await sh("k get storageclass compose; revoada volume ls")).toMatch(/sized\/data +standby .* 100.0 TiB/);
+    for (const [flags, line] of [
+      ["--size data=none", /sized\/data +standby .* no limit/],
+      ["--claim data --class local-path", /sized\/data +local/],
     ] as const) {
       await sh(`${inWeb("rm /store/big")}; ${restore} ${flags}; revoada compose up; ${inWeb("test -s /store/big")}`);
-      expect(await sh("k get pvc")).toMatch(claim);
+      expect(await sh("revoada volume ls")).toMatch(line);
       expect(await sh("revoada health || true")).not.toContain("only copy");
     }
   });

@@ -1,4 +1,5 @@
 /** Counts the weeks of the data that restores have replaced, and deletes what is due. */
+import { isFabricError } from "@revoada/fabric";
 import { ignore, memberAllows, sleep } from "@revoada/utils";
 import { standbyIdAt, standbyPlace } from "@revoada/workload/internal/objects";
 import type { Pod } from "@revoada/workload/objects";
@@ -42,7 +43,9 @@ export class Expiry {
     const signal = this.#signal;
     for (await sleep(firstLookMs, { clock, signal }); !signal.aborted; await sleep(lookMs, { clock, signal }))
       await this.look().catch((error: unknown) => {
-        if (!signal.aborted) logger.warn("failed to look after the data that restores have replaced", { error });
+        // Health reports a lost quorum.
+        if (signal.aborted || (isFabricError(error) && error.retryable)) return;
+        logger.warn("failed to look after the data that restores have replaced", { error });
       });
   }
 
