@@ -51,7 +51,7 @@ class BtrfsPools implements Pools {
     const { obstacle, spareBytes } = await this.room();
     const poolBytes = diskBytesFor(dataBytes);
     if (obstacle !== undefined || poolBytes < spareBytes) return obstacle;
-    return `${this.#forNew.directory} lacks room for a pool of ${roughMebibytes(poolBytes)} MiB`;
+    return `${this.#forNew.directory} lacks room for a pool of ${roughMebibytes(poolBytes)} MiB (see revoada df)`;
   }
 
   async room(): Promise<PoolRoom> {
